@@ -96,6 +96,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0010_add_steps.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 11,
+        name: "repair_lanes_and_plans",
+        sql: include_str!("../../migrations/0011_repair_lanes_and_plans.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
