@@ -26,6 +26,7 @@ mod migrating;
 mod model;
 mod nonsense;
 mod notifying;
+mod overtaken;
 mod plans;
 mod recovering;
 mod renewing;

@@ -13,13 +13,15 @@
 -- Writes finished (outcome 5; the row is the journal entry of the end), and journal (event 12) for a first request.
 -- Trap: a job may move to finished between snapshot and lock. This statement then finds it in neither table. Its old row still
 --   shows in live, hence busy.
+-- Trap: a job may be claimed between snapshot and lock. The UPDATE then checks live_valid on the pending version first, before it
+--   follows the row to the claimed one. So what it sets has to be valid for both.
 WITH RECURSIVE family (id) AS (
   SELECT i.id FROM unnest($1::bigint[]) i (id)
   UNION
   SELECT c.id FROM family p JOIN "venturi".live l ON l.id = p.id JOIN "venturi".live c ON c.parent = l.id),
 asked AS MATERIALIZED (SELECT f.id FROM family f ORDER BY f.id),
 held AS MATERIALIZED (
-  SELECT l.id, l.state
+  SELECT l.id, l.state, CASE WHEN l.state = 1 AND l.lane > '' AND l.run_count > 0 THEN l.kind END AS held_up
   FROM asked a
   JOIN "venturi".live l ON l.id = a.id AND CASE l.state WHEN 2 THEN $3::bool ELSE $2::bool END
   FOR UPDATE OF l SKIP LOCKED),
@@ -49,7 +51,7 @@ entered AS (
   INSERT INTO "venturi".journal (job_id, run_no, event)
   SELECT id, greatest(run_count, 0), 5 FROM gone WHERE id NOT IN (SELECT id FROM stored)),
 noted AS (
-  UPDATE "venturi".live j SET cancel_requested_at = clock_timestamp()
+  UPDATE "venturi".live j SET cancel_requested_at = CASE j.state WHEN 2 THEN clock_timestamp() END
   FROM held h
   WHERE h.state = 2 AND j.id = h.id AND j.cancel_requested_at IS NULL
   RETURNING j.id, j.run_count),
@@ -62,7 +64,7 @@ SELECT a.id AS job,
        WHEN l.id IS NOT NULL THEN 5
        WHEN EXISTS (SELECT 1 FROM "venturi".finished f WHERE f.id = a.id) THEN 2
        ELSE 3 END::smallint AS answer,
-  CASE WHEN h.state = 1 AND l.lane > '' AND l.run_count > 0 THEN l.kind END AS held_up
+  h.held_up
 FROM asked a
 LEFT JOIN held h ON h.id = a.id
 LEFT JOIN "venturi".live l ON l.id = a.id
