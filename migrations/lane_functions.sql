@@ -111,7 +111,8 @@ $venturi_room_in_lanes$;
 --   more     there may be more jobs to start at once
 --   limited  some of the kinds have limits
 --   served   some of the jobs are of kinds with lanes or limits
---   reached  for each kind, the lane where this claim ended
+--   reached  for each kind, the lane where this claim ended. If it has moved although none was served, the claim has not checked all
+--            lanes. The worker then goes on from there, until it has been round once.
 --   slow     new hints: where the index is full of deleted rows, which stay as long as an old snapshot may need them. For each
 --            place the object has the next lane, the age of its first job (neither: there is none), and the seconds to find it.
 -- Locks: advisory, on kinds and lanes with limits, and the rows of the jobs, to the end of the transaction.
@@ -141,6 +142,12 @@ DECLARE
   most        int;
   looks       int;
   lap         int;
+  stride      int;
+  -- The first place where the search in a kind has stopped with slots and lanes left.
+  stop_lap    int;
+  stop_lane   text COLLATE "C";
+  stopped     boolean := false;
+  jobs        int;
   begun       timestamptz;
   place       text;
   lane        text;
@@ -219,6 +226,7 @@ BEGIN
       CONTINUE;
     END IF;
 
+    stop_lap := 2;
     FOR priority IN floor .. 2 LOOP
       EXIT WHEN slots <= 0;
       -- Most kinds have jobs of one priority. If this takes long, the search below finds out where the index is full of deleted rows.
@@ -236,7 +244,8 @@ BEGIN
       looks  := 0;
       lap    := 0;
       lane   := coalesce(k.after, '');
-      WHILE cardinality(lanes) < least(slots, most_lanes) AND lap < 2 LOOP
+      WHILE cardinality(lanes) < least(slots, most_lanes) AND lap < 2 AND looks < most_looks LOOP
+        stride := least(greatest(slots, looks), most_lanes);
         -- Goes from lane to lane, however many jobs each has. Behind the last one come the jobs without a lane, and then the first lane.
         WITH RECURSIVE round (look, lap, lane, id, created_at, behind, looked_for, looked_at) AS (
           SELECT 0, lap, lane COLLATE "C", NULL::bigint, NULL::timestamptz, lane COLLATE "C", interval '0', clock_timestamp()
@@ -258,7 +267,7 @@ BEGIN
               AND (NOT has_hints OR hints #> ARRAY[place || r.lane, 'none'] IS NULL)
               AND j.id <> ALL (skip) AND (suspect OR j.losses < 2)
             ORDER BY j.kind, j.priority, j.lane, j.created_at, j.id LIMIT 1) n ON true
-          WHERE r.look < least(slots, most_lanes) AND r.lap < 2)
+          WHERE r.look < stride AND r.lap < 2)
         SELECT array_agg(r.lane ORDER BY r.look) FILTER (WHERE r.lap < 2 AND r.id IS NOT NULL) AS lanes,
                array_agg(r.id ORDER BY r.look) FILTER (WHERE r.lap < 2 AND r.id IS NOT NULL) AS ids,
                array_agg(r.created_at ORDER BY r.look) FILTER (WHERE r.lap < 2 AND r.id IS NOT NULL) AS ages,
@@ -273,9 +282,9 @@ BEGIN
         lane  := found.last;
         slow  := slow || coalesce(found.slow, '{}');
         IF found.lanes IS NOT NULL AND has_limits THEN
-          -- Where many lanes are full, they are counted first, because there are not so many locks.
+          -- Behind full lanes, the next ones are counted first, because there are not so many locks.
           rooms_now := NULL;
-          IF looks > most_lanes THEN
+          IF looks > found.looks THEN
             free      := room_in_lanes(rule, k.has_own, found.lanes, at);
             free_at   := least(free_at, free.free_at);
             rooms_now := free.rooms;
@@ -304,6 +313,15 @@ BEGIN
                                  WHERE tour[p] = u.lane AND (tour_kinds[p] = k.nth OR u.lane >= '/' AND u.lane < '0'))
                 FROM unnest(found.lanes, rooms_now) WITH ORDINALITY u (lane, room, look) ORDER BY u.look);
             END IF;
+            IF 0 >= ANY (rooms_now) THEN
+              -- Only lanes with room count, or else blocked ones would end the search.
+              SELECT array_agg(u.lane ORDER BY u.look) AS lanes, array_agg(u.id ORDER BY u.look) AS ids,
+                     array_agg(u.age ORDER BY u.look) AS ages, array_agg(u.room ORDER BY u.look) AS rooms
+                INTO found
+                FROM unnest(found.lanes, found.ids, found.ages, rooms_now) WITH ORDINALITY u (lane, id, age, room, look)
+                WHERE u.room > 0;
+              rooms_now := found.rooms;
+            END IF;
             rooms := rooms || rooms_now;
           END IF;
         ELSIF found.lanes IS NOT NULL THEN
@@ -312,16 +330,11 @@ BEGIN
         lanes  := lanes || found.lanes;
         firsts := firsts || found.ids;
         since  := since || found.ages;
-        IF looks >= most_looks AND lap < 2 THEN
-          more           := true;
-          reached[k.nth] := lane;
-          EXIT;
-        END IF;
       END LOOP;
-      CONTINUE WHEN lanes = '{}';
 
       most := 1;
-      IF rule.ordered THEN
+      jobs := 0;
+      IF rule.ordered AND lanes <> '{}' THEN
         -- The oldest job of each lane, whatever its priority is, or none. Jobs without a lane have no order.
         SELECT array_agg(f.tid ORDER BY f.turn, f.place) AS tids, array_agg(f.suspect ORDER BY f.turn, f.place) AS suspects,
                array_agg(f.created_at ORDER BY f.created_at) AS ages,
@@ -333,7 +346,7 @@ BEGIN
             FROM (
               SELECT * FROM (
                 SELECT j.ctid AS tid, j.losses > 1 AS suspect, j.id, j.created_at, v.place::int AS place
-                FROM unnest(lanes, rooms) WITH ORDINALITY v (lane, room, place)
+                FROM unnest(lanes) WITH ORDINALITY v (lane, place)
                 CROSS JOIN LATERAL (
                   SELECT o.id
                   FROM generate_series(0, 2) p (priority)
@@ -344,7 +357,6 @@ BEGIN
                   ORDER BY o.created_at, o.id LIMIT 1) o
                 JOIN live j ON j.id = o.id AND j.state + 0 = -1 AND j.priority = priority::smallint
                   AND j.id <> ALL (skip) AND (suspect OR j.losses < 2)
-                WHERE v.room > 0
                 ORDER BY v.place
                 LIMIT slots
                 FOR NO KEY UPDATE OF j SKIP LOCKED) in_lanes
@@ -358,6 +370,7 @@ BEGIN
                 FOR NO KEY UPDATE SKIP LOCKED) in_none) r
             ORDER BY turn, r.place
             LIMIT slots) f;
+        jobs := found.jobs;
       ELSIF cardinality(lanes) >= slots THEN
         SELECT array_agg(f.tid ORDER BY f.place) AS tids, array_agg(f.suspect ORDER BY f.place) AS suspects,
                array_agg(f.created_at ORDER BY f.created_at) AS ages,
@@ -365,13 +378,15 @@ BEGIN
           INTO found
           FROM (
             SELECT j.ctid AS tid, j.losses > 1 AS suspect, j.created_at, v.place::int AS place
-            FROM unnest(firsts, rooms) WITH ORDINALITY v (id, room, place)
+            FROM unnest(firsts) WITH ORDINALITY v (id, place)
             JOIN live j ON j.id = v.id AND j.state + 0 < 1
-            WHERE v.room > 0
             ORDER BY v.place
             LIMIT slots
             FOR NO KEY UPDATE OF j SKIP LOCKED) f;
-      ELSE
+        jobs := found.jobs;
+      END IF;
+      IF jobs = 0 AND rule.ordered IS NOT TRUE AND lanes <> '{}' THEN
+        -- There are few lanes, or their first jobs are locked.
         -- Some lanes may have few jobs, so the others may give more than their share.
         most := 1 + 2 * slots / cardinality(lanes);
         SELECT array_agg(f.tid ORDER BY f.turn, f.place) AS tids, array_agg(f.suspect ORDER BY f.turn, f.place) AS suspects,
@@ -389,7 +404,7 @@ BEGIN
                 WHERE v.lane > '' AND j.state = -1 AND j.kind = k.kind AND j.priority = priority::smallint AND j.lane = v.lane
                   AND j.created_at >= v.since AND j.id <> ALL (skip) AND (suspect OR j.losses < 2)
                 ORDER BY j.kind, j.priority, j.lane, j.created_at, j.id
-                LIMIT least(greatest(v.room, 0), most)
+                LIMIT least(v.room, most)
                 FOR NO KEY UPDATE SKIP LOCKED) in_lane
               UNION ALL
               SELECT * FROM (
@@ -397,12 +412,20 @@ BEGIN
                 WHERE v.lane = '' AND j.state = 0 AND j.kind = k.kind AND j.priority = priority::smallint
                   AND coalesce(j.lane, '') = '' AND j.id <> ALL (skip) AND (suspect OR j.losses < 2)
                 ORDER BY j.kind, j.priority, j.created_at, j.id
-                LIMIT least(greatest(v.room, 0), most)
+                LIMIT least(v.room, most)
                 FOR NO KEY UPDATE SKIP LOCKED) in_none) r
             ORDER BY turn, v.place
             LIMIT slots) f;
+        jobs := found.jobs;
       END IF;
-      CONTINUE WHEN found.jobs = 0;
+      IF jobs < slots AND lap < 2 AND (lap, lane) < (stop_lap, stop_lane) THEN
+        stop_lap  := lap;
+        stop_lane := lane;
+        stopped   := true;
+      END IF;
+      -- A lane with room gives no job while that is locked, and the end of a lock notifies no worker.
+      more := more OR jobs < least(slots, cardinality(lanes));
+      CONTINUE WHEN jobs = 0;
       tour           := tour || lanes;
       tour_kinds     := tour_kinds || array_fill(k.nth, ARRAY[cardinality(lanes)]);
       tids           := tids || found.tids;
@@ -414,6 +437,9 @@ BEGIN
       more           := more OR slots > 0 AND found.turns >= most;
       reached[k.nth] := lanes[found.last];
     END LOOP;
+    IF stop_lap < 2 AND k.nth <> ALL (tour_kinds) THEN
+      reached[k.nth] := stop_lane;
+    END IF;
   END LOOP;
 
   -- The oldest jobs of all kinds. The ages are in the order of the turns, so each kind keeps its order.
@@ -450,6 +476,8 @@ BEGIN
   ELSE
     served  := tids <> '{}';
   END IF;
+
+  more := more OR stopped AND served;
 
   IF has_rates AND served THEN
     INSERT INTO lane AS s (kind, lane, next_start)

@@ -278,7 +278,8 @@ impl Claiming {
         } else if let Some(lanes) = &reply.lanes {
             // Limits may hold back the rest, and then there is nothing to try again.
             self.short_claims = 0;
-            self.claim_wanted |= lanes.more && got > 0;
+            // A job that has changed during the claim was chosen, but not taken.
+            self.claim_wanted |= saw_more || got == 0 && lanes.served;
             self.next_work_wanted |= got == 0;
         } else if got > 0 && saw_more {
             self.try_locked_jobs(now, timers);
@@ -408,15 +409,16 @@ impl Engine {
         } else {
             self.claiming.learn_beside(sent, got);
         }
+        if let (Some(kinds), Some(lanes)) = (&sent.in_lanes, reply.lanes) {
+            if self.claiming.lanes.learn(now, &mut self.timers, got, kinds, lanes) {
+                (self.claiming.claim_wanted, self.claiming.reserved_are_quiet) = (true, false);
+            }
+            if sent.reserved || sent.without_paused || !sent.floor.is_none() || self.claiming.short_turns > 0 {
+                self.claiming.lanes.stay_awake();
+            }
+        }
         if let Some(sharing) = &mut self.sharing {
             sharing.claimed(got >= sent.want, self.claiming.is_wanted());
-        }
-        if let (Some(kinds), Some(lanes)) = (&sent.in_lanes, reply.lanes) {
-            self.claiming.lanes.learn(now, &mut self.timers, got, kinds, lanes);
-            if sent.reserved || sent.without_paused || !sent.floor.is_none() {
-                // It has left out some jobs.
-                self.claiming.lanes.wake();
-            }
         }
         if got > 0 {
             self.lost_claims.claim_looked(sent_at, sent.look_back, reply.stale);

@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Map, Value};
 
 use super::in_flight::{Sent, SentExchange};
+use super::lane_cursor::LaneCursor;
 use super::timers::{Timer, Timers};
 use super::{Engine, Rules};
 use crate::job::id::RunId;
@@ -23,7 +24,7 @@ use crate::sql::reply::LanesReply;
 use crate::time::{later, seconds};
 use crate::worker::kinds::KindRule;
 
-/// The time until lanes are tried again that other claims had locked, or that were too many for one claim. It doubles each time.
+/// The time until lanes are tried again that other transactions had locked. It doubles each time.
 const TRY_AGAIN: Duration = Duration::from_millis(2);
 
 /// The time until a slow search is made again, as a multiple of the time that it took.
@@ -45,11 +46,15 @@ pub(super) struct Lanes {
     is_sent: bool,
     /// The last such claim has met limits.
     limited: bool,
-    /// For each name of a kind, the lane where the last claim ended.
-    reached: BTreeMap<&'static str, Option<String>>,
+    /// One for each name of a kind.
+    cursors: BTreeMap<&'static str, LaneCursor>,
     /// Where the index is full of deleted rows, and until when that is believed. Jobs that come back there are found later.
     hints: Vec<(Instant, String, Value)>,
-    /// How often in a row lanes were locked or too many.
+    /// Jobs may have come since the hints were made.
+    hints_are_stale: bool,
+    /// When to claim without hints, because stale ones may have hidden a job.
+    unhinted_at: Option<Instant>,
+    /// How often in a row lanes were locked.
     fruitless: u32,
     /// The limits in the code are not stored yet.
     undeclared: bool,
@@ -66,8 +71,10 @@ impl Lanes {
             wanted: declares,
             is_sent: false,
             limited: false,
-            reached: BTreeMap::new(),
+            cursors: BTreeMap::new(),
             hints: Vec::new(),
+            hints_are_stale: false,
+            unhinted_at: None,
             fruitless: 0,
             undeclared: declares,
             has_room: BTreeSet::new(),
@@ -78,6 +85,13 @@ impl Lanes {
     /// There may be a job to claim.
     pub(super) fn wake(&mut self) {
         self.wanted = self.in_use;
+        self.hints_are_stale = true;
+        self.cursors.values_mut().for_each(LaneCursor::forget_blocked);
+    }
+
+    /// The last claim has left out some jobs, so the next one goes from lane to lane, too.
+    pub(super) fn stay_awake(&mut self) {
+        self.wanted = true;
     }
 
     /// Some kinds may have lanes or limits.
@@ -105,9 +119,13 @@ impl Lanes {
         if !self.is_sent {
             return None;
         }
-        self.hints.retain(|(until, ..)| *until > now);
+        let is_unhinted = self.unhinted_at.take_if(|at| *at <= now).is_some();
+        self.hints.retain(|(until, ..)| *until > now && !is_unhinted);
+        if std::mem::take(&mut self.hints_are_stale) && self.unhinted_at.is_none() {
+            self.unhinted_at = self.hints.iter().map(|(until, ..)| *until).max();
+        }
         let hints: Map<_, _> = self.hints.iter().map(|(_, place, hint)| (place.clone(), hint.clone())).collect();
-        let after = kinds.iter().map(|kind| self.reached.get(kind).cloned().flatten()).collect();
+        let after = kinds.iter().map(|kind| self.cursors.get(kind).and_then(LaneCursor::reached)).collect();
         Some(Round { after, hints: Value::Object(hints).to_string() })
     }
 
@@ -128,7 +146,8 @@ impl Lanes {
         self.wanted |= std::mem::take(&mut self.is_sent);
     }
 
-    /// Learns from a reply. `got` is the number of jobs, and `kinds` are those that the claim was for.
+    /// Learns from a reply. `got` is the number of jobs, and `kinds` are those that the claim was for. Returns `true` if
+    /// another claim has to follow at once.
     pub(super) fn learn(
         &mut self,
         now: Instant,
@@ -136,18 +155,22 @@ impl Lanes {
         got: usize,
         kinds: &[&'static str],
         reply: LanesReply,
-    ) {
+    ) -> bool {
+        let mut again = reply.more && got > 0;
+        for (kind, reached) in kinds.iter().zip(reply.reached) {
+            again |= self.cursors.entry(kind).or_default().advance(reached, reply.served);
+        }
         self.is_sent = false;
-        self.wanted |= reply.served || reply.more && got > 0;
+        self.wanted |= reply.served || again;
         self.limited = reply.limited;
-        self.reached.extend(kinds.iter().copied().zip(reply.reached));
         self.remember(now, &reply.slow);
         self.fruitless = if reply.more && got == 0 { self.fruitless + 1 } else { 0 };
         let locked = (self.fruitless > 0).then(|| TRY_AGAIN.saturating_mul(1 << self.fruitless.min(8)));
-        let free = reply.free_in.map(seconds);
-        if let Some(wait) = locked.into_iter().chain(free).min() {
-            timers.set_sooner(Timer::Lanes, later(now, wait));
+        let waits = locked.into_iter().chain(reply.free_in.map(seconds));
+        if let Some(at) = waits.map(|wait| later(now, wait)).chain(self.unhinted_at).min() {
+            timers.set_sooner(Timer::Lanes, at);
         }
+        again
     }
 
     /// True if the end of this run may let another job start.

@@ -13,6 +13,7 @@ mod first_look;
 mod handler_requests;
 mod in_flight;
 pub(crate) mod kinds;
+mod lane_cursor;
 mod lanes;
 mod leases;
 mod links;

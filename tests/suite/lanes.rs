@@ -6,7 +6,7 @@ use venturi::{Limits, WaitsFor};
 
 use super::child::{Mood, Worker};
 use super::front::{Front, WorkerSpec};
-use super::place::eventually;
+use super::place::{eventually, for_a_while};
 use super::probe::{Kind, Step, job};
 use super::stage::Stage;
 
@@ -115,4 +115,24 @@ pub(crate) fn many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_sta
     stage.work(&WorkerSpec { concurrency: Some(16), ..WorkerSpec::of(&[Kind::Plain, Kind::Other]) });
     stage.place.wait_all_finished();
     assert_eq!((stage.starts("lane"), stage.starts("kind")), (3_000, 3_000));
+}
+
+pub(crate) fn a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.queue().set_limits("plain", None, Limits::none().per_lane(0)).expect("it makes sense");
+    stage.enqueue_many(Kind::Plain, (1_000..3_500).map(|nth| job("blocked").in_lane(&nth.to_string())));
+    let free = ["3400 free", "2300 free", "1200 free"];
+    for lane in free {
+        stage.queue().set_limits("plain", Some(lane), Limits::none().per_lane(1)).expect("it makes sense");
+    }
+    stage.work_idle(&WorkerSpec { concurrency: Some(1), ..WorkerSpec::without_polls() });
+    for lane in free {
+        stage.finish(job("free").in_lane(lane));
+    }
+    eventually("the worker rests", || {
+        let before = stage.place.last_statement();
+        for_a_while(Duration::from_secs(1), "it would claim again");
+        (stage.place.last_statement() == before).then_some(())
+    });
+    assert_eq!((stage.starts("free"), stage.starts("blocked")), (3, 0));
 }

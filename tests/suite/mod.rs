@@ -704,6 +704,7 @@ macro_rules! bodies {
                 an_ordered_lane_waits_for_a_job_that_fails,
                 the_place_of_a_killed_worker_comes_back_with_its_lease,
                 many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_starts,
+                a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks,
                 reserved_slots_are_free_for_their_kind,
             ]
             merging: [

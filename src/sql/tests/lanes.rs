@@ -442,3 +442,50 @@ fn what_an_operator_sets_counts_until_it_is_reset() {
     assert_eq!(stored(&mut db), []);
     assert_eq!(db.value::<i32>("SELECT needs FROM {schema}.kind_state"), 0);
 }
+
+#[test]
+fn one_slot_goes_to_a_free_lane_whatever_blocks_the_lanes_before_it() {
+    let none = Limits::none;
+    for (limits, end) in [
+        (none().per_lane(1), None),
+        (none().rate_per_lane(1, 3_600 * SECOND), Some(JournalEvent::Completed)),
+        (none().ordered(), Some(JournalEvent::Retried)),
+        (none().ordered().on_dead(OnDead::Stop), Some(JournalEvent::Dead)),
+    ] {
+        let mut db = Db::new();
+        db.limit("a", "", limits.clone());
+        db.enqueue((0..20).map(|nth| in_lane(&format!("blocked {}", nth % 10))).collect());
+        let runs = db.start();
+        end.into_iter().for_each(|end| runs.iter().for_each(|run| db.ended(*run, end, 3_600.0)));
+        db.enqueue(vec![in_lane("free"), job("a")]);
+        assert_eq!([db.lanes(1), db.lanes(1), db.lanes(1)].concat(), ["free", ""], "{limits}");
+    }
+}
+
+#[test]
+fn a_locked_job_holds_up_only_its_own_ordered_lane() {
+    for (limits, expected) in [(Limits::none().per_lane(1), vec![1, 2]), (Limits::none().ordered(), vec![2])] {
+        let mut db = Db::new();
+        db.limit("a", "", limits.clone());
+        let all = db.enqueue(vec![in_lane("x"), in_lane("x"), in_lane("y")]);
+        let mut other = session();
+        let lock = format!("BEGIN; SELECT FROM {{schema}}.live WHERE id = {} FOR UPDATE", all[0]);
+        other.batch_execute(&db.render(&lock)).unwrap();
+        let first = db.claim(Claim { want: 1, ..in_lanes(ME, "") });
+        let after = first.lanes.as_ref().unwrap().reached[0].clone().unwrap_or_default();
+        let second = db.claim(Claim { want: 1, ..in_lanes(ME, &after) });
+        let expected: Vec<i64> = expected.into_iter().map(|nth| all[nth]).collect();
+        assert_eq!([ids(&first), ids(&second)].concat(), expected, "{limits}");
+    }
+}
+
+#[test]
+fn a_claim_that_has_too_many_lanes_to_lock_says_that_there_is_more() {
+    for limits in [Limits::none().per_lane(1), Limits::none().ordered()] {
+        let mut db = Db::new();
+        db.limit("a", "", limits.clone());
+        db.enqueue((0..300).map(|nth| in_lane(&nth.to_string())).collect());
+        let reply = db.claim(in_lanes(ME, ""));
+        assert!(reply.jobs.len() < 300 && reply.lanes.unwrap().more, "{limits}");
+    }
+}

@@ -172,3 +172,16 @@ fn a_backlog_in_lanes_is_worked_off_without_a_pause() {
         assert!(world.run_while(end, |world| !world.all_finished()), "{slots}: {} are left", world.server.live.len());
     }
 }
+
+#[test]
+fn lanes_are_found_under_each_name_of_a_capped_kind() {
+    for name in ["a", "former"] {
+        let mut world = World::new(1);
+        let rule = KindRule { cap: Some(2), formerly: &["former"], ..limited(Limits::none().per_lane(1)) };
+        world.add(config(4), vec![rule]);
+        world.run_until(S(1));
+        world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job(name) });
+        world.announce(name, Duration::ZERO);
+        assert!(world.run_while(S(2), |world| !world.all_finished()), "{name}");
+    }
+}

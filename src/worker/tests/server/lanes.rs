@@ -122,7 +122,8 @@ impl Server {
         found.sort_by_key(|(priority, age, _)| (*priority, *age));
         let left_out = found.split_off(want.min(found.len()));
         let more = left_out.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
-        found.iter().for_each(|(_, _, (nth, lane, _))| reached[*nth] = Some(lane.clone()));
+        let in_lanes = found.iter().filter(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
+        in_lanes.for_each(|(_, _, (nth, lane, _))| reached[*nth] = Some(lane.clone()));
         let free_in = free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64());
         let served = found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
         let limited = claim.kinds.iter().any(|kind| self.has_limits(kind));
