@@ -177,7 +177,6 @@ impl Claiming {
             self.asks_although_busy = self.next_work_wanted;
             self.next_work_wanted = true;
             self.reserved_are_quiet = false;
-            self.lanes.wake();
             timers.set(Timer::Poll, later(now, poll_max));
         }
     }
@@ -410,6 +409,8 @@ impl Engine {
             self.claiming.learn_beside(sent, got);
         }
         if let (Some(kinds), Some(lanes)) = (&sent.in_lanes, reply.lanes) {
+            // Only a claim can tell if a job in a lane may start, so lanes are polled by claims.
+            self.timers.set_sooner(Timer::Lanes, later(now, self.rules.config.poll_max));
             if self.claiming.lanes.learn(now, &mut self.timers, got, kinds, lanes) {
                 (self.claiming.claim_wanted, self.claiming.reserved_are_quiet) = (true, false);
             }

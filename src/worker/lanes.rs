@@ -2,7 +2,7 @@
 //!
 //! Such a claim also obeys the limits of kinds. It costs the server more than others, so a worker only makes one if there may be
 //! something to take. That is after a notification, when a rate allows the next start, and when a job has ended that counted for a
-//! limit. It makes more as long as they bring jobs out of lanes.
+//! limit. It makes more as long as they bring jobs out of lanes, and one in each `poll_max`.
 //!
 //! A worker that ends a job of a full lane mostly takes the next one itself. If all its slots are taken before it comes to that
 //! lane, it tells the others.

@@ -19,7 +19,7 @@ pub(super) enum Timer {
     LockedJobs,
     /// When to look for jobs that were left to another worker.
     LeftJobs,
-    /// When a lane may start its next job by its rate, or when to try lanes again that were locked.
+    /// When to claim from lane to lane: a rate allows the next start, locks may be gone, or `poll_max` has passed.
     Lanes,
     /// When to try the next job again that the server refused to work on.
     RefusedJob,

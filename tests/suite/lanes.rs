@@ -136,3 +136,18 @@ pub(crate) fn a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks(fr
     });
     assert_eq!((stage.starts("free"), stage.starts("blocked")), (3, 0));
 }
+
+pub(crate) fn a_worker_that_only_polls_finds_new_jobs_with_lanes_or_limits(front: &dyn Front) {
+    for pooled in [false, true] {
+        let stage = Stage::new(front);
+        stage.queue().set_limits("other", None, Limits::none().in_all(1)).expect("it makes sense");
+        let poll_max = Duration::from_millis(100);
+        let spec = WorkerSpec { poll_max: Some(poll_max), ..WorkerSpec::of(&[Kind::Plain, Kind::Other]) };
+        let database = stage.place.database();
+        stage.work_on(&spec, if pooled { database.pooled(true) } else { database.listen(false) });
+        for job in [job("first").in_lane("x"), job("second").in_lane("x"), job("limited").of(Kind::Other)] {
+            assert_eq!(stage.finish(job).1.status, "completed");
+            for_a_while(poll_max, "the worker goes idle");
+        }
+    }
+}

@@ -185,3 +185,18 @@ fn lanes_are_found_under_each_name_of_a_capped_kind() {
         assert!(world.run_while(S(2), |world| !world.all_finished()), "{name}");
     }
 }
+
+#[test]
+fn without_notifications_jobs_with_lanes_or_limits_start_within_poll_max() {
+    for (limits, lane) in [(Limits::none(), Some("x")), (Limits::none().in_all(1), None)] {
+        let mut world = World::new(1);
+        world.deaf = true;
+        world.add(config(4), vec![limited(limits.clone())]);
+        for pause in [1, 7, 45, 100] {
+            world.run_until(world.time + S(pause));
+            world.server.enqueue_new(&NewJob { lane: lane.map(str::to_owned), ..new_job("a") });
+            let end = world.time + config(4).poll_max + ms(100);
+            assert!(world.run_while(end, |world| !world.all_finished()), "{limits}, after {pause} s");
+        }
+    }
+}
