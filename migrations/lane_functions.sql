@@ -107,7 +107,7 @@ $venturi_room_in_lanes$;
 --
 -- Returns a row for each job, and before them one without a tid, which has
 --   at       when the jobs start
---   free_in  seconds until a lane that was left out may start its next job by its rate. NULL: none waits for that
+--   free_in  seconds until a rate that is used up allows the next start. NULL: none is used up
 --   more     there may be more jobs to start at once
 --   limited  some of the kinds have limits
 --   served   some of the jobs are of kinds with lanes or limits
@@ -480,22 +480,28 @@ BEGIN
   more := more OR stopped AND served;
 
   IF has_rates AND served THEN
-    INSERT INTO lane AS s (kind, lane, next_start)
-      SELECT r.kind, r.lane, at + make_interval(secs => r.jobs * r.gap)
+    WITH started AS (
+      SELECT r.kind, r.lane, sum(r.jobs * r.gap) AS used, min(r.gap * (r.burst - 1)) AS ahead
       FROM (
         SELECT CASE WHEN c.lane >= '/' AND c.lane < '0' THEN '' ELSE c.kind END AS kind, c.lane, c.jobs,
-               gap_of_starts(l.lane_starts, l.lane_period, l.lane_burst) AS gap
+               gap_of_starts(l.lane_starts, l.lane_period, l.lane_burst) AS gap, l.lane_burst AS burst
         FROM (SELECT kinds[tour_kinds[p]] AS kind, tour[p] AS lane, count(*) AS jobs FROM unnest(places) p
               WHERE p > 0 AND tour[p] > '' GROUP BY 1, 2) c
         CROSS JOIN LATERAL (
           SELECT * FROM limits r WHERE r.kind = c.kind AND r.lane IN ('', c.lane) ORDER BY r.lane DESC, r.declared LIMIT 1) l
         UNION ALL
-        SELECT c.kind, '', c.jobs, gap_of_starts(l.kind_starts, l.kind_period, l.kind_burst)
+        SELECT c.kind, '', c.jobs, gap_of_starts(l.kind_starts, l.kind_period, l.kind_burst), l.kind_burst
         FROM (SELECT kinds[tour_kinds[p]] AS kind, count(*) AS jobs FROM unnest(places) p WHERE p > 0 GROUP BY 1) c
         CROSS JOIN LATERAL (SELECT * FROM limits r WHERE r.kind = c.kind AND r.lane = '' ORDER BY r.declared LIMIT 1) l) r
       WHERE r.gap IS NOT NULL
-      ORDER BY r.kind, r.lane
-    ON CONFLICT ON CONSTRAINT lane_pkey DO UPDATE SET next_start = greatest(s.next_start, at) + (excluded.next_start - at);
+      GROUP BY r.kind, r.lane),
+    counted AS (
+      INSERT INTO lane AS s (kind, lane, next_start)
+        SELECT r.kind, r.lane, at + make_interval(secs => r.used) FROM started r ORDER BY r.kind, r.lane
+      ON CONFLICT ON CONSTRAINT lane_pkey DO UPDATE SET next_start = greatest(s.next_start, at) + (excluded.next_start - at)
+      RETURNING s.next_start - make_interval(secs => (SELECT r.ahead FROM started r WHERE r.kind = s.kind AND r.lane = s.lane)) AS next)
+    -- These starts may have used up a rate.
+    SELECT least(free_at, min(c.next)) INTO free_at FROM counted c WHERE c.next > at;
   END IF;
 
   free_in := extract(epoch FROM free_at - at);

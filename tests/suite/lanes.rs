@@ -151,3 +151,14 @@ pub(crate) fn a_worker_that_only_polls_finds_new_jobs_with_lanes_or_limits(front
         }
     }
 }
+
+pub(crate) fn under_a_rate_the_next_job_starts_although_none_has_ended(front: &dyn Front) {
+    for rate in [Limits::rate_in_all, Limits::rate_per_lane] {
+        let stage = Stage::new(front);
+        let rate = rate(Limits::none(), 10, Duration::from_secs(1));
+        stage.queue().set_limits("plain", None, rate).expect("it makes sense");
+        stage.enqueue_many(Kind::Plain, (0..10).map(|_| job("slow").in_lane("x").waiting("end")));
+        stage.work(&WorkerSpec { concurrency: Some(64), ..WorkerSpec::without_polls() });
+        stage.wait_starts(10);
+    }
+}

@@ -1,6 +1,6 @@
 -- claim_in_lanes: take up to `want` ready jobs, where some kinds have lanes or limits. migrations/lane_functions.sql chooses them.
 -- Rows: those of claim, or one without a job. Each has
---   free_in float8    seconds until a lane that was left out may start its next job by its rate (NULL: none waits for that)
+--   free_in float8    seconds until a rate that is used up allows the next start (NULL: none is used up)
 --   more bool         there may be more jobs to start at once
 --   limited bool      some of the kinds have limits
 --   served bool       some of the jobs are of kinds with lanes or limits

@@ -139,7 +139,7 @@ fn a_rate_spreads_starts_and_says_when_the_next_one_is_free() {
     db.limit("a", "", Limits::none().rate_per_lane(4, 40 * SECOND));
     db.enqueue(vec![in_lane("x"); 5]);
     let free_in = |reply: ClaimReply| (reply.jobs.len(), reply.lanes.unwrap().free_in);
-    assert_eq!(free_in(db.claim(in_lanes(ME, ""))), (1, None));
+    assert_eq!(free_in(db.claim(in_lanes(ME, ""))), (1, Some(10.0)));
     let (none, wait) = free_in(db.claim(in_lanes(ME, "")));
     assert!(none == 0 && wait.is_some_and(|wait| wait > 9.0 && wait <= 10.0), "{wait:?}");
     db.limit("a", "", Limits::none().rate_per_lane(4, 40 * SECOND).burst(3));
@@ -488,4 +488,27 @@ fn a_claim_that_has_too_many_lanes_to_lock_says_that_there_is_more() {
         let reply = db.claim(in_lanes(ME, ""));
         assert!(reply.jobs.len() < 300 && reply.lanes.unwrap().more, "{limits}");
     }
+}
+
+#[test]
+fn the_claim_that_uses_up_a_rate_says_when_the_next_start_is_free() {
+    for (rate, burst) in [Limits::rate_in_all, Limits::rate_per_lane].into_iter().flat_map(|it| [(it, 1), (it, 3)]) {
+        let mut db = Db::new();
+        db.limit("a", "", rate(Limits::none(), 4, 400 * SECOND).burst(burst));
+        db.enqueue(vec![in_lane("x"); 5]);
+        let reply = db.claim(in_lanes(ME, ""));
+        let gap = 400.0 / f64::from(4 - burst + 1);
+        assert_eq!((reply.jobs.len(), reply.lanes.unwrap().free_in), (burst as usize, Some(gap)));
+    }
+}
+
+#[test]
+fn one_claim_counts_the_starts_of_two_kinds_in_a_shared_lane() {
+    let mut db = Db::new();
+    for kind in ["a", "b"] {
+        db.limit(kind, "", Limits::none().rate_per_lane(4, 400 * SECOND).burst(3));
+        db.enqueue(vec![NewJob { lane: Some("/x".to_owned()), ..job(kind) }; 2]);
+    }
+    let both = || Claim { round: Some(Round { after: vec![None; 2], hints: "{}".to_owned() }), ..claim(ME) };
+    assert_eq!((db.claim(both()).jobs.len(), db.claim(both()).jobs.len()), (3, 0));
 }

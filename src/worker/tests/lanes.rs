@@ -200,3 +200,15 @@ fn without_notifications_jobs_with_lanes_or_limits_start_within_poll_max() {
         }
     }
 }
+
+#[test]
+fn slow_jobs_start_at_their_rate() {
+    for rate in [Limits::rate_in_all, Limits::rate_per_lane] {
+        let mut world = World::new(1);
+        world.behave(|_, _| Behaviour::takes(S(2)));
+        world.enqueue_in("x", 200);
+        world.add(config(64), vec![limited(rate(Limits::none(), 10, S(1)))]);
+        world.run_until(S(10));
+        assert!((90..=100).contains(&world.server.claims.len()), "{:?}", world.claimed_at());
+    }
+}

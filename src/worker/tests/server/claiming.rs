@@ -46,6 +46,10 @@ impl Server {
         if claim.look_back > 0.0 {
             self.glances.push((self.now, claim.look_back));
         }
+        let lanes = lanes.map(|lanes| {
+            let used_up = jobs.iter().filter_map(|job| self.free_in(&job.kind, job.lane.as_deref()?));
+            LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), ..lanes }
+        });
         ClaimReply { jobs, malformed: Vec::new(), looked, stale, looked_for, lanes }
     }
 

@@ -143,6 +143,14 @@ impl Server {
         lanes
     }
 
+    /// Seconds until the next start of this kind and lane, if a rate is used up.
+    pub(super) fn free_in(&self, kind: &str, lane: &str) -> Option<f64> {
+        let mut free_at = Vec::new();
+        self.room_in_kind(kind, &mut free_at);
+        self.room(kind, lane, &mut free_at);
+        free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64())
+    }
+
     /// A job of this kind and lane starts now.
     pub(super) fn count_start(&mut self, kind: &str, lane: &str) {
         for of in [lane, ""] {
