@@ -5,6 +5,7 @@
 --   room_in_lanes    how many more jobs may start in each of its lanes
 --   waits_for        why a pending job does not run yet
 --   limits_changed   a trigger, for limits that are changed in any way
+--   keep_held_limits a trigger, for limits that a running worker declares
 --
 -- Running jobs are counted, never stored. So no count can be wrong, and the places of a dead worker come back with its leases.
 --
@@ -581,7 +582,10 @@ AS $venturi_limits_changed$
 DECLARE
   kind text := coalesce(NEW.kind, OLD.kind);
 BEGIN
-  IF EXISTS (SELECT FROM limits l WHERE l.kind = it.kind) THEN
+  IF NEW.held_until IS DISTINCT FROM OLD.held_until AND NEW.changed_at = OLD.changed_at THEN
+    -- They were only renewed.
+    RETURN NULL;
+  ELSIF EXISTS (SELECT FROM limits l WHERE l.kind = it.kind) THEN
     INSERT INTO kind_state AS s (kind, needs) VALUES (kind, 1)
       ON CONFLICT ON CONSTRAINT kind_state_pkey DO UPDATE SET needs = 1 WHERE s.needs < 1;
     IF FOUND THEN
@@ -595,3 +599,17 @@ BEGIN
   RETURN NULL;
 END
 $venturi_limits_changed$;
+
+-- A worker whose code has no limits deletes the declared ones. During a deployment, those may be the limits of the new code. This is
+-- a trigger, so that it also holds against workers of version 10.
+CREATE OR REPLACE FUNCTION {schema}.keep_held_limits() RETURNS trigger
+LANGUAGE plpgsql
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_keep_held_limits$
+BEGIN
+  IF OLD.declared AND OLD.held_until > now() THEN
+    RETURN NULL;
+  END IF;
+  RETURN OLD;
+END
+$venturi_keep_held_limits$;

@@ -178,6 +178,7 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// limits.
     ///
     /// A worker stores them when it starts. They then hold for all workers, and the latest program that starts counts.
+    /// Code without limits removes them only after all workers that declare them have ended.
     /// Limits that an operator has set count instead. Jobs under a [former](Self::FORMERLY) name are counted by
     /// themselves, under the same limits.
     fn limits() -> Limits {

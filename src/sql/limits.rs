@@ -16,16 +16,23 @@ use super::text::{Text, sql};
 
 /// Says which limits the code of a worker has.
 #[derive(Clone, Debug)]
-pub(crate) struct DeclareLimits(pub(crate) Vec<(&'static str, Limits)>);
+pub(crate) struct DeclareLimits {
+    pub(crate) kinds: Vec<(&'static str, Limits)>,
+    /// How long the worker holds them.
+    pub(crate) hold: Duration,
+    /// The worker has just started, so it also replaces limits that another one holds.
+    pub(crate) starting: bool,
+}
 
 impl Operation for DeclareLimits {
     const TEXT: Text = sql!("declare_limits");
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        let rows: Vec<_> = self.0.iter().collect();
-        let limits: Vec<_> = self.0.iter().map(|(_, limits)| limits).collect();
-        [column(&rows, |(kind, _)| *kind)].into_iter().chain(columns(&limits)).collect()
+        let rows: Vec<_> = self.kinds.iter().collect();
+        let limits: Vec<_> = self.kinds.iter().map(|(_, limits)| limits).collect();
+        let holding = [param(self.hold.as_secs_f64()), param(self.starting)];
+        [column(&rows, |(kind, _)| *kind)].into_iter().chain(columns(&limits)).chain(holding).collect()
     }
 
     fn read(&self, _: &[Row]) -> Result<Reply, ReadError> {
@@ -56,7 +63,7 @@ impl Operation for SetLimits {
     }
 }
 
-/// The columns of limits: the last parameters of each statement that stores some.
+/// The columns of limits, as parameters of each statement that stores some.
 fn columns<'a>(rows: &[&'a Limits]) -> [Param<'a>; 10] {
     let number = |number: u32| i32::try_from(number).unwrap_or(i32::MAX);
     let starts = |rate: Option<Rate>| rate.map(|it| number(it.starts));

@@ -12,14 +12,12 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, Value};
 
-use super::in_flight::{Sent, SentExchange};
+use super::in_flight::SentExchange;
 use super::lane_cursor::LaneCursor;
 use super::timers::{Timer, Timers};
 use super::{Engine, Rules};
 use crate::job::id::RunId;
-use crate::sql::Statement;
 use crate::sql::claim::Round;
-use crate::sql::limits::DeclareLimits;
 use crate::sql::reply::LanesReply;
 use crate::time::{later, seconds};
 use crate::worker::kinds::KindRule;
@@ -56,8 +54,6 @@ pub(super) struct Lanes {
     unhinted_at: Option<Instant>,
     /// How often in a row lanes were locked.
     fruitless: u32,
-    /// The limits in the code are not stored yet.
-    undeclared: bool,
     /// Kinds of which jobs have ended that counted for a limit.
     has_room: BTreeSet<usize>,
     told_at: Option<Instant>,
@@ -65,7 +61,7 @@ pub(super) struct Lanes {
 
 impl Lanes {
     pub(super) fn new(rules: &Rules) -> Self {
-        let declares = rules.kinds.iter().any(|kind| !kind.limits.is_none());
+        let declares = rules.has_limits();
         Self {
             in_use: declares,
             wanted: declares,
@@ -76,7 +72,6 @@ impl Lanes {
             hints_are_stale: false,
             unhinted_at: None,
             fruitless: 0,
-            undeclared: declares,
             has_room: BTreeSet::new(),
             told_at: None,
         }
@@ -99,6 +94,11 @@ impl Lanes {
         self.in_use
     }
 
+    /// The last claim from lane to lane has met limits.
+    pub(super) fn are_limited(&self) -> bool {
+        self.limited
+    }
+
     /// True while claims go from lane to lane.
     pub(super) fn are_served(&self) -> bool {
         self.wanted || self.is_sent
@@ -108,7 +108,7 @@ impl Lanes {
     pub(super) fn are_found(&mut self) -> bool {
         let is_new = !self.in_use;
         if is_new {
-            (self.in_use, self.wanted, self.undeclared) = (true, true, true);
+            (self.in_use, self.wanted) = (true, true);
         }
         is_new
     }
@@ -180,20 +180,6 @@ impl Lanes {
 }
 
 impl Engine {
-    /// Stores the limits that the code of this worker has. No job is claimed before that.
-    pub(super) fn declare_limits(&mut self) -> Option<(Statement, Sent)> {
-        if !std::mem::take(&mut self.claiming.lanes.undeclared) || !self.is_running() {
-            return None;
-        }
-        let limits = |kind: &KindRule| kind.names().map(|name| (name, kind.limits.clone())).collect::<Vec<_>>();
-        let kinds = self.rules.kinds.iter().flat_map(limits).collect();
-        Some((Statement::DeclareLimits(DeclareLimits(kinds)), Sent::DeclareLimits))
-    }
-
-    pub(super) fn limits_not_declared(&mut self) {
-        self.claiming.lanes.undeclared = true;
-    }
-
     /// A run has ended. If it counted for a limit, the exchange that stores its result also claims.
     pub(super) fn run_leaves_lane(&mut self, id: RunId) {
         if self.runs.get(id).is_some_and(|run| self.claiming.lanes.counts(run.in_lane)) {

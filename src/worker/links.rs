@@ -129,7 +129,7 @@ impl Engine {
     fn failed(&mut self, now: Instant, sent: Sent, fault: &Fault) {
         match sent {
             Sent::Check => self.schema_check = SchemaCheck::Wanted,
-            Sent::Pulse | Sent::Throughput => {}
+            Sent::Pulse | Sent::Throughput | Sent::DeclareLimits => {}
             Sent::Exchange(sent) => self.exchange_failed(now, &sent, fault),
             Sent::FindRefused(claim) => self.refused_jobs.find(claim),
             Sent::Stale => self.lost_claims.search_again(),
@@ -151,7 +151,6 @@ impl Engine {
                 let rest = self.cleanup.failed();
                 self.timers.set(Timer::Cleanup, later(now, rest));
             }
-            Sent::DeclareLimits => self.limits_not_declared(),
             Sent::DeclareSchedules | Sent::FindDueSchedules | Sent::FireSchedules(_) => {
                 self.schedules_failed(now, sent, fault);
             }
@@ -191,7 +190,8 @@ impl Engine {
                 let rest = self.cleanup.deleted(deleted);
                 self.timers.set(Timer::Cleanup, later(now, rest));
             }
-            (Sent::DeclareLimits | Sent::Throughput | Sent::ForgetChildren, Reply::Done) => {}
+            (Sent::DeclareLimits, Reply::Done) => self.declaration.stored(),
+            (Sent::Throughput | Sent::ForgetChildren, Reply::Done) => {}
             (Sent::DeclareSchedules, Reply::Declared(answers)) => self.declared_schedules(now, answers),
             (Sent::FindDueSchedules, Reply::DueSchedules(found)) => self.found_due_schedules(now, found),
             (Sent::FireSchedules(due), Reply::Fired(jobs)) => self.fired_schedules(now, &due, jobs),

@@ -7,6 +7,7 @@ mod cancelling;
 mod claim_start;
 mod claiming;
 mod cleanup;
+mod declaring;
 pub(crate) mod drain;
 mod due_jobs;
 mod first_look;
@@ -68,6 +69,7 @@ use crate::time::later;
 use cancelling::Cancelling;
 use claiming::Claiming;
 use cleanup::CleanupRound;
+use declaring::Declaration;
 use drain::DrainProgress;
 use due_jobs::DueJobs;
 use first_look::FirstLook;
@@ -242,6 +244,7 @@ pub(crate) struct Engine {
     /// Only a worker that shares its slots with others has this.
     sharing: Option<Sharing>,
     claiming: Claiming,
+    declaration: Declaration,
     due_jobs: DueJobs,
     lost_claims: LostClaims,
     refused_jobs: RefusedJobs,
@@ -289,6 +292,7 @@ impl Engine {
             runs: ActiveRuns::new(rules.kinds.len()),
             sharing: rules.config.shared_slots.as_ref().map(|slots| Sharing::new(slots, &rules, wake)),
             claiming: Claiming::new(&rules),
+            declaration: Declaration::new(&rules),
             due_jobs: DueJobs::new(),
             lost_claims: LostClaims::new(),
             refused_jobs: RefusedJobs::default(),

@@ -49,6 +49,8 @@ pub(super) enum Timer {
     Schedules,
     /// When to say which schedules the code of this worker has.
     DeclareSchedules,
+    /// When to renew the limits that the code of this worker has.
+    DeclareLimits,
     /// When to report that all slots are taken, unless a run ends before.
     SlotsTaken,
     /// When to look for jobs that should have been woken.

@@ -90,7 +90,7 @@ impl Engine {
         if !self.work.is_idle() {
             return None;
         }
-        if let Some(limits) = self.declare_limits() {
+        if let Some(limits) = self.declare_limits(now) {
             return Some(limits);
         }
         let urgent = self.next_comparison(now).or_else(|| self.handler_requests.next(&self.rules.worker));

@@ -162,3 +162,28 @@ pub(crate) fn under_a_rate_the_next_job_starts_although_none_has_ended(front: &d
         stage.wait_starts(10);
     }
 }
+
+pub(crate) fn a_deployment_adds_a_limit_while_old_workers_run_and_restart(front: &dyn Front) {
+    let stage = Stage::new(front);
+    let in_lane = |tag: &str, lane| job(tag).of(Kind::Orderly).in_lane(lane);
+    let old = WorkerSpec::of(&[Kind::Unordered]);
+    let running = stage.work_idle(&old);
+    let new = stage.work_idle(&WorkerSpec { concurrency: Some(1), ..WorkerSpec::of(&[Kind::Orderly]) });
+    eventually("the limit is stored", || stage.queue().limits().expect("an answer").pop());
+    let restarted = stage.work_idle(&old);
+    // All nine slots, so that each worker has seen the limit.
+    let lanes = ["1", "2", "3", "4", "5", "6", "7", "8", "9"];
+    stage.enqueue_many(Kind::Orderly, lanes.map(|lane| in_lane("other", lane).waiting("seen")));
+    stage.wait_starts(9);
+    stage.open("seen");
+    stage.place.wait_all_finished();
+    stage.enqueue_many(Kind::Orderly, [in_lane("first", "x").waiting("end"), in_lane("second", "x")]);
+    stage.wait_start("first", 1);
+    stage.finish(in_lane("other", "y"));
+    assert_eq!(stage.starts("second"), 0);
+    stage.open("end");
+    stage.place.wait_all_finished();
+    [running, restarted, new].iter().for_each(|worker| _ = worker.stop());
+    let limits = stage.queue().limits().expect("an answer");
+    assert_eq!(limits.into_iter().map(|it| it.limits).collect::<Vec<_>>(), [Limits::none().ordered()]);
+}

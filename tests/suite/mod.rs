@@ -707,6 +707,7 @@ macro_rules! bodies {
                 a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks,
                 a_worker_that_only_polls_finds_new_jobs_with_lanes_or_limits,
                 under_a_rate_the_next_job_starts_although_none_has_ended,
+                a_deployment_adds_a_limit_while_old_workers_run_and_restart,
                 reserved_slots_are_free_for_their_kind,
             ]
             merging: [

@@ -263,6 +263,8 @@ breeds! {
         Some(Backoff::new(Duration::from_millis(700), Duration::from_millis(700)))
     };
     Orderly = "orderly", Count, fn limits() -> Limits { Limits::none().ordered() };
+    /// `Orderly` in an earlier version of the application.
+    Unordered = "orderly", Count;
     Moody = "moody", Count, fn lease() -> Option<Duration> { panic!("no lease today") };
     NoDefault = "no_default", DefaultPanics;
     NoWriting = "no_writing", Unwritable;
@@ -290,6 +292,7 @@ macro_rules! for_kind {
             $crate::suite::probe::Kind::Brisk => $crate::suite::probe::for_kind!(@ $task, Brisk, $body),
             $crate::suite::probe::Kind::Steady => $crate::suite::probe::for_kind!(@ $task, Steady, $body),
             $crate::suite::probe::Kind::Orderly => $crate::suite::probe::for_kind!(@ $task, Orderly, $body),
+            $crate::suite::probe::Kind::Unordered => $crate::suite::probe::for_kind!(@ $task, Unordered, $body),
             $crate::suite::probe::Kind::Moody => $crate::suite::probe::for_kind!(@ $task, Moody, $body),
             $crate::suite::probe::Kind::NoDefault => $crate::suite::probe::for_kind!(@ $task, NoDefault, $body),
             $crate::suite::probe::Kind::NoWriting => $crate::suite::probe::for_kind!(@ $task, NoWriting, $body),

@@ -130,7 +130,7 @@ fn inquiries() -> Vec<Statement> {
         Statement::RunNow(RunNow(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None })),
         Statement::Delete(Delete(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None })),
         Statement::PauseKind(PauseKind("a".into())),
-        Statement::DeclareLimits(DeclareLimits(vec![("a", Limits::none().in_all(1))])),
+        DeclareLimits { kinds: vec![("a", Limits::none().in_all(1))], hold: Duration::ZERO, starting: true }.into(),
         Statement::SetLimits(SetLimits { kind: "a".into(), lane: "x".into(), limits: Limits::none().per_lane(1) }),
         Statement::ResetLimits(ResetLimits { kind: "a".into(), lane: String::new() }),
         Statement::Limits(ListLimits),

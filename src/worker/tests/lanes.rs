@@ -212,3 +212,14 @@ fn slow_jobs_start_at_their_rate() {
         assert!((90..=100).contains(&world.server.claims.len()), "{:?}", world.claimed_at());
     }
 }
+
+#[test]
+fn even_a_busy_worker_renews_its_limits_and_one_without_any_sends_nothing() {
+    let mut world = World::new(1);
+    world.behave(|_, _| Behaviour::takes(S(800)));
+    world.enqueue_in("x", 1);
+    let busy = world.add(config(1), vec![KindRule { lease: S(900), ..limited(Limits::none().ordered()) }]);
+    let plain = world.add(config(1), vec![kind("b")]);
+    world.run_until(S(100));
+    assert_eq!([busy, plain].map(|node| world.nodes[node].sent("declare_limits")), [4, 0]);
+}

@@ -42,7 +42,7 @@ impl Server {
             Statement::Requeue(Requeue(requeue)) => Reply::Requeued(self.requeue(requeue)),
             Statement::PauseKind(PauseKind(kind)) => Reply::Changed(self.paused_kinds.insert(kind.clone())),
             Statement::ResumeKind(ResumeKind(kind)) => Reply::Changed(self.paused_kinds.remove(kind)),
-            Statement::DeclareLimits(DeclareLimits(declared)) => {
+            Statement::DeclareLimits(DeclareLimits { kinds: declared, .. }) => {
                 declared.iter().filter(|(_, limits)| !limits.is_none()).for_each(|(kind, limits)| {
                     self.set_limits(kind, limits.clone());
                 });
