@@ -203,16 +203,15 @@ BEGIN
 
     WHILE answer IS NULL AND enqueue_keyed.dedup_key IS NOT NULL LOOP
       SELECT j.id, j.run_count, j.failure_count, j.priority, j.created_at, j.visible_at, j.start_by, j.state, j.carry,
-             j.payload IS NULL AS large, coalesce(j.payload, p.body) AS payload,
+             j.payload IS NULL AS large, coalesce(j.payload, (SELECT p.body FROM payload p WHERE p.job_id = j.id)) AS payload,
              -- One transaction never puts two versions of a row at the same place.
              format('%s.%s.%s.%s', j.id, j.run_count, j.xmin, j.ctid) AS version
         INTO pending
         FROM live j
-        LEFT JOIN payload p ON p.job_id = j.id
         WHERE j.kind = (enqueue_keyed.kind COLLATE "C") AND j.dedup_key = (enqueue_keyed.dedup_key COLLATE "C")
           AND j.state < 2 AND j.id <> ALL (coalesce(enqueue_keyed.skip, '{}'))
           -- A job with steps behind it can't take another payload, because its steps would not be done for that one.
-          AND (j.run_count = 0 OR NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > 12))
+          AND (j.run_count = 0 OR NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > 12 OFFSET 0))
         ORDER BY j.created_at, j.id
         LIMIT 1;
       EXIT WHEN pending.id IS NULL AND (enqueue_keyed.expected IS NULL OR enqueue_keyed.expected = '*');

@@ -33,7 +33,8 @@ BEGIN
   room := 2147483647;
   IF rule.in_all IS NOT NULL THEN
     room := rule.in_all - (
-      SELECT count(*) FROM live j WHERE j.kind = rule.kind AND j.state = 2 AND j.lane IS NOT NULL AND j.run_count > 0);
+      SELECT count(*) FROM live j
+      WHERE j.kind = rule.kind AND j.state > 0 AND j.state = (SELECT 2) AND j.lane IS NOT NULL AND j.run_count > 0);
   END IF;
   IF room > 0 AND rule.kind_starts IS NOT NULL THEN
     gap     := gap_of_starts(rule.kind_starts, rule.kind_period, rule.kind_burst);
@@ -62,23 +63,31 @@ BEGIN
       SELECT v.nth, o.burst, o.gap, s.next_start,
         CASE WHEN v.lane = '' THEN NULL
              WHEN rule.ordered AND EXISTS (
-               SELECT FROM live j WHERE j.kind = rule.kind AND j.state = 1 AND j.lane = v.lane AND j.run_count > 0) THEN 'earlier job'
-             WHEN rule.stops AND EXISTS (
-               SELECT FROM finished f WHERE f.kind = rule.kind AND f.lane = v.lane AND f.status = 4 AND f.lane > ''
-                 AND f.finished_at > coalesce(
-                   (SELECT g.released_at FROM lane g WHERE g.kind = rule.kind AND g.lane = v.lane), '-infinity')) THEN 'dead job'
+               SELECT FROM live j
+               WHERE j.kind = rule.kind AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = v.lane AND j.run_count > 0
+               OFFSET 0) THEN 'earlier job'
+             WHEN rule.stops AND (
+               SELECT f.finished_at FROM finished f, generate_series(1, (SELECT 1)) in_order
+               WHERE f.kind = rule.kind AND f.lane BETWEEN v.lane AND v.lane AND f.status = 4 AND f.lane > ''
+               ORDER BY f.lane DESC, f.finished_at DESC LIMIT 1)
+               > coalesce((SELECT g.released_at FROM lane g WHERE g.kind = rule.kind AND g.lane = v.lane), '-infinity') THEN 'dead job'
              END AS reason,
         CASE WHEN o.most IS NULL THEN 2147483647
              WHEN v.shared THEN o.most - (
-               SELECT count(*) FROM live j WHERE j.lane = v.lane AND j.state = 2 AND j.lane >= '/' AND j.lane < '0')
+               SELECT count(*) FROM (
+                 SELECT FROM live j, generate_series(1, (SELECT 1)) in_order
+                 WHERE j.lane BETWEEN v.lane AND v.lane AND j.state = 2 AND j.lane >= '/' AND j.lane < '0'
+                 ORDER BY j.lane LIMIT o.most) r)
              ELSE o.most - (
-               SELECT count(*) FROM live j WHERE j.kind = rule.kind AND j.state = 2 AND j.lane = v.lane AND j.run_count > 0)
+               SELECT count(*) FROM live j
+               WHERE j.kind = rule.kind AND j.state > 0 AND j.state = (SELECT 2) AND j.lane = v.lane AND j.run_count > 0)
              END::int AS places,
         CASE WHEN o.gap IS NOT NULL THEN
           (o.burst - ceil(greatest(extract(epoch FROM s.next_start - at), 0) / o.gap))::int END AS starts
       -- Jobs without a lane are a lane of their own, which has no limits.
       FROM (SELECT u.lane, u.nth, u.lane >= '/' AND u.lane < '0' AS shared FROM unnest(lanes) WITH ORDINALITY u (lane, nth)) v
-      LEFT JOIN limits l ON has_own AND l.kind = rule.kind AND l.lane = v.lane AND l.lane > ''
+      LEFT JOIN LATERAL (
+        SELECT l.* FROM limits l WHERE has_own AND l.kind = rule.kind AND l.lane = v.lane AND l.lane > '' OFFSET 0) l ON true
       LEFT JOIN LATERAL (
         SELECT CASE WHEN rule.ordered THEN least(c.most, 1) ELSE c.most END AS most, c.burst,
                gap_of_starts(c.starts, c.period, c.burst) AS gap
@@ -87,8 +96,10 @@ BEGIN
                      CASE WHEN l.kind IS NULL THEN rule.lane_period ELSE l.lane_period END AS period,
                      CASE WHEN l.kind IS NULL THEN rule.lane_burst ELSE l.lane_burst END AS burst
               WHERE v.lane > '') c) o ON true
-      LEFT JOIN lane s ON (has_own OR rule.lane_starts IS NOT NULL)
-        AND s.kind = CASE WHEN v.shared THEN '' ELSE rule.kind END AND s.lane = v.lane
+      LEFT JOIN LATERAL (
+        SELECT s.next_start FROM lane s
+        WHERE (has_own OR rule.lane_starts IS NOT NULL) AND s.kind = CASE WHEN v.shared THEN '' ELSE rule.kind END AND s.lane = v.lane
+        OFFSET 0) s ON true
       OFFSET 0) f;
 END
 $venturi_room_in_lanes$;
@@ -182,7 +193,7 @@ BEGIN
     LEFT JOIN LATERAL (SELECT * FROM limits r WHERE r.kind = u.kind AND r.lane = '' ORDER BY r.declared LIMIT 1) l ON true
     LEFT JOIN LATERAL (SELECT r.kind FROM limits r WHERE r.kind = u.kind AND r.lane > '' LIMIT 1) o ON true
     CROSS JOIN LATERAL (
-      SELECT u.after IS NOT NULL OR EXISTS (SELECT FROM live j WHERE j.state = -1 AND j.kind = u.kind) AS has_lanes OFFSET 0) h
+      SELECT u.after IS NOT NULL OR EXISTS (SELECT FROM live j WHERE j.state = -1 AND j.kind = u.kind OFFSET 0) AS has_lanes OFFSET 0) h
     WHERE (l.kind IS NOT NULL OR o.kind IS NOT NULL OR h.has_lanes)
     ORDER BY u.kind COLLATE "C"
   LOOP
@@ -356,7 +367,7 @@ BEGIN
                     WHERE j.state = -1 AND j.kind = k.kind AND j.priority = p.priority::smallint AND j.lane = v.lane
                     ORDER BY j.kind, j.priority, j.lane, j.created_at, j.id LIMIT 1) o
                   ORDER BY o.created_at, o.id LIMIT 1) o
-                JOIN live j ON j.id = o.id AND j.state + 0 = -1 AND j.priority = priority::smallint
+                JOIN live j ON j.id = ANY (ARRAY[o.id]) AND j.state + 0 = -1 AND j.priority = priority::smallint
                   AND j.id <> ALL (skip) AND (suspect OR j.losses < 2)
                 ORDER BY v.place
                 LIMIT slots
@@ -380,7 +391,7 @@ BEGIN
           FROM (
             SELECT j.ctid AS tid, j.losses > 1 AS suspect, j.created_at, v.place::int AS place
             FROM unnest(firsts) WITH ORDINALITY v (id, place)
-            JOIN live j ON j.id = v.id AND j.state + 0 < 1
+            JOIN live j ON j.id = ANY (ARRAY[v.id]) AND j.state + 0 < 1
             ORDER BY v.place
             LIMIT slots
             FOR NO KEY UPDATE OF j SKIP LOCKED) f;
@@ -489,7 +500,9 @@ BEGIN
         FROM (SELECT kinds[tour_kinds[p]] AS kind, tour[p] AS lane, count(*) AS jobs FROM unnest(places) p
               WHERE p > 0 AND tour[p] > '' GROUP BY 1, 2) c
         CROSS JOIN LATERAL (
-          SELECT * FROM limits r WHERE r.kind = c.kind AND r.lane IN ('', c.lane) ORDER BY r.lane DESC, r.declared LIMIT 1) l
+          SELECT r.* FROM unnest(ARRAY['', c.lane]) n (lane)
+          CROSS JOIN LATERAL (SELECT * FROM limits r WHERE r.kind = c.kind AND r.lane = n.lane OFFSET 0) r
+          ORDER BY r.lane DESC, r.declared LIMIT 1) l
         UNION ALL
         SELECT c.kind, '', c.jobs, gap_of_starts(l.kind_starts, l.kind_period, l.kind_burst), l.kind_burst
         FROM (SELECT kinds[tour_kinds[p]] AS kind, count(*) AS jobs FROM unnest(places) p WHERE p > 0 GROUP BY 1) c
@@ -525,6 +538,8 @@ CREATE OR REPLACE FUNCTION {schema}.waits_for(job_id bigint, OUT reason text, OU
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
 AS $venturi_waits_for$
 #variable_conflict use_variable
 DECLARE
@@ -561,8 +576,11 @@ BEGIN
     until  := free.free_at;
     IF reason IS NULL AND rule.ordered AND EXISTS (
         SELECT FROM generate_series(0, 2) p (priority)
-        JOIN live j ON j.state = -1 AND j.kind = job.kind AND j.priority = p.priority::smallint AND j.lane = lane
-          AND (j.created_at, j.id) < (job.created_at, job.id)) THEN
+        CROSS JOIN LATERAL (
+          SELECT j.created_at, j.id FROM live j
+          WHERE j.state = -1 AND j.kind = job.kind AND j.priority = p.priority::smallint AND j.lane = lane
+          ORDER BY j.kind, j.priority, j.lane, j.created_at, j.id LIMIT 1) j
+        WHERE (j.created_at, j.id) < (job.created_at, job.id)) THEN
       reason := 'earlier job';
     END IF;
   END IF;

@@ -18,15 +18,19 @@
 WITH RECURSIVE family (id) AS (
   SELECT i.id FROM unnest($1::bigint[]) i (id)
   UNION
-  SELECT c.id FROM family p JOIN {schema}.live l ON l.id = p.id JOIN {schema}.live c ON c.parent = l.id),
+  SELECT c.id FROM family p
+  CROSS JOIN LATERAL (SELECT l.id FROM {schema}.live l WHERE l.id = p.id OFFSET 0) l
+  CROSS JOIN LATERAL (SELECT c.id FROM {schema}.live c WHERE c.parent = l.id OFFSET 0) c),
 asked AS MATERIALIZED (SELECT f.id FROM family f ORDER BY f.id),
 held AS MATERIALIZED (
   SELECT l.id, l.state, CASE WHEN l.state = 1 AND l.lane > '' AND l.run_count > 0 THEN l.kind END AS held_up
   FROM asked a
-  JOIN {schema}.live l ON l.id = a.id AND CASE l.state WHEN 2 THEN $3::bool ELSE $2::bool END
-  FOR UPDATE OF l SKIP LOCKED),
+  CROSS JOIN LATERAL (
+    SELECT l.* FROM {schema}.live l
+    WHERE l.id = a.id AND CASE l.state WHEN 2 THEN $3::bool ELSE $2::bool END
+    FOR UPDATE SKIP LOCKED) l),
 gone AS (
-  DELETE FROM {schema}.live j USING held h WHERE h.state < 2 AND j.id = h.id
+  DELETE FROM {schema}.live j WHERE j.id = ANY (ARRAY(SELECT h.id FROM held h WHERE h.state < 2))
   RETURNING j.*, 5 AS status, 5 AS outcome, 0 AS failed, NULL::json AS new_carry, 'by ' || $4::text AS note, NULL::json AS attachment),
 stored AS (
   {finish}
@@ -38,8 +42,7 @@ entered AS (
   SELECT id, greatest(run_count, 0), 5 FROM gone WHERE id NOT IN (SELECT id FROM stored)),
 noted AS (
   UPDATE {schema}.live j SET cancel_requested_at = CASE j.state WHEN 2 THEN clock_timestamp() END
-  FROM held h
-  WHERE h.state = 2 AND j.id = h.id AND j.cancel_requested_at IS NULL
+  WHERE j.id = ANY (ARRAY(SELECT h.id FROM held h WHERE h.state = 2)) AND j.cancel_requested_at IS NULL
   RETURNING j.id, j.run_count),
 requested AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, note) SELECT n.id, n.run_count, 12, 'by ' || $4::text FROM noted n)
@@ -48,11 +51,11 @@ SELECT a.id AS job,
        WHEN h.state = 2 THEN 1
        WHEN l.id IS NOT NULL AND CASE l.state WHEN 2 THEN $3::bool ELSE $2::bool END THEN 4
        WHEN l.id IS NOT NULL THEN 5
-       WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id) THEN 2
+       WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) THEN 2
        ELSE 3 END::smallint AS answer,
   h.held_up
 FROM asked a
 LEFT JOIN held h ON h.id = a.id
-LEFT JOIN {schema}.live l ON l.id = a.id
+LEFT JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = a.id OFFSET 0) l ON true
 UNION ALL
 SELECT DISTINCT g.parent, 6::smallint, NULL FROM gone g WHERE g.parent NOT IN (SELECT a.id FROM asked a)

@@ -3,5 +3,8 @@
 -- Rows: id, run_count.  Locks: none.  Index: live_pkey.
 SELECT l.id, l.run_count
 FROM unnest($2::bigint[], $3::int[]) r (id, run_count)
-JOIN {schema}.live l ON l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+CROSS JOIN LATERAL (
+  SELECT l.* FROM {schema}.live l
+  WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+  OFFSET 0) l
 WHERE l.cancel_requested_at IS NOT NULL

@@ -19,5 +19,5 @@ WITH old AS MATERIALIZED (
 {deleted}
 SELECT s.status, (SELECT count(*) FROM gone g WHERE g.status = s.status) AS jobs,
   coalesce((SELECT max(g.id) FROM gone g HAVING count(*) >= $6::int),
-           (SELECT min(n.id) FROM {schema}.finished n WHERE n.id > $5::bigint)) AS next
+           (SELECT n.id FROM {schema}.finished n WHERE n.id > $5::bigint ORDER BY n.id LIMIT 1)) AS next
 FROM unnest($2::smallint[]) s (status)

@@ -7,5 +7,5 @@ WITH old AS MATERIALIZED (
   WHERE f.id BETWEEN $4::bigint AND $5::bigint AND f.kind = $1::text
     AND f.finished_at < now() - make_interval(secs => ($3::float8[])[array_position($2::smallint[], f.status)]))
 SELECT s.status, (SELECT count(*) FROM old o WHERE o.status = s.status) AS jobs,
-  (SELECT min(n.id) FROM {schema}.finished n WHERE n.id > $5::bigint) AS next
+  (SELECT n.id FROM {schema}.finished n WHERE n.id > $5::bigint ORDER BY n.id LIMIT 1) AS next
 FROM unnest($2::smallint[]) s (status)

@@ -16,8 +16,10 @@ idle AS (
   DELETE FROM {schema}.lane l
   WHERE l.ctid = ANY (ARRAY(
     SELECT e.ctid FROM {schema}.lane e
-    WHERE coalesce(e.next_start, '-infinity') < now() - interval '1 minute' AND (e.released_at IS NULL OR NOT EXISTS (
-      SELECT 1 FROM {schema}.finished f WHERE f.kind = e.kind AND f.lane = e.lane AND f.status = 4 AND f.lane > ''))
+    WHERE coalesce(e.next_start, '-infinity') < now() - interval '1 minute' AND (e.released_at IS NULL OR (
+      SELECT f.finished_at FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
+      WHERE f.kind = e.kind AND f.lane BETWEEN e.lane AND e.lane AND f.status = 4 AND f.lane > ''
+      ORDER BY f.lane DESC, f.finished_at DESC LIMIT 1) IS NULL)
     ORDER BY e.kind, e.lane
     LIMIT $2::int
     FOR UPDATE SKIP LOCKED))),

@@ -12,9 +12,9 @@ WITH given AS MATERIALIZED (
     g (kind, per_lane, in_all, lane_starts, lane_period, lane_burst, kind_starts, kind_period, kind_burst, ordered, stops)
   ORDER BY g.kind COLLATE "C"),
 removed AS (
-  DELETE FROM {schema}.limits l USING given g
-  WHERE l.kind = g.kind AND l.lane = '' AND l.declared AND coalesce(l.held_until <= now(), true)
-    AND coalesce(g.per_lane, g.in_all, g.lane_starts, g.kind_starts) IS NULL AND NOT g.ordered),
+  DELETE FROM {schema}.limits l
+  WHERE l.lane = '' AND l.declared AND coalesce(l.held_until <= now(), true) AND l.kind = ANY (ARRAY(
+    SELECT g.kind FROM given g WHERE coalesce(g.per_lane, g.in_all, g.lane_starts, g.kind_starts) IS NULL AND NOT g.ordered))),
 stored AS (
   INSERT INTO {schema}.limits AS l (kind, declared, per_lane, in_all, lane_starts, lane_period, lane_burst,
                                     kind_starts, kind_period, kind_burst, ordered, stops, held_until)

@@ -9,9 +9,11 @@ WITH given AS MATERIALIZED (
 held AS MATERIALIZED (
   SELECT s.name, s.kind <> g.kind AS is_other, g.revision, g.declared
   FROM given g
-  JOIN {schema}.schedule s ON s.name = g.name AND coalesce(s.declared, g.declared) = g.declared
-    AND coalesce(s.declared_at < now(), true) OR s.name = g.name AND s.kind <> g.kind AND coalesce(s.revision, 1) = g.revision
-  FOR NO KEY UPDATE OF s SKIP LOCKED),
+  CROSS JOIN LATERAL (
+    SELECT s.* FROM {schema}.schedule s
+    WHERE s.name = g.name AND (coalesce(s.declared, g.declared) = g.declared AND coalesce(s.declared_at < now(), true)
+      OR s.kind <> g.kind AND coalesce(s.revision, 1) = g.revision)
+    FOR NO KEY UPDATE SKIP LOCKED) s),
 touched AS (
   UPDATE {schema}.schedule s
   SET declared_at = CASE WHEN h.is_other THEN s.declared_at ELSE now() END,
@@ -19,10 +21,10 @@ touched AS (
       revision = CASE WHEN h.is_other THEN s.revision ELSE greatest(s.revision, h.revision) END,
       conflict_at = CASE WHEN h.is_other THEN now() ELSE s.conflict_at END
   FROM held h
-  WHERE s.name = h.name)
+  WHERE s.name = ANY (ARRAY[h.name]))
 SELECT s.name, s.kind, a.answer::smallint
 FROM given g
-JOIN {schema}.schedule s ON s.name = g.name
+CROSS JOIN LATERAL (SELECT s.* FROM {schema}.schedule s WHERE s.name = g.name OFFSET 0) s
 CROSS JOIN LATERAL (
   SELECT CASE WHEN s.conflict_at = now() THEN 1
               WHEN s.kind <> g.kind AND coalesce(s.revision, 1) <= g.revision THEN 2

@@ -10,8 +10,8 @@ WITH found AS (
   SELECT w.id, w.id AS place, $2::bigint AS room, f.status, f.note, f.attachment,
     coalesce(octet_length(f.note), 0) + coalesce(octet_length(f.attachment::text), 0) AS bytes
   FROM unnest($1::bigint[]) AS w (id)
-  LEFT JOIN {schema}.finished f ON f.id = w.id
-  WHERE NOT EXISTS (SELECT FROM {schema}.live l WHERE l.id = w.id)),
+  LEFT JOIN LATERAL (SELECT f.* FROM {schema}.finished f WHERE f.id = w.id OFFSET 0) f ON true
+  WHERE NOT EXISTS (SELECT FROM {schema}.live l WHERE l.id = w.id OFFSET 0)),
 {sized}
 SELECT s.id, s.status, s.has_room, CASE WHEN s.has_room THEN s.note END AS note,
   CASE WHEN s.has_room THEN s.attachment END AS attachment

@@ -39,7 +39,7 @@ WITH look AS MATERIALIZED (
      ORDER BY f.id DESC LIMIT $9::int)
     UNION ALL
     (SELECT f.id, 3, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note
-     FROM {schema}.finished f
+     FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
      WHERE $1::smallint[] && '{4,5}' AND NOT $1::smallint[] && '{3}' AND f.status > 3 AND f.id < $2::bigint
      ORDER BY f.id DESC LIMIT $9::int)) w),
 floor AS MATERIALIZED (
@@ -56,7 +56,7 @@ job AS MATERIALIZED (
     CASE WHEN $11::bool THEN j.payload END AS payload, CASE WHEN $11::bool THEN j.carry END AS carry,
     CASE WHEN $11::bool THEN j.attachment END AS attachment
   FROM page p
-  JOIN {schema}.jobs j ON j.id = p.id AND (j.finished_at IS NULL) = (p.part = 1)),
+  JOIN LATERAL (SELECT j.* FROM {schema}.jobs j WHERE j.id = p.id OFFSET 0) j ON (j.finished_at IS NULL) = (p.part = 1)),
 found AS (
   SELECT j.id, -j.id AS place, $12::bigint AS room, coalesce(octet_length(j.note), 0)
     + coalesce(octet_length(j.payload::text), 0) + coalesce(octet_length(j.carry::text), 0)

@@ -6,21 +6,22 @@
 -- Workers are notified with the commit.
 -- Rows: one per job: schedule text, id bigint, kind text. A pending job with the same dedup key stands for the new one.
 -- A schedule is left for later if another transaction holds its row or its dedup key.
--- Locks: FOR NO KEY UPDATE SKIP LOCKED in the order of the names; never waits.  Index: schedule_pkey; as enqueue_keyed.
+-- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.  Index: schedule_pkey; as enqueue_keyed.
 WITH held AS MATERIALIZED (
   SELECT s.*, g.following, g.trouble
   FROM unnest($1::text[], $2::timestamptz[], $3::timestamptz[], $4::timestamptz[], $5::text[])
     g (name, counts_from, next_at, following, trouble)
-  JOIN {schema}.schedule s ON s.name = g.name AND s.counts_from = g.counts_from AND s.next_at IS NOT DISTINCT FROM g.next_at
-    AND s.paused_at IS NULL
-  ORDER BY s.name
-  FOR NO KEY UPDATE OF s SKIP LOCKED),
+  CROSS JOIN LATERAL (
+    SELECT s.* FROM {schema}.schedule s
+    WHERE s.name = g.name AND s.counts_from = g.counts_from AND s.next_at IS NOT DISTINCT FROM g.next_at
+      AND num_nulls(s.paused_at) = 1
+    FOR NO KEY UPDATE SKIP LOCKED) s),
 -- A part of its own, so that the function is called only for jobs that are wanted.
 wanted AS MATERIALIZED (
   SELECT h.*, t.at
   FROM held h
   JOIN unnest($6::text[], $7::timestamptz[]) t (name, at) ON t.name = h.name
-  WHERE h.overlap OR NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = h.last_job)
+  WHERE h.overlap OR NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = h.last_job OFFSET 0)
   ORDER BY t.at),
 stored AS MATERIALIZED (
   SELECT w.name, w.kind, w.at, e.id, e.answer
@@ -34,7 +35,7 @@ moved AS (
       last_at = coalesce(n.at, s.last_at), last_job = coalesce(n.id, s.last_job)
   FROM held h
   LEFT JOIN LATERAL (SELECT j.at, j.id FROM stored j WHERE j.name = h.name ORDER BY j.at DESC LIMIT 1) n ON true
-  WHERE s.name = h.name AND NOT EXISTS (SELECT 1 FROM stored b WHERE b.name = h.name AND b.answer = 'busy'))
+  WHERE s.name = ANY (ARRAY[h.name]) AND NOT EXISTS (SELECT 1 FROM stored b WHERE b.name = h.name AND b.answer = 'busy'))
 SELECT j.name AS schedule, j.id, j.kind
 FROM stored j
 WHERE j.answer <> 'busy'

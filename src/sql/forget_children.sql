@@ -4,7 +4,11 @@
 WITH RECURSIVE family (id) AS (
   SELECT i.id FROM unnest($1::bigint[]) i (id)
   UNION
-  SELECT c.id FROM family p JOIN {schema}.finished c ON c.parent = p.id AND c.status = 3),
-old AS MATERIALIZED (SELECT f.id FROM {schema}.finished f JOIN family m ON m.id = f.id ORDER BY f.id FOR UPDATE OF f SKIP LOCKED),
+  SELECT c.id FROM family p
+  CROSS JOIN LATERAL (
+    SELECT c.id FROM {schema}.finished c, generate_series(1, (SELECT 1)) in_order
+    WHERE c.parent BETWEEN p.id AND p.id AND c.status + 0 = 3
+    ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c),
+old AS MATERIALIZED (SELECT f.id FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT m.id FROM family m)) FOR UPDATE SKIP LOCKED),
 {deleted}
 SELECT FROM gone WHERE false

@@ -8,6 +8,6 @@ FROM (
   SELECT f.id, CASE WHEN f.dedup_key IS NULL THEN true
                     ELSE pg_try_advisory_xact_lock(hashtextextended(
                       format('venturi %s %s %s', (parse_ident(E'{schema_in_text}'))[1], f.kind, f.dedup_key), 0)) END AS locked
-  FROM unnest($1::bigint[]) i (id)
-  JOIN {schema}.finished f ON f.id = i.id
+  FROM {schema}.finished f
+  WHERE f.id = ANY ($1::bigint[])
   OFFSET 0) k

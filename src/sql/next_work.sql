@@ -29,8 +29,8 @@ SELECT EXISTS (
            {closed_kinds})) AS ready,
        EXISTS (
          SELECT 1 FROM unnest($1::text[]) k (kind)
-         WHERE EXISTS (SELECT 1 FROM {schema}.live w WHERE w.state = -1 AND w.kind = k.kind)
-           OR EXISTS (SELECT 1 FROM {schema}.kind_state p WHERE p.kind = k.kind AND p.needs = 1)) AS lanes,
+         WHERE EXISTS (SELECT 1 FROM {schema}.live w WHERE w.state = -1 AND w.kind = k.kind OFFSET 0)
+           OR EXISTS (SELECT 1 FROM {schema}.kind_state p WHERE p.kind = k.kind AND p.needs = 1 OFFSET 0)) AS lanes,
        EXISTS (
          SELECT 1 FROM unnest($1::text[]) k (kind)
          CROSS JOIN LATERAL (

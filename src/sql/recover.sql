@@ -17,11 +17,13 @@ WITH held AS MATERIALIZED (
          format('lease expired at %s, held by %s',
                 to_char(l.claim_expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'), l.claimed_by) AS note
   FROM unnest($1::bigint[], $2::int[], $3::text[], $4::bool[], $5::float8[]) v (id, run_count, claimed_by, dead, delay)
-  JOIN {schema}.live l ON l.id = v.id AND l.run_count = v.run_count AND l.claimed_by = v.claimed_by
-    AND l.state + 0 = 2 AND l.claim_expires_at < now()
-  FOR UPDATE OF l SKIP LOCKED),
+  CROSS JOIN LATERAL (
+    SELECT l.* FROM {schema}.live l
+    WHERE l.id = v.id AND l.run_count = v.run_count AND l.claimed_by = v.claimed_by
+      AND l.state + 0 = 2 AND l.claim_expires_at < now()
+    FOR UPDATE SKIP LOCKED) l),
 gone AS (
-  DELETE FROM {schema}.live j USING held h WHERE h.status IS NOT NULL AND j.id = h.id
+  DELETE FROM {schema}.live j USING held h WHERE h.status IS NOT NULL AND j.id = ANY (ARRAY[h.id])
   RETURNING j.*, h.status, 9 AS outcome, 1 AS failed, NULL::json AS new_carry, h.note, NULL::json AS attachment, h.delay),
 stored AS (
   {finish}
@@ -37,7 +39,7 @@ back AS (
     claimed_by       = NULL,
     claim_expires_at = NULL
   FROM held h
-  WHERE h.status IS NULL AND j.id = h.id
+  WHERE h.status IS NULL AND j.id = ANY (ARRAY[h.id])
   RETURNING j.id, j.kind, j.run_count, j.lane, h.claimed_by, h.delay, h.note),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note)

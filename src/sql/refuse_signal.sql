@@ -9,8 +9,8 @@ WITH held AS MATERIALIZED (
   WHERE l.id = $2::bigint AND l.run_count = $3::int AND l.claimed_by = $1::text AND l.state + 0 = 2
   FOR KEY SHARE OF l),
 gone AS (
-  DELETE FROM {schema}.journal s USING held h
-  WHERE s.job_id = h.id AND s.note = $4::text AND s.event = 14 AND s.attachment IS NOT NULL
+  DELETE FROM {schema}.journal s
+  WHERE s.job_id = (SELECT h.id FROM held h) AND s.note = $4::text AND s.event > 12 AND s.event + 0 = 14 AND s.attachment IS NOT NULL
   RETURNING s.*),
 kept AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, at, note, attachment)

@@ -7,9 +7,11 @@
 WITH held AS MATERIALIZED (
   SELECT l.id, r.lease
   FROM unnest($2::bigint[], $3::int[], $4::float8[]) r (id, run_count, lease)
-  JOIN {schema}.live l ON l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
-  FOR NO KEY UPDATE OF l SKIP LOCKED)
+  CROSS JOIN LATERAL (
+    SELECT l.* FROM {schema}.live l
+    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+    FOR NO KEY UPDATE SKIP LOCKED) l)
 UPDATE {schema}.live j SET claim_expires_at = clock_timestamp() + make_interval(secs => h.lease)
 FROM held h
-WHERE j.id = h.id
+WHERE j.id = ANY (ARRAY[h.id])
 RETURNING j.id, j.run_count, j.cancel_requested_at IS NOT NULL AS cancel_requested, now() AS at

@@ -13,10 +13,12 @@ WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id
 held AS MATERIALIZED (
   SELECT f.id, f.kind, f.dedup_key
   FROM asked a
-  JOIN {schema}.finished f ON f.id = a.id AND f.status = ANY ($2::smallint[])
-    AND f.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
-  WHERE NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = f.id)
-  FOR UPDATE OF f SKIP LOCKED),
+  CROSS JOIN LATERAL (
+    SELECT f.* FROM {schema}.finished f
+    WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[])
+      AND a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
+      AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = f.id OFFSET 0)
+    FOR UPDATE SKIP LOCKED) f),
 fit AS MATERIALIZED (
   SELECT h.id, CASE WHEN h.dedup_key IS NOT NULL THEN coalesce(
     (SELECT l.id FROM {schema}.live l
@@ -25,14 +27,14 @@ fit AS MATERIALIZED (
     min(h.id) OVER (PARTITION BY h.kind, h.dedup_key)) ELSE h.id END AS heir
   FROM held h),
 gone AS (
-  DELETE FROM {schema}.finished f USING fit h WHERE h.heir = h.id AND f.id = h.id RETURNING f.*),
+  DELETE FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id)) RETURNING f.*),
 back AS (
   INSERT INTO {schema}.live (id, created_at, visible_at, state, run_count, priority, carry, {kept_columns})
   SELECT id, created_at, clock_timestamp(), {ready}, run_count, priority, CASE WHEN status > 3 THEN carry END, {kept_columns}
   FROM gone),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
-  DELETE FROM {schema}.journal e USING gone g WHERE g.status = 3 AND e.job_id = g.id AND e.event > 12),
+  DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3)) AND e.event > 12),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, note, attachment)
   SELECT g.id, g.run_count, e.event, e.at, e.claimed_by, e.note, e.attachment
@@ -48,9 +50,9 @@ SELECT a.id AS job, f.kind,
        WHEN h.heir IS NOT NULL THEN 3
        WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) THEN 4
        WHEN f.id IS NOT NULL THEN 5
-       WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id) THEN 1
+       WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id OFFSET 0) THEN 1
        ELSE 2 END::smallint AS answer,
   h.heir AS other
 FROM asked a
 LEFT JOIN fit h ON h.id = a.id
-LEFT JOIN {schema}.finished f ON f.id = a.id
+LEFT JOIN LATERAL (SELECT f.* FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) f ON true

@@ -10,19 +10,20 @@ WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id
 held AS MATERIALIZED (
   SELECT l.id
   FROM asked a
-  JOIN {schema}.live l ON l.id = a.id AND l.state + 0 = 1
-  FOR NO KEY UPDATE OF l SKIP LOCKED),
+  CROSS JOIN LATERAL (
+    SELECT l.* FROM {schema}.live l
+    WHERE l.id = a.id AND l.state + 0 = 1
+    FOR NO KEY UPDATE SKIP LOCKED) l),
 woken AS (
   UPDATE {schema}.live j SET state = {ready}, visible_at = least(j.visible_at, now())
-  FROM held h
-  WHERE j.id = h.id)
+  WHERE j.id = ANY (ARRAY(SELECT h.id FROM held h)))
 SELECT a.id AS job, l.kind,
   CASE WHEN h.id IS NOT NULL THEN 0
        WHEN l.state < 1 THEN 1
        WHEN l.state = 2 THEN 2
        WHEN l.state = 1 THEN 5
-       WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id) THEN 3
+       WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) THEN 3
        ELSE 4 END::smallint AS answer
 FROM asked a
 LEFT JOIN held h ON h.id = a.id
-LEFT JOIN {schema}.live l ON l.id = a.id
+LEFT JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = a.id OFFSET 0) l ON true

@@ -13,5 +13,5 @@ stored AS MATERIALIZED (
     NULL, NULL, $2::timestamptz, h.lane) e)
 UPDATE {schema}.schedule s SET last_at = coalesce($2::timestamptz, now()), last_job = n.id
 FROM stored n
-WHERE s.name = n.name
+WHERE s.name = $1::text
 RETURNING n.id

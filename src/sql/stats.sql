@@ -31,7 +31,9 @@ FROM (
   UNION ALL
   SELECT f.kind, 0, 0, 0, 0, count(*), NULL, false
   FROM unnest('{3,4,5}'::smallint[]) e (status)
-  JOIN {schema}.finished f ON f.status = e.status AND f.finished_at > now() - interval '1 minute' GROUP BY f.kind
+  CROSS JOIN LATERAL (
+    SELECT f.kind FROM {schema}.finished f WHERE f.status = e.status AND f.finished_at > now() - interval '1 minute' OFFSET 0) f
+  GROUP BY f.kind
   UNION ALL
   SELECT p.kind, 0, 0, 0, 0, 0, NULL, true FROM {schema}.kind_state p
   WHERE p.kind > '' AND p.paused_at IS NOT NULL

@@ -13,8 +13,10 @@ WITH asked AS MATERIALIZED (
 held AS MATERIALIZED (
   SELECT a.*
   FROM asked a
-  JOIN {schema}.live l ON l.id = a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = 2
-  FOR KEY SHARE OF l),
+  CROSS JOIN LATERAL (
+    SELECT l.* FROM {schema}.live l
+    WHERE l.id = a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = 2
+    FOR KEY SHARE) l),
 stored AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment)
   SELECT h.id, h.run, CASE WHEN h.result IS NULL THEN 14 ELSE 13 END, h.name, h.result FROM held h ORDER BY h.id, h.name
@@ -25,5 +27,8 @@ SELECT CASE WHEN EXISTS (SELECT 1 FROM stored s WHERE s.job_id = a.id AND s.note
             WHEN e.id IS NOT NULL THEN 1
             ELSE 3 END::smallint AS answer, e.attachment AS result
 FROM asked a
-LEFT JOIN {schema}.journal e ON e.job_id = a.id AND e.note = a.name AND e.event > 12 AND (e.event = 14) = (a.result IS NULL)
+LEFT JOIN LATERAL (
+  SELECT e.* FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+  WHERE e.job_id = a.id AND e.note BETWEEN a.name AND a.name AND e.event > 12 AND (e.event = 14) = (a.result IS NULL)
+  ORDER BY e.note LIMIT 1) e ON true
 ORDER BY a.nth

@@ -34,6 +34,7 @@ mod repeating;
 mod rights;
 mod scheduling;
 mod settling;
+mod statistics;
 mod storm;
 mod texts;
 mod trace;

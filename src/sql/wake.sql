@@ -8,29 +8,39 @@
 WITH asked AS MATERIALIZED (
   SELECT unnest($1::bigint[]) AS id
   UNION
-  SELECT s.job_id FROM {schema}.journal s
-  WHERE $2::float8 > 0 AND s.event = 14 AND s.at > now() - make_interval(secs => $2::float8)
+  (SELECT s.job_id FROM {schema}.journal s, generate_series(1, (SELECT 1)) in_order
+   WHERE $2::float8 > 0 AND s.event = 14 AND s.at > now() - make_interval(secs => $2::float8)
+   ORDER BY s.at LIMIT (SELECT NULL::int))
   UNION
-  SELECT f.parent FROM {schema}.finished f
-  WHERE $2::float8 > 0 AND f.parent IS NOT NULL AND f.finished_at > now() - make_interval(secs => $2::float8)),
-held AS MATERIALIZED (
-  SELECT l.id
+  (SELECT f.parent FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
+   WHERE $2::float8 > 0 AND f.parent IS NOT NULL AND f.finished_at > now() - make_interval(secs => $2::float8)
+   ORDER BY f.finished_at LIMIT (SELECT NULL::int))),
+due AS MATERIALIZED (
+  SELECT l.id, l.run_count
   FROM asked a
-  JOIN {schema}.live l ON l.id = a.id AND l.state + 0 = 1
-  JOIN {schema}.journal p ON p.job_id = l.id AND p.run_no = l.run_count AND p.claimed_by IS NOT NULL AND p.event = 7
-  JOIN {schema}.journal s ON s.job_id = l.id AND s.event > 13 AND s.note = substr(p.note, strpos(p.note, ': ') + 2)
+  CROSS JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = a.id AND l.state + 0 = 1 OFFSET 0) l
+  CROSS JOIN LATERAL (
+    SELECT p.note FROM {schema}.journal p
+    WHERE p.job_id = l.id AND p.run_no = l.run_count AND p.claimed_by IS NOT NULL AND p.event = 7 OFFSET 0) p
+  CROSS JOIN LATERAL (
+    SELECT s.* FROM {schema}.journal s
+    WHERE s.job_id = l.id AND s.event > 13 AND s.note = substr(p.note, strpos(p.note, ': ') + 2) OFFSET 0) s
   WHERE CASE s.event
     WHEN 14 THEN p.note LIKE 'waits for signal: %'
-    WHEN 15 THEN p.note LIKE 'waits for children%' AND NOT EXISTS (
-        SELECT 1 FROM {schema}.live c
-        WHERE c.parent = l.id AND c.id BETWEEN (s.attachment ->> 0)::bigint AND (s.attachment ->> 1)::bigint OFFSET 0)
-      OR p.note LIKE 'waits for children or a dead one: %' AND EXISTS (
-        SELECT 1 FROM {schema}.finished d
-        WHERE d.parent = l.id AND d.id BETWEEN (s.attachment ->> 0)::bigint AND (s.attachment ->> 1)::bigint AND d.status = 4 OFFSET 0)
+    WHEN 15 THEN p.note LIKE 'waits for children%' AND (
+        SELECT c.id FROM {schema}.live c, generate_series(1, (SELECT 1)) in_order
+        WHERE c.parent BETWEEN l.id AND l.id AND c.id BETWEEN (s.attachment ->> 0)::bigint AND (s.attachment ->> 1)::bigint
+        ORDER BY c.parent, c.id LIMIT 1) IS NULL
+      OR p.note LIKE 'waits for children or a dead one: %' AND (
+        SELECT d.id FROM {schema}.finished d, generate_series(1, (SELECT 1)) in_order
+        WHERE d.parent BETWEEN l.id AND l.id AND d.id BETWEEN (s.attachment ->> 0)::bigint AND (s.attachment ->> 1)::bigint
+          AND d.status + 0 = 4
+        ORDER BY d.parent, d.id LIMIT 1) IS NOT NULL
     END
-  ORDER BY l.id
-  FOR NO KEY UPDATE OF l)
+  ORDER BY l.id)
 UPDATE {schema}.live j SET state = {ready}, visible_at = now()
-FROM held h
-WHERE j.id = h.id AND j.state + 0 = 1
+WHERE j.id = ANY (ARRAY(
+  SELECT l.id FROM due d
+  CROSS JOIN LATERAL (
+    SELECT l.id FROM {schema}.live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = 1 FOR NO KEY UPDATE) l))
 RETURNING j.id AS job, j.kind

@@ -10,26 +10,28 @@
 --   more bool    some jobs did not fit
 -- Locks: none.  Index: live_children, finished_children, finished_pkey.
 WITH open AS MATERIALIZED (
-  SELECT EXISTS (
-    SELECT 1 FROM "venturi".live l WHERE l.parent = $1::bigint AND l.id BETWEEN $2::bigint AND $3::bigint OFFSET 0) AS waits),
+  SELECT (
+    SELECT l.id FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
+    WHERE l.parent BETWEEN $1::bigint AND $1::bigint AND l.id BETWEEN $2::bigint AND $3::bigint
+    ORDER BY l.parent, l.id LIMIT 1) IS NOT NULL AS waits),
 family AS MATERIALIZED (
-  SELECT o.waits, o.waits AND EXISTS (
-    SELECT 1 FROM "venturi".finished f
-    WHERE f.parent = $1::bigint AND f.id BETWEEN $2::bigint AND $3::bigint AND f.status = 4 OFFSET 0) AS dead
+  SELECT o.waits, o.waits AND (
+    SELECT f.id FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
+    WHERE f.parent BETWEEN $1::bigint AND $1::bigint AND f.id BETWEEN $2::bigint AND $3::bigint AND f.status + 0 = 4
+    ORDER BY f.parent, f.id LIMIT 1) IS NOT NULL AS dead
   FROM open o),
 ended AS MATERIALIZED (
-  SELECT f.id
-  FROM "venturi".finished f
-  WHERE f.parent = $1::bigint AND f.id BETWEEN $2::bigint AND $3::bigint AND f.id > $4::bigint AND NOT (SELECT waits FROM open)
-  ORDER BY f.parent, f.id
-  LIMIT 1000),
+  SELECT f.id FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
+  WHERE f.parent BETWEEN $1::bigint AND $1::bigint AND f.id BETWEEN $2::bigint AND $3::bigint AND f.id > $4::bigint
+    AND NOT (SELECT waits FROM open)
+  ORDER BY f.parent, f.id LIMIT (SELECT 1000)),
 found AS (
   SELECT j.id AS place, $5::bigint AS room, coalesce(octet_length(j.note), 0) + coalesce(octet_length(j.attachment::text), 0) AS bytes,
     j.id, j.kind, j.priority, j.status, j.created_at, j.visible_at, j.claim_expires_at, j.cancel_requested_at, j.finished_at,
     j.claimed_by, j.run_count, j.failure_count, j.dedup_key, j.outcome, j.note, j.trace, j.start_by, j.claimed_at, j.lane,
     j.waits_for, j.waits_until, NULL::json AS payload, NULL::json AS carry, j.attachment
   FROM ended e
-  JOIN "venturi".jobs j ON j.id = e.id AND j.finished_at IS NOT NULL),
+  JOIN LATERAL (SELECT j.* FROM "venturi".jobs j WHERE j.id = e.id OFFSET 0) j ON j.finished_at IS NOT NULL),
 -- Says which rows of `found` fit into an answer of `room` bytes. The first one always does. `bytes` is what a row takes; NULL
 -- means that it always fits. `place` is its place in the order.
 sized AS (
@@ -38,7 +40,7 @@ sized AS (
   WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
 SELECT s.*, o.waits, o.dead,
   CASE WHEN o.dead AND $6::bool THEN ARRAY(
-    SELECT l.id FROM "venturi".live l WHERE l.parent = $1::bigint AND l.id BETWEEN $2::bigint AND $3::bigint) END AS rest,
+    SELECT l.id FROM "venturi".live l WHERE l.parent = $1::bigint AND l.id + 0 BETWEEN $2::bigint AND $3::bigint) END AS rest,
   (SELECT coalesce(NOT bool_and(a.has_room), false) OR count(*) >= 1000 FROM sized a) AS more
 FROM family o
 LEFT JOIN sized s ON s.has_room

@@ -16,9 +16,9 @@ WITH old AS MATERIALIZED (
   LIMIT $4::int
   FOR UPDATE SKIP LOCKED),
 gone AS (
-  DELETE FROM "venturi".finished f USING old o WHERE f.id = o.id RETURNING f.id, f.status, f.finished_at),
+  DELETE FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT o.id FROM old o)) RETURNING f.id, f.status, f.finished_at),
 bodies AS (
-  DELETE FROM "venturi".payload p USING gone g WHERE p.job_id = g.id),
+  DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT g.id FROM gone g))),
 entries AS (
-  DELETE FROM "venturi".journal e USING gone g WHERE e.job_id = g.id)
+  DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g)))
 SELECT count(*) AS deleted, extract(epoch FROM max(g.finished_at))::float8 AS reached FROM gone g

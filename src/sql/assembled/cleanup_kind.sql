@@ -17,12 +17,12 @@ WITH old AS MATERIALIZED (
   LIMIT $6::int
   FOR UPDATE SKIP LOCKED),
 gone AS (
-  DELETE FROM "venturi".finished f USING old o WHERE f.id = o.id RETURNING f.id, f.status, f.finished_at),
+  DELETE FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT o.id FROM old o)) RETURNING f.id, f.status, f.finished_at),
 bodies AS (
-  DELETE FROM "venturi".payload p USING gone g WHERE p.job_id = g.id),
+  DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT g.id FROM gone g))),
 entries AS (
-  DELETE FROM "venturi".journal e USING gone g WHERE e.job_id = g.id)
+  DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g)))
 SELECT s.status, (SELECT count(*) FROM gone g WHERE g.status = s.status) AS jobs,
   coalesce((SELECT max(g.id) FROM gone g HAVING count(*) >= $6::int),
-           (SELECT min(n.id) FROM "venturi".finished n WHERE n.id > $5::bigint)) AS next
+           (SELECT n.id FROM "venturi".finished n WHERE n.id > $5::bigint ORDER BY n.id LIMIT 1)) AS next
 FROM unnest($2::smallint[]) s (status)

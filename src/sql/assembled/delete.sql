@@ -10,22 +10,24 @@ WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id
 old AS MATERIALIZED (
   SELECT f.id
   FROM asked a
-  JOIN "venturi".finished f ON f.id = a.id AND f.status = ANY ($2::smallint[])
-  WHERE NOT EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = f.id)
-  FOR UPDATE OF f SKIP LOCKED),
+  CROSS JOIN LATERAL (
+    SELECT f.* FROM "venturi".finished f
+    WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[])
+      AND NOT EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = f.id OFFSET 0)
+    FOR UPDATE SKIP LOCKED) f),
 gone AS (
-  DELETE FROM "venturi".finished f USING old o WHERE f.id = o.id RETURNING f.id, f.status, f.finished_at),
+  DELETE FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT o.id FROM old o)) RETURNING f.id, f.status, f.finished_at),
 bodies AS (
-  DELETE FROM "venturi".payload p USING gone g WHERE p.job_id = g.id),
+  DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT g.id FROM gone g))),
 entries AS (
-  DELETE FROM "venturi".journal e USING gone g WHERE e.job_id = g.id)
+  DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g)))
 SELECT a.id AS job,
   CASE WHEN g.id IS NOT NULL THEN 0
-       WHEN EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = a.id) THEN 1
+       WHEN EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = a.id OFFSET 0) THEN 1
        WHEN f.id IS NULL THEN 2
        WHEN f.status = ANY ($2::smallint[]) THEN 3
        ELSE 4 END::smallint AS answer,
   CASE WHEN g.status = 4 AND f.lane > '' THEN f.kind END AS held_up
 FROM asked a
 LEFT JOIN gone g ON g.id = a.id
-LEFT JOIN "venturi".finished f ON f.id = a.id
+LEFT JOIN LATERAL (SELECT f.* FROM "venturi".finished f WHERE f.id = a.id OFFSET 0) f ON true

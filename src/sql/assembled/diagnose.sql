@@ -54,7 +54,7 @@ SELECT now() AS at,
       AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = k.kind AND s.paused_at IS NOT NULL)
       AND NOT EXISTS (SELECT FROM "venturi".live h WHERE h.state = 2 AND h.kind = k.kind AND h.claim_expires_at >= now())
       AND NOT EXISTS (SELECT FROM "venturi".live b
-        WHERE b.state = 1 AND b.kind = k.kind AND b.claimed_at > now() - interval '10 minutes')
+        WHERE b.state = 1 AND b.kind = k.kind AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
       AND NOT EXISTS (SELECT FROM "venturi".throughput t WHERE t.minute > now() - interval '10 minutes' AND t.kind = k.kind)
     ORDER BY k.kind) AS unserved,
   ARRAY(SELECT s.kind || s.remark FROM (
@@ -107,14 +107,15 @@ SELECT now() AS at,
     WHERE w.since < now() - interval '10 minutes'
       AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = w.kind AND s.paused_at IS NOT NULL)
       AND NOT EXISTS (SELECT FROM "venturi".live b
-        WHERE b.state > 0 AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane AND b.claimed_at > now() - interval '10 minutes')
+        WHERE b.state > 0 AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
       AND NOT EXISTS (SELECT FROM served_lanes s WHERE s.kind = w.kind AND s.lane = w.lane)
     ORDER BY w.since LIMIT 20) AS waiting_lanes,
   -- NULL means that it gave none since it was made or restarted. It is read later than the rows that this statement
   -- sees.
   coalesce(q.readable, false) AS sequence_readable,
   CASE WHEN q.readable THEN pg_catalog.pg_sequence_last_value(q.seqrelid) END AS sequence_last,
-  greatest((SELECT max(l.id) FROM "venturi".live l), (SELECT max(f.id) FROM "venturi".finished f)) AS highest,
+  greatest((SELECT l.id FROM "venturi".live l ORDER BY l.id DESC LIMIT 1),
+           (SELECT f.id FROM "venturi".finished f ORDER BY f.id DESC LIMIT 1)) AS highest,
   coalesce(e.readable, false) AS journal_readable,
   CASE WHEN e.readable THEN pg_catalog.pg_sequence_last_value(e.seqrelid) END AS journal_last,
   -- Only of the newest jobs, because there is no index for all.

@@ -10,8 +10,8 @@ WITH found AS (
   SELECT w.id, w.id AS place, $2::bigint AS room, f.status, f.note, f.attachment,
     coalesce(octet_length(f.note), 0) + coalesce(octet_length(f.attachment::text), 0) AS bytes
   FROM unnest($1::bigint[]) AS w (id)
-  LEFT JOIN "venturi".finished f ON f.id = w.id
-  WHERE NOT EXISTS (SELECT FROM "venturi".live l WHERE l.id = w.id)),
+  LEFT JOIN LATERAL (SELECT f.* FROM "venturi".finished f WHERE f.id = w.id OFFSET 0) f ON true
+  WHERE NOT EXISTS (SELECT FROM "venturi".live l WHERE l.id = w.id OFFSET 0)),
 -- Says which rows of `found` fit into an answer of `room` bytes. The first one always does. `bytes` is what a row takes; NULL
 -- means that it always fits. `place` is its place in the order.
 sized AS (

@@ -14,13 +14,15 @@ done AS (
     ARRAY(
       SELECT l.ctid
       FROM unnest($12::bigint[], $13::int[]) r (id, run_count)
-      JOIN "venturi".live l ON l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
-      FOR UPDATE OF l SKIP LOCKED))
+      CROSS JOIN LATERAL (
+        SELECT l.ctid FROM "venturi".live l
+        WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+        FOR UPDATE SKIP LOCKED) l))
   RETURNING j.id, j.run_count, j.payload IS NULL AS apart),
 bodies AS (
-  DELETE FROM "venturi".payload p USING done d WHERE d.apart AND p.job_id = d.id),
+  DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT d.id FROM done d WHERE d.apart))),
 entries AS (
-  DELETE FROM "venturi".journal e USING done d WHERE e.job_id = d.id),
+  DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT d.id FROM done d))),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)

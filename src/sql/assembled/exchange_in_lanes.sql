@@ -17,8 +17,10 @@ gone AS (
     ARRAY(
       SELECT l.ctid
       FROM unnest($12::bigint[], $13::int[]) r (id, run_count)
-      JOIN "venturi".live l ON l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
-      FOR UPDATE OF l SKIP LOCKED))
+      CROSS JOIN LATERAL (
+        SELECT l.ctid FROM "venturi".live l
+        WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+        FOR UPDATE SKIP LOCKED) l))
   RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, carry, kind, dedup_key, payload, trace, lane, parent,
     array_position($14::bigint[], id) AS noted),
 -- Not parts/finish.sql: its care for rows that were written by hand costs the server 5 % more in each of these settlements.

@@ -4,12 +4,16 @@
 WITH RECURSIVE family (id) AS (
   SELECT i.id FROM unnest($1::bigint[]) i (id)
   UNION
-  SELECT c.id FROM family p JOIN "venturi".finished c ON c.parent = p.id AND c.status = 3),
-old AS MATERIALIZED (SELECT f.id FROM "venturi".finished f JOIN family m ON m.id = f.id ORDER BY f.id FOR UPDATE OF f SKIP LOCKED),
+  SELECT c.id FROM family p
+  CROSS JOIN LATERAL (
+    SELECT c.id FROM "venturi".finished c, generate_series(1, (SELECT 1)) in_order
+    WHERE c.parent BETWEEN p.id AND p.id AND c.status + 0 = 3
+    ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c),
+old AS MATERIALIZED (SELECT f.id FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT m.id FROM family m)) FOR UPDATE SKIP LOCKED),
 gone AS (
-  DELETE FROM "venturi".finished f USING old o WHERE f.id = o.id RETURNING f.id, f.status, f.finished_at),
+  DELETE FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT o.id FROM old o)) RETURNING f.id, f.status, f.finished_at),
 bodies AS (
-  DELETE FROM "venturi".payload p USING gone g WHERE p.job_id = g.id),
+  DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT g.id FROM gone g))),
 entries AS (
-  DELETE FROM "venturi".journal e USING gone g WHERE e.job_id = g.id)
+  DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g)))
 SELECT FROM gone WHERE false

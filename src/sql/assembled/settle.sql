@@ -29,8 +29,10 @@ held AS MATERIALIZED (
   SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted,
          CASE WHEN r.outcome > 3 AND l.cancel_requested_at IS NOT NULL THEN 5 ELSE r.outcome END AS event
   FROM result r
-  JOIN "venturi".live l ON l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
-  FOR UPDATE OF l SKIP LOCKED),
+  CROSS JOIN LATERAL (
+    SELECT l.ctid, l.* FROM "venturi".live l
+    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+    FOR UPDATE SKIP LOCKED) l),
 gone AS (
   DELETE FROM "venturi".live j USING held h WHERE h.event <= 5 AND j.ctid = h.tid
   RETURNING j.*, h.event AS status, h.event AS outcome, (h.event = 4)::int AS failed,
@@ -55,9 +57,9 @@ stored AS (
   ON CONFLICT DO NOTHING
   RETURNING id),
 bodies AS (
-  DELETE FROM "venturi".payload p USING gone g WHERE $9::bool AND g.status = 3 AND p.job_id = g.id),
+  DELETE FROM "venturi".payload p WHERE $9::bool AND p.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3))),
 entries AS (
-  DELETE FROM "venturi".journal e USING gone g WHERE $9::bool AND g.status = 3 AND e.job_id = g.id),
+  DELETE FROM "venturi".journal e WHERE $9::bool AND e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3))),
 back AS (
   UPDATE "venturi".live j SET
     state            = CASE WHEN h.event < 8 AND h.delay > 0 THEN 1 ELSE CASE WHEN lane > '' THEN -1 ELSE 0 END END,

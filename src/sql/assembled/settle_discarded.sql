@@ -14,11 +14,13 @@ done AS (
     ARRAY(
       SELECT l.ctid
       FROM unnest($2::bigint[], $3::int[]) r (id, run_count)
-      JOIN "venturi".live l ON l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
-      FOR UPDATE OF l SKIP LOCKED))
+      CROSS JOIN LATERAL (
+        SELECT l.ctid FROM "venturi".live l
+        WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+        FOR UPDATE SKIP LOCKED) l))
   RETURNING j.id, j.run_count, j.payload IS NULL AS apart),
 bodies AS (
-  DELETE FROM "venturi".payload p USING done d WHERE d.apart AND p.job_id = d.id),
+  DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT d.id FROM done d WHERE d.apart))),
 entries AS (
-  DELETE FROM "venturi".journal e USING done d WHERE e.job_id = d.id)
+  DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT d.id FROM done d)))
 SELECT array_agg(id) AS ids, array_agg(run_count) AS runs FROM done

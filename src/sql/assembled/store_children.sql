@@ -40,4 +40,7 @@ SELECT CASE WHEN s.job_id IS NOT NULL THEN 0 WHEN h.id IS NULL THEN 2 WHEN e.id 
 FROM (SELECT 1) one
 LEFT JOIN held h ON true
 LEFT JOIN stored s ON true
-LEFT JOIN "venturi".journal e ON e.job_id = $2::bigint AND e.note = $4::text AND e.event > 12 AND (e.event = 14) = false
+LEFT JOIN LATERAL (
+  SELECT e.* FROM "venturi".journal e
+  WHERE s.job_id IS NULL AND e.job_id = $2::bigint AND e.note = $4::text AND e.event > 12 AND (e.event = 14) = false
+  OFFSET 0) e ON true

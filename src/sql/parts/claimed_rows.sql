@@ -4,5 +4,7 @@
 ARRAY(
   SELECT l.ctid
   FROM unnest($2::bigint[], $3::int[]) r (id, run_count)
-  JOIN {schema}.live l ON l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
-  FOR UPDATE OF l SKIP LOCKED)
+  CROSS JOIN LATERAL (
+    SELECT l.ctid FROM {schema}.live l
+    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+    FOR UPDATE SKIP LOCKED) l)

@@ -1,6 +1,6 @@
 gone AS (
-  DELETE FROM {schema}.finished f USING old o WHERE f.id = o.id RETURNING f.id, f.status, f.finished_at),
+  DELETE FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT o.id FROM old o)) RETURNING f.id, f.status, f.finished_at),
 bodies AS (
-  DELETE FROM {schema}.payload p USING gone g WHERE p.job_id = g.id),
+  DELETE FROM {schema}.payload p WHERE p.job_id = ANY (ARRAY(SELECT g.id FROM gone g))),
 entries AS (
-  DELETE FROM {schema}.journal e USING gone g WHERE e.job_id = g.id)
+  DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g)))

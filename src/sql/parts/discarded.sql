@@ -5,6 +5,6 @@ done AS (
     {claimed_rows})
   RETURNING j.id, j.run_count, j.payload IS NULL AS apart),
 bodies AS (
-  DELETE FROM {schema}.payload p USING done d WHERE d.apart AND p.job_id = d.id),
+  DELETE FROM {schema}.payload p WHERE p.job_id = ANY (ARRAY(SELECT d.id FROM done d WHERE d.apart))),
 entries AS (
-  DELETE FROM {schema}.journal e USING done d WHERE e.job_id = d.id)
+  DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT d.id FROM done d)))

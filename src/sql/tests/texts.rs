@@ -14,7 +14,7 @@ use super::scheduling::{firing, schedule};
 use super::*;
 
 /// One statement per text at least, with rows in it.
-fn samples() -> Vec<Statement> {
+pub(super) fn samples() -> Vec<Statement> {
     let id = RunId { job: 1, run: 1 };
     let worker: Arc<str> = ME.into();
     vec![
@@ -167,7 +167,7 @@ fn inquiries() -> Vec<Statement> {
 }
 
 /// Those for a transaction of the application's.
-fn samples_inside() -> Vec<Statement> {
+pub(super) fn samples_inside() -> Vec<Statement> {
     let id = RunId { job: 1, run: 1 };
     let (note, attachment) = (Some("note".into()), Some(json("[1]")));
     vec![

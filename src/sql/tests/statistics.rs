@@ -1,0 +1,181 @@
+//! That no statement or function costs more because of what the planner believes about the tables.
+//!
+//! A healthy queue is almost empty when autovacuum looks at it. The planner then takes a scan of a whole index for as cheap as one
+//! probe, however much the table has grown since.
+
+use super::texts::{samples, samples_inside};
+use super::*;
+
+/// Rows that the samples have no reason to read: 2,000 or more in each index.
+const CROWD: &str = include_str!("statistics/crowd.sql");
+
+/// What the samples work on, in several variants.
+const SCENES: &str = include_str!("statistics/scenes.sql");
+
+const TABLES: [&str; 9] =
+    ["live", "finished", "journal", "payload", "once", "lane", "limits", "schedule", "throughput"];
+
+/// These read a whole index by design. The first limits of a kind mark its running jobs.
+const SURVEYS: [&str; 11] = [
+    "cleanup_once",
+    "declare_limits",
+    "set_limits",
+    "diagnose",
+    "lanes",
+    "list_limits",
+    "own_claims",
+    "schedules",
+    "stats",
+    "stats_up_to",
+    "workers",
+];
+
+/// What a statement has read of the schema's tables and indexes, also inside functions.
+#[derive(Debug, Default)]
+struct Cost {
+    buffers: i64,
+    /// The most rows of one table or index, and its name.
+    rows: (i64, String),
+}
+
+#[test]
+fn statements_are_cheap_on_tables_that_were_never_analysed() {
+    check(|_| {}, true);
+}
+
+#[test]
+fn statements_are_cheap_after_a_vacuum_has_seen_no_rows_in_many_pages() {
+    check(|db| drain(db, 0), true);
+}
+
+#[test]
+fn statements_are_cheap_after_a_vacuum_has_seen_four_rows_in_many_pages() {
+    check(|db| drain(db, 4), true);
+}
+
+#[test]
+fn statements_are_cheap_on_large_tables_that_were_analysed() {
+    check(|db| drain(db, i32::MAX), false);
+}
+
+#[test]
+fn statements_are_cheap_after_a_vacuum_has_seen_only_plain_jobs() {
+    let plain = "INSERT INTO {schema}.live (id, kind) SELECT -n, 'a' FROM generate_series(1, 5000) n; \
+         INSERT INTO {schema}.finished (id, kind, created_at, visible_at, finished_at, run_count, failure_count, priority, \
+           status, outcome, claimed_by) \
+         SELECT -n, 'a', now(), now(), '2020-01-01', 1, 0, 1, 3, 3, 'w' FROM generate_series(5001, 10000) n";
+    check(|db| [plain, "VACUUM ANALYZE"].into_iter().for_each(|sql| db.run(sql)), true);
+}
+
+/// Fills the tables, and lets a vacuum find this many rows in each.
+fn drain(db: &mut Db, left: i32) {
+    db.run(CROWD);
+    for table in TABLES {
+        let table = format!("{{schema}}.{table}");
+        db.run(&format!("DELETE FROM {table} WHERE ctid = ANY (ARRAY(SELECT ctid FROM {table} OFFSET {left}))"));
+        db.run(&format!("VACUUM (ANALYZE, TRUNCATE false) {table}"));
+    }
+}
+
+fn check(gather_statistics: impl Fn(&mut Db), grows: bool) {
+    // A server of its own, because the snapshots of other tests would keep the deleted rows.
+    let server = cluster::Cluster::start().unwrap();
+    let connect = |settings: &str| {
+        let mut client = Client::connect(&server.url(), NoTls).unwrap();
+        client.batch_execute(&format!("{settings} SET statement_timeout = 0")).unwrap();
+        client
+    };
+    let schema = schema_named("venturi");
+    let mut db = Db { client: connect(SESSION), texts: Texts::new(&schema), schema };
+    migrate(&mut db.client, &db.schema).unwrap();
+    TABLES.iter().for_each(|table| db.run(&format!("ALTER TABLE {{schema}}.{table} SET (autovacuum_enabled = off)")));
+    gather_statistics(&mut db);
+    // The plans of the first session are older than the rows. The last one is the application's, without our settings.
+    let mut sessions = [(SESSION, own()), (SESSION, own()), ("", of_application())]
+        .map(|(settings, statements)| Session { client: connect(settings), statements, prepared: BTreeMap::new() });
+    if grows {
+        sessions[0].costs(&db);
+        db.run(CROWD);
+    }
+    let mut costly = BTreeMap::new();
+    for (name, cost) in sessions.iter_mut().skip(usize::from(!grows)).flat_map(|session| session.costs(&db)) {
+        let (buffers, rows) = if SURVEYS.contains(&name) { (40_000, 40_000) } else { (1_500, 1_000) };
+        if cost.buffers > buffers || cost.rows.0 > rows {
+            costly.insert((name, cost.rows.1.clone()), format!("{name}: {cost:?}\n"));
+        }
+    }
+    assert!(costly.is_empty(), "\n{}", costly.into_values().collect::<String>());
+}
+
+/// A statement for each text, none of them for many jobs.
+fn own() -> Vec<Statement> {
+    let mut all = samples();
+    all.push(Cancel(Touch { ids: vec![1, 2], statuses: JobStatus::ALL.into(), patient: true, by: None }).into());
+    all.push(find(JobFilter::new(), &JobStatus::ALL).into());
+    all.push(find(JobFilter::new(), &[JobStatus::Dead]).into());
+    all.push(SettleAndClaim { settle: None, claim: Some(Claim { want: 1, ..in_lanes(ME, "w") }) }.into());
+    let rows = vec![bare(RunId { job: 1, run: 1 }, JournalEvent::Completed)];
+    let settle = Some(Settle { worker: ME.into(), rows, discard: true, brief: false });
+    all.push(SettleAndClaim { settle, claim: None }.into());
+    for statement in &mut all {
+        match statement {
+            Statement::Exchange(SettleAndClaim { claim: Some(claim), .. }) => claim.want = claim.want.min(6),
+            Statement::Find(find) => find.look = 20,
+            Statement::CleanupKind(CleanupKind(batch)) | Statement::CleanupKindCount(CleanupKindCount(batch)) => {
+                batch.first = 0;
+            }
+            _ => {}
+        }
+    }
+    all
+}
+
+fn of_application() -> Vec<Statement> {
+    let shared = samples().into_iter().filter(|it| matches!(it, Statement::StoreSteps(_) | Statement::Job(_)));
+    shared.chain(samples_inside()).collect()
+}
+
+struct Session {
+    client: Client,
+    statements: Vec<Statement>,
+    prepared: BTreeMap<&'static str, postgres::Statement>,
+}
+
+impl Session {
+    /// Runs each statement in each scene, and undoes it.
+    fn costs(&mut self, db: &Db) -> Vec<(&'static str, Cost)> {
+        let Self { client, statements, prepared } = self;
+        let counters = "SELECT c.relname::text, pg_stat_get_xact_blocks_fetched(c.oid), \
+             pg_stat_get_xact_tuples_returned(c.oid) FROM pg_class c \
+             WHERE c.oid >= 16384 AND c.relnamespace = 'venturi'::regnamespace ORDER BY c.oid";
+        let counters = client.prepare(counters).unwrap();
+        let mut costs = Vec::new();
+        let mut scenes = SCENES.split("\n\n");
+        let common = scenes.next().unwrap();
+        for scene in scenes {
+            client.batch_execute(&db.render(&format!("BEGIN; {common}\n{scene}\nSAVEPOINT scene"))).unwrap();
+            for statement in &*statements {
+                for Command { text, params, .. } in statement.commands().into_iter().filter(|it| it.data.is_none()) {
+                    let sql = prepared.entry(text.name).or_insert_with(|| client.prepare(db.texts.sql(text)).unwrap());
+                    let params: Vec<_> = params.iter().map(|param| param.as_sql()).collect();
+                    let before = client.query(&counters, &[]).unwrap();
+                    client.execute(&*sql, &params).unwrap_or_else(|error| panic!("{text:?}: {error:?}"));
+                    costs.push((text.name, Cost::between(&before, &client.query(&counters, &[]).unwrap())));
+                }
+                client.batch_execute("ROLLBACK TO scene").unwrap();
+            }
+            client.batch_execute("ROLLBACK").unwrap();
+        }
+        assert!(costs.iter().any(|(_, cost)| cost.buffers > 0 && cost.rows.0 > 0), "the server counts");
+        costs
+    }
+}
+
+impl Cost {
+    fn between(before: &[Row], after: &[Row]) -> Self {
+        before.iter().zip(after).fold(Self::default(), |cost, (before, after)| {
+            let growth = |column: usize| after.get::<_, i64>(column) - before.get::<_, i64>(column);
+            Self { buffers: cost.buffers + growth(1), rows: cost.rows.max((growth(2), after.get(0))) }
+        })
+    }
+}
