@@ -1,5 +1,4 @@
-//! Runs both front-ends behind PgBouncer in transaction mode. Without PgBouncer, the tests report that they were
-//! skipped.
+//! Runs both front-ends behind PgBouncer. One executor is enough, because all use the same driver.
 
 #[path = "suite/async_front.rs"]
 mod async_front;
@@ -34,7 +33,4 @@ mod threads {
 
 async_front::executors! {
     tokio: TokioThreads, Spawned, pooling!();
-    tokio_current: TokioCurrent, Inside, pooling!();
-    smol: Smol, Inside, pooling!();
-    bare: Bare, Inside, pooling!();
 }

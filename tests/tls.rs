@@ -1,4 +1,4 @@
-//! Tests encrypted connections on both front-ends and each executor.
+//! Tests encrypted connections on both front-ends. One executor is enough, because all use the same driver.
 
 #[path = "suite/async_front.rs"]
 mod async_front;
@@ -42,7 +42,4 @@ mod futures_only {
 
 async_front::executors! {
     tokio: TokioThreads, Spawned, encryption!();
-    tokio_current: TokioCurrent, Inside, encryption!();
-    smol: Smol, Inside, encryption!();
-    bare: Bare, Inside, encryption!();
 }

@@ -1,9 +1,11 @@
 //! Tests behind a pooler that lends connections for one transaction.
 
 use std::fs;
+use std::io::Write;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Once;
 use std::time::Duration;
 
 use postgres::{Client, NoTls};
@@ -27,10 +29,14 @@ struct Pooler {
 }
 
 impl Pooler {
-    /// Returns `None` if PgBouncer is not installed. The test is skipped then.
+    /// Returns `None` if PgBouncer is not installed. The test is skipped then, except in CI.
     fn start(extra: &str) -> Option<Self> {
         let Some(program) = installed() else {
-            eprintln!("SKIPPED: pgbouncer is not installed (Debian, Ubuntu: apt-get install pgbouncer)");
+            static SAID: Once = Once::new();
+            let why = "the tests behind a pooler need pgbouncer (Debian: apt-get install pgbouncer)";
+            assert!(std::env::var_os("CI").is_none(), "{why}");
+            // The harness would hide what `println!` writes, and may have begun a line.
+            SAID.call_once(|| writeln!(std::io::stdout(), "\nskipped: {why}").expect("an output"));
             return None;
         };
         // Another process may take a free port first, so try again.

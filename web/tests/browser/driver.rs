@@ -13,10 +13,11 @@ use serde_json::{Value, json};
 static BROWSER: LazyLock<Option<Mutex<Browser>>> = LazyLock::new(|| {
     let browser = Browser::start();
     if browser.is_none() {
-        // The test harness would hide what `eprintln!` writes.
-        let notice = "SKIPPED: the tests in a browser need chromium and chromedriver (Debian: apt-get install \
-                      chromium-headless-shell chromium-driver), on the PATH or in VENTURI_CHROMIUM and VENTURI_CHROMEDRIVER\n";
-        let _ = std::io::stderr().write_all(notice.as_bytes());
+        let why = "the tests in a browser need chromium and chromedriver (Debian: apt-get install \
+                   chromium-headless-shell chromium-driver), on the PATH or in VENTURI_CHROMIUM and VENTURI_CHROMEDRIVER";
+        assert!(std::env::var_os("CI").is_none(), "{why}");
+        // The harness would hide what `println!` writes, and may have begun a line.
+        writeln!(std::io::stdout(), "\nskipped: {why}").expect("an output");
     }
     browser.map(Mutex::new)
 });

@@ -1,4 +1,5 @@
-//! Uses the dashboard in a real browser. Run it with `scripts/with-server`. Without a browser, the tests are skipped.
+//! Uses the dashboard in a real browser. Run it with `scripts/with-server`. Without a browser, the tests are skipped,
+//! or fail if `CI` is set.
 #![expect(clippy::expect_used, clippy::indexing_slicing, reason = "what cannot be prepared fails the test")]
 
 mod driver;
