@@ -158,7 +158,10 @@ pub(crate) async fn change_limits(
         "reset" if site.queue.reset_limits(&form.kind, lane).await? => "changed",
         "reset" => "none",
         "set" => {
-            let set = async { Ok(site.queue.set_limits(&form.kind, lane, form.limits()?).await?) };
+            let set = async {
+                let limits = form.applied_to(&site.queue.limits().await?)?;
+                Ok(site.queue.set_limits(&form.kind, lane, limits).await?)
+            };
             set.await.map_err(|failure: Failure| failure.with(limits::form(&form)))?;
             "changed"
         }
@@ -222,7 +225,7 @@ pub(crate) async fn enqueue(
     let again = |failure: Failure| failure.with(enqueue::form(&form));
     let job = form.job().map_err(again)?;
     let stored = site.queue.enqueue_raw(job).await.map_err(|error| again(error.into()))?;
-    let done = if stored.effect == Effect::Inserted { "enqueued" } else { "merged" };
+    let done = if stored.effect == Effect::Inserted { "enqueued" } else { "kept" };
     site.note(&access, &format!("enqueued job {} of {:?} ({done})", stored.id, form.kind));
     Ok(Redirect::to(&format!("job?id={}&done={done}", stored.id)))
 }

@@ -315,3 +315,41 @@ async fn the_first_address_leads_to_the_overview_under_any_path() {
     let style = Request::get("/admin/queue/style.css").body(Body::empty()).expect("a request");
     assert_eq!(place.ask(style).await.status, StatusCode::OK);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_for_limits_keeps_what_it_did_not_show() {
+    let place = Place::new("unseen").await;
+    let store = async |kind, limits| place.queue.set_limits(kind, None, limits).await.expect("they make sense");
+    let set = async |kind: &str, lane: &str, typed: &[(&str, &str)]| {
+        let fields = [&[("what", "set"), ("kind", kind), ("lane", lane)], typed].concat();
+        assert_eq!(place.post("ada", "limits", &fields).await.to, "limits?done=changed");
+        let mut all = place.queue.limits().await.expect("a list").into_iter();
+        all.find(|it| it.kind == kind && it.lane.as_deref().unwrap_or_default() == lane).expect("limits").limits
+    };
+    let strict = || Limits::none().ordered().on_dead(venturi::OnDead::Stop);
+    store("pay", strict()).await;
+    assert_eq!(set("pay", "", &[("in_all", "40")]).await, strict().in_all(40));
+
+    // A lane has the limits that its kind gives it, and then its own.
+    store("sync", strict().per_lane(2)).await;
+    let slow = set("sync", "acme", &[("rate_per_lane", "5/1s")]).await;
+    assert!(slow.per_lane == Some(2) && slow.rate_per_lane.is_some(), "{slow}");
+    assert_eq!(set("sync", "acme", &[("per_lane", "3")]).await, slow.per_lane(3));
+
+    let shown = hidden(&place.get("ada", "limits?kind=pay").await.text, "shown").replace("&amp;", "&");
+    let unordered = [("shown", &*shown), ("in_all", "40")];
+    assert_eq!(set("sync", "", &unordered).await, strict().per_lane(2).in_all(40), "it has shown another kind");
+    store("pay", strict().per_lane(7).in_all(50)).await;
+    assert_eq!(set("pay", "", &unordered).await, Limits::none().per_lane(7).in_all(50), "these were set meanwhile");
+    assert_eq!(set("pay", "", &[("shown", &shown)]).await, Limits::none().per_lane(7), "a field was emptied");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_for_a_new_job_keeps_a_pending_job_with_the_same_key() {
+    let place = Place::new("same_key").await;
+    let new = |payload| [("kind", "pay"), ("payload", payload), ("key", "k")];
+    place.post("ada", "enqueue", &new("\"first payload\"")).await;
+    let second = place.post("ada", "enqueue", &new("null")).await;
+    let page = place.get("ada", &second.to).await.text;
+    assert!(page.contains("first payload") && page.contains("Nothing was stored"), "{page}");
+}

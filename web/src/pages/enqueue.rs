@@ -4,7 +4,7 @@ use axum::Extension;
 use axum::http::StatusCode;
 use maud::{Markup, html};
 use serde::Deserialize;
-use venturi::RawJob;
+use venturi::{OnDuplicate, RawJob};
 
 use super::{duration, priorities, priority};
 use crate::access::Access;
@@ -54,6 +54,7 @@ impl Fields {
         if !self.lane.is_empty() {
             job = job.lane(&self.lane)?;
         }
-        Ok(if self.key.is_empty() { job } else { job.dedup_key(self.key.as_str())? })
+        // The user has not seen the pending job that has this key, so it must not be replaced.
+        Ok(if self.key.is_empty() { job } else { job.dedup_key(self.key.as_str())?.on_duplicate(OnDuplicate::Keep) })
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::Extension;
 use axum::extract::{Query, State};
 use maud::{Markup, html};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use venturi::{LaneStats, Limits, LimitsInfo, OnDead};
 
 use super::jobs::Which;
@@ -77,8 +77,8 @@ fn table(access: &Access, all: &[LimitsInfo]) -> Markup {
     }
 }
 
-/// The form, as text. A field that was left empty means no limit.
-#[derive(Default, Deserialize)]
+/// The form, as text.
+#[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
 pub(crate) struct Fields {
     pub(crate) what: String,
@@ -90,6 +90,8 @@ pub(crate) struct Fields {
     rate_in_all: String,
     ordered: Option<String>,
     stops: Option<String>,
+    /// The other fields before the user changed them, as a query string.
+    shown: String,
 }
 
 impl Fields {
@@ -99,11 +101,11 @@ impl Fields {
             value.map(|it| it.to_string()).unwrap_or_default()
         }
         let (kind, lane) = (text(asked.kind.as_ref()), text(asked.lane.as_ref()));
-        let now = all.iter().find(|it| it.kind == kind && it.lane.as_deref().unwrap_or_default() == lane);
-        let now = now.map_or_else(Limits::none, |it| it.limits.clone());
+        let now = current(all, &kind, &lane);
         let yes = |is_set: bool| is_set.then(|| "yes".to_owned());
-        Self {
+        let fields = Self {
             what: String::new(),
+            shown: String::new(),
             kind,
             lane,
             per_lane: text(now.per_lane),
@@ -112,10 +114,30 @@ impl Fields {
             rate_in_all: text(now.rate_in_all),
             ordered: yes(now.ordered),
             stops: yes(now.on_dead == OnDead::Stop),
-        }
+        };
+        Self { shown: serde_urlencoded::to_string(&fields).unwrap_or_default(), ..fields }
     }
 
-    pub(crate) fn limits(&self) -> Result<Limits, Failure> {
+    /// The current limits with the user's changes. So a limit is removed only if the form has shown it.
+    pub(crate) fn applied_to(&self, all: &[LimitsInfo]) -> Result<Limits, Failure> {
+        fn change<T: PartialEq + Copy>(limit: &mut T, shown: T, typed: T) {
+            if typed != shown {
+                *limit = typed;
+            }
+        }
+        let shown = serde_urlencoded::from_str::<Self>(&self.shown).ok();
+        let shown = shown.filter(|it| it.kind == self.kind && it.lane == self.lane).unwrap_or_default().limits()?;
+        let (typed, mut limits) = (self.limits()?, current(all, &self.kind, &self.lane));
+        change(&mut limits.per_lane, shown.per_lane, typed.per_lane);
+        change(&mut limits.in_all, shown.in_all, typed.in_all);
+        change(&mut limits.rate_per_lane, shown.rate_per_lane, typed.rate_per_lane);
+        change(&mut limits.rate_in_all, shown.rate_in_all, typed.rate_in_all);
+        change(&mut limits.ordered, shown.ordered, typed.ordered);
+        change(&mut limits.on_dead, shown.on_dead, typed.on_dead);
+        Ok(limits)
+    }
+
+    fn limits(&self) -> Result<Limits, Failure> {
         let jobs = |text: &str| match text.trim() {
             "" => Ok(None),
             text => {
@@ -135,12 +157,19 @@ impl Fields {
     }
 }
 
+/// A lane without limits of its own has those that its kind gives each lane.
+fn current(all: &[LimitsInfo], kind: &str, lane: &str) -> Limits {
+    let find = |lane| all.iter().find(|it| it.kind == kind && it.lane.as_deref().unwrap_or_default() == lane);
+    find(lane).map(|it| it.limits.clone()).or_else(|| find("").map(|it| it.limits.of_one_lane())).unwrap_or_default()
+}
+
 pub(crate) fn form(it: &Fields) -> Markup {
     html! {
         section #change {
             h2 { "Set limits" }
             form.fields method="post" action="limits" {
                 input type="hidden" name="what" value="set";
+                input type="hidden" name="shown" value=(it.shown);
                 label { "Kind" input name="kind" value=(it.kind) required; }
                 label { "Lane" input name="lane" value=(it.lane) aria-describedby="lane-help"; small #lane-help { "Empty: the whole kind" } }
                 label { "Jobs at a time, per lane" input name="per_lane" type="number" min="0" value=(it.per_lane); }
@@ -151,6 +180,7 @@ pub(crate) fn form(it: &Fields) -> Markup {
                 label.check { input name="stops" type="checkbox" value="yes" checked[it.stops.is_some()]; "A dead job stops its lane" }
                 button.strong { "Set" }
             }
+            p.small { "Other limits stay as they are. To remove one, open its row in the table and clear its field." }
         }
     }
 }

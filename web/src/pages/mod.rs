@@ -86,7 +86,9 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "running" => "The job is running already.",
         "ended" => "The job has already ended.",
         "enqueued" => "The job is stored.",
-        "merged" => "A pending job with this dedup key stands for the new one.",
+        "kept" => {
+            "Nothing was stored, because this pending job has the same dedup key. To replace it, cancel it first."
+        }
         "deleted" => "The job is deleted.",
         "not_ended" => "The job has not ended, so it was not deleted. Cancel it first.",
         "paused" => "It is paused now.",
