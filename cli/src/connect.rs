@@ -13,12 +13,15 @@ pub(crate) fn databases(arguments: &Arguments) -> Result<Schemas<Database>, Fail
     let missing = || Failure::Usage("the server is unknown; add --database-url or set DATABASE_URL".to_owned());
     let url = arguments.database_url.as_deref().ok_or_else(missing)?;
     let mut database = Database::new(url)?.pooled(arguments.pooled);
+    let mut needs_settings = database.requires_tls();
     if let Command::Doctor { listen_on: Some(url) } = &arguments.command {
         database = database.listen_on(url)?;
+        needs_settings |= Database::new(url)?.requires_tls();
     }
     let database = match &arguments.ca_file {
         Some(file) => database.tls_root_file(file)?.require_tls(),
-        None if arguments.tls || database.requires_tls() => database.tls(settings()?).require_tls(),
+        None if arguments.tls => database.tls(settings()?).require_tls(),
+        None if needs_settings => database.tls(settings()?),
         None => database,
     };
     with_schemas(&database, arguments)

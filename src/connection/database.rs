@@ -72,6 +72,8 @@ pub struct Database {
     reading: bool,
     /// The other way to the database for listening and renewing. `None` means that there is only one.
     direct: Option<Box<Config>>,
+    /// `require_tls` was called. It overrules both connection strings.
+    always_tls: bool,
     #[cfg(feature = "tls")]
     tls: Option<Arc<ClientConfig>>,
 }
@@ -130,6 +132,7 @@ impl Database {
             pooled: false,
             reading: false,
             direct: None,
+            always_tls: false,
             #[cfg(feature = "tls")]
             tls: None,
         };
@@ -200,6 +203,9 @@ impl Database {
     ///
     /// The schema, the TLS settings and `connect_timeout` stay those of this database. All other settings come from
     /// this connection string, as in [`new`](Self::new). Queues and `migrate` don't use it.
+    ///
+    /// If this database has `sslmode=require`, so has that connection, unless its string says `sslmode=disable`.
+    /// `Database::require_tls` overrules that too.
     ///
     /// ```
     /// # fn main() -> Result<(), venturi::Error> {
@@ -273,6 +279,7 @@ impl Database {
         let mut watched = self.clone();
         if let Some(direct) = watched.direct.take() {
             watched.config = *direct;
+            self.pass_on_tls(&mut watched.config);
             self.config.get_connect_timeout().map(|timeout| watched.config.connect_timeout(*timeout));
             watched.pooled = false;
         }

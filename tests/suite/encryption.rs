@@ -10,6 +10,7 @@ use rustls::{ClientConfig, RootCertStore};
 use venturi::{Database, Error, ErrorKind};
 
 use super::cluster::{Cluster, PASSWORD, USER};
+use super::diagnosis::found_by;
 use super::front::{Front, WorkerSpec, refusals};
 use super::futures::drop_a_migration;
 use super::place::{self, Place, eventually};
@@ -276,6 +277,31 @@ pub(crate) fn a_server_without_tls_is_refused_where_it_is_required(front: &dyn F
     refuse(front, &with("sslmode=require"), ErrorKind::Tls, &["does not support TLS", "ssl = on"]);
     refuse(front, &with("channel_binding=require"), ErrorKind::Authentication, &["channel binding"]);
     complete_one(&stage, &with("sslmode=prefer"));
+}
+
+pub(crate) fn required_tls_holds_for_the_connection_that_listens(front: &dyn Front) {
+    let server = Encrypted::shared();
+    let stage = Stage::at(front, server.cluster.url());
+    let place = &stage.place;
+    let dsn = |mode: &str| server.dsn(place, &format!("host=127.0.0.1 sslmode={mode}"));
+    let with = |mode: &str| database(place, &dsn(mode)).tls(settings(server.trusted()));
+    let without_tls = place::url();
+    for database in [
+        with("prefer").require_tls().listen_on(&without_tls),
+        with("prefer").listen_on(&without_tls).map(Database::require_tls),
+        with("require").listen_on(&without_tls),
+    ] {
+        let queue = front.connect(&database.expect("a proper DSN")).expect("connecting");
+        let (_, evidence) = found_by(&*queue, "listener_unreachable").expect("plain text is refused");
+        assert!(evidence.contains("does not support TLS"), "{evidence}");
+    }
+    // Only the call overrules a string that asks for plain text.
+    for (database, secure) in [(with("prefer").require_tls(), 2), (with("require"), 1)] {
+        place.wait_no_backends();
+        let worker = stage.work_on(&WorkerSpec::default(), database.listen_on(&dsn("disable")).expect("a proper DSN"));
+        assert_eq!(eventually("both connect", || Some(encrypted(place)).filter(|(_, all)| *all == 2)), (secure, 2));
+        worker.stop();
+    }
 }
 
 pub(crate) fn tls_without_its_settings_is_refused(front: &dyn Front) {

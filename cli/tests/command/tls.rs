@@ -47,6 +47,9 @@ fn the_options_for_tls_encrypt_the_connection_or_fail() {
     let required = format!("postgres://{USER}:{PASSWORD}@127.0.0.1:{}/{DATABASE}?sslmode=require", cluster.port());
     assert_eq!(place.venturi(&["migrate", "--ca-file", trusted]).code, 0);
     assert_eq!(place.venturi_at(&required, &["status", "--ca-file", trusted]).code, 0);
+    let disabled = required.replace("=require", "=disable");
+    let doctor = place.venturi(&["doctor", "--ca-file", trusted, "--listen-on", &disabled]);
+    assert!(doctor.err.is_empty() && !doctor.out.contains("listener_"), "{}{}", doctor.out, doctor.err);
     let (plain, encrypted) = connections(&cluster);
     assert!(plain == 0 && encrypted >= 2, "{plain} {encrypted}");
     for (url, arguments) in [(&place.url, &["status", "--tls"][..]), (&required, &["status"][..])] {
@@ -59,5 +62,10 @@ fn the_options_for_tls_encrypt_the_connection_or_fail() {
     assert_eq!(place.venturi(&["status", "--ca-file", "/nowhere.pem"]).code, 2);
     assert_eq!(place.venturi(&["status"]).code, 0, "no option asked for TLS");
     assert!(connections(&cluster).0 > 0);
+    // Only the connection that listens asks for TLS. The variable names the platform's authorities.
+    let mut doctor = place.command(&["doctor", "--listen-on", &required]);
+    let said = doctor.env("DATABASE_URL", &disabled).env("SSL_CERT_FILE", trusted).output().expect("it runs");
+    assert!(!String::from_utf8_lossy(&said.stdout).contains("listener_"), "{said:?}");
+    assert_eq!(connections(&cluster).1, encrypted + 1);
     fs::remove_file(file).expect("it is there");
 }

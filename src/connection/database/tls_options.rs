@@ -93,13 +93,15 @@ impl Database {
         Ok(self.tls(builder.with_root_certificates(trusted).with_no_client_auth()))
     }
 
-    /// Refuses connections in plain text, like `sslmode=require` in the connection string.
+    /// Refuses connections in plain text, like `sslmode=require` in the connection string. This includes the connection
+    /// of [`listen_on`](Self::listen_on), in any order of the calls.
     ///
     /// You also need [`tls`](Self::tls) or [`tls_root_file`](Self::tls_root_file). Unix sockets are still allowed. As
     /// in libpq, they are not encrypted.
     #[must_use]
     pub fn require_tls(mut self) -> Self {
         self.config.ssl_mode(SslMode::Require);
+        self.always_tls = true;
         self
     }
 
@@ -125,6 +127,14 @@ impl Database {
     #[must_use]
     pub fn requires_tls(&self) -> bool {
         self.config.get_ssl_mode() == SslMode::Require && !all_local(&self.config)
+    }
+
+    /// Requires TLS of the connection that listens, if it is required of the others.
+    pub(super) fn pass_on_tls(&self, direct: &mut Config) {
+        let inherits = self.config.get_ssl_mode() == SslMode::Require && direct.get_ssl_mode() == SslMode::Prefer;
+        if self.always_tls || inherits {
+            direct.ssl_mode(SslMode::Require);
+        }
     }
 
     /// The mode for one host. A Unix socket is never encrypted, because its data does not leave the machine.
