@@ -1,6 +1,7 @@
 //! Runs both front-ends behind PgBouncer. One executor is enough, because all use the same driver.
 
 #[path = "suite/async_front.rs"]
+#[expect(dead_code, reason = "not all executors are used here")]
 mod async_front;
 #[path = "suite/blocking_front.rs"]
 mod blocking_front;
@@ -16,7 +17,11 @@ macro_rules! pooling {
             over_a_pooler_jobs_are_merged_controlled_and_asked_about,
             over_a_pooler_abandoned_statements_run_into_their_time_out,
             a_worker_behind_a_pooler_listens_on_the_direct_connection,
-            a_pooler_that_was_not_expected_is_named_in_the_error,
+            listen_on_has_to_lead_past_the_pooler,
+            a_plain_proxy_is_no_pooler,
+            poolers_behind_a_load_balancer_keep_nothing_either,
+            in_session_mode_a_worker_hears_of_new_jobs,
+            the_test_kit_leaves_nothing_in_a_pool,
             the_doctor_reports_an_unexpected_pooler,
             options_that_a_pooler_refuses_are_named_in_the_error,
         ] }

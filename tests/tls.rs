@@ -1,6 +1,7 @@
 //! Tests encrypted connections on both front-ends. One executor is enough, because all use the same driver.
 
 #[path = "suite/async_front.rs"]
+#[expect(dead_code, reason = "not all executors are used here")]
 mod async_front;
 #[path = "suite/blocking_front.rs"]
 mod blocking_front;

@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
     /// Encrypt the connection, and trust only the authorities in this PEM file. libpq calls it sslrootcert.
     #[arg(long, value_name = "FILE", global = true)]
     pub(crate) ca_file: Option<PathBuf>,
-    /// The URL leads to a pooler in transaction mode, such as PgBouncer.
+    /// The URL leads to a pooler in transaction mode. PgBouncer is noticed without this.
     #[arg(long, global = true)]
     pub(crate) pooled: bool,
     /// Print JSON. `completions`, `man`, `migrate --sql` and `ui` refuse this.

@@ -68,6 +68,7 @@ pub struct Database {
     schema: SchemaName,
     listen: bool,
     pooled: bool,
+    session_mode: bool,
     /// `true` when a standby will do if no server accepts writes.
     reading: bool,
     /// The other way to the database for listening and renewing. `None` means that there is only one.
@@ -130,6 +131,7 @@ impl Database {
             schema: SchemaName::known(DEFAULT_SCHEMA),
             listen: true,
             pooled: false,
+            session_mode: false,
             reading: false,
             direct: None,
             always_tls: false,
@@ -210,7 +212,6 @@ impl Database {
     /// ```
     /// # fn main() -> Result<(), venturi::Error> {
     /// let database = venturi::Database::new("postgres://worker@pooler:6432/app")?
-    ///     .pooled(true)
     ///     .listen_on("postgres://worker@server:5432/app")?;
     /// # Ok(())
     /// # }
@@ -223,8 +224,10 @@ impl Database {
         Ok(self)
     }
 
-    /// Says that connections lead to a pooler in transaction mode, such as PgBouncer. Default: `false`. A pooler in
-    /// session mode does not need this.
+    /// Says that connections lead to a pooler in transaction mode, such as PgBouncer. Default: `false`.
+    ///
+    /// Each connection notices PgBouncer without this. It saves that check, and is needed for a pooler that passes on the
+    /// server's process id at the log-in.
     ///
     /// Such a pooler lends a server connection for one transaction only. So each statement becomes a transaction with
     /// its own settings, and nothing is prepared. A worker polls every `poll_max`, unless
@@ -234,6 +237,18 @@ impl Database {
     #[must_use]
     pub fn pooled(mut self, pooled: bool) -> Self {
         self.pooled = pooled;
+        self
+    }
+
+    /// Says that each connection keeps its server session, even if a pooler or proxy is in between. Default: `false`.
+    ///
+    /// Connections are then used like direct ones, without any check: settings are sent once, statements stay prepared, and
+    /// workers listen. Never set it for a pooler in transaction mode, because its other clients would get these settings.
+    ///
+    /// Together with [`pooled`](Self::pooled), it holds only for the connection of [`listen_on`](Self::listen_on).
+    #[must_use]
+    pub fn session_mode(mut self, session_mode: bool) -> Self {
+        self.session_mode = session_mode;
         self
     }
 
@@ -262,6 +277,10 @@ impl Database {
 
     pub(crate) fn is_pooled(&self) -> bool {
         self.pooled
+    }
+
+    pub(crate) fn is_in_session_mode(&self) -> bool {
+        self.session_mode
     }
 
     /// Lets this database use a standby if no server accepts writes. For callers that only read.
@@ -299,6 +318,7 @@ impl fmt::Debug for Database {
             .field("schema", &self.schema.name)
             .field("listen", &self.listen)
             .field("pooled", &self.pooled)
+            .field("session_mode", &self.session_mode)
             .field("listen_on", &self.direct.as_ref().map(|direct| direct.get_hosts()))
             .finish_non_exhaustive()
     }

@@ -6,5 +6,6 @@ pub(crate) mod database;
 pub(crate) mod engine;
 pub(crate) mod fault;
 pub(crate) mod link;
+pub(crate) mod pooler;
 #[cfg(feature = "driver")]
 pub(crate) mod tls;

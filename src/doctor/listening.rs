@@ -1,8 +1,8 @@
 //! Tests whether a notification arrives where a worker would listen.
 //!
 //! The driver carries the [`ListenTest`] out:
-//! 1. Connect as a worker does for listening, and listen.
-//! 2. Ask how old the server's process is. If it is older than the connection, there is a pooler between them.
+//! 1. Connect as a worker does for listening.
+//! 2. Listen, unless a pooler may share the session.
 //! 3. Let the queue send the test's notification, and wait for it, at most [`ListenTest::PATIENCE`].
 
 use std::time::Duration;
@@ -10,15 +10,15 @@ use std::time::Duration;
 use crate::connection::database::Database;
 use crate::error::Error;
 use crate::queue::admin::{self, Steps};
-use crate::sql::diagnose::BackendAge;
-use crate::sql::reply::Reply;
-use crate::sql::{Statement, notification};
+use crate::sql::notification;
 
 use super::{Finding, Severity, found};
 
-/// The server's process belongs to a pooler if it is older than the connection by more than these seconds. A direct
-/// connection whose log-in takes that long would be of no use to a worker either.
-const OLDER: f64 = 2.0;
+/// A worker logs this finding and its remedy too.
+pub(crate) const CANNOT_LISTEN: &str =
+    "workers can't listen through a pooler that seems to be in transaction mode, so a job starts at their next poll";
+pub(crate) const LISTEN_ELSEWHERE: &str = "Set Database::listen_on to an address past the pooler. Or set \
+                                           Database::pooled(true) and poll more often (poll_max). See docs/pgbouncer.md.";
 
 #[derive(Clone, Debug)]
 pub(crate) struct ListenTest {
@@ -32,12 +32,11 @@ pub(crate) enum ListenResult {
     Off,
     /// The connection could not be opened, or was lost.
     Failed(String),
+    /// A pooler may share the session, so workers don't listen.
+    Shared,
     Ended {
         heard: bool,
-        /// The age of the server's process in seconds.
-        process: f64,
-        /// The age of the connection in seconds, counted from before the log-in.
-        connection: f64,
+        pooled: bool,
     },
 }
 
@@ -58,11 +57,6 @@ impl ListenTest {
         admin::announce(self.channel.clone(), self.text.clone())
     }
 
-    /// Asks for the age of the server's process, over the connection that listens.
-    pub(crate) fn question() -> Statement {
-        Statement::BackendAge(BackendAge)
-    }
-
     /// Whether this is the test's notification. Others may arrive before it.
     pub(crate) fn is_it(&self, payload: &str) -> bool {
         payload == self.text
@@ -70,12 +64,6 @@ impl ListenTest {
 }
 
 impl ListenResult {
-    /// `answer` is the reply to [`ListenTest::question`]. The connection had the age `connection` then.
-    pub(crate) fn ended(heard: bool, answer: &Reply, connection: Duration) -> Self {
-        let process = if let Reply::BackendAge(age) = answer { *age } else { 0.0 };
-        Self::Ended { heard, process, connection: connection.as_secs_f64() }
-    }
-
     pub(crate) fn failed(error: &Error) -> Self {
         Self::Failed(error.to_string())
     }
@@ -95,12 +83,13 @@ impl ListenResult {
                               database's own.";
                 vec![found(Severity::Error, "listener_unreachable", evidence, remedy)]
             }
-            Self::Ended { heard, process, connection } => ended(*heard, *process, *connection),
+            Self::Shared => vec![found(Severity::Warning, "pooler", CANNOT_LISTEN.to_owned(), LISTEN_ELSEWHERE)],
+            Self::Ended { heard, pooled } => ended(*heard, *pooled),
         }
     }
 }
 
-fn ended(heard: bool, process: f64, connection: f64) -> Vec<Finding> {
+fn ended(heard: bool, pooled: bool) -> Vec<Finding> {
     let silent = (!heard).then(|| {
         let patience = ListenTest::PATIENCE.as_secs();
         let evidence = format!("LISTEN succeeded, but no notification arrived within {patience} s");
@@ -108,15 +97,11 @@ fn ended(heard: bool, process: f64, connection: f64) -> Vec<Finding> {
                           address past the pooler. If listen_on is set, check that it leads to the same database.";
         found(Severity::Warning, "listener_silent", evidence, remedy)
     });
-    let pooler = (process > connection + OLDER).then(|| {
-        let severity = if heard { Severity::Note } else { Severity::Warning };
-        let evidence = format!(
-            "the server's process is {process:.0} s old and this connection {connection:.1} s, so there seems to \
-                 be a pooler between them"
-        );
-        let remedy = "In session mode there is nothing to do. In transaction mode set Database::pooled(true) and \
-                          listen_on: see docs/pgbouncer.md.";
-        found(severity, "pooler", evidence, remedy)
+    let pooler = (pooled && heard).then(|| {
+        let evidence = "workers listen through a pooler in session mode, where each statement is planned again".to_owned();
+        let remedy = "Nothing is needed. If all connections stay in session mode, Database::session_mode(true) is faster: \
+                      see docs/pgbouncer.md.";
+        found(Severity::Note, "pooler", evidence, remedy)
     });
     silent.into_iter().chain(pooler).collect()
 }
@@ -130,13 +115,12 @@ mod tests {
     }
 
     #[test]
-    fn a_process_that_is_older_than_the_connection_belongs_to_a_pooler() {
-        let answer = |process| Reply::BackendAge(process);
-        let ended = |heard, process| ListenResult::ended(heard, &answer(process), Duration::from_secs(1));
-        assert_eq!(codes(&ended(true, 3.0)), []);
-        assert_eq!(codes(&ended(true, 3.1)), [("pooler", Severity::Note)]);
-        let both = [("listener_silent", Severity::Warning), ("pooler", Severity::Warning)];
-        assert_eq!(codes(&ended(false, 60.0)), both);
+    fn each_result_has_its_finding() {
+        let ended = |heard, pooled| ListenResult::Ended { heard, pooled };
+        assert_eq!(codes(&ended(true, false)), []);
+        assert_eq!(codes(&ended(true, true)), [("pooler", Severity::Note)]);
+        assert_eq!(codes(&ended(false, true)), [("listener_silent", Severity::Warning)]);
+        assert_eq!(codes(&ListenResult::Shared), [("pooler", Severity::Warning)]);
         assert_eq!(codes(&ListenResult::Off), [("listener_off", Severity::Note)]);
         assert_eq!(codes(&ListenResult::Failed("no".to_owned())), [("listener_unreachable", Severity::Error)]);
     }

@@ -14,13 +14,15 @@ use tokio_postgres::{AsyncMessage, CancelToken, Client, Config, Error, SimpleQue
 
 use crate::connection::database::Database;
 use crate::connection::engine::check_engine;
-use crate::connection::fault::Fault;
+use crate::connection::fault::{Fault, ReadError};
+use crate::connection::pooler::Route;
 use crate::connection::tls::{Connector, Encryption};
 use crate::panic_boundary::GuardedFuture;
-use crate::sql::session::{IS_READ_ONLY, SESSION, SettingsAttempts, trial};
+use crate::sql::session::{IS_READ_ONLY, SESSION, SettingsAttempts, own_process, trial};
 
 use super::cancel::{CancelOnDrop, CancelRoute};
 use super::host::{Address, Host, Stream, within};
+use super::{pool_mode, process_id};
 
 /// Used if the settings have no `connect_timeout`.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -30,25 +32,33 @@ const PATIENCE: Duration = Duration::from_secs(10);
 pub(super) struct Connection {
     pub(super) client: Client,
     pub(super) traffic: Traffic,
+    pub(super) route: Route,
 }
 
 impl Connection {
-    /// Connects to the first server that takes writes, and applies the session settings. If there is none and the
-    /// database is for reading, connects to the first standby.
+    /// Connects to the first server that takes writes. If there is none and the database is for reading, connects to the first
+    /// standby. The session gets our settings, unless there is a pooler.
     ///
     /// Each address has the full `connect_timeout` for socket, encryption, log-in and settings together.
     pub(super) async fn open(database: &Database) -> Result<Self, Fault> {
+        Self::open_for(database, false).await
+    }
+
+    /// As [`open`](Self::open). For `listening`, it also finds out whether a pooler is in session mode.
+    pub(super) async fn open_for(database: &Database, listening: bool) -> Result<Self, Fault> {
         database.check_tls().map_err(|error| Fault::of_settings(&error))?;
-        match Self::open_any(database, false).await {
-            Err(fault) if fault.is_read_only() && database.is_for_reading() => Self::open_any(database, true).await,
+        match Self::open_any(database, false, listening).await {
+            Err(fault) if fault.is_read_only() && database.is_for_reading() => {
+                Self::open_any(database, true, listening).await
+            }
             opened => opened,
         }
     }
 
-    async fn open_any(database: &Database, reading: bool) -> Result<Self, Fault> {
+    async fn open_any(database: &Database, reading: bool, listening: bool) -> Result<Self, Fault> {
         let mut faults = Vec::new();
         for host in Host::all(database) {
-            match HostConnector::new(&host, database, reading).open().await {
+            match HostConnector::new(&host, database, reading).open(listening).await {
                 Ok(connection) => return Ok(connection),
                 Err(fault) => faults.push(Fault { message: format!("{host}: {}", fault.message), ..fault }),
             }
@@ -62,26 +72,25 @@ struct HostConnector<'a> {
     host: &'a Host,
     config: Config,
     encryption: Encryption,
-    pooled: bool,
+    database: &'a Database,
     reading: bool,
     patience: Duration,
 }
 
 impl<'a> HostConnector<'a> {
-    fn new(host: &'a Host, database: &Database, reading: bool) -> Self {
+    fn new(host: &'a Host, database: &'a Database, reading: bool) -> Self {
         let (mut config, encryption) = (database.config().clone(), Encryption::of(database));
         config.ssl_mode(host.ssl_mode());
         let patience = config.get_connect_timeout().copied().unwrap_or(PATIENCE);
-        Self { host, config, encryption, pooled: database.is_pooled(), reading, patience }
+        Self { host, config, encryption, database, reading, patience }
     }
 
-    async fn open(&self) -> Result<Connection, Fault> {
+    async fn open(&self, listening: bool) -> Result<Connection, Fault> {
         let addresses = self.host.addresses(self.patience).await.map_err(|error| unreachable(&error))?;
         let several = addresses.len() > 1;
         let mut faults = Vec::new();
         for address in addresses {
-            let opened = within(self.patience, async { Ok(self.open_guarded(&address).await) }).await;
-            match opened.unwrap_or_else(|late| Err(unreachable(&late))) {
+            match self.open_address(&address, listening).await {
                 Ok(connection) => return Ok(connection),
                 Err(fault) if several => {
                     faults.push(Fault { message: format!("{address}: {}", fault.message), ..fault });
@@ -92,26 +101,43 @@ impl<'a> HostConnector<'a> {
         Err(Fault::weightiest(faults))
     }
 
-    /// Guarded, because TLS settings can hold code of the user's that panics.
-    async fn open_guarded(&self, address: &Address) -> Result<Connection, Fault> {
-        let opened = GuardedFuture::new(|| self.open_address(address)).await;
-        opened.unwrap_or_else(|panic| Err(Fault::client_panicked(&panic)))
+    async fn open_address(&self, address: &Address, listening: bool) -> Result<Connection, Fault> {
+        let mut connection = self.guarded(self.set_up(address)).await?;
+        if listening && connection.route.is_pooled() {
+            connection.route =
+                Box::pin(pool_mode::find(&mut connection, || self.guarded(self.log_in(address)))).await?;
+        }
+        Ok(connection)
     }
 
-    async fn open_address(&self, address: &Address) -> Result<Connection, Fault> {
+    /// Limits the time, and catches panics, because TLS settings can hold code of the user's.
+    async fn guarded(&self, open: impl Future<Output = Result<Connection, Fault>>) -> Result<Connection, Fault> {
+        let open = Box::pin(open);
+        let opened = within(self.patience, async { Ok(GuardedFuture::new(|| open).await) }).await;
+        opened.map_err(|late| unreachable(&late))?.unwrap_or_else(|panic| Err(Fault::client_panicked(&panic)))
+    }
+
+    async fn set_up(&self, address: &Address) -> Result<Connection, Fault> {
+        let mut connection = self.log_in(address).await?;
+        if self.database.is_pooled() || (!self.database.is_in_session_mode() && connection.has_pooler().await?) {
+            connection.try_out(self.reading).await?;
+        } else {
+            connection.route = Route::Direct;
+            connection.traffic.cancel_route =
+                Some(Arc::new(self.cancel_route(address, connection.client.cancel_token())));
+            connection.settle_in(self.reading).await?;
+        }
+        Ok(connection)
+    }
+
+    /// Sends no statement. The session counts as shared until we know better.
+    async fn log_in(&self, address: &Address) -> Result<Connection, Fault> {
         let stream = Stream::connect(address, &self.config).await.map_err(|error| unreachable(&error))?;
         let connector = self.encryption.connector(self.host.server_name());
         let login = self.config.connect_raw(stream, connector).await;
         let (client, raw) = login.map_err(|error| Fault::from_postgres(error).not_sent())?;
         check_engine(|name| raw.parameter(name)).map_err(|error| Fault::of_settings(&error))?;
-        let cancel_route = (!self.pooled).then(|| Arc::new(self.cancel_route(address, client.cancel_token())));
-        let mut connection = Connection { client, traffic: Traffic { raw: Ok(raw), cancel_route } };
-        if self.pooled {
-            connection.try_out(self.reading).await?
-        } else {
-            connection.settle_in(self.reading).await?
-        }
-        Ok(connection)
+        Ok(Connection { client, traffic: Traffic { raw: Ok(raw), cancel_route: None }, route: Route::Pooler })
     }
 
     fn cancel_route(&self, address: &Address, token: CancelToken) -> CancelRoute {
@@ -126,6 +152,32 @@ impl<'a> HostConnector<'a> {
 }
 
 impl Connection {
+    /// A pooler makes up the process id that it announces, because it has not chosen a session yet.
+    async fn has_pooler(&mut self) -> Result<bool, Fault> {
+        Ok(process_id::announced(&self.client) != Some(self.process().await?))
+    }
+
+    /// The id of the server's process that answers now.
+    pub(super) async fn process(&mut self) -> Result<i32, Fault> {
+        Ok(self.ask(&own_process()).await?.0)
+    }
+
+    /// Asks a question that needs no settings. Its row has the id of the server's process, and a text.
+    pub(super) async fn ask(&mut self, question: &str) -> Result<(i32, Option<String>), Fault> {
+        let mut attempts = SettingsAttempts::new();
+        let answer = loop {
+            match self.traffic.drive(self.client.simple_query(question)).await {
+                Err(fault) if attempts.may_go_on(&fault) => {}
+                answer => break answer.map_err(Fault::not_sent)?,
+            }
+        };
+        let read = |message: &SimpleQueryMessage| {
+            let SimpleQueryMessage::Row(row) = message else { return None };
+            Some((row.try_get(0).ok()??.parse().ok()?, row.try_get(1).ok()?.map(str::to_owned)))
+        };
+        answer.iter().find_map(read).ok_or_else(|| Fault::from(ReadError::new("no process id")).not_sent())
+    }
+
     /// Over a pooler the session belongs to others too, so it gets no settings.
     async fn try_out(&mut self, reading: bool) -> Result<(), Fault> {
         self.traffic.drive(self.client.batch_execute(&trial(reading))).await.map_err(Fault::not_sent)

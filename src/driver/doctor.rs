@@ -11,14 +11,13 @@ use crate::doctor::Finding;
 use crate::doctor::listening::{ListenResult, ListenTest};
 use crate::error::Error;
 use crate::sql::Operation;
-use crate::sql::diagnose::BackendAge;
 use crate::sql::notify::Listen;
 use crate::sql::text::Texts;
 use crate::worker::builder::random_seed;
 
 use super::connection::{Connection, Traffic};
 use super::queue::QueueHandle;
-use super::thread::{now, wall};
+use super::thread::wall;
 
 impl QueueHandle {
     pub(crate) async fn doctor(&self) -> Result<Vec<Finding>, Error> {
@@ -33,19 +32,19 @@ impl QueueHandle {
 
     async fn carry_out(&self, test: &ListenTest, watched: &Database) -> Result<ListenResult, Error> {
         let in_words = |fault: Fault| fault.to_error(ListenTest::DOING);
-        let (asked, texts) = (now(), Texts::new(watched.schema_name()));
-        let Connection { client, mut traffic } = Connection::open(watched).await.map_err(in_words)?;
+        let texts = Texts::new(watched.schema_name());
+        let Connection { client, mut traffic, route } = Connection::open_for(watched, true).await.map_err(in_words)?;
+        if !route.can_listen() {
+            return Ok(ListenResult::Shared);
+        }
         traffic.drive(client.batch_execute(texts.sql(Listen::TEXT))).await.map_err(in_words)?;
-        let rows = traffic.drive(client.query_typed(texts.sql(BackendAge::TEXT), &[])).await.map_err(in_words)?;
-        let answer = ListenTest::question().read(&[rows]).map_err(|error| in_words(error.into()))?;
-        let connected = asked.elapsed();
         self.run(test.announcement()).await?;
         let late = async {
             Timer::after(ListenTest::PATIENCE).await;
             Ok(false)
         };
         let heard = future::or(heard(test, &mut traffic), late).await.map_err(in_words)?;
-        Ok(ListenResult::ended(heard, &answer, connected))
+        Ok(ListenResult::Ended { heard, pooled: route.is_pooled() })
     }
 }
 

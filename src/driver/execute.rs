@@ -12,6 +12,7 @@ use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
 
 use crate::connection::database::Database;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
+use crate::connection::pooler::Route;
 use crate::sql::citus::SESSION_ON_CITUS;
 use crate::sql::enqueue::Encoded;
 use crate::sql::exchange::Intake;
@@ -31,8 +32,8 @@ pub(super) struct StatementClient {
 }
 
 impl StatementClient {
-    pub(super) fn new(client: Client, texts: Texts, database: &Database) -> Self {
-        let (pooled, begin) = (database.is_pooled(), database.begin());
+    pub(super) fn new(client: Client, texts: Texts, database: &Database, route: Route) -> Self {
+        let (pooled, begin) = (route.is_pooled(), database.begin(route));
         Self { client, texts, pooled, begin, prepared: RefCell::default() }
     }
 
@@ -108,10 +109,13 @@ impl StatementClient {
         if self.texts.is_distributed() != Some(true) {
             return Ok(self.texts.sql(text).into());
         }
-        if !self.pooled {
-            self.client.batch_execute(SESSION_ON_CITUS).await?;
+        // Over a pooler, only a transaction makes sure that the statement is closed in the session that has prepared it.
+        self.client.batch_execute(if self.pooled { "BEGIN" } else { SESSION_ON_CITUS }).await?;
+        let sql = self.client.prepare(self.texts.sql(text)).await.map(|prepared| self.texts.for_node(text, &prepared));
+        if self.pooled {
+            self.client.batch_execute("ROLLBACK").await?;
         }
-        Ok(self.texts.for_node(text, &self.client.prepare(self.texts.sql(text)).await?))
+        sql
     }
 
     /// The client prepares a COPY before it sends the rows, so this takes several round trips.

@@ -14,6 +14,7 @@ use futures_util::future::{LocalBoxFuture, MaybeDone, maybe_done};
 use crate::connection::database::Database;
 use crate::connection::fault::Fault;
 use crate::connection::link::{Epoch, StatementId};
+use crate::connection::pooler::Route;
 use crate::sql::Statement;
 use crate::sql::reply::Reply;
 use crate::sql::text::Texts;
@@ -24,7 +25,7 @@ use super::execute::StatementClient;
 
 #[derive(Debug)]
 pub(super) enum LinkNews {
-    Connected(Epoch),
+    Connected(Epoch, Route),
     Lost(Epoch, Fault),
     Reply(StatementId, Result<Reply, Fault>),
     Notified(String),
@@ -33,6 +34,7 @@ pub(super) enum LinkNews {
 /// Connects, executes and disconnects when the engine says so.
 pub(super) struct LinkDriver {
     database: Database,
+    listens: bool,
     texts: Texts,
     epoch: Epoch,
     state: ConnectionState,
@@ -64,7 +66,12 @@ struct Execution {
 impl LinkDriver {
     pub(super) fn new(database: Database) -> Self {
         let texts = Texts::new(database.schema_name());
-        Self { database, texts, epoch: 0, state: ConnectionState::Down }
+        Self { database, listens: false, texts, epoch: 0, state: ConnectionState::Down }
+    }
+
+    /// The watch link of a worker.
+    pub(super) fn watching(database: &Database) -> Self {
+        Self { listens: database.listens(), ..Self::new(database.watched()) }
     }
 
     /// Begins to connect, instead of the old connection.
@@ -72,8 +79,9 @@ impl LinkDriver {
         // Closes the old socket before a new one is opened.
         self.state = ConnectionState::Down;
         self.epoch = epoch;
-        let database = self.database.clone();
-        self.state = ConnectionState::Connecting(Box::pin(async move { Connection::open(&database).await }));
+        let (database, listens) = (self.database.clone(), self.listens);
+        self.state =
+            ConnectionState::Connecting(Box::pin(async move { Connection::open_for(&database, listens).await }));
     }
 
     /// As [`connect`](Self::connect). From now on, a standby will do if there is no primary.
@@ -113,8 +121,9 @@ impl LinkDriver {
             ConnectionState::Down => Poll::Pending,
             ConnectionState::Connecting(connecting) => match connecting.as_mut().poll(cx) {
                 Poll::Ready(Ok(connection)) => {
+                    let route = connection.route;
                     self.state = ConnectionState::Up(Box::new(Up::new(connection, self.texts.clone(), &self.database)));
-                    Poll::Ready(LinkNews::Connected(self.epoch))
+                    Poll::Ready(LinkNews::Connected(self.epoch, route))
                 }
                 Poll::Ready(Err(fault)) => self.lost(fault),
                 Poll::Pending => Poll::Pending,
@@ -135,8 +144,12 @@ impl LinkDriver {
 
 impl Up {
     fn new(connection: Connection, texts: Texts, database: &Database) -> Self {
-        let Connection { client, traffic } = connection;
-        Self { client: Rc::new(StatementClient::new(client, texts, database)), in_flight: VecDeque::new(), traffic }
+        let Connection { client, traffic, route } = connection;
+        Self {
+            client: Rc::new(StatementClient::new(client, texts, database, route)),
+            in_flight: VecDeque::new(),
+            traffic,
+        }
     }
 
     /// Polls the statement, which sends; then the traffic; then the statement again, which may have got its answer. An

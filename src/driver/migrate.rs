@@ -75,7 +75,7 @@ pub(crate) async fn migrate(database: &Database) -> Result<(), Error> {
     let connection = Connection::open(database).await.map_err(in_words)?;
     let schema = database.schema_name();
     let mut session = Session(connection);
-    session.run(database.begin()).await.map_err(in_words)?;
+    session.run(database.begin(session.0.route)).await.map_err(in_words)?;
     session.run(&lock(schema)).await.map_err(in_words)?;
     session.run(&bootstrap(schema)).await.map_err(in_words)?;
     let versions = session.versions(&applied(schema)).await.map_err(of_record)?;
@@ -94,7 +94,7 @@ pub(crate) async fn pending_migrations(database: &Database) -> Result<PendingMig
     let database = database.clone().for_reading();
     let mut session = Session(Connection::open(&database).await.map_err(in_words)?);
     // Over a pooler the settings come with the transaction.
-    session.run(database.begin()).await.map_err(in_words)?;
+    session.run(database.begin(session.0.route)).await.map_err(in_words)?;
     let pieces = session.pieces(database.schema_name()).await?;
     let versions = session.versions(&applied(database.schema_name())).await.map_err(of_record);
     session.run("ROLLBACK").await.map_err(in_words)?;
@@ -110,7 +110,7 @@ struct Session(Connection);
 impl Session {
     /// Sends all commands at once, and returns the first error. The others fail with it, because they share a transaction.
     async fn run(&mut self, script: &str) -> Result<(), Fault> {
-        let Connection { client, traffic } = &mut self.0;
+        let Connection { client, traffic, .. } = &mut self.0;
         let sent = join_all(commands(script).into_iter().map(|command| client.batch_execute(command)));
         traffic.drive(async { sent.await.into_iter().collect() }).await
     }
@@ -126,7 +126,7 @@ impl Session {
                 applied => return applied.map_err(in_words),
             };
             self.run(UNDO).await.map_err(in_words)?;
-            let Connection { client, traffic } = &mut self.0;
+            let Connection { client, traffic, .. } = &mut self.0;
             let rows = traffic.drive(client.query_typed(holders, &[])).await;
             let holders = rows.and_then(|rows| Holder::all(&rows)).map_err(in_words)?;
             Timer::after(attempts.failed(&fault, holders)?).await;
@@ -134,14 +134,14 @@ impl Session {
     }
 
     async fn pieces(&mut self, schema: &SchemaName) -> Result<Vec<Piece>, Error> {
-        let Connection { client, traffic } = &mut self.0;
+        let Connection { client, traffic, .. } = &mut self.0;
         let (sql, params) = inventory(schema);
         let rows = traffic.drive(client.query_typed(&sql, &typed(&params))).await;
         pieces(rows.map_err(|fault| fault.to_error(DOING))?)
     }
 
     async fn versions(&mut self, query: &str) -> Result<Vec<(i32, i32)>, Fault> {
-        let Connection { client, traffic } = &mut self.0;
+        let Connection { client, traffic, .. } = &mut self.0;
         let rows = traffic.drive(client.query_typed(query, &[])).await?;
         let version = |row: &tokio_postgres::Row| Ok((row.try_get(0)?, row.try_get(1)?));
         rows.iter().map(version).collect::<Result<_, tokio_postgres::Error>>().map_err(Fault::from_postgres)

@@ -11,6 +11,8 @@ mod host;
 mod inputs;
 mod link;
 pub(crate) mod migrate;
+mod pool_mode;
+mod process_id;
 pub(crate) mod queue;
 pub(crate) mod queue_methods;
 #[cfg(feature = "testing")]

@@ -95,7 +95,7 @@ impl QueueHandle {
         // Not bounded, because the engine refuses calls when too many wait.
         let (calls, inbox) = async_channel::unbounded();
         let (database, observers) = (Database::clone(&self.database), self.observers.clone());
-        let settings = QueueSettings { pooled: database.is_pooled(), ..self.settings };
+        let settings = self.settings;
         let batch_size = self.batch_size.clone();
         let make = move || {
             let schema = database.schema_name().as_str().to_owned();
@@ -305,7 +305,12 @@ impl QueueDriver {
 
     fn input(&mut self, incoming: Incoming<Message>) -> QueueInput {
         match incoming {
-            Incoming::Link(_, LinkNews::Connected(epoch)) => QueueInput::Connected(epoch),
+            Incoming::Link(link, LinkNews::Connected(epoch, route)) => {
+                if link == CALLS {
+                    self.engine.set_pooled(route.is_pooled());
+                }
+                QueueInput::Connected(epoch)
+            }
             Incoming::Link(_, LinkNews::Lost(epoch, fault)) => QueueInput::Lost(epoch, fault),
             Incoming::Link(_, LinkNews::Reply(id, reply)) => QueueInput::Reply(id, reply),
             // Can't happen, because a queue doesn't listen.

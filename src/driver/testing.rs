@@ -15,12 +15,13 @@ pub(crate) fn migrate(database: &Database) -> Result<(), Error> {
     block_on(super::migrate::migrate(database))
 }
 
-/// Runs these statements in one transaction.
+/// Runs these statements in one transaction, with our settings. These limit the wait for locks.
 pub(crate) fn execute(database: &Database, sql: &str) -> Result<(), Error> {
     let in_words = |fault: Fault| fault.to_error("preparing a test");
     block_on(async {
-        let Connection { client, mut traffic } = Connection::open(database).await.map_err(in_words)?;
-        traffic.drive(client.batch_execute(sql)).await.map_err(in_words)
+        let Connection { client, mut traffic, route } = Connection::open(database).await.map_err(in_words)?;
+        let sql = format!("{}; {sql}; COMMIT", database.begin(route));
+        traffic.drive(client.batch_execute(&sql)).await.map_err(in_words)
     })
 }
 

@@ -2,15 +2,17 @@
 
 use std::mem;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use async_channel::{Receiver, Sender};
+use log::Level;
 
 use crate::connection::database::Database;
+use crate::doctor::listening::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::error::{Error, ErrorKind};
 use crate::handler::cancellation::{CancelHook, CancellationToken};
 use crate::handler::context::WorkerInfo;
-use crate::panic_boundary::Contained;
+use crate::panic_boundary::{Contained, log_safely};
 use crate::threads::inbox::Inbox;
 use crate::threads::observers::EventSink;
 use crate::threads::pool::Pool;
@@ -97,7 +99,12 @@ pub(crate) fn start<S: Send + Sync + 'static>(
             runs: RunHandles::new(own_inbox, shutdown.clone()),
             events: EventSink::new(rules.config.observers.clone(), Some(Arc::clone(&rules.worker))),
             engine: Engine::new(rules, now(), move || woken.send(Input::SlotsLeft)),
-            links: [database.clone(), database.clone(), database.watched()].map(LinkDriver::new),
+            links: [
+                LinkDriver::new(database.clone()),
+                LinkDriver::new(database.clone()),
+                LinkDriver::watching(&database),
+            ],
+            wants_to_listen: database.listens(),
             inputs: Inputs::new(receiver),
             new_runs: Vec::new(),
             messages: own_outbox,
@@ -116,6 +123,7 @@ struct WorkerDriver<S> {
     engine: Engine,
     /// In the order of [`Link::ALL`].
     links: [LinkDriver; 3],
+    wants_to_listen: bool,
     inputs: Inputs<Input>,
     /// Dropped before the pool, so that handlers are told to end.
     runs: RunHandles,
@@ -156,11 +164,24 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
             } else if incoming.is_empty() {
                 self.engine.input(now, Input::Tick);
             }
-            for input in incoming.into_iter().map(into_input) {
+            for it in incoming {
+                self.notice_pooler(now, &it);
+                let input = into_input(it);
                 if let Input::Finished(id, _) = input {
                     self.runs.remove(id);
                 }
                 self.engine.input(now, input);
+            }
+        }
+    }
+
+    /// Tells the engine whether a new watch link can listen.
+    fn notice_pooler(&mut self, now: Instant, incoming: &Incoming<Input>) {
+        let Incoming::Link(nth, LinkNews::Connected(_, route)) = incoming else { return };
+        if self.wants_to_listen && Link::ALL.get(*nth) == Some(&Link::Watch) {
+            self.engine.set_listening(now, route.can_listen());
+            if !route.can_listen() {
+                log_safely(Level::Warn, format_args!("{CANNOT_LISTEN}. {LISTEN_ELSEWHERE}"));
             }
         }
     }
@@ -224,7 +245,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
 fn into_input(incoming: Incoming<Input>) -> Input {
     let link = |nth| Link::ALL.get(nth).copied().unwrap_or(Link::Watch);
     match incoming {
-        Incoming::Link(nth, LinkNews::Connected(epoch)) => Input::Connected(link(nth), epoch),
+        Incoming::Link(nth, LinkNews::Connected(epoch, _)) => Input::Connected(link(nth), epoch),
         Incoming::Link(nth, LinkNews::Lost(epoch, fault)) => Input::Lost(link(nth), epoch, fault),
         Incoming::Link(_, LinkNews::Reply(id, reply)) => Input::Reply(id, reply),
         Incoming::Link(_, LinkNews::Notified(payload)) => Input::Notified(payload),

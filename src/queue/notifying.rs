@@ -67,6 +67,11 @@ impl News {
 }
 
 impl QueueEngine {
+    /// Says whether the connection that has just come up leads to a pooler.
+    pub(crate) fn set_pooled(&mut self, pooled: bool) {
+        self.settings.pooled = pooled;
+    }
+
     /// Sends the notification about new jobs behind them, if it is known without the answer. A pooler could give the two
     /// transactions to two sessions.
     pub(super) fn send_news_behind(&mut self, purpose: QueuePurpose) -> QueuePurpose {

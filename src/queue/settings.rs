@@ -35,7 +35,7 @@ pub(crate) struct QueueSettings {
     /// There was only a standby when the queue connected. Calls that write fail at once instead of waiting for a
     /// primary.
     pub(crate) reading: bool,
-    /// There is a pooler in transaction mode.
+    /// The current connection leads to a pooler.
     pub(crate) pooled: bool,
 }
 

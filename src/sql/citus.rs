@@ -17,8 +17,7 @@ use super::text::{Text, Texts, render};
 use super::{Operation, Statement};
 
 /// Workers listen on the coordinator, and hold their locks there. The others of these only need the catalogues or a sequence.
-pub(super) const FOR_COORDINATOR: [&str; 7] =
-    ["backend_age", "check", "interest", "inventory", "listen", "notify", "reserve"];
+pub(super) const FOR_COORDINATOR: [&str; 6] = ["check", "interest", "inventory", "listen", "notify", "reserve"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
 const WRITES: [&str; 5] = ["INSERT INTO ", "UPDATE \"", "DELETE FROM ", "enqueue_keyed(", "pg_try_advisory_xact_lock("];

@@ -85,19 +85,6 @@ fn connections(row: &Row) -> Result<Vec<Taken>, ReadError> {
     Ok(all)
 }
 
-/// The age of the server's process at the other end.
-#[derive(Clone, Debug)]
-pub(crate) struct BackendAge;
-
-impl Operation for BackendAge {
-    const TEXT: Text = sql!("backend_age");
-    const DOING: &'static str = DOING;
-
-    fn read(&self, rows: &[Row]) -> Result<Reply, ReadError> {
-        Ok(Reply::BackendAge(get(only(rows)?, "age")?))
-    }
-}
-
 /// The oldest ready jobs, at most this many.
 #[derive(Clone, Debug)]
 pub(crate) struct FirstReady(pub(crate) i32);

@@ -233,7 +233,6 @@ operations! {
     CleanupKind(cleanup::CleanupKind),
     CleanupKindCount(cleanup::CleanupKindCount),
     Diagnose(diagnose::Diagnose),
-    BackendAge(diagnose::BackendAge),
     FirstReady(diagnose::FirstReady),
     Inventory(diagnose::TakeInventory),
     // Both have these.

@@ -94,8 +94,6 @@ pub(crate) enum Reply {
     Counted(Vec<(JobStatus, u64)>),
     KindBatch(KindBatchReply),
     Facts(Box<Facts>),
-    /// Seconds.
-    BackendAge(f64),
     Inventory(Vec<Piece>),
     Version {
         version: i32,

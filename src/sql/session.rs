@@ -7,6 +7,7 @@ use tokio_postgres::error::SqlState;
 
 use crate::connection::database::Database;
 use crate::connection::fault::Fault;
+use crate::connection::pooler::Route;
 
 /// Each connection of our own sends these first, as one simple query.
 ///
@@ -51,8 +52,8 @@ static READING: LazyLock<String> = LazyLock::new(|| SHARED.replace(" READ WRITE"
 
 impl Database {
     /// How a transaction begins.
-    pub(crate) fn begin(&self) -> &'static str {
-        if self.is_pooled() { shared(self.is_for_reading()) } else { "BEGIN" }
+    pub(crate) fn begin(&self, route: Route) -> &'static str {
+        if route.is_pooled() { shared(self.is_for_reading()) } else { "BEGIN" }
     }
 }
 
@@ -63,4 +64,19 @@ fn shared(reading: bool) -> &'static str {
 /// Finds out whether a pooler's server can be used, instead of [`SESSION`] and [`IS_READ_ONLY`].
 pub(crate) fn trial(reading: bool) -> String {
     format!("{}COMMIT", shared(reading))
+}
+
+/// Begins a question that is asked without our settings. One simple query is one transaction, so these end with it. A standby
+/// would refuse a role's default of serializable transactions.
+const ASK: &str = "SET LOCAL statement_timeout = '10s'; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; \
+                   SELECT pg_catalog.pg_backend_pid()";
+
+/// Asks for the id of the server's process. A pooler announces another one at the log-in.
+pub(crate) fn own_process() -> String {
+    format!("{ASK}, NULL")
+}
+
+/// Also asks for the last statement of another process. It is NULL if that has ended.
+pub(crate) fn last_statement(process: i32) -> String {
+    format!("{ASK}, (SELECT coalesce(query, '') FROM pg_catalog.pg_stat_activity WHERE pid = {process})")
 }

@@ -173,21 +173,16 @@ impl TestSchema {
              FOR name IN SELECT nspname FROM pg_namespace WHERE nspname ~ '^{PREFIX}[0-9a-f]{{16}}$' LOOP \
              EXECUTE format('DROP SCHEMA %I CASCADE', name); END LOOP; END $$"
         );
-        execute(database, &quietly(&drop_all))
+        execute(database, &drop_all)
     }
 }
 
 impl Drop for TestSchema {
     fn drop(&mut self) {
         let drop_it = format!("DROP SCHEMA IF EXISTS {} CASCADE", self.database.schema_name().quoted());
-        if let Err(error) = execute(&self.database, &quietly(&drop_it)) {
+        if let Err(error) = execute(&self.database, &drop_it) {
             // Don't panic. The test may be panicking already, and a second panic would end the process.
             log_safely(Level::Warn, format_args!("the schema {} is left behind: {error}", self.name()));
         }
     }
-}
-
-/// Suppresses the list of dropped objects, and limits the wait for locks, so that the test doesn't hang.
-fn quietly(sql: &str) -> String {
-    format!("SET client_min_messages = warning; SET lock_timeout = '5s'; {sql}")
 }

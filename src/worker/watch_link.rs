@@ -39,6 +39,15 @@ pub(super) struct Subscription {
 }
 
 impl Engine {
+    /// Says whether the watch link that comes up next can listen. Each connection may take another way to the server.
+    pub(crate) fn set_listening(&mut self, now: Instant, listen: bool) {
+        self.rules.listen = listen;
+        self.timers.stop(Timer::Interest);
+        if !self.runs.is_empty() {
+            self.watch_for_cancellations(now);
+        }
+    }
+
     pub(super) fn watch_link_up(&mut self, now: Instant) {
         self.timers.set(Timer::Pulse, later(now, SILENCE));
         self.subscription = Subscription {

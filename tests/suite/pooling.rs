@@ -1,8 +1,8 @@
-//! Tests behind a pooler that lends connections for one transaction.
+//! Tests behind a pooler that lends connections for one transaction, or for a session.
 
 use std::fs;
 use std::io::Write;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::Once;
@@ -12,16 +12,16 @@ use postgres::{Client, NoTls};
 use tokio_postgres::config::Host;
 use venturi::{CancelOutcome, Cleanup, Database, ErrorKind, JobFilter, JobStatus, RequeueOutcome, Severity};
 
-use super::diagnosis::found_by;
 use super::front::{Front, WorkerSpec, refusals};
 use super::place::{self, Place, eventually, for_a_while, fresh_name};
 use super::probe::{Kind, Manner, Step, job};
+use super::proxy::Proxy;
 use super::stage::Stage;
 
 /// The pooler's connections to the server. There are fewer than a test has clients, so that they must share.
 const SERVERS: usize = 3;
 
-/// PgBouncer in transaction mode before the shared server. It ends when this is dropped or the process ends.
+/// PgBouncer before the shared server, by default in transaction mode. It ends when this is dropped or the process ends.
 struct Pooler {
     port: u16,
     folder: PathBuf,
@@ -78,6 +78,10 @@ impl Pooler {
         Database::from_config(self.config(&place.name)).and_then(|it| it.schema(&place.schema)).expect("a database")
     }
 
+    fn url(&self) -> String {
+        format!("postgres://anybody@127.0.0.1:{}/jobs", self.port)
+    }
+
     fn client(&self) -> Client {
         postgres::Config::from(self.config("observer")).connect(NoTls).expect("the pooler lets everybody in")
     }
@@ -86,7 +90,7 @@ impl Pooler {
         fs::read_to_string(self.folder.join("log")).unwrap_or_default()
     }
 
-    /// Checks that no settings, prepared statements or channels are left in the server's idle sessions.
+    /// Checks that no settings, prepared statements, channels or locks are left in the server's idle sessions.
     fn assert_nothing_is_left_behind(&self) {
         let mut clients: Vec<_> = (0..SERVERS).map(|_| self.client()).collect();
         for client in &mut clients {
@@ -94,11 +98,14 @@ impl Pooler {
             client.batch_execute("BEGIN").expect("a transaction");
         }
         for client in &mut clients {
-            let left = "SELECT (SELECT count(*) FROM pg_prepared_statements) \
-                 + (SELECT count(*) FROM pg_listening_channels()) + (SELECT count(*) FROM pg_settings \
-                 WHERE source = 'session' AND name LIKE ANY ('{enable_%,jit,%_timeout,search_path,plan_cache_mode}'))";
-            let row = client.query_typed(left, &[]).expect("a look").remove(0);
-            assert_eq!(row.get::<_, i64>(0), 0);
+            // The pooler itself manages the names that are left out.
+            let left = "SELECT statement FROM pg_prepared_statements WHERE name NOT LIKE 'PGBOUNCER%' \
+                 UNION ALL SELECT pg_listening_channels() \
+                 UNION ALL SELECT locktype FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid() \
+                 UNION ALL SELECT name FROM pg_settings WHERE source = 'session' AND name NOT LIKE 'transaction%' \
+                 AND name NOT IN ('application_name', 'client_encoding')";
+            let rows = client.query_typed(left, &[]).expect("a look");
+            assert_eq!(rows.iter().map(|row| row.get(0)).collect::<Vec<&str>>(), [""; 0]);
         }
     }
 }
@@ -142,11 +149,11 @@ fn settings(port: u16, extra: &str) -> String {
     )
 }
 
-/// A pooler with a migrated schema, whose workers poll. Returns `None` without PgBouncer.
+/// A pooler with a migrated schema, which venturi has to notice. Returns `None` without PgBouncer.
 fn polling(front: &dyn Front) -> Option<(Pooler, Stage<'_>, Database)> {
     let pooler = Pooler::start("")?;
     let stage = Stage::bare(front, place::url());
-    let database = pooler.database(&stage.place).pooled(true).listen(false);
+    let database = pooler.database(&stage.place);
     front.migrate(&database).expect("migrating");
     Some((pooler, stage, database))
 }
@@ -155,9 +162,10 @@ pub(crate) fn over_a_pooler_everything_works_by_polling(front: &dyn Front) {
     let Some((pooler, stage, database)) = polling(front) else { return };
     let place = &stage.place;
     front.migrate(&database).expect("migrating again");
-    let queues = [front.connect(&database), front.connect(&database)].map(|queue| queue.expect("connecting"));
+    let databases = [database.clone().pooled(true), database];
+    let queues = databases.each_ref().map(|database| front.connect(database).expect("connecting"));
     let spec = WorkerSpec { poll_max: Some(Duration::from_millis(200)), ..WorkerSpec::of(&[Kind::Plain]) };
-    let workers = [(); 2].map(|()| stage.work_on(&spec, database.clone()));
+    let workers = databases.map(|database| stage.work_on(&spec, database));
     for nth in 0..20 {
         for queue in &queues {
             // Large payloads use another table. Failed jobs run a second time.
@@ -169,7 +177,7 @@ pub(crate) fn over_a_pooler_everything_works_by_polling(front: &dyn Front) {
     }
     // With this many jobs, the queue uses COPY.
     let later = (0..2_000).map(|nth| job(nth.to_string()).of(Kind::Other).with_filler(nth % 2 * 2_000));
-    queues[0].enqueue_many(Kind::Other, later.collect()).expect("copied");
+    queues[1].enqueue_many(Kind::Other, later.collect()).expect("copied");
     eventually("all are done", || (place.number("SELECT count(*) FROM live WHERE kind = 'plain'") == 0).then_some(()));
     assert_eq!(place.number("SELECT count(*) FROM jobs WHERE status = 'completed'"), 40);
     assert_eq!(place.number("SELECT count(*) FROM live WHERE kind = 'other'"), 2_000);
@@ -209,6 +217,8 @@ pub(crate) fn over_a_pooler_jobs_are_merged_controlled_and_asked_about(front: &d
     queue.requeue_all(JobFilter::new().status(JobStatus::Cancelled)).expect("requeueing by filter");
     let spec = WorkerSpec {
         poll_max: Some(Duration::from_millis(200)),
+        // No renewal finds the cancellation.
+        lease: Some(Duration::from_secs(3_600)),
         backoff: Some((Duration::from_millis(10), Duration::from_millis(10))),
         ..WorkerSpec::default()
     };
@@ -257,7 +267,7 @@ pub(crate) fn a_worker_behind_a_pooler_listens_on_the_direct_connection(front: &
     let stage = Stage::bare(front, place::url());
     let place = &stage.place;
     let direct = place.url_with(&format!("application_name={}_direct", place.name));
-    let database = pooler.database(place).pooled(true).listen_on(&direct).expect("a proper DSN");
+    let database = pooler.database(place).listen_on(&direct).expect("a proper DSN");
     front.migrate(&database).expect("migrating");
     let queue = front.connect(&database).expect("connecting");
     let spec = WorkerSpec { lease: Some(Duration::from_secs(3)), ..WorkerSpec::without_polls() };
@@ -283,39 +293,99 @@ pub(crate) fn a_worker_behind_a_pooler_listens_on_the_direct_connection(front: &
     pooler.assert_nothing_is_left_behind();
 }
 
-/// Each transaction's end removes the prepared statements, as if every transaction got a new connection.
-pub(crate) fn a_pooler_that_was_not_expected_is_named_in_the_error(front: &dyn Front) {
-    let Some(pooler) = Pooler::start("server_reset_query = DISCARD ALL\nserver_reset_query_always = 1") else { return };
-    let stage = Stage::bare(front, place::url());
-    let place = &stage.place;
-    front.migrate(&place.database()).expect("migrating");
-    let database = pooler.database(place);
-    let error = front.connect(&database).and_then(|queue| queue.enqueue(job("a"))).expect_err("nothing stays prepared");
-    assert!(error.to_string().contains("Database::pooled(true)"), "{error}");
-    let queue = front.connect(&database.pooled(true)).expect("connecting");
-    queue.enqueue(job("a")).expect("stored");
+/// The doctor's only finding about listening.
+fn diagnosis(front: &dyn Front, database: &Database) -> Option<(&'static str, Severity)> {
+    let all = front.connect(database).and_then(|queue| queue.doctor()).expect("a diagnosis");
+    let mut found = all.iter().filter(|it| it.code == "pooler" || it.code.starts_with("listener"));
+    let first = found.next().map(|it| (it.code, it.severity));
+    assert!(found.next().is_none(), "{all:?}");
+    first
 }
 
 pub(crate) fn the_doctor_reports_an_unexpected_pooler(front: &dyn Front) {
-    let Some(pooler) = Pooler::start("") else { return };
     let stage = Stage::new(front);
-    let place = &stage.place;
-    // This gives the pooler a connection that is older than ours.
-    let mut early = pooler.client();
-    let age = "SELECT extract(epoch FROM clock_timestamp() - backend_start)::float8 FROM pg_stat_activity \
-               WHERE pid = pg_backend_pid()";
-    eventually("the pooler's connection is old", || {
-        (early.query_typed(age, &[]).expect("an answer")[0].get::<_, f64>(0) > 3.0).then_some(())
+    for extra in ["", "server_round_robin = 1", "server_reset_query_always = 1"] {
+        let Some(pooler) = Pooler::start(extra) else { return };
+        // This also opens all connections of the pool.
+        pooler.assert_nothing_is_left_behind();
+        let database = pooler.database(&stage.place);
+        assert_eq!(diagnosis(front, &database), Some(("pooler", Severity::Warning)), "{extra}");
+        pooler.assert_nothing_is_left_behind();
+    }
+}
+
+pub(crate) fn listen_on_has_to_lead_past_the_pooler(front: &dyn Front) {
+    let Some((pooler, stage, database)) = polling(front) else { return };
+    let database = database.pooled(true);
+    let listening_on = |url: &str| diagnosis(front, &database.clone().listen_on(url).expect("a proper DSN"));
+    assert_eq!(listening_on(&stage.place.url), None);
+    assert_eq!(listening_on(&pooler.url()), Some(("pooler", Severity::Warning)));
+    assert_eq!(diagnosis(front, &database), Some(("listener_off", Severity::Note)));
+    pooler.assert_nothing_is_left_behind();
+}
+
+pub(crate) fn a_plain_proxy_is_no_pooler(front: &dyn Front) {
+    let stage = Stage::new(front);
+    let proxy = Proxy::start(&stage.place);
+    assert_eq!(diagnosis(front, &proxy.database(&stage.place)), None);
+    assert_eq!(proxy.connections(), 2, "the queue's, and the one that listens");
+}
+
+/// Two clients of two poolers never meet in a session. That must not pass for session mode.
+pub(crate) fn poolers_behind_a_load_balancer_keep_nothing_either(front: &dyn Front) {
+    let Some((first, stage, _)) = polling(front) else { return };
+    let Some(second) = Pooler::start("") else { return };
+    let balancer = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port");
+    let url = format!("postgres://anybody@{}/jobs", balancer.local_addr().expect("an address"));
+    let ports = [first.port].into_iter().chain(std::iter::repeat(second.port));
+    std::thread::spawn(move || {
+        for (client, port) in balancer.incoming().flatten().zip(ports) {
+            let pooler = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("a pooler");
+            for ends in [[&client, &pooler], [&pooler, &client]] {
+                let [mut from, mut to] = ends.map(|it| it.try_clone().expect("a socket"));
+                std::thread::spawn(move || (std::io::copy(&mut from, &mut to), to.shutdown(Shutdown::Both)));
+            }
+        }
     });
-    drop(early);
-    let told = |database: &Database| {
-        let queue = front.connect(database).expect("connecting");
-        ["listener_silent", "pooler"].map(|code| found_by(&*queue, code).map(|(severity, _)| severity))
-    };
-    let database = pooler.database(place);
-    assert_eq!(told(&database), [Some(Severity::Warning); 2]);
-    let told_so = database.pooled(true).listen_on(&place.url).expect("a proper DSN");
-    assert_eq!(told(&told_so), [None; 2], "past the pooler it hears");
+    let database = stage.place.database().listen_on(&url).expect("a proper DSN");
+    assert_eq!(diagnosis(front, &database), Some(("pooler", Severity::Warning)));
+    first.assert_nothing_is_left_behind();
+    second.assert_nothing_is_left_behind();
+}
+
+/// There are no polls, and a queue notifies only if it sees the worker's locks.
+pub(crate) fn in_session_mode_a_worker_hears_of_new_jobs(front: &dyn Front) {
+    // The worker fills the smaller pool.
+    for size in [2, 10] {
+        let Some(pooler) = Pooler::start(&format!("pool_mode = session\ndefault_pool_size = {size}")) else { return };
+        let stage = Stage::new(front);
+        let place = &stage.place;
+        let database = pooler.database(place);
+        let worker = stage.work_on(&WorkerSpec::without_polls(), database.clone());
+        let interested = "pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND mode = 'ShareLock')";
+        eventually("the worker has its locks", || place.backends(interested).pop());
+        for nth in 0..5 {
+            place.wait_status(stage.enqueue(job(nth.to_string())), "completed");
+        }
+        if size > 2 {
+            let stored = front.connect(&database).and_then(|queue| queue.enqueue(job("a"))).expect("stored");
+            place.wait_status(stored.id.get(), "completed");
+            assert_eq!(diagnosis(front, &database), Some(("pooler", Severity::Note)));
+            assert_eq!(diagnosis(front, &database.session_mode(true)), None);
+        }
+        worker.stop();
+    }
+}
+
+#[cfg(feature = "testing")]
+pub(crate) fn the_test_kit_leaves_nothing_in_a_pool(front: &dyn Front) {
+    let Some((pooler, _stage, database)) = polling(front) else { return };
+    let schema = venturi::testing::TestSchema::within(&database).expect("a schema");
+    schema.advance(Duration::from_secs(1)).expect("time passes");
+    let database = schema.database();
+    drop(schema);
+    assert!(front.connect(&database).is_err(), "the schema is gone");
+    pooler.assert_nothing_is_left_behind();
 }
 
 pub(crate) fn options_that_a_pooler_refuses_are_named_in_the_error(front: &dyn Front) {

@@ -96,7 +96,6 @@ fn read(db: &mut Db, id: i64) {
         Statement::Workers(ListWorkers),
         Statement::Diagnose(Diagnose),
         Statement::Inventory(TakeInventory),
-        Statement::BackendAge(BackendAge),
         Statement::CleanupCount(CleanupCount(vec![(JobStatus::Dead, 1.0)])),
         Statement::CleanupKindCount(CleanupKindCount(old_of("a"))),
     ] {

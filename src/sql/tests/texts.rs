@@ -109,7 +109,6 @@ fn inquiries() -> Vec<Statement> {
         Statement::Workers(ListWorkers),
         Statement::Diagnose(Diagnose),
         Statement::Inventory(TakeInventory),
-        Statement::BackendAge(BackendAge),
         Statement::NextReady(NextReady {
             kinds: vec!["a".into()],
             floor: 0,
@@ -307,10 +306,10 @@ fn a_transaction_over_a_pooler_has_the_settings_of_a_session_and_takes_them_with
     };
     let mut own = session();
     let mut lent = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
-    let database = crate::connection::database::Database::new("host=localhost").unwrap().pooled(true);
+    let database = crate::connection::database::Database::new("host=localhost").unwrap();
     lent.batch_execute("SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY, ISOLATION LEVEL SERIALIZABLE").unwrap();
     let before = settings(&mut lent);
-    lent.batch_execute(database.begin()).unwrap();
+    lent.batch_execute(database.begin(crate::connection::pooler::Route::Pooler)).unwrap();
     assert_eq!(settings(&mut lent), settings(&mut own));
     let now = "SELECT current_setting('transaction_isolation') || ' ' || current_setting('transaction_read_only')";
     assert_eq!(lent.query_one(now, &[]).unwrap().get::<_, String>(0), "read committed off");
