@@ -1,6 +1,7 @@
-//! Tests encrypted connections on both front-ends and each executor.
+//! Tests encrypted connections on both front-ends. One executor is enough, because all use the same driver.
 
 #[path = "suite/async_front.rs"]
+#[expect(dead_code, reason = "not all executors are used here")]
 mod async_front;
 #[path = "suite/blocking_front.rs"]
 mod blocking_front;
@@ -16,6 +17,7 @@ macro_rules! encryption {
             a_unix_socket_is_never_encrypted,
             a_server_that_cannot_be_trusted_is_refused_with_what_to_do,
             a_server_without_tls_is_refused_where_it_is_required,
+            required_tls_holds_for_the_connection_that_listens,
             tls_without_its_settings_is_refused,
             tls_settings_that_panic_are_a_connection_that_fails,
         ] }
@@ -42,7 +44,4 @@ mod futures_only {
 
 async_front::executors! {
     tokio: TokioThreads, Spawned, encryption!();
-    tokio_current: TokioCurrent, Inside, encryption!();
-    smol: Smol, Inside, encryption!();
-    bare: Bare, Inside, encryption!();
 }

@@ -68,10 +68,13 @@ pub struct Database {
     schema: SchemaName,
     listen: bool,
     pooled: bool,
+    session_mode: bool,
     /// `true` when a standby will do if no server accepts writes.
     reading: bool,
     /// The other way to the database for listening and renewing. `None` means that there is only one.
     direct: Option<Box<Config>>,
+    /// `require_tls` was called. It overrules both connection strings.
+    always_tls: bool,
     #[cfg(feature = "tls")]
     tls: Option<Arc<ClientConfig>>,
 }
@@ -128,8 +131,10 @@ impl Database {
             schema: SchemaName::known(DEFAULT_SCHEMA),
             listen: true,
             pooled: false,
+            session_mode: false,
             reading: false,
             direct: None,
+            always_tls: false,
             #[cfg(feature = "tls")]
             tls: None,
         };
@@ -201,10 +206,12 @@ impl Database {
     /// The schema, the TLS settings and `connect_timeout` stay those of this database. All other settings come from
     /// this connection string, as in [`new`](Self::new). Queues and `migrate` don't use it.
     ///
+    /// If this database has `sslmode=require`, so has that connection, unless its string says `sslmode=disable`.
+    /// `Database::require_tls` overrules that too.
+    ///
     /// ```
     /// # fn main() -> Result<(), venturi::Error> {
     /// let database = venturi::Database::new("postgres://worker@pooler:6432/app")?
-    ///     .pooled(true)
     ///     .listen_on("postgres://worker@server:5432/app")?;
     /// # Ok(())
     /// # }
@@ -217,8 +224,10 @@ impl Database {
         Ok(self)
     }
 
-    /// Says that connections lead to a pooler in transaction mode, such as PgBouncer. Default: `false`. A pooler in
-    /// session mode does not need this.
+    /// Says that connections lead to a pooler in transaction mode, such as PgBouncer. Default: `false`.
+    ///
+    /// Each connection notices PgBouncer without this. It saves that check, and is needed for a pooler that passes on the
+    /// server's process id at the log-in.
     ///
     /// Such a pooler lends a server connection for one transaction only. So each statement becomes a transaction with
     /// its own settings, and nothing is prepared. A worker polls every `poll_max`, unless
@@ -228,6 +237,18 @@ impl Database {
     #[must_use]
     pub fn pooled(mut self, pooled: bool) -> Self {
         self.pooled = pooled;
+        self
+    }
+
+    /// Says that each connection keeps its server session, even if a pooler or proxy is in between. Default: `false`.
+    ///
+    /// Connections are then used like direct ones, without any check: settings are sent once, statements stay prepared, and
+    /// workers listen. Never set it for a pooler in transaction mode, because its other clients would get these settings.
+    ///
+    /// Together with [`pooled`](Self::pooled), it holds only for the connection of [`listen_on`](Self::listen_on).
+    #[must_use]
+    pub fn session_mode(mut self, session_mode: bool) -> Self {
+        self.session_mode = session_mode;
         self
     }
 
@@ -258,6 +279,10 @@ impl Database {
         self.pooled
     }
 
+    pub(crate) fn is_in_session_mode(&self) -> bool {
+        self.session_mode
+    }
+
     /// Lets this database use a standby if no server accepts writes. For callers that only read.
     pub(crate) fn for_reading(mut self) -> Self {
         self.reading = true;
@@ -273,6 +298,7 @@ impl Database {
         let mut watched = self.clone();
         if let Some(direct) = watched.direct.take() {
             watched.config = *direct;
+            self.pass_on_tls(&mut watched.config);
             self.config.get_connect_timeout().map(|timeout| watched.config.connect_timeout(*timeout));
             watched.pooled = false;
         }
@@ -292,6 +318,7 @@ impl fmt::Debug for Database {
             .field("schema", &self.schema.name)
             .field("listen", &self.listen)
             .field("pooled", &self.pooled)
+            .field("session_mode", &self.session_mode)
             .field("listen_on", &self.direct.as_ref().map(|direct| direct.get_hosts()))
             .finish_non_exhaustive()
     }
