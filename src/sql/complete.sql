@@ -20,10 +20,12 @@ noted AS (
   ON CONFLICT DO NOTHING)
 SELECT CASE
   WHEN EXISTS (SELECT 1 FROM gone) THEN 0
-  WHEN EXISTS (
-    SELECT 1 FROM {schema}.finished f
-    WHERE f.id = $2::bigint AND f.run_count = $3::int AND f.claimed_by = $1::text AND f.outcome = 3) THEN 4
-  WHEN EXISTS (
-    SELECT 1 FROM {schema}.journal e
-    WHERE e.job_id = $2::bigint AND e.run_no = $3::int AND e.claimed_by = $1::text AND e.event = 3) THEN 4
+  WHEN (
+    SELECT true FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
+    WHERE f.id BETWEEN $2::bigint AND $2::bigint AND f.run_count = $3::int AND f.claimed_by = $1::text AND f.outcome = 3
+    ORDER BY f.id LIMIT 1) THEN 4
+  WHEN (
+    SELECT true FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = $2::bigint AND e.run_no BETWEEN $3::int AND $3::int AND e.claimed_by = $1::text AND e.event = 3
+    ORDER BY e.run_no LIMIT 1) THEN 4
   ELSE 1 END::smallint AS answer
