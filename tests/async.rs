@@ -1,15 +1,13 @@
 //! Runs the shared suite on the async front-end, with several executors and with none.
 
-#[path = "suite/async_front.rs"]
-mod async_front;
-mod suite;
+use crate::suite::async_front;
 
 use async_front::{Async, Executor, Hands};
 
 /// Tests that make no sense with threads.
 mod futures_only {
-    fn front() -> crate::Async {
-        crate::Async { mount: crate::suite::mount!(), executor: crate::Executor::Bare, hands: crate::Hands::Spawned }
+    fn front() -> super::Async {
+        super::Async { mount: crate::suite::mount!(), executor: super::Executor::Bare, hands: super::Hands::Spawned }
     }
 
     crate::suite::bodies! { tests:
@@ -28,8 +26,8 @@ mod futures_only {
 
 /// Layers around the blocking handlers of an async worker.
 mod blocking_layers {
-    fn front() -> crate::Async {
-        crate::Async { mount: crate::suite::mount!(), executor: crate::Executor::Bare, hands: crate::Hands::Threads }
+    fn front() -> super::Async {
+        super::Async { mount: crate::suite::mount!(), executor: super::Executor::Bare, hands: super::Hands::Threads }
     }
 
     crate::suite::bodies! { tests:
@@ -42,9 +40,9 @@ mod blocking_layers {
 }
 
 mod slow {
-    fn front() -> crate::Async {
+    fn front() -> super::Async {
         let mount = crate::suite::mount!();
-        crate::Async { mount, executor: crate::Executor::TokioThreads, hands: crate::Hands::Spawned }
+        super::Async { mount, executor: super::Executor::TokioThreads, hands: super::Hands::Spawned }
     }
 
     crate::suite::bodies!(slow);

@@ -1,8 +1,7 @@
 //! Runs the shared suite on the blocking front-end.
 
-#[path = "suite/blocking_front.rs"]
-mod blocking_front;
-mod suite;
+use crate::suite;
+use crate::suite::blocking_front;
 
 use blocking_front::Blocking;
 
@@ -14,16 +13,16 @@ fn the_tables_of_rules_name_tests_that_exist() {
 
 /// Calls from plain threads.
 mod threads {
-    fn front() -> crate::Blocking {
-        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     crate::suite::bodies!(all);
 }
 
 mod slow {
-    fn front() -> crate::Blocking {
-        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     crate::suite::bodies!(slow);
@@ -31,8 +30,8 @@ mod slow {
 
 /// Calls inside tokio tasks, where the `postgres` client itself would panic.
 mod inside_tokio {
-    fn front() -> crate::Blocking {
-        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: true }
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: true }
     }
 
     crate::suite::bodies!(brief);

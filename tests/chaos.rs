@@ -4,8 +4,7 @@
 #![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 #![cfg(unix)]
 
-mod cluster;
-mod trouble;
+use crate::trouble;
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 

@@ -1,7 +1,7 @@
 //! Moves and notifications on a Citus cluster, on both front-ends. `scripts/test-citus` runs this.
 #![allow(clippy::expect_used, clippy::disallowed_methods, reason = "the bans are for the library; a test may panic")]
 
-mod cluster;
+use crate::cluster;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -129,7 +129,7 @@ fn no_job_is_lost_while_the_schema_moves_to_another_node() {
         let runs = runs.lock().expect("no panic");
         assert_eq!(runs.len(), enqueued);
         let again = runs.values().filter(|runs| **runs > 1).count();
-        println!("{enqueued} jobs were enqueued, and {again} ran again");
+        assert_eq!(again, 0, "of {enqueued} jobs");
         let dead = queue.jobs(venturi::JobFilter::new().status(JobStatus::Dead)).expect("an answer").jobs;
         assert!(dead.is_empty());
     });

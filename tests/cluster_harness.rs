@@ -2,7 +2,7 @@
 
 #![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 
-mod cluster;
+use crate::cluster;
 
 use std::io::{BufRead, BufReader};
 use std::net::{Ipv4Addr, TcpListener};
@@ -272,7 +272,7 @@ impl Owner {
     fn command(task: &str) -> std::io::Result<Command> {
         let mut command = Command::new("env");
         command.arg("--default-signal=INT").arg(std::env::current_exe()?);
-        command.args(["--exact", "an_owner_of_clusters", "--nocapture"]).env(OWNER, task);
+        command.args(["--exact", "cluster_harness::an_owner_of_clusters", "--nocapture"]).env(OWNER, task);
         command.process_group(0).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         Ok(command)
     }

@@ -1,10 +1,7 @@
 //! Tests the shutdown contract on both front-ends, and on a worker with both kinds of handlers.
 
-#[path = "suite/async_front.rs"]
-mod async_front;
-#[path = "suite/blocking_front.rs"]
-mod blocking_front;
-mod suite;
+use crate::suite::async_front;
+use crate::suite::blocking_front;
 
 use std::fs;
 use std::path::Path;
@@ -52,8 +49,8 @@ macro_rules! threads {
 }
 
 mod threads {
-    fn front() -> crate::Blocking {
-        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     threads!();

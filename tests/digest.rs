@@ -1,10 +1,10 @@
 //! Runs the example `digest` like its users, on both front-ends. It is killed, interrupted and started again.
 //!
-//! `cargo test` builds the examples first, but `cargo test --test digest` does not.
+//! `cargo test` builds the examples first, but `cargo test --test it` does not.
 
 #![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 
-mod cluster;
+use crate::cluster;
 
 use std::env;
 use std::error::Error;

@@ -1,10 +1,7 @@
 //! Breaks private servers and checks that the doctor finds it. Each test runs on threads and on one executor.
 
-#[path = "suite/async_front.rs"]
-mod async_front;
-#[path = "suite/blocking_front.rs"]
-mod blocking_front;
-mod suite;
+use crate::suite::async_front;
+use crate::suite::blocking_front;
 
 macro_rules! planted {
     ($($body:ident)*) => {
@@ -13,8 +10,8 @@ macro_rules! planted {
 }
 
 mod threads {
-    fn front() -> crate::blocking_front::Blocking {
-        crate::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::blocking_front::Blocking {
+        super::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     planted!(

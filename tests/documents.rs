@@ -181,6 +181,23 @@ fn every_program_in_a_document_is_compiled() {
     }
 }
 
+#[test]
+fn every_excerpt_in_a_document_is_compiled() {
+    let squeezed = |code: &str| {
+        code.lines().filter_map(|line| line.split("//").next()).flat_map(str::split_whitespace).collect::<String>()
+    };
+    let compiled = squeezed(&(text("tests/excerpts.rs") + &text("web/tests/queues.rs")));
+    for document in documents() {
+        for excerpt in text(&document).split("```rust,ignore").skip(1).filter_map(|rest| rest.split("```").next()) {
+            assert!(
+                compiled.contains(&squeezed(excerpt)),
+                "tests/excerpts.rs lacks, of {}:{excerpt}",
+                document.display()
+            );
+        }
+    }
+}
+
 /// Each manifest of a document, as the text of its `[dependencies]` or `[dev-dependencies]`.
 fn manifests(document: &Path) -> Vec<String> {
     let page = text(document);

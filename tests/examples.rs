@@ -1,13 +1,13 @@
 //! Runs the examples like their users, each with its own database.
 //!
-//! `cargo test` builds the examples first, but `cargo test --test examples` does not. `shutdown_processes.rs` runs
+//! `cargo test` builds the examples first, but `cargo test --test it` does not. `shutdown_processes.rs` runs
 //! `serve_threads`, `serve_tokio` and `serve_smol`. `digest.rs` runs `digest`. `scripts/examples` runs those that are
 //! packages of their own.
 
 #![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 #![cfg(unix)]
 
-mod cluster;
+use crate::cluster;
 
 use std::error::Error;
 use std::hash::{BuildHasher, RandomState};

@@ -3,9 +3,7 @@
 #[path = "suite/async_front.rs"]
 #[expect(dead_code, reason = "not all executors are used here")]
 mod async_front;
-#[path = "suite/blocking_front.rs"]
-mod blocking_front;
-mod suite;
+use crate::suite::blocking_front;
 
 use blocking_front::Blocking;
 
@@ -29,8 +27,8 @@ macro_rules! pooling {
 }
 
 mod threads {
-    fn front() -> crate::Blocking {
-        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     pooling!();

@@ -1,7 +1,7 @@
 //! Uses schedules like an application, on both front-ends.
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
-mod cluster;
+use crate::cluster;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::{Receiver, Sender, channel};

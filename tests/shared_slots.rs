@@ -1,7 +1,7 @@
 //! Two schemas, each with a worker, and common slots, on both front-ends.
 #![expect(clippy::expect_used, reason = "a test fails by panicking")]
 
-mod cluster;
+use crate::cluster;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};

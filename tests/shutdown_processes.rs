@@ -1,11 +1,11 @@
 //! Tests shutdown with real processes and signals. The worker is a copy of this program, or one of the examples.
 //!
-//! `cargo test` builds the examples first, but `cargo test --test shutdown_processes` does not.
+//! `cargo test` builds the examples first, but `cargo test --test it` does not.
 
 #![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 #![cfg(unix)]
 
-mod cluster;
+use crate::cluster;
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -345,7 +345,7 @@ impl Place {
         let (url, schema, folder) = (self.url.clone(), self.schema.clone(), self.folder.clone());
         let orders = Orders { front, url, schema, folder, shutdown_timeout, heeds_signals };
         let mut command = Command::new(std::env::current_exe()?);
-        command.args(["--exact", "a_worker", "--nocapture"]);
+        command.args(["--exact", "shutdown_processes::a_worker", "--nocapture"]);
         Process::start(command.env(ORDERS, serde_json::to_string(&orders)?))
     }
 

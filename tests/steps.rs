@@ -1,7 +1,7 @@
 //! Handlers with steps, sleeps and signals, on both front-ends.
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
-mod cluster;
+use crate::cluster;
 
 use std::sync::Mutex;
 use std::time::Duration;

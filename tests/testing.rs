@@ -1,7 +1,7 @@
 //! Uses the test kit like an application, on both front-ends.
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
-mod cluster;
+use crate::cluster;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;

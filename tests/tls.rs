@@ -3,9 +3,7 @@
 #[path = "suite/async_front.rs"]
 #[expect(dead_code, reason = "not all executors are used here")]
 mod async_front;
-#[path = "suite/blocking_front.rs"]
-mod blocking_front;
-mod suite;
+use crate::suite::blocking_front;
 
 macro_rules! encryption {
     () => {
@@ -25,8 +23,8 @@ macro_rules! encryption {
 }
 
 mod threads {
-    fn front() -> crate::blocking_front::Blocking {
-        crate::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::blocking_front::Blocking {
+        super::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     encryption!();
@@ -34,9 +32,9 @@ mod threads {
 
 /// Only futures can be dropped.
 mod futures_only {
-    fn front() -> crate::async_front::Async {
-        let (executor, hands) = (crate::async_front::Executor::Bare, crate::async_front::Hands::Inside);
-        crate::async_front::Async { mount: crate::suite::mount!(), executor, hands }
+    fn front() -> super::async_front::Async {
+        let (executor, hands) = (super::async_front::Executor::Bare, super::async_front::Hands::Inside);
+        super::async_front::Async { mount: crate::suite::mount!(), executor, hands }
     }
 
     crate::suite::bodies! { tests: encryption: [what_is_given_up_is_cancelled,] }

@@ -1,7 +1,7 @@
 //! Tests the spans around runs with a real subscriber, on both front-ends.
 #![allow(clippy::expect_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
-mod cluster;
+use crate::cluster;
 
 use std::collections::BTreeMap;
 use std::fmt;

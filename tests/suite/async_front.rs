@@ -131,10 +131,10 @@ macro_rules! executors {
         $(
             $(#[$doc])*
             mod $name {
-                fn front() -> crate::async_front::Async {
+                fn front() -> crate::suite::async_front::Async {
                     let mount = crate::suite::mount!();
-                    let executor = crate::async_front::Executor::$executor;
-                    crate::async_front::Async { mount, executor, hands: crate::async_front::Hands::$hands }
+                    let executor = crate::suite::async_front::Executor::$executor;
+                    crate::suite::async_front::Async { mount, executor, hands: crate::suite::async_front::Hands::$hands }
                 }
 
                 $bodies
@@ -147,10 +147,6 @@ pub(crate) use executors;
 impl Front for Async {
     fn handlers(&self) -> Handlers {
         if self.hands == Hands::Threads { Handlers::Threads } else { Handlers::Futures }
-    }
-
-    fn name(&self) -> &'static str {
-        "async"
     }
 
     fn mount(&self) -> &'static str {

@@ -40,10 +40,6 @@ impl Front for Blocking {
         Handlers::Threads
     }
 
-    fn name(&self) -> &'static str {
-        "blocking"
-    }
-
     fn mount(&self) -> &'static str {
         self.mount
     }

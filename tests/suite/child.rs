@@ -35,6 +35,8 @@ pub(crate) enum Mood {
     Usual,
     /// The logger panics on each line.
     LoggerPanics,
+    /// A panic ends the process before it unwinds, as with `panic = "abort"`.
+    Aborts,
 }
 
 /// The body of the test `child_process` in each mount. It does nothing unless this process is the child.
@@ -43,6 +45,7 @@ pub(crate) fn serve(front: &dyn Front) {
     let Orders { url, schema, worker, mood } = serde_json::from_str(&orders).expect("orders from the parent");
     match mood {
         Mood::Usual => {}
+        Mood::Aborts => std::panic::set_hook(Box::new(|_| std::process::abort())),
         Mood::LoggerPanics => {
             std::panic::set_hook(Box::new(|_| {}));
             log::set_logger(&PanickingLogger).expect("the only logger");
@@ -90,17 +93,6 @@ impl Worker {
         let mut command = Command::new(std::env::current_exe().expect("this program"));
         command.args([&format!("{}::child_process", stage.front.mount()), "--exact", "--nocapture"]);
         command.env(VARIABLE, serde_json::to_string(&orders).expect("orders"));
-        Self::spawn(command)
-    }
-
-    /// Starts a worker whose handler panics, in a program that aborts on panic. Test programs never do.
-    pub(crate) fn start_aborting(stage: &Stage<'_>) -> Self {
-        let mut command = Command::new(super::aborting::program());
-        command.args([stage.front.name(), &stage.place.url, &stage.place.schema]);
-        Self::spawn(command)
-    }
-
-    fn spawn(mut command: Command) -> Self {
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().expect("a child");
         let stdin = child.stdin.take();

@@ -28,9 +28,6 @@ pub(crate) enum Handlers {
 pub(crate) trait Front: Send + Sync {
     fn handlers(&self) -> Handlers;
 
-    /// The front-end's name.
-    fn name(&self) -> &'static str;
-
     /// The module of this mount, so that a copy of this program can find it again.
     fn mount(&self) -> &'static str;
 

@@ -268,8 +268,8 @@ pub(crate) fn a_handler_hears_that_its_claim_is_lost(front: &dyn Front) {
 
 pub(crate) fn where_a_panic_ends_the_process_the_lease_brings_the_job_back(front: &dyn Front) {
     let stage = Stage::new(front);
-    let mut victim = child::Worker::start_aborting(&stage);
-    let id = stage.enqueue(job("deadly"));
+    let mut victim = child::Worker::start(&stage, &short_lease(), Mood::Aborts);
+    let id = stage.enqueue(job("deadly").run([Step::Panic(Blast::Text)]).run([Step::Complete]));
     let end = victim.wait_end();
     assert_eq!(end.signal(), Some(SIGABRT), "{end}");
     assert_eq!(stage.place.job(id).status, "claimed");

@@ -260,14 +260,14 @@
 use std::path::Path;
 use std::time::Duration;
 
-#[path = "../cluster/mod.rs"]
-mod cluster;
+use crate::cluster;
 
+pub(crate) mod async_front;
+pub(crate) mod blocking_front;
 pub(crate) mod front;
 pub(crate) mod lab;
 pub(crate) mod probe;
 
-mod aborting;
 mod child;
 pub(crate) mod effects;
 mod interest;
@@ -284,10 +284,8 @@ pub(crate) mod contract;
 pub(crate) mod control;
 pub(crate) mod deadlines;
 pub(crate) mod diagnosis;
-#[cfg(feature = "tls")]
 pub(crate) mod encryption;
 pub(crate) mod enqueueing;
-#[cfg(feature = "async")]
 pub(crate) mod futures;
 pub(crate) mod history;
 pub(crate) mod hostile;

@@ -276,7 +276,7 @@ impl Member {
     pub(crate) fn start(orders: &Orders, folder: &Path) -> Outcomes<Self> {
         let log = folder.join(format!("{}.log", orders.name));
         let mut command = Command::new(std::env::current_exe()?);
-        command.args(["--exact", "a_member", "--nocapture"]).env(ORDERS, serde_json::to_string(orders)?);
+        command.args(["--exact", "chaos::a_member", "--nocapture"]).env(ORDERS, serde_json::to_string(orders)?);
         command.env("RUST_BACKTRACE", "0");
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(File::create(&log)?);
         let mut child = command.spawn()?;

@@ -138,3 +138,20 @@ async fn a_single_queue_looks_as_if_it_had_no_name() {
         assert_eq!(get(&named, page).await, get(&plain, page).await, "{page}");
     }
 }
+
+/// Compiles the excerpts of `docs/dashboard.md`.
+#[expect(unused, reason = "an excerpt is compiled as it stands, and never run")]
+fn excerpts(queue: Queue, north: Queue, south: Queue) {
+    use venturi_web::Access;
+    struct User {
+        name: String,
+        is_operator: bool,
+    }
+    let dashboard = venturi_web::router(queue, |request| match request.extensions.get::<User>() {
+        Some(user) if user.is_operator => Access::act(&user.name),
+        Some(_) => Access::look(),
+        None => Access::nothing(),
+    });
+    let app = Router::new().nest("/queue", dashboard);
+    let dashboard = venturi_web::router_of([("north", north), ("south", south)], access);
+}

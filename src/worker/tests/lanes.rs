@@ -90,7 +90,8 @@ fn an_idle_worker_hears_of_a_place_that_a_busy_one_cannot_use() {
     world.run_until(S(1));
     world.enqueue_in("x", 3);
     world.run_until(S(1) + ms(100));
-    world.add(config(1), rules());
+    // It can't run the kind "b", so only a notification leads it to the lane.
+    world.add(config(1), vec![limited(Limits::none().per_lane(1))]);
     world.run_until(S(1) + ms(300));
     assert_eq!(world.server.claims.len(), 1, "the lane is full");
     // The busy worker will take this older and more urgent job when it is free.

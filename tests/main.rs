@@ -1,0 +1,38 @@
+//! All integration tests, as one program. So shared code is compiled once, and tests that wait overlap with those that work.
+
+mod cluster;
+mod suite;
+#[cfg(unix)]
+mod trouble;
+
+mod r#async;
+mod blocking;
+mod boundaries;
+mod chaos;
+mod citus;
+mod cluster_harness;
+mod contract;
+mod derive;
+mod digest;
+mod doctor;
+mod documents;
+mod examples;
+mod excerpts;
+mod pgbouncer;
+mod schedules;
+mod shared_slots;
+mod shutdown_processes;
+mod steps;
+mod testing;
+mod tls;
+mod tracing;
+
+#[test]
+fn each_file_of_tests_is_part_of_this_program() {
+    let listed = include_str!("main.rs").replace("r#", "");
+    for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests")).unwrap() {
+        let file = entry.unwrap().file_name().into_string().unwrap();
+        let Some(name) = file.strip_suffix(".rs").filter(|name| *name != "main") else { continue };
+        assert!(listed.contains(&format!("\nmod {name};")), "tests/main.rs lacks `mod {name};`");
+    }
+}
