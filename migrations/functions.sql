@@ -88,7 +88,7 @@ COMMENT ON FUNCTION {schema}.current_trace() IS
 CREATE OR REPLACE FUNCTION {schema}.enqueue_keyed(
   kind text, payload json, priority int, delay double precision, due_at timestamptz, dedup_key text,
   decision text, expected text, carry json, skip bigint[], wait boolean, notify boolean,
-  trace text,
+  trace text DEFAULT {schema}.current_trace(),
   start_within double precision DEFAULT NULL, once_key text DEFAULT NULL, once_for double precision DEFAULT NULL,
   created_at timestamptz DEFAULT NULL, lane text DEFAULT NULL,
   OUT answer text, OUT id bigint, OUT version text, OUT due_in double precision, OUT wakes boolean,

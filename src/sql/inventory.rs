@@ -137,6 +137,11 @@ pub(super) fn names() -> (Vec<String>, Vec<String>) {
     (relations, functions.into_iter().collect())
 }
 
+/// The names of all functions, with the types of their parameters.
+pub(super) fn signatures() -> impl Iterator<Item = String> {
+    expected().filter(|piece| piece.class == Class::Function).map(|piece| piece.name)
+}
+
 pub(crate) fn compare(found: &[Piece]) -> Differences {
     let key = |piece: &Piece| (piece.class, piece.owner.clone(), piece.name.clone());
     let mut there: BTreeMap<_, _> = found.iter().map(|piece| (key(piece), piece.clone())).collect();

@@ -58,7 +58,18 @@ pub struct MigrationStep {
     pub name: &'static str,
 }
 
-/// All of them, in order, without gaps. Versions 1 to 4 were never released.
+/// The oldest version that was released, and so can be migrated.
+const OLDEST: i32 = 4;
+
+/// The first step for a schema of version 4. It leads to the tables that the first of [`MIGRATIONS`] creates.
+const FROM_4: Migration = Migration {
+    version: 5,
+    name: "add_losses_and_needs",
+    sql: include_str!("../../migrations/from_4/0005_add_losses_and_needs.sql"),
+    compatible_from: 4,
+};
+
+/// The steps from an empty schema, in order, without gaps.
 pub(crate) const MIGRATIONS: &[Migration] = &[
     Migration {
         version: 5,
@@ -112,11 +123,6 @@ const FUNCTIONS: &str = concat!(
     "\n",
     include_str!("../../migrations/citus.sql")
 );
-
-/// The oldest version that can be migrated.
-fn first() -> i32 {
-    MIGRATIONS.first().map_or(0, |migration| migration.version)
-}
 
 /// The version this code was written for.
 pub(crate) fn latest() -> i32 {
@@ -222,6 +228,11 @@ fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
     if !batches.is_empty() {
         batches.push(render(FUNCTIONS, schema));
     }
+    if version == OLDEST {
+        let functions: Vec<String> = inventory::signatures().map(|it| literal(&it)).collect();
+        let finish = include_str!("../../migrations/from_4/finish.sql").replace("{functions}", &functions.join(", "));
+        batches.push(render(&finish, schema));
+    }
     batches
 }
 
@@ -300,7 +311,9 @@ pub(crate) fn pending(applied: Result<Vec<(i32, i32)>, Error>, pieces: &[Piece])
 }
 
 fn after(version: i32) -> impl Iterator<Item = &'static Migration> {
-    MIGRATIONS.iter().filter(move |migration| migration.version > version)
+    let bridge = (version == OLDEST).then_some(&FROM_4);
+    let reached = bridge.map_or(version, |step| step.version);
+    bridge.into_iter().chain(MIGRATIONS.iter().filter(move |migration| migration.version > reached))
 }
 
 impl Database {
@@ -321,8 +334,8 @@ impl Database {
     /// # Errors
     /// [`ErrorKind::Config`] when this code knows no version `from`.
     pub fn migration_script(&self, from: i32) -> Result<String, Error> {
-        if from != 0 && !(first()..=latest()).contains(&from) {
-            let known = format!("0 (no tables) and {} to {}", first(), latest());
+        if from != 0 && !(OLDEST..=latest()).contains(&from) {
+            let known = format!("0 (no tables) and {OLDEST} to {}", latest());
             let what = format!("this code cannot migrate from version {from}, but from {known}");
             return Err(Error::new(ErrorKind::Config, what));
         }
@@ -382,12 +395,12 @@ pub(crate) fn check_version(version: i32, compatible_from: i32) -> Result<(), Er
 
 /// Checks that this code may change a schema of that version.
 fn check_can_migrate(version: i32, compatible_from: i32) -> Result<(), Error> {
-    if (1..first()).contains(&version) {
+    if (1..OLDEST).contains(&version) {
         return Err(Error::new(
             ErrorKind::SchemaTooOld,
             format!(
-                "checking the schema: it has version {version}, which was never released and cannot be migrated; \
-                 take its jobs out, drop it or choose another schema, and run `migrate`"
+                "checking the schema: it has version {version}, which was never released; \
+                 bring it to version {OLDEST} with venturi's commit 3e9f81d, then run `migrate` again"
             ),
         ));
     }
@@ -417,6 +430,10 @@ mod tests {
     use super::*;
     use crate::sql::inventory::tests::whole;
 
+    fn first() -> i32 {
+        MIGRATIONS[0].version
+    }
+
     #[test]
     fn the_list_is_the_folder_in_order_and_without_gaps() {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations");
@@ -424,7 +441,7 @@ mod tests {
             std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
         files.sort();
         let steps = MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name));
-        let others = ["citus.sql", "functions.sql", "lane_functions.sql"].map(str::to_owned);
+        let others = ["citus.sql", "from_4", "functions.sql", "lane_functions.sql"].map(str::to_owned);
         let listed: Vec<String> = steps.chain(others).collect();
         assert_eq!(files, listed);
         for (migration, version) in MIGRATIONS.iter().zip(first()..) {
@@ -468,7 +485,7 @@ mod tests {
     #[test]
     fn a_schema_that_was_never_released_is_refused_with_what_to_do() {
         let schema = Database::new("host=localhost").unwrap().schema_name().clone();
-        for version in 1..first() {
+        for version in 1..OLDEST {
             let applied: Vec<(i32, i32)> = (1..=version).map(|version| (version, 1)).collect();
             for error in [
                 plan(&schema, &applied, &whole()).unwrap_err(),
@@ -477,10 +494,7 @@ mod tests {
             ] {
                 assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::SchemaTooOld, false));
                 let said = error.to_string();
-                assert!(
-                    ["take its jobs out", "drop it", "another schema"].iter().all(|it| said.contains(it)),
-                    "{said}"
-                );
+                assert!(["never released", "3e9f81d"].iter().all(|it| said.contains(it)), "{said}");
             }
         }
     }
@@ -517,7 +531,7 @@ mod tests {
     #[test]
     fn there_is_a_script_from_each_version_that_is_known() {
         let database = Database::new("host=localhost").unwrap();
-        for unknown in [-1, 1, first() - 1, latest() + 1] {
+        for unknown in [-1, 1, OLDEST - 1, latest() + 1] {
             assert_eq!(database.migration_script(unknown).unwrap_err().kind(), ErrorKind::Config);
         }
         let nothing = database.migration_script(latest()).unwrap();

@@ -11,10 +11,10 @@ use super::front::{Front, WorkerSpec};
 use super::place::{self, Place, eventually, for_a_while, fresh_name};
 use super::stage::Stage;
 
-/// The versions that the steps of the schema lead to.
+/// The versions that the steps from an empty schema lead to.
 fn versions() -> Vec<i32> {
     let nowhere = Database::new("host=localhost").expect("a proper DSN");
-    (1..99).filter(|version| nowhere.migration_script(*version).is_ok()).collect()
+    (5..99).filter(|version| nowhere.migration_script(*version).is_ok()).collect()
 }
 
 /// The number of migrations.
@@ -143,17 +143,17 @@ pub(crate) fn a_schema_that_was_never_migrated_is_refused(front: &dyn Front) {
     assert_eq!(kinds, [Some(ErrorKind::SchemaMissing), Some(ErrorKind::SchemaMissing), None]);
 }
 
-/// Versions 1 to 4. A person has to take the jobs out, so it is not said to be missing, nor changed by anyone.
+/// Versions 1 to 3.
 pub(crate) fn a_schema_of_a_version_that_was_never_released_is_refused(front: &dyn Front) {
     let stage = Stage::new(front);
-    stage.place.run("DELETE FROM migration WHERE version > 5; UPDATE migration SET version = 4, compatible_from = 1");
+    stage.place.run("DELETE FROM migration WHERE version > 5; UPDATE migration SET version = 3, compatible_from = 1");
     let database = stage.place.database();
     for error in super::front::refusals(front, &database) {
         assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::SchemaTooOld, false), "{error}");
-        said(&error, &["version 4", "never released", "take its jobs out", "another schema", "run `migrate`"]);
+        said(&error, &["version 3", "never released", "3e9f81d", "run `migrate`"]);
     }
     assert_eq!(front.pending_migrations(&database).expect_err("as well").kind(), ErrorKind::SchemaTooOld);
-    assert_eq!(stage.place.number("SELECT max(version)::bigint FROM migration"), 4);
+    assert_eq!(stage.place.number("SELECT max(version)::bigint FROM migration"), 3);
 }
 
 /// Errors tell users to run `migrate`. So `migrate` must say what is wrong.

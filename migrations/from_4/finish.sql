@@ -1,0 +1,82 @@
+-- Ends the migration of a schema of version 4. It runs after the functions, in the same transaction.
+
+-- Workers and queues of version 4 may go on wherever those of version 5 may.
+UPDATE {schema}.migration SET compatible_from = 4 WHERE compatible_from = 5;
+
+DO LANGUAGE plpgsql $venturi_from_4$
+DECLARE
+  home    CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');
+  ours    CONSTANT text[] := ARRAY[{functions}];
+  command text;
+BEGIN
+  -- The same work needs more privileges now. Each role of docs/security.md is recognised by some that it was granted.
+  FOR command IN
+    WITH rule (has, gets) AS (VALUES
+      -- SQL callers and producers
+      (ARRAY['INSERT live', 'INSERT journal'], ARRAY['SELECT,INSERT,UPDATE once', 'SELECT journal']),
+      -- Producers
+      (ARRAY['INSERT live', 'INSERT journal', 'DELETE finished'], ARRAY['DELETE journal']),
+      -- Workers
+      (ARRAY['UPDATE live', 'DELETE live', 'INSERT finished', 'DELETE journal', 'SELECT kind_state'],
+       ARRAY['INSERT live', 'INSERT payload', 'INSERT,UPDATE kind_state', 'SELECT,INSERT,UPDATE schedule', 'SELECT,UPDATE,DELETE once',
+             'SELECT,INSERT,UPDATE,DELETE limits', 'SELECT,INSERT,UPDATE,DELETE lane', 'SELECT,INSERT,UPDATE,DELETE throughput']),
+      -- All who read the view. Its column waits_for reads these tables with the caller's privileges.
+      (ARRAY['SELECT jobs'], ARRAY['SELECT live', 'SELECT finished', 'SELECT kind_state', 'SELECT limits', 'SELECT lane']),
+      -- Readers
+      (ARRAY['SELECT jobs', 'SELECT kind_state'], ARRAY['SELECT schedule', 'SELECT throughput']),
+      -- Operators
+      (ARRAY['INSERT kind_state', 'UPDATE kind_state', 'DELETE kind_state'],
+       ARRAY['INSERT,UPDATE,DELETE schedule', 'INSERT,UPDATE,DELETE limits', 'INSERT,UPDATE,DELETE lane'])
+    ), held AS (
+      SELECT a.grantee, array_agg(a.privilege_type || ' ' || c.relname) COLLATE "default" AS privileges
+      FROM pg_catalog.pg_class c, pg_catalog.aclexplode(coalesce(c.relacl, pg_catalog.acldefault('r', c.relowner))) a
+      WHERE c.relnamespace = home
+      GROUP BY a.grantee)
+    SELECT format('GRANT %s ON %s.%I TO %s', split_part(g.it, ' ', 1), home, split_part(g.it, ' ', 2),
+                  coalesce(nullif(h.grantee, 0)::regrole::text, 'PUBLIC'))
+    FROM held h JOIN rule r ON h.privileges @> r.has, unnest(r.gets) g (it)
+  LOOP
+    EXECUTE command;
+  END LOOP;
+
+  FOR command IN
+    WITH acl AS (
+      SELECT p.oid::regprocedure AS function, p.proname::text AS name, p.proowner, a.grantee, a.is_grantable,
+             coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC') AS who
+      FROM pg_catalog.pg_proc p, pg_catalog.aclexplode(coalesce(p.proacl, pg_catalog.acldefault('f', p.proowner))) a
+      -- The schema may hold functions of others.
+      WHERE p.pronamespace = home AND (p.proname IN ('enqueue_4', 'enqueue_keyed_4') OR
+        format('%s(%s)', p.proname, replace(pg_catalog.oidvectortypes(p.proargtypes), home || '.', '')) = ANY (ours)))
+    SELECT c.command FROM (
+      -- The two functions that were made anew get the privileges of the old ones, and no others.
+      SELECT 1, format('REVOKE ALL ON FUNCTION %s FROM %s', n.function, n.who)
+      FROM acl n WHERE n.name IN ('enqueue', 'enqueue_keyed') AND n.grantee <> n.proowner
+      UNION
+      SELECT 2, format('GRANT EXECUTE ON FUNCTION %s TO %s%s', n.function, o.who, CASE WHEN o.is_grantable THEN ' WITH GRANT OPTION' END)
+      FROM acl n JOIN acl o ON o.name = n.name || '_4'
+      UNION
+      -- Default privileges may keep new functions from PUBLIC. Workers and the view `jobs` call them.
+      SELECT 2, format('GRANT EXECUTE ON FUNCTION %s TO %s', n.function, coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC'))
+      FROM acl n, pg_catalog.pg_class t, pg_catalog.aclexplode(t.relacl) a
+      WHERE n.name !~ '^(enqueue|current_trace)' AND NOT pg_catalog.has_function_privilege('public', n.function, 'EXECUTE')
+        AND t.relnamespace = home AND t.relname = 'live' AND a.privilege_type = 'SELECT') c (turn, command)
+    ORDER BY c.turn
+  LOOP
+    EXECUTE command;
+  END LOOP;
+
+  DROP FUNCTION {schema}.enqueue_keyed_4;
+  BEGIN
+    DROP FUNCTION {schema}.enqueue_4;
+  EXCEPTION WHEN dependent_objects_still_exist THEN
+    -- A view, a rule or a function with an SQL-standard body is bound to the function itself, not to its name.
+    CREATE OR REPLACE FUNCTION {schema}.enqueue_4(
+      kind text, payload json DEFAULT 'null', priority int DEFAULT 1, delay double precision DEFAULT 0,
+      dedup_key text DEFAULT NULL, on_duplicate text DEFAULT 'replace', due_at timestamptz DEFAULT NULL,
+      notify boolean DEFAULT true)
+    RETURNS bigint LANGUAGE sql VOLATILE
+    RETURN {schema}.enqueue(kind, payload, priority, delay, dedup_key, on_duplicate, due_at, notify);
+    COMMENT ON FUNCTION {schema}.enqueue_4 IS 'Calls enqueue, for objects that were made with version 4. Drop it when none depends on it.';
+  END;
+END
+$venturi_from_4$;
