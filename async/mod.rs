@@ -60,6 +60,8 @@ crate::driver::migrate::migrate_functions!(futures);
 pub use self::in_transaction::CompleteIn;
 pub use self::queue::{Queue, QueueBuilder};
 pub use self::spawn::BoxFuture;
+#[expect(deprecated, reason = "released programs name it")]
+pub use self::spawn::Spawn;
 pub use self::steps::Steps;
 pub use self::worker::{Worker, WorkerBuilder};
 pub use crate::Context;

@@ -214,6 +214,9 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// let on_smol = Worker::builder(()).spawner(smol::spawn);
     /// ```
     ///
+    /// The spawner is any function that takes a [`BoxFuture`]. A closure that calls a method of the run must name that
+    /// type: `|run: BoxFuture| tokio::spawn(run.in_current_span())`.
+    ///
     /// The worker calls the spawner inside its `run` future, so functions that need the current executor work. It must
     /// not block. The worker keeps what it returns, and drops that when the run has ended.
     ///
@@ -221,8 +224,9 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// to all runs of several claims in a row, the worker ends with
     /// [`ErrorKind::Spawner`](crate::ErrorKind::Spawner).
     #[must_use]
-    pub fn spawner<R: Send + 'static>(mut self, spawner: impl Fn(BoxFuture) -> R + Send + Sync + 'static) -> Self {
-        self.spawner = Contained::new(keeping(spawner));
+    #[expect(deprecated, reason = "released programs pass their own implementations")]
+    pub fn spawner<R: Send + 'static>(mut self, spawner: impl super::spawn::Spawn<R>) -> Self {
+        self.spawner = Contained::new(keeping(move |run: BoxFuture| spawner.spawn(run)));
         self
     }
 
