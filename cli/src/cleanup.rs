@@ -21,14 +21,13 @@ pub(crate) fn cleanup(queues: &Schemas<Queue>, ages: &Ages, as_json: bool) -> Re
     let criteria = ages.kind.iter().fold(criteria, |it, kind| it.kind(kind));
     // Counting takes time, so count only if the number is shown.
     let watched = io::stdin().is_terminal() || io::stderr().is_terminal();
-    let count =
-        |queue: &Queue| watched.then(|| queue.cleanup_count(criteria.clone()).ok()).flatten().map(Cleaned::total);
+    let count = |queue: &Queue| watched.then(|| queue.cleanup_count(criteria).ok()).flatten().map(Cleaned::total);
     let totals: Vec<Option<u64>> = queues.iter().map(|(_, queue)| count(queue)).collect();
     let all: Option<u64> = totals.iter().copied().sum();
     let how_many = all.map_or_else(|| "the".to_owned(), |total| total.to_string());
     queues.confirm(&ages.consent, &format!("Delete {how_many} finished jobs of these ages?"))?;
     let mut totals = totals.into_iter();
-    queues.each(|queue| delete(queue, criteria.clone(), totals.next().flatten(), as_json))
+    queues.each(|queue| delete(queue, criteria, totals.next().flatten(), as_json))
 }
 
 fn delete(queue: &Queue, criteria: Cleanup, total: Option<u64>, as_json: bool) -> Result<Answer, Failure> {

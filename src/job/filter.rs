@@ -11,7 +11,7 @@ use crate::error::{Error, ErrorKind};
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
 use crate::job::journal::JournalEntry;
-use crate::limits::{DEFAULT_PAGE, MAX_PAGE};
+use crate::limits::{DEFAULT_PAGE, MAX_NAME, MAX_PAGE};
 
 /// Chooses the jobs of a listing or of a bulk operation. A new filter chooses every job, and each method narrows it.
 ///
@@ -311,10 +311,10 @@ impl<'de> Deserialize<'de> for Cursor {
 /// let all = Cleanup::new().completed(7 * DAY).cancelled(7 * DAY).dead(90 * DAY);
 /// let thumbnails = Cleanup::new().kind("thumbnail").completed(DAY);
 /// ```
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[must_use]
 pub struct Cleanup {
-    pub(crate) kind: Option<String>,
+    kind: Option<InlineKind>,
     pub(crate) completed: Option<Duration>,
     pub(crate) cancelled: Option<Duration>,
     pub(crate) dead: Option<Duration>,
@@ -328,7 +328,7 @@ impl Cleanup {
 
     /// Deletes only jobs of this kind. Default: jobs of all kinds.
     pub fn kind(mut self, kind: impl Into<String>) -> Self {
-        self.kind = Some(kind.into());
+        self.kind = Some(InlineKind::new(&kind.into()));
         self
     }
 
@@ -352,7 +352,11 @@ impl Cleanup {
     }
 
     pub(crate) fn check(&self) -> Result<(), Error> {
-        check_text("the kind of a cleanup", self.kind.as_deref())
+        check_text("the kind of a cleanup", self.only_kind())
+    }
+
+    pub(crate) fn only_kind(&self) -> Option<&str> {
+        self.kind.as_ref().map(InlineKind::as_str)
     }
 
     /// The statuses that have an age, with it.
@@ -360,6 +364,31 @@ impl Cleanup {
         [(JobStatus::Completed, self.completed), (JobStatus::Cancelled, self.cancelled), (JobStatus::Dead, self.dead)]
             .into_iter()
             .filter_map(|(status, age)| age.map(|age| (status, age)))
+    }
+}
+
+/// A kind without an allocation, so that [`Cleanup`] is `Copy`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct InlineKind([u8; Self::ROOM]);
+
+impl InlineKind {
+    /// One character more than any kind. So a text that is cut off still matches no job.
+    const ROOM: usize = MAX_NAME + size_of::<char>();
+    /// Fills the rest. UTF-8 never has this byte.
+    const END: u8 = 0xff;
+
+    fn new(kind: &str) -> Self {
+        Self(std::array::from_fn(|at| kind.as_bytes().get(at).copied().unwrap_or(Self::END)))
+    }
+
+    fn as_str(&self) -> &str {
+        self.0.utf8_chunks().next().map_or("", |chunk| chunk.valid())
+    }
+}
+
+impl fmt::Debug for InlineKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.as_str().fmt(f)
     }
 }
 
@@ -392,6 +421,16 @@ mod tests {
         assert_eq!(Cleanup::new().ages().count(), 0);
         let ages: Vec<_> = Cleanup::new().dead(Duration::ZERO).ages().collect();
         assert_eq!(ages, [(JobStatus::Dead, Duration::ZERO)]);
+    }
+
+    #[test]
+    fn a_cleanup_keeps_each_kind_and_never_cuts_a_longer_text_down_to_one() {
+        for (length, tail) in (0..2 * MAX_NAME).flat_map(|length| [(length, ""), (length, "🦀")]) {
+            let text = "k".repeat(length) + tail;
+            let cleanup = Cleanup::new().kind(&text);
+            let kept = cleanup.only_kind().unwrap();
+            assert!(kept == text || kept.len() > MAX_NAME, "{text}");
+        }
     }
 
     #[test]

@@ -358,7 +358,7 @@ pub(crate) fn cleanup(criteria: Cleanup) -> Result<Steps<Cleaned>, Error> {
 pub(crate) fn cleanup_count(criteria: Cleanup) -> Result<Steps<Cleaned>, Error> {
     criteria.check()?;
     let ages: Vec<_> = criteria.ages().map(|(status, age)| (status, age.as_secs_f64())).collect();
-    if let Some(kind) = &criteria.kind {
+    if let Some(kind) = criteria.only_kind() {
         return Ok(KindCleanup::new(kind, ages, |batch| CleanupKindCount(batch).into(), without_end()).next());
     }
     Ok(Steps::one(CleanupCount(ages), |found| {
@@ -372,7 +372,7 @@ pub(crate) fn cleanup_count(criteria: Cleanup) -> Result<Steps<Cleaned>, Error> 
 pub(crate) fn cleanup_with(criteria: Cleanup, progress: Progress) -> Result<Steps<Cleaned>, Error> {
     criteria.check()?;
     let ages = criteria.ages().map(|(status, age)| (status, age.as_secs_f64()));
-    if let Some(kind) = &criteria.kind {
+    if let Some(kind) = criteria.only_kind() {
         return Ok(KindCleanup::new(kind, ages.collect(), |batch| CleanupKind(batch).into(), progress).next());
     }
     let batch = |(status, age)| CleanupBatch { status, age, from: f64::NEG_INFINITY, most: BATCH };

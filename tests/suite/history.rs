@@ -205,7 +205,7 @@ pub(crate) fn old_jobs_are_deleted_by_status_and_age(front: &dyn Front) {
     assert_eq!(queue.cleanup(other).expect("done").total(), 0);
     assert_eq!(queue.cleanup(Cleanup::new().cancelled(Duration::MAX)).expect("done").total(), 0);
     let old = Cleanup::new().cancelled(minute).dead(minute);
-    let count = queue.cleanup_count(old.clone()).expect("an answer");
+    let count = queue.cleanup_count(old).expect("an answer");
     assert_eq!((count.cancelled, count.total()), (1_200, 1_200));
     let enough = Box::new(|done: Cleaned| if done.total() >= 1_000 { Break(()) } else { Continue(()) });
     assert_eq!(queue.cleanup_with(old, enough).expect("done").total(), 1_000, "in batches of 500");
@@ -221,7 +221,7 @@ pub(crate) fn old_jobs_of_one_kind_are_deleted(front: &dyn Front) {
     stage.enqueue_many(Kind::Other, (0..600).map(|nth| job(format!("other {nth}")).of(Kind::Other)));
     queue.cancel_all(JobFilter::new()).expect("done");
     let old = Cleanup::new().kind("other").cancelled(Duration::ZERO);
-    assert_eq!(queue.cleanup_count(old.clone()).expect("an answer").cancelled, 600);
+    assert_eq!(queue.cleanup_count(old).expect("an answer").cancelled, 600);
     assert_eq!(queue.cleanup(old).expect("done").cancelled, 600);
     assert_eq!(stage.place.number("SELECT count(*) FROM finished WHERE kind = 'plain'"), 600);
     assert_eq!(stage.place.number("SELECT count(*) FROM finished"), 600);

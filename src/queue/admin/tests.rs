@@ -248,12 +248,12 @@ fn a_cleanup_of_one_kind_goes_on_until_all_finished_jobs_were_read() {
         let next = if batch.first < 0 { Some(7) } else { Some(batch.first + 1) };
         Ok(Reply::KindBatch(KindBatchReply { jobs: vec![(JobStatus::Dead, 2)], next: next.filter(|next| *next < 10) }))
     };
-    let (done, asked) = run(cleanup(criteria.clone()).unwrap(), |inquiry| match inquiry {
+    let (done, asked) = run(cleanup(criteria).unwrap(), |inquiry| match inquiry {
         Statement::CleanupKind(CleanupKind(batch)) => reply(batch),
         other => panic!("{other:?}"),
     });
     assert_eq!((done.unwrap(), asked), (Cleaned { completed: 0, cancelled: 0, dead: 8 }, 4));
-    let (done, asked) = run(cleanup_count(criteria.clone()).unwrap(), |inquiry| match inquiry {
+    let (done, asked) = run(cleanup_count(criteria).unwrap(), |inquiry| match inquiry {
         Statement::CleanupKindCount(CleanupKindCount(batch)) => reply(batch),
         other => panic!("{other:?}"),
     });
