@@ -22,7 +22,7 @@ pub(crate) struct Arguments {
     #[arg(long, env = "DATABASE_URL", hide_env_values = true, global = true)]
     pub(crate) database_url: Option<String>,
     /// The schema of the queue's tables. Name several to see them together, such as north,south.
-    #[arg(long, default_value = "venturi", value_delimiter = ',', global = true)]
+    #[arg(long, default_value = "venturi", global = true)]
     pub(crate) schema: Vec<String>,
     /// Encrypt the connection, or fail. `sslmode=require` in the URL does the same. The platform's authorities are
     /// trusted. A Unix socket is never encrypted, as with libpq.

@@ -27,7 +27,9 @@ use self::args::Arguments;
 use self::failure::complain;
 
 fn main() -> ExitCode {
-    let code = run::run(&Arguments::parse()).unwrap_or_else(|failure| {
+    let mut arguments = Arguments::parse();
+    arguments.schema = schemas::names(&arguments.schema);
+    let code = run::run(&arguments).unwrap_or_else(|failure| {
         complain(&failure);
         failure.code()
     });

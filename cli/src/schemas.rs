@@ -8,6 +8,13 @@ use crate::failure::{Failure, complain};
 use crate::out::{confirm, say};
 use crate::plain::plain;
 
+/// Splits the values of `--schema` at commas. Two commas stand for one in a name.
+pub(crate) fn names(values: &[String]) -> Vec<String> {
+    // No argument of a program can hold a NUL.
+    let marked: Vec<String> = values.iter().map(|value| value.replace(",,", "\0")).collect();
+    marked.iter().flat_map(|value| value.split(',')).map(|name| name.replace('\0', ",")).collect()
+}
+
 /// The database or the queue of each schema that was given.
 pub(crate) struct Schemas<T>(Vec<(String, T)>);
 

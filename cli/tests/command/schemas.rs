@@ -18,6 +18,13 @@ fn together(places: &[&Place]) -> Place {
 }
 
 #[test]
+fn two_commas_stand_for_one_in_a_name() {
+    let place = Place::empty("one,,name");
+    let script = place.venturi(&["migrate", "--sql"]).out;
+    assert!(script.contains(&format!("CREATE TABLE \"{}\".live", place.schema.replace(",,", ","))), "{script}");
+}
+
+#[test]
 fn lists_have_a_column_and_a_field_with_the_schema() {
     let (north, south, both) = north_and_south("lists");
     north.add_dead();
