@@ -87,6 +87,24 @@ fn the_printed_statements_bring_an_older_schema_on() {
 }
 
 #[test]
+fn schema_4_is_migrated_by_the_command_and_by_its_script() {
+    let frozen = include_str!("../../../tests/releases/schema_4/database.sql");
+    let (without_roles, _) = frozen.split_once("\nGRANT ").expect("privileges come last");
+    for by_hand in [false, true] {
+        let place = Place::empty("four");
+        place.run(&format!("CREATE SCHEMA {{schema}}; {}", without_roles.replace("frozen_schema", &place.schema)));
+        assert!(place.venturi(&["doctor"]).err.contains("run the `migrate`"));
+        assert!(place.venturi(&["migrate", "--dry-run"]).out.contains("0005 add_losses_and_needs"));
+        if by_hand {
+            assert_eq!(said_by_psql(&place, &place.venturi(&["migrate", "--sql", "--from", "4"]).out), "");
+        }
+        let done = place.venturi(&["migrate"]);
+        assert_eq!((done.code, done.out.ends_with("nothing to do\n")), (0, by_hand), "{}", done.err);
+        assert!(place.venturi(&["jobs", "list", "--status", "claimed"]).out.contains("chore"));
+    }
+}
+
+#[test]
 fn a_schema_that_is_newer_is_called_newer() {
     let place = Place::new("newer");
     place.run("INSERT INTO {schema}.migration (version, name, compatible_from) VALUES (77, 'later', 1)");

@@ -1,0 +1,267 @@
+//! The database of each release opens whole. All work is done in the roles that the release has described.
+
+use std::collections::BTreeSet;
+use std::sync::mpsc::channel;
+
+use futures_lite::future::block_on;
+use sha2::{Digest, Sha256};
+use venturi::blocking::{Queue, pending_migrations};
+use venturi::{Cleanup, ErrorKind, JobFilter, JobStatus, Submit, r#async, blocking};
+
+use super::frozen::{Frozen, file, recorded, releases};
+use super::tasks::{Chore, HOUR, Hand, Held, chore};
+use super::workflows::{Booking, Order};
+
+const PRIVILEGES: &str = "SELECT relname, grantee::regrole, privilege_type FROM pg_class, aclexplode(relacl)
+    WHERE relnamespace = 'frozen_schema'::regnamespace AND grantee <> relowner";
+
+#[track_caller]
+fn assert_same(found: &BTreeSet<String>, expected: &BTreeSet<String>, version: i32) {
+    assert!(!expected.is_empty());
+    assert!(found == expected, "from {version}: extra {:#?}, missing {:#?}", found - expected, expected - found);
+}
+
+/// The inventory of everything in the schema, with the definitions that it leaves out.
+fn inventory(frozen: &mut Frozen) -> BTreeSet<String> {
+    let inventory = file("src/sql/inventory.sql").replace("{schema_in_text}", "frozen_schema");
+    let inventory = inventory.replace("$1::", "ARRAY[c.relname]::").replace("$2::", "ARRAY[p.proname]::");
+    let definitions = "WITH home AS (SELECT 'frozen_schema'::regnamespace::oid)
+        SELECT relname, concat(reloptions, pg_get_viewdef(oid)) FROM pg_class WHERE relnamespace = (TABLE home)
+        UNION SELECT proname, pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = (TABLE home)
+        UNION SELECT conname, translate(pg_get_constraintdef(oid), '()', '') FROM pg_constraint
+          WHERE connamespace = (TABLE home)";
+    &frozen.rows(&inventory) | &frozen.rows(definitions)
+}
+
+/// Queries for all that is stored, which name the columns that there are now.
+fn queries_of_contents(frozen: &mut Frozen) -> Vec<String> {
+    let queries = frozen.rows(
+        "SELECT format('SELECT %L, %s FROM %s', relname, string_agg('t.' || attname, ', '), c.oid::regclass || ' t')
+         FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+         WHERE relnamespace = 'frozen_schema'::regnamespace AND relkind IN ('r', 'S') AND attnum > 0
+           AND relname <> 'migration' GROUP BY c.oid",
+    );
+    queries.iter().map(|row| row.trim_matches(['(', '"', ')']).to_owned()).collect()
+}
+
+#[test]
+fn each_way_to_migrate_keeps_all_rows_and_leads_to_a_fresh_schema() {
+    let ways: [fn(&Frozen, i32); 3] = [
+        |frozen, _| frozen.migrate(),
+        |frozen, _| block_on(r#async::migrate(&frozen.database("owner"))).expect("it migrates"),
+        |frozen, from| frozen.run_as("owner", &frozen.database("owner").migration_script(from).expect("a script")),
+    ];
+    let fresh = inventory(&mut Frozen::fresh());
+    for (version, migrate) in releases().into_iter().flat_map(|version| ways.map(|way| (version, way))) {
+        let mut frozen = Frozen::of(version);
+        let queries = queries_of_contents(&mut frozen);
+        let contents = |frozen: &mut Frozen| queries.iter().flat_map(|query| frozen.rows(query)).collect();
+        let before = contents(&mut frozen);
+        migrate(&frozen, version);
+        assert_same(&contents(&mut frozen), &before, version);
+        assert_same(&inventory(&mut frozen), &fresh, version);
+        let refusing = frozen.rows(&format!("SELECT * FROM frozen_schema.migration WHERE compatible_from > {version}"));
+        assert!(refusing.is_empty(), "workers of {version} could not start again: {refusing:?}");
+    }
+}
+
+#[test]
+fn a_reader_learns_what_is_pending_and_finds_no_damage_afterwards() {
+    for version in releases() {
+        let frozen = Frozen::of(version);
+        let reader = frozen.database("reader");
+        let pending = pending_migrations(&reader).expect("it can be migrated");
+        assert!(pending.steps.iter().map(|step| step.version).eq(version + 1..=pending.newest_known), "{pending:?}");
+        assert_eq!((pending.version, pending.functions), (version, vec![]));
+        if version < pending.newest_known {
+            let error = Queue::lazy(&reader).doctor().expect_err("it is too old");
+            assert!(
+                error.kind() == ErrorKind::SchemaTooOld && error.to_string().contains("run the `migrate`"),
+                "{error}"
+            );
+        }
+        frozen.migrate();
+        assert_eq!(pending_migrations(&reader).expect("it is whole").steps, []);
+        let queue = Queue::connect(&reader).expect("a queue");
+        let findings = queue.doctor().expect("findings");
+        assert!(
+            !findings.iter().any(|it| it.code.starts_with("schema") || it.code.starts_with("index")),
+            "{findings:?}"
+        );
+        assert_eq!(queue.paused_kinds().expect("kinds").len(), 1);
+        assert_eq!(queue.workers().expect("workers").len(), 1);
+        queue.stats().expect("counts");
+        for job in queue.jobs(JobFilter::new()).expect("jobs").jobs {
+            queue.journal(job.id, None).expect("a journal");
+        }
+    }
+}
+
+/// Runs all that is due, and returns the effects in their order.
+fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
+    let (effects, done) = channel();
+    let (hand, database) = (Hand { is_old: false, effects }, frozen.database("worker"));
+    let drained = if is_async {
+        let worker = r#async::Worker::builder(hand).register_blocking::<Chore>().register_blocking::<Held>();
+        let worker = worker.register_blocking::<Order>().register_blocking::<Booking>();
+        block_on(worker.database(database).build().expect("a worker").drain())
+    } else {
+        let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
+        worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
+    };
+    drained.expect("the worker works");
+    done.try_iter().collect()
+}
+
+/// `of_workflows` are expected from schema 10 on.
+#[track_caller]
+fn assert_effects(mut found: Vec<String>, version: i32, plain: &[&str], of_workflows: &[&str]) {
+    assert!(found.iter().filter(|it| it.starts_with("booking")).is_sorted(), "{found:?}");
+    let mut expected = [plain, if version >= 10 { of_workflows } else { &[] }].concat();
+    found.sort();
+    expected.sort_unstable();
+    assert_eq!(found, expected, "from {version}");
+}
+
+#[test]
+fn each_job_is_finished_once_and_none_early() {
+    for (version, is_async) in releases().into_iter().flat_map(|version| [(version, false), (version, true)]) {
+        let mut frozen = Frozen::of(version);
+        frozen.migrate();
+        let [producer, operator] = ["producer", "operator"].map(|role| Queue::lazy(&frozen.database(role)));
+        producer.enqueue(chore("keyed", 3)).expect("it is merged");
+        producer.enqueue(Submit::new(chore("once", 0)).once("call", HOUR)).expect("a job, or the stored one");
+        let mut ready = vec!["ready: 1300 bytes, carry 0", "keyed: 3 bytes, carry 0"];
+        // Releases with once keys have done this call.
+        ready.extend((version == 4).then_some("once: 0 bytes, carry 0"));
+        assert_effects(work(&frozen, is_async), version, &ready, &["booking 2.0", "booking 2.1"]);
+
+        frozen.schema.advance(2 * HOUR).expect("time passes");
+        producer.recover_stale().expect("the claims are taken back");
+        frozen.schema.advance(HOUR).expect("their backoff passes");
+        let due = [
+            "claimed: 1200 bytes, carry 1",
+            "delayed: 0 bytes, carry 0",
+            "paused: 0 bytes, carry 1",
+            "retried: 0 bytes, carry 3",
+        ];
+        let woken = [
+            "booking 1.1",
+            "booking 1.2",
+            "booking 1.3",
+            "paused: 1 bytes, carry 1",
+            "Children: charged before true, got [Completed, Completed]",
+            "EarlySignal: charged before true, got early",
+            "Sleep: charged before true, got nothing",
+        ];
+        assert_effects(work(&frozen, is_async), version, &due, &woken);
+
+        for job in producer.jobs(JobFilter::new().kind("order").status(JobStatus::Pending)).expect("jobs").jobs {
+            producer.signal(job.id, "approval", &"late").expect("a signal");
+        }
+        producer.requeue_all(JobFilter::new().status(JobStatus::Dead)).expect("it is requeued");
+        operator.resume_kind("held").expect("it is resumed");
+        frozen.schema.advance(240 * HOUR).expect("time passes");
+        let last = ["Signal: charged before true, got late", "scheduled: 0 bytes, carry 0"];
+        assert_effects(work(&frozen, is_async), version, &["held", "dead: 0 bytes, carry 0"], &last);
+
+        let rest = frozen.rows("SELECT payload ->> 'name', status FROM frozen_schema.jobs WHERE status <> 'completed'");
+        assert_eq!(Vec::from_iter(rest), ["(cancelled,cancelled)", "(cancelling,cancelled)"]);
+        operator.cleanup(Cleanup::new().completed(HOUR)).expect("old jobs are deleted");
+    }
+}
+
+#[test]
+fn roles_end_with_the_privileges_that_the_manual_names_today() {
+    let mut fresh = Frozen::fresh();
+    let page = file("docs/security.md");
+    for grants in page.split("```").filter_map(|block| block.strip_prefix("sql\n")) {
+        for grant in grants.split(';').filter(|it| it.trim_start().starts_with("GRANT") && it.contains(" ON ")) {
+            fresh.run(&grant.replace("venturi", "frozen_schema").replace(" TO ", " TO frozen_schema_"));
+        }
+    }
+    for version in releases() {
+        let mut frozen = Frozen::of(version);
+        let before = frozen.rows(PRIVILEGES);
+        frozen.migrate();
+        assert_same(&frozen.rows(PRIVILEGES), &(&before | &fresh.rows(PRIVILEGES)), version);
+    }
+}
+
+#[test]
+fn a_database_that_keeps_functions_from_public_stays_so_and_works() {
+    let may_enqueue = "SELECT proname, grantee::regrole, is_grantable
+        FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner)))
+        WHERE pronamespace = 'frozen_schema'::regnamespace AND proname IN ('enqueue', 'enqueue_keyed')";
+    for version in releases() {
+        for defaults in ["", "ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC"] {
+            let mut frozen = Frozen::of(version);
+            frozen.run_as("owner", defaults);
+            frozen.run(
+                "REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA frozen_schema FROM PUBLIC;
+                 GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA frozen_schema TO frozen_schema_caller WITH GRANT OPTION;
+                 GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA frozen_schema TO frozen_schema_reader, frozen_schema_worker",
+            );
+            let before = frozen.rows(may_enqueue);
+            frozen.migrate();
+            assert_same(&frozen.rows(may_enqueue), &before, version);
+            frozen.run_as("caller", "SELECT frozen_schema.enqueue('mail', dedup_key => 'key')");
+            frozen.run_as("reader", "SELECT * FROM frozen_schema.jobs");
+            assert!(!work(&frozen, false).is_empty());
+        }
+    }
+}
+
+#[test]
+fn views_triggers_and_calls_of_users_keep_working() {
+    let objects = "SET search_path = frozen_schema;
+        CREATE VIEW own_jobs AS SELECT * FROM jobs;
+        CREATE VIEW own_entries AS SELECT * FROM journal_entries;
+        CREATE FUNCTION own_bound() RETURNS bigint RETURN enqueue('mail', '1', priority => 0);
+        CREATE FUNCTION own_trigger() RETURNS trigger LANGUAGE plpgsql
+          AS $$ BEGIN PERFORM frozen_schema.enqueue('mail', '2'); RETURN NEW; END $$;
+        CREATE TABLE own_table ();
+        CREATE TRIGGER own AFTER INSERT ON own_table FOR EACH ROW EXECUTE FUNCTION own_trigger();
+        GRANT INSERT ON own_table TO frozen_schema_caller";
+    let calls = "SET ROLE frozen_schema_caller;
+        SELECT frozen_schema.own_bound();
+        INSERT INTO frozen_schema.own_table DEFAULT VALUES;
+        SELECT frozen_schema.enqueue('mail', '3', 2, 0, 'a', 'independent', NULL, true);
+        SELECT frozen_schema.enqueue(kind => 'mail', payload => '4', priority => 1, delay => 0, dedup_key => 'b',
+          on_duplicate => 'keep', due_at => NULL, notify => false);
+        RESET ROLE";
+    for version in releases() {
+        let mut frozen = Frozen::of(version);
+        frozen.run_as("owner", objects);
+        frozen.run(calls);
+        let entries = frozen.rows("TABLE frozen_schema.own_entries");
+        frozen.migrate();
+        assert_same(&frozen.rows("TABLE frozen_schema.own_entries"), &entries, version);
+        frozen.run(calls);
+        let mails =
+            "SELECT payload::text, priority, count(*) FROM frozen_schema.own_jobs WHERE kind = 'mail' GROUP BY 1, 2";
+        assert_eq!(Vec::from_iter(frozen.rows(mails)), ["(1,0,2)", "(2,1,2)", "(3,2,2)", "(4,1,1)"]);
+    }
+}
+
+#[test]
+fn a_role_with_only_the_view_and_the_short_enqueue_keyed_of_schema_4_keep_working() {
+    let mut frozen = Frozen::of(4);
+    frozen.run("GRANT USAGE ON SCHEMA frozen_schema TO PUBLIC; GRANT SELECT ON frozen_schema.jobs TO PUBLIC");
+    frozen.migrate();
+    frozen.run_as("guest", "SELECT * FROM frozen_schema.jobs");
+    let call = "SELECT answer FROM frozen_schema.enqueue_keyed('a', '1', 1, 0, NULL, 'k', 'keep', '*', NULL, NULL, true, true)";
+    assert_eq!(Vec::from_iter(frozen.rows(call)), ["(inserted)"]);
+}
+
+#[test]
+fn no_released_migration_was_edited() {
+    // Schema 4 has a step of its own instead of its migrations.
+    for version in releases().split_off(&5) {
+        for line in recorded(version, "migrations.sha256").lines() {
+            let (released, path) = line.split_once("  ").expect("a line of sha256sum");
+            let hash: String = Sha256::digest(file(path)).iter().map(|byte| format!("{byte:02x}")).collect();
+            assert_eq!(hash, released, "{path} is released; undo the change and add a migration");
+        }
+    }
+}

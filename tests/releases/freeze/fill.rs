@@ -1,0 +1,56 @@
+//! Fills a database. `scripts/freeze-release` builds it as an example of the release.
+#![allow(unexpected_cfgs, reason = "schema 4 lacks the feature `schedules`, and also workflows and lanes")]
+
+mod tasks;
+#[cfg(feature = "schedules")]
+mod workflows;
+
+use std::sync::mpsc::channel;
+use std::thread;
+
+use tasks::{Chore, HOUR, Hand, Held, chore};
+use venturi::blocking::{Queue, Worker, migrate};
+use venturi::{Backoff, CancellationToken, Database, Priority, Submit};
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let database = Database::from_env()?.schema("frozen_schema")?;
+    migrate(&database)?;
+    let queue = Queue::connect(&database)?;
+    let (effects, done) = channel();
+    let worker = || {
+        let worker = Worker::builder(Hand { is_old: true, effects: effects.clone() }).database(database.clone());
+        worker.register::<Chore>().concurrency(2).lease(HOUR).backoff(Backoff::new(HOUR, HOUR)).jitter(0.0)
+    };
+
+    queue.enqueue_many([chore("completed", 1_100), chore("dead", 0), chore("retried", 0), chore("paused", 0)])?;
+    queue.cancel(queue.enqueue(chore("cancelled", 0))?.id)?;
+    worker().build()?.drain()?;
+
+    #[cfg(feature = "schedules")]
+    {
+        use workflows::{Booking, Order};
+        queue.enqueue_many([Order::Sleep, Order::Signal, Order::Children])?;
+        let early = queue.enqueue(Order::EarlySignal)?.id;
+        queue.enqueue_many((0..4).map(|number| Booking { account: 1, number }))?;
+        let schedule = venturi::Schedule::every("rare", 240 * HOUR)?.of(chore("scheduled", 0));
+        worker().register::<Order>().register::<Booking>().schedule(schedule).build()?.drain()?;
+        queue.signal(early, "approval", &"early")?;
+        queue.enqueue_many((0..2).map(|number| Booking { account: 2, number }))?;
+        queue.enqueue(Submit::new(&chore("once", 0)).once("call", HOUR))?;
+    }
+
+    // The process ends while these two fill the worker's slots.
+    queue.enqueue(chore("claimed", 1_200))?;
+    let cancelling = queue.enqueue(chore("cancelling", 0))?.id;
+    let hanging = worker().build()?;
+    thread::spawn(|| hanging.run(CancellationToken::new()));
+    done.iter().filter(|effect| effect == "hangs").nth(1);
+    queue.cancel(cancelling)?;
+
+    queue.enqueue(Submit::new(&chore("ready", 1_300)).priority(Priority::High).trace("00-abc"))?;
+    queue.enqueue(Submit::new(&chore("delayed", 0)).delay(HOUR))?;
+    queue.enqueue_many([chore("keyed", 1), chore("keyed", 2)])?;
+    queue.pause_kind("held")?;
+    queue.enqueue(Held)?;
+    Ok(())
+}

@@ -1,0 +1,113 @@
+//! What `scripts/freeze-release` has recorded, and its databases on a server.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use postgres::{Client, NoTls};
+use venturi::Database;
+use venturi::testing::TestSchema;
+
+use super::cluster::shared_url;
+
+/// The roles of `docs/security.md`, the one that migrates, and one without privileges.
+const ROLES: [&str; 7] = ["caller", "producer", "worker", "reader", "operator", "owner", "guest"];
+
+/// Moves all times, as if the release had just stopped.
+const TO_THE_PRESENT: &str = "DO $$
+    DECLARE
+      age interval := (SELECT now() - max(created_at) FROM frozen_schema.live);
+      it record;
+    BEGIN
+      FOR it IN SELECT attrelid::regclass, attname FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+        WHERE relnamespace = 'frozen_schema'::regnamespace AND relkind = 'r' AND atttypid = 'timestamptz'::regtype LOOP
+        EXECUTE format('UPDATE %s SET %2$I = %2$I + $1', it.attrelid, it.attname) USING age;
+      END LOOP;
+    END $$";
+
+/// The schema version of each release, oldest first.
+pub(super) fn releases() -> BTreeSet<i32> {
+    let folder = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases")).expect("the folder");
+    let version = |entry: fs::DirEntry| entry.file_name().to_str()?.strip_prefix("schema_")?.parse().ok();
+    let all: BTreeSet<_> = folder.flatten().filter_map(version).collect();
+    assert!(all.contains(&4) && all.contains(&10), "{all:?}");
+    all
+}
+
+pub(super) fn file(path: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).expect(path)
+}
+
+pub(super) fn recorded(version: i32, name: &str) -> String {
+    file(&format!("tests/releases/schema_{version}/{name}"))
+}
+
+/// A schema with its roles. In SQL, `frozen_schema` stands for its name, and `frozen_schema_worker` for a role.
+pub(super) struct Frozen {
+    pub(super) schema: TestSchema,
+    url: String,
+    client: Client,
+}
+
+impl Frozen {
+    /// Today's schema, without jobs.
+    pub(super) fn fresh() -> Self {
+        let url = shared_url().expect("a server");
+        let schema = TestSchema::within(&Database::new(&url).expect("a DSN")).expect("a schema");
+        let mut this = Self { schema, client: Client::connect(&url, NoTls).expect("a connection"), url };
+        this.run(&ROLES.map(|role| format!("CREATE ROLE frozen_schema_{role};")).concat());
+        this.run("SET timezone = UTC; GRANT frozen_schema_producer, frozen_schema_reader TO frozen_schema_operator");
+        this
+    }
+
+    /// The database as this release has left it.
+    pub(super) fn of(version: i32) -> Self {
+        let mut this = Self::fresh();
+        this.run("DROP SCHEMA frozen_schema CASCADE; CREATE SCHEMA frozen_schema AUTHORIZATION frozen_schema_owner");
+        this.run_as("owner", &recorded(version, "database.sql"));
+        this.run(TO_THE_PRESENT);
+        this
+    }
+
+    pub(super) fn url(&self, role: &str) -> String {
+        let joint = if self.url.contains('?') { '&' } else { '?' };
+        format!("{}{joint}options=-c%20role%3D{}_{role}", self.url, self.schema.name())
+    }
+
+    pub(super) fn database(&self, role: &str) -> Database {
+        Database::new(&self.url(role)).and_then(|it| it.schema(self.schema.name())).expect("a DSN")
+    }
+
+    pub(super) fn migrate(&self) {
+        venturi::blocking::migrate(&self.database("owner")).expect("a release can be migrated");
+    }
+
+    pub(super) fn named(&self, sql: &str) -> String {
+        sql.replace("frozen_schema", self.schema.name())
+    }
+
+    #[track_caller]
+    pub(super) fn run(&mut self, sql: &str) {
+        self.client.batch_execute(&self.named(sql)).expect(sql);
+    }
+
+    #[track_caller]
+    pub(super) fn run_as(&self, role: &str, sql: &str) {
+        Client::connect(&self.url(role), NoTls).expect("a connection").batch_execute(&self.named(sql)).expect(role);
+    }
+
+    /// Each row as text, in which the schema has its frozen name.
+    #[track_caller]
+    pub(super) fn rows(&mut self, sql: &str) -> BTreeSet<String> {
+        let rows = self.client.query(&self.named(&format!("SELECT it::text FROM ({sql}) it")), &[]).expect(sql);
+        rows.iter().map(|row| row.get::<_, &str>(0).replace(self.schema.name(), "frozen_schema")).collect()
+    }
+}
+
+impl Drop for Frozen {
+    fn drop(&mut self) {
+        let roles = self.named(&ROLES.map(|role| format!("frozen_schema_{role}")).join(", "));
+        let dropped = self.client.batch_execute(&format!("DROP OWNED BY {roles} CASCADE; DROP ROLE {roles}"));
+        assert!(dropped.is_ok() || std::thread::panicking(), "{dropped:?}");
+    }
+}

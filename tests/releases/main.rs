@@ -1,0 +1,12 @@
+//! Programs and databases of each release keep working. CONTRIBUTING.md says how to add a release.
+#![allow(clippy::expect_used, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_methods, reason = "a test has threads, and waits")]
+
+#[path = "../cluster/mod.rs"]
+mod cluster;
+
+mod api;
+mod databases;
+mod frozen;
+mod tasks;
+mod workflows;
