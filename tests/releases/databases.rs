@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::sync::mpsc::channel;
+use std::thread;
+use std::time::Duration;
 
 use futures_lite::future::block_on;
 use sha2::{Digest, Sha256};
@@ -11,6 +13,8 @@ use venturi::{Cleanup, ErrorKind, JobFilter, JobStatus, Submit, r#async, blockin
 use super::frozen::{Frozen, file, recorded, releases};
 use super::tasks::{Chore, HOUR, Hand, Held, chore};
 use super::workflows::{Booking, Order};
+
+const PATIENCE: Duration = Duration::from_secs(120);
 
 const PRIVILEGES: &str = "SELECT relname, grantee::regrole, privilege_type FROM pg_class, aclexplode(relacl)
     WHERE relnamespace = 'frozen_schema'::regnamespace AND grantee <> relowner";
@@ -101,15 +105,20 @@ fn a_reader_learns_what_is_pending_and_finds_no_damage_afterwards() {
 fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
     let (effects, done) = channel();
     let (hand, database) = (Hand { is_old: false, effects }, frozen.database("worker"));
-    let drained = if is_async {
-        let worker = r#async::Worker::builder(hand).register_blocking::<Chore>().register_blocking::<Held>();
-        let worker = worker.register_blocking::<Order>().register_blocking::<Booking>();
-        block_on(worker.database(database).build().expect("a worker").drain())
-    } else {
-        let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
-        worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
+    let drain = move || {
+        if is_async {
+            let worker = r#async::Worker::builder(hand).register_blocking::<Chore>().register_blocking::<Held>();
+            let worker = worker.register_blocking::<Order>().register_blocking::<Booking>();
+            block_on(worker.database(database).build().expect("a worker").drain())
+        } else {
+            let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
+            worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
+        }
     };
-    drained.expect("the worker works");
+    // A worker that lacks a privilege tries again without end.
+    let (end, ended) = channel();
+    thread::spawn(move || end.send(drain()).is_ok());
+    ended.recv_timeout(PATIENCE).expect("the worker ends").expect("the worker works");
     done.try_iter().collect()
 }
 
@@ -164,6 +173,10 @@ fn each_job_is_finished_once_and_none_early() {
         frozen.schema.advance(240 * HOUR).expect("time passes");
         let last = ["Signal: charged before true, got late", "scheduled: 0 bytes, carry 0"];
         assert_effects(work(&frozen, is_async), version, &["held", "dead: 0 bytes, carry 0"], &last);
+
+        producer.enqueue(Order::Children).expect("a new workflow");
+        let end = work(&frozen, is_async).pop();
+        assert_eq!(end.as_deref(), Some("Children: charged before false, got [Completed, Completed]"));
 
         let rest = frozen.rows("SELECT payload ->> 'name', status FROM frozen_schema.jobs WHERE status <> 'completed'");
         assert_eq!(Vec::from_iter(rest), ["(cancelled,cancelled)", "(cancelling,cancelled)"]);
