@@ -64,19 +64,26 @@ BEGIN
   LOOP
     EXECUTE command;
   END LOOP;
-
-  DROP FUNCTION {schema}.enqueue_keyed_4;
-  BEGIN
-    DROP FUNCTION {schema}.enqueue_4;
-  EXCEPTION WHEN dependent_objects_still_exist THEN
-    -- A view, a rule or a function with an SQL-standard body is bound to the function itself, not to its name.
-    CREATE OR REPLACE FUNCTION {schema}.enqueue_4(
-      kind text, payload json DEFAULT 'null', priority int DEFAULT 1, delay double precision DEFAULT 0,
-      dedup_key text DEFAULT NULL, on_duplicate text DEFAULT 'replace', due_at timestamptz DEFAULT NULL,
-      notify boolean DEFAULT true)
-    RETURNS bigint LANGUAGE sql VOLATILE
-    RETURN {schema}.enqueue(kind, payload, priority, delay, dedup_key, on_duplicate, due_at, notify);
-    COMMENT ON FUNCTION {schema}.enqueue_4 IS 'Calls enqueue, for objects that were made with version 4. Drop it when none depends on it.';
-  END;
 END
 $venturi_from_4$;
+
+-- The old functions stay, and call the new ones. A DROP would fail each call that waits for this transaction. Also, a view, a rule
+-- or an SQL-standard body is bound to the function itself, not to its name.
+CREATE OR REPLACE FUNCTION {schema}.enqueue_4(
+  kind text, payload json DEFAULT 'null', priority int DEFAULT 1, delay double precision DEFAULT 0,
+  dedup_key text DEFAULT NULL, on_duplicate text DEFAULT 'replace', due_at timestamptz DEFAULT NULL,
+  notify boolean DEFAULT true)
+RETURNS bigint LANGUAGE sql VOLATILE
+RETURN {schema}.enqueue($1, $2, $3, $4, $5, $6, $7, $8);
+
+CREATE OR REPLACE FUNCTION {schema}.enqueue_keyed_4(
+  kind text, payload json, priority int, delay double precision, due_at timestamptz, dedup_key text,
+  decision text, expected text, carry json, skip bigint[], wait boolean, notify boolean, trace text,
+  OUT answer text, OUT id bigint, OUT version text, OUT due_in double precision, OUT wakes boolean,
+  OUT found_payload json, OUT found_carry json, OUT found_priority int, OUT found_created_at timestamptz,
+  OUT found_visible_at timestamptz, OUT found_run_count int, OUT found_failure_count int)
+LANGUAGE sql VOLATILE
+RETURN {schema}.enqueue_keyed($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13);
+
+COMMENT ON FUNCTION {schema}.enqueue_4 IS 'The function enqueue of version 4. You may drop it if nothing depends on it.';
+COMMENT ON FUNCTION {schema}.enqueue_keyed_4 IS 'The function enqueue_keyed of version 4. You may drop it if nothing depends on it.';

@@ -6,6 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use futures_lite::future::block_on;
+use postgres::{Client, NoTls};
 use sha2::{Digest, Sha256};
 use venturi::blocking::{Queue, pending_migrations};
 use venturi::{Cleanup, ErrorKind, JobFilter, JobStatus, Submit, r#async, blocking};
@@ -63,6 +64,8 @@ fn each_way_to_migrate_keeps_all_rows_and_leads_to_a_fresh_schema() {
         let before = contents(&mut frozen);
         migrate(&frozen, version);
         assert_same(&contents(&mut frozen), &before, version);
+        // The manual allows this.
+        frozen.run("DROP FUNCTION IF EXISTS frozen_schema.enqueue_4, frozen_schema.enqueue_keyed_4");
         assert_same(&inventory(&mut frozen), &fresh, version);
         let refusing = frozen.rows(&format!("SELECT * FROM frozen_schema.migration WHERE compatible_from > {version}"));
         assert!(refusing.is_empty(), "workers of {version} could not start again: {refusing:?}");
@@ -258,6 +261,27 @@ fn views_triggers_and_calls_of_users_keep_working() {
 }
 
 #[test]
+fn a_call_that_waits_for_the_migration_stores_its_job() {
+    for version in releases() {
+        let mut frozen = Frozen::of(version);
+        let [mut owner, mut caller] =
+            ["owner", "caller"].map(|role| Client::connect(&frozen.url(role), NoTls).expect(role));
+        let script = frozen.database("owner").migration_script(version).expect("a script");
+        let script = script.strip_suffix("COMMIT;\n").expect("one transaction");
+        owner.batch_execute(&frozen.named(&format!("{script} LOCK frozen_schema.live"))).expect("it migrates");
+        let call = frozen.named("SET lock_timeout = '1h'; SELECT frozen_schema.enqueue('mail', dedup_key => 'key')");
+        let call = thread::spawn(move || caller.batch_execute(&call));
+        let waiting = "SELECT pid FROM pg_locks WHERE relation = 'frozen_schema.live'::regclass AND NOT granted";
+        while frozen.rows(waiting).is_empty() && !call.is_finished() {
+            thread::sleep(Duration::from_millis(10));
+        }
+        owner.batch_execute("COMMIT").expect("it ends");
+        call.join().expect("no panic").expect("the call goes on");
+        assert_eq!(frozen.rows("SELECT id FROM frozen_schema.jobs WHERE kind = 'mail'").len(), 1);
+    }
+}
+
+#[test]
 fn a_role_with_only_the_view_and_the_short_enqueue_keyed_of_schema_4_keep_working() {
     let mut frozen = Frozen::of(4);
     frozen.run("GRANT USAGE ON SCHEMA frozen_schema TO PUBLIC; GRANT SELECT ON frozen_schema.jobs TO PUBLIC");
@@ -265,6 +289,8 @@ fn a_role_with_only_the_view_and_the_short_enqueue_keyed_of_schema_4_keep_workin
     frozen.run_as("guest", "SELECT * FROM frozen_schema.jobs");
     let call = "SELECT answer FROM frozen_schema.enqueue_keyed('a', '1', 1, 0, NULL, 'k', 'keep', '*', NULL, NULL, true, true)";
     assert_eq!(Vec::from_iter(frozen.rows(call)), ["(inserted)"]);
+    let bound = call.replace("enqueue_keyed", "enqueue_keyed_4").replace("true)", "true, NULL)");
+    assert_eq!(Vec::from_iter(frozen.rows(&bound)), ["(kept)"]);
 }
 
 #[test]
