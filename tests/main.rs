@@ -19,6 +19,7 @@ mod documents;
 mod examples;
 mod excerpts;
 mod pgbouncer;
+mod releases;
 mod schedules;
 mod shared_slots;
 mod shutdown_processes;
