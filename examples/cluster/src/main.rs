@@ -35,6 +35,11 @@ fn main() -> ExitCode {
 fn run(program: OsString, arguments: impl Iterator<Item = OsString>) -> Result<u8, ClusterError> {
     let mut command = Command::new(&program);
     command.args(arguments);
+    // `cargo run` has set these for this program. Some build scripts watch them, so cargo would build their packages again.
+    let is_ours = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
+    for (name, _) in env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_ours)) {
+        command.env_remove(name);
+    }
     if let Ok(binaries) = find_server_binaries() {
         command.env(BINARIES_VARIABLE, binaries);
     }
