@@ -38,7 +38,7 @@ impl Announcements {
     }
 
     /// Drops all that was not sent.
-    pub(super) fn clear(&mut self) {
+    fn clear(&mut self) {
         self.all = false;
         self.ready.clear();
         self.due.clear();

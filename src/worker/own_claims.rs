@@ -42,10 +42,6 @@ impl LostReplies {
     pub(super) fn may_hide_claims(&self) -> bool {
         self.claim
     }
-
-    pub(super) fn forget_claims(&mut self) {
-        self.claim = false;
-    }
 }
 
 impl Engine {
@@ -88,7 +84,7 @@ impl Engine {
 
     /// `rows` has this worker's claims, and the runs that have completed their jobs themselves.
     pub(super) fn compare(&mut self, now: Instant, rows: &[(RunId, bool)]) {
-        self.lost_replies.forget_claims();
+        self.lost_replies.claim = false;
         let (completed, claimed): (Vec<_>, Vec<_>) = rows.iter().partition(|(_, completed)| *completed);
         for (id, _) in completed {
             if let Some(run) = self.runs.get_mut(id).filter(|run| run.row == RowState::Claimed) {

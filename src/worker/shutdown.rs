@@ -173,6 +173,7 @@ impl Engine {
         }
     }
 
+    /// The time is over, so the worker stops, whatever is left to send.
     fn give_up_the_rest(&mut self) {
         let runs = std::mem::replace(&mut self.runs, ActiveRuns::new(self.rules.kinds.len()));
         for (id, run) in runs.iter() {
@@ -187,11 +188,7 @@ impl Engine {
         for (id, kind) in self.settling.give_up() {
             self.leave(id, kind, LeftReason::NotStored);
         }
-        self.lost_replies.forget_claims();
-        self.announcements.clear();
-        self.work.forget();
-        self.second.forget();
-        self.watch.forget();
+        self.stop();
     }
 
     fn leave(&mut self, id: RunId, kind: Option<usize>, reason: LeftReason) {
@@ -207,9 +204,12 @@ impl Engine {
     }
 
     pub(super) fn stop_when_done(&mut self) {
-        if self.is_running() || self.is_stopped() || self.has_work_left() {
-            return;
+        if !self.is_running() && !self.is_stopped() && !self.has_work_left() {
+            self.stop();
         }
+    }
+
+    fn stop(&mut self) {
         let failure = match std::mem::replace(&mut self.phase, Phase::Stopped) {
             Phase::Draining { failure, .. } | Phase::Forced { failure, .. } => failure,
             Phase::Running | Phase::Stopped => None,

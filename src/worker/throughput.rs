@@ -53,10 +53,10 @@ impl Engine {
         }
     }
 
-    /// A worker that stops reports its last runs at once.
+    /// A worker that stops reports its last runs at once. A forced one doesn't wait for the others, which may never end.
     pub(super) fn next_throughput(&mut self, now: Instant) -> Option<(Statement, Sent)> {
-        let is_last =
-            !self.is_running() && self.runs.is_empty() && self.settling.is_empty() && self.throughput.has_news();
+        let is_ending = self.is_forced() || !self.is_running() && self.runs.is_empty() && self.settling.is_empty();
+        let is_last = is_ending && self.throughput.has_news();
         let is_time = self.timers.take(Timer::Throughput, now);
         (is_last || is_time).then(|| (self.throughput.take().into(), Sent::Throughput))
     }

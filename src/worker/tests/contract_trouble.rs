@@ -4,6 +4,7 @@ use super::contract::{S, SOON, endless, impatient, left, running};
 use super::server::State;
 use super::world::{World, config, kind, ms};
 use crate::handler::report::RunEnd;
+use crate::sql::Statement;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 use crate::worker::shutdown_report::LeftReason::NotStored;
@@ -134,4 +135,48 @@ fn a_worker_that_cannot_ask_what_it_has_claimed_stops_within_its_bound() {
     world.cut(node, Link::Work);
     let (took, _) = world.stop(node, S(20));
     assert!(took >= S(7) && took <= S(7) + SOON, "{took:?}");
+}
+
+/// One job ends like this, and the future of another one never stops. So the worker has to give up.
+fn gives_up_in_time(end: fn() -> RunEnd, wrong: fn(&mut World)) -> World {
+    let mut world = World::new(1);
+    world.behave(
+        move |_, id| {
+            if id.job == 1 { Behaviour { end: end(), ..Behaviour::takes(ms(500)) } } else { Behaviour::stuck() }
+        },
+    );
+    world.enqueue_many("a", 2);
+    wrong(&mut world);
+    let node = world.add(impatient(2, S(1)), vec![kind("a")]);
+    world.run_until(S(1));
+    world.watch_closely();
+    world.stop(node, S(1) + S(5) + SOON);
+    world
+}
+
+#[test]
+fn a_worker_that_gives_up_does_not_repeat_an_unanswered_listen() {
+    let wrong = |world: &mut World| world.ignores = |it| matches!(it, Statement::Listen(_));
+    let world = gives_up_in_time(|| RunEnd::Completed { note: None }, wrong);
+    assert_eq!(world.nodes[0].sent("listen"), 1);
+}
+
+#[test]
+fn a_worker_that_gives_up_does_not_wait_to_report_its_throughput() {
+    gives_up_in_time(
+        || RunEnd::Completed { note: None },
+        |world| world.refuses = |it| matches!(it, Statement::Listen(_)),
+    );
+}
+
+#[test]
+fn a_worker_that_gives_up_does_not_wait_to_wake_a_job() {
+    let waits = || RunEnd::Paused { resume_in: S(3_600), note: Some("waits for signal: approved".into()) };
+    gives_up_in_time(waits, |world| world.refuses = |it| matches!(it, Statement::Wake(_)));
+}
+
+#[test]
+fn a_worker_reports_its_throughput_before_it_gives_up() {
+    let world = gives_up_in_time(|| RunEnd::Completed { note: None }, |_| {});
+    assert_eq!(world.server.throughput.iter().map(|(_, runs)| runs.completed).sum::<i64>(), 1);
 }
