@@ -35,13 +35,15 @@ enum Act {
     ChildrenOrCancel(Vec<String>),
     /// Changes the carry.
     Count,
+    /// A step whose result fills more than half a page of the journal.
+    Bulky(String),
     /// Returns more than a step may.
     Large,
     /// Fails until this was noted.
     Need(String),
 }
 
-use Act::{Children, ChildrenOrCancel, Count, Large, Need, Signal, Sleep, Step, StepIn};
+use Act::{Bulky, Children, ChildrenOrCancel, Count, Large, Need, Signal, Sleep, Step, StepIn};
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Plan(Vec<Act>);
@@ -138,6 +140,7 @@ impl venturi::blocking::Handler<&'static Notes> for Plan {
                     notes.note_ends(&context.children_or_cancel("measure", texts.iter().cloned().map(Measure))?);
                 }
                 Count => *context.carry_mut() += 1,
+                Bulky(name) => _ = context.step(name, || Ok((notes.note(name), "x".repeat(600_000))))?,
                 Large => _ = context.step("large", || Ok("x".repeat(2_000_000)))?,
                 Need(what) => notes.need(what)?,
             }
@@ -176,6 +179,7 @@ impl venturi::r#async::Handler<&'static Notes> for Plan {
                     notes.note_ends(&context.children_or_cancel("measure", tasks).await?);
                 }
                 Count => *context.carry_mut() += 1,
+                Bulky(name) => _ = context.step(name, async || Ok((notes.note(name), "x".repeat(600_000)))).await?,
                 Large => _ = context.step("large", async || Ok("x".repeat(2_000_000))).await?,
                 Need(what) => notes.need(what)?,
             }
@@ -298,6 +302,20 @@ fn a_step_that_has_succeeded_is_not_repeated() {
         let results: Vec<_> =
             steps.iter().map(|it| (it.note.as_deref(), it.attachment::<i32>().expect("a number"))).collect();
         assert_eq!(results, [(Some("a"), Some(1)), (Some("b"), Some(3))]);
+    });
+}
+
+#[test]
+fn steps_that_fill_several_pages_are_not_repeated_after_waits() {
+    both(|place| {
+        let [a, b, charge, nap, never, doze] = names(["a", "b", "charge", "nap", "never", "doze"]);
+        place.enqueue(&[Bulky(a), Bulky(b), Step(charge), Sleep(nap), Signal(never), Sleep(doze)]);
+        for end in [JournalEvent::Paused, JournalEvent::Paused, JournalEvent::Paused, JournalEvent::Completed] {
+            assert_eq!(place.work(), [end]);
+            let done: Vec<_> = place.notes().into_iter().filter(|note| !note.contains(' ')).collect();
+            assert_eq!(done, ["a", "b", "charge"]);
+            place.pass(DAY);
+        }
     });
 }
 

@@ -23,7 +23,8 @@ WITH found AS MATERIALIZED (
     $5::bool, $6::bool, coalesce(t.trace, {schema}.current_trace()), t.start_within, t.once_key, t.once_for,
     NULL, t.lane) e),
 {sized}
-SELECT CASE WHEN s.has_room THEN s.answer ELSE 'busy' END AS answer, s.id, s.version, s.due_in, s.wakes,
+-- A round without a candidate may have stored its job, so its answer always comes.
+SELECT CASE WHEN s.has_room OR s.bytes IS NULL THEN s.answer ELSE 'busy' END AS answer, s.id, s.version, s.due_in, s.wakes,
   CASE WHEN s.has_room THEN s.found_payload END AS found_payload, CASE WHEN s.has_room THEN s.found_carry END AS found_carry,
   s.found_priority, s.found_created_at, s.found_visible_at, s.found_run_count, s.found_failure_count
 FROM sized s

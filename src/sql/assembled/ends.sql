@@ -12,10 +12,10 @@ WITH found AS (
   FROM unnest($1::bigint[]) AS w (id)
   LEFT JOIN LATERAL (SELECT f.* FROM "venturi".finished f WHERE f.id = w.id OFFSET 0) f ON true
   WHERE NOT EXISTS (SELECT FROM "venturi".live l WHERE l.id = w.id OFFSET 0)),
--- Says which rows of `found` fit into an answer of `room` bytes. The first one always does. `bytes` is what a row takes; NULL
--- means that it always fits. `place` is its place in the order.
+-- Says which rows of `found` fit into an answer of `room` bytes. `place` is a row's place in the order, and `bytes` is what it takes
+-- (NULL: nothing). The first row with bytes always fits. Count and sum only grow, so the rows that fit are a prefix.
 sized AS (
-  SELECT f.*, f.bytes IS NULL OR count(f.bytes) OVER earlier = 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
+  SELECT f.*, count(f.bytes) OVER earlier <= 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
   FROM found f
   WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
 SELECT s.id, s.status, s.has_room, CASE WHEN s.has_room THEN s.note END AS note,

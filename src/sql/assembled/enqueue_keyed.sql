@@ -22,13 +22,14 @@ WITH found AS MATERIALIZED (
     t.kind, t.payload, t.priority, t.delay, t.due_at, t.dedup_key, t.decision, t.expected, t.carry, t.skip::bigint[],
     $5::bool, $6::bool, coalesce(t.trace, "venturi".current_trace()), t.start_within, t.once_key, t.once_for,
     NULL, t.lane) e),
--- Says which rows of `found` fit into an answer of `room` bytes. The first one always does. `bytes` is what a row takes; NULL
--- means that it always fits. `place` is its place in the order.
+-- Says which rows of `found` fit into an answer of `room` bytes. `place` is a row's place in the order, and `bytes` is what it takes
+-- (NULL: nothing). The first row with bytes always fits. Count and sum only grow, so the rows that fit are a prefix.
 sized AS (
-  SELECT f.*, f.bytes IS NULL OR count(f.bytes) OVER earlier = 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
+  SELECT f.*, count(f.bytes) OVER earlier <= 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
   FROM found f
   WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
-SELECT CASE WHEN s.has_room THEN s.answer ELSE 'busy' END AS answer, s.id, s.version, s.due_in, s.wakes,
+-- A round without a candidate may have stored its job, so its answer always comes.
+SELECT CASE WHEN s.has_room OR s.bytes IS NULL THEN s.answer ELSE 'busy' END AS answer, s.id, s.version, s.due_in, s.wakes,
   CASE WHEN s.has_room THEN s.found_payload END AS found_payload, CASE WHEN s.has_room THEN s.found_carry END AS found_carry,
   s.found_priority, s.found_created_at, s.found_visible_at, s.found_run_count, s.found_failure_count
 FROM sized s

@@ -62,10 +62,10 @@ found AS (
     + coalesce(octet_length(j.payload::text), 0) + coalesce(octet_length(j.carry::text), 0)
     + coalesce(octet_length(j.attachment::text), 0) AS bytes
   FROM job j),
--- Says which rows of `found` fit into an answer of `room` bytes. The first one always does. `bytes` is what a row takes; NULL
--- means that it always fits. `place` is its place in the order.
+-- Says which rows of `found` fit into an answer of `room` bytes. `place` is a row's place in the order, and `bytes` is what it takes
+-- (NULL: nothing). The first row with bytes always fits. Count and sum only grow, so the rows that fit are a prefix.
 sized AS (
-  SELECT f.*, f.bytes IS NULL OR count(f.bytes) OVER earlier = 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
+  SELECT f.*, count(f.bytes) OVER earlier <= 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
   FROM found f
   WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
 SELECT j.*, coalesce(

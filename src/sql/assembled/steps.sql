@@ -11,10 +11,10 @@ WITH found AS MATERIALIZED (
   FROM "venturi".journal e
   WHERE e.job_id = $1::bigint AND e.id > $2::bigint AND (e.event > 12 OR e.event = 7 AND e.note IS NOT NULL)
     AND e.id > ALL (SELECT c.id FROM "venturi".journal c WHERE c.job_id = $1::bigint AND c.event = 3 OFFSET 0)),
--- Says which rows of `found` fit into an answer of `room` bytes. The first one always does. `bytes` is what a row takes; NULL
--- means that it always fits. `place` is its place in the order.
+-- Says which rows of `found` fit into an answer of `room` bytes. `place` is a row's place in the order, and `bytes` is what it takes
+-- (NULL: nothing). The first row with bytes always fits. Count and sum only grow, so the rows that fit are a prefix.
 sized AS (
-  SELECT f.*, f.bytes IS NULL OR count(f.bytes) OVER earlier = 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
+  SELECT f.*, count(f.bytes) OVER earlier <= 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
   FROM found f
   WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
 SELECT s.place AS entry, s.event, s.note AS name, s.attachment AS result, s.at,
