@@ -87,7 +87,7 @@ impl<C: Send> CompleteIn for Context<C> {
 }
 
 async fn complete<C>(context: &mut Context<C>, client: &Transaction<'_>, note: Option<String>) -> Result<(), Error> {
-    let (statement, texts) = context.completion(note);
+    let (statement, texts) = context.completion(note)?;
     completed(ask(client, &texts, &statement).await)
 }
 

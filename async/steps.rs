@@ -1,5 +1,7 @@
 //! Steps that a job does once, and waits that take no slot.
 
+use std::future::poll_fn;
+use std::pin::pin;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -7,9 +9,9 @@ use serde::de::DeserializeOwned;
 use tokio_postgres::Transaction;
 
 use super::in_transaction::ask;
-use crate::handler::context::{Context, stored_in_transaction};
+use crate::handler::context::{Context, checked_in_transaction, stored_in_transaction};
 use crate::handler::outcome::TaskError;
-use crate::handler::steps::{Step, Wait};
+use crate::handler::steps::{Checked, Running, Step, Wait};
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
@@ -111,7 +113,8 @@ impl<C: Send + Sync> Steps for Context<C> {
         if let Some(result) = step.result()? {
             return Ok(result);
         }
-        let result = work().await?;
+        let running = admit(&step, step.check_claim().await).await?;
+        let result = perform(&running, work).await?;
         let answer = step.store(Some(step.encode(&result)?)).await?;
         Ok(step.settled(result, answer)?)
     }
@@ -130,7 +133,9 @@ impl<C: Send + Sync> Steps for Context<C> {
         if let Some(result) = step.result()? {
             return Ok(result);
         }
-        let result = work().await?;
+        let (check, texts) = self.check_in_transaction();
+        let running = admit(&step, checked_in_transaction(ask(transaction, &texts, &check).await)).await?;
+        let result = perform(&running, work).await?;
         let (statement, texts) = self.step_in_transaction(&step, step.encode(&result)?);
         stored_in_transaction(name, ask(transaction, &texts, &statement).await)?;
         Ok(result)
@@ -179,6 +184,21 @@ async fn begin<C>(context: &Context<C>, name: &str) -> Result<Step, TaskError> {
     Ok(step)
 }
 
+async fn admit(step: &Step, checked: Checked) -> Result<Running<'_>, TaskError> {
+    match step.admit(checked)? {
+        Ok(running) => Ok(running),
+        Err(reason) => {
+            step.let_others_finish(reason).await?;
+            Err(step.refuse(reason))
+        }
+    }
+}
+
+async fn perform<F: Future>(running: &Running<'_>, work: impl FnOnce() -> F) -> F::Output {
+    let mut future = pin!(running.work(work));
+    poll_fn(|context| running.work(|| future.as_mut().poll(context))).await
+}
+
 async fn children<'a, C, T, I>(
     context: &Context<C>,
     name: &str,
@@ -190,7 +210,13 @@ where
     I: IntoIterator<Item: Into<Submit<'a, T>>>,
 {
     let step = begin(context, name).await?;
-    let stored = step.enqueue(tasks)?.await?;
+    let stored = match step.enqueued() {
+        Some(stored) => stored,
+        None => {
+            let _running = admit(&step, step.check_claim().await).await?;
+            step.enqueue(tasks)?.await?
+        }
+    };
     let (count, ends) = step.ends(stored, or_cancel)?;
     let ends = ends.await?;
     step.cancel_rest(&ends).await?;

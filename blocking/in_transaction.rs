@@ -75,7 +75,7 @@ impl<C> CompleteIn for Context<C> {
 }
 
 fn complete<C>(context: &mut Context<C>, client: &mut Transaction<'_>, note: Option<String>) -> Result<(), Error> {
-    let (statement, texts) = context.completion(note);
+    let (statement, texts) = context.completion(note)?;
     completed(ask(client, &texts, &statement))
 }
 

@@ -7,9 +7,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::in_transaction::ask;
-use crate::handler::context::{Context, stored_in_transaction};
+use crate::handler::context::{Context, checked_in_transaction, stored_in_transaction};
 use crate::handler::outcome::TaskError;
-use crate::handler::steps::{Step, Wait};
+use crate::handler::steps::{Checked, Running, Step, Wait};
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
@@ -93,7 +93,8 @@ impl<C> Steps for Context<C> {
         if let Some(result) = step.result()? {
             return Ok(result);
         }
-        let result = work()?;
+        let running = admit(&step, step.check_claim().wait())?;
+        let result = running.work(work)?;
         let answer = step.store(Some(step.encode(&result)?)).wait()?;
         Ok(step.settled(result, answer)?)
     }
@@ -111,7 +112,9 @@ impl<C> Steps for Context<C> {
         if let Some(result) = step.result()? {
             return Ok(result);
         }
-        let result = work(transaction)?;
+        let (check, texts) = self.check_in_transaction();
+        let running = admit(&step, checked_in_transaction(ask(transaction, &texts, &check)))?;
+        let result = running.work(|| work(transaction))?;
         let (statement, texts) = self.step_in_transaction(&step, step.encode(&result)?);
         stored_in_transaction(name, ask(transaction, &texts, &statement))?;
         Ok(result)
@@ -160,13 +163,23 @@ fn begin<C>(context: &Context<C>, name: &str) -> Result<Step, TaskError> {
     Ok(step)
 }
 
+fn admit(step: &Step, checked: Checked) -> Result<Running<'_>, TaskError> {
+    step.admit(checked)?.map_err(|reason| step.refuse(reason))
+}
+
 fn children<'a, C, T, I>(context: &Context<C>, name: &str, tasks: I, or_cancel: bool) -> Result<Vec<JobInfo>, TaskError>
 where
     T: Task,
     I: IntoIterator<Item: Into<Submit<'a, T>>>,
 {
     let step = begin(context, name)?;
-    let stored = step.enqueue(tasks)?.wait()?;
+    let stored = match step.enqueued() {
+        Some(stored) => stored,
+        None => {
+            let _running = admit(&step, step.check_claim().wait())?;
+            step.enqueue(tasks)?.wait()?
+        }
+    };
     let (count, ends) = step.ends(stored, or_cancel)?;
     let ends = ends.wait()?;
     step.cancel_rest(&ends).wait()?;

@@ -52,7 +52,8 @@ pub enum ErrorKind {
     Partly,
     /// Nothing was enqueued, because the waiting calls already use all the memory that they may.
     Overloaded,
-    /// This run no longer has the job. Its lease ran out, and another worker may have taken the job.
+    /// This run no longer has the job. Its lease ran out, and another worker may have taken the job. A step also
+    /// returns this when its run has to give the job up: after a timeout or a cancel, or at shutdown.
     ClaimLost,
     /// This run has already completed its job, in the transaction of an earlier `complete_in`.
     AlreadyCompleted,

@@ -2,6 +2,8 @@
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
 mod cluster;
+#[path = "steps/interrupted.rs"]
+mod interrupted;
 
 use std::sync::Mutex;
 use std::time::Duration;

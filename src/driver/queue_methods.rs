@@ -372,7 +372,7 @@ macro_rules! queue_methods {
         /// The request to a running job is stored in its row, and its worker is notified. The run's context is
         /// cancelled with [`CancelReason::Requested`](crate::CancelReason::Requested) within a second, at the latest
         /// when its lease is renewed. The handler may ignore it. The job ends as completed if the handler completes it,
-        /// else as cancelled, even when it pauses or fails.
+        /// else as cancelled, even when it pauses or fails. A handler with steps begins no further step.
         ///
         /// A worker that doesn't listen for notifications looks as often as it polls, at most once a second. A worker
         /// with `renew_leases(false)` that misses the notification doesn't learn of the request. The job still ends as

@@ -17,17 +17,17 @@ use crate::handler::middleware::{Layers, RunInfo};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{Hold, ReportGuard};
 use crate::handler::request::{Answer, HandlerRequest, SendRequest, ask};
-use crate::handler::steps::{Step, Steps};
+use crate::handler::steps::{Checked, Step, Steps};
 use crate::job::claimed::JobFacts;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEntry;
 use crate::job::task::Priority;
 use crate::limits::{MAX_ATTACHMENT, MAX_HISTORY};
-use crate::sql::Statement;
 use crate::sql::complete::Complete;
-use crate::sql::reply::{Reply, Settled, StepAnswer};
-use crate::sql::steps::StoreSteps;
+use crate::sql::reply::{ClaimState, Reply, Settled, StepAnswer};
+use crate::sql::steps::{CheckClaims, StoreSteps};
 use crate::sql::text::Texts;
+use crate::sql::{Operation, Statement};
 use crate::text::{self, Json};
 
 const COMPLETING: &str = "completing a job in its handler's transaction";
@@ -242,11 +242,18 @@ impl<C> Context<C> {
     /// Returns the statement that completes the job in the handler's own transaction, and the SQL of the schema.
     ///
     /// From now on, that transaction may hold the lock of the job's row, or may have deleted it.
-    pub(crate) fn completion(&mut self, note: Option<String>) -> (Statement, Texts) {
+    pub(crate) fn completion(&mut self, note: Option<String>) -> Result<(Statement, Texts), Error> {
+        if let Some(refusal) = self.refusal() {
+            return Err(refusal);
+        }
+        if self.pause().is_some() {
+            let what = format!("{COMPLETING}: a wait has ended this run; roll back, and return the error of the wait");
+            return Err(Error::new(ErrorKind::ClaimLost, what));
+        }
         self.completes_itself = true;
         let (worker, texts) = (Arc::clone(&self.worker.info.0.name), self.worker.info.0.texts.clone());
         let (note, attachment) = (note.map(|note| text::note(&note)), self.attachment.clone());
-        (Statement::Complete(Complete { worker, id: self.facts.id, note, attachment }), texts)
+        Ok((Statement::Complete(Complete { worker, id: self.facts.id, note, attachment }), texts))
     }
 
     /// `true` when the handler has asked to complete the job in its own transaction.
@@ -264,8 +271,17 @@ impl<C> Context<C> {
             );
             return Err(TaskError::permanent(Error::new(ErrorKind::Conflict, what)));
         }
-        let steps = || Steps::new(self.facts.id, self.facts.claimed_at, Arc::clone(&self.worker.send_request));
+        let steps =
+            || Steps::new(self.facts.id, self.facts.claimed_at, Arc::clone(&self.worker.send_request), self.token());
         self.steps.get_or_init(steps).begin(name)
+    }
+
+    /// The statement that checks the claim in the handler's own transaction, and the SQL of the schema.
+    ///
+    /// The worker is not asked. Behind a pooler it might wait for the connection that this transaction holds.
+    pub(crate) fn check_in_transaction(&self) -> (Statement, Texts) {
+        let WorkerParts { name, texts, .. } = &*self.worker.info.0;
+        (CheckClaims { worker: Arc::clone(name), runs: vec![self.facts.id] }.into(), texts.clone())
     }
 
     /// The statement that stores the result of a step in the handler's own transaction, and the SQL of the schema.
@@ -284,9 +300,17 @@ impl<C> Context<C> {
         self.steps.get().is_some_and(Steps::has_children)
     }
 
-    /// How the run ends. If it waits for something, it pauses, whatever the handler has returned.
+    /// How the run ends. A wait or a refused step decides that, whatever the handler has returned.
     pub(crate) fn outcome(&self, returned: Result<Outcome, TaskError>) -> Result<Outcome, TaskError> {
-        self.pause().map_or(returned, Ok)
+        match (self.pause(), self.refusal()) {
+            (Some(pause), _) => Ok(pause),
+            (None, Some(refusal)) => Err(refusal.into()),
+            (None, None) => returned,
+        }
+    }
+
+    fn refusal(&self) -> Option<Error> {
+        self.steps.get()?.refusal()
     }
 
     pub(crate) fn layers(&self) -> &Layers {
@@ -349,6 +373,20 @@ pub(crate) fn completed(answer: Result<Reply, Fault>) -> Result<(), Error> {
             format!("{COMPLETING}: this run no longer has the job; roll back, and stop the work"),
         )),
     }
+}
+
+/// Reads the reply to a check of the claim in the handler's own transaction.
+pub(crate) fn checked_in_transaction(answer: Result<Reply, Fault>) -> Checked {
+    let doing = CheckClaims::DOING;
+    let Reply::ClaimsChecked(states) = answer.map_err(|fault| fault.to_callers_error(doing))? else {
+        return Err(Error::new(ErrorKind::Internal, format!("{doing}: the answer does not fit; please report this")));
+    };
+    Ok(match states.first() {
+        // An expired lease does no harm. If the job is recovered meanwhile, the work is rolled back.
+        Some(ClaimState::Held(_)) => None,
+        Some(ClaimState::Cancelled) => Some(CancelReason::Requested),
+        Some(ClaimState::Lost) | None => Some(CancelReason::ClaimLost),
+    })
 }
 
 /// Turns the reply to a step in the handler's own transaction into the handler's result.

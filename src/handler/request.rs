@@ -6,6 +6,7 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context as TaskContext, Poll, Waker};
 
 use crate::error::{Error, ErrorKind};
+use crate::handler::cancellation::CancelReason;
 use crate::job::id::RunId;
 use crate::job::info::JobInfo;
 use crate::job::journal::JournalEntry;
@@ -25,6 +26,8 @@ pub(crate) enum HandlerRequest {
     History { most: u32, sender: AnswerSender<Vec<JournalEntry>> },
     /// Read what the job has behind it. `found` was read already, up to the entry `after`.
     Steps { found: Vec<StepEntry>, after: i64, sender: AnswerSender<Vec<StepEntry>> },
+    /// Find out if there is a reason not to begin a step.
+    CheckClaim(AnswerSender<Option<CancelReason>>),
     /// Store the result of a step.
     StoreStep(StoreStep),
     /// Put this signal aside, because the handler can't read its value.

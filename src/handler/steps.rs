@@ -3,6 +3,8 @@
 //! The job's journal has the results of earlier runs, under the names of their steps. The front-ends ask here what to do, do it, and
 //! report the result.
 
+mod admission;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, SystemTime};
@@ -11,6 +13,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::error::{Error, ErrorKind};
+use crate::handler::cancellation::CancellationToken;
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::request::{Answer, AnswerSender, HandlerRequest, SendRequest, StoreStep, ask};
 use crate::job::decode::decode_json;
@@ -24,6 +27,11 @@ use crate::sql::reply::{ChildrenPage, StepAnswer, StepEntry};
 use crate::sql::steps::StepResult;
 use crate::sync::{Mutex, MutexGuard};
 use crate::text::{self, Json};
+
+use admission::Admission;
+pub(crate) use admission::Checked;
+#[cfg(any(feature = "blocking", feature = "async"))]
+pub(crate) use admission::Running;
 
 /// The beginning of the note of a pause. The name of the step follows.
 const SLEEPS: &str = "sleeps: ";
@@ -49,6 +57,7 @@ struct StepsOfRun {
     id: RunId,
     claimed_at: SystemTime,
     send_request: SendRequest,
+    token: CancellationToken,
     state: Mutex<State>,
 }
 
@@ -61,6 +70,7 @@ struct State {
     /// The run ends with this pause.
     pause: Option<Outcome>,
     has_children: bool,
+    admission: Admission,
 }
 
 /// The steps and waits of earlier runs.
@@ -97,13 +107,16 @@ pub(crate) enum Wait<T> {
 }
 
 impl Steps {
-    pub(crate) fn new(id: RunId, claimed_at: SystemTime, send_request: SendRequest) -> Self {
-        Self(Arc::new(StepsOfRun { id, claimed_at, send_request, state: Mutex::default() }))
+    pub(crate) fn new(id: RunId, claimed_at: SystemTime, send_request: SendRequest, token: CancellationToken) -> Self {
+        Self(Arc::new(StepsOfRun { id, claimed_at, send_request, token, state: Mutex::default() }))
     }
 
     /// Begins a step, or a wait.
     pub(crate) fn begin(&self, name: &str) -> Result<Step, TaskError> {
         check_name(name).map_err(TaskError::permanent)?;
+        if let Some(refusal) = self.refusal() {
+            return Err(refusal.into());
+        }
         let mut state = self.state();
         if state.pause.is_some() {
             return Err(ends_here());
@@ -231,15 +244,17 @@ impl Step {
         }
     }
 
-    /// Enqueues the children, unless an earlier run has done it.
+    /// The children that an earlier run has enqueued.
+    pub(crate) fn enqueued(&self) -> Option<StepAnswer> {
+        self.steps.state().has_children = true;
+        self.stored().map(|stored| StepAnswer::Earlier(Some(stored)))
+    }
+
+    /// Enqueues the children.
     pub(crate) fn enqueue<'a, T: Task>(
         &self,
         tasks: impl IntoIterator<Item: Into<Submit<'a, T>>>,
     ) -> Result<Answer<StepAnswer>, TaskError> {
-        self.steps.state().has_children = true;
-        if let Some(stored) = self.stored() {
-            return Ok(Answer::known(Ok(StepAnswer::Earlier(Some(stored)))));
-        }
         let (mut jobs, mut bytes) = (Vec::new(), 0);
         for task in tasks {
             let (job, _) = task.into().into_job(MAX_PAYLOAD).map_err(TaskError::permanent)?;

@@ -184,6 +184,7 @@ operations! {
     Checkpoint(checkpoint::Checkpoint),
     History(journal::History),
     Steps(steps::ReadSteps),
+    CheckClaims(steps::CheckClaims),
     StoreSteps(steps::StoreSteps),
     RefuseSignal(steps::RefuseSignal),
     StoreChildren(steps::StoreChildren),

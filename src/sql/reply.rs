@@ -49,6 +49,8 @@ pub(crate) enum Reply {
     History(Vec<JournalEntry>),
     Steps(StepsPage),
     /// In the order of the request.
+    ClaimsChecked(Vec<ClaimState>),
+    /// In the order of the request.
     StepsStored(Vec<StepAnswer>),
     /// With the kinds of the new jobs.
     ChildrenStored(StepAnswer, Vec<String>),
@@ -231,6 +233,15 @@ pub(crate) enum StepAnswer {
     Lost,
     /// Another transaction has just stored it. Ask again to read it.
     Again,
+}
+
+/// What the server knows of a run's claim.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ClaimState {
+    /// With the seconds that are left of the lease. They are negative if it has expired.
+    Held(f64),
+    Cancelled,
+    Lost,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

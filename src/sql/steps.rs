@@ -15,8 +15,8 @@ use crate::text::Json;
 use super::Operation;
 use super::enqueue::columns;
 use super::find::job_info;
-use super::param::{Param, column, param, seconds};
-use super::reply::{ChildrenPage, Reply, SignalAnswer, StepAnswer, StepEntry, StepsPage};
+use super::param::{Param, column, param, runs, seconds};
+use super::reply::{ChildrenPage, ClaimState, Reply, SignalAnswer, StepAnswer, StepEntry, StepsPage};
 use super::rows::{each, get, json, only};
 use super::text::{Text, sql};
 
@@ -51,6 +51,34 @@ fn step_entry(row: &Row) -> Result<StepEntry, ReadError> {
         name: get(row, "name")?,
         result: json(row, "result")?,
         at: get(row, "at")?,
+    })
+}
+
+/// Whether these runs still have their jobs.
+#[derive(Clone, Debug)]
+pub(crate) struct CheckClaims {
+    pub(crate) worker: Arc<str>,
+    pub(crate) runs: Vec<RunId>,
+}
+
+impl Operation for CheckClaims {
+    const TEXT: Text = sql!("check_claims");
+    const DOING: &'static str = "checking the claim before a step";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        [param(&*self.worker)].into_iter().chain(runs(&self.runs)).collect()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Reply, ReadError> {
+        Ok(Reply::ClaimsChecked(each(rows, claim_state)?))
+    }
+}
+
+fn claim_state(row: &Row) -> Result<ClaimState, ReadError> {
+    Ok(match (get(row, "lease")?, get(row, "cancelled")?) {
+        (None, _) => ClaimState::Lost,
+        (Some(_), true) => ClaimState::Cancelled,
+        (Some(lease), false) => ClaimState::Held(lease),
     })
 }
 

@@ -1,13 +1,14 @@
 //! Requests of running handlers, such as to store a carry or the result of a step.
 //!
-//! The work link sends one request at a time, in the order in which they came, between two exchanges. Only the results of steps go
-//! together, because most handlers that use steps store several.
+//! The work link sends one request at a time, in the order in which they came, between two exchanges. Only the checks before steps
+//! go together, and so do their results, because most handlers that use steps have several.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Instant;
 
 use super::Engine;
+use super::claim_checks::ClaimCheck;
 use super::in_flight::Sent;
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
@@ -15,20 +16,22 @@ use crate::events::observer::Event;
 use crate::handler::request::{HandlerRequest, StoreStep};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
-use crate::sql::Statement;
 use crate::sql::cancel::{Cancel, Touch};
 use crate::sql::checkpoint::Checkpoint;
 use crate::sql::journal::History;
 use crate::sql::reply::{ChildrenPage, Reply, StepAnswer};
-use crate::sql::steps::{ReadChildren, ReadSteps, RefuseSignal, StoreChildren, StoreSteps};
+use crate::sql::steps::{CheckClaims, ReadChildren, ReadSteps, RefuseSignal, StoreChildren, StoreSteps};
+use crate::sql::{Operation, Statement};
 
-/// The most results of steps that one statement stores, and the bytes after which it takes no more.
+/// The most steps that one statement checks or stores, and the bytes after which it takes no more.
 const MAX_STEPS: usize = 500;
 const MAX_BYTES: usize = 1_000_000;
 
 #[derive(Debug, Default)]
 pub(super) struct HandlerRequests {
     waiting: VecDeque<(RunId, HandlerRequest)>,
+    /// Checks that wait for the renewal of their leases.
+    postponed: Vec<ClaimCheck>,
     /// The server has refused several results of steps, so the next one goes alone.
     one_step: bool,
 }
@@ -36,6 +39,14 @@ pub(super) struct HandlerRequests {
 impl HandlerRequests {
     pub(super) fn add(&mut self, id: RunId, ask: HandlerRequest) {
         self.waiting.push_back((id, ask));
+    }
+
+    pub(super) fn postpone(&mut self, check: ClaimCheck) {
+        self.postponed.push(check);
+    }
+
+    pub(super) fn resume_postponed(&mut self) {
+        self.waiting.extend(self.postponed.drain(..).map(|(id, sender)| (id, HandlerRequest::CheckClaim(sender))));
     }
 
     /// Drops all requests, which fails them. Otherwise a worker that stops without a server would wait for its handlers, and
@@ -65,6 +76,12 @@ impl HandlerRequests {
                 let statuses = vec![JobStatus::Pending, JobStatus::Claimed];
                 Cancel(Touch { ids: jobs.clone(), statuses, patient: false, by: None }).into()
             }
+            HandlerRequest::CheckClaim(_) => {
+                self.waiting.push_front((id, ask));
+                let asked = self.next_checks();
+                let runs = asked.iter().map(|(id, _)| *id).collect();
+                return Some((CheckClaims { worker, runs }.into(), Sent::CheckClaims(asked)));
+            }
             HandlerRequest::StoreStep(_) => {
                 self.waiting.push_front((id, ask));
                 let asked = self.next_steps();
@@ -73,6 +90,17 @@ impl HandlerRequests {
             }
         };
         Some((statement, Sent::HandlerRequest(id, ask)))
+    }
+
+    fn next_checks(&mut self) -> Vec<ClaimCheck> {
+        let mut checks = Vec::new();
+        for (id, ask) in std::mem::take(&mut self.waiting) {
+            match ask {
+                HandlerRequest::CheckClaim(sender) if checks.len() < MAX_STEPS => checks.push((id, sender)),
+                ask => self.add(id, ask),
+            }
+        }
+        checks
     }
 
     /// The steps that are to be stored, of all runs. One statement takes them.
@@ -146,11 +174,18 @@ impl HandlerRequests {
             HandlerRequest::Checkpoint { sender, .. } => sender.send(Err(fault.to_error("storing a checkpoint"))),
             HandlerRequest::History { sender, .. } => sender.send(Err(fault.to_error("reading a job's history"))),
             HandlerRequest::Steps { sender, .. } => sender.send(Err(fault.to_error("reading the steps of a job"))),
+            HandlerRequest::CheckClaim(sender) => sender.send(Err(fault.to_error(CheckClaims::DOING))),
             HandlerRequest::StoreStep(it) => it.sender.send(Err(fault.to_error("storing a step"))),
             HandlerRequest::RefuseSignal { sender, .. } => sender.send(Err(fault.to_error("putting a signal aside"))),
             HandlerRequest::StoreChildren { sender, .. } => sender.send(Err(fault.to_error("storing children"))),
             HandlerRequest::Cancel { sender, .. } => sender.send(Err(fault.to_error("cancelling children"))),
             HandlerRequest::Children { sender, .. } => sender.send(Err(fault.to_error("reading the ends of children"))),
+        }
+    }
+
+    pub(super) fn checks_failed(&mut self, asked: Vec<ClaimCheck>, fault: &Fault, is_forced: bool) {
+        for (id, sender) in asked {
+            self.failed(id, HandlerRequest::CheckClaim(sender), fault, is_forced);
         }
     }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::Link;
+use super::claim_checks::ClaimCheck;
 use crate::handler::request::{HandlerRequest, StoreStep};
 use crate::job::id::RunId;
 use crate::sql::schedules::Firing;
@@ -27,6 +28,7 @@ pub(super) enum Sent {
     /// A check whether the link still works.
     Pulse,
     HandlerRequest(RunId, HandlerRequest),
+    CheckClaims(Vec<ClaimCheck>),
     StoreSteps(Vec<StoreStep>),
     /// The jobs that may have to be woken.
     Wake(Vec<i64>),
@@ -108,6 +110,7 @@ impl Sent {
             Self::Notify(_) => "notify",
             Self::Pulse => "check",
             Self::HandlerRequest(..) => "ask",
+            Self::CheckClaims(_) => "check_claims",
             Self::StoreSteps(_) => "store_steps",
             Self::Wake(_) => "wake",
             Self::ForgetChildren => "forget_children",

@@ -142,6 +142,7 @@ impl Engine {
             Sent::Renew(_) => self.renewal_failed(now),
             Sent::Notify(payload) => self.notification_failed(now, &payload),
             Sent::HandlerRequest(id, ask) => self.handler_requests.failed(id, ask, fault, self.is_forced()),
+            Sent::CheckClaims(asked) => self.handler_requests.checks_failed(asked, fault, self.is_forced()),
             Sent::StoreSteps(steps) => self.handler_requests.steps_failed(steps, fault, self.is_forced()),
             Sent::Wake(jobs) => self.waits.wake(jobs),
             // They stay until an operator deletes them.
@@ -183,6 +184,9 @@ impl Engine {
             (Sent::Notify(_), Reply::Notified(true)) | (Sent::Pulse, Reply::Version { .. }) => {}
             (Sent::Notify(payload), Reply::Notified(false)) => self.notified_nobody(now, &payload),
             (Sent::HandlerRequest(id, ask), reply) => self.answer_handler(now, id, ask, reply),
+            (Sent::CheckClaims(asked), Reply::ClaimsChecked(states)) => {
+                self.claims_checked(now, sent_at, asked, states)
+            }
             (Sent::StoreSteps(asked), Reply::StepsStored(answers)) => self.answer_steps(asked, answers),
             (Sent::Wake(_), Reply::Woken(jobs)) => self.woken(now, &jobs),
             (Sent::Cancellations(_), Reply::Cancellations(runs)) => self.cancel_runs(&runs),

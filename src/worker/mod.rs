@@ -4,6 +4,7 @@
 mod aborting;
 pub(crate) mod builder;
 mod cancelling;
+mod claim_checks;
 mod claim_start;
 mod claiming;
 mod cleanup;

@@ -39,6 +39,8 @@ pub(super) enum Timer {
     Renew,
     /// When to compare this worker's claims with the server's.
     CompareClaims,
+    /// When to check claims again whose steps wait for a renewal.
+    CheckClaims,
     /// When to announce our kinds on the watch link.
     Interest,
     /// When to look for cancelled jobs, if this worker hears no notifications.
@@ -145,6 +147,9 @@ impl Engine {
         if self.timers.take(Timer::RefusedJob, now) {
             self.claiming.wake();
             self.refused_jobs.set_timer(now, &mut self.timers);
+        }
+        if self.timers.take(Timer::CheckClaims, now) {
+            self.handler_requests.resume_postponed();
         }
         self.report_taken_slots(now);
         self.pass_shutdown_deadlines(now);

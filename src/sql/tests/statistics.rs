@@ -131,7 +131,9 @@ fn own() -> Vec<Statement> {
 }
 
 fn of_application() -> Vec<Statement> {
-    let shared = samples().into_iter().filter(|it| matches!(it, Statement::StoreSteps(_) | Statement::Job(_)));
+    let shared = samples()
+        .into_iter()
+        .filter(|it| matches!(it, Statement::CheckClaims(_) | Statement::StoreSteps(_) | Statement::Job(_)));
     shared.chain(samples_inside()).collect()
 }
 

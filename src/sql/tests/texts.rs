@@ -153,6 +153,7 @@ fn inquiries() -> Vec<Statement> {
         Statement::Throughput(ReadThroughput),
         Statement::StatsUpTo(CountJobsUpTo(1)),
         Statement::Lanes(ListLanes),
+        CheckClaims { worker: ME.into(), runs: vec![id] }.into(),
         ReadSteps { job: 1, after: 0 }.into(),
         StoreSteps { worker: ME.into(), steps: vec![StepResult { id, name: "s".into(), result: Some(json("1")) }] }
             .into(),

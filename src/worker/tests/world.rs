@@ -756,6 +756,7 @@ fn writes(statement: &Statement) -> bool {
             | Statement::Stale(_)
             | Statement::NextWork(_)
             | Statement::OwnClaims(_)
+            | Statement::CheckClaims(_)
             | Statement::History(_)
             | Statement::Cancellations(_)
             | Statement::NextReady(_)

@@ -11,9 +11,10 @@ use crate::sql::cancel::{Cancel, Cancellations, Touch};
 use crate::sql::cleanup::{CleanupBatch, CleanupOnce};
 use crate::sql::kinds::{PauseKind, ResumeKind};
 use crate::sql::limits::DeclareLimits;
-use crate::sql::reply::{CancelAnswer, Deleted, Reply, RequeueAnswer};
+use crate::sql::reply::{CancelAnswer, ClaimState, Deleted, Reply, RequeueAnswer};
 use crate::sql::requeue::Requeue;
 use crate::sql::schedules::FireSchedules;
+use crate::sql::steps::CheckClaims;
 use crate::sql::throughput::AddThroughput;
 
 impl Server {
@@ -25,6 +26,9 @@ impl Server {
                     row.is_some_and(|row| row.cancel_requested && row.is_of(id.run, worker))
                 };
                 Reply::Cancellations(runs.iter().filter(asked).copied().collect())
+            }
+            Statement::CheckClaims(CheckClaims { worker, runs }) => {
+                Reply::ClaimsChecked(runs.iter().map(|id| self.claim_state(*id, worker)).collect())
             }
             Statement::Cleanup(batch) => Reply::Deleted(self.cleanup(batch)),
             Statement::CleanupOnce(batch) => Reply::Deleted(self.cleanup_once(batch)),
@@ -50,6 +54,14 @@ impl Server {
             }
             Statement::NextReady(search) => Reply::Ready(self.next_ready(search).into_iter().collect()),
             other => panic!("not modelled: {other:?}"),
+        }
+    }
+
+    fn claim_state(&self, id: RunId, worker: &str) -> ClaimState {
+        match self.live.get(&id.job).filter(|row| row.is_of(id.run, worker)) {
+            Some(row) if row.cancel_requested => ClaimState::Cancelled,
+            Some(Row { state: State::Claimed { expires, .. }, .. }) => ClaimState::Held(seconds_to(*expires, self.now)),
+            _ => ClaimState::Lost,
         }
     }
 

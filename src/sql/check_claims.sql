@@ -1,0 +1,14 @@
+-- check_claims: do these runs still have their jobs? A run asks before it begins a step.
+--   $1 worker text  $2 ids bigint[]  $3 runs int[] (run_count as claimed)
+-- Rows: one per run, in the order of the input: cancelled bool; lease float8, the seconds that are left (NULL: the claim is lost).
+-- Locks: none.  Index: live_pkey.
+-- Trap: this also runs in handlers' transactions, without our session settings. OFFSET 0 makes it a look-up for each id.
+SELECT l.cancel_requested_at IS NOT NULL AS cancelled,
+  extract(epoch FROM l.claim_expires_at)::float8 - extract(epoch FROM clock_timestamp())::float8 AS lease
+FROM unnest($2::bigint[], $3::int[]) WITH ORDINALITY r (id, run_count, nth)
+LEFT JOIN LATERAL (
+  SELECT l.cancel_requested_at, l.claim_expires_at
+  FROM {schema}.live l
+  WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+  OFFSET 0) l ON true
+ORDER BY r.nth
