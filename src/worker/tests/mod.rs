@@ -28,7 +28,7 @@ mod settle_delay;
 mod settling;
 mod shared_slots;
 pub(crate) mod shrink;
-mod simulation;
+pub(crate) mod simulation;
 mod throughput;
 mod waits;
 mod world;

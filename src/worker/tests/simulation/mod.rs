@@ -125,16 +125,12 @@ fn whatever_goes_wrong_every_rule_holds_for_workers_that_share_slots() {
     }
 }
 
-#[test]
-#[ignore = "as many seeds as wanted: `scripts/simulate`"]
-fn simulate() {
-    seeds::try_many("all rules held in the stories", |first, seeds| try_seeds(first, seeds, true));
-}
-
-#[test]
-#[ignore = "a script from a file: `scripts/simulate --replay FILE`"]
-fn replay() {
-    let script = script_of_file();
-    let figures = perform(&script, None);
-    seeds::show(&figures);
+/// Replays a script, or runs as many seeds as the environment says.
+#[allow(dead_code, reason = "only tests/simulation.rs calls it")]
+pub(crate) fn main() {
+    if std::env::var_os("VENTURI_REPLAY").is_some() {
+        seeds::show(&perform(&script_of_file(), None));
+    } else {
+        seeds::try_many("all rules held in the stories", |first, seeds| try_seeds(first, seeds, true));
+    }
 }

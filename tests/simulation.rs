@@ -1,0 +1,37 @@
+//! The program of `scripts/simulate`.
+//!
+//! It compiles the core without the test harness. So only what the simulation calls is optimised, and not all unit tests.
+#![allow(unused, unreachable_pub, reason = "the simulation calls only a part of the core")]
+
+#[path = "../src/connection/mod.rs"]
+mod connection;
+#[path = "../src/doctor/mod.rs"]
+mod doctor;
+#[path = "../src/error.rs"]
+mod error;
+#[path = "../src/events/mod.rs"]
+mod events;
+#[path = "../src/handler/mod.rs"]
+mod handler;
+#[path = "../src/job/mod.rs"]
+mod job;
+#[path = "../src/limits.rs"]
+mod limits;
+#[path = "../src/panic_boundary.rs"]
+mod panic_boundary;
+#[path = "../src/queue/mod.rs"]
+mod queue;
+#[path = "../src/sql/mod.rs"]
+mod sql;
+#[path = "../src/sync.rs"]
+mod sync;
+#[path = "../src/text.rs"]
+mod text;
+#[path = "../src/time.rs"]
+mod time;
+#[path = "../src/worker/mod.rs"]
+mod worker;
+
+fn main() {
+    worker::tests::simulation::main();
+}
