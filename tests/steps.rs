@@ -226,7 +226,7 @@ impl Place {
         self.queue.enqueue(Plan(acts.to_vec())).expect("enqueued").id
     }
 
-    /// Runs all jobs that are due.
+    /// Runs all jobs that are due. Priority is strict, because the turns of low priorities come at random and change the order.
     fn work(&self) -> Vec<JournalEvent> {
         let (database, notes) = (self.schema.database(), self.notes);
         let backoff = Backoff::new(DAY / 2, DAY / 2);
@@ -237,7 +237,12 @@ impl Place {
                     .register::<Plan>()
                     .register::<Measure>()
                     .concurrency(1);
-                worker.backoff(backoff).jitter(0.0).build().and_then(venturi::blocking::Worker::drain)
+                worker
+                    .priority_ratio(None)
+                    .backoff(backoff)
+                    .jitter(0.0)
+                    .build()
+                    .and_then(venturi::blocking::Worker::drain)
             }
             Front::Futures => tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
                 let worker = venturi::r#async::Worker::builder(notes)
@@ -245,7 +250,7 @@ impl Place {
                     .register::<Plan>()
                     .register::<Measure>()
                     .concurrency(1);
-                worker.backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain().await
+                worker.priority_ratio(None).backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain().await
             }),
         }
         .expect("it ends");
