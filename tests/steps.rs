@@ -2,6 +2,7 @@
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster;
+mod interrupted;
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -35,13 +36,15 @@ enum Act {
     ChildrenOrCancel(Vec<String>),
     /// Changes the carry.
     Count,
+    /// A step whose result fills more than half a page of the journal.
+    Bulky(String),
     /// Returns more than a step may.
     Large,
     /// Fails until this was noted.
     Need(String),
 }
 
-use Act::{Children, ChildrenOrCancel, Count, Large, Need, Signal, Sleep, Step, StepIn};
+use Act::{Bulky, Children, ChildrenOrCancel, Count, Large, Need, Signal, Sleep, Step, StepIn};
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Plan(Vec<Act>);
@@ -138,6 +141,7 @@ impl venturi::blocking::Handler<&'static Notes> for Plan {
                     notes.note_ends(&context.children_or_cancel("measure", texts.iter().cloned().map(Measure))?);
                 }
                 Count => *context.carry_mut() += 1,
+                Bulky(name) => _ = context.step(name, || Ok((notes.note(name), "x".repeat(600_000))))?,
                 Large => _ = context.step("large", || Ok("x".repeat(2_000_000)))?,
                 Need(what) => notes.need(what)?,
             }
@@ -176,6 +180,7 @@ impl venturi::r#async::Handler<&'static Notes> for Plan {
                     notes.note_ends(&context.children_or_cancel("measure", tasks).await?);
                 }
                 Count => *context.carry_mut() += 1,
+                Bulky(name) => _ = context.step(name, async || Ok((notes.note(name), "x".repeat(600_000)))).await?,
                 Large => _ = context.step("large", async || Ok("x".repeat(2_000_000))).await?,
                 Need(what) => notes.need(what)?,
             }
@@ -220,7 +225,7 @@ impl Place {
         self.queue.enqueue(Plan(acts.to_vec())).expect("enqueued").id
     }
 
-    /// Runs all jobs that are due.
+    /// Runs all jobs that are due. Priority is strict, because the turns of low priorities come at random and change the order.
     fn work(&self) -> Vec<JournalEvent> {
         let (database, notes) = (self.schema.database(), self.notes);
         let backoff = Backoff::new(DAY / 2, DAY / 2);
@@ -231,7 +236,12 @@ impl Place {
                     .register::<Plan>()
                     .register::<Measure>()
                     .concurrency(1);
-                worker.backoff(backoff).jitter(0.0).build().and_then(venturi::blocking::Worker::drain)
+                worker
+                    .priority_ratio(None)
+                    .backoff(backoff)
+                    .jitter(0.0)
+                    .build()
+                    .and_then(venturi::blocking::Worker::drain)
             }
             Front::Futures => tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
                 let worker = venturi::r#async::Worker::builder(notes)
@@ -239,7 +249,7 @@ impl Place {
                     .register::<Plan>()
                     .register::<Measure>()
                     .concurrency(1);
-                worker.backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain().await
+                worker.priority_ratio(None).backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain().await
             }),
         }
         .expect("it ends");
@@ -298,6 +308,20 @@ fn a_step_that_has_succeeded_is_not_repeated() {
         let results: Vec<_> =
             steps.iter().map(|it| (it.note.as_deref(), it.attachment::<i32>().expect("a number"))).collect();
         assert_eq!(results, [(Some("a"), Some(1)), (Some("b"), Some(3))]);
+    });
+}
+
+#[test]
+fn steps_that_fill_several_pages_are_not_repeated_after_waits() {
+    both(|place| {
+        let [a, b, charge, nap, never, doze] = names(["a", "b", "charge", "nap", "never", "doze"]);
+        place.enqueue(&[Bulky(a), Bulky(b), Step(charge), Sleep(nap), Signal(never), Sleep(doze)]);
+        for end in [JournalEvent::Paused, JournalEvent::Paused, JournalEvent::Paused, JournalEvent::Completed] {
+            assert_eq!(place.work(), [end]);
+            let done: Vec<_> = place.notes().into_iter().filter(|note| !note.contains(' ')).collect();
+            assert_eq!(done, ["a", "b", "charge"]);
+            place.pass(DAY);
+        }
     });
 }
 
