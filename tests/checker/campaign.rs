@@ -1,0 +1,58 @@
+//! Plays many seeds side by side, and reports on them.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use super::features::Pairs;
+use super::generate::generate;
+use super::play::play;
+use super::reduce::reduce;
+use super::server::Server;
+use super::{Outcomes, lock};
+
+/// A play mostly waits, so this many keep about one core busy.
+pub(super) const SIDE_BY_SIDE: usize = 10;
+
+/// Begins no seed after a failure, and reduces the first workload that failed for about this time.
+pub(super) fn check(server: &Server, seeds: impl Iterator<Item = u64> + Send, reduce_for: Duration) -> Outcomes {
+    let (began, has_failed) = (Instant::now(), AtomicBool::new(false));
+    let played = side_by_side(seeds.take_while(|_| !has_failed.load(Relaxed)), |seed| {
+        let verdict = play(server, &generate(seed).0).inspect_err(|_| has_failed.store(true, Relaxed))?;
+        if let Some((breach, story)) = &verdict.failure {
+            has_failed.store(true, Relaxed);
+            eprintln!("seed {seed} fails after {:.0?}: {breach}\n{story}", began.elapsed());
+        }
+        Ok((seed, verdict))
+    });
+    let played = played.into_iter().collect::<Outcomes<Vec<_>>>()?;
+    let (mut pairs, mut known) = (Pairs::default(), BTreeMap::<_, usize>::new());
+    for (seed, verdict) in played.iter().filter(|(_, verdict)| verdict.failure.is_none()) {
+        pairs.add(&generate(*seed).1);
+        verdict.known.iter().for_each(|name| *known.entry(name).or_default() += 1);
+    }
+    let runs: usize = played.iter().map(|(_, verdict)| verdict.runs).sum();
+    eprintln!("{} seeds with {runs} runs in {:.0?}\n{}", played.len(), began.elapsed(), pairs.summary());
+    known.iter().for_each(|(name, seeds)| eprintln!("known fault in {seeds} of them: {name}"));
+
+    let Some((seed, (breach, _))) = played.iter().find_map(|(seed, it)| Some((seed, it.failure.as_ref()?))) else {
+        return Ok(());
+    };
+    let reduced = reduce(server, generate(*seed).0, breach.check, reduce_for);
+    eprintln!("the reduced workload, for `scripts/check-random --replay FILE`:\n{}", reduced.text());
+    Err(format!("seed {seed}: {breach}").into())
+}
+
+/// The results are in the order in which they came.
+pub(super) fn side_by_side<T, R: Send>(items: impl Iterator<Item = T> + Send, work: impl Fn(T) -> R + Sync) -> Vec<R> {
+    let (items, results) = (Mutex::new(items), Mutex::new(Vec::new()));
+    thread::scope(|scope| {
+        for _ in 0..SIDE_BY_SIDE {
+            scope
+                .spawn(|| std::iter::from_fn(|| lock(&items).next()).map(&work).for_each(|it| lock(&results).push(it)));
+        }
+    });
+    std::mem::take(&mut lock(&results))
+}

@@ -1,0 +1,54 @@
+//! The features that a seed switches on and off, and the count of the pairs that have met.
+
+use std::collections::BTreeSet;
+
+use super::dice::Dice;
+
+macro_rules! features {
+    ($($($name:ident $percent:literal),*;)*) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub(super) enum Feature { $($($name,)*)* }
+
+        /// Features that belong together, each with its usual chance in percent.
+        const GROUPS: &[&[(Feature, u64)]] = &[$(&[$((Feature::$name, $percent)),*]),*];
+    };
+}
+
+features! {
+    Priorities 35, Delays 25, Deadlines 20, DedupKeys 20, OnceKeys 20, Bulk 40, Transactions 25, Sql 20, Schedules 15;
+    Lanes 60, SharedLanes 15, PerLane 25, InAll 15, LaneRates 20, KindRates 25, Order 20, Deployments 20, LimitChanges 20;
+    Steps 45, Effects 20, Sleeps 35, Signals 25, Children 25, LargeValues 20;
+    SlowHandlers 65, Failures 30, Deaths 25, Timeouts 15, ManyWorkers 45, Shares 20, LargeBatches 8, Ballast 6;
+    Kills 8, Cuts 10, Restarts 20, NoNotifications 15, RowLocks 20, Maintenance 20;
+    Cancels 40, Requeues 25, RunNow 20, Deletes 15, Pauses 15, Retention 15, Inspections 15, Races 30;
+}
+
+pub(super) type Features = BTreeSet<Feature>;
+
+/// Most faults need several features of one group. So each seed favours some groups.
+pub(super) fn switch_on(dice: &mut Dice) -> Features {
+    let mut on = Features::new();
+    for group in GROUPS {
+        let factor = dice.pick(&[1, 1, 3]);
+        on.extend(group.iter().filter(|(_, percent)| dice.roll(100) < factor * percent).map(|(feature, _)| feature));
+    }
+    on
+}
+
+/// The pairs of features that were used by one workload, which was played to its end.
+#[derive(Debug, Default)]
+pub(super) struct Pairs(BTreeSet<(Feature, Feature)>);
+
+impl Pairs {
+    pub(super) fn add(&mut self, used: &Features) {
+        self.0.extend(used.iter().flat_map(|&one| used.range(..one).map(move |&other| (other, one))));
+    }
+
+    pub(super) fn summary(&self) -> String {
+        let mut all = Self::default();
+        all.add(&GROUPS.concat().iter().map(|(feature, _)| *feature).collect());
+        let missing: Vec<_> = all.0.difference(&self.0).take(5).collect();
+        let such_as = if missing.is_empty() { String::new() } else { format!("; among the others: {missing:?}") };
+        format!("{} of {} pairs of features have met{such_as}", self.0.len(), all.0.len())
+    }
+}

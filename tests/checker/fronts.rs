@@ -1,0 +1,171 @@
+//! Both front-ends behind one face, so that the handler and the operator are written once.
+
+use std::time::Duration;
+
+use futures_lite::future::block_on;
+use postgres::NoTls;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use venturi::{Context, JobInfo, Outcome, Submit, Task, TaskError, r#async, blocking};
+
+use super::handler::{State, handle};
+use super::server::connect;
+use super::task::Job;
+
+/// A queue, and a client for the transactions of the application.
+pub(super) enum Queue {
+    Threads(blocking::Queue, Box<postgres::Client>),
+    Futures(r#async::Queue, Box<tokio_postgres::Client>),
+}
+
+/// Calls a method of either queue.
+macro_rules! ask {
+    ($queue:expr, $($call:tt)*) => {
+        match &$queue {
+            Queue::Threads(queue, _) => queue.$($call)*,
+            Queue::Futures(queue, _) => futures_lite::future::block_on(queue.$($call)*),
+        }
+    };
+}
+pub(super) use ask;
+
+impl<const KIND: usize> blocking::Handler<State> for Job<KIND> {
+    fn handle(&self, context: &mut Run, state: &State) -> Tried<Outcome> {
+        block_on(handle::<Threads>(KIND, &self.0, context, state))
+    }
+}
+
+impl<const KIND: usize> r#async::Handler<State> for Job<KIND> {
+    async fn handle(&self, context: &mut Run, state: &State) -> Tried<Outcome> {
+        handle::<Futures>(KIND, &self.0, context, state).await
+    }
+}
+
+type Run = Context<()>;
+type Tried<T> = Result<T, TaskError>;
+
+pub(super) trait Value: Serialize + DeserializeOwned + Send + Sync {}
+impl<T: Serialize + DeserializeOwned + Send + Sync> Value for T {}
+
+/// The methods of `Steps` and `CompleteIn`. Those with a transaction execute `sql` in it, and commit.
+pub(super) trait Front {
+    async fn step<T: Value>(run: &Run, name: &str, work: impl FnOnce() -> T + Send) -> Tried<T>;
+    async fn step_in<T: Value>(
+        run: &Run,
+        state: &State,
+        name: &str,
+        sql: &str,
+        work: impl FnOnce() -> T + Send,
+    ) -> Tried<T>;
+    async fn sleep(run: &Run, name: &str, time: Duration) -> Tried<()>;
+    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<String>>;
+    async fn children<T: Task>(
+        run: &Run,
+        name: &str,
+        tasks: Vec<Submit<'_, T>>,
+        or_cancel: bool,
+    ) -> Tried<Vec<JobInfo>>;
+    async fn complete_in(run: &mut Run, state: &State, sql: &str) -> Tried<()>;
+}
+
+struct Threads;
+
+impl Front for Threads {
+    async fn step<T: Value>(run: &Run, name: &str, work: impl FnOnce() -> T + Send) -> Tried<T> {
+        blocking::Steps::step(run, name, || Ok(work()))
+    }
+
+    async fn step_in<T: Value>(
+        run: &Run,
+        state: &State,
+        name: &str,
+        sql: &str,
+        work: impl FnOnce() -> T + Send,
+    ) -> Tried<T> {
+        let mut client = postgres::Client::connect(&state.dsn, NoTls)?;
+        let mut transaction = client.transaction()?;
+        let value =
+            blocking::Steps::step_in(run, &mut transaction, name, |it| Ok(it.batch_execute(sql).map(|()| work())?))?;
+        transaction.commit()?;
+        Ok(value)
+    }
+
+    async fn sleep(run: &Run, name: &str, time: Duration) -> Tried<()> {
+        blocking::Steps::sleep(run, name, time)
+    }
+
+    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<String>> {
+        blocking::Steps::signal(run, name, time)
+    }
+
+    async fn children<T: Task>(
+        run: &Run,
+        name: &str,
+        tasks: Vec<Submit<'_, T>>,
+        or_cancel: bool,
+    ) -> Tried<Vec<JobInfo>> {
+        use blocking::Steps;
+        if or_cancel { run.children_or_cancel::<T, _>(name, tasks) } else { run.children::<T, _>(name, tasks) }
+    }
+
+    async fn complete_in(run: &mut Run, state: &State, sql: &str) -> Tried<()> {
+        let mut client = postgres::Client::connect(&state.dsn, NoTls)?;
+        let mut transaction = client.transaction()?;
+        transaction.batch_execute(sql)?;
+        blocking::CompleteIn::complete_in(run, &mut transaction)?;
+        Ok(transaction.commit()?)
+    }
+}
+
+struct Futures;
+
+impl Front for Futures {
+    async fn step<T: Value>(run: &Run, name: &str, work: impl FnOnce() -> T + Send) -> Tried<T> {
+        r#async::Steps::step(run, name, || async { Ok(work()) }).await
+    }
+
+    async fn step_in<T: Value>(
+        run: &Run,
+        state: &State,
+        name: &str,
+        sql: &str,
+        work: impl FnOnce() -> T + Send,
+    ) -> Tried<T> {
+        let mut client = connect(&state.runtime, state.dsn.clone()).await?;
+        let transaction = client.transaction().await?;
+        let work = || async { Ok(transaction.batch_execute(sql).await.map(|()| work())?) };
+        let value = r#async::Steps::step_in(run, &transaction, name, work).await?;
+        transaction.commit().await?;
+        Ok(value)
+    }
+
+    async fn sleep(run: &Run, name: &str, time: Duration) -> Tried<()> {
+        r#async::Steps::sleep(run, name, time).await
+    }
+
+    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<String>> {
+        r#async::Steps::signal(run, name, time).await
+    }
+
+    async fn children<T: Task>(
+        run: &Run,
+        name: &str,
+        tasks: Vec<Submit<'_, T>>,
+        or_cancel: bool,
+    ) -> Tried<Vec<JobInfo>> {
+        use r#async::Steps;
+        if or_cancel {
+            run.children_or_cancel::<T, _>(name, tasks).await
+        } else {
+            run.children::<T, _>(name, tasks).await
+        }
+    }
+
+    async fn complete_in(run: &mut Run, state: &State, sql: &str) -> Tried<()> {
+        let mut client = connect(&state.runtime, state.dsn.clone()).await?;
+        let transaction = client.transaction().await?;
+        transaction.batch_execute(sql).await?;
+        r#async::CompleteIn::complete_in(run, &transaction).await?;
+        Ok(transaction.commit().await?)
+    }
+}

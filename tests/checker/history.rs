@@ -1,0 +1,243 @@
+//! What has happened in a play, as its handlers, its producer and its operator have recorded it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use venturi::{CancelReason, CancellationToken, JournalEvent, Priority};
+
+use super::oracle::Breach;
+use super::policy::Policies;
+use super::task::Origin;
+use super::views::{Claim, JobRow, Snapshot};
+use super::workload::{Action, Batch, Caps, Kind, Op, Setup, Status, Verb, WorkerSpec};
+
+/// The server runs on this machine, so this is its clock.
+pub(super) type Time = SystemTime;
+
+pub(super) fn now() -> Time {
+    SystemTime::now()
+}
+
+#[derive(Debug, Default)]
+pub(super) struct History {
+    pub(super) setup: Setup,
+    /// The actions so far, and when each began.
+    pub(super) actions: Vec<(Time, Action)>,
+    /// The places of the actions that came when the workers owed nothing.
+    pub(super) calm: BTreeSet<usize>,
+    /// By kind.
+    pub(super) policies: Vec<Policies>,
+    /// By the number in their names.
+    pub(super) workers: Vec<WorkerLog>,
+    /// By [`Origin::Producer`].
+    pub(super) tasks: Vec<Enqueue>,
+    /// The jobs that a later task was merged into.
+    pub(super) merged: BTreeSet<i64>,
+    pub(super) calls: Vec<Call>,
+    /// The signals that were accepted.
+    pub(super) signals: Vec<Signal>,
+    pub(super) schedule: ScheduleLog,
+    /// By job and number.
+    pub(super) runs: BTreeMap<(i64, u32), Run>,
+    /// How many runs and lines have begun.
+    pub(super) progress: usize,
+    /// Each job as it was last seen.
+    pub(super) seen: BTreeMap<i64, JobRow>,
+    /// Handlers wait for this token.
+    pub(super) gate: CancellationToken,
+    /// What was seen to be wrong on the spot.
+    pub(super) breaches: Vec<Breach>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct WorkerLog {
+    pub(super) spec: WorkerSpec,
+    pub(super) started: bool,
+    pub(super) gone: bool,
+    pub(super) lost_links: BTreeSet<&'static str>,
+}
+
+#[derive(Debug)]
+pub(super) struct Enqueue {
+    pub(super) batch: Arc<Batch>,
+    pub(super) nth: usize,
+    /// `None` after a rollback.
+    pub(super) job: Option<i64>,
+    /// An earlier task had the same once key.
+    pub(super) repeats: Option<usize>,
+    pub(super) began: Time,
+    pub(super) ended: Time,
+}
+
+/// An admin call for one job, or for all of a kind.
+#[derive(Debug)]
+pub(super) struct Call {
+    pub(super) verb: Verb,
+    pub(super) kind: Kind,
+    pub(super) job: Option<i64>,
+    /// It has said that it cancelled all that it covers.
+    pub(super) has_cancelled: bool,
+    pub(super) began: Time,
+    pub(super) ended: Time,
+}
+
+#[derive(Debug)]
+pub(super) struct Signal {
+    pub(super) job: i64,
+    pub(super) line: usize,
+    pub(super) value: String,
+    pub(super) began: Time,
+    pub(super) ended: Time,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct ScheduleLog {
+    /// By [`Origin::Schedule`]: may its jobs overlap?
+    pub(super) overlaps: Vec<bool>,
+    pub(super) exists: bool,
+    pub(super) paused: bool,
+    /// When each call began and ended.
+    pub(super) changes: Vec<(Time, Time)>,
+    pub(super) by_hand: BTreeSet<i64>,
+}
+
+/// The claim of a run was committed between `claim.at` and `began`.
+#[derive(Debug)]
+pub(super) struct Run {
+    pub(super) job: i64,
+    pub(super) number: u32,
+    pub(super) kind: Kind,
+    pub(super) priority: Priority,
+    pub(super) origin: Origin,
+    pub(super) created: Time,
+    pub(super) worker: usize,
+    pub(super) claim: Claim,
+    pub(super) began: Time,
+    /// The job was certainly still claimed at this time.
+    pub(super) held_until: Time,
+    pub(super) lines: Vec<Line>,
+    pub(super) gate: Option<CancellationToken>,
+    /// The handler has come to the end of its program.
+    pub(super) completes: bool,
+    pub(super) ended: Option<Time>,
+    pub(super) settled: Option<(Time, JournalEvent)>,
+}
+
+/// A line of its program that a run has reached.
+#[derive(Debug)]
+pub(super) struct Line {
+    pub(super) op: Op,
+    pub(super) name: String,
+    pub(super) reached: Time,
+    /// The run was told to end before it came here.
+    pub(super) told: Option<CancelReason>,
+    /// The work of the step has begun.
+    pub(super) worked: bool,
+    /// When the handler went on, and with which value.
+    pub(super) passed: Option<(Time, String)>,
+}
+
+pub(super) type Visit<'a> = (&'a Run, &'a Line);
+
+impl History {
+    pub(super) fn new(setup: &Setup) -> Self {
+        Self { setup: setup.clone(), policies: setup.declared.map(Policies::new).into(), ..Self::default() }
+    }
+
+    /// The jobs of the schedule never stop coming, so they are no progress.
+    pub(super) fn advance(&mut self, origin: Origin) {
+        self.progress += usize::from(!matches!(origin, Origin::Schedule(_)));
+    }
+
+    pub(super) fn learn(&mut self, snapshot: &Snapshot) {
+        for job in &snapshot.jobs {
+            if let Some(run) = self.runs.get_mut(&(job.id, job.runs)).filter(|_| job.status == Status::Claimed) {
+                run.held_until = run.held_until.max(snapshot.at);
+            }
+            self.seen.insert(job.id, job.clone());
+        }
+    }
+
+    pub(super) fn runs_of(&self, job: i64) -> impl DoubleEndedIterator<Item = &Run> {
+        self.runs.range((job, 0)..=(job, u32::MAX)).map(|(_, run)| run)
+    }
+
+    /// The calls that may have changed this job.
+    pub(super) fn calls_for(&self, verb: Verb, kind: Kind, job: i64) -> impl Iterator<Item = &Call> {
+        self.calls
+            .iter()
+            .filter(move |call| call.verb == verb && call.kind == kind && call.job.is_none_or(|it| it == job))
+    }
+
+    pub(super) fn was_called(&self, verb: Verb, kind: Kind, job: i64) -> bool {
+        self.calls_for(verb, kind, job).next().is_some()
+    }
+
+    pub(super) fn has(&self, wanted: impl Fn(&Action) -> bool) -> bool {
+        self.actions.iter().any(|(_, action)| wanted(action))
+    }
+
+    /// True if such an action may have taken effect after this time.
+    pub(super) fn has_since(&self, time: Time, wanted: impl Fn(&Action) -> bool) -> bool {
+        let first = self.actions.partition_point(|(began, _)| *began < time).saturating_sub(1);
+        self.actions[first..].iter().any(|(_, action)| wanted(action))
+    }
+
+    /// True if old jobs are deleted without regard to which they are.
+    pub(super) fn has_retention(&self) -> bool {
+        self.has(|it| matches!(it, Action::Cleanup(_)))
+            || self.workers.iter().any(|it| it.spec.retains_nothing || it.spec.discards)
+    }
+
+    /// True if a worker may have failed to tell others what it did.
+    pub(super) fn has_outages(&self) -> bool {
+        self.setup.short_leases || self.has(|it| matches!(it, Action::Cut(_) | Action::CutReply(_)))
+    }
+
+    /// The limits that may have counted for the claim of this run.
+    pub(super) fn caps_of(&self, run: &Run) -> Vec<Caps> {
+        self.policies[run.kind].between(run.claim.at, run.began).flat_map(|it| it.caps(&run.claim.lane)).collect()
+    }
+
+    /// The call that stored this run's job, unless a merge or a requeue has changed the job since.
+    pub(super) fn enqueue_of(&self, run: &Run) -> Option<&Enqueue> {
+        let Origin::Producer(task) = run.origin else { return None };
+        self.tasks.get(task).filter(|_| run.claim.requeues == 0 && !self.merged.contains(&run.job))
+    }
+
+    /// Each time that a run came to a line, by the job, its life and the name of the line.
+    pub(super) fn visits(&self) -> BTreeMap<(i64, i64, &str), Vec<Visit<'_>>> {
+        let all = self.runs.values().flat_map(|run| run.lines.iter().map(move |line| (run, line)));
+        group(all, |&(run, line)| Some((run.job, run.claim.life, line.name.as_str())))
+    }
+}
+
+impl Run {
+    pub(super) fn is_at_gate(&self) -> bool {
+        self.ended.is_none() && self.gate.as_ref().is_some_and(|gate| !gate.is_cancelled())
+    }
+
+    pub(super) fn is_settled_as(&self, outcome: JournalEvent) -> bool {
+        self.settled.is_some_and(|(_, it)| it == outcome)
+    }
+
+    /// The line that the run has not passed.
+    pub(super) fn stopped_at(&self) -> Option<&Op> {
+        self.lines.last().filter(|line| line.passed.is_none()).map(|line| &line.op)
+    }
+}
+
+/// Leaves out the items without a key.
+pub(super) fn group<T, K: Ord>(
+    items: impl IntoIterator<Item = T>,
+    key: impl Fn(&T) -> Option<K>,
+) -> BTreeMap<K, Vec<T>> {
+    let mut groups = BTreeMap::<K, Vec<T>>::new();
+    for item in items {
+        if let Some(key) = key(&item) {
+            groups.entry(key).or_default().push(item);
+        }
+    }
+    groups
+}

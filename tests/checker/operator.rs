@@ -1,0 +1,157 @@
+//! Makes admin calls, and records what they have promised.
+
+use futures_lite::future::block_on;
+use venturi::{CancelOutcome, Cleanup, JobFilter, Missed, Overlap, Schedule, SignalOutcome};
+
+use super::Outcomes;
+use super::fronts::{Queue, ask};
+use super::handler::signal_name;
+use super::history::{Call, Signal, now};
+use super::oracle::Check;
+use super::stage::Stage;
+use super::task::{Origin, with_kind};
+use super::workload::{Caps, KINDS, Kind, Op, ScheduleCall, Status, Verb, ms};
+
+const SCHEDULE: &str = "each second";
+
+pub(super) fn call_one(stage: &Stage<'_>, verb: Verb, kind: Kind, job: i64) -> Outcomes {
+    let (began, mut has_cancelled) = (now(), false);
+    match verb {
+        Verb::Cancel => has_cancelled = ask!(stage.queue, cancel(job.into()))? != CancelOutcome::NotFound,
+        Verb::Requeue => _ = ask!(stage.queue, requeue(job.into()))?,
+        Verb::RunNow => _ = ask!(stage.queue, run_now(job.into()))?,
+        Verb::Delete => _ = ask!(stage.queue, delete(job.into()))?,
+    }
+    stage.history().calls.push(Call { verb, kind, job: Some(job), has_cancelled, began, ended: now() });
+    Ok(())
+}
+
+pub(super) fn call_all(stage: &Stage<'_>, verb: Verb, kind: Kind, status: Option<Status>) -> Outcomes {
+    let filter = status.into_iter().fold(JobFilter::new().kind(KINDS[kind]), |it, status| it.status(status.into()));
+    let (began, mut has_cancelled) = (now(), false);
+    match verb {
+        Verb::Cancel => has_cancelled = ask!(stage.queue, cancel_all(filter))?.skipped == 0 && status.is_none(),
+        Verb::Requeue => _ = ask!(stage.queue, requeue_all(filter))?,
+        Verb::RunNow => _ = ask!(stage.queue, run_now_all(filter))?,
+        Verb::Delete => _ = ask!(stage.queue, delete_all(filter))?,
+    }
+    stage.history().calls.push(Call { verb, kind, job: None, has_cancelled, began, ended: now() });
+    Ok(())
+}
+
+/// Sends all signals of the job's program.
+pub(super) fn signal(stage: &Stage<'_>, job: i64) -> Outcomes {
+    for (line, _) in stage.views.program(job)?.iter().enumerate().filter(|(_, op)| matches!(op, Op::Signal(_))) {
+        let (began, value) = (now(), format!("value {}", stage.history().signals.len()));
+        if ask!(stage.queue, signal(job.into(), &signal_name(line), &value))? == SignalOutcome::Sent {
+            stage.history().signals.push(Signal { job, line, value, began, ended: now() });
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn clean_up(stage: &Stage<'_>, status: Status) -> Outcomes {
+    let criteria = match status {
+        Status::Dead => Cleanup::new().dead(ms(0)),
+        Status::Cancelled => Cleanup::new().cancelled(ms(0)),
+        _ => Cleanup::new().completed(ms(0)),
+    };
+    ask!(stage.queue, cleanup(criteria))?;
+    Ok(())
+}
+
+pub(super) fn pause(stage: &Stage<'_>, kind: Kind, paused: bool) -> Outcomes {
+    let name = KINDS[kind];
+    let call = || if paused { ask!(stage.queue, pause_kind(name)) } else { ask!(stage.queue, resume_kind(name)) };
+    stage.change_policy(kind, |policy| policy.paused = paused, call)
+}
+
+pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: Option<Caps>) -> Outcomes {
+    if let Some(caps) = caps {
+        let call = || ask!(stage.queue, set_limits(KINDS[kind], lane.as_deref(), caps.limits()));
+        stage.change_policy(kind, |policy| _ = policy.set.insert(lane.clone(), caps), call)
+    } else {
+        let call = || ask!(stage.queue, reset_limits(KINDS[kind], lane.as_deref()));
+        stage.change_policy(kind, |policy| _ = policy.set.remove(lane), call)
+    }
+}
+
+pub(super) fn schedule(stage: &Stage<'_>, call: &ScheduleCall) -> Outcomes {
+    // Handlers must not wait for the history during the call.
+    let (began, mut log) = (now(), stage.history().schedule.clone());
+    match call {
+        ScheduleCall::Set { task, overlaps } => {
+            let times = Schedule::cron(SCHEDULE, "* * * * * *")?.missed(Missed::Each(100));
+            let times = if *overlaps { times } else { times.overlap(Overlap::Skip) };
+            let schedule = with_kind!(K = task.kind, times.of(task.task::<K>(0, Origin::Schedule(log.overlaps.len()))));
+            ask!(stage.queue, set_schedule(&schedule))?;
+            log.overlaps.push(*overlaps);
+            log.exists = true;
+        }
+        _ if !log.exists => {}
+        ScheduleCall::Pause => log.paused = ask!(stage.queue, pause_schedule(SCHEDULE)).map(|_| true)?,
+        ScheduleCall::Resume => log.paused = ask!(stage.queue, resume_schedule(SCHEDULE)).map(|_| false)?,
+        ScheduleCall::RunNow => _ = log.by_hand.insert(ask!(stage.queue, run_schedule_now(SCHEDULE))?.get()),
+        ScheduleCall::Remove => {
+            ask!(stage.queue, remove_schedule(SCHEDULE))?;
+            (log.exists, log.paused) = (false, false);
+        }
+    }
+    log.changes.push((began, now()));
+    stage.history().schedule = log;
+    Ok(())
+}
+
+/// No call may fail, and pages may neither hide nor repeat a job.
+pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
+    let (before, mut listed) = (stage.look(true)?, Vec::new());
+    for kind in KINDS {
+        let mut next = Some(JobFilter::new().kind(kind));
+        while let Some(filter) = next {
+            let page = ask!(stage.queue, jobs(filter.clone()))?;
+            listed.extend(page.jobs.iter().map(|job| job.id.get()));
+            next = page.next.map(|cursor| filter.after(cursor));
+        }
+    }
+    listed.sort_unstable();
+    for job in stage.look(true)?.jobs.iter().filter(|job| before.job(job.id).is_some()) {
+        let times = listed.partition_point(|id| *id <= job.id) - listed.partition_point(|id| *id < job.id);
+        if times != 1 {
+            stage.history().breaches.push(Check::ListedOnce.of(job.id, format!("it is on {times} pages")));
+        }
+    }
+    if let Some(&job) = listed.last() {
+        ask!(stage.queue, job(job.into()))?;
+        ask!(stage.queue, journal(job.into(), None))?;
+    }
+    ask!(stage.queue, stats())?;
+    ask!(stage.queue, stats_up_to(10))?;
+    ask!(stage.queue, lanes())?;
+    ask!(stage.queue, limits())?;
+    ask!(stage.queue, throughput())?;
+    ask!(stage.queue, paused_kinds())?;
+    ask!(stage.queue, workers())?;
+    ask!(stage.queue, schedules())?;
+    ask!(stage.queue, doctor())?;
+    Ok(())
+}
+
+/// Returns when it has the locks. A view can't be locked, so this names the table.
+pub(super) fn lock_rows(stage: &Stage<'_>, each: usize, time: u64) -> Outcomes {
+    let client = stage.site.connect()?;
+    let rows = format!("venturi.live WHERE id % {each} = 0 AND kind <> 'ballast'");
+    block_on(client.batch_execute(&format!("BEGIN; SELECT FROM {rows} FOR UPDATE SKIP LOCKED")))?;
+    stage.site.server.runtime().spawn(async move {
+        tokio::time::sleep(ms(time)).await;
+        drop(client);
+    });
+    Ok(())
+}
+
+/// Runs VACUUM or ANALYZE on each table of the queue.
+pub(super) fn maintain(stage: &Stage<'_>, command: &str) -> Outcomes {
+    let client = stage.site.connect()?;
+    let sql = "SELECT string_agg(format('venturi.%I', tablename), ', ') FROM pg_tables WHERE schemaname = 'venturi'";
+    let tables: String = block_on(client.query_one(sql, &[]))?.get(0);
+    Ok(block_on(client.batch_execute(&format!("{command} {tables}")))?)
+}

@@ -1,0 +1,71 @@
+//! Nothing costs more than its work, and idle workers rest. Costs are counts. A slow play only gets a larger budget.
+
+use venturi::JournalEvent;
+
+use super::history::{History, Time};
+use super::views::Cost;
+use super::worker::POLL;
+use super::workload::{Batch, Op, Via};
+use super::{Breach, Check};
+
+/// The budget for each piece of work, and for each look at the queue. It is a few times what the costliest seeds need.
+const EACH: Cost = Cost { statements: 5.0, rows: 50.0, buffers: 300.0 };
+/// A worker's new sessions read the catalog, which counts as this much work.
+const START: usize = 30;
+const STATEMENTS_OF_AN_IDLE_LOOK: f64 = 10.0;
+
+/// A job stops at a line once for each thing that it waits for there, and once more for each call that wakes it.
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    for ((job, _, name), visits) in history.visits() {
+        let stops = visits
+            .iter()
+            .filter(|(run, line)| line.passed.is_none() && run.is_settled_as(JournalEvent::Paused))
+            .count();
+        let most = 3 + history.workers.len() + history.calls.len();
+        if stops > most {
+            found.push(Check::Runs.of(job, format!("{stops} runs have paused at {name}")));
+        }
+    }
+}
+
+pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut Vec<Breach>) {
+    // Each worker may look after each action and each commit. It also promotes or cancels jobs that never run.
+    let is_news = |it: &Batch| {
+        matches!(it.via, None | Some(Via::Sql))
+            || it.dedup_keys + it.once_keys > 0
+            || it.delay > 0
+            || it.start_within.is_some()
+    };
+    let tasks = history.tasks.iter().filter(|task| is_news(&task.batch)).count();
+    let news = (tasks + history.actions.len() + history.calls.len()) * history.workers.len();
+    // Claims step over cancelled jobs, and retention deletes them.
+    let passed = history.tasks.len() / 4;
+    let units = work(history, since) + (news + passed + START * history.workers.len()) as f64 + looks(history, since);
+    let counts = [
+        (Check::Statements, cost.statements, EACH.statements),
+        (Check::Rows, cost.rows, EACH.rows),
+        (Check::Buffers, cost.buffers, EACH.buffers),
+    ];
+    for (check, count, each) in counts.into_iter().filter(|(_, count, each)| *count > each * units) {
+        found.push(check.broken(format!("the workers needed {count}, with a budget of {:.0}", each * units)));
+    }
+}
+
+pub(in super::super) fn judge_idle(history: &History, since: Time, statements: f64) -> Option<Breach> {
+    let most = STATEMENTS_OF_AN_IDLE_LOOK * (looks(history, since) + work(history, since));
+    (statements > most).then(|| Check::Idle.broken(format!("{statements} statements, with a budget of {most:.0}")))
+}
+
+/// Runs, their lines, their children, and the pages of large results.
+fn work(history: &History, since: Time) -> f64 {
+    let size =
+        |op: &Op| if let Op::Step(bytes) = op { bytes / 100_000 } else { op.children().map_or(0, |it| it.count) };
+    let runs = history.runs.values().filter(|run| run.began >= since);
+    runs.map(|run| 1 + run.lines.iter().map(|line| 1 + size(&line.op)).sum::<usize>()).sum::<usize>() as f64
+}
+
+/// Polls, and once a second the other duties of each worker.
+fn looks(history: &History, since: Time) -> f64 {
+    let polls = if history.setup.polls { 1.0 / POLL.as_secs_f64() } else { 0.0 };
+    (1.0 + since.elapsed().unwrap_or_default().as_secs_f64() * (1.0 + polls)) * history.workers.len() as f64
+}

@@ -1,0 +1,80 @@
+//! Nothing is early: no job starts before its due time, the end of its wait, or its place in an ordered lane.
+
+use venturi::JournalEvent;
+
+use super::handler::NO_SIGNAL;
+use super::history::{History, Line, Run, Time, group};
+use super::workload::{Action, Op, Verb, ms};
+use super::{Breach, Check};
+
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    found.extend(history.runs.values().filter_map(|run| starts_in_time(history, run)));
+    found.extend(history.visits().values().filter_map(|visits| waits_in_full(history, visits)));
+    for mut lane in group(history.runs.values(), |run| Some((run.kind, run.claim.lane.clone()?))).into_values() {
+        lane.sort_by_key(|run| (run.origin, run.number));
+        keeps_order(history, &lane, found);
+        stops_at_dead_job(history, &lane, found);
+    }
+}
+
+fn starts_in_time(history: &History, run: &Run) -> Option<Breach> {
+    if run.began < run.claim.due.max(run.created) {
+        return Some(Check::DueTime.of(run.job, format!("run {} began before the time in its row", run.number)));
+    }
+    let task = history.enqueue_of(run)?;
+    let delay = ms(task.batch.delay);
+    if run.began < task.began + delay
+        && !history.calls_for(Verb::RunNow, run.kind, run.job).any(|it| it.began < run.began)
+    {
+        return Some(Check::DueTime.of(run.job, format!("it began within its delay of {delay:?}")));
+    }
+    let is_late = run.number == 1 && run.claim.at > task.ended + delay + ms(task.batch.start_within?);
+    is_late.then(|| Check::Deadline.of(run.job, "it began after its latest start"))
+}
+
+/// Only `run_now` for this very job shortens a sleep, and only its signal shortens a wait for one.
+fn waits_in_full(history: &History, visits: &[(&Run, &Line)]) -> Option<Breach> {
+    let (run, line) = visits.first()?;
+    let (passed, value) = visits.iter().find_map(|(_, line)| line.passed.as_ref())?;
+    let mut hurries = history.calls_for(Verb::RunNow, run.kind, run.job);
+    let time = match line.op {
+        Op::Sleep(time) if !hurries.any(|it| it.job.is_some() && it.ended > line.reached && it.began < *passed) => time,
+        // A merged task takes over the wait of the one before it.
+        Op::Signal(time) if value == NO_SIGNAL && !history.merged.contains(&run.job) => time,
+        _ => return None,
+    };
+    (*passed < run.claim.at + ms(time))
+        .then(|| Check::FullWait.of(run.job, format!("{:?} in {} ended early", line.op, line.name)))
+}
+
+/// `lane` has the runs in the order in which their jobs were enqueued.
+fn keeps_order(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
+    // Of the earlier jobs, the one that stayed unfinished for the longest time.
+    let mut ahead = (Time::UNIX_EPOCH, 0);
+    for runs in lane.chunk_by(|one, other| one.job == other.job) {
+        let (until, earlier) = ahead;
+        for run in runs {
+            let Some(task) = history.enqueue_of(run) else { continue };
+            if run.began < until && history.caps_of(run).iter().all(|caps| caps.ordered) {
+                found.push(Check::LaneOrder.of(run.job, format!("run {} has overtaken job {earlier}", run.number)));
+            }
+            if task.batch.delay == 0 {
+                ahead = ahead.max((run.held_until, run.job));
+            }
+        }
+    }
+}
+
+fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
+    let under_stop: Vec<_> = lane.iter().filter(|run| history.caps_of(run).iter().all(|caps| caps.stops)).collect();
+    for dead in under_stop.iter().filter(|run| run.is_settled_as(JournalEvent::Dead)) {
+        let resumes = |it: &Action| matches!(it, Action::ResumeLane(kind, lane) if *kind == dead.kind && dead.claim.lane.as_ref() == Some(lane));
+        let decides = |verb| history.calls_for(verb, dead.kind, dead.job).any(|call| call.ended > dead.began);
+        if !(history.has_since(dead.began, resumes) || decides(Verb::Requeue) || decides(Verb::Delete)) {
+            let next = under_stop.iter().find(|run| run.claim.at > dead.began);
+            found.extend(
+                next.map(|run| Check::StoppedLane.of(dead.job, format!("it is dead, and job {} began", run.job))),
+            );
+        }
+    }
+}

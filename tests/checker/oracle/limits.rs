@@ -1,0 +1,88 @@
+//! Nothing exceeds a limit. While limits change, a claim may follow the old ones or the new ones.
+
+use super::history::{History, Run, group};
+use super::task::Origin;
+use super::views::Snapshot;
+use super::workload::{Caps, Rate, Verb, is_shared, ms};
+use super::{Breach, Check};
+
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    let mut runs: Vec<_> = history.runs.values().collect();
+    runs.sort_by_key(|run| run.began);
+    let runs = || runs.iter().copied();
+    for kind in group(runs(), |run| Some(run.kind)).values() {
+        found.extend(width(history, kind, "kind", |caps| caps.in_all));
+        found.extend(rate(history, kind, "kind", |caps| caps.kind_rate));
+    }
+    let lane_of = |run: &&Run| run.claim.lane.clone().map(|lane| ((!is_shared(&lane)).then_some(run.kind), lane));
+    for lane in group(runs(), lane_of).values() {
+        found.extend(width(history, lane, "lane", Caps::lane_width));
+        found.extend(rate(history, lane, "lane", |caps| caps.lane_rate));
+    }
+    found.extend(group(runs(), |run| Some(run.worker)).values().filter_map(|runs| slots(history, runs)));
+    for run in runs().filter(|run| history.policies[run.kind].between(run.claim.at, run.began).all(|it| it.paused)) {
+        found.push(Check::Paused.of(run.job, "it began while its kind was paused"));
+    }
+}
+
+/// Of the runs that have their jobs at one moment, the last to be claimed had to count all others.
+fn width(history: &History, runs: &[&Run], scope: &str, limit: fn(&Caps) -> Option<u32>) -> Option<Breach> {
+    let mut together: Vec<(&Run, usize)> = Vec::new();
+    for run in runs {
+        let limits: Vec<_> = history.caps_of(run).iter().map(limit).collect();
+        // A claim that is on its way may ignore the first limit.
+        if limits.contains(&None) && limits.iter().any(Option::is_some) {
+            continue;
+        }
+        let most = limits.into_iter().flatten().max().map_or(usize::MAX, |it| it as usize);
+        together.retain(|(other, _)| other.held_until >= run.began);
+        together.push((run, most));
+        if together.iter().all(|(other, most)| together.len() > *most || other.began < run.claim.at) {
+            let jobs: Vec<_> = together.iter().map(|(run, _)| run.job).collect();
+            return Some(Check::Width.of(run.job, format!("its {scope} allows {most}, and ran {jobs:?} at once")));
+        }
+    }
+    None
+}
+
+fn rate(history: &History, runs: &[&Run], scope: &str, limit: fn(&Caps) -> Option<Rate>) -> Option<Breach> {
+    let mut runs = runs.to_vec();
+    runs.sort_by_key(|run| run.claim.at);
+    runs.iter().enumerate().find_map(|(place, first)| {
+        let rate = limit(history.caps_of(first).first()?)?;
+        let window = runs.get(place..=place + rate.starts as usize)?;
+        let last = window.last().filter(|last| last.claim.at < first.claim.at + ms(rate.period))?;
+        let has_stayed = |run: &&Run| {
+            let policies = history.policies[run.kind].between(first.claim.at, run.began);
+            policies.flat_map(|it| it.caps(&run.claim.lane)).all(|caps| limit(&caps) == Some(rate))
+        };
+        window
+            .iter()
+            .all(has_stayed)
+            .then(|| Check::Rate.of(last.job, format!("one start too many for {rate:?} of its {scope}")))
+    })
+}
+
+fn slots(history: &History, runs: &[&Run]) -> Option<Breach> {
+    let spec = &history.workers[runs.first()?.worker].spec;
+    let mut together: Vec<&Run> = Vec::new();
+    runs.iter().find_map(|run| {
+        together.retain(|other| other.held_until > run.began && other.ended.is_none_or(|end| end > run.began));
+        together.push(run);
+        let of_first = together.iter().filter(|it| it.kind == spec.kinds[0]).count();
+        (!spec.fits(of_first, together.len() - of_first))
+            .then(|| Check::Slots.of(run.job, format!("worker {} ran {} jobs at once", run.worker, together.len())))
+    })
+}
+
+pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut Vec<Breach>) {
+    let log = &history.schedule;
+    let alone = snapshot.unfinished().filter(|job| {
+        matches!(job.origin, Origin::Schedule(nth) if !log.overlaps[nth])
+            && !log.by_hand.contains(&job.id)
+            && !history.was_called(Verb::Requeue, job.kind, job.id)
+    });
+    for jobs in group(alone, |job| Some(job.origin)).values().filter(|jobs| jobs.len() > 1) {
+        found.push(Check::Overlap.of(jobs[1].id, format!("the schedule stored it beside job {}", jobs[0].id)));
+    }
+}

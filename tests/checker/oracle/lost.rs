@@ -1,0 +1,124 @@
+//! Nothing is lost: each committed job ends exactly once, or can still run.
+
+use super::handler::NO_SIGNAL;
+use super::history::{History, Run, group};
+use super::task::Origin;
+use super::views::{JobRow, Snapshot};
+use super::workload::{Batch, Kind, NEVER, Op, Status, Verb, ms};
+use super::{Breach, Check, Debt, LONG_PATIENCE};
+
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    for run in history.runs.values() {
+        let Run { job, number, ref claim, .. } = *run;
+        if claim.ends > claim.requeues || claim.requeues > 0 && !history.was_called(Verb::Requeue, run.kind, job) {
+            found.push(Check::EndsOnce.of(job, format!("run {number} came after its end")));
+        }
+        if claim.recorded_runs + 1 != i64::from(number) {
+            found
+                .push(Check::RunRecorded.of(job, format!("run {number} found {} in the journal", claim.recorded_runs)));
+        }
+        signals_arrive(history, run, found);
+    }
+}
+
+/// A wait returns the signal that was accepted for it.
+fn signals_arrive(history: &History, run: &Run, found: &mut Vec<Breach>) {
+    for (place, line) in run.lines.iter().enumerate() {
+        let (Op::Signal(time), Some((_, value))) = (&line.op, &line.passed) else { continue };
+        let mut sent = history.signals.iter().filter(|it| it.job == run.job && it.line == place);
+        let is_right = if value == NO_SIGNAL {
+            let first_claim = history.runs_of(run.job).next().unwrap_or(run).claim.at;
+            run.claim.life > 0 || sent.all(|it| it.ended > first_claim + ms(*time))
+        } else {
+            sent.any(|it| it.value == *value)
+        };
+        if !is_right {
+            found.push(Check::SignalArrives.of(run.job, format!("{} got {value}", line.name)));
+        }
+    }
+}
+
+/// Each claim ends, unless its handler is held at the gate.
+pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt>) {
+    let is_held = |run: &Run| run.is_at_gate() && !history.workers[run.worker].spec.times_out;
+    for job in snapshot.with(Status::Claimed).filter(|job| !history.runs.get(&(job.id, job.runs)).is_some_and(is_held))
+    {
+        debts.push(
+            Check::ClaimEnds.of(job.id, format!("it stays claimed by worker {:?}", job.worker)).after(LONG_PATIENCE),
+        );
+    }
+}
+
+pub(super) fn judge_end(history: &History, last: &Snapshot, found: &mut Vec<Breach>) {
+    found.extend(last.jobs.iter().filter_map(|job| end_has_cause(history, job)));
+    tasks_have_run(history, last, found);
+    times_have_jobs(history, last, found);
+}
+
+fn end_has_cause(history: &History, job: &JobRow) -> Option<Breach> {
+    let run = history.runs.get(&(job.id, job.runs));
+    let (check, has_cause) = match (job.status, run.and_then(Run::stopped_at)) {
+        (Status::Pending | Status::Claimed, _) => (Check::EndsOnce, false),
+        (Status::Completed, _) => (Check::EndHasCause, run.is_some_and(|run| run.completes)),
+        (Status::Cancelled, _) => (Check::EndHasCause, may_be_cancelled(history, job.kind, job.id, job.origin)),
+        (Status::Dead, Some(Op::Children(batch) | Op::ChildrenOrCancel(batch))) => {
+            (Check::ChildrenKept, history.calls.iter().any(|it| it.verb == Verb::Delete && it.kind == batch.kind))
+        }
+        (Status::Dead, op) => (Check::EndHasCause, op == Some(&Op::Die)),
+    };
+    (!has_cause).then(|| check.of(job.id, format!("it is {:?} in the end: {}", job.status, job.note)))
+}
+
+fn may_be_cancelled(history: &History, kind: Kind, job: i64, origin: Origin) -> bool {
+    let may_expire = |batch: &Batch| batch.start_within.is_some_and(|time| time < NEVER);
+    history.was_called(Verb::Cancel, kind, job)
+        || match origin {
+            Origin::Producer(task) if !history.merged.contains(&job) => may_expire(&history.tasks[task].batch),
+            Origin::Producer(_) => history.tasks.iter().any(|it| it.job == Some(job) && may_expire(&it.batch)),
+            Origin::Schedule(_) => false,
+            Origin::Child { parent, line, .. } => history.runs_of(parent).any(|run| {
+                let op = run.lines.get(line).map(|line| &line.op);
+                matches!(op, Some(Op::ChildrenOrCancel(_)))
+                    || op.and_then(Op::children).is_some_and(may_expire)
+                    || may_be_cancelled(history, run.kind, parent, run.origin)
+            }),
+        }
+}
+
+/// Each task has run to its end, or a later one that has replaced it. Its job stays until it is deleted.
+fn tasks_have_run(history: &History, last: &Snapshot, found: &mut Vec<Breach>) {
+    let has_retention = history.has_retention();
+    for (number, task) in history.tasks.iter().enumerate().filter(|(_, task)| task.repeats.is_none()) {
+        let (Some(job), kind, origin) = (task.job, task.batch.kind, Origin::Producer(number)) else { continue };
+        let stands_for_it = |run: &Run| run.origin == origin || run.origin > origin && task.batch.dedup_keys > 0;
+        let ends =
+            |run: &Run| run.completes || run.stopped_at().is_some_and(|op| *op == Op::Die || op.children().is_some());
+        if !history.runs_of(job).any(|run| stands_for_it(run) && ends(run))
+            && !may_be_cancelled(history, kind, job, origin)
+        {
+            found.push(Check::TaskRuns.of(job, format!("task {number} has not run to its end")));
+        }
+        if last.job(job).is_none() && !has_retention && !history.was_called(Verb::Delete, kind, job) {
+            found.push(Check::EndsOnce.of(job, "it has vanished"));
+        }
+    }
+}
+
+/// A schedule that may overlap leaves out no time, unless it is changed.
+fn times_have_jobs(history: &History, last: &Snapshot, found: &mut Vec<Breach>) {
+    if history.has_retention() || history.calls.iter().any(|call| call.verb == Verb::Delete) {
+        return;
+    }
+    let log = &history.schedule;
+    let counts = |job: &JobRow| {
+        matches!(job.origin, Origin::Schedule(nth) if log.overlaps[nth]) && !log.by_hand.contains(&job.id)
+    };
+    for pair in group(&last.jobs, |job| counts(job).then_some(job.origin)).values().flat_map(|jobs| jobs.windows(2)) {
+        let (from, to) = (pair[0].created, pair[1].created);
+        if to != from + ms(1_000) && !log.changes.iter().any(|(began, ended)| *began <= to && *ended >= from) {
+            found.push(
+                Check::TimeHasJob.of(pair[1].id, format!("it came {:?} after the last one", to.duration_since(from))),
+            );
+        }
+    }
+}

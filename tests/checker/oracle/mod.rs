@@ -1,0 +1,137 @@
+//! The seven rules, each in its file. The oracle knows the documents, and shares no code with the product.
+//!
+//! A [`Breach`] is wrong however slow the machine is. A [`Debt`] is only wrong if it stays.
+
+mod cancelled;
+mod cost;
+mod early;
+mod limits;
+mod lost;
+mod obstacles;
+mod repeated;
+mod waiting;
+
+use std::fmt;
+
+pub(super) use self::cost::judge_idle;
+use super::history::{self, History, Time};
+use super::task::{self, Origin};
+use super::views::{self, Cost, Snapshot};
+use super::{handler, worker, workload};
+
+/// The beats for what is promised at once, within a second or at the next poll.
+const PATIENCE: u32 = 50;
+/// The beats for what needs a recovery, or a look that workers make every 30 or 45 seconds.
+const LONG_PATIENCE: u32 = 600;
+
+macro_rules! rules {
+    ($($rule:literal: $($check:ident)*;)*) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub(super) enum Check { $($($check,)*)* }
+
+        impl Check {
+            fn rule(self) -> &'static str {
+                match self { $($(Self::$check)|* => $rule,)* }
+            }
+        }
+    };
+}
+
+rules! {
+    "Nothing is lost": TaskRuns EndsOnce EndHasCause ChildrenKept RunRecorded ClaimEnds ListedOnce SignalArrives TimeHasJob;
+    "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
+    "Nothing is early": DueTime Deadline FullWait ChildrenEndFirst LaneOrder StoppedLane;
+    "Nothing exceeds a limit": Width Rate Slots Paused Overlap;
+    "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn;
+    "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family;
+    "Nothing costs more than its work": Runs Statements Rows Buffers Idle;
+    "No call or statement fails": NoError;
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Breach {
+    pub(super) check: Check,
+    pub(super) job: Option<i64>,
+    pub(super) what: String,
+}
+
+/// Something that the workers have yet to do.
+#[derive(Debug)]
+pub(super) struct Debt {
+    pub(super) breach: Breach,
+    pub(super) patience: u32,
+}
+
+/// Judges the history so far.
+pub(super) fn judge(history: &History) -> Vec<Breach> {
+    let rules =
+        [lost::judge, repeated::judge, early::judge, limits::judge, waiting::judge, cancelled::judge, cost::judge];
+    let mut found = Vec::new();
+    rules.iter().for_each(|rule| rule(history, &mut found));
+    found
+}
+
+/// Judges the jobs of one moment.
+pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot) -> Vec<Breach> {
+    let mut found = Vec::new();
+    repeated::judge_snapshot(history, snapshot, &mut found);
+    limits::judge_snapshot(history, snapshot, &mut found);
+    found
+}
+
+/// Judges a play whose jobs should all have ended.
+pub(super) fn judge_end(
+    history: &History,
+    last: &Snapshot,
+    effects: &[(i64, i64, String)],
+    since: Time,
+    cost: Cost,
+) -> Vec<Breach> {
+    let mut found = judge_snapshot(history, last);
+    lost::judge_end(history, last, &mut found);
+    repeated::judge_effects(history, effects, &mut found);
+    cost::judge_end(history, since, cost, &mut found);
+    found
+}
+
+/// What the workers owe in a rest that began at `since`. `said` is the column `waits_for` of some jobs.
+pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[(i64, Option<String>)], since: Time) -> Vec<Debt> {
+    let mut debts = Vec::new();
+    lost::debts(history, snapshot, &mut debts);
+    waiting::debts(history, snapshot, said, &mut debts);
+    cancelled::debts(history, snapshot, &mut debts);
+    // The schedule would bring new debts forever.
+    let is_new =
+        |job| snapshot.job(job).is_some_and(|it| matches!(it.origin, Origin::Schedule(_)) && it.created > since);
+    debts.retain(|debt| !debt.breach.job.is_some_and(is_new));
+    debts
+}
+
+impl Check {
+    pub(super) fn broken(self, what: impl Into<String>) -> Breach {
+        Breach { check: self, job: None, what: what.into() }
+    }
+
+    pub(super) fn of(self, job: i64, what: impl Into<String>) -> Breach {
+        Breach { check: self, job: Some(job), what: what.into() }
+    }
+}
+
+impl Breach {
+    fn after(self, patience: u32) -> Debt {
+        Debt { breach: self, patience }
+    }
+}
+
+impl Debt {
+    pub(super) fn key(&self) -> (Check, Option<i64>) {
+        (self.breach.check, self.breach.job)
+    }
+}
+
+impl fmt::Display for Breach {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let job = self.job.map(|job| format!("job {job}: ")).unwrap_or_default();
+        write!(f, "{} ({:?}): {job}{:.1000}", self.check.rule(), self.check, self.what)
+    }
+}

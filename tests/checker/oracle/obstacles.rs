@@ -1,0 +1,129 @@
+//! Why a pending job may not start. This is the oracle's own answer to `waits_for`.
+
+use std::collections::BTreeMap;
+
+use super::history::{History, group};
+use super::views::{JobRow, Snapshot};
+use super::workload::{Action, Caps, Kind, Rate, SOON, Status, is_shared, ms};
+
+/// How far a reason holds.
+#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
+pub(super) enum Holds {
+    No,
+    /// It may hold now, but it ends by itself within the oracle's patience.
+    Briefly,
+    Perhaps,
+    Yes,
+}
+
+pub(super) struct Obstacles<'a> {
+    history: &'a History,
+    snapshot: &'a Snapshot,
+    claimed: Vec<&'a JobRow>,
+    lanes: BTreeMap<(Kind, &'a str), Vec<&'a JobRow>>,
+}
+
+impl<'a> Obstacles<'a> {
+    pub(super) fn new(history: &'a History, snapshot: &'a Snapshot) -> Self {
+        let lanes = group(&snapshot.jobs, |&job| Some((job.kind, job.lane.as_deref()?)));
+        Self { history, snapshot, claimed: snapshot.with(Status::Claimed).collect(), lanes }
+    }
+
+    /// The reasons in the words of `waits_for`. There is a list for each set of limits that may count.
+    pub(super) fn of(&self, job: &JobRow) -> Vec<Vec<(&'static str, Holds)>> {
+        let policy = self.history.policies[job.kind].current();
+        let of_kind = |kind: Kind, _: &Option<String>| kind == job.kind;
+        let of_lane = |kind: Kind, lane: &Option<String>| {
+            *lane == job.lane && (kind == job.kind || lane.as_deref().is_some_and(is_shared))
+        };
+        let reasons = |caps: &Caps| {
+            let all = [
+                ("due time", self.delay(job)),
+                ("paused kind", if policy.paused { Holds::Yes } else { Holds::No }),
+                ("full kind", self.full(caps.in_all, of_kind)),
+                ("full lane", self.full(caps.lane_width(), of_lane)),
+                ("rate of kind", rate(caps.kind_rate)),
+                ("rate of lane", rate(caps.lane_rate.map(|own| self.slowest(own, job)))),
+                ("earlier job", if caps.ordered { self.earlier(job) } else { Holds::No }),
+                ("dead job", if caps.stops { self.dead(job) } else { Holds::No }),
+            ];
+            all.into_iter().filter(|(_, holds)| *holds != Holds::No).collect()
+        };
+        policy.caps(&job.lane).iter().map(reasons).collect()
+    }
+
+    /// A worker that has a slot for this kind.
+    pub(super) fn free_worker(&self, kind: Kind) -> Option<usize> {
+        self.history.workers.iter().enumerate().position(|(number, worker)| {
+            let kinds = self.claimed.iter().filter(|job| job.worker == Some(number)).map(|job| job.kind).chain([kind]);
+            let (first, others): (Vec<_>, Vec<_>) = kinds.partition(|it| *it == worker.spec.kinds[0]);
+            !worker.gone && worker.spec.kinds.contains(&kind) && worker.spec.fits(first.len(), others.len())
+        })
+    }
+
+    fn delay(&self, job: &JobRow) -> Holds {
+        match job.due.duration_since(self.snapshot.at) {
+            Ok(time) if time > ms(60 * SOON) => Holds::Yes,
+            Ok(_) => Holds::Briefly,
+            Err(_) => Holds::No,
+        }
+    }
+
+    fn full(&self, most: Option<u32>, counts: impl Fn(Kind, &Option<String>) -> bool) -> Holds {
+        let running = || self.claimed.iter().filter(|job| counts(job.kind, &job.lane)).count();
+        if most.is_some_and(|most| running() >= most as usize) { Holds::Yes } else { Holds::No }
+    }
+
+    /// The kinds of a shared lane may have different rates.
+    fn slowest(&self, own: Rate, job: &JobRow) -> Rate {
+        let sharers = self.history.policies.iter().filter(|_| job.lane.as_deref().is_some_and(is_shared));
+        let rates = sharers.flat_map(|it| it.current().caps(&job.lane)).filter_map(|caps| caps.lane_rate);
+        rates.max_by_key(|rate| rate.period).unwrap_or(own)
+    }
+
+    fn earlier(&self, job: &JobRow) -> Holds {
+        let mut holds = if job.runs > 0 { Holds::Briefly } else { Holds::No };
+        for other in self.lane_of(job).filter(|it| it.status == Status::Pending && it.id != job.id) {
+            let (is_older, is_due) =
+                ((other.created, other.id) < (job.created, job.id), self.delay(other) == Holds::No);
+            if is_older && (other.runs > 0 || other.due == other.created) {
+                return Holds::Yes;
+            } else if is_older && is_due || other.runs > 0 && !is_due {
+                holds = Holds::Perhaps;
+            } else if other.runs > 0 && holds == Holds::No {
+                holds = Holds::Briefly;
+            }
+        }
+        holds
+    }
+
+    fn dead(&self, job: &JobRow) -> Holds {
+        let Some(died) = self.lane_of(job).filter(|it| it.status == Status::Dead).filter_map(|it| it.finished).max()
+        else {
+            return Holds::No;
+        };
+        let resumes = |it: &Action| matches!(it, Action::ResumeLane(kind, lane) if *kind == job.kind && job.lane.as_ref() == Some(lane));
+        let resumed = self.history.actions.iter().rfind(|(_, it)| resumes(it)).map(|(time, _)| *time);
+        let settled = |it: &JobRow| Some(self.history.runs.get(&(it.id, it.runs))?.settled?.0);
+        if self
+            .lane_of(job)
+            .filter(|it| it.status == Status::Dead)
+            .all(|it| settled(it).is_some() && settled(it) < resumed)
+        {
+            Holds::No
+        } else if self.history.has_since(died, resumes) {
+            Holds::Perhaps
+        } else {
+            Holds::Yes
+        }
+    }
+
+    fn lane_of<'b>(&'b self, job: &'b JobRow) -> impl Iterator<Item = &'b JobRow> {
+        job.lane.as_deref().and_then(|lane| self.lanes.get(&(job.kind, lane))).into_iter().flatten().copied()
+    }
+}
+
+/// A claim may use up a start that no handler sees, so the oracle can't tell when a rate has room.
+fn rate(rate: Option<Rate>) -> Holds {
+    rate.map_or(Holds::No, |it| if it.period <= SOON { Holds::Briefly } else { Holds::Perhaps })
+}

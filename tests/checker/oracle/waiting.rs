@@ -1,0 +1,119 @@
+//! Nothing waits without a reason: if a slot is free and a job may start, it starts. Each lane gets its turn.
+
+use super::history::{History, Run, group};
+use super::obstacles::{Holds, Obstacles};
+use super::task::Origin;
+use super::views::{JobRow, Snapshot};
+use super::workload::{Action, Caps, KINDS, Op, SOON, Status, Verb, ms};
+use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE};
+
+pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[(i64, Option<String>)], debts: &mut Vec<Debt>) {
+    let obstacles = Obstacles::new(history, snapshot);
+    for kind in 0..KINDS.len() {
+        let Some(worker) = obstacles.free_worker(kind) else { continue };
+        let may_start = |job: &&JobRow| obstacles.of(job).iter().flatten().all(|(_, holds)| *holds == Holds::Briefly);
+        for job in snapshot.with(Status::Pending).filter(|job| job.kind == kind).filter(may_start) {
+            let what =
+                format!("it may start in lane {:?} of kind {kind}, and worker {worker} has a free slot", job.lane);
+            debts.push(Check::Starts.of(job.id, what).after(PATIENCE));
+        }
+    }
+    debts.extend(snapshot.with(Status::Pending).filter_map(|job| wakes(history, snapshot, job)));
+    debts.extend(
+        said.iter().filter_map(|(job, said)| says_why(history, &obstacles, snapshot.job(*job)?, said.as_ref()?)),
+    );
+    debts.extend(fires(history, snapshot));
+}
+
+/// A job is due once its signal has come, or its children have ended.
+fn wakes(history: &History, snapshot: &Snapshot, job: &JobRow) -> Option<Debt> {
+    let run = history
+        .runs
+        .get(&(job.id, job.runs))
+        .filter(|run| job.due > snapshot.at + ms(SOON) && run.origin == job.origin)?;
+    let (op, place) = (run.stopped_at()?, run.lines.len() - 1);
+    let is_child = |it: &&JobRow| matches!(it.origin, Origin::Child { parent, life, line, .. } if (parent, life, line) == (job.id, run.claim.life, place));
+    let children = || snapshot.jobs.iter().filter(is_child);
+    let is_over = match op {
+        Op::Signal(_) => history
+            .signals
+            .iter()
+            .any(|it| (it.job, it.line) == (job.id, place) && (run.claim.life == 0 || it.began > run.began)),
+        Op::Children(_) | Op::ChildrenOrCancel(_) => children().all(|child| child.finished.is_some()),
+        _ => false,
+    };
+    let may_be_missed = history.has_outages()
+        || op.children().is_some() && history.calls.iter().any(|call| call.verb == Verb::Cancel)
+        || children().any(|child| child.status == Status::Cancelled);
+    let patience = patience(history, !may_be_missed)?;
+    is_over.then(|| Check::Wakes.of(job.id, format!("its wait is over: {}", job.note)).after(patience))
+}
+
+fn says_why(history: &History, obstacles: &Obstacles<'_>, job: &JobRow, said: &str) -> Option<Debt> {
+    // The server knows no limits of code that has never run.
+    history.workers.iter().find(|worker| worker.spec.kinds.contains(&job.kind))?;
+    let reasons = obstacles.of(job);
+    let is_right = reasons.iter().any(|reasons| match said {
+        "free worker" => reasons.iter().all(|(_, holds)| *holds < Holds::Yes),
+        _ => reasons.iter().any(|(reason, _)| *reason == said),
+    });
+    (!is_right)
+        .then(|| Check::WaitsFor.of(job.id, format!("the view says {said:?}, the oracle {reasons:?}")).after(PATIENCE))
+}
+
+/// The schedule stores a job after its last change, unless an earlier one is in its way.
+fn fires(history: &History, snapshot: &Snapshot) -> Option<Debt> {
+    let log = &history.schedule;
+    let (_, changed) = log.changes.last().filter(|_| log.exists && !log.paused)?;
+    let is_ours = |origin| matches!(origin, Origin::Schedule(_));
+    let has_fired = history.runs.values().any(|run| is_ours(run.origin) && run.created > *changed)
+        || snapshot
+            .unfinished()
+            .any(|job| is_ours(job.origin) && (job.created > *changed || log.overlaps.last() == Some(&false)));
+    let is_heard =
+        !history.has_outages() && history.workers.iter().any(|it| !(it.gone || it.spec.deaf || it.spec.pooled));
+    let patience = patience(history, is_heard)?;
+    (!has_fired).then(|| Check::Fires.broken("the schedule stores no job").after(patience))
+}
+
+/// `None` means that this play does not wait for it.
+fn patience(history: &History, is_prompt: bool) -> Option<u32> {
+    if is_prompt { Some(PATIENCE) } else { history.setup.patient.then_some(LONG_PATIENCE) }
+}
+
+/// While a lane without limits waits, a lone worker takes only a few claims' worth from another lane of that priority.
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    // A claim passes over the rows that others have locked.
+    if history.has_outages() || !history.calls.is_empty() || history.has(|it| matches!(it, Action::LockRows(..))) {
+        return;
+    }
+    let in_lanes = history.runs.values().filter(|run| run.claim.lane.is_some());
+    for ((kind, _), runs) in group(in_lanes, |run| Some((run.kind, run.priority.as_str()))) {
+        let mut workers = history.workers.iter().filter(|it| it.spec.kinds.contains(&kind));
+        let (Some(worker), None) = (workers.next(), workers.next()) else { continue };
+        let lanes = group(runs, |run| run.claim.lane.clone());
+        let most = 3 * worker.spec.slots + 3;
+        let rivals: Vec<_> = lanes.values().filter(|runs| runs.len() > most).collect();
+        for lane in lanes.values() {
+            if history.policies[kind].ever(&lane[0].claim.lane).iter().all(|caps| *caps == Caps::default()) {
+                found.extend(gets_turns(history, lane, &rivals, most));
+            }
+        }
+    }
+}
+
+fn gets_turns(history: &History, lane: &[&Run], rivals: &[&Vec<&Run>], most: usize) -> Option<Breach> {
+    let mut lane = lane.to_vec();
+    lane.sort_by_key(|run| run.claim.at);
+    // The first turns tell enough.
+    lane.iter().enumerate().take(20).find_map(|(place, run)| {
+        let task = history.enqueue_of(run).filter(|task| task.batch.delay == 0 && run.number == 1)?;
+        let since = lane[..place].last().map_or(task.ended, |last| last.claim.at.max(task.ended));
+        let turns = rivals
+            .iter()
+            .map(|runs| runs.iter().filter(|it| it.claim.at > since && it.claim.at < run.claim.at).count())
+            .max()?;
+        (turns > most)
+            .then(|| Check::Turn.of(run.job, format!("another lane had {turns} starts while its lane had none")))
+    })
+}

@@ -1,0 +1,178 @@
+//! Plays one workload, lets all its jobs end, and asks the oracle.
+
+use std::collections::BTreeSet;
+use std::thread;
+
+use super::crew::Crew;
+use super::fronts::{Queue, ask};
+use super::history::now;
+use super::oracle::{self, Breach, Check};
+use super::rest::{Workers, idle, rest};
+use super::server::Server;
+use super::stage::Stage;
+use super::worker::Worker;
+use super::workload::{Action, Caps, KINDS, SOON, ScheduleCall, Status, Verb, WorkerSpec, Workload, ms};
+use super::{Outcomes, known, operator, producer, report};
+
+/// More waits than any family of jobs has in a row.
+const MOST_WAITS: usize = 100;
+
+/// The errors of a server that was too slow for the product's own time limits.
+const TOO_SLOW: [&str; 3] = ["statement timeout", "lock timeout", "no reply"];
+const TRIES: usize = 3;
+
+#[derive(Debug, Default)]
+pub(super) struct Verdict {
+    /// The first breach that is no known fault, and the story of its job.
+    pub(super) failure: Option<(Breach, String)>,
+    pub(super) known: BTreeSet<&'static str>,
+    pub(super) runs: usize,
+}
+
+/// An error means that there is no database to play in.
+pub(super) fn play(server: &Server, workload: &Workload) -> Outcomes<Verdict> {
+    let was_slow = |it: &Breach| it.check == Check::NoError && TOO_SLOW.iter().any(|text| it.what.contains(text));
+    for _ in 1..TRIES {
+        let verdict = play_once(server, workload)?;
+        match &verdict.failure {
+            Some((breach, _)) if was_slow(breach) => eprintln!("playing again after: {}", breach.what),
+            _ => return Ok(verdict),
+        }
+    }
+    play_once(server, workload)
+}
+
+fn play_once(server: &Server, workload: &Workload) -> Outcomes<Verdict> {
+    let stage = Stage::new(server, &workload.setup)?;
+    let mut play = Play { crew: Crew::new(workload.setup.declared), stage, verdict: Verdict::default() };
+    if let Err(error) = play.all(workload) {
+        let breach = Check::NoError.broken(format!("{error}\n{error:?}"));
+        let story = report::story(&play.stage.history(), &breach);
+        play.verdict.failure.get_or_insert((breach, story));
+    }
+    play.verdict.runs = play.stage.history().runs.len();
+    Ok(play.verdict)
+}
+
+struct Play<'a> {
+    crew: Crew,
+    stage: Stage<'a>,
+    verdict: Verdict,
+}
+
+impl Play<'_> {
+    fn all(&mut self, workload: &Workload) -> Outcomes {
+        let since = now();
+        workload.workers.iter().try_for_each(|spec| self.crew.add(&self.stage, spec))?;
+        workload.actions.iter().try_for_each(|action| self.act(action))?;
+        self.clear_the_way()?;
+        self.drain()?;
+        self.crew.stop()?;
+        let (last, views) = (self.stage.look(true)?, &self.stage.views);
+        let (effects, cost) = (views.effects()?, views.cost()?);
+        let breaches = oracle::judge_end(&self.stage.history(), &last, &effects, since, cost);
+        self.stage.history().breaches.extend(breaches);
+        self.judge()
+    }
+
+    fn act(&mut self, action: &Action) -> Outcomes {
+        let Self { stage, crew, .. } = self;
+        stage.history().actions.push((now(), action.clone()));
+        match *action {
+            Action::Enqueue(ref batch) => producer::enqueue(stage, batch)?,
+            Action::Ballast(count) => producer::ballast(stage, count)?,
+            Action::Rest => rest(stage).and_then(|_| self.judge())?,
+            Action::Idle => idle(stage).and_then(|()| self.judge())?,
+            Action::Wait(time) => thread::sleep(ms(time)),
+            Action::OpenGate => std::mem::take(&mut stage.history().gate).cancel(),
+            Action::Repeat(times, ref actions) => (0..times).flat_map(|_| actions).try_for_each(|it| self.act(it))?,
+            Action::One(verb, status, nth) => {
+                if let Some((job, kind)) = stage.views.nth_job(status, nth)? {
+                    operator::call_one(stage, verb, kind, job)?;
+                }
+            }
+            Action::All(verb, status, kind) => operator::call_all(stage, verb, kind, status)?,
+            Action::Signal(nth) => {
+                if let Some((job, _)) = stage.views.nth_job(Some(Status::Pending), nth)? {
+                    operator::signal(stage, job)?;
+                }
+            }
+            Action::Pause(kind) => operator::pause(stage, kind, true)?,
+            Action::Resume(kind) => operator::pause(stage, kind, false)?,
+            Action::Limit(kind, ref lane, caps) => operator::limit(stage, kind, lane, caps)?,
+            Action::ResumeLane(kind, ref lane) => _ = ask!(stage.queue, resume_lane(KINDS[kind], lane))?,
+            Action::Cleanup(status) => operator::clean_up(stage, status)?,
+            Action::RecoverStale => _ = ask!(stage.queue, recover_stale())?,
+            Action::Inspect => operator::inspect(stage)?,
+            Action::Schedule(ref call) => operator::schedule(stage, call)?,
+            Action::Deploy(kind, caps) => crew.deploy(stage, kind, caps)?,
+            Action::Join(ref spec) => crew.add(stage, spec)?,
+            Action::Retire => crew.retire(stage)?,
+            Action::Restart(nth) => crew.replace(stage, nth, Worker::stop)?,
+            Action::Kill(nth) => crew.replace(stage, nth, |_dropped| Ok(()))?,
+            Action::Cut(nth) => crew.nth(nth).proxy.cut(),
+            Action::CutReply(nth) => crew.nth(nth).proxy.cut_next_reply(),
+            Action::LockRows(each, time) => operator::lock_rows(stage, each, time)?,
+            Action::Vacuum => operator::maintain(stage, "VACUUM")?,
+            Action::Analyze => operator::maintain(stage, "ANALYZE")?,
+        }
+        Ok(())
+    }
+
+    /// Opens the gate for good. Then it lifts all pauses and limits, and adds a worker for all kinds.
+    fn clear_the_way(&mut self) -> Outcomes {
+        self.act(&Action::Schedule(ScheduleCall::Remove))?;
+        self.act(&Action::Retire)?;
+        self.stage.history().gate.cancel();
+        self.act(&Action::Rest)?;
+        if self.stage.look(false)?.unfinished().next().is_none() {
+            return Ok(());
+        }
+        for kind in 0..KINDS.len() {
+            let policy = self.stage.history().policies[kind].current().clone();
+            let declared = (policy.declared != [Caps::default()]).then_some(None);
+            for lane in policy.set.into_keys().chain(declared) {
+                self.act(&Action::Limit(kind, lane, Some(Caps::default())))?;
+            }
+            self.act(&Action::Resume(kind))?;
+        }
+        self.crew
+            .add(&self.stage, &WorkerSpec { kinds: (0..KINDS.len()).collect(), slots: 16, ..WorkerSpec::default() })
+    }
+
+    /// Ends each long wait, until no job is left.
+    fn drain(&mut self) -> Outcomes {
+        for _ in 0..MOST_WAITS {
+            while rest(&self.stage)? == Workers::Busy {
+                self.judge()?;
+            }
+            self.judge()?;
+            let left = self.stage.look(false)?;
+            if left.unfinished().next().is_none() {
+                break;
+            }
+            let parents: BTreeSet<_> = left.unfinished().filter_map(|job| job.origin.parent()).collect();
+            for job in left.unfinished().filter(|job| job.due > left.at + ms(SOON) && !parents.contains(&job.id)) {
+                if job.runs > 0 {
+                    operator::signal(&self.stage, job.id)?;
+                }
+                operator::call_one(&self.stage, Verb::RunNow, job.kind, job.id)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the play with an error at the first breach that is no known fault.
+    fn judge(&mut self) -> Outcomes {
+        let mut history = self.stage.history();
+        for breach in std::mem::take(&mut history.breaches).into_iter().chain(oracle::judge(&history)) {
+            let Some(fault) = known::FAULTS.iter().find(|fault| fault.explains(&breach, &history)) else {
+                let story = report::story(&history, &breach);
+                self.verdict.failure = Some((breach, story));
+                return Err("a rule is broken".into());
+            };
+            self.verdict.known.insert(fault.name);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,76 @@
+//! The limits and pauses that count, by what the checker has asked for. It never reads them from the server.
+
+use std::collections::BTreeMap;
+
+use super::history::{Time, now};
+use super::workload::Caps;
+
+/// The settings of one kind.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Policy {
+    /// The limits in each version of the code that may count.
+    pub(super) declared: Vec<Caps>,
+    /// The operator's limits, for the kind and for single lanes.
+    pub(super) set: BTreeMap<Option<String>, Caps>,
+    pub(super) paused: bool,
+}
+
+/// All policies that a kind has had. While a change is on its way, both the old and the new one may count.
+#[derive(Debug)]
+pub(super) struct Policies(Vec<Era>);
+
+#[derive(Debug)]
+struct Era {
+    policy: Policy,
+    from: Time,
+    until: Option<Time>,
+}
+
+impl Policy {
+    /// The limits that may count for a job in this lane.
+    pub(super) fn caps(&self, lane: &Option<String>) -> Vec<Caps> {
+        let of_kind = self.set.get(&None).map_or(&self.declared[..], std::slice::from_ref);
+        let for_lane = |caps: &Caps| match (lane, self.set.get(lane)) {
+            (None, _) => Caps { in_all: caps.in_all, kind_rate: caps.kind_rate, ..Caps::default() },
+            (_, Some(own)) => Caps { per_lane: own.per_lane, lane_rate: own.lane_rate, ..*caps },
+            (_, None) => *caps,
+        };
+        of_kind.iter().map(for_lane).collect()
+    }
+}
+
+impl Policies {
+    pub(super) fn new(declared: Caps) -> Self {
+        let policy = Policy { declared: vec![declared], ..Policy::default() };
+        Self(vec![Era { policy, from: Time::UNIX_EPOCH, until: None }])
+    }
+
+    pub(super) fn current(&self) -> &Policy {
+        &self.0[self.0.len() - 1].policy
+    }
+
+    pub(super) fn begin_change(&mut self, change: impl FnOnce(&mut Policy)) {
+        let mut policy = self.current().clone();
+        change(&mut policy);
+        self.0.push(Era { policy, from: now(), until: None });
+    }
+
+    pub(super) fn end_change(&mut self) {
+        self.0.iter_mut().rev().skip(1).for_each(|era| _ = era.until.get_or_insert_with(now));
+    }
+
+    /// The policies that may have counted at some moment between these times.
+    pub(super) fn between(&self, from: Time, to: Time) -> impl Iterator<Item = &Policy> {
+        self.0.iter().filter(move |era| era.from <= to && era.until.is_none_or(|it| it >= from)).map(|era| &era.policy)
+    }
+
+    pub(super) fn had_rate(&self) -> bool {
+        let mut all = self.0.iter().flat_map(|era| era.policy.declared.iter().chain(era.policy.set.values()));
+        all.any(|caps| caps.lane_rate.or(caps.kind_rate).is_some())
+    }
+
+    /// All limits that a job in this lane has ever had.
+    pub(super) fn ever(&self, lane: &Option<String>) -> Vec<Caps> {
+        self.0.iter().flat_map(|era| era.policy.caps(lane)).collect()
+    }
+}

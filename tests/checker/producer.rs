@@ -1,0 +1,100 @@
+//! Enqueues tasks in each way, and records the answers.
+
+use std::sync::Arc;
+
+use futures_lite::future::block_on;
+use venturi::{Enqueued, Submit, Task};
+
+use super::Outcomes;
+use super::fronts::{Queue, ask};
+use super::history::{Enqueue, now};
+use super::oracle::Check;
+use super::stage::Stage;
+use super::task::{Ballast, Origin, with_kind};
+use super::workload::{Batch, KINDS, NEVER, Via, ms};
+
+pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
+    let (first, began) = (stage.history().tasks.len(), now());
+    let origin = |nth| Origin::Producer(first + nth);
+    let jobs = match batch.via {
+        Some(Via::Sql) => by_sql(stage, batch, origin)?,
+        via => with_kind!(K = batch.kind, by_queue(&mut stage.queue, via, batch.tasks::<K>(origin))?),
+    };
+    let (batch, ended, mut history) = (Arc::new(batch.clone()), now(), stage.history());
+    for nth in 0..batch.count {
+        let job = Some(*jobs.get(nth).ok_or("a task has no answer")?).filter(|_| batch.via != Some(Via::Rollback));
+        let repeats = batch.once_key(nth).and_then(|key| {
+            let has_key =
+                |it: &Enqueue| it.batch.kind == batch.kind && it.batch.once_key(it.nth).as_ref() == Some(&key);
+            history.tasks.iter().position(|it| it.job.is_some() && has_key(it))
+        });
+        if batch.dedup_keys > 0 && repeats.is_none() && history.tasks.iter().any(|it| it.job == job) {
+            history.merged.extend(job);
+        }
+        history.tasks.push(Enqueue { batch: Arc::clone(&batch), nth, job, repeats, began, ended });
+    }
+    Ok(())
+}
+
+pub(super) fn ballast(stage: &Stage<'_>, count: usize) -> Outcomes {
+    let before = stage.views.ballast()?;
+    ask!(stage.queue, enqueue_many((0..count).map(|_| Ballast)))?;
+    let stored = stage.views.ballast()? - before;
+    if stored != count {
+        stage.history().breaches.push(Check::TaskRuns.broken(format!("{count} tasks have made {stored} jobs")));
+    }
+    Ok(())
+}
+
+fn by_queue<T: Task>(queue: &mut Queue, via: Option<Via>, tasks: Vec<Submit<'_, T>>) -> Outcomes<Vec<i64>> {
+    let answers = match via {
+        None => tasks.into_iter().map(|task| ask!(*queue, enqueue::<T>(task))).collect::<Result<_, _>>()?,
+        Some(Via::Bulk) => ask!(*queue, enqueue_many::<T, _>(tasks))?,
+        Some(end) => in_transaction(queue, tasks, end == Via::Commit)?,
+    };
+    Ok(answers.iter().map(|it| it.id.get()).collect())
+}
+
+fn in_transaction<T: Task>(queue: &mut Queue, mut tasks: Vec<Submit<'_, T>>, commits: bool) -> Outcomes<Vec<Enqueued>> {
+    match queue {
+        Queue::Threads(queue, client) => {
+            let mut transaction = client.transaction()?;
+            let answers = match tasks.len() {
+                1 => vec![queue.enqueue_with::<T>(&mut transaction, tasks.remove(0))?],
+                _ => queue.enqueue_many_with::<T, _>(&mut transaction, tasks)?,
+            };
+            if commits { transaction.commit() } else { transaction.rollback() }?;
+            Ok(answers)
+        }
+        Queue::Futures(queue, client) => block_on(async {
+            let mut transaction = client.transaction().await?;
+            let answers = match tasks.len() {
+                1 => vec![queue.enqueue_with::<T>(&mut transaction, tasks.remove(0)).await?],
+                _ => queue.enqueue_many_with::<T, _>(&mut transaction, tasks).await?,
+            };
+            if commits { transaction.commit().await } else { transaction.rollback().await }?;
+            Ok(answers)
+        }),
+    }
+}
+
+fn by_sql(stage: &Stage<'_>, batch: &Batch, origin: impl Fn(usize) -> Origin) -> Outcomes<Vec<i64>> {
+    let sql = "SELECT venturi.enqueue($1, $2, priority => $3, delay => $4, start_within => $5, lane => $6,
+                                      dedup_key => $7, once_key => $8, once_for => $9, notify => $10)";
+    let client = stage.site.connect()?;
+    let statement = block_on(client.prepare(sql))?;
+    let seconds = |time| ms(time).as_secs_f64();
+    let (kind, delay, within) = (KINDS[batch.kind], seconds(batch.delay), batch.start_within.map(seconds));
+    let (once_for, notify) = ((batch.once_keys > 0).then(|| seconds(NEVER)), !stage.history().setup.silent_queue);
+    let enqueue = |nth| {
+        let (payload, priority) =
+            (serde_json::to_value(batch.payload(origin(nth)))?, i32::try_from(batch.priority(nth))?);
+        let (lane, dedup, once) = (batch.lane(nth), batch.dedup_key(nth), batch.once_key(nth));
+        let row = block_on(client.query_one(
+            &statement,
+            &[&kind, &payload, &priority, &delay, &within, &lane, &dedup, &once, &once_for, &notify],
+        ))?;
+        Ok(row.get(0))
+    };
+    (0..batch.count).map(enqueue).collect()
+}

@@ -1,0 +1,75 @@
+//! Waits for what the workers owe. Nothing else happens meanwhile, so nothing wakes a worker that has missed a job.
+
+use std::collections::BTreeMap;
+
+use super::Outcomes;
+use super::history::{Time, now};
+use super::oracle::{self, Debt};
+use super::stage::Stage;
+use super::workload::Status;
+
+/// After so many beats with progress, the play goes on beside the busy workers.
+const BUSY_BEATS: u32 = 20;
+/// A beat with progress makes up for so many without. So workers that start a job only now and then are stuck, too.
+const FORGIVEN_BEATS: u32 = 3;
+const IDLE_BEATS: u32 = 8;
+/// `waits_for` is costly, so it is checked for about so many jobs.
+const SAMPLE: usize = 12;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Workers {
+    Idle,
+    Busy,
+    Stuck,
+}
+
+/// A debt becomes a breach when it has stood for more beats without progress than its patience allows.
+pub(super) fn rest(stage: &Stage<'_>) -> Outcomes<Workers> {
+    let (mut ages, mut busy_beats, since) = (BTreeMap::new(), 0, now());
+    while busy_beats < BUSY_BEATS {
+        let progress = stage.history().progress;
+        stage.beat()?;
+        if stage.history().progress != progress {
+            ages.values_mut().for_each(|age: &mut u32| *age = age.saturating_sub(FORGIVEN_BEATS));
+            busy_beats += 1;
+            continue;
+        }
+        let debts = debts(stage, since)?;
+        if debts.is_empty() {
+            let next = stage.history().actions.len();
+            stage.history().calm.insert(next);
+            return Ok(Workers::Idle);
+        }
+        ages = debts.iter().map(|debt| (debt.key(), ages.get(&debt.key()).unwrap_or(&0) + 1)).collect();
+        let overdue: Vec<_> = debts.into_iter().filter(|debt| ages[&debt.key()] > debt.patience).collect();
+        if !overdue.is_empty() {
+            stage.history().breaches.extend(overdue.into_iter().map(|debt| debt.breach));
+            return Ok(Workers::Stuck);
+        }
+    }
+    Ok(Workers::Busy)
+}
+
+/// Counts the statements of workers that have nothing to do.
+pub(super) fn idle(stage: &Stage<'_>) -> Outcomes {
+    if rest(stage)? == Workers::Idle {
+        let (since, before) = (now(), stage.views.cost()?);
+        (0..IDLE_BEATS).try_for_each(|_| stage.beat())?;
+        let statements = stage.views.cost()?.statements - before.statements;
+        let mut history = stage.history();
+        let breach = oracle::judge_idle(&history, since, statements);
+        history.breaches.extend(breach);
+    }
+    Ok(())
+}
+
+fn debts(stage: &Stage<'_>, since: Time) -> Outcomes<Vec<Debt>> {
+    let snapshot = stage.look(false)?;
+    let pending: Vec<_> = snapshot.with(Status::Pending).map(|job| job.id).collect();
+    let sample: Vec<_> = pending.iter().copied().step_by(1 + pending.len() / SAMPLE).collect();
+    let said = if sample.is_empty() { Vec::new() } else { stage.views.waits_for(&sample)? };
+    let mut history = stage.history();
+    let breaches = oracle::judge_snapshot(&history, &snapshot);
+    history.breaches.extend(breaches);
+    Ok(oracle::debts(&history, &snapshot, &said, since))
+}

@@ -1,0 +1,106 @@
+//! What all parts of a play share, and its measure of patience.
+
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::thread;
+use std::time::Duration;
+
+use venturi::{Database, r#async, blocking};
+
+use super::fronts::Queue;
+use super::history::{History, now};
+use super::policy::Policy;
+use super::server::{Server, Site};
+use super::views::{Snapshot, Views};
+use super::workload::{Kind, Setup, ms};
+use super::{Outcomes, lock};
+
+const BEAT: Duration = ms(100);
+
+/// Only what hangs takes this long.
+const HANGS: Duration = Duration::from_secs(300);
+
+pub(super) struct Stage<'a> {
+    pub(super) history: Arc<Mutex<History>>,
+    pub(super) views: Arc<Views>,
+    pub(super) queue: Queue,
+    // The database is dropped last.
+    pub(super) site: Site<'a>,
+}
+
+impl<'a> Stage<'a> {
+    pub(super) fn new(server: &'a Server, setup: &Setup) -> Outcomes<Self> {
+        let site = server.site()?;
+        let database = Database::new(&site.dsn())?;
+        let queue = if setup.async_queue {
+            let queue = r#async::Queue::builder(&database).timeout(HANGS).notify(!setup.silent_queue).lazy();
+            Queue::Futures(queue, site.connect()?.into())
+        } else {
+            let queue = blocking::Queue::builder(&database).timeout(HANGS).notify(!setup.silent_queue).lazy();
+            Queue::Threads(queue, postgres::Client::connect(&site.dsn(), postgres::NoTls)?.into())
+        };
+        Ok(Self {
+            history: Arc::new(History::new(setup).into()),
+            views: Views::new(site.connect()?)?.into(),
+            queue,
+            site,
+        })
+    }
+
+    pub(super) fn history(&self) -> MutexGuard<'_, History> {
+        lock(&self.history)
+    }
+
+    pub(super) fn look(&self, whole: bool) -> Outcomes<Snapshot> {
+        let snapshot = self.views.snapshot(whole)?;
+        self.history().learn(&snapshot);
+        Ok(snapshot)
+    }
+
+    /// Gives the workers one chance to act. Patience is counted in beats, so it grows when the machine is busy.
+    ///
+    /// A beat takes some time. Then it lasts until all workers are connected, and until the server has ended each
+    /// transaction that was open. So nobody has waited for a reply or a lock throughout a beat.
+    pub(super) fn beat(&self) -> Outcomes {
+        thread::sleep(BEAT);
+        self.await_workers()?;
+        self.await_transactions(false)
+    }
+
+    pub(super) fn await_workers(&self) -> Outcomes {
+        until("the workers are connected", || {
+            Ok(self.history().workers.iter().all(|it| it.gone || it.started && it.lost_links.is_empty()))
+        })
+    }
+
+    /// Records the change that `call` makes. The old policy may count until the claims have ended that were on their way.
+    pub(super) fn change_policy<T>(
+        &self,
+        kind: Kind,
+        change: impl FnOnce(&mut Policy),
+        call: impl FnOnce() -> Result<T, venturi::Error>,
+    ) -> Outcomes {
+        self.history().policies[kind].begin_change(change);
+        call()?;
+        self.await_transactions(true)?;
+        self.history().policies[kind].end_change();
+        Ok(())
+    }
+
+    fn await_transactions(&self, only_workers: bool) -> Outcomes {
+        let time = now();
+        until("the open transactions have ended", || Ok(!self.views.is_busy_since(time, only_workers)?))
+    }
+}
+
+pub(super) fn until(what: &str, mut is_so: impl FnMut() -> Outcomes<bool>) -> Outcomes {
+    let mut waited = Duration::ZERO;
+    while !is_so()? {
+        if waited > HANGS {
+            return Err(format!("waited in vain until {what}").into());
+        }
+        let pause = waited.clamp(ms(5), BEAT);
+        thread::sleep(pause);
+        waited += pause;
+    }
+    Ok(())
+}

@@ -1,0 +1,109 @@
+//! The tasks of all kinds. Each carries the program of its handler.
+
+use std::cell::Cell;
+
+use serde::{Deserialize, Serialize};
+use venturi::{Lane, Limits, Priority, Submit, Task};
+
+use super::workload::{Batch, Caps, KINDS, NEVER, Op, ms};
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Payload {
+    pub(super) origin: Origin,
+    pub(super) program: Vec<Op>,
+    padding: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) enum Origin {
+    /// The nth task that was enqueued.
+    Producer(usize),
+    Child {
+        parent: i64,
+        life: i64,
+        line: usize,
+        nth: usize,
+    },
+    /// The nth definition of the schedule.
+    Schedule(usize),
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Job<const KIND: usize>(pub(super) Payload);
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Ballast;
+
+thread_local! {
+    /// The limits in the code of the worker that this thread builds.
+    pub(super) static DECLARED: Cell<[Caps; KINDS.len()]> = Cell::default();
+}
+
+impl<const KIND: usize> Task for Job<KIND> {
+    const KIND: &'static str = KINDS[KIND];
+    type Carry = ();
+
+    fn limits() -> Limits {
+        DECLARED.get()[KIND].limits()
+    }
+}
+
+impl Task for Ballast {
+    const KIND: &'static str = "ballast";
+    type Carry = ();
+}
+
+/// Evaluates an expression with a kind as a constant.
+macro_rules! with_kind {
+    ($name:ident = $kind:expr, $body:expr) => {
+        with_kind!($name = $kind, $body, 0 1 2)
+    };
+    ($name:ident = $kind:expr, $body:expr, $($each:literal)*) => {
+        match $kind {
+            $($each => {
+                const $name: usize = $each;
+                $body
+            })*
+            other => panic!("there is no kind {other}"),
+        }
+    };
+}
+pub(super) use with_kind;
+
+impl Origin {
+    pub(super) fn parent(self) -> Option<i64> {
+        if let Self::Child { parent, .. } = self { Some(parent) } else { None }
+    }
+}
+
+impl Batch {
+    pub(super) fn payload(&self, origin: Origin) -> Payload {
+        Payload { origin, program: self.program.clone(), padding: "x".repeat(self.padding) }
+    }
+
+    pub(super) fn tasks<const KIND: usize>(&self, origin: impl Fn(usize) -> Origin) -> Vec<Submit<'static, Job<KIND>>> {
+        (0..self.count).map(|nth| self.task(nth, origin(nth))).collect()
+    }
+
+    pub(super) fn task<const KIND: usize>(&self, nth: usize, origin: Origin) -> Submit<'static, Job<KIND>> {
+        let priority = [Priority::High, Priority::Normal, Priority::Low][self.priority(nth)];
+        let mut task = Submit::new(Job(self.payload(origin))).priority(priority);
+        if self.delay > 0 {
+            task = task.delay(ms(self.delay));
+        }
+        if let Some(lane) = self.lane(nth) {
+            task =
+                task.lane(lane.strip_prefix("/customer/").map_or(Lane::new(&lane), |it| Lane::shared("customer", it)));
+        }
+        if let Some(time) = self.start_within {
+            task = task.start_within(ms(time));
+        }
+        if let Some(key) = self.dedup_key(nth) {
+            task = task.dedup_key(key);
+        }
+        if let Some(key) = self.once_key(nth) {
+            task = task.once(key, ms(NEVER));
+        }
+        task
+    }
+}

@@ -1,0 +1,194 @@
+//! All that the checker reads from the server: the public views, its own table of effects, and statistics.
+
+use futures_lite::future::block_on;
+use tokio_postgres::types::ToSql;
+use tokio_postgres::{Client, Row, Statement};
+
+use super::Outcomes;
+use super::history::{Time, now};
+use super::server::WORKER;
+use super::task::Origin;
+use super::workload::{Kind, Op, Status};
+
+pub(super) struct Views {
+    client: Client,
+    claim: Statement,
+    jobs: Statement,
+    busy: Statement,
+}
+
+/// The view `jobs` at one moment, soon after `at`.
+pub(super) struct Snapshot {
+    pub(super) at: Time,
+    pub(super) jobs: Vec<JobRow>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct JobRow {
+    pub(super) id: i64,
+    pub(super) kind: Kind,
+    pub(super) lane: Option<String>,
+    pub(super) origin: Origin,
+    pub(super) status: Status,
+    pub(super) created: Time,
+    pub(super) due: Time,
+    pub(super) finished: Option<Time>,
+    pub(super) runs: u32,
+    pub(super) worker: Option<usize>,
+    pub(super) cancel_requested: bool,
+    pub(super) dedup_key: Option<String>,
+    pub(super) note: String,
+}
+
+/// What a run reads about itself when it begins.
+#[derive(Clone, Debug)]
+pub(super) struct Claim {
+    /// The claim was not committed before this time.
+    pub(super) at: Time,
+    pub(super) due: Time,
+    pub(super) lane: Option<String>,
+    /// How often the job has completed before. It begins again each time.
+    pub(super) life: i64,
+    pub(super) requeues: i64,
+    pub(super) ends: i64,
+    pub(super) recorded_runs: i64,
+    pub(super) stored_steps: Vec<String>,
+}
+
+/// What all workers have cost the server so far.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Cost {
+    pub(super) statements: f64,
+    /// Rows that were read from tables.
+    pub(super) rows: f64,
+    pub(super) buffers: f64,
+}
+
+const CLAIM: &str = "
+    SELECT j.claimed_at, j.visible_at, j.lane, e.*
+    FROM venturi.jobs j, (
+      SELECT count(*) FILTER (WHERE event = 'completed'), count(*) FILTER (WHERE event = 'requeued'),
+             count(*) FILTER (WHERE event IN ('completed', 'dead', 'cancelled')), count(claimed_by),
+             coalesce(array_agg(note) FILTER (WHERE event = 'step'), '{}')
+      FROM venturi.journal_entries WHERE job_id = $1) e
+    WHERE j.id = $1 AND j.run_count = $2 AND j.status = 'claimed'";
+
+const JOBS: &str = "
+    SELECT id, kind, lane, payload ->> 'origin', status, created_at, visible_at, finished_at, run_count,
+           split_part(claimed_by, ':', 1), cancel_requested_at IS NOT NULL, dedup_key, coalesce(note, '')
+    FROM venturi.jobs
+    WHERE kind <> 'ballast' AND ($1 OR status <> 'completed' AND (status <> 'cancelled' OR run_count > 0))
+    ORDER BY id";
+
+const BUSY: &str = "
+    SELECT FROM pg_stat_activity
+    WHERE datname = current_database() AND backend_type = 'client backend' AND xact_start < $1
+      AND pid <> pg_backend_pid() AND ($2::text IS NULL OR usename = $2)";
+
+const COST: &str = "
+    SELECT coalesce(sum(calls), 0)::float8,
+           (SELECT sum(seq_tup_read + idx_tup_fetch)::float8 FROM pg_stat_user_tables WHERE schemaname = 'venturi'),
+           coalesce(sum(shared_blks_hit + shared_blks_read), 0)::float8
+    FROM pg_stat_statements(false) JOIN pg_database d ON d.oid = dbid WHERE d.datname = current_database()";
+
+impl Views {
+    pub(super) fn new(client: Client) -> Outcomes<Self> {
+        block_on(client.batch_execute("SET plan_cache_mode = force_generic_plan; SET enable_seqscan = off"))?;
+        let prepare = |sql| block_on(client.prepare(sql));
+        Ok(Self { claim: prepare(CLAIM)?, jobs: prepare(JOBS)?, busy: prepare(BUSY)?, client })
+    }
+
+    /// `None` means that the run has lost its job already.
+    pub(super) async fn claim(&self, job: i64, run: u32) -> Outcomes<Option<Claim>> {
+        Ok(self.client.query_opt(&self.claim, &[&job, &i32::try_from(run)?]).await?.map(|row| Claim {
+            at: row.get(0),
+            due: row.get(1),
+            lane: row.get(2),
+            life: row.get(3),
+            requeues: row.get(4),
+            ends: row.get(5),
+            recorded_runs: row.get(6),
+            stored_steps: row.get(7),
+        }))
+    }
+
+    /// Unless it is `whole`, it leaves out completed jobs, and those that were cancelled before their first run.
+    pub(super) fn snapshot(&self, whole: bool) -> Outcomes<Snapshot> {
+        let at = now();
+        let rows = block_on(self.client.query(&self.jobs, &[&whole]))?;
+        Ok(Snapshot { at, jobs: rows.iter().map(job_row).collect::<Outcomes<_>>()? })
+    }
+
+    /// The nth job with this status, counted round and round from the newest.
+    pub(super) fn nth_job(&self, status: Option<Status>, nth: usize) -> Outcomes<Option<(i64, Kind)>> {
+        let sql = "SELECT id, kind FROM venturi.jobs WHERE kind <> 'ballast' AND status = coalesce(lower($1), status)
+                   ORDER BY id DESC LIMIT 50";
+        let rows = self.query(sql, &[&status.map(|it| format!("{it:?}"))])?;
+        rows.iter().cycle().nth(nth).map(|row| Ok((row.get(0), row.get::<_, &str>(1).parse()?))).transpose()
+    }
+
+    pub(super) fn program(&self, job: i64) -> Outcomes<Vec<Op>> {
+        let rows = self.query("SELECT payload ->> 'program' FROM venturi.jobs WHERE id = $1", &[&job])?;
+        Ok(serde_json::from_str(rows.first().map_or("[]", |row| row.get(0)))?)
+    }
+
+    pub(super) fn waits_for(&self, jobs: &[i64]) -> Outcomes<Vec<(i64, Option<String>)>> {
+        let rows = self.query("SELECT id, waits_for FROM venturi.jobs WHERE id = ANY ($1)", &[&jobs])?;
+        Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
+    }
+
+    pub(super) fn ballast(&self) -> Outcomes<usize> {
+        Ok(self.query("SELECT FROM venturi.jobs WHERE kind = 'ballast'", &[])?.len())
+    }
+
+    /// The job, life and name of each effect that a handler has committed.
+    pub(super) fn effects(&self) -> Outcomes<Vec<(i64, i64, String)>> {
+        Ok(self.query("TABLE public.effect", &[])?.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
+    }
+
+    /// True if a transaction is open that began before this time.
+    pub(super) fn is_busy_since(&self, time: Time, only_workers: bool) -> Outcomes<bool> {
+        Ok(!block_on(self.client.query(&self.busy, &[&time, &only_workers.then_some(WORKER)]))?.is_empty())
+    }
+
+    pub(super) fn cost(&self) -> Outcomes<Cost> {
+        let row = block_on(self.client.query_one(COST, &[]))?;
+        Ok(Cost { statements: row.get(0), rows: row.get(1), buffers: row.get(2) })
+    }
+
+    fn query(&self, sql: &str, params: &[&(dyn ToSql + Sync)]) -> Outcomes<Vec<Row>> {
+        Ok(block_on(self.client.query(sql, params))?)
+    }
+}
+
+fn job_row(row: &Row) -> Outcomes<JobRow> {
+    Ok(JobRow {
+        id: row.get(0),
+        kind: row.get::<_, &str>(1).parse()?,
+        lane: row.get(2),
+        origin: serde_json::from_str(row.try_get(3)?)?,
+        status: serde_json::from_value(row.get::<_, &str>(4).into())?,
+        created: row.get(5),
+        due: row.get(6),
+        finished: row.get(7),
+        runs: row.get::<_, i32>(8).try_into()?,
+        worker: row.get::<_, Option<&str>>(9).map(str::parse).transpose()?,
+        cancel_requested: row.get(10),
+        dedup_key: row.get(11),
+        note: row.get(12),
+    })
+}
+
+impl Snapshot {
+    pub(super) fn job(&self, id: i64) -> Option<&JobRow> {
+        self.jobs.binary_search_by_key(&id, |job| job.id).ok().map(|place| &self.jobs[place])
+    }
+
+    pub(super) fn with(&self, status: Status) -> impl Iterator<Item = &JobRow> {
+        self.jobs.iter().filter(move |job| job.status == status)
+    }
+
+    pub(super) fn unfinished(&self) -> impl Iterator<Item = &JobRow> {
+        self.jobs.iter().filter(|job| job.finished.is_none())
+    }
+}

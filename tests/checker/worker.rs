@@ -1,0 +1,146 @@
+//! One real worker behind its proxy.
+
+use std::sync::{Arc, Mutex};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use futures_lite::future::block_on;
+use venturi::{Backoff, CancellationToken, Database, Event, JournalEvent, Observed, ShutdownReport, r#async, blocking};
+
+use super::cluster::USER;
+use super::handler::State;
+use super::history::{History, WorkerLog, now};
+use super::oracle::Check;
+use super::proxy::Proxy;
+use super::server::WORKER;
+use super::stage::{Stage, until};
+use super::task::{DECLARED, Job, with_kind};
+use super::workload::{Caps, KINDS, Kind, NEVER, Op, SOON, Share, WorkerSpec, ms};
+use super::{Outcomes, lock};
+
+pub(super) const POLL: Duration = ms(400);
+const SHORT_LEASE: Duration = ms(3_000);
+
+/// A version of the application: the limits that it declares.
+pub(super) type Code = [Caps; KINDS.len()];
+
+/// Dropping it kills the worker: the server never hears of it again.
+pub(super) struct Worker {
+    pub(super) spec: WorkerSpec,
+    pub(super) proxy: Proxy,
+    number: usize,
+    history: Arc<Mutex<History>>,
+    shutdown: CancellationToken,
+    thread: Option<JoinHandle<Result<ShutdownReport, venturi::Error>>>,
+}
+
+impl Worker {
+    pub(super) fn start(stage: &Stage<'_>, spec: &WorkerSpec, code: Code) -> Outcomes<Self> {
+        let (site, history) = (&stage.site, Arc::clone(&stage.history));
+        let setup = stage.history().setup.clone();
+        let number = stage.history().workers.len();
+        stage.history().workers.push(WorkerLog { spec: spec.clone(), ..WorkerLog::default() });
+        let proxy = Proxy::start(site.server.socket())?;
+        let database = Database::new(&proxy.dsn(WORKER, &site.name))?.pooled(spec.pooled);
+        let state = State {
+            worker: number,
+            history: Arc::clone(&history),
+            views: Arc::clone(&stage.views),
+            runtime: site.server.runtime().clone(),
+            dsn: proxy.dsn(USER, &site.name),
+        };
+        DECLARED.set(code);
+        macro_rules! build {
+            ($front:ident) => {{
+                let mut it = $front::Worker::builder(state)
+                    .database(if spec.deaf { database.listen(false) } else { database })
+                    .claimed_by(number.to_string())
+                    .concurrency(spec.slots)
+                    .poll_max(if setup.polls { POLL } else { ms(NEVER) })
+                    .lease(if setup.short_leases { SHORT_LEASE } else { ms(NEVER) })
+                    .timeout(spec.times_out.then_some(ms(SOON)))
+                    .priority_ratio((!spec.strict_priority).then_some(4))
+                    .backoff(Backoff::new(ms(20), ms(200)))
+                    .backstop(None)
+                    .observer(move |it: &Observed<'_>| observe(&mut lock(&history), number, it.event));
+                if spec.discards {
+                    it = it.discard_completed();
+                }
+                if spec.retains_nothing {
+                    it = it.retain_completed(ms(0)).retain_cancelled(ms(0)).retain_dead(ms(0));
+                }
+                for (place, &kind) in spec.kinds.iter().enumerate() {
+                    it = match spec.share.filter(|_| place == 0) {
+                        None => with_kind!(K = kind, it.register::<Job<K>>()),
+                        Some(Share::AtMostOne) => with_kind!(K = kind, it.register_capped::<Job<K>>(1)),
+                        Some(Share::AtLeastOne) => with_kind!(K = kind, it.register_reserved::<Job<K>>(1)),
+                    };
+                }
+                it.build()?
+            }};
+        }
+        let shutdown = CancellationToken::new();
+        let token = shutdown.clone();
+        let thread = if spec.futures {
+            let worker = build!(r#async);
+            thread::spawn(move || block_on(worker.run(token)))
+        } else {
+            let worker = build!(blocking);
+            thread::spawn(move || worker.run(token))
+        };
+        Ok(Self {
+            spec: spec.clone(),
+            proxy,
+            number,
+            history: Arc::clone(&stage.history),
+            shutdown,
+            thread: Some(thread),
+        })
+    }
+
+    pub(super) fn stop(mut self) -> Outcomes {
+        self.shutdown.cancel();
+        if let Some(thread) = self.thread.take() {
+            until("a worker has stopped", || Ok(thread.is_finished()))?;
+            thread.join().map_err(|_| "a worker has panicked")??;
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Worker {
+    fn drop(&mut self) {
+        lock(&self.history).workers[self.number].gone = true;
+        self.proxy.close();
+        self.shutdown.cancel();
+    }
+}
+
+fn observe(history: &mut History, number: usize, event: &Event) {
+    let worker = &mut history.workers[number];
+    match event {
+        Event::WorkerStarted { .. } => worker.started = true,
+        // The second link only comes back when it is needed.
+        Event::LinkLost { link, .. } if *link != "second" => _ = worker.lost_links.insert(link),
+        Event::LinkUp { link, .. } => _ = worker.lost_links.remove(link),
+        Event::StatementFailed { .. } | Event::Unclaimable { .. } | Event::Degraded { .. } if !worker.gone => {
+            history.breaches.push(Check::NoError.broken(format!("worker {number}: {event:?}")));
+        }
+        // Late jobs take time to cancel. But under a rate they must not take the starts of others.
+        Event::Expired { kind, .. } if kind.parse().is_ok_and(|kind: Kind| !history.policies[kind].had_rate()) => {
+            history.progress += 1
+        }
+        Event::Settled { job, run, outcome, .. } => {
+            let Some(run) = history.runs.get_mut(&(job.get(), *run)) else { return };
+            run.settled = Some((now(), *outcome));
+            // The server has taken the handler's result, so the run had its job to the end.
+            let may_be_timeout =
+                worker.spec.times_out && matches!(outcome, JournalEvent::Retried | JournalEvent::Cancelled);
+            let completion = run.lines.last().filter(|line| line.op == Op::CompleteIn).map(|line| line.reached);
+            if let Some(end) = completion.or(run.ended).filter(|_| !may_be_timeout) {
+                run.held_until = run.held_until.max(end);
+            }
+        }
+        _ => {}
+    }
+}

@@ -1,0 +1,314 @@
+//! What a seed plays. It is plain data, so it can be printed, reduced and read back. Times are in milliseconds.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use venturi::{JobStatus, Limits, OnDead};
+
+/// The kinds that workers serve. A [`Kind`] is a position here.
+pub(super) const KINDS: [&str; 3] = ["0", "1", "2"];
+pub(super) type Kind = usize;
+
+/// Each time in a workload is at most `SOON`, and is waited for, or it is `NEVER`, and outlasts the play.
+pub(super) const SOON: u64 = 1_000;
+pub(super) const NEVER: u64 = 3_600_000;
+
+pub(super) const fn ms(millis: u64) -> Duration {
+    Duration::from_millis(millis)
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Workload {
+    pub(super) setup: Setup,
+    pub(super) workers: Vec<WorkerSpec>,
+    pub(super) actions: Vec<Action>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Setup {
+    /// The limits in the code of the first workers.
+    pub(super) declared: [Caps; KINDS.len()],
+    /// Without polls, only notifications and timers start jobs.
+    pub(super) polls: bool,
+    pub(super) silent_queue: bool,
+    pub(super) async_queue: bool,
+    pub(super) short_leases: bool,
+    /// Rests also wait for what workers only look for every 30 or 45 seconds.
+    pub(super) patient: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct WorkerSpec {
+    pub(super) kinds: Vec<Kind>,
+    pub(super) slots: usize,
+    pub(super) futures: bool,
+    /// The share of the slots that the first kind has.
+    pub(super) share: Option<Share>,
+    pub(super) deaf: bool,
+    pub(super) pooled: bool,
+    pub(super) times_out: bool,
+    pub(super) strict_priority: bool,
+    pub(super) discards: bool,
+    pub(super) retains_nothing: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Share {
+    AtMostOne,
+    AtLeastOne,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Action {
+    Enqueue(Batch),
+    /// Enqueues so many jobs of a kind that no worker serves.
+    Ballast(usize),
+    /// Waits until the workers have done all that they owe.
+    Rest,
+    /// Rests, and then counts the statements of the idle workers.
+    Idle,
+    Wait(u64),
+    /// Lets the handlers go on that are at a [`Op::Gate`] now.
+    OpenGate,
+    Repeat(usize, Vec<Self>),
+
+    /// An admin call for the nth job, of those with this status.
+    One(Verb, Option<Status>, usize),
+    All(Verb, Option<Status>, Kind),
+    /// Sends the nth pending job the signals that it will ask for.
+    Signal(usize),
+    Pause(Kind),
+    Resume(Kind),
+    /// Sets or resets the limits of a kind, or of one lane.
+    Limit(Kind, Option<String>, Option<Caps>),
+    ResumeLane(Kind, String),
+    /// Deletes all jobs with this status, however young they are.
+    Cleanup(Status),
+    RecoverStale,
+    /// Makes each call that only reads.
+    Inspect,
+    Schedule(ScheduleCall),
+
+    /// Starts a twin of each worker, whose code has these limits.
+    Deploy(Kind, Caps),
+    /// Stops the workers with old code.
+    Retire,
+    Join(WorkerSpec),
+    Restart(usize),
+    /// Cuts the nth worker off for good, and starts another one.
+    Kill(usize),
+    /// Cuts a connection of the nth worker instead of its next reply.
+    CutReply(usize),
+    Cut(usize),
+    /// Locks each nth unfinished job for a while.
+    LockRows(usize, u64),
+    Vacuum,
+    Analyze,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Verb {
+    Cancel,
+    Requeue,
+    RunNow,
+    Delete,
+}
+
+/// There is one schedule. Its times are the full seconds.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum ScheduleCall {
+    Set { task: Batch, overlaps: bool },
+    Pause,
+    Resume,
+    RunNow,
+    Remove,
+}
+
+/// Tasks that do the same.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Batch {
+    pub(super) kind: Kind,
+    pub(super) count: usize,
+    pub(super) via: Option<Via>,
+    /// The tasks go round so many lanes. With 0 they have none.
+    pub(super) lanes: usize,
+    pub(super) first_lane: usize,
+    pub(super) shared: bool,
+    /// The tasks go round these priorities, from 0 (high) to 2 (low).
+    pub(super) priorities: Vec<usize>,
+    pub(super) delay: u64,
+    pub(super) start_within: Option<u64>,
+    /// The tasks go round so many keys.
+    pub(super) dedup_keys: usize,
+    pub(super) once_keys: usize,
+    pub(super) padding: usize,
+    pub(super) program: Vec<Op>,
+}
+
+/// Other ways than one `enqueue` for each task.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Via {
+    Bulk,
+    Commit,
+    Rollback,
+    Sql,
+}
+
+/// One line of a handler.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Op {
+    Work(u64),
+    /// Keeps its slot until the gate opens or the run is told to end. Goes on in both cases.
+    Gate,
+    /// Fails until the job has so many failures.
+    Fail(u32),
+    Panic,
+    /// Fails for good, unless the job was requeued.
+    Die,
+    /// A step with a result of so many bytes.
+    Step(usize),
+    /// A step whose result is a list of floats.
+    Prices,
+    StepIn,
+    Sleep(u64),
+    Signal(u64),
+    Children(Batch),
+    ChildrenOrCancel(Batch),
+    CompleteIn,
+}
+
+/// The oracle's own form of [`Limits`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Caps {
+    pub(super) per_lane: Option<u32>,
+    pub(super) in_all: Option<u32>,
+    pub(super) lane_rate: Option<Rate>,
+    pub(super) kind_rate: Option<Rate>,
+    pub(super) ordered: bool,
+    pub(super) stops: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Rate {
+    pub(super) starts: u32,
+    pub(super) period: u64,
+    pub(super) burst: u32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Status {
+    Pending,
+    Claimed,
+    Completed,
+    Dead,
+    Cancelled,
+}
+
+impl Workload {
+    /// JSON without defaults, with a line for each worker and action.
+    pub(super) fn text(&self) -> String {
+        fn lines(items: &[impl Serialize]) -> String {
+            items.iter().map(|item| format!("\n  {}", brief(json!(item)))).collect::<Vec<_>>().join(",")
+        }
+        let (setup, workers, actions) = (brief(json!(self.setup)), lines(&self.workers), lines(&self.actions));
+        format!("{{\"setup\": {setup},\n \"workers\": [{workers}],\n \"actions\": [{actions}]}}")
+    }
+}
+
+impl WorkerSpec {
+    /// True if the worker may run so many jobs of its first kind, and so many of the others.
+    pub(super) fn fits(&self, first: usize, others: usize) -> bool {
+        match self.share {
+            None => first + others <= self.slots,
+            Some(Share::AtMostOne) => first <= 1 && first + others <= self.slots,
+            Some(Share::AtLeastOne) => first.max(1) + others <= self.slots,
+        }
+    }
+}
+
+impl Action {
+    pub(super) fn text(&self) -> String {
+        brief(json!(self)).to_string()
+    }
+}
+
+fn brief(value: Value) -> Value {
+    let is_default = |name: &str, value: &Value| match name {
+        "per_lane" | "in_all" | "start_within" | "overlaps" => value.is_null(),
+        _ => name.starts_with(char::is_lowercase) && [json!(null), json!(false), json!(0), json!([])].contains(value),
+    };
+    match value {
+        Value::Array(items) => items.into_iter().map(brief).collect(),
+        Value::Object(fields) => {
+            fields.into_iter().filter(|(name, it)| !is_default(name, it)).map(|(name, it)| (name, brief(it))).collect()
+        }
+        other => other,
+    }
+}
+
+impl Batch {
+    pub(super) fn lane(&self, nth: usize) -> Option<String> {
+        let number = self.first_lane + nth.checked_rem(self.lanes)?;
+        Some(if self.shared { format!("/customer/{number}") } else { number.to_string() })
+    }
+
+    pub(super) fn priority(&self, nth: usize) -> usize {
+        nth.checked_rem(self.priorities.len()).map_or(1, |place| self.priorities[place])
+    }
+
+    pub(super) fn dedup_key(&self, nth: usize) -> Option<String> {
+        nth.checked_rem(self.dedup_keys).map(|key| key.to_string())
+    }
+
+    pub(super) fn once_key(&self, nth: usize) -> Option<String> {
+        nth.checked_rem(self.once_keys).map(|key| key.to_string())
+    }
+}
+
+pub(super) fn is_shared(lane: &str) -> bool {
+    lane.starts_with('/')
+}
+
+impl Op {
+    pub(super) fn children(&self) -> Option<&Batch> {
+        if let Self::Children(batch) | Self::ChildrenOrCancel(batch) = self { Some(batch) } else { None }
+    }
+}
+
+impl Caps {
+    /// How many jobs of a lane may run at once.
+    pub(super) fn lane_width(&self) -> Option<u32> {
+        self.per_lane.into_iter().chain(self.ordered.then_some(1)).min()
+    }
+
+    pub(super) fn limits(&self) -> Limits {
+        let mut limits = Limits::none();
+        if let Some(rate) = self.lane_rate {
+            limits = limits.rate_per_lane(rate.starts, ms(rate.period)).burst(rate.burst);
+        }
+        if let Some(rate) = self.kind_rate {
+            limits = limits.rate_in_all(rate.starts, ms(rate.period)).burst(rate.burst);
+        }
+        (limits.per_lane, limits.in_all, limits.ordered) = (self.per_lane, self.in_all, self.ordered);
+        if self.stops { limits.on_dead(OnDead::Stop) } else { limits }
+    }
+}
+
+impl From<Status> for JobStatus {
+    fn from(status: Status) -> Self {
+        match status {
+            Status::Pending => Self::Pending,
+            Status::Claimed => Self::Claimed,
+            Status::Completed => Self::Completed,
+            Status::Dead => Self::Dead,
+            Status::Cancelled => Self::Cancelled,
+        }
+    }
+}
