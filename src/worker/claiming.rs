@@ -325,7 +325,8 @@ impl Claiming {
             self.short_claims += 1;
             self.claim_wanted = true;
         } else {
-            timers.set(Timer::LockedJobs, later(now, TRY_LOCKED_AGAIN));
+            // A poll must not put it off, because the next poll may come before it.
+            timers.set_sooner(Timer::LockedJobs, later(now, TRY_LOCKED_AGAIN));
         }
     }
 
