@@ -69,7 +69,8 @@ impl Announcements {
         } else {
             let due = std::mem::take(&mut self.due);
             let first = due.values().min()?;
-            Some(tell(&borrowed(due.keys()), first.saturating_duration_since(now)))
+            // Zero would say that the jobs are ready, and then no other worker would promote them.
+            Some(tell(&borrowed(due.keys()), first.saturating_duration_since(now).max(Duration::from_millis(1))))
         }
     }
 
@@ -179,5 +180,19 @@ impl Engine {
             let kinds = self.all_kinds();
             self.announcements.ready.extend(kinds.into_iter().map(str::to_owned));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[expect(clippy::disallowed_methods, reason = "any instant will do")]
+    fn a_due_time_that_has_passed_is_still_announced_as_one() {
+        let due = Instant::now();
+        let mut announcements = Announcements { due: [("a".to_owned(), due)].into(), ..Announcements::default() };
+        let sent = announcements.next(later(due, Duration::from_secs(1)), "channel").unwrap();
+        assert!(!notification::parse(&sent.payload).due_in.is_zero());
     }
 }
