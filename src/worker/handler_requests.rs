@@ -27,6 +27,9 @@ use crate::sql::{Operation, Statement};
 const MAX_STEPS: usize = 500;
 const MAX_BYTES: usize = 1_000_000;
 
+/// Children for later are announced as due in so many seconds. Workers then look for due jobs, and learn the true time.
+const DUE_SOON: f64 = 0.001;
+
 #[derive(Debug, Default)]
 pub(super) struct HandlerRequests {
     waiting: VecDeque<(RunId, HandlerRequest)>,
@@ -203,11 +206,22 @@ impl HandlerRequests {
 impl Engine {
     pub(super) fn answer_handler(&mut self, now: Instant, id: RunId, ask: HandlerRequest, reply: Reply) {
         match &reply {
-            Reply::ChildrenStored(_, kinds) => kinds.iter().for_each(|kind| self.announce_pending(now, kind, 0.0)),
+            Reply::ChildrenStored(_, kinds) => self.announce_children(now, &ask, kinds),
             Reply::Cancelled(answers) => self.announcements.cancelled(answers),
             _ => {}
         }
         self.handler_requests.succeeded(id, ask, reply);
+    }
+
+    fn announce_children(&mut self, now: Instant, ask: &HandlerRequest, kinds: &[String]) {
+        let HandlerRequest::StoreChildren { jobs, .. } = ask else { return };
+        let some_are_later = jobs.iter().any(|job| job.delay > 0.0 || job.due_at.is_some());
+        for kind in kinds {
+            self.announce_pending(now, kind, 0.0);
+            if some_are_later {
+                self.announce_pending(now, kind, DUE_SOON);
+            }
+        }
     }
 
     pub(super) fn answer_steps(&mut self, asked: Vec<StoreStep>, answers: Vec<StepAnswer>) {

@@ -1,7 +1,16 @@
 //! Reduced workloads of faults that are fixed, each with what must hold for it.
 
-pub(super) const WORKLOADS: &[(&str, &str)] = &[(
-    "a job that was locked starts, however often its worker polls",
-    r#"{"setup": {"polls": true}, "workers": [{"kinds": [0], "slots": 2}],
+pub(super) const WORKLOADS: &[(&str, &str)] = &[
+    (
+        "a job that was locked starts, however often its worker polls",
+        r#"{"setup": {"polls": true}, "workers": [{"kinds": [0], "slots": 2}],
             "actions": [{"Pause": 0}, {"Enqueue": {"count": 1}}, {"LockRows": [1, 1000]}, {"Resume": 0}]}"#,
-)];
+    ),
+    (
+        "a child with a delay starts without a poll",
+        r#"{"setup": {"silent_queue": true}, "workers": [{"kinds": [1], "slots": 4}],
+            "actions": ["Idle", {"Enqueue": {"kind": 1, "count": 1, "program": ["Gate"]}},
+                {"Enqueue": {"count": 1, "program": [{"Children": {"kind": 1, "count": 1, "delay": 50}}]}},
+                {"Join": {"kinds": [0], "slots": 1}}, "Rest"]}"#,
+    ),
+];
