@@ -167,7 +167,7 @@ impl Claiming {
         if timers.take(Timer::LockedJobs, now) {
             // They may be free by now, so try one usual claim first.
             self.short_claims = self.short_claims.min(SHORT_CLAIMS - 1);
-            self.claim_wanted = true;
+            (self.claim_wanted, self.reserved_are_quiet) = (true, false);
         }
         timers.take(Timer::ClaimPause, now);
         if timers.take(Timer::Lanes, now) {
@@ -262,8 +262,8 @@ impl Claiming {
         if sent.reserved {
             // A job may have come since the claim was sent. Then they are awake, and stay so.
             self.reserved_are_quiet &= got < sent.want;
-            // There may be jobs in lanes, which such a claim doesn't see.
-            self.next_work_wanted |= self.reserved_are_quiet && !self.lanes.are_in_use();
+            // There may be locked jobs or jobs in lanes, which such a claim doesn't see.
+            self.next_work_wanted |= self.reserved_are_quiet;
             return;
         }
         self.was_full = got >= sent.want;
@@ -323,7 +323,7 @@ impl Claiming {
         self.extra_rows = self.extra_rows.saturating_mul(2).min(MAX_EXTRA_ROWS);
         if self.short_claims < SHORT_CLAIMS {
             self.short_claims += 1;
-            self.claim_wanted = true;
+            (self.claim_wanted, self.reserved_are_quiet) = (true, false);
         } else {
             // A poll must not put it off, because the next poll may come before it.
             timers.set_sooner(Timer::LockedJobs, later(now, TRY_LOCKED_AGAIN));

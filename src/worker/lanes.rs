@@ -89,11 +89,6 @@ impl Lanes {
         self.wanted = true;
     }
 
-    /// Some kinds may have lanes or limits.
-    pub(super) fn are_in_use(&self) -> bool {
-        self.in_use
-    }
-
     /// The last claim from lane to lane has met limits.
     pub(super) fn are_limited(&self) -> bool {
         self.limited

@@ -13,4 +13,10 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"count": 1, "program": [{"Children": {"kind": 1, "count": 1, "delay": 50}}]}},
                 {"Join": {"kinds": [0], "slots": 1}}, "Rest"]}"#,
     ),
+    (
+        "a job that was locked starts in a reserved slot without a poll",
+        r#"{"workers": [{"kinds": [0, 1], "slots": 2, "share": "AtLeastOne"}],
+            "actions": [{"Enqueue": {"kind": 1, "count": 1, "program": ["Gate"]}}, "Rest",
+                {"Pause": 0}, {"Enqueue": {"count": 1}}, {"LockRows": [1, 1000]}, {"Resume": 0}, "Rest"]}"#,
+    ),
 ];
