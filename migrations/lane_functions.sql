@@ -226,7 +226,14 @@ BEGIN
           ORDER BY j.kind, j.priority, j.created_at, j.id
           LIMIT slots
           FOR NO KEY UPDATE SKIP LOCKED) r;
-      IF found.jobs > 0 THEN
+      IF found.jobs = 0 THEN
+        -- All may be locked, and the end of a lock notifies no worker.
+        more := more OR (
+          SELECT j.id FROM live j
+          WHERE j.state = 0 AND j.kind = k.kind AND j.priority >= floor AND coalesce(j.lane, '') = ''
+            AND j.id <> ALL (skip) AND (suspect OR j.losses < 2)
+          ORDER BY j.kind, j.priority, j.created_at, j.id LIMIT 1) IS NOT NULL;
+      ELSE
         tour       := tour || ''::text;
         tour_kinds := tour_kinds || k.nth;
         tids       := tids || found.tids;

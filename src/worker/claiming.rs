@@ -412,6 +412,10 @@ impl Engine {
         if let (Some(kinds), Some(lanes)) = (&sent.in_lanes, reply.lanes) {
             // Only a claim can tell if a job in a lane may start, so lanes are polled by claims.
             self.timers.set_sooner(Timer::Lanes, later(now, self.rules.config.poll_max));
+            if got > 0 && got < sent.want && lanes.free_in.is_none() {
+                // Only an empty claim tells if it has passed over locked jobs.
+                self.timers.set_sooner(Timer::Lanes, later(now, TRY_LOCKED_AGAIN));
+            }
             if self.claiming.lanes.learn(now, &mut self.timers, got, kinds, lanes) {
                 (self.claiming.claim_wanted, self.claiming.reserved_are_quiet) = (true, false);
             }

@@ -19,4 +19,15 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Enqueue": {"kind": 1, "count": 1, "program": ["Gate"]}}, "Rest",
                 {"Pause": 0}, {"Enqueue": {"count": 1}}, {"LockRows": [1, 1000]}, {"Resume": 0}, "Rest"]}"#,
     ),
+    (
+        "a job that was locked starts under a limit without a poll",
+        r#"{"setup": {"declared": [{"in_all": 5}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Pause": 0}, {"Enqueue": {"count": 1}}, {"LockRows": [1, 1000]}, {"Resume": 0}]}"#,
+    ),
+    (
+        "a job that was locked starts beside another one of its lane without a poll",
+        r#"{"workers": [{"kinds": [0], "slots": 4}],
+            "actions": [{"Pause": 0}, {"Enqueue": {"count": 2, "lanes": 1, "program": ["Gate"]}}, "Rest",
+                {"LockRows": [2, 1000]}, {"Resume": 0}, "Rest"]}"#,
+    ),
 ];
