@@ -30,4 +30,13 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Pause": 0}, {"Enqueue": {"count": 2, "lanes": 1, "program": ["Gate"]}}, "Rest",
                 {"LockRows": [2, 1000]}, {"Resume": 0}, "Rest"]}"#,
     ),
+    (
+        "one claim takes two kinds from a shared lane with a rate",
+        r#"{"setup": {"declared": [{"lane_rate": {"starts": 50, "period": 500, "burst": 10}},
+                {"lane_rate": {"starts": 50, "period": 500, "burst": 10}}, {}]},
+            "workers": [{"kinds": [2], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1, "lanes": 1, "shared": true}},
+                {"Enqueue": {"kind": 1, "count": 1, "lanes": 1, "shared": true}},
+                {"Join": {"kinds": [0, 1], "slots": 16, "strict_priority": true}}]}"#,
+    ),
 ];
