@@ -174,9 +174,11 @@ impl Engine {
         }
     }
 
-    /// This worker has made jobs ready. If it has fewer slots, other workers should take some. We don't know their kinds.
+    /// This worker has made jobs ready. If it may lack room, other workers should take some. We don't know their kinds.
     pub(super) fn announce_promoted(&mut self, promoted: u64) {
-        if promoted > u64::try_from(self.usable_slots()).unwrap_or(u64::MAX) {
+        let open = self.open_kinds(&[], self.usable_slots()).kinds;
+        let with_room = open.iter().filter(|kind| promoted <= u64::try_from(kind.room).unwrap_or(u64::MAX)).count();
+        if with_room < self.rules.kinds.len() {
             let kinds = self.all_kinds();
             self.announcements.ready.extend(kinds.into_iter().map(str::to_owned));
         }

@@ -39,4 +39,10 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"kind": 1, "count": 1, "lanes": 1, "shared": true}},
                 {"Join": {"kinds": [0, 1], "slots": 16, "strict_priority": true}}]}"#,
     ),
+    (
+        "due jobs that exceed the cap of one worker start on another without a poll",
+        r#"{"workers": [{"kinds": [0], "slots": 4, "share": "AtMostOne"},
+                {"kinds": [0], "slots": 4, "share": "AtMostOne"}],
+            "actions": ["Rest", {"Enqueue": {"count": 2, "via": "Bulk", "delay": 50, "program": ["Gate"]}}, "Rest"]}"#,
+    ),
 ];
