@@ -9,6 +9,7 @@ mod r#async;
 mod blocking;
 mod boundaries;
 mod chaos;
+mod checker;
 mod citus;
 mod cluster_harness;
 mod contract;
@@ -33,7 +34,9 @@ fn each_file_of_tests_is_part_of_this_program() {
     let listed = include_str!("main.rs").replace("r#", "");
     for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests")).unwrap() {
         let file = entry.unwrap().file_name().into_string().unwrap();
-        let Some(name) = file.strip_suffix(".rs").filter(|name| !["main", "simulation"].contains(name)) else { continue };
+        let Some(name) = file.strip_suffix(".rs").filter(|name| !["main", "simulation"].contains(name)) else {
+            continue;
+        };
         assert!(listed.contains(&format!("\nmod {name};")), "tests/main.rs lacks `mod {name};`");
     }
 }

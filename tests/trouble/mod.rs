@@ -1,7 +1,7 @@
 //! The parts of `tests/chaos.rs`.
 
 mod chronicle;
-mod dice;
+pub(crate) mod dice;
 mod fault;
 mod ledger;
 mod member;
