@@ -1,4 +1,5 @@
 //! The parts of `tests/chaos.rs`.
+#![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 
 mod chronicle;
 pub(crate) mod dice;
