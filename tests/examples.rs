@@ -136,7 +136,10 @@ fn kill_and_check(database: &str) -> Outcome {
 fn each_customer_has_a_schema_and_all_share_the_slots() -> Outcome {
     let mut program = Example::start("shards")?;
     assert_eq!(program.end()?, Some(0));
-    let said = ["north: 10 jobs for Cleo, Dora", "south: 20 jobs for Ada, Ben, Emil, Fay", "at most 4 at once"];
+    let said = ["north: 10 jobs for Cleo, Dora", "south: 20 jobs for Ada, Ben, Emil, Fay"];
+    // A busy machine may never use all four slots at the same moment.
+    let most = program.said.pop();
+    assert!((1..=4).any(|slots| most == Some(format!("at most {slots} at once"))), "{most:?}");
     assert_eq!(program.said, said);
     Ok(())
 }
