@@ -108,7 +108,7 @@ pub(super) const FAULTS: &[Fault] = &[
         },
         workload: r#"{"setup": {"declared": [{"per_lane": 0}, {}, {}], "polls": true},
             "workers": [{"kinds": [0], "slots": 1}],
-            "actions": [{"Enqueue": {"count": 900, "via": "Bulk", "lanes": 900}}, {"Repeat": [5, ["Idle"]]},
+            "actions": [{"Enqueue": {"count": 900, "via": "Bulk", "lanes": 900}}, {"Repeat": [30, ["Idle"]]},
                 {"All": ["Cancel", null, 0]}]}"#,
     },
     Fault {
