@@ -1,8 +1,6 @@
 //! Tests encrypted connections on both front-ends. One executor is enough, because all use the same driver.
 
-#[path = "suite/async_front.rs"]
-#[expect(dead_code, reason = "not all executors are used here")]
-mod async_front;
+use crate::suite::async_front;
 use crate::suite::blocking_front;
 
 macro_rules! encryption {
