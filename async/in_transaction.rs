@@ -10,11 +10,11 @@ use crate::job::task::Task;
 use crate::queue::in_transaction::{
     EnqueueInTransaction, RELEASE, ROLL_BACK, SAVEPOINT, is_not_in_transaction, savepoint_failed,
 };
+use crate::sql::Command;
 use crate::sql::citus::TELL;
 use crate::sql::param::typed;
-use crate::sql::reply::Reply;
+use crate::sql::statement::{Reply, Statement};
 use crate::sql::text::Texts;
-use crate::sql::{Command, Statement};
 
 /// Completes a job in the transaction that holds its effects, so that both are stored or neither.
 ///
@@ -152,8 +152,8 @@ async fn query(
     let mut results = Vec::new();
     for Command { text, params, .. } in statement.commands() {
         let sql = match texts.is_distributed() {
-            Some(true) => texts.for_node(text, &client.prepare(texts.sql(text)).await?),
-            _ => texts.sql(text).into(),
+            Some(true) => texts.for_node(text, &client.prepare(&texts.sql(text)).await?),
+            _ => texts.sql(text),
         };
         results.push(client.query_typed(&sql, &typed(&params)).await?);
     }

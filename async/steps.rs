@@ -8,13 +8,14 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio_postgres::Transaction;
 
-use super::in_transaction::ask;
+use crate::features::workflow::steps::{Checked, Running, Step, Wait};
 use crate::handler::context::{Context, checked_in_transaction, stored_in_transaction};
 use crate::handler::outcome::TaskError;
-use crate::handler::steps::{Checked, Running, Step, Wait};
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
+
+use super::in_transaction::ask;
 
 /// Steps that a job does once, however often it runs, and waits that take no slot.
 ///

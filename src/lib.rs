@@ -95,16 +95,17 @@
 )]
 
 mod connection;
-mod doctor;
 #[cfg(feature = "driver")]
 mod driver;
 mod error;
 mod events;
+mod features;
 mod handler;
 mod job;
 mod limits;
 mod panic_boundary;
 mod queue;
+mod schema;
 mod sql;
 mod sync;
 mod text;
@@ -129,7 +130,6 @@ pub mod blocking;
 pub mod testing;
 
 pub use connection::database::Database;
-pub use doctor::{Finding, Severity};
 pub use error::{Error, ErrorKind, Partial};
 #[cfg(feature = "metrics")]
 #[cfg_attr(docsrs, doc(cfg(feature = "metrics")))]
@@ -138,6 +138,10 @@ pub use events::observer::{Event, Observed, Observer};
 #[cfg(feature = "tracing")]
 #[cfg_attr(docsrs, doc(cfg(feature = "tracing")))]
 pub use events::traces::Tracing;
+pub use features::doctor::{Finding, Severity};
+#[cfg(feature = "schedules")]
+#[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
+pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleInfo};
 pub use handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 pub use handler::context::Context;
 pub use handler::middleware::RunInfo;
@@ -155,9 +159,6 @@ pub use job::info::{JobInfo, JobStatus, WaitsFor};
 pub use job::journal::{JournalEntry, JournalEvent};
 pub use job::lane::Lane;
 pub use job::limits::{Limits, LimitsInfo, OnDead, Rate};
-#[cfg(feature = "schedules")]
-#[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
-pub use job::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleInfo};
 pub use job::stats::{KindStats, LaneStats, OldestRun, PausedKind, Stats, Throughput, WorkerClaims};
 pub use job::submit::Submit;
 pub use job::task::{Merge, Pending, Priority, Task};
@@ -168,7 +169,7 @@ pub use queue::admin_results::{
 pub use queue::prepared::Prepared;
 pub use queue::raw_job::{OnDuplicate, RawJob};
 pub use queue::shards::Shards;
-pub use sql::migration::{MigrationStep, PendingMigrations};
+pub use schema::migration::{MigrationStep, PendingMigrations};
 pub use worker::settings::{DecodePolicy, PanicPolicy};
 pub use worker::shared_slots::SharedSlots;
 pub use worker::shutdown_report::{LeftClaimed, LeftReason, ShutdownReport};

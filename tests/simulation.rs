@@ -5,12 +5,12 @@
 
 #[path = "../src/connection/mod.rs"]
 mod connection;
-#[path = "../src/doctor/mod.rs"]
-mod doctor;
 #[path = "../src/error.rs"]
 mod error;
 #[path = "../src/events/mod.rs"]
 mod events;
+#[path = "../src/features/mod.rs"]
+mod features;
 #[path = "../src/handler/mod.rs"]
 mod handler;
 #[path = "../src/job/mod.rs"]
@@ -21,6 +21,8 @@ mod limits;
 mod panic_boundary;
 #[path = "../src/queue/mod.rs"]
 mod queue;
+#[path = "../src/schema/mod.rs"]
+mod schema;
 #[path = "../src/sql/mod.rs"]
 mod sql;
 #[path = "../src/sync.rs"]

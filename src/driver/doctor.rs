@@ -7,9 +7,11 @@ use futures_lite::future;
 
 use crate::connection::database::Database;
 use crate::connection::fault::Fault;
-use crate::doctor::Finding;
-use crate::doctor::listening::{ListenResult, ListenTest};
 use crate::error::Error;
+use crate::features::doctor::Finding;
+use crate::features::doctor::calls::doctor;
+use crate::features::doctor::listening::{ListenResult, ListenTest};
+use crate::queue::runner::Runner;
 use crate::sql::Operation;
 use crate::sql::notify::Listen;
 use crate::sql::text::Texts;
@@ -22,7 +24,7 @@ use super::thread::wall;
 impl QueueHandle {
     pub(crate) async fn doctor(&self) -> Result<Vec<Finding>, Error> {
         let listening = self.test_listening().await;
-        self.run(crate::doctor::steps::doctor(listening, wall())).await
+        doctor(self, listening, wall()).await
     }
 
     async fn test_listening(&self) -> ListenResult {
@@ -37,7 +39,7 @@ impl QueueHandle {
         if !route.can_listen() {
             return Ok(ListenResult::Shared);
         }
-        traffic.drive(client.batch_execute(texts.sql(Listen::TEXT))).await.map_err(in_words)?;
+        traffic.drive(client.batch_execute(&texts.sql(Listen::TEXT))).await.map_err(in_words)?;
         self.run(test.announcement()).await?;
         let late = async {
             Timer::after(ListenTest::PATIENCE).await;

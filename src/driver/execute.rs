@@ -1,25 +1,23 @@
 //! Executes the engines' statements.
 
-use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::io::Cursor;
 use std::pin::pin;
+use std::sync::Arc;
 
 use futures_util::future::{join_all, join3, try_join_all};
-use futures_util::{FutureExt, SinkExt, TryStreamExt};
+use futures_util::{FutureExt, SinkExt};
 use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
 
 use crate::connection::database::Database;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::connection::pooler::Route;
 use crate::sql::citus::SESSION_ON_CITUS;
-use crate::sql::enqueue::Encoded;
-use crate::sql::exchange::Intake;
 use crate::sql::param::typed;
-use crate::sql::reply::Reply;
+use crate::sql::statement::{Reply, Statement};
 use crate::sql::text::{Text, Texts};
-use crate::sql::{Command, Statement};
+use crate::sql::{Command, Encoded};
 
 /// The client of one connection, with the statements that are prepared on it.
 pub(super) struct StatementClient {
@@ -45,15 +43,12 @@ impl StatementClient {
     /// `is_sent` becomes `true` when another statement may be sent behind this one. Some are in doubt until they have ended.
     pub(super) async fn execute(&self, statement: &Statement, is_sent: &Cell<bool>) -> Result<Reply, Fault> {
         let commands = statement.commands();
-        if self.pooled {
-            Ok(statement.read(&self.borrow(&commands).await?)?)
-        } else {
-            self.own(statement, &commands, is_sent).await
-        }
+        let rows = if self.pooled { self.borrow(&commands).await } else { self.own(&commands, is_sent).await };
+        Ok(statement.read(&rows?)?)
     }
 
     /// Without a pooler, statements stay prepared.
-    async fn own(&self, statement: &Statement, commands: &[Command<'_>], is_sent: &Cell<bool>) -> Result<Reply, Fault> {
+    async fn own(&self, commands: &[Command<'_>], is_sent: &Cell<bool>) -> Result<Vec<Vec<Row>>, Fault> {
         let prepared = try_join_all(commands.iter().map(|command| self.prepare(command.text)));
         let prepared = prepared.await.map_err(|error| Fault::from_postgres(error).not_sent())?;
         let ready: Vec<_> = prepared.iter().zip(commands).collect();
@@ -61,28 +56,13 @@ impl StatementClient {
             [(prepared, command)] => {
                 // A query is sent as soon as its future is polled.
                 is_sent.set(command.data.is_none());
-                self.take_in(statement, prepared, command).await
+                Ok(vec![self.query(prepared, command).await.map_err(Fault::from_postgres)?])
             }
             ready => {
                 let queries = ready.iter().map(|(prepared, command)| self.query(prepared, command));
-                Ok(statement.read(&self.transaction(queries).await?)?)
+                self.transaction(queries).await
             }
         }
-    }
-
-    /// Reads the rows of a single command while they arrive.
-    async fn take_in(&self, statement: &Statement, prepared: &Prepared, command: &Command<'_>) -> Result<Reply, Fault> {
-        if command.data.is_some() {
-            let none = self.query(prepared, command).await.map_err(Fault::from_postgres)?;
-            return Ok(statement.read(&[none])?);
-        }
-        let params = command.params.iter().map(|param| param.as_sql());
-        let rows = self.client.query_raw(prepared, params).await.map_err(Fault::from_postgres)?;
-        let (mut rows, mut intake) = (pin!(rows), Intake::new(statement));
-        while let Some(row) = rows.try_next().await.map_err(Fault::from_postgres)? {
-            intake.take(row);
-        }
-        Ok(intake.end()?)
     }
 
     /// Over a pooler nothing may stay behind after the transaction, so nothing is prepared.
@@ -102,16 +82,16 @@ impl StatementClient {
     }
 
     /// The SQL to send for this text. It is another one if Citus has distributed the schema.
-    async fn sql(&self, text: Text) -> Result<Cow<'_, str>, Error> {
+    async fn sql(&self, text: Text) -> Result<Arc<str>, Error> {
         if self.texts.is_distributed().is_none() {
             self.texts.learn_home(self.client.query_typed(&self.texts.find_home(), &[]).await?.first());
         }
         if self.texts.is_distributed() != Some(true) {
-            return Ok(self.texts.sql(text).into());
+            return Ok(self.texts.sql(text));
         }
         // Over a pooler, only a transaction makes sure that the statement is closed in the session that has prepared it.
         self.client.batch_execute(if self.pooled { "BEGIN" } else { SESSION_ON_CITUS }).await?;
-        let sql = self.client.prepare(self.texts.sql(text)).await.map(|prepared| self.texts.for_node(text, &prepared));
+        let sql = self.client.prepare(&self.texts.sql(text)).await.map(|prepared| self.texts.for_node(text, &prepared));
         if self.pooled {
             self.client.batch_execute("ROLLBACK").await?;
         }
@@ -125,7 +105,7 @@ impl StatementClient {
         let mut copied = Ok(());
         for command in commands {
             let Some(data) = &command.data else { continue };
-            copied = copied.and(self.copy(self.texts.sql(command.text), data.clone()).await);
+            copied = copied.and(self.copy(&*self.texts.sql(command.text), data.clone()).await);
         }
         match copied {
             Ok(()) => self.client.batch_execute("COMMIT").await.map_err(unknown)?,

@@ -15,8 +15,7 @@ use crate::connection::database::Database;
 use crate::connection::fault::Fault;
 use crate::connection::link::{Epoch, StatementId};
 use crate::connection::pooler::Route;
-use crate::sql::Statement;
-use crate::sql::reply::Reply;
+use crate::sql::statement::{Reply, Statement};
 use crate::sql::text::Texts;
 
 use super::cancel::CancelOnDrop;

@@ -6,10 +6,10 @@ use futures_util::future::join_all;
 use crate::connection::database::{Database, SchemaName};
 use crate::connection::fault::Fault;
 use crate::error::Error;
-use crate::sql::inventory::Piece;
-use crate::sql::migration::attempts::{Attempts, BEGIN, Holder, UNDO, holders};
-use crate::sql::migration::commands::commands;
-use crate::sql::migration::{
+use crate::schema::inventory::Piece;
+use crate::schema::migration::attempts::{Attempts, BEGIN, Holder, UNDO, holders};
+use crate::schema::migration::commands::commands;
+use crate::schema::migration::{
     PendingMigrations, applied, bootstrap, check_whole, inventory, lock, pending, pieces, plan,
 };
 use crate::sql::param::typed;
@@ -63,7 +63,7 @@ macro_rules! migrate_functions {
         /// As [`migrate`].
         pub $($async)? fn pending_migrations(
             database: &$crate::connection::database::Database,
-        ) -> Result<$crate::sql::migration::PendingMigrations, $crate::error::Error> {
+        ) -> Result<$crate::schema::migration::PendingMigrations, $crate::error::Error> {
             $($block_on)* ($crate::driver::migrate::pending_migrations(database)) $($await)*
         }
     };

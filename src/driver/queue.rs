@@ -16,16 +16,17 @@ use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
-use crate::queue::admin::Steps;
 use crate::queue::admin_results::RecoveredStale;
 use crate::queue::call::{CallId, Request, Response};
 use crate::queue::enqueue_tasks::EnqueueTasks;
 use crate::queue::in_transaction::EnqueueInTransaction;
 use crate::queue::raw_job::RawJob;
+use crate::queue::runner::Runner;
 use crate::queue::settings::QueueSettings;
 use crate::queue::waiting::WaitForEnd;
 use crate::queue::watching::Watcher;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
+use crate::sql::Operation;
 use crate::sql::text::Texts;
 use crate::threads::observers::EventSink;
 use crate::time::{later, sooner};
@@ -197,24 +198,6 @@ impl QueueHandle {
         Self { user: Some(name.into()), ..self.clone() }
     }
 
-    /// Sends the statement of each step until there is a result.
-    pub(crate) async fn run<T>(&self, mut steps: Steps<T>) -> Result<T, Error> {
-        loop {
-            let (mut inquiry, next) = match steps {
-                Steps::Done(result) => return Ok(result),
-                Steps::Ask(inquiry, next) => (inquiry, next),
-            };
-            if let Some(user) = &self.user {
-                inquiry.name_user(user);
-            }
-            let found = self.call(Request::Inquire(inquiry)).await.and_then(|response| match response {
-                Response::Found(found) => Ok(found),
-                _ => Err(has_ended()),
-            });
-            steps = next(found)?;
-        }
-    }
-
     async fn call(&self, request: Request) -> CallResult {
         wait(self.ask(request)).await
     }
@@ -227,6 +210,19 @@ impl QueueHandle {
             Err(error) => drop(answer.try_send(Err(error))),
         }
         answers
+    }
+}
+
+impl Runner for QueueHandle {
+    async fn run<O: Operation>(&self, operation: O) -> Result<O::Output, Error> {
+        match self.call(Request::Inquire(operation.into())).await? {
+            Response::Found(reply) => reply.take::<O>().map_err(|fault| fault.to_error(O::DOING)),
+            _ => Err(has_ended()),
+        }
+    }
+
+    fn user(&self) -> Option<String> {
+        self.user.as_deref().map(str::to_owned)
     }
 }
 

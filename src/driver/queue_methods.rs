@@ -2,8 +2,8 @@
 
 // The macro uses these names, so both front-ends import all of this module.
 pub(crate) use crate::connection::database::Database;
-pub(crate) use crate::doctor::Finding;
 pub(crate) use crate::error::Error;
+pub(crate) use crate::features::doctor::Finding;
 pub(crate) use crate::job::ended::{Attaches, Ended};
 pub(crate) use crate::job::enqueued::Enqueued;
 pub(crate) use crate::job::filter::{Cleanup, Cursor, JobFilter, JobPage, JournalPage};
@@ -13,12 +13,12 @@ pub(crate) use crate::job::limits::{Limits, LimitsInfo};
 pub(crate) use crate::job::stats::{LaneStats, PausedKind, Stats, Throughput, WorkerClaims};
 pub(crate) use crate::job::submit::Submit;
 pub(crate) use crate::job::task::Task;
-pub(crate) use crate::queue::admin;
 pub(crate) use crate::queue::admin_results::{
     CancelOutcome, CancelledAll, Cleaned, DeleteOutcome, DeletedAll, RecoveredStale, RequeueOutcome, RequeuedAll,
     RunNowAll, RunNowOutcome, SignalOutcome,
 };
 pub(crate) use crate::queue::raw_job::RawJob;
+pub(crate) use crate::queue::runner::Runner;
 
 /// The methods of a `Queue` that has a field `handle: QueueHandle`.
 ///
@@ -398,7 +398,7 @@ macro_rules! queue_methods {
         /// when the server refuses. Nothing was changed then. [`ErrorKind::Unknown`](crate::ErrorKind::Unknown) when
         /// the connection ended before the answer came. Repeating the call is harmless.
         pub $($async)? fn cancel(&self, id: JobId) -> Result<CancelOutcome, Error> {
-            $($block_on)* (self.handle.run(admin::cancel(id))) $($await)*
+            $($block_on)* ($crate::features::admin::calls::cancel(&self.handle, id)) $($await)*
         }
 
         /// Cancels all jobs that match, pending or running, as [`cancel`](Self::cancel) does. An empty filter matches
@@ -430,7 +430,7 @@ macro_rules! queue_methods {
         /// jobs they had; repeating the call goes on. [`ErrorKind::Config`](crate::ErrorKind::Config) when the filter
         /// is not valid.
         pub $($async)? fn cancel_all(&self, filter: JobFilter) -> Result<CancelledAll, Error> {
-            $($block_on)* (self.handle.run(admin::cancel_all(filter)?)) $($await)*
+            $($block_on)* ($crate::features::admin::calls::cancel_all(&self.handle, filter)) $($await)*
         }
 
         /// Makes a dead, cancelled or completed job pending again, and wakes a worker.
@@ -446,7 +446,7 @@ macro_rules! queue_methods {
         /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
         /// session held the dedup key all the time.
         pub $($async)? fn requeue(&self, id: JobId) -> Result<RequeueOutcome, Error> {
-            $($block_on)* (self.handle.run(admin::requeue(id))) $($await)*
+            $($block_on)* ($crate::features::admin::calls::requeue(&self.handle, id)) $($await)*
         }
 
         /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
@@ -467,7 +467,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`cancel_all`](Self::cancel_all).
         pub $($async)? fn requeue_all(&self, filter: JobFilter) -> Result<RequeuedAll, Error> {
-            $($block_on)* (self.handle.run(admin::requeue_all(filter)?)) $($await)*
+            $($block_on)* ($crate::features::admin::calls::requeue_all(&self.handle, filter)) $($await)*
         }
 
         /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
@@ -490,7 +490,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`cancel`](Self::cancel).
         pub $($async)? fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
-            $($block_on)* (self.handle.run(admin::run_now(id))) $($await)*
+            $($block_on)* ($crate::features::admin::calls::run_now(&self.handle, id)) $($await)*
         }
 
         /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. For example, call it when a
@@ -501,7 +501,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`cancel_all`](Self::cancel_all).
         pub $($async)? fn run_now_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
-            $($block_on)* (self.handle.run(admin::run_now_all(filter)?)) $($await)*
+            $($block_on)* ($crate::features::admin::calls::run_now_all(&self.handle, filter)) $($await)*
         }
 
         /// Sends a signal to a job, which may wait for it with `Steps::signal`.
@@ -527,7 +527,7 @@ macro_rules! queue_methods {
             name: &str,
             value: &(impl serde::Serialize + Sync),
         ) -> Result<SignalOutcome, Error> {
-            $($block_on)* (self.handle.run(admin::signal(id, name, value)?)) $($await)*
+            $($block_on)* ($crate::features::workflow::calls::signal(&self.handle, id, name, value)) $($await)*
         }
 
         /// Deletes a job that has ended, with its payload and its journal. This can't be undone.
@@ -538,7 +538,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`cancel`](Self::cancel).
         pub $($async)? fn delete(&self, id: JobId) -> Result<DeleteOutcome, Error> {
-            $($block_on)* (self.handle.run(admin::delete(id))) $($await)*
+            $($block_on)* ($crate::features::admin::calls::delete(&self.handle, id)) $($await)*
         }
 
         /// Deletes all jobs that match, as [`delete`](Self::delete) does. The filter must name their statuses, so that a
@@ -560,7 +560,7 @@ macro_rules! queue_methods {
         /// As [`cancel_all`](Self::cancel_all). [`ErrorKind::Config`](crate::ErrorKind::Config) also when the filter has no
         /// status, or one of jobs that have not ended.
         pub $($async)? fn delete_all(&self, filter: JobFilter) -> Result<DeletedAll, Error> {
-            $($block_on)* (self.handle.run(admin::delete_all(filter)?)) $($await)*
+            $($block_on)* ($crate::features::admin::calls::delete_all(&self.handle, filter)) $($await)*
         }
 
         /// Returns the same queue for one of your users. The journal names them for each job that they cancel or requeue.
@@ -586,7 +586,7 @@ macro_rules! queue_methods {
         /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when the name is not valid for
         /// a kind.
         pub $($async)? fn pause_kind(&self, kind: &str) -> Result<bool, Error> {
-            $($block_on)* (self.handle.run(admin::pause_kind(kind)?)) $($await)*
+            $($block_on)* ($crate::features::admin::calls::pause_kind(&self.handle, kind)) $($await)*
         }
 
         /// Lets workers claim the jobs of a kind again, and wakes them. Returns `false` if the kind was not paused.
@@ -594,7 +594,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`pause_kind`](Self::pause_kind).
         pub $($async)? fn resume_kind(&self, kind: &str) -> Result<bool, Error> {
-            $($block_on)* (self.handle.run(admin::resume_kind(kind)?)) $($await)*
+            $($block_on)* ($crate::features::admin::calls::resume_kind(&self.handle, kind)) $($await)*
         }
 
         /// The kinds that are paused, by name.
@@ -602,7 +602,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`job`](Self::job).
         pub $($async)? fn paused_kinds(&self) -> Result<Vec<PausedKind>, Error> {
-            $($block_on)* (self.handle.run(admin::paused_kinds())) $($await)*
+            $($block_on)* (self.handle.run($crate::features::admin::queries::kinds::ListPausedKinds)) $($await)*
         }
 
         /// Limits how many jobs of a kind may run or start, or of one of its lanes. Workers follow at once.
@@ -626,7 +626,7 @@ macro_rules! queue_methods {
         /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when the kind, the lane or the
         /// limits make no sense.
         pub $($async)? fn set_limits(&self, kind: &str, lane: Option<&str>, limits: Limits) -> Result<(), Error> {
-            $($block_on)* (self.handle.run($crate::queue::limits::set(kind, lane, limits)?)) $($await)*
+            $($block_on)* ($crate::features::lanes::calls::set(&self.handle, kind, lane, limits)) $($await)*
         }
 
         /// Removes limits that were set. Those in the code count again. Returns `false` if none were set.
@@ -634,7 +634,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`set_limits`](Self::set_limits).
         pub $($async)? fn reset_limits(&self, kind: &str, lane: Option<&str>) -> Result<bool, Error> {
-            $($block_on)* (self.handle.run($crate::queue::limits::reset(kind, lane)?)) $($await)*
+            $($block_on)* ($crate::features::lanes::calls::reset(&self.handle, kind, lane)) $($await)*
         }
 
         /// All limits that count, by kind and lane.
@@ -642,7 +642,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`job`](Self::job).
         pub $($async)? fn limits(&self) -> Result<Vec<LimitsInfo>, Error> {
-            $($block_on)* (self.handle.run($crate::queue::limits::list())) $($await)*
+            $($block_on)* (self.handle.run($crate::features::lanes::queries::ListLimits)) $($await)*
         }
 
         /// Lets a lane go on that a dead job has stopped. The dead job stays dead. Returns `false` if none had stopped it.
@@ -652,7 +652,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`set_limits`](Self::set_limits).
         pub $($async)? fn resume_lane(&self, kind: &str, lane: &str) -> Result<bool, Error> {
-            $($block_on)* (self.handle.run($crate::queue::limits::resume_lane(kind, lane)?)) $($await)*
+            $($block_on)* ($crate::features::lanes::calls::resume_lane(&self.handle, kind, lane)) $($await)*
         }
 
         /// Stores a schedule, or changes the one with this name. Workers follow at once.
@@ -680,8 +680,8 @@ macro_rules! queue_methods {
         /// [`enqueue`](Self::enqueue) would return.
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
-        pub $($async)? fn set_schedule(&self, schedule: &$crate::job::schedule::Schedule) -> Result<(), Error> {
-            $($block_on)* (self.handle.run($crate::queue::schedules::set(schedule)?)) $($await)*
+        pub $($async)? fn set_schedule(&self, schedule: &$crate::features::schedule::Schedule) -> Result<(), Error> {
+            $($block_on)* ($crate::features::schedule::calls::set(&self.handle, schedule)) $($await)*
         }
 
         /// Stops a schedule until it is resumed. Returns `false` if it was paused before.
@@ -693,7 +693,7 @@ macro_rules! queue_methods {
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         pub $($async)? fn pause_schedule(&self, name: &str) -> Result<bool, Error> {
-            $($block_on)* (self.handle.run($crate::queue::schedules::pause(name, true))) $($await)*
+            $($block_on)* ($crate::features::schedule::calls::pause(&self.handle, name, true)) $($await)*
         }
 
         /// Lets a schedule go on from now. The times in its pause have no jobs. Returns `false` if it was not paused.
@@ -703,7 +703,7 @@ macro_rules! queue_methods {
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         pub $($async)? fn resume_schedule(&self, name: &str) -> Result<bool, Error> {
-            $($block_on)* (self.handle.run($crate::queue::schedules::pause(name, false))) $($await)*
+            $($block_on)* ($crate::features::schedule::calls::pause(&self.handle, name, false)) $($await)*
         }
 
         /// Stores a job of a schedule now, even if the schedule is paused. Its other times stay.
@@ -715,7 +715,7 @@ macro_rules! queue_methods {
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         pub $($async)? fn run_schedule_now(&self, name: &str) -> Result<JobId, Error> {
-            $($block_on)* (self.handle.run($crate::queue::schedules::run_now(name, None))) $($await)*
+            $($block_on)* ($crate::features::schedule::calls::run_now(&self.handle, name, None)) $($await)*
         }
 
         /// Deletes a schedule. Returns `false` if there is none with this name. Its jobs stay.
@@ -727,7 +727,7 @@ macro_rules! queue_methods {
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         pub $($async)? fn remove_schedule(&self, name: &str) -> Result<bool, Error> {
-            $($block_on)* (self.handle.run($crate::queue::schedules::remove(name))) $($await)*
+            $($block_on)* (self.handle.run($crate::features::schedule::queries::RemoveSchedule(name.to_owned()))) $($await)*
         }
 
         /// All schedules, by name.
@@ -736,8 +736,8 @@ macro_rules! queue_methods {
         /// As [`job`](Self::job).
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
-        pub $($async)? fn schedules(&self) -> Result<Vec<$crate::job::schedule::ScheduleInfo>, Error> {
-            $($block_on)* (self.handle.run($crate::queue::schedules::list())) $($await)*
+        pub $($async)? fn schedules(&self) -> Result<Vec<$crate::features::schedule::ScheduleInfo>, Error> {
+            $($block_on)* (self.handle.run($crate::features::schedule::queries::ListSchedules)) $($await)*
         }
 
         /// One job, whatever its status. `None` means that there is no job with this number.
@@ -760,7 +760,7 @@ macro_rules! queue_methods {
         /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) when the server could not be reached in time,
         /// [`ErrorKind::Database`](crate::ErrorKind::Database) when it refuses.
         pub $($async)? fn job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
-            $($block_on)* (self.handle.run(admin::job(id))) $($await)*
+            $($block_on)* ($crate::features::admin::calls::job(&self.handle, id)) $($await)*
         }
 
         /// The jobs that match, newest first.
@@ -791,7 +791,7 @@ macro_rules! queue_methods {
         /// As [`job`](Self::job). [`ErrorKind::Config`](crate::ErrorKind::Config) when the filter holds a NUL, or a
         /// cursor that is not of a list of jobs.
         pub $($async)? fn jobs(&self, filter: JobFilter) -> Result<JobPage, Error> {
-            $($block_on)* (self.handle.run(admin::jobs(filter)?)) $($await)*
+            $($block_on)* ($crate::features::admin::calls::jobs(&self.handle, filter)) $($await)*
         }
 
         /// The history of a job, oldest entry first. There is an entry for each run and event. A page has at most
@@ -808,7 +808,7 @@ macro_rules! queue_methods {
             id: JobId,
             after: Option<Cursor>,
         ) -> Result<JournalPage, Error> {
-            $($block_on)* (self.handle.run(admin::journal(id, after)?)) $($await)*
+            $($block_on)* ($crate::features::admin::calls::journal(&self.handle, id, after)) $($await)*
         }
 
         /// How many jobs of each kind there are, all as of one instant.
@@ -819,7 +819,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`job`](Self::job).
         pub $($async)? fn stats(&self) -> Result<Stats, Error> {
-            $($block_on)* (self.handle.run(admin::stats())) $($await)*
+            $($block_on)* (self.handle.run($crate::features::admin::queries::stats::CountJobs)) $($await)*
         }
 
         /// As [`stats`](Self::stats), but each count stops at `most`. So it is quick, however many jobs are pending.
@@ -830,7 +830,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`job`](Self::job).
         pub $($async)? fn stats_up_to(&self, most: u32) -> Result<Stats, Error> {
-            $($block_on)* (self.handle.run(admin::stats_up_to(most))) $($await)*
+            $($block_on)* ($crate::features::admin::calls::stats_up_to(&self.handle, most)) $($await)*
         }
 
         /// The 100 lanes with the most ready jobs, the largest first.
@@ -840,7 +840,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`job`](Self::job).
         pub $($async)? fn lanes(&self) -> Result<Vec<LaneStats>, Error> {
-            $($block_on)* (self.handle.run(admin::lanes())) $($await)*
+            $($block_on)* (self.handle.run($crate::features::lanes::queries::ListLanes)) $($await)*
         }
 
         /// How many runs ended in each minute of the last hour, by kind and minute.
@@ -850,7 +850,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`job`](Self::job).
         pub $($async)? fn throughput(&self) -> Result<Vec<Throughput>, Error> {
-            $($block_on)* (self.handle.run(admin::throughput())) $($await)*
+            $($block_on)* (self.handle.run($crate::features::throughput::queries::ReadThroughput)) $($await)*
         }
 
         /// The workers that hold claims, and how long their leases have left. Workers without claims are not listed.
@@ -858,7 +858,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`job`](Self::job).
         pub $($async)? fn workers(&self) -> Result<Vec<WorkerClaims>, Error> {
-            $($block_on)* (self.handle.run(admin::workers())) $($await)*
+            $($block_on)* (self.handle.run($crate::features::admin::queries::stats::ListWorkers)) $($await)*
         }
 
         /// Looks for what is wrong with the queue and its server. The worst finding comes first. Nothing is changed.
@@ -902,7 +902,7 @@ macro_rules! queue_methods {
         /// # Errors
         /// As [`cancel_all`](Self::cancel_all).
         pub $($async)? fn cleanup(&self, criteria: Cleanup) -> Result<Cleaned, Error> {
-            $($block_on)* (self.handle.run(admin::cleanup(criteria)?)) $($await)*
+            $($block_on)* ($crate::features::retention::calls::cleanup(&self.handle, criteria)) $($await)*
         }
 
         /// As [`cleanup`](Self::cleanup), and calls `progress` after each batch with the number of jobs deleted so far.
@@ -916,7 +916,7 @@ macro_rules! queue_methods {
             criteria: Cleanup,
             progress: impl FnMut(Cleaned) -> std::ops::ControlFlow<()> + Send + 'static,
         ) -> Result<Cleaned, Error> {
-            $($block_on)* (self.handle.run(admin::cleanup_with(criteria, Box::new(progress))?)) $($await)*
+            $($block_on)* ($crate::features::retention::calls::cleanup_with(&self.handle, criteria, progress)) $($await)*
         }
 
         /// How many jobs this [`cleanup`](Self::cleanup) would delete now. Takes some 0.1 ms per 1,000 of them. With a
@@ -927,7 +927,7 @@ macro_rules! queue_methods {
         /// seconds, which can't happen with a kind. [`ErrorKind::Config`](crate::ErrorKind::Config) when the kind has a
         /// NUL character.
         pub $($async)? fn cleanup_count(&self, criteria: Cleanup) -> Result<Cleaned, Error> {
-            $($block_on)* (self.handle.run(admin::cleanup_count(criteria)?)) $($await)*
+            $($block_on)* ($crate::features::retention::calls::cleanup_count(&self.handle, criteria)) $($await)*
         }
     };
 }

@@ -30,7 +30,7 @@ pub(crate) fn execute(database: &Database, sql: &str) -> Result<(), Error> {
 pub(crate) fn fire_schedule(database: &Database, name: &str, at: std::time::SystemTime) -> Result<(), Error> {
     block_on(async {
         let queue = QueueHandle::connect(database.clone(), Default::default(), Default::default()).await?;
-        queue.run(crate::queue::schedules::run_now(name, Some(at))).await.map(drop)
+        crate::features::schedule::calls::run_now(&queue, name, Some(at)).await.map(drop)
     })
 }
 
@@ -44,7 +44,7 @@ pub(crate) async fn jobs(database: &Database, mut filter: JobFilter) -> Result<V
     let queue = QueueHandle::connect(database.clone(), Default::default(), Default::default()).await?;
     let mut found = Vec::new();
     loop {
-        let page = queue.run(crate::queue::admin::jobs(filter.clone())?).await?;
+        let page = crate::features::admin::calls::jobs(&queue, filter.clone()).await?;
         found.extend(page.jobs);
         let Some(next) = page.next else { return Ok(found) };
         filter = filter.after(next);

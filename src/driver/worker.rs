@@ -8,8 +8,8 @@ use async_channel::{Receiver, Sender};
 use log::Level;
 
 use crate::connection::database::Database;
-use crate::doctor::listening::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::error::{Error, ErrorKind};
+use crate::features::doctor::listening::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::handler::cancellation::{CancelHook, CancellationToken};
 use crate::handler::context::WorkerInfo;
 use crate::panic_boundary::{Contained, log_safely};
@@ -206,7 +206,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
         match output {
             Output::Connect(link, epoch) => self.link(link).connect(epoch),
             Output::Disconnect(link) => self.link(link).disconnect(),
-            Output::Execute(link, id, statement) => self.link(link).execute(id, *statement),
+            Output::Execute(link, id, statement) => self.link(link).execute(id, statement),
             Output::Start(start) => self.start(*start),
             Output::Cancel(id, reason) => self.runs.cancel(id, reason),
             Output::Abort(id) => self.runs.abort(id),

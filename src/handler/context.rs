@@ -8,27 +8,29 @@ use serde::Serialize;
 use serde_json::value::to_raw_value;
 
 use crate::connection::database::Database;
-#[cfg(test)]
-use crate::connection::database::SchemaName;
 use crate::connection::fault::Fault;
 use crate::error::{Error, ErrorKind};
+use crate::features::workflow::queries::{CheckClaims, ClaimState, StepAnswer, StoreSteps};
+use crate::features::workflow::steps::{Checked, Step, Steps};
 use crate::handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 use crate::handler::middleware::{Layers, RunInfo};
 use crate::handler::outcome::{Outcome, TaskError};
+use crate::handler::queries::Complete;
 use crate::handler::report::{Hold, ReportGuard};
 use crate::handler::request::{Answer, HandlerRequest, SendRequest, ask};
-use crate::handler::steps::{Checked, Step, Steps};
 use crate::job::claimed::JobFacts;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEntry;
 use crate::job::task::Priority;
 use crate::limits::{MAX_ATTACHMENT, MAX_HISTORY};
-use crate::sql::complete::Complete;
-use crate::sql::reply::{ClaimState, Reply, Settled, StepAnswer};
-use crate::sql::steps::{CheckClaims, StoreSteps};
+use crate::sql::Operation;
+use crate::sql::statement::{Reply, Statement};
 use crate::sql::text::Texts;
-use crate::sql::{Operation, Statement};
 use crate::text::{self, Json};
+use crate::worker::queries::settle::Settled;
+
+#[cfg(test)]
+use crate::connection::database::SchemaName;
 
 const COMPLETING: &str = "completing a job in its handler's transaction";
 
@@ -253,7 +255,7 @@ impl<C> Context<C> {
         self.completes_itself = true;
         let (worker, texts) = (Arc::clone(&self.worker.info.0.name), self.worker.info.0.texts.clone());
         let (note, attachment) = (note.map(|note| text::note(&note)), self.attachment.clone());
-        Ok((Statement::Complete(Complete { worker, id: self.facts.id, note, attachment }), texts))
+        Ok((Complete { worker, id: self.facts.id, note, attachment }.into(), texts))
     }
 
     /// `true` when the handler has asked to complete the job in its own transaction.
@@ -359,9 +361,9 @@ impl<C: Serialize> Context<C> {
 
 /// Turns the reply to a completion into the handler's result.
 pub(crate) fn completed(answer: Result<Reply, Fault>) -> Result<(), Error> {
-    match answer.map_err(|fault| fault.to_callers_error(COMPLETING))? {
-        Reply::Completed(Settled::Accepted) => Ok(()),
-        Reply::Completed(Settled::Completed) => Err(Error::new(
+    match answer.and_then(Reply::take::<Complete>).map_err(|fault| fault.to_callers_error(COMPLETING))? {
+        Settled::Accepted => Ok(()),
+        Settled::Completed => Err(Error::new(
             ErrorKind::AlreadyCompleted,
             format!(
                 "{COMPLETING}: this run has completed it already; roll back, or its \
@@ -378,9 +380,7 @@ pub(crate) fn completed(answer: Result<Reply, Fault>) -> Result<(), Error> {
 /// Reads the reply to a check of the claim in the handler's own transaction.
 pub(crate) fn checked_in_transaction(answer: Result<Reply, Fault>) -> Checked {
     let doing = CheckClaims::DOING;
-    let Reply::ClaimsChecked(states) = answer.map_err(|fault| fault.to_callers_error(doing))? else {
-        return Err(Error::new(ErrorKind::Internal, format!("{doing}: the answer does not fit; please report this")));
-    };
+    let states = answer.and_then(Reply::take::<CheckClaims>).map_err(|fault| fault.to_callers_error(doing))?;
     Ok(match states.first() {
         // An expired lease does no harm. If the job is recovered meanwhile, the work is rolled back.
         Some(ClaimState::Held(_)) => None,
@@ -392,9 +392,7 @@ pub(crate) fn checked_in_transaction(answer: Result<Reply, Fault>) -> Checked {
 /// Turns the reply to a step in the handler's own transaction into the handler's result.
 pub(crate) fn stored_in_transaction(name: &str, answer: Result<Reply, Fault>) -> Result<(), Error> {
     let doing = format!("storing the step {name:?} in its handler's transaction");
-    let Reply::StepsStored(answers) = answer.map_err(|fault| fault.to_callers_error(&doing))? else {
-        return Err(Error::new(ErrorKind::Internal, format!("{doing}: the answer does not fit; please report this")));
-    };
+    let answers = answer.and_then(Reply::take::<StoreSteps>).map_err(|fault| fault.to_callers_error(&doing))?;
     match answers.first() {
         Some(StepAnswer::Stored) => Ok(()),
         Some(StepAnswer::Lost) | None => {

@@ -8,10 +8,10 @@ pub(crate) mod cancellation;
 pub(crate) mod context;
 pub(crate) mod middleware;
 pub(crate) mod outcome;
+pub(crate) mod queries;
 pub(crate) mod report;
 pub(crate) mod request;
 pub(crate) mod run;
-pub(crate) mod steps;
 
 #[cfg(feature = "driver")]
 use crate::job::task::Task;

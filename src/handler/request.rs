@@ -6,14 +6,13 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context as TaskContext, Poll, Waker};
 
 use crate::error::{Error, ErrorKind};
+use crate::features::workflow::queries::{ChildrenPage, StepAnswer, StepEntry, StepResult};
 use crate::handler::cancellation::CancelReason;
 use crate::job::id::RunId;
 use crate::job::info::JobInfo;
 use crate::job::journal::JournalEntry;
 use crate::job::submit::NewJob;
 use crate::panic_boundary::guarded;
-use crate::sql::reply::{ChildrenPage, StepAnswer, StepEntry};
-use crate::sql::steps::StepResult;
 use crate::sync::{Condvar, Mutex};
 use crate::text::Json;
 

@@ -14,8 +14,6 @@ pub(crate) mod journal;
 pub(crate) mod lane;
 pub(crate) mod limits;
 pub(crate) mod lost_claim;
-pub(crate) mod schedule;
 pub(crate) mod stats;
 pub(crate) mod submit;
 pub(crate) mod task;
-pub(crate) mod timetable;

@@ -6,10 +6,7 @@ use tokio_postgres::error::SqlState;
 
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::error::{Error, ErrorKind};
-use crate::sql::Statement;
-use crate::sql::kinds::ResumeKind;
-use crate::sql::limits::ResumeLane;
-use crate::sql::reply::{CancelAnswer, DeleteAnswer, Reply, RequeueAnswer, RunNowAnswer, SignalAnswer};
+use crate::sql::statement::{Reply, Statement};
 use crate::time::later;
 
 use super::call::{Call, Request, Response};
@@ -20,70 +17,20 @@ use super::{QueueEngine, QueuePurpose};
 const BUSY_RETRY: Duration = Duration::from_millis(50);
 
 impl QueueEngine {
-    pub(super) fn inquire(call: Call<Box<Statement>>) -> (Statement, QueuePurpose) {
+    pub(super) fn inquire(call: Call<Statement>) -> (Statement, QueuePurpose) {
         (Statement::clone(&call.request), QueuePurpose::Inquire(call))
     }
 
-    pub(super) fn inquired(&mut self, now: Instant, call: Call<Box<Statement>>, found: Reply) {
-        if call.request.is_patient() && found.is_busy() {
+    pub(super) fn inquired(&mut self, now: Instant, call: Call<Statement>, found: Reply) {
+        if call.request.should_retry(&found) {
             self.busy.push((later(now, BUSY_RETRY), call.map(Request::Inquire)));
         } else {
-            self.note_news(&call.request, &found);
+            call.request.announce(&found, &mut self.news);
             self.finish(call.id, Response::Found(found));
         }
     }
 
-    fn note_news(&mut self, inquiry: &Statement, found: &Reply) {
-        match found {
-            Reply::Cancelled(answers) => {
-                for (id, answer) in answers {
-                    match answer {
-                        CancelAnswer::Requested => _ = self.news.cancelled.insert(*id),
-                        CancelAnswer::Cancelled(Some(kind)) => self.news.add_job(kind, 0.0),
-                        CancelAnswer::MayGoOn => _ = self.news.may_go_on.insert(*id),
-                        _ => {}
-                    }
-                }
-            }
-            Reply::Requeued(answers) => {
-                for (_, answer) in answers {
-                    if let RequeueAnswer::Requeued(kind) = answer {
-                        self.news.add_job(kind, 0.0);
-                    }
-                }
-            }
-            Reply::RunNow(answers) => {
-                for (_, answer) in answers {
-                    if let RunNowAnswer::Ready(kind) = answer {
-                        self.news.add_job(kind, 0.0);
-                    }
-                }
-            }
-            Reply::Signalled(SignalAnswer::Stored | SignalAnswer::NotNeeded) => {
-                if let Statement::Signal(signal) = inquiry {
-                    self.news.may_go_on.insert(signal.job);
-                }
-            }
-            Reply::DeletedJobs(answers) => {
-                for (_, answer) in answers {
-                    if let DeleteAnswer::Deleted(Some(kind)) = answer {
-                        self.news.add_job(kind, 0.0);
-                    }
-                }
-            }
-            Reply::Changed(_) => {
-                // Even if nothing has changed: an earlier call may have done it and lost its answer.
-                if let Statement::ResumeKind(ResumeKind(kind)) | Statement::ResumeLane(ResumeLane { kind, .. }) =
-                    inquiry
-                {
-                    self.news.add_job(kind, 0.0);
-                }
-            }
-            _ => {}
-        }
-    }
-
-    pub(super) fn inquiry_failed(&mut self, now: Instant, call: Call<Box<Statement>>, fault: &Fault) {
+    pub(super) fn inquiry_failed(&mut self, now: Instant, call: Call<Statement>, fault: &Fault) {
         let doing = call.request.doing();
         let unknown = fault.kind == FaultKind::Link && fault.outcome == OutcomeKnown::Unknown;
         if unknown && call.request.writes() {

@@ -6,13 +6,12 @@ use std::time::Instant;
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
+use crate::features::enqueue::queries::CopyJobs;
+use crate::features::enqueue::queries::keyed::{Candidate, KeyedJob};
 use crate::job::ended::Ended;
 use crate::job::enqueued::Enqueued;
 use crate::job::submit::NewJobs;
-use crate::sql::Statement;
-use crate::sql::enqueue::CopyJobs;
-use crate::sql::enqueue_keyed::KeyedJob;
-use crate::sql::reply::{Candidate, Reply};
+use crate::sql::statement::{Reply, Statement};
 use crate::text::Json;
 
 use super::admin_results::RecoveredStale;
@@ -40,7 +39,7 @@ pub(crate) enum Request {
     /// Put jobs back whose leases have run out.
     RecoverStale,
     /// Run one statement of an admin call.
-    Inquire(Box<Statement>),
+    Inquire(Statement),
 }
 
 impl Request {

@@ -9,21 +9,21 @@ use std::mem;
 
 use tokio_postgres::error::SqlState;
 
-use super::call::{KeyedRequest, KeyedResponse};
-use super::enqueue_tasks::EnqueueTasks;
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::error::{Error, ErrorKind};
+use crate::features::enqueue::queries::Enqueue;
+use crate::features::enqueue::queries::keyed::{EnqueueKeyed, KeyedAnswer};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::call::{Request, Response};
 use crate::queue::keyed::MAX_KEYED;
-use crate::sql::Statement;
-use crate::sql::enqueue::Enqueue;
-use crate::sql::enqueue_keyed::EnqueueKeyed;
-use crate::sql::reply::{KeyedAnswer, Reply};
+use crate::sql::statement::{Reply, Statement};
+
+use super::call::{KeyedRequest, KeyedResponse};
+use super::enqueue_tasks::EnqueueTasks;
 
 const DOING: &str = "enqueueing in the caller's transaction";
 
@@ -87,7 +87,7 @@ where
 
     fn rows(&mut self) -> Option<Statement> {
         let Some(Request::Enqueue(rows)) = self.requests.pop_front() else { return None };
-        Some(Statement::Enqueue(Enqueue { calls: vec![rows], channel: self.channel.clone() }))
+        Some(Enqueue { calls: vec![rows], channel: self.channel.clone() }.into())
     }
 
     fn keyed(&mut self) -> Statement {
@@ -102,21 +102,14 @@ where
                 None => break,
             }
         }
-        Statement::EnqueueKeyed(EnqueueKeyed { rows, wait: true, notify: self.channel.is_some() })
+        EnqueueKeyed { rows, wait: true, notify: self.channel.is_some() }.into()
     }
 
     /// Takes the reply to the last statement.
     pub(crate) fn answered(&mut self, reply: Result<Reply, Fault>) {
-        match reply {
+        match reply.and_then(responses) {
+            Ok(responses) => self.answers.extend(responses.into_iter().map(Ok)),
             Err(fault) => self.failure = Some(failed(&fault)),
-            Ok(Reply::Enqueued(ids)) => {
-                let ids = ids.into_iter().map(|new| new.id).collect();
-                self.answers.push(Ok(Response::Enqueued(ids)));
-            }
-            Ok(Reply::Keyed(answers)) => {
-                self.answers.extend(answers.into_iter().map(|answer| Ok(Response::Keyed(round(answer)))));
-            }
-            Ok(reply) => self.failure = Some(failed(&Fault::malformed(format!("{reply:?} was not asked for")))),
         }
     }
 
@@ -161,6 +154,14 @@ fn failed(fault: &Fault) -> Error {
         fault.message
     );
     Error::new(ErrorKind::Unknown, what)
+}
+
+/// An insert serves one request. A statement with keys serves one for each row.
+fn responses(reply: Reply) -> Result<Vec<Response>, Fault> {
+    Ok(match reply.get::<Enqueue>() {
+        Some(ids) => vec![Response::Enqueued(ids.iter().map(|new| new.id).collect())],
+        None => reply.take::<EnqueueKeyed>()?.into_iter().map(round).map(Response::Keyed).collect(),
+    })
 }
 
 /// The statement waits for the key's lock, so the answer is never `Busy`.

@@ -5,10 +5,9 @@ use std::time::Instant;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
+use crate::features::enqueue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
 use crate::job::submit::NewJobs;
-use crate::sql::Statement;
-use crate::sql::enqueue::{CopyJobs, ReserveIds};
-use crate::sql::reply::{NewId, ReservedIds};
+use crate::sql::statement::Statement;
 
 use super::call::{Call, Request, Response};
 use super::{QueueEngine, QueuePurpose};
@@ -54,7 +53,7 @@ impl QueueEngine {
     /// Reserves the ids of rows that are going to be copied, because a COPY returns none.
     pub(super) fn reserve(call: Call<NewJobs>) -> (Statement, QueuePurpose) {
         let count = i32::try_from(call.request.len()).unwrap_or(i32::MAX);
-        (Statement::Reserve(ReserveIds(count)), QueuePurpose::Reserve(call))
+        (ReserveIds(count).into(), QueuePurpose::Reserve(call))
     }
 
     pub(super) fn reserved(&mut self, call: Call<NewJobs>, numbers: ReservedIds) {
@@ -62,7 +61,7 @@ impl QueueEngine {
     }
 
     pub(super) fn copy(call: Call<CopyJobs>) -> (Statement, QueuePurpose) {
-        (Statement::Copy(call.request.clone()), QueuePurpose::Enqueue(vec![call.map(|copy| copy.jobs)], None))
+        (call.request.clone().into(), QueuePurpose::Enqueue(vec![call.map(|copy| copy.jobs)], None))
     }
 
     /// `told` says whether the notification was sent behind the jobs.

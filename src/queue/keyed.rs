@@ -12,13 +12,12 @@ use std::time::{Duration, Instant};
 use crate::connection::fault::Fault;
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
+use crate::features::enqueue::queries::keyed::{EnqueueKeyed, KeyedAnswer, KeyedJob};
 use crate::job::backoff::Retry;
 use crate::job::enqueued::{Effect, Enqueued};
 use crate::job::id::JobId;
 use crate::job::submit::NewJob;
-use crate::sql::Statement;
-use crate::sql::enqueue_keyed::{EnqueueKeyed, KeyedJob};
-use crate::sql::reply::KeyedAnswer;
+use crate::sql::statement::Statement;
 use crate::time::{later, sooner};
 
 use super::call::{CallId, KeyedRequest, KeyedResponse, Response, unreachable_server};
@@ -209,7 +208,7 @@ impl QueueEngine {
             return None;
         }
         let rows = calls.iter().map(|call| Arc::clone(&call.keyed)).collect();
-        Some((Statement::EnqueueKeyed(EnqueueKeyed { rows, wait: false, notify: false }), QueuePurpose::Keyed(calls)))
+        Some((EnqueueKeyed { rows, wait: false, notify: false }.into(), QueuePurpose::Keyed(calls)))
     }
 
     pub(super) fn keyed_answered(&mut self, now: Instant, calls: Vec<KeyedCall>, answers: Vec<KeyedAnswer>) {

@@ -4,7 +4,6 @@
 //! rows are committed and the server has the notification for waiting workers, so a program may exit right after.
 #![deny(clippy::disallowed_methods)]
 
-pub(crate) mod admin;
 mod admin_calls;
 pub(crate) mod admin_results;
 pub(crate) mod call;
@@ -12,13 +11,12 @@ pub(crate) mod enqueue_tasks;
 pub(crate) mod in_transaction;
 mod inserting;
 mod keyed;
-pub(crate) mod limits;
 mod merging;
 mod notifying;
 pub(crate) mod prepared;
 pub(crate) mod raw_job;
 mod recovering;
-pub(crate) mod schedules;
+pub(crate) mod runner;
 pub(crate) mod settings;
 pub(crate) mod shards;
 mod task_batch;
@@ -30,25 +28,29 @@ pub(crate) mod watching;
 use std::collections::VecDeque;
 use std::time::Instant;
 
+use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::{Fault, FaultKind};
 use crate::connection::link::{Epoch, LinkState, StatementId};
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
+use crate::features::enqueue::queries::ends::ReadEnds;
+use crate::features::enqueue::queries::keyed::EnqueueKeyed;
+use crate::features::enqueue::queries::{Enqueue, ReserveIds};
+use crate::features::recovery::queries::{Recover, Stale};
+use crate::features::workflow::queries::Wake;
 use crate::job::lost_claim::ClaimRecovery;
 use crate::job::submit::NewJobs;
-use crate::sql::Statement;
-use crate::sql::check::CheckVersion;
-use crate::sql::enqueue::Enqueue;
-use crate::sql::migration::check_version;
+use crate::schema::check::{CheckVersion, Version};
+use crate::schema::migration::check_version;
+use crate::sql::news::News;
 use crate::sql::notify::Notify;
-use crate::sql::reply::Reply;
+use crate::sql::statement::{Reply, Statement};
 use crate::time::later;
 
-use crate::connection::batch_size::BatchSize;
 use admin_results::RecoveredStale;
 use call::{Call, CallId, Request, Response, WaitingCalls, overloaded, timed_out};
 use keyed::{KeyedCall, KeyedCalls, merge_too_slow};
-use notifying::{News, SentNews};
+use notifying::SentNews;
 use recovering::next_recovery;
 use settings::QueueSettings;
 use waiting::{Look, Waiters};
@@ -93,13 +95,17 @@ enum QueuePurpose {
     /// Looks for jobs whose leases have run out.
     Stale(CallId, RecoveredStale),
     Recover(CallId, RecoveredStale),
-    Inquire(Call<Box<Statement>>),
+    Inquire(Call<Statement>),
     Look(Look),
     /// Wakes the jobs that may go on.
     Wake,
 }
 
 impl QueuePurpose {
+    fn is_copy(&self) -> bool {
+        matches!(self, Self::Enqueue(calls, _) if calls.iter().any(|call| call.request.len() >= inserting::COPY_FROM))
+    }
+
     /// Bytes of the payloads in the statement.
     fn bytes(&self) -> usize {
         match self {
@@ -257,9 +263,8 @@ impl QueueEngine {
         }
         if self.link.is_idle() {
             if let Some((statement, purpose)) = self.next(now) {
-                let is_insert = matches!(statement, Statement::Enqueue(_));
                 let id = self.execute(statement);
-                let purpose = if is_insert { self.send_news_behind(purpose) } else { purpose };
+                let purpose = self.send_news_behind(purpose);
                 self.link.sent(id, purpose, now);
             }
         }
@@ -294,13 +299,13 @@ impl QueueEngine {
     fn next(&mut self, now: Instant) -> Option<(Statement, QueuePurpose)> {
         if !self.checked {
             // Only for a waiting call. Otherwise an unusable schema would be checked forever.
-            return self.has_callers().then_some((Statement::Check(CheckVersion), QueuePurpose::Check));
+            return self.has_callers().then_some((CheckVersion.into(), QueuePurpose::Check));
         }
         if let Some(wake) = self.next_wake() {
             return Some(wake);
         }
         if let Some((answers, notify)) = self.next_notification() {
-            return Some((Statement::Notify(notify.clone()), QueuePurpose::Notify(answers, notify)));
+            return Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)));
         }
         if let Some((id, done, rows)) = self.recovery.take() {
             return Some(next_recovery(id, done, rows));
@@ -320,7 +325,7 @@ impl QueueEngine {
             return self.next_alone();
         }
         let jobs = calls.iter().map(|call| call.request.clone()).collect();
-        Some((Statement::Enqueue(Enqueue { calls: jobs, channel: None }), QueuePurpose::Enqueue(calls, None)))
+        Some((Enqueue { calls: jobs, channel: None }.into(), QueuePurpose::Enqueue(calls, None)))
     }
 
     /// A call that shares its statement with no other. `gather` stopped at it.
@@ -349,15 +354,17 @@ impl QueueEngine {
         let sent = self.link.sent_at().unwrap_or(now);
         let Some(purpose) = self.link.take(id) else { return };
         match reply {
-            // It says nothing about the jobs, which the server may have refused.
-            Ok(reply) if matches!(purpose, QueuePurpose::Notify(..)) => self.succeeded(now, purpose, reply),
             Ok(reply) => {
-                self.link.healthy(&purpose);
-                self.batch_size.answered(purpose.bytes(), now.saturating_duration_since(sent));
-                self.trouble = None;
-                // A write has succeeded, so there is a primary. From now on, calls wait for one.
-                self.settings.reading &= !matches!(purpose, QueuePurpose::Enqueue(..) | QueuePurpose::Keyed(_));
-                self.succeeded(now, purpose, reply);
+                // A notification says nothing about the jobs, which the server may have rejected.
+                if !matches!(purpose, QueuePurpose::Notify(..)) {
+                    self.link.healthy(&purpose);
+                    self.batch_size.answered(purpose.bytes(), now.saturating_duration_since(sent));
+                    self.trouble = None;
+                    // A write has succeeded, so there is a primary. From now on, calls wait for one.
+                    self.settings.reading &= !matches!(purpose, QueuePurpose::Enqueue(..) | QueuePurpose::Keyed(_));
+                }
+                let taken = self.succeeded(now, purpose, reply);
+                debug_assert!(taken.is_ok(), "{taken:?}");
             }
             Err(fault) => {
                 self.trouble = Some(fault.clone());
@@ -372,31 +379,32 @@ impl QueueEngine {
         self.lost(now, self.link.epoch, fault);
     }
 
-    fn succeeded(&mut self, now: Instant, purpose: QueuePurpose, reply: Reply) {
-        match (purpose, reply) {
-            (QueuePurpose::Check, Reply::Version { version, compatible_from, .. }) => {
+    fn succeeded(&mut self, now: Instant, purpose: QueuePurpose, reply: Reply) -> Result<(), Fault> {
+        match purpose {
+            QueuePurpose::Check => {
+                let Version { version, compatible_from, .. } = reply.take::<CheckVersion>()?;
                 match check_version(version, compatible_from) {
                     Ok(()) => self.checked = true,
                     Err(error) => self.refuse_all(&error),
                 }
             }
-            (QueuePurpose::Enqueue(calls, news), Reply::Enqueued(ids)) => {
-                self.inserted(calls, &ids, news.is_some());
+            QueuePurpose::Enqueue(calls, news) => {
+                self.inserted(calls, &reply.take::<Enqueue>()?, news.is_some());
                 self.expect_news(now, news);
             }
-            (QueuePurpose::Reserve(call), Reply::Reserved(numbers)) => self.reserved(call, numbers),
-            (QueuePurpose::Keyed(calls), Reply::Keyed(answers)) => self.keyed_answered(now, calls, answers),
-            (QueuePurpose::Notify(answers, _), _) => {
+            QueuePurpose::Reserve(call) => self.reserved(call, reply.take::<ReserveIds>()?),
+            QueuePurpose::Keyed(calls) => self.keyed_answered(now, calls, reply.take::<EnqueueKeyed>()?),
+            QueuePurpose::Notify(answers, _) => {
                 self.is_heard = true;
                 self.answer_all(answers);
             }
-            (QueuePurpose::Stale(id, done), Reply::Stale(rows)) => self.found_stale(id, done, rows),
-            (QueuePurpose::Recover(id, done), Reply::Recovered(rows)) => self.recovered(id, done, rows),
-            (QueuePurpose::Inquire(call), found) => self.inquired(now, call, found),
-            (QueuePurpose::Look(look), Reply::Ends(ends)) => self.looked(now, &look, ends),
-            (QueuePurpose::Wake, Reply::Woken(jobs)) => jobs.iter().for_each(|(_, kind)| self.news.add_job(kind, 0.0)),
-            (purpose, _) => debug_assert!(false, "the reply fits the statement: {purpose:?}"),
+            QueuePurpose::Stale(id, done) => self.found_stale(id, done, reply.take::<Stale>()?),
+            QueuePurpose::Recover(id, done) => self.recovered(id, done, reply.take::<Recover>()?),
+            QueuePurpose::Inquire(call) => self.inquired(now, call, reply),
+            QueuePurpose::Look(look) => self.looked(now, &look, reply.take::<ReadEnds>()?),
+            QueuePurpose::Wake => reply.take::<Wake>()?.iter().for_each(|(_, kind)| self.news.add_job(kind, 0.0)),
         }
+        Ok(())
     }
 
     fn answer_all(&mut self, answers: Vec<(CallId, Response)>) {

@@ -6,65 +6,22 @@
 //! The first calls wait until the server has accepted a notification. Later ones are answered when their jobs are
 //! committed. Their notification is on the server then, which executes it even if the program ends.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use crate::connection::link::StatementId;
-use crate::sql::Statement;
+use crate::features::workflow::queries::Wake;
+use crate::sql::news::News;
 use crate::sql::notify::Notify;
-use crate::sql::steps::Wake;
-use crate::time::seconds;
+use crate::sql::statement::Statement;
 
 use super::call::{CallId, Response};
 use super::{QueueEngine, QueuePurpose};
-
-/// Committed changes that workers have not been notified of.
-#[derive(Debug, Default)]
-pub(super) struct News {
-    /// Kinds with new jobs that are ready.
-    ready: BTreeSet<String>,
-    /// Kinds with new jobs that are scheduled, and the seconds until the first of them is due.
-    due: BTreeMap<String, f64>,
-    /// Running jobs that a caller has asked to end.
-    pub(super) cancelled: BTreeSet<i64>,
-    /// Jobs that have paused for something which has happened. They are woken before workers are notified.
-    pub(super) may_go_on: BTreeSet<i64>,
-}
 
 /// A notification that was sent behind new jobs.
 pub(super) type SentNews = (StatementId, Notify);
 
 /// The most bytes of payloads for which a notification certainly reaches the server together with the jobs.
 const TOGETHER: usize = 4_096;
-
-impl News {
-    fn is_empty(&self) -> bool {
-        self.ready.is_empty() && self.due.is_empty() && self.cancelled.is_empty() && self.may_go_on.is_empty()
-    }
-
-    pub(super) fn add_job(&mut self, kind: &str, due_in: f64) {
-        if due_in <= 0.0 {
-            if !self.ready.contains(kind) {
-                self.ready.insert(kind.to_owned());
-            }
-        } else if let Some(soonest) = self.due.get_mut(kind) {
-            *soonest = soonest.min(due_in);
-        } else {
-            self.due.insert(kind.to_owned(), due_in);
-        }
-    }
-
-    /// One notification for all of it. It says when the first of these jobs is due.
-    fn into_notification(self, channel: &str) -> Notify {
-        let soonest = self.due.values().copied().fold(f64::INFINITY, f64::min);
-        let due_in = if self.ready.is_empty() { seconds(soonest) } else { Duration::ZERO };
-        let mut kinds = self.ready;
-        kinds.extend(self.due.into_keys());
-        let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
-        let cancelled: Vec<i64> = self.cancelled.into_iter().collect();
-        Notify::new(channel, &kinds, due_in, &cancelled)
-    }
-}
 
 impl QueueEngine {
     /// Says whether the connection that has just come up leads to a pooler.
@@ -75,7 +32,7 @@ impl QueueEngine {
     /// Sends the notification about new jobs behind them, if it is known without the answer. A pooler could give the two
     /// transactions to two sessions.
     pub(super) fn send_news_behind(&mut self, purpose: QueuePurpose) -> QueuePurpose {
-        let small = purpose.bytes() <= TOGETHER;
+        let small = purpose.bytes() <= TOGETHER && !purpose.is_copy();
         match purpose {
             QueuePurpose::Enqueue(calls, None) if small && self.settings.notify && !self.settings.pooled => {
                 let mut news = News::default();
@@ -87,7 +44,7 @@ impl QueueEngine {
                 }
                 let names_job = calls.iter().map(|call| call.request.len()).sum::<usize>() == 1;
                 let notify = Notify { names_job, ..news.into_notification(&self.channel) };
-                let id = self.execute(Statement::Notify(notify.clone()));
+                let id = self.execute(notify.clone().into());
                 QueuePurpose::Enqueue(calls, Some((id, notify)))
             }
             other => other,

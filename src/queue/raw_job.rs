@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use serde_json::value::RawValue;
 
 use crate::error::{Error, ErrorKind};
+use crate::features::enqueue::queries::keyed::{Decision, KeyedJob, Stance};
 use crate::job::dedup_key::DedupKey;
 use crate::job::enqueued::{Effect, Enqueued};
 use crate::job::id::JobId;
@@ -13,7 +14,6 @@ use crate::job::lane::Lane;
 use crate::job::submit::{NewJob, NewJobs, Once, checked_trace, payload_too_large, stored_delay, stored_due_time};
 use crate::job::task::{Priority, check_kind};
 use crate::queue::call::{KeyedRequest, KeyedResponse, Request, Response};
-use crate::sql::enqueue_keyed::{Decision, KeyedJob, Stance};
 
 /// A job given by the name of its kind and its payload as JSON text, for tools and gateways that have no [`Task`] type
 /// for it.

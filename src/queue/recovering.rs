@@ -1,12 +1,11 @@
 //! Puts jobs back whose leases have run out, when a caller asks for it.
 
 use crate::events::observer::Event;
+use crate::features::recovery::queries::{Recover, Recovered, Stale};
 use crate::job::backoff::{Backoff, DEFAULT_JITTER};
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{self, ClaimRecovery, DEFAULT_BACKSTOP, LostClaim};
-use crate::sql::Statement;
-use crate::sql::recover::{Recover, Stale};
-use crate::sql::reply::Recovered;
+use crate::sql::statement::Statement;
 
 use super::admin_results::RecoveredStale;
 use super::call::{CallId, Response};
@@ -55,8 +54,8 @@ pub(super) fn next_recovery(id: CallId, done: RecoveredStale, rows: Vec<ClaimRec
     if rows.is_empty() {
         // No worker has an empty name, so this finds the claims of all workers.
         let stale = Stale { worker: "".into(), look_back: lost_claim::UNBOUNDED, most: lost_claim::PASS };
-        (Statement::Stale(stale), QueuePurpose::Stale(id, done))
+        (stale.into(), QueuePurpose::Stale(id, done))
     } else {
-        (Statement::Recover(Recover { rows }), QueuePurpose::Recover(id, done))
+        (Recover { rows }.into(), QueuePurpose::Recover(id, done))
     }
 }

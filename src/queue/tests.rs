@@ -3,29 +3,29 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
-mod keyed;
-mod waiting;
-
-use super::inserting::COPY_FROM;
-use super::*;
 use crate::connection::fault::OutcomeKnown;
 use crate::error::ErrorKind;
+use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
+use crate::features::admin::queries::find::ReadJob;
+use crate::features::admin::queries::kinds::ResumeKind;
+use crate::features::admin::queries::run_now::{RunNow, RunNowAnswer};
+use crate::features::admin::queries::stats::CountJobs;
+use crate::features::enqueue::queries::{NewId, ReserveIds, ReservedIds};
+use crate::features::recovery::queries::{Recover, Recovered};
+use crate::features::workflow::queries::{SendSignal, SignalAnswer};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::LostClaim;
 use crate::job::submit::{NewJob, NewJobs};
 use crate::job::task::Priority;
-use crate::sql::Statement;
-use crate::sql::cancel::{Cancel, Touch};
-use crate::sql::enqueue::ReserveIds;
-use crate::sql::find::ReadJob;
-use crate::sql::kinds::ResumeKind;
-use crate::sql::migration::latest;
-use crate::sql::recover::Recover;
-use crate::sql::reply::{CancelAnswer, NewId, Recovered, Reply, ReservedIds, RunNowAnswer, SignalAnswer};
-use crate::sql::run_now::RunNow;
-use crate::sql::stats::CountJobs;
-use crate::sql::steps::SendSignal;
+use crate::schema::migration::latest;
+use crate::sql::statement::{Reply, Statement};
+
+use super::inserting::COPY_FROM;
+use super::*;
+
+mod keyed;
+mod waiting;
 
 /// An engine with its clock, its answers and the statement in flight.
 struct TestQueue {

@@ -7,11 +7,10 @@ use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::Error;
+use crate::features::enqueue::queries::ends::{JobEnd, ReadEnds};
 use crate::job::ended::Ended;
 use crate::job::id::JobId;
-use crate::sql::Statement;
-use crate::sql::ends::ReadEnds;
-use crate::sql::reply::JobEnd;
+use crate::sql::statement::Statement;
 use crate::time::{later, sooner};
 
 use super::call::{CallId, Response};
@@ -191,7 +190,7 @@ impl QueueEngine {
         if jobs.is_empty() {
             return None;
         }
-        Some((Statement::Ends(ReadEnds(jobs.clone())), QueuePurpose::Look(Look { jobs, sent: now })))
+        Some((ReadEnds(jobs.clone()).into(), QueuePurpose::Look(Look { jobs, sent: now })))
     }
 
     pub(super) fn answer_late_waiters(&mut self, now: Instant) {

@@ -8,9 +8,8 @@ use std::time::{Duration, Instant};
 use crate::connection::fault::{Fault, FaultKind};
 use crate::connection::link::{LinkState, StatementId};
 use crate::events::observer::Event;
-use crate::sql::Statement;
-use crate::sql::reply::Reply;
-use crate::sql::stats::CountJobs;
+use crate::features::admin::queries::stats::CountJobs;
+use crate::sql::statement::Reply;
 use crate::time::later;
 
 use super::{QueueInput, QueueOutput};
@@ -73,7 +72,7 @@ impl Watcher {
             self.counts += 1;
             let id = StatementId(self.counts);
             self.link.sent(id, (), now);
-            self.outbox.push_back(QueueOutput::Execute(id, Statement::Stats(CountJobs)));
+            self.outbox.push_back(QueueOutput::Execute(id, CountJobs.into()));
         }
     }
 
@@ -83,7 +82,7 @@ impl Watcher {
             Ok(reply) => {
                 self.link.healthy(&());
                 self.next = later(now, rest_after(took).max(self.every.saturating_sub(took)));
-                if let Reply::Stats(stats) = reply {
+                if let Ok(stats) = reply.take::<CountJobs>() {
                     self.observe(Event::Counted { stats });
                 }
             }

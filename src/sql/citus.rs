@@ -3,18 +3,16 @@
 //! The planner of its coordinator refuses most of our statements. So it only gets a small one, which passes ours on to the node that
 //! has the tables. `migrations/citus.sql` says what happens there.
 
-use std::borrow::Cow;
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio_postgres::types::Type;
 use tokio_postgres::{Row, Statement as Prepared};
 
-use super::enqueue::Enqueue;
-use super::enqueue_keyed::EnqueueKeyed;
-use super::notification;
-use super::notify::Notify;
-use super::text::{Text, Texts, render};
-use super::{Operation, Statement};
+use crate::sql::notify::Notify;
+use crate::sql::statement::Statement;
+use crate::sql::text::{Text, Texts, render};
+use crate::sql::{Operation, notification};
 
 /// Workers listen on the coordinator, and hold their locks there. The others of these only need the catalogues or a sequence.
 pub(super) const FOR_COORDINATOR: [&str; 6] = ["check", "interest", "inventory", "listen", "notify", "reserve"];
@@ -51,15 +49,15 @@ impl Texts {
     }
 
     /// The text that is sent for this one, which the coordinator has prepared. That does not run its planner.
-    pub(crate) fn for_node(&self, text: Text, prepared: &Prepared) -> Cow<'_, str> {
+    pub(crate) fn for_node(&self, text: Text, prepared: &Prepared) -> Arc<str> {
         let sql = self.sql(text);
         if text == Notify::TEXT {
             // The node has numbered the job, so this session can't name it.
-            return Cow::Owned(sql.replace("WHEN $4::bool", "WHEN $4::bool AND false"));
+            return sql.replace("WHEN $4::bool", "WHEN $4::bool AND false").into();
         }
         // Citus can copy by itself.
         let is_passed_on = !FOR_COORDINATOR.contains(&text.name) && !sql.contains("\nCOPY ");
-        if is_passed_on { Cow::Owned(self.pass_on(sql, prepared)) } else { Cow::Borrowed(sql) }
+        if is_passed_on { self.pass_on(&sql, prepared).into() } else { sql }
     }
 
     /// The UPDATE changes nothing. It shows Citus that the statement may change something. Citus then commits it together with the
@@ -88,18 +86,9 @@ impl Texts {
     }
 
     /// The channel and the text with which the application's transaction has to notify workers, because the node can't.
-    pub(crate) fn news_of(&self, statement: &Statement) -> Option<(String, String)> {
-        let (channel, kinds): (&str, Vec<&str>) = match statement {
-            _ if self.is_distributed() != Some(true) => return None,
-            Statement::Enqueue(Enqueue { calls, channel: Some(channel) }) => {
-                (channel, calls.iter().flat_map(|call| call.rows()).map(|job| &*job.kind).collect())
-            }
-            Statement::EnqueueKeyed(EnqueueKeyed { rows, notify: true, .. }) => {
-                (self.schema.as_str(), rows.iter().map(|it| &*it.job.kind).collect())
-            }
-            _ => return None,
-        };
-        Some((channel.to_owned(), notification::encode(&kinds, Duration::ZERO)))
+    pub(crate) fn news_of(&self, statement: &Statement) -> Option<(&str, String)> {
+        let kinds = if self.is_distributed()? { statement.notified_kinds()? } else { return None };
+        Some((self.schema.as_str(), notification::encode(&kinds, Duration::ZERO)))
     }
 }
 

@@ -5,13 +5,10 @@ use std::time::Duration;
 use tokio_postgres::Row;
 
 use crate::connection::fault::ReadError;
-use crate::sql::{interest, notification};
-
-use super::Operation;
-use super::param::{Param, param};
-use super::reply::Reply;
-use super::rows::{each, get, only};
-use super::text::{Text, sql};
+use crate::sql::param::{Param, param};
+use crate::sql::rows::{each, get, only};
+use crate::sql::text::{Text, sql};
+use crate::sql::{Operation, interest, notification};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Notify {
@@ -34,6 +31,8 @@ impl Notify {
 }
 
 impl Operation for Notify {
+    /// `false` means that no worker listens for it.
+    type Output = bool;
     const TEXT: Text = sql!("notify");
     const DOING: &'static str = "sending a notification";
 
@@ -41,8 +40,8 @@ impl Operation for Notify {
         vec![param(&self.channel), param(&self.payload), param(&self.keys), param(self.names_job)]
     }
 
-    fn read(&self, rows: &[Row]) -> Result<Reply, ReadError> {
-        Ok(Reply::Notified(get(only(rows)?, "told")?))
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        get(only(rows)?, "told")
     }
 }
 
@@ -53,14 +52,16 @@ pub(crate) struct ShowInterest {
 }
 
 impl Operation for ShowInterest {
+    /// The keys of the interests that the server did not lock.
+    type Output = Vec<i64>;
     const TEXT: Text = sql!("interest");
 
     fn params(&self) -> Vec<Param<'_>> {
         vec![param(&self.keys)]
     }
 
-    fn read(&self, rows: &[Row]) -> Result<Reply, ReadError> {
-        Ok(Reply::Refused(each(rows, |row| get(row, "key"))?))
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "key"))
     }
 }
 
@@ -68,9 +69,10 @@ impl Operation for ShowInterest {
 pub(crate) struct Listen;
 
 impl Operation for Listen {
+    type Output = ();
     const TEXT: Text = sql!("listen");
 
-    fn read(&self, _: &[Row]) -> Result<Reply, ReadError> {
-        Ok(Reply::Done)
+    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(())
     }
 }

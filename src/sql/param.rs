@@ -19,7 +19,7 @@ pub(crate) trait Parameter: ToSql + Send + Sync {
 }
 
 /// A value, as a parameter of its own and in an array of its kind. Nothing here is sent as two different types.
-pub(super) trait Value {
+pub(crate) trait Value {
     const ONE: Type;
     const MANY: Type;
 }
@@ -122,12 +122,12 @@ impl<T: Value> Value for Option<T> {
     const MANY: Type = T::MANY;
 }
 
-pub(super) fn param<'a>(value: impl Parameter + 'a) -> Param<'a> {
+pub(crate) fn param<'a>(value: impl Parameter + 'a) -> Param<'a> {
     Box::new(value)
 }
 
 /// One value of each row, because a statement for many rows takes an array for each column.
-pub(super) fn column<'a, R, T>(rows: &[&'a R], value: impl Fn(&'a R) -> T) -> Param<'a>
+pub(crate) fn column<'a, R, T>(rows: &[&'a R], value: impl Fn(&'a R) -> T) -> Param<'a>
 where
     Vec<T>: Parameter + 'a,
 {
@@ -135,22 +135,22 @@ where
 }
 
 /// Jobs and runs, as two arrays.
-pub(super) fn runs(runs: &[RunId]) -> [Param<'static>; 2] {
+pub(crate) fn runs(runs: &[RunId]) -> [Param<'static>; 2] {
     let (jobs, runs): (Vec<i64>, Vec<i32>) = runs.iter().map(|id| (id.job, id.run)).unzip();
     [param(jobs), param(runs)]
 }
 
-pub(super) fn codes(statuses: &[JobStatus]) -> Param<'static> {
+pub(crate) fn codes(statuses: &[JobStatus]) -> Param<'static> {
     param(statuses.iter().map(|status| status.code()).collect::<Vec<_>>())
 }
 
 /// Within what an interval takes and a sum with `now()` can bear, because a statement must not fail for an absurd number.
-pub(super) fn seconds(value: f64) -> f64 {
+pub(crate) fn seconds(value: f64) -> f64 {
     if value.is_nan() { 0.0 } else { value.clamp(0.0, MAX_DELAY.as_secs_f64()) }
 }
 
 /// How far a statement looks back. `None` means without bound.
-pub(super) fn look_back(value: f64) -> Option<f64> {
+pub(crate) fn look_back(value: f64) -> Option<f64> {
     Some(seconds(value)).filter(|seconds| *seconds < MAX_DELAY.as_secs_f64())
 }
 

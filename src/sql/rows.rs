@@ -9,54 +9,54 @@ use crate::job::info::JobStatus;
 use crate::job::task::Priority;
 use crate::text::{Json, chain};
 
-pub(super) fn each<T>(rows: &[Row], read: impl Fn(&Row) -> Result<T, ReadError>) -> Result<Vec<T>, ReadError> {
+pub(crate) fn each<T>(rows: &[Row], read: impl Fn(&Row) -> Result<T, ReadError>) -> Result<Vec<T>, ReadError> {
     rows.iter().map(read).collect()
 }
 
-pub(super) fn only(rows: &[Row]) -> Result<&Row, ReadError> {
+pub(crate) fn only(rows: &[Row]) -> Result<&Row, ReadError> {
     match rows {
         [row] => Ok(row),
         _ => Err(ReadError::new(format!("{} rows instead of one", rows.len()))),
     }
 }
 
-pub(super) fn get<'a, T: FromSql<'a>>(row: &'a Row, name: &str) -> Result<T, ReadError> {
+pub(crate) fn get<'a, T: FromSql<'a>>(row: &'a Row, name: &str) -> Result<T, ReadError> {
     row.try_get(name).map_err(|error| ReadError::new(format!("{name}: {}", chain(&error))))
 }
 
-pub(super) fn run_id(row: &Row) -> Result<RunId, ReadError> {
+pub(crate) fn run_id(row: &Row) -> Result<RunId, ReadError> {
     Ok(RunId { job: get(row, "id")?, run: get(row, "run_count")? })
 }
 
-pub(super) fn count(row: &Row, name: &str) -> Result<u64, ReadError> {
+pub(crate) fn count(row: &Row, name: &str) -> Result<u64, ReadError> {
     let count: i64 = get(row, name)?;
     u64::try_from(count).map_err(|_| ReadError::new(format!("{name} is {count}")))
 }
 
-pub(super) fn unsigned(row: &Row, name: &str) -> Result<u32, ReadError> {
+pub(crate) fn unsigned(row: &Row, name: &str) -> Result<u32, ReadError> {
     let value: i32 = get(row, name)?;
     u32::try_from(value).map_err(|_| ReadError::new(format!("{name} is {value}")))
 }
 
-pub(super) fn status(code: i16) -> Result<JobStatus, ReadError> {
+pub(crate) fn status(code: i16) -> Result<JobStatus, ReadError> {
     JobStatus::from_code(code).ok_or_else(|| ReadError::new(format!("status is {code}")))
 }
 
-pub(super) fn priority(code: i32) -> Result<Priority, ReadError> {
+pub(crate) fn priority(code: i32) -> Result<Priority, ReadError> {
     let priority = i16::try_from(code).ok().and_then(Priority::from_code);
     priority.ok_or_else(|| ReadError::new(format!("the priority {code}")))
 }
 
 /// Only a row that a bug or a person has spoilt has none.
-pub(super) fn payload(row: &Row, name: &str) -> Result<Json, ReadError> {
+pub(crate) fn payload(row: &Row, name: &str) -> Result<Json, ReadError> {
     json(row, name)?.ok_or_else(|| ReadError::new("there is no payload"))
 }
 
-pub(super) fn json(row: &Row, name: &str) -> Result<Option<Json>, ReadError> {
+pub(crate) fn json(row: &Row, name: &str) -> Result<Option<Json>, ReadError> {
     Ok(get::<Option<AsJson<Json>>>(row, name)?.map(|json| json.0))
 }
 
 /// `infinity` is an instant that never comes, so there is nothing to wait for.
-pub(super) fn wait(row: &Row, name: &str) -> Result<Option<f64>, ReadError> {
+pub(crate) fn wait(row: &Row, name: &str) -> Result<Option<f64>, ReadError> {
     Ok(get::<Option<f64>>(row, name)?.filter(|seconds| seconds.is_finite()))
 }

@@ -50,6 +50,19 @@ use postgres::types::FromSql;
 use postgres::{Client, GenericClient, NoTls, Row};
 use serde_json::value::RawValue;
 
+use crate::connection::database::SchemaName;
+use crate::job::claimed::ClaimedJob;
+use crate::job::filter::JobFilter;
+use crate::job::id::RunId;
+use crate::job::info::JobStatus;
+use crate::job::journal::JournalEvent;
+use crate::job::limits::{Limits, OnDead};
+use crate::job::submit::{NewJob, NewJobs};
+use crate::job::task::Priority;
+use crate::schema::migration;
+use crate::schema::migration::commands::commands;
+use crate::text::Json;
+
 use super::cancel::*;
 use super::check::*;
 use super::checkpoint::*;
@@ -85,18 +98,6 @@ use super::steps::*;
 use super::text::*;
 use super::throughput::*;
 use super::*;
-use crate::connection::database::SchemaName;
-use crate::job::claimed::ClaimedJob;
-use crate::job::filter::JobFilter;
-use crate::job::id::RunId;
-use crate::job::info::JobStatus;
-use crate::job::journal::JournalEvent;
-use crate::job::limits::{Limits, OnDead};
-use crate::job::submit::{NewJob, NewJobs};
-use crate::job::task::Priority;
-use crate::sql::migration;
-use crate::sql::migration::commands::commands;
-use crate::text::Json;
 
 const ME: &str = "here:1:me";
 const OTHER: &str = "there:2:other";

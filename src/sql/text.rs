@@ -5,6 +5,8 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
+use parking_lot::Mutex;
+
 use crate::connection::database::SchemaName;
 
 /// Says how much this code knows about kinds. It leaves the jobs of a kind alone whose `kind_state.needs` is greater.
@@ -14,13 +16,10 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 10] = [
-    ("{candidates}", include_str!("parts/candidates.sql")),
-    ("{take}", include_str!("parts/take.sql")),
+const PARTS: [(&str, &str); 7] = [
     ("{finish}", include_str!("parts/finish.sql")),
     ("{deleted}", include_str!("parts/deleted.sql")),
     ("{sized}", include_str!("parts/sized.sql")),
-    ("{claimed_rows}", include_str!("parts/claimed_rows.sql")),
     ("{kept_columns}", include_str!("parts/kept_columns.sql")),
     ("{closed_kinds}", include_str!("parts/closed_kinds.sql")),
     ("{pending_kinds}", include_str!("parts/pending_kinds.sql")),
@@ -40,10 +39,10 @@ macro_rules! sql {
         $crate::sql::text::Text::new($name, || include_str!(concat!($name, ".sql")).to_owned())
     };
 }
-pub(super) use sql;
+pub(crate) use sql;
 
 impl Text {
-    pub(super) const fn new(name: &'static str, template: fn() -> String) -> Self {
+    pub(crate) const fn new(name: &'static str, template: fn() -> String) -> Self {
         Self { name, template }
     }
 
@@ -76,32 +75,29 @@ impl fmt::Debug for Text {
     }
 }
 
-/// All texts, for one schema. A clone shares them.
+/// The texts for one schema, each rendered when it is first needed. A clone shares them.
 #[derive(Clone, Debug)]
 pub(crate) struct Texts {
-    texts: Arc<HashMap<Text, String>>,
+    rendered: Arc<Mutex<HashMap<Text, Arc<str>>>>,
     pub(super) schema: SchemaName,
 }
 
 impl Texts {
     pub(crate) fn new(schema: &SchemaName) -> Self {
-        let texts = super::texts().map(|text| (text, text.render(schema))).collect();
-        Self { texts: Arc::new(texts), schema: schema.clone() }
+        Self { rendered: Arc::default(), schema: schema.clone() }
     }
 
-    pub(crate) fn sql(&self, text: Text) -> &str {
-        let sql = self.texts.get(&text).map_or("", String::as_str);
-        debug_assert!(!sql.is_empty(), "the operation that sends {text:?} names it");
-        sql
+    pub(crate) fn sql(&self, text: Text) -> Arc<str> {
+        Arc::clone(self.rendered.lock().entry(text).or_insert_with(|| text.render(&self.schema).into()))
     }
 }
 
-pub(super) fn with_parts(template: String) -> String {
+pub(crate) fn with_parts(template: String) -> String {
     PARTS.iter().fold(template, |sql, (place, part)| with_part(&sql, place, part))
 }
 
 /// Puts a part where its place is. Where the place begins a line, all lines of the part are indented like it.
-pub(super) fn with_part(sql: &str, place: &str, part: &str) -> String {
+pub(crate) fn with_part(sql: &str, place: &str, part: &str) -> String {
     let mut whole = String::with_capacity(sql.len() + part.len());
     let mut rest = sql;
     while let Some((before, after)) = rest.split_once(place) {

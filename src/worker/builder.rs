@@ -224,7 +224,7 @@ macro_rules! knobs {
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         #[must_use]
-        pub fn schedule(mut self, schedule: $crate::job::schedule::Schedule) -> Self {
+        pub fn schedule(mut self, schedule: $crate::features::schedule::Schedule) -> Self {
             self.config.new_schedules.push(schedule);
             self
         }

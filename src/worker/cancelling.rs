@@ -6,16 +6,17 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use crate::handler::cancellation::CancelReason;
+use crate::job::id::RunId;
+use crate::sql::notification::CancelledJobs;
+use crate::sql::statement::Statement;
+use crate::time::later;
+use crate::worker::queries::cancellations::Cancellations;
+
 use super::in_flight::Sent;
 use super::runs::{ActiveRun, ActiveRuns, RowState};
 use super::timers::Timer;
 use super::{Engine, Output};
-use crate::handler::cancellation::CancelReason;
-use crate::job::id::RunId;
-use crate::sql::Statement;
-use crate::sql::cancel::Cancellations;
-use crate::sql::notification::CancelledJobs;
-use crate::time::later;
 
 /// The most jobs that are remembered in case the current claim brings them. The next renewal finds the others.
 const MAX_EARLY: usize = 1_000;
@@ -98,7 +99,7 @@ impl Engine {
             return None;
         }
         let worker = self.rules.worker.clone();
-        let statement = Statement::Cancellations(Cancellations { worker, runs: runs.clone() });
+        let statement = Cancellations { worker, runs: runs.clone() }.into();
         Some((statement, Sent::Cancellations(runs)))
     }
 

@@ -5,14 +5,15 @@
 
 use std::time::{Duration, Instant};
 
-use super::Engine;
-use super::runs::RowState;
-use super::timers::Timer;
+use crate::features::workflow::queries::ClaimState;
 use crate::handler::cancellation::CancelReason;
 use crate::handler::request::AnswerSender;
 use crate::job::id::RunId;
-use crate::sql::reply::ClaimState;
 use crate::time::{later, seconds};
+
+use super::Engine;
+use super::runs::RowState;
+use super::timers::Timer;
 
 /// The time until a claim with an expired lease is checked again. It is renewed meanwhile.
 const CHECK_AGAIN: Duration = Duration::from_millis(300);

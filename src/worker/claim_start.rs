@@ -11,8 +11,8 @@
 use std::time::{Duration, Instant, SystemTime};
 
 use crate::job::claimed::ClaimedJob;
-use crate::sql::claim::Bounds;
 use crate::time::later;
+use crate::worker::queries::claim::Bounds;
 
 /// A full search that takes longer is slow. Without deleted rows it takes half of this.
 const SLOW: Duration = Duration::from_micros(200);

@@ -20,6 +20,16 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use crate::connection::batch_size::BatchSize;
+use crate::events::observer::Event;
+use crate::job::backoff::mix;
+use crate::time::{later, seconds};
+use crate::worker::kinds::KindRule;
+use crate::worker::priority_turns::{Floor, PriorityTurns, Turn};
+use crate::worker::queries::claim::{Claim, ClaimReply};
+use crate::worker::queries::next_work::WorkAhead;
+use crate::worker::queries::settle::Settlement;
+
 use super::claim_start::ClaimStart;
 use super::drain::DrainProgress;
 use super::in_flight::SentClaim;
@@ -27,15 +37,6 @@ use super::lanes::Lanes;
 use super::slots::OpenKinds;
 use super::timers::{Timer, Timers};
 use super::{Engine, Link, Rules};
-use crate::connection::batch_size::BatchSize;
-use crate::events::observer::Event;
-use crate::job::backoff::mix;
-use crate::sql::claim::Claim;
-use crate::sql::reply::{ClaimReply, WorkAhead};
-use crate::sql::settle::Settlement;
-use crate::time::{later, seconds};
-use crate::worker::kinds::KindRule;
-use crate::worker::priority_turns::{Floor, PriorityTurns, Turn};
 
 /// The extra rows of a claim, as long as no claim comes back short.
 const EXTRA_ROWS: i32 = 4;

@@ -6,12 +6,12 @@
 
 use std::time::Duration;
 
-use super::Rules;
+use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::job::backoff::mix;
 use crate::job::info::JobStatus;
-use crate::sql::Statement;
-use crate::sql::cleanup::{CleanupBatch, CleanupOnce};
-use crate::sql::reply::Deleted;
+use crate::sql::statement::Statement;
+
+use super::Rules;
 
 /// The average time between two rounds. The more workers there are, the sooner one of them starts the next round.
 const REST: Duration = Duration::from_secs(60);

@@ -6,13 +6,14 @@
 
 use std::time::{Duration, Instant};
 
+use crate::features::lanes::queries::DeclareLimits;
+use crate::sql::statement::Statement;
+use crate::time::later;
+use crate::worker::kinds::KindRule;
+
 use super::in_flight::Sent;
 use super::timers::Timer;
 use super::{Engine, Rules};
-use crate::sql::Statement;
-use crate::sql::limits::DeclareLimits;
-use crate::time::later;
-use crate::worker::kinds::KindRule;
 
 const RENEW_EVERY: Duration = Duration::from_secs(30);
 

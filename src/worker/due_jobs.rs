@@ -7,12 +7,13 @@
 
 use std::time::{Duration, Instant};
 
+use crate::time::{later, seconds, sooner};
+use crate::worker::queries::next_work::WorkAhead;
+
 use super::Engine;
 use super::claiming::TRY_LOCKED_AGAIN;
 use super::look_back::LookBack;
 use super::timers::{Timer, Timers};
-use crate::sql::reply::WorkAhead;
-use crate::time::{later, seconds, sooner};
 
 /// The shortest time between two looks of a busy worker.
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);

@@ -7,21 +7,23 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::Engine;
-use super::claim_checks::ClaimCheck;
-use super::in_flight::Sent;
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
+use crate::features::admin::queries::cancel::{Cancel, Touch};
+use crate::features::workflow::queries::{
+    CheckClaims, ChildrenPage, ReadChildren, ReadSteps, RefuseSignal, StepAnswer, StoreChildren, StoreSteps,
+};
+use crate::handler::queries::{Checkpoint, History};
 use crate::handler::request::{HandlerRequest, StoreStep};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
-use crate::sql::cancel::{Cancel, Touch};
-use crate::sql::checkpoint::Checkpoint;
-use crate::sql::journal::History;
-use crate::sql::reply::{ChildrenPage, Reply, StepAnswer};
-use crate::sql::steps::{CheckClaims, ReadChildren, ReadSteps, RefuseSignal, StoreChildren, StoreSteps};
-use crate::sql::{Operation, Statement};
+use crate::sql::Operation;
+use crate::sql::statement::{Reply, Statement};
+
+use super::Engine;
+use super::claim_checks::ClaimCheck;
+use super::in_flight::Sent;
 
 /// The most steps that one statement checks or stores, and the bytes after which it takes no more.
 const MAX_STEPS: usize = 500;
@@ -124,36 +126,49 @@ impl HandlerRequests {
     }
 
     fn succeeded(&mut self, id: RunId, ask: HandlerRequest, reply: Reply) {
-        match (ask, reply) {
-            (HandlerRequest::Checkpoint { sender, .. }, Reply::Checkpointed(true)) => sender.send(Ok(())),
-            (HandlerRequest::Checkpoint { sender, .. }, Reply::Checkpointed(false)) => sender.send(Err(Error::new(
+        match ask {
+            HandlerRequest::Checkpoint { sender, .. } if reply.get::<Checkpoint>() == Some(&true) => {
+                sender.send(Ok(()))
+            }
+            HandlerRequest::Checkpoint { sender, .. } => sender.send(Err(Error::new(
                 ErrorKind::ClaimLost,
                 "storing a checkpoint: the job is not this run's any more; stop working on it",
             ))),
-            (HandlerRequest::History { sender, .. }, Reply::History(entries)) => sender.send(Ok(entries)),
-            (HandlerRequest::Steps { mut found, sender, .. }, Reply::Steps(page)) => {
-                found.extend(page.entries);
-                match page.next {
-                    Some(after) => self.waiting.push_front((id, HandlerRequest::Steps { found, after, sender })),
-                    None => sender.send(Ok(found)),
+            HandlerRequest::History { sender, .. } => {
+                if let Ok(entries) = reply.take::<History>() {
+                    sender.send(Ok(entries))
                 }
             }
-            (HandlerRequest::StoreChildren { name, jobs, sender }, Reply::ChildrenStored(answer, _)) => match answer {
-                StepAnswer::Again => self.add(id, HandlerRequest::StoreChildren { name, jobs, sender }),
-                answer => sender.send(Ok(answer)),
-            },
-            (HandlerRequest::Children { first, last, or_cancel, mut found, sender }, Reply::Children(mut page)) => {
-                found.append(&mut page.jobs);
-                if page.next.is_some() {
-                    let ask = HandlerRequest::Children { first, last, or_cancel, found, sender };
-                    self.waiting.push_front((id, ask));
-                } else {
-                    sender.send(Ok(ChildrenPage { jobs: found, ..page }));
+            HandlerRequest::Steps { mut found, sender, .. } => {
+                if let Ok(page) = reply.take::<ReadSteps>() {
+                    found.extend(page.entries);
+                    match page.next {
+                        Some(after) => self.waiting.push_front((id, HandlerRequest::Steps { found, after, sender })),
+                        None => sender.send(Ok(found)),
+                    }
                 }
             }
-            (HandlerRequest::Cancel { sender, .. }, Reply::Cancelled(_))
-            | (HandlerRequest::RefuseSignal { sender, .. }, Reply::Done) => sender.send(Ok(())),
-            (ask, _) => debug_assert!(false, "the reply fits the request: {ask:?}"),
+            HandlerRequest::StoreChildren { name, jobs, sender } => {
+                if let Ok((answer, _)) = reply.take::<StoreChildren>() {
+                    match answer {
+                        StepAnswer::Again => self.add(id, HandlerRequest::StoreChildren { name, jobs, sender }),
+                        answer => sender.send(Ok(answer)),
+                    }
+                }
+            }
+            HandlerRequest::Children { first, last, or_cancel, mut found, sender } => {
+                if let Ok(mut page) = reply.take::<ReadChildren>() {
+                    found.append(&mut page.jobs);
+                    if page.next.is_some() {
+                        let ask = HandlerRequest::Children { first, last, or_cancel, found, sender };
+                        self.waiting.push_front((id, ask));
+                    } else {
+                        sender.send(Ok(ChildrenPage { jobs: found, ..page }));
+                    }
+                }
+            }
+            HandlerRequest::Cancel { sender, .. } | HandlerRequest::RefuseSignal { sender, .. } => sender.send(Ok(())),
+            ask => debug_assert!(false, "the reply fits the request: {ask:?}"),
         }
     }
 
@@ -205,10 +220,10 @@ impl HandlerRequests {
 
 impl Engine {
     pub(super) fn answer_handler(&mut self, now: Instant, id: RunId, ask: HandlerRequest, reply: Reply) {
-        match &reply {
-            Reply::ChildrenStored(_, kinds) => self.announce_children(now, &ask, kinds),
-            Reply::Cancelled(answers) => self.announcements.cancelled(answers),
-            _ => {}
+        if let Some((_, kinds)) = reply.get::<StoreChildren>() {
+            self.announce_children(now, &ask, kinds);
+        } else if let Some(answers) = reply.get::<Cancel>() {
+            self.announcements.cancelled(answers);
         }
         self.handler_requests.succeeded(id, ask, reply);
     }

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use super::Link;
-use super::claim_checks::ClaimCheck;
+use crate::features::schedule::queries::Firing;
 use crate::handler::request::{HandlerRequest, StoreStep};
 use crate::job::id::RunId;
-use crate::sql::schedules::Firing;
 use crate::worker::priority_turns::Floor;
+
+use super::Link;
+use super::claim_checks::ClaimCheck;
 
 /// A statement that was sent, with the facts that are needed when its reply comes or gets lost.
 #[derive(Debug)]

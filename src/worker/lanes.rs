@@ -12,15 +12,15 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, Value};
 
+use crate::job::id::RunId;
+use crate::time::{later, seconds};
+use crate::worker::kinds::KindRule;
+use crate::worker::queries::claim::{LanesReply, Round};
+
 use super::in_flight::SentExchange;
 use super::lane_cursor::LaneCursor;
 use super::timers::{Timer, Timers};
 use super::{Engine, Rules};
-use crate::job::id::RunId;
-use crate::sql::claim::Round;
-use crate::sql::reply::LanesReply;
-use crate::time::{later, seconds};
-use crate::worker::kinds::KindRule;
 
 /// The time until lanes are tried again that other transactions had locked. It doubles each time.
 const TRY_AGAIN: Duration = Duration::from_millis(2);

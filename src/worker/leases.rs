@@ -7,16 +7,17 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use crate::connection::link::LinkState;
+use crate::handler::cancellation::CancelReason;
+use crate::job::id::RunId;
+use crate::sql::statement::Statement;
+use crate::time::later;
+use crate::worker::queries::renew::Renew;
+
 use super::in_flight::Sent;
 use super::runs::RowState;
 use super::timers::Timer;
 use super::{Engine, Link, Output};
-use crate::connection::link::LinkState;
-use crate::handler::cancellation::CancelReason;
-use crate::job::id::RunId;
-use crate::sql::Statement;
-use crate::sql::renew::Renew;
-use crate::time::later;
 
 /// A lease is renewed when a third of it has passed. So two renewals may fail before it runs out.
 const RENEWALS_PER_LEASE: u32 = 3;
@@ -80,7 +81,7 @@ impl Engine {
         self.timers.set(Timer::Renew, later(now, (shortest / RENEWALS_PER_LEASE).max(MIN_INTERVAL)));
         let ids = leases.iter().map(|(id, _)| *id).collect();
         let rows = leases.into_iter().map(|(id, lease)| (id, lease.as_secs_f64())).collect();
-        Some((Statement::Renew(Renew { worker: self.rules.worker.clone(), rows }), Sent::Renew(ids)))
+        Some((Renew { worker: self.rules.worker.clone(), rows }.into(), Sent::Renew(ids)))
     }
 
     /// `renewed` has the claims that were renewed, and whether their jobs were cancelled.

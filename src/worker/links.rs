@@ -2,17 +2,30 @@
 
 use std::time::{Duration, Instant};
 
+use crate::connection::fault::{Fault, FaultKind};
+use crate::connection::link::{Epoch, StatementId};
+use crate::events::observer::Event;
+use crate::features::promotion::queries::{Promote, Promoted};
+use crate::features::recovery::queries::{Recover, Stale};
+use crate::features::retention::queries::CleanupBatch;
+use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
+use crate::features::workflow::queries::{CheckClaims, StoreSteps, Wake};
+use crate::schema::check::{CheckVersion, Version};
+use crate::sql::notify::{Notify, ShowInterest};
+use crate::sql::statement::{Reply, Statement};
+use crate::time::later;
+use crate::worker::queries::cancellations::Cancellations;
+use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
+use crate::worker::queries::next_ready::NextReady;
+use crate::worker::queries::next_work::NextWork;
+use crate::worker::queries::own_claims::OwnClaims;
+use crate::worker::queries::renew::Renew;
+
 use super::in_flight::Sent;
 use super::timers::Timer;
 use super::watch_link::MAX_INTEREST_RETRY;
 use super::work_link::SchemaCheck;
 use super::{Engine, Link, Output, schedules};
-use crate::connection::fault::{Fault, FaultKind};
-use crate::connection::link::{Epoch, StatementId};
-use crate::events::observer::Event;
-use crate::sql::Statement;
-use crate::sql::reply::Reply;
-use crate::time::later;
 
 impl Engine {
     pub(super) fn connected(&mut self, now: Instant, link: Link, epoch: Epoch) {
@@ -68,7 +81,7 @@ impl Engine {
         self.statements += 1;
         let id = StatementId(self.statements);
         self.link(link).sent(id, sent, now);
-        self.outbox.push_back(Output::Execute(link, id, Box::new(statement)));
+        self.outbox.push_back(Output::Execute(link, id, statement));
     }
 
     pub(super) fn replied(&mut self, now: Instant, id: StatementId, reply: Result<Reply, Fault>) {
@@ -159,50 +172,115 @@ impl Engine {
     }
 
     fn succeeded(&mut self, now: Instant, sent_at: Instant, sent: Sent, reply: Reply) {
-        match (sent, reply) {
-            (Sent::Check, Reply::Version { version, compatible_from, .. }) => {
-                self.checked_schema(now, version, compatible_from);
-            }
-            (Sent::Exchange(exchange), Reply::Exchange { settled, claim }) => {
-                self.settled(now, sent_at, &exchange.settled, settled);
-                if let (Some(sent), Some(claim)) = (&exchange.claim, claim) {
-                    self.first_look.took(claim.jobs.iter().map(|job| job.id.job));
-                    self.claimed(now, sent_at, exchange.link, sent, claim);
+        match sent {
+            Sent::Check => {
+                if let Ok(Version { version, compatible_from, .. }) = reply.take::<CheckVersion>() {
+                    self.checked_schema(now, version, compatible_from);
                 }
-                self.tell_about_room(now, &exchange);
             }
-            (Sent::Stale, Reply::Stale(rows)) => self.found_lost_claims(now, rows),
-            (Sent::Recover(jobs), Reply::Recovered(rows)) => self.recovered(now, sent_at, jobs.len(), rows),
-            (Sent::Promote, Reply::Promoted { promoted, more_due, next_due }) => {
-                self.promoted(now, promoted, more_due, next_due);
+            Sent::Exchange(exchange) => {
+                if let Ok(Exchanged { settled, claim }) = reply.take::<SettleAndClaim>() {
+                    self.settled(now, sent_at, &exchange.settled, settled);
+                    if let (Some(sent), Some(claim)) = (&exchange.claim, claim) {
+                        self.first_look.took(claim.jobs.iter().map(|job| job.id.job));
+                        self.claimed(now, sent_at, exchange.link, sent, claim);
+                    }
+                    self.tell_about_room(now, &exchange);
+                }
             }
-            (Sent::NextWork, Reply::NextWork(reply)) => self.learn_next_work(now, &reply),
-            (Sent::OwnClaims, Reply::OwnClaims(rows)) => self.compare(now, &rows),
-            (Sent::Renew(asked), Reply::Renewed(renewed, _)) => self.renewed(now, &asked, &renewed),
-            (Sent::Interest, Reply::Refused(keys)) => self.interested(now, keys),
-            (Sent::Listen, Reply::Done) => self.listens(),
-            (Sent::Notify(_), Reply::Notified(true)) | (Sent::Pulse, Reply::Version { .. }) => {}
-            (Sent::Notify(payload), Reply::Notified(false)) => self.notified_nobody(now, &payload),
-            (Sent::HandlerRequest(id, ask), reply) => self.answer_handler(now, id, ask, reply),
-            (Sent::CheckClaims(asked), Reply::ClaimsChecked(states)) => {
-                self.claims_checked(now, sent_at, asked, states)
+            Sent::Stale => {
+                if let Ok(rows) = reply.take::<Stale>() {
+                    self.found_lost_claims(now, rows)
+                }
             }
-            (Sent::StoreSteps(asked), Reply::StepsStored(answers)) => self.answer_steps(asked, answers),
-            (Sent::Wake(_), Reply::Woken(jobs)) => self.woken(now, &jobs),
-            (Sent::Cancellations(_), Reply::Cancellations(runs)) => self.cancel_runs(&runs),
-            (Sent::Cleanup, Reply::Deleted(deleted)) => {
-                let rest = self.cleanup.deleted(deleted);
-                self.timers.set(Timer::Cleanup, later(now, rest));
+            Sent::Recover(jobs) => {
+                if let Ok(rows) = reply.take::<Recover>() {
+                    self.recovered(now, sent_at, jobs.len(), rows)
+                }
             }
-            (Sent::DeclareLimits, Reply::Done) => self.declaration.stored(),
-            (Sent::Throughput | Sent::ForgetChildren, Reply::Done) => {}
-            (Sent::DeclareSchedules, Reply::Declared(answers)) => self.declared_schedules(now, answers),
-            (Sent::FindDueSchedules, Reply::DueSchedules(found)) => self.found_due_schedules(now, found),
-            (Sent::FireSchedules(due), Reply::Fired(jobs)) => self.fired_schedules(now, &due, jobs),
-            (Sent::FindRefused(claim), Reply::Ready(jobs)) => {
-                self.found_refused_job(now, jobs.first().copied(), claim);
+            Sent::Promote => {
+                if let Ok(Promoted { promoted, more_due, next_due }) = reply.take::<Promote>() {
+                    self.promoted(now, promoted, more_due, next_due);
+                }
             }
-            (sent, _) => debug_assert!(false, "the reply fits the statement: {sent:?}"),
+            Sent::NextWork => {
+                if let Ok(reply) = reply.take::<NextWork>() {
+                    self.learn_next_work(now, &reply)
+                }
+            }
+            Sent::OwnClaims => {
+                if let Ok(rows) = reply.take::<OwnClaims>() {
+                    self.compare(now, &rows)
+                }
+            }
+            Sent::Renew(asked) => {
+                if let Ok((renewed, _)) = reply.take::<Renew>() {
+                    self.renewed(now, &asked, &renewed)
+                }
+            }
+            Sent::Interest => {
+                if let Ok(keys) = reply.take::<ShowInterest>() {
+                    self.interested(now, keys)
+                }
+            }
+            Sent::Listen => self.listens(),
+            Sent::Pulse => {}
+            Sent::Notify(payload) => {
+                if let Ok(told) = reply.take::<Notify>() {
+                    if !told {
+                        self.notified_nobody(now, &payload)
+                    }
+                }
+            }
+            Sent::HandlerRequest(id, ask) => self.answer_handler(now, id, ask, reply),
+            Sent::CheckClaims(asked) => {
+                if let Ok(states) = reply.take::<CheckClaims>() {
+                    self.claims_checked(now, sent_at, asked, states)
+                }
+            }
+            Sent::StoreSteps(asked) => {
+                if let Ok(answers) = reply.take::<StoreSteps>() {
+                    self.answer_steps(asked, answers)
+                }
+            }
+            Sent::Wake(_) => {
+                if let Ok(jobs) = reply.take::<Wake>() {
+                    self.woken(now, &jobs)
+                }
+            }
+            Sent::Cancellations(_) => {
+                if let Ok(runs) = reply.take::<Cancellations>() {
+                    self.cancel_runs(&runs)
+                }
+            }
+            Sent::Cleanup => {
+                if let Ok(deleted) = reply.take::<CleanupBatch>() {
+                    let rest = self.cleanup.deleted(deleted);
+                    self.timers.set(Timer::Cleanup, later(now, rest));
+                }
+            }
+            Sent::DeclareLimits => self.declaration.stored(),
+            Sent::Throughput | Sent::ForgetChildren => {}
+            Sent::DeclareSchedules => {
+                if let Ok(answers) = reply.take::<DeclareSchedules>() {
+                    self.declared_schedules(now, answers)
+                }
+            }
+            Sent::FindDueSchedules => {
+                if let Ok(found) = reply.take::<FindDueSchedules>() {
+                    self.found_due_schedules(now, found)
+                }
+            }
+            Sent::FireSchedules(due) => {
+                if let Ok(jobs) = reply.take::<FireSchedules>() {
+                    self.fired_schedules(now, &due, jobs)
+                }
+            }
+            Sent::FindRefused(claim) => {
+                if let Ok(jobs) = reply.take::<NextReady>() {
+                    self.found_refused_job(now, jobs.first().copied(), claim);
+                }
+            }
         }
     }
 }

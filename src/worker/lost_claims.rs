@@ -11,15 +11,15 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use crate::connection::batch_size::BatchSize;
+use crate::connection::fault::{Fault, FaultKind};
+use crate::job::lost_claim::{self, ClaimRecovery, LostClaim, PASS};
+use crate::time::{later, seconds};
+use crate::worker::queries::next_work::WorkAhead;
+
 use super::Engine;
 use super::look_back::LookBack;
 use super::timers::{Timer, Timers};
-use crate::connection::batch_size::BatchSize;
-use crate::connection::fault::{Fault, FaultKind};
-use crate::job::lost_claim;
-use crate::job::lost_claim::{ClaimRecovery, LostClaim, PASS};
-use crate::sql::reply::WorkAhead;
-use crate::time::{later, seconds};
 
 /// The shortest time between two searches.
 const INTERVAL: Duration = Duration::from_secs(1);

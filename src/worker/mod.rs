@@ -25,6 +25,7 @@ mod notifying;
 mod outages;
 mod own_claims;
 mod priority_turns;
+pub(crate) mod queries;
 mod refused_jobs;
 mod run_result;
 mod runs;
@@ -63,8 +64,7 @@ use crate::handler::request::HandlerRequest;
 use crate::job::backoff::Backoff;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
-use crate::sql::Statement;
-use crate::sql::reply::Reply;
+use crate::sql::statement::{Reply, Statement};
 use crate::time::later;
 
 use cancelling::Cancelling;
@@ -156,7 +156,7 @@ pub(crate) enum Output {
     /// Drop the link's connection at once, whatever it is doing. Report nothing.
     Disconnect(Link),
     /// Execute this statement on the link. Report `Reply`, or `Lost` if the connection ends.
-    Execute(Link, StatementId, Box<Statement>),
+    Execute(Link, StatementId, Statement),
     /// Start this run. Report `Finished` in the end.
     Start(Box<Start>),
     /// Cancel the run's token.

@@ -5,15 +5,15 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
-use super::Engine;
+use crate::features::admin::queries::cancel::CancelAnswer;
 use crate::job::journal::JournalEvent;
-use crate::sql::notification;
-use crate::sql::notification::Kinds;
+use crate::sql::notification::{self, Kinds};
 use crate::sql::notify::Notify;
-use crate::sql::reply::CancelAnswer;
-use crate::sql::settle::Settlement;
 use crate::time::{later, seconds};
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::settle::Settlement;
+
+use super::Engine;
 
 /// How many of our own notifications are remembered, to recognise them when they come back.
 const MAX_ECHOES: usize = 64;

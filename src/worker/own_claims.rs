@@ -10,16 +10,17 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use crate::connection::link::STATEMENT_DEADLINE;
+use crate::events::observer::Event;
+use crate::job::id::RunId;
+use crate::sql::statement::Statement;
+use crate::time::later;
+use crate::worker::queries::own_claims::OwnClaims;
+
 use super::Engine;
 use super::in_flight::Sent;
 use super::runs::RowState;
 use super::timers::Timer;
-use crate::connection::link::STATEMENT_DEADLINE;
-use crate::events::observer::Event;
-use crate::job::id::RunId;
-use crate::sql::Statement;
-use crate::sql::own_claims::OwnClaims;
-use crate::time::later;
 
 /// How long a statement without a reply may still take effect. The network may deliver it as late as it was silent, and then
 /// the server takes its time.
@@ -79,7 +80,7 @@ impl Engine {
             None => self.timers.stop(Timer::CompareClaims),
         }
         let runs = self.runs.iter().filter(|(_, run)| run.row == RowState::Claimed).map(|(id, _)| id).collect();
-        Some((Statement::OwnClaims(OwnClaims { worker: self.rules.worker.clone(), runs }), Sent::OwnClaims))
+        Some((OwnClaims { worker: self.rules.worker.clone(), runs }.into(), Sent::OwnClaims))
     }
 
     /// `rows` has this worker's claims, and the runs that have completed their jobs themselves.

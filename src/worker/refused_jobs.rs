@@ -6,13 +6,14 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use crate::events::observer::Event;
+use crate::sql::statement::Statement;
+use crate::time::later;
+use crate::worker::queries::next_ready::NextReady;
+
 use super::Engine;
 use super::in_flight::{RefusedClaim, Sent};
 use super::timers::{Timer, Timers};
-use crate::events::observer::Event;
-use crate::sql::Statement;
-use crate::sql::next_ready::NextReady;
-use crate::time::later;
 
 /// The first rest of a job. It doubles each time. It is short at first, because the cause may be short as well, such as a
 /// trigger that refuses all claims.
@@ -76,7 +77,7 @@ impl Engine {
         }
         let suspect = !self.runs.have_suspect();
         let search = NextReady { kinds, floor: claim.floor, skip, suspect, in_lanes: claim.in_lanes };
-        Some((Statement::NextReady(search), Sent::FindRefused(claim)))
+        Some((search.into(), Sent::FindRefused(claim)))
     }
 
     pub(super) fn found_refused_job(&mut self, now: Instant, job: Option<i64>, claim: RefusedClaim) {

@@ -1,16 +1,17 @@
 //! Decides what happens to a job when its run has ended.
 
-use super::Rules;
-use super::runs::ActiveRun;
 use crate::handler::report::{RunEnd, RunReport};
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::has_failed_too_often;
 use crate::limits::MAX_DELAY;
-use crate::sql::reply::Malformed;
-use crate::sql::settle::Settlement;
 use crate::text;
+use crate::worker::queries::claim::Malformed;
+use crate::worker::queries::settle::Settlement;
 use crate::worker::settings::{DecodePolicy, PanicPolicy};
+
+use super::Rules;
+use super::runs::ActiveRun;
 
 /// The note of a run whose handler forgot to commit, or could not.
 const NOT_COMMITTED: &str = "the handler called complete_in and returned Completed, \

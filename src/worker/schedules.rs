@@ -8,17 +8,20 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
+use crate::connection::fault::{Fault, FaultKind};
+use crate::events::observer::Event;
+use crate::features::schedule::Overlap;
+use crate::features::schedule::queries::{
+    DeclareSchedules, Declared, DueSchedule, DueSchedules, FindDueSchedules, FireSchedules, FiredJob, Firing,
+    ScheduleAnswer,
+};
+use crate::panic_boundary::guarded;
+use crate::sql::statement::Statement;
+use crate::time::{later, seconds};
+
 use super::Engine;
 use super::in_flight::Sent;
 use super::timers::Timer;
-use crate::connection::fault::{Fault, FaultKind};
-use crate::events::observer::Event;
-use crate::job::schedule::Overlap;
-use crate::panic_boundary::guarded;
-use crate::sql::Statement;
-use crate::sql::reply::{Declared, DueSchedule, DueSchedules, FiredJob, ScheduleAnswer};
-use crate::sql::schedules::{DeclareSchedules, FindDueSchedules, FireSchedules, Firing};
-use crate::time::{later, seconds};
 
 /// Schedules of one statement, which takes some 10 ms.
 const BATCH: i32 = 100;

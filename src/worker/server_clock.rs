@@ -6,10 +6,11 @@
 
 use std::time::{Duration, Instant, SystemTime};
 
-use super::Engine;
 use crate::sql::notification::Notification;
-use crate::sql::reply::Reply;
+use crate::sql::statement::Reply;
 use crate::time::later;
+
+use super::Engine;
 
 /// Two clocks may drift apart by one part in 25. Good clocks drift by one part in 10,000, and a clock that is being
 /// corrected by one in 2,000.

@@ -6,13 +6,12 @@ use std::time::Duration;
 
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Observers;
+use crate::features::schedule::queries::NewSchedule;
+use crate::features::schedule::{Schedule, refused, timetable};
 use crate::handler::middleware::Layers;
 use crate::job::backoff::{Backoff, DEFAULT_JITTER};
 use crate::job::filter::Cleanup;
 use crate::job::lost_claim::DEFAULT_BACKSTOP;
-use crate::job::schedule::{Schedule, refused};
-use crate::job::timetable;
-use crate::sql::schedules::NewSchedule;
 use crate::worker::drain::Drain;
 use crate::worker::shared_slots::SharedSlots;
 

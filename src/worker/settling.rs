@@ -11,10 +11,6 @@ use std::time::{Duration, Instant};
 
 use tokio_postgres::error::SqlState;
 
-use super::in_flight::{RefusedClaim, SentExchange};
-use super::run_result;
-use super::runs::{ActiveRun, HandlerState, RowState};
-use super::{Engine, Link};
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::{Fault, FaultKind};
 use crate::events::observer::Event;
@@ -22,10 +18,14 @@ use crate::handler::report::{RunEnd, RunReport};
 use crate::job::backoff::Retry;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
-use crate::sql::reply::{Malformed, Settled};
-use crate::sql::settle::{Settle, Settlement};
 use crate::text;
 use crate::time::later;
+use crate::worker::queries::claim::Malformed;
+use crate::worker::queries::settle::{Settle, Settled, Settlement};
+
+use super::in_flight::{RefusedClaim, SentExchange};
+use super::runs::{ActiveRun, HandlerState, RowState};
+use super::{Engine, Link, run_result};
 
 /// The most results of one statement. It limits the memory and the time of one exchange.
 const MAX_BATCH: usize = 1_000;

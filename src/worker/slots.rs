@@ -2,10 +2,11 @@
 
 use std::time::Instant;
 
+use crate::worker::kinds::KindRule;
+use crate::worker::queries::settle::Settlement;
+
 use super::Engine;
 use super::drain::DrainProgress;
-use crate::sql::settle::Settlement;
-use crate::worker::kinds::KindRule;
 
 /// A kind that has room for more runs.
 pub(super) struct OpenKind<'a> {

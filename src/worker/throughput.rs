@@ -4,13 +4,14 @@
 
 use std::time::{Duration, Instant};
 
+use crate::features::throughput::queries::{AddThroughput, EndedRuns};
+use crate::job::journal::JournalEvent;
+use crate::sql::statement::Statement;
+use crate::time::later;
+
 use super::in_flight::Sent;
 use super::timers::Timer;
 use super::{Engine, Rules};
-use crate::job::journal::JournalEvent;
-use crate::sql::Statement;
-use crate::sql::throughput::{AddThroughput, EndedRuns};
-use crate::time::later;
 
 /// Workers report at multiples of this time by the server's clock. So each minute gets six reports of a busy worker.
 const EVERY: Duration = Duration::from_secs(10);

@@ -7,15 +7,16 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use super::Engine;
-use super::in_flight::Sent;
-use super::timers::Timer;
+use crate::features::workflow::queries::{ForgetChildren, Wake};
 use crate::job::id::RunId;
 use crate::job::info::WaitsFor;
 use crate::job::journal::JournalEvent;
-use crate::sql::Statement;
-use crate::sql::steps::{ForgetChildren, Wake};
+use crate::sql::statement::Statement;
 use crate::time::later;
+
+use super::Engine;
+use super::in_flight::Sent;
+use super::timers::Timer;
 
 /// The time between two looks for jobs that should have been woken.
 const LOOK_EVERY: Duration = Duration::from_secs(45);

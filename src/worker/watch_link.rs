@@ -10,14 +10,16 @@
 
 use std::time::{Duration, Instant};
 
+use crate::schema::check::CheckVersion;
+use crate::sql::interest;
+use crate::sql::notify::{Listen, ShowInterest};
+use crate::sql::statement::Statement;
+use crate::time::later;
+
 use super::in_flight::Sent;
 use super::timers::Timer;
 use super::work_link::SchemaCheck;
 use super::{Engine, Link, Output};
-use crate::sql::check::CheckVersion;
-use crate::sql::notify::{Listen, ShowInterest};
-use crate::sql::{Statement, interest};
-use crate::time::later;
 
 /// How long the link may be silent. Then it sends a small statement, to notice a hung server or a broken network.
 pub(super) const SILENCE: Duration = Duration::from_secs(30);
@@ -118,27 +120,24 @@ impl Engine {
             return None;
         }
         if self.timers.take(Timer::Interest, now) {
-            return Some((
-                Statement::Interest(ShowInterest { keys: self.subscription.unannounced.clone() }),
-                Sent::Interest,
-            ));
+            return Some((ShowInterest { keys: self.subscription.unannounced.clone() }.into(), Sent::Interest));
         }
         if self.rules.listen && !self.subscription.listens {
-            return Some((Statement::Listen(Listen), Sent::Listen));
+            return Some((Listen.into(), Sent::Listen));
         }
         self.next_cancellations(now)
             .or_else(|| self.next_notification(now))
             .or_else(|| self.next_for_schedules(now))
             .or_else(|| self.next_throughput(now))
             .or_else(|| self.next_cleanup(now))
-            .or_else(|| self.timers.take(Timer::Pulse, now).then_some((Statement::Check(CheckVersion), Sent::Pulse)))
+            .or_else(|| self.timers.take(Timer::Pulse, now).then_some((CheckVersion.into(), Sent::Pulse)))
     }
 
     fn next_notification(&mut self, now: Instant) -> Option<(Statement, Sent)> {
         let notify = self.announcements.next(now, &self.rules.channel).or_else(|| self.next_taken(now))?;
         let payload = notify.payload.clone();
         self.announcements.sent(payload.clone());
-        Some((Statement::Notify(notify), Sent::Notify(payload)))
+        Some((notify.into(), Sent::Notify(payload)))
     }
 
     fn next_cleanup(&mut self, now: Instant) -> Option<(Statement, Sent)> {

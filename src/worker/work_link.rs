@@ -2,21 +2,21 @@
 
 use std::time::Instant;
 
-use super::in_flight::{Sent, SentExchange};
-use super::{Engine, Link, Output};
 use crate::events::observer::Event;
+use crate::features::promotion::queries::Promote;
+use crate::features::recovery::queries::{Recover, Recovered, Stale};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::PASS;
-use crate::sql::Statement;
-use crate::sql::check::CheckVersion;
-use crate::sql::exchange::SettleAndClaim;
-use crate::sql::migration::check_version;
-use crate::sql::next_work::NextWork;
-use crate::sql::promote::Promote;
-use crate::sql::recover::{Recover, Stale};
-use crate::sql::reply::Recovered;
+use crate::schema::check::CheckVersion;
+use crate::schema::migration::check_version;
+use crate::sql::statement::Statement;
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::next_work::NextWork;
+
+use super::in_flight::{Sent, SentExchange};
+use super::{Engine, Link, Output};
 
 /// The check that the schema fits this code. Nothing else is sent before it.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -82,7 +82,7 @@ impl Engine {
     fn next_for_work_link(&mut self, now: Instant) -> Option<(Statement, Sent)> {
         if self.work.is_idle() && self.schema_check == SchemaCheck::Wanted {
             self.schema_check = SchemaCheck::Sent;
-            return Some((Statement::Check(CheckVersion), Sent::Check));
+            return Some((CheckVersion.into(), Sent::Check));
         }
         if let Some(renewal) = self.next_renewal(now, Link::Work) {
             return Some(renewal);
@@ -112,15 +112,15 @@ impl Engine {
         let rows = self.lost_claims.next(now, &self.timers);
         if !rows.is_empty() {
             let jobs = rows.iter().map(|row| row.id.job).collect();
-            return Some((Statement::Recover(Recover { rows }), Sent::Recover(jobs)));
+            return Some((Recover { rows }.into(), Sent::Recover(jobs)));
         }
         let most = PASS;
         if let Some(look_back) = self.next_search_for_lost_claims(now) {
             let worker = self.rules.worker.clone();
-            return Some((Statement::Stale(Stale { worker, look_back, most }), Sent::Stale));
+            return Some((Stale { worker, look_back, most }.into(), Sent::Stale));
         }
         let look_back = self.next_look_for_due_jobs(now)?;
-        Some((Statement::Promote(Promote { kinds: self.all_kinds(), look_back, most }), Sent::Promote))
+        Some((Promote { kinds: self.all_kinds(), look_back, most }.into(), Sent::Promote))
     }
 
     /// Settles results, and claims jobs for the slots that become free.
@@ -134,7 +134,7 @@ impl Engine {
         }
         let settled: Vec<RunId> = batch.rows.iter().map(|it| it.id).collect();
         let (claim, sent_claim) = claim.unzip();
-        let statement = Statement::Exchange(SettleAndClaim { settle: self.settle_statement(batch), claim });
+        let statement = SettleAndClaim { settle: self.settle_statement(batch), claim }.into();
         Some((statement, Sent::Exchange(SentExchange { settled, link, claim: sent_claim })))
     }
 
@@ -153,7 +153,7 @@ impl Engine {
             skip: self.left_alone(now),
             suspect: !self.runs.have_suspect(),
         };
-        Some((Statement::NextWork(next_work), Sent::NextWork))
+        Some((next_work.into(), Sent::NextWork))
     }
 
     /// The names that jobs for this worker may be stored with.

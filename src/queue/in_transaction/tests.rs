@@ -2,13 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::*;
+use crate::features::enqueue::queries::NewId;
+use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found};
 use crate::job::dedup_key::DedupKey;
 use crate::job::enqueued::Effect;
 use crate::job::task::{Merge, Pending, Priority};
-use crate::sql::Statement;
-use crate::sql::enqueue_keyed::Decision;
-use crate::sql::reply::{Candidate, Found, NewId, Reply};
+use crate::sql::statement::{Reply, Statement};
+
+use super::*;
 
 /// The key is the text before the colon. The merge of a text that ends with "x" panics.
 #[derive(Serialize, Deserialize)]

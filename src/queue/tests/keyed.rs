@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use super::*;
+use crate::features::enqueue::queries::keyed::{Candidate, Decision, KeyedAnswer, KeyedJob, Stance};
 use crate::job::enqueued::{Effect, Enqueued};
 use crate::job::id::JobId;
 use crate::job::submit::Once;
 use crate::queue::call::{KeyedRequest, KeyedResponse};
-use crate::sql::Statement;
-use crate::sql::enqueue_keyed::{Decision, KeyedJob, Stance};
-use crate::sql::reply::{Candidate, KeyedAnswer, Reply};
+use crate::sql::statement::{Reply, Statement};
+
+use super::*;
 
 fn keyed(key: &str, decision: Option<Decision>) -> Request {
     let stance = decision.map(|decision| Stance { decision, expected: "v".into() });

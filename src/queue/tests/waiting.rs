@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::*;
+use crate::features::enqueue::queries::ends::{JobEnd, ReadEnds};
 use crate::job::ended::Ended;
 use crate::job::id::JobId;
 use crate::queue::waiting::WaitForEnd;
-use crate::sql::ends::ReadEnds;
-use crate::sql::reply::JobEnd;
+
+use super::*;
 
 const MS: Duration = Duration::from_millis(1);
 

@@ -1,8 +1,9 @@
 //! Migrations against a server.
 
-use super::*;
 use crate::job::journal::JournalEvent;
-use crate::sql::inventory::tests::listed;
+use crate::schema::inventory::tests::listed;
+
+use super::*;
 
 /// What an empty schema needs: each step, and the functions.
 const ALL: usize = migration::MIGRATIONS.len() + 1;

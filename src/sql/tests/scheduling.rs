@@ -3,9 +3,10 @@
 use std::thread;
 use std::time::{Duration, UNIX_EPOCH};
 
-use super::*;
+use crate::features::schedule::{Missed, Overlap, Rule};
 use crate::job::id::JobId;
-use crate::job::schedule::{Missed, Overlap, Rule};
+
+use super::*;
 
 pub(super) fn schedule(name: &str) -> NewSchedule {
     let times = "0 7 * * *".to_owned();

@@ -1,15 +1,16 @@
 use std::time::Duration;
 
-use super::contract::{S, SOON, endless, impatient, left, running};
-use super::server::State;
-use super::world::{World, config, kind, ms};
 use crate::handler::report::RunEnd;
-use crate::sql::Statement;
+use crate::sql::statement::Statement;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 use crate::worker::shutdown_report::LeftReason::NotStored;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::{Input, Link};
+
+use super::contract::{S, SOON, endless, impatient, left, running};
+use super::server::State;
+use super::world::{World, config, kind, ms};
 
 /// A worker with futures that end in all ways, and a server that fails at this moment of the drain. The worker must
 /// stop in time, and report each claim that it leaves.

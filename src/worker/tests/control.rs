@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use super::world::{World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::handler::cancellation::CancelReason;
 use crate::handler::report::RunEnd;
@@ -10,12 +9,14 @@ use crate::job::filter::Cleanup;
 use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;
 use crate::job::task::Priority;
-use crate::sql::Statement;
 use crate::sql::notification;
+use crate::sql::statement::Statement;
 use crate::worker::Link;
 use crate::worker::kinds::KindRule;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::Mishap;
+
+use super::world::{World, config, kind, ms};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 

@@ -2,14 +2,16 @@
 
 use std::time::Duration;
 
-use super::world::{World, config, kind, ms};
 use crate::handler::report::RunEnd;
 use crate::job::task::Priority;
-use crate::sql::{Statement, notification};
+use crate::sql::notification;
+use crate::sql::statement::Statement;
 use crate::worker::kinds::KindRule;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::Mishap;
 use crate::worker::{Input, Link};
+
+use super::world::{World, config, kind, ms};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 const US: fn(u64) -> Duration = Duration::from_micros;

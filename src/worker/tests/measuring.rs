@@ -11,18 +11,20 @@ use std::collections::BTreeMap;
 use std::hint::black_box;
 use std::time::{Duration, Instant, SystemTime};
 
-use super::server::json;
-use super::world::{config, kind};
 use crate::handler::report::{RunEnd, RunReport};
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
-use crate::sql::Statement;
-use crate::sql::cancel::Cancellations;
-use crate::sql::claim::Claim;
-use crate::sql::exchange::SettleAndClaim;
-use crate::sql::reply::{ClaimReply, Reply, Settled, WorkAhead};
+use crate::sql::statement::{Reply, Statement};
+use crate::worker::queries::cancellations::Cancellations;
+use crate::worker::queries::claim::{Claim, ClaimReply};
+use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::next_work::WorkAhead;
+use crate::worker::queries::settle::Settled;
 use crate::worker::{Engine, Input, Output, Rules};
+
+use super::server::json;
+use super::world::{config, kind};
 
 const CONCURRENCIES: [usize; 3] = [1, 16, 256];
 const KIND: &str = "nothing";
@@ -162,7 +164,7 @@ impl Server {
             }
             Statement::Renew(renew) => Reply::Renewed(renew.rows.iter().map(|(id, _)| (*id, false)).collect(), None),
             Statement::Check(_) => {
-                let (version, at) = (crate::sql::migration::latest(), SystemTime::UNIX_EPOCH);
+                let (version, at) = (crate::schema::migration::latest(), SystemTime::UNIX_EPOCH);
                 Reply::Version { version, compatible_from: 1, at }
             }
             Statement::Cancellations(Cancellations { .. }) => Reply::Cancellations(Vec::new()),

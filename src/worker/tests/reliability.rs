@@ -1,17 +1,18 @@
 use std::time::Duration;
 
-use super::server::{Entry, State};
-use super::world::{World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
-use crate::sql::Statement;
-use crate::sql::exchange::SettleAndClaim;
+use crate::sql::statement::Statement;
 use crate::worker::Link;
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::settings::Config;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::Mishap;
+
+use super::server::{Entry, State};
+use super::world::{World, config, kind, ms};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 

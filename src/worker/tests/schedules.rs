@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::server::new_job;
-use super::world::{World, config, kind, ms};
 use crate::events::observer::Event;
-use crate::job::schedule::{Missed, Overlap, Rule};
-use crate::sql::schedules::NewSchedule;
+use crate::features::schedule::queries::NewSchedule;
+use crate::features::schedule::{Missed, Overlap, Rule};
 use crate::worker::Input;
 use crate::worker::settings::Config;
+
+use super::server::new_job;
+use super::world::{World, config, kind, ms};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 

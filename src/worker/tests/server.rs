@@ -12,22 +12,21 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::value::RawValue;
 
+use crate::features::enqueue::queries::{CopyJobs, Enqueue, NewId, ReserveIds, ReservedIds};
+use crate::features::promotion::queries::Promote;
+use crate::features::retention::queries::CleanupBatch;
+use crate::features::throughput::queries::EndedRuns;
+use crate::features::workflow::queries::Wake;
+use crate::handler::queries::Checkpoint;
 use crate::job::id::RunId;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
-use crate::sql::Statement;
-use crate::sql::checkpoint::Checkpoint;
-use crate::sql::cleanup::CleanupBatch;
-use crate::sql::enqueue::{CopyJobs, Enqueue, ReserveIds};
-use crate::sql::exchange::SettleAndClaim;
-use crate::sql::next_work::NextWork;
-use crate::sql::own_claims::OwnClaims;
-use crate::sql::promote::Promote;
-use crate::sql::renew::Renew;
-use crate::sql::reply::{NewId, Reply, ReservedIds, WorkAhead};
-use crate::sql::steps::Wake;
-use crate::sql::throughput::EndedRuns;
+use crate::sql::statement::{Reply, Statement};
 use crate::text::Json;
+use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::next_work::{NextWork, WorkAhead};
+use crate::worker::queries::own_claims::OwnClaims;
+use crate::worker::queries::renew::Renew;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum State {
@@ -259,7 +258,7 @@ impl Server {
                 Reply::Keyed(keyed.rows.iter().map(|job| self.enqueue_keyed(job)).collect())
             }
             Statement::Check(_) => {
-                let version = crate::sql::migration::latest();
+                let version = crate::schema::migration::latest();
                 Reply::Version { version, compatible_from: 1, at: self.clock() }
             }
             Statement::Wake(Wake { jobs, look_back }) => {

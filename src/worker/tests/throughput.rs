@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use super::world::{World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::job::task::Priority;
-use crate::sql::Statement;
+use crate::sql::statement::Statement;
+
+use super::world::{World, config, kind, ms};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 

@@ -12,7 +12,6 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use super::server::{Server, State, new_job};
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::connection::link::StatementId;
 use crate::error::Error;
@@ -24,20 +23,22 @@ use crate::job::id::RunId;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
-use crate::sql::Statement;
-use crate::sql::exchange::SettleAndClaim;
+use crate::sql::statement::Statement;
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
 use crate::worker::shutdown_report::{LeftClaimed, LeftReason, ShutdownReport};
 use crate::worker::{Engine, Input, Link, Output, Rules};
 
+use super::server::{Server, State, new_job};
 use audit::Audit;
+use handlers::Handler;
+use notifications::Session;
+
 pub(super) use clock::Clock;
 pub(super) use handlers::Behaviour;
-use handlers::Handler;
 pub(super) use mishaps::{Mishap, Mishaps};
-use notifications::Session;
 
 /// The time of a statement and its reply. Half of it is for each way.
 const TRIP: Duration = Duration::from_micros(400);

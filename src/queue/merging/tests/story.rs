@@ -3,16 +3,17 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::*;
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::Fault;
 use crate::connection::link::{Epoch, StatementId};
+use crate::features::enqueue::queries::keyed::KeyedAnswer;
 use crate::job::backoff::mix;
 use crate::queue::settings::QueueSettings;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
-use crate::sql::Statement;
-use crate::sql::migration::latest;
-use crate::sql::reply::{KeyedAnswer, Reply};
+use crate::schema::migration::latest;
+use crate::sql::statement::{Reply, Statement};
+
+use super::*;
 
 const QUEUES: usize = 3;
 const CALLERS: usize = 12;

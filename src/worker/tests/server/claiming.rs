@@ -2,20 +2,20 @@
 
 use std::time::{Duration, SystemTime};
 
-use super::{Entry, Flaw, Row, Server, State, json, seconds_to};
+use crate::features::recovery::queries::{Recover, Recovered, Stale};
+use crate::features::schedule::queries::FireSchedules;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{ClaimRecovery, LostClaim};
 use crate::job::task::Priority;
-use crate::sql::Statement;
-use crate::sql::claim::Claim;
-use crate::sql::exchange::SettleAndClaim;
-use crate::sql::next_ready::NextReady;
-use crate::sql::recover::{Recover, Stale};
-use crate::sql::reply::{ClaimReply, LanesReply, Recovered};
-use crate::sql::schedules::FireSchedules;
+use crate::sql::statement::Statement;
 use crate::sql::text::KNOWN_NEEDS;
+use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply};
+use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::next_ready::NextReady;
+
+use super::{Entry, Flaw, Row, Server, State, json, seconds_to};
 
 /// Returns true if a claim with bounds skips this row.
 fn is_behind(claim: &Claim, kind: &str, id: i64, row: &Row) -> bool {

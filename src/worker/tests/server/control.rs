@@ -3,19 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{Row, Server, State, seconds_to};
+use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
+use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
+use crate::features::admin::queries::requeue::{Requeue, RequeueAnswer};
+use crate::features::lanes::queries::DeclareLimits;
+use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
+use crate::features::schedule::queries::FireSchedules;
+use crate::features::throughput::queries::AddThroughput;
+use crate::features::workflow::queries::{CheckClaims, ClaimState};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
-use crate::sql::Statement;
-use crate::sql::cancel::{Cancel, Cancellations, Touch};
-use crate::sql::cleanup::{CleanupBatch, CleanupOnce};
-use crate::sql::kinds::{PauseKind, ResumeKind};
-use crate::sql::limits::DeclareLimits;
-use crate::sql::reply::{CancelAnswer, ClaimState, Deleted, Reply, RequeueAnswer};
-use crate::sql::requeue::Requeue;
-use crate::sql::schedules::FireSchedules;
-use crate::sql::steps::CheckClaims;
-use crate::sql::throughput::AddThroughput;
+use crate::sql::statement::{Reply, Statement};
+use crate::worker::queries::cancellations::Cancellations;
+
+use super::{Row, Server, State, seconds_to};
 
 impl Server {
     pub(super) fn inquire(&mut self, inquiry: &Statement) -> Reply {

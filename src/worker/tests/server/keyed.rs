@@ -2,10 +2,10 @@
 
 use std::time::{Duration, SystemTime};
 
-use super::{Row, Server, State, due, seconds_to, start_by};
+use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found, KeyedAnswer, KeyedJob};
 use crate::job::enqueued::Effect;
-use crate::sql::enqueue_keyed::{Decision, KeyedJob};
-use crate::sql::reply::{Candidate, Found, KeyedAnswer};
+
+use super::{Row, Server, State, due, seconds_to, start_by};
 
 /// The later deadline. `None` means that there is none, which is later than all others.
 fn later(one: Option<Duration>, other: Option<Duration>) -> Option<Duration> {

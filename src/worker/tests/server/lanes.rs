@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::{Row, Server, State};
 use crate::job::limits::{Limits, Rate};
 use crate::job::task::Priority;
-use crate::sql::claim::{Claim, Round};
-use crate::sql::reply::LanesReply;
+use crate::worker::queries::claim::{Claim, LanesReply, Round};
+
+use super::{Row, Server, State};
 
 /// The ready jobs of a lane, the oldest first.
 type Ready = Vec<(Duration, i64)>;

@@ -3,11 +3,14 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use super::{Server, seconds_to};
+use crate::features::schedule::Overlap;
+use crate::features::schedule::queries::{
+    DeclareSchedules, DueSchedule, DueSchedules, FindDueSchedules, FiredJob, Firing, NewSchedule,
+};
 use crate::job::id::JobId;
-use crate::job::schedule::Overlap;
-use crate::sql::reply::{DueSchedule, DueSchedules, FiredJob, Reply};
-use crate::sql::schedules::{DeclareSchedules, FindDueSchedules, Firing, NewSchedule};
+use crate::sql::statement::Reply;
+
+use super::{Server, seconds_to};
 
 #[derive(Clone, Debug)]
 pub(crate) struct ScheduleRow {

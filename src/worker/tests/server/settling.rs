@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use super::{Entry, Flaw, Row, Server, State};
 use crate::job::id::RunId;
 use crate::job::info::WaitsFor;
 use crate::job::journal::JournalEvent;
-use crate::sql::reply::Settled;
-use crate::sql::settle::{Settle, Settlement};
+use crate::worker::queries::settle::{Settle, Settled, Settlement};
+
+use super::{Entry, Flaw, Row, Server, State};
 
 impl Server {
     pub(super) fn settle(&mut self, settle: &Settle) -> Vec<(RunId, Settled)> {

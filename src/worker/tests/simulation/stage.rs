@@ -6,19 +6,17 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::script::{Action, CALM, Choice, End, Job, Line, Step, Worker, kind as kind_of};
 use crate::connection::link::STATEMENT_DEADLINE;
+use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
+use crate::features::admin::queries::requeue::{Requeue, RequeueAnswer};
+use crate::features::enqueue::queries::keyed::{Decision, KeyedAnswer, KeyedJob, Stance};
 use crate::handler::report::RunEnd;
 use crate::job::backoff::Backoff;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
-use crate::sql::Statement;
-use crate::sql::cancel::{Cancel, Touch};
-use crate::sql::enqueue_keyed::{Decision, KeyedJob, Stance};
-use crate::sql::reply::{CancelAnswer, KeyedAnswer, Reply, RequeueAnswer};
-use crate::sql::requeue::Requeue;
+use crate::sql::statement::{Reply, Statement};
 use crate::worker::kinds::KindRule;
 use crate::worker::tests::seeds::Figures;
 use crate::worker::tests::server::{self, Flaw, json};
@@ -27,6 +25,8 @@ use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::{Mishap, Mishaps};
 use crate::worker::tests::world::{World, config, kind, ms};
 use crate::worker::{Input, Link};
+
+use super::script::{Action, CALM, Choice, End, Job, Line, Step, Worker, kind as kind_of};
 
 /// The longest time until all jobs are finished once nothing goes wrong any more.
 const PATIENCE: Duration = Duration::from_secs(180);

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use super::{Happening, World, ms};
 use crate::handler::report::{RunEnd, RunReport};
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
-use crate::sql::Statement;
-use crate::sql::exchange::SettleAndClaim;
+use crate::sql::statement::Statement;
+use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::{Input, Start};
+
+use super::{Happening, World, ms};
 
 /// Longer than any story.
 const FOREVER: Duration = Duration::from_secs(1_000_000);

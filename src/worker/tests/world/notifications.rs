@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::{Happening, TRIP, World};
-use crate::sql::Statement;
 use crate::sql::notification;
 use crate::sql::notify::{Notify, ShowInterest};
-use crate::sql::reply::Reply;
+use crate::sql::statement::{Reply, Statement};
 use crate::worker::{Input, Link};
+
+use super::{Happening, TRIP, World};
 
 /// The channel of all nodes.
 pub(super) const CHANNEL: &str = "venturi";

@@ -1,0 +1,293 @@
+//! The admin calls that check their arguments, or need several statements.
+
+use std::sync::Arc;
+
+use crate::error::{Error, ErrorKind};
+use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
+use crate::features::admin::queries::delete::{Delete, DeleteAnswer};
+use crate::features::admin::queries::find::{Find, FoundJobs, ReadJob};
+use crate::features::admin::queries::journal::ReadJournal;
+use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
+use crate::features::admin::queries::requeue::{Requeue, RequeueAnswer};
+use crate::features::admin::queries::run_now::{RunNow, RunNowAnswer};
+use crate::features::admin::queries::stats::CountJobsUpTo;
+use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
+use crate::job::id::JobId;
+use crate::job::info::{JobInfo, JobStatus};
+use crate::job::stats::Stats;
+use crate::job::task::check_kind;
+use crate::limits::MAX_PAGE;
+use crate::queue::admin_results::{
+    CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
+};
+use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
+use crate::sql::Operation;
+
+/// Rows of each table that a filtered listing searches with its first statement, and with later ones at most. The
+/// largest search takes the server some 20 ms, so the round trip does not count.
+const FIRST_WINDOW: i32 = 1_000;
+const LARGEST_WINDOW: i32 = 20_000;
+
+/// After this many searches, a page is returned although it is not full. A bulk operation with a limit ends then, too. That
+/// is some 160,000 rows, which take 0.1 to 0.6 seconds.
+const MAX_SEARCHES: u32 = 10;
+/// For a page, a search that finds nothing counts this many times. So an empty page comes after 40,000 rows.
+const EMPTY_SEARCH: u32 = 3;
+
+/// The statuses of finished jobs.
+const ENDS: [JobStatus; 3] = [JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
+const LIVE: [JobStatus; 2] = [JobStatus::Pending, JobStatus::Claimed];
+
+pub(crate) async fn job(queue: &impl Runner, id: JobId) -> Result<Option<JobInfo>, Error> {
+    Ok(queue.run(ReadJob(id.get())).await?.map(|job| *job))
+}
+
+pub(crate) async fn jobs(queue: &impl Runner, filter: JobFilter) -> Result<JobPage, Error> {
+    let (mut want, content) = (usize::try_from(filter.page()).unwrap_or(usize::MAX), !filter.without_content);
+    let mut scan = Scan::new(filter, &JobStatus::ALL)?;
+    let mut page = JobPage { jobs: Vec::new(), unreadable: Vec::new(), next: None };
+    let (mut most, mut searches) = (usize::MAX, 0);
+    // One job more than fits shows whether there is a next page.
+    while let Some(find) = scan.find(rows(want.saturating_add(1).min(most)), content) {
+        let FoundJobs { jobs, unreadable, floor, lowest } = queue.run(find).await?;
+        let came = jobs.len() + unreadable.len();
+        let surplus = lowest.filter(|_| came > want);
+        page.jobs.extend(jobs.into_iter().filter(|job| Some(job.id.get()) != surplus));
+        page.unreadable.extend(unreadable.into_iter().filter(|id| Some(*id) != surplus).map(JobId));
+        page.next = surplus.map(|id| id.saturating_add(1)).or(floor).map(Cursor::below);
+        want = want.saturating_sub(came);
+        searches += if came == 0 { EMPTY_SEARCH } else { 1 };
+        // The server reads the content of all jobs that it is asked for, even if it returns fewer.
+        most = if came == 0 { usize::MAX } else { came * 4 };
+        match floor {
+            Some(floor) if want > 0 && searches < MAX_SEARCHES => scan.below = floor,
+            _ => break,
+        }
+    }
+    Ok(page)
+}
+
+pub(crate) async fn journal(queue: &impl Runner, id: JobId, after: Option<Cursor>) -> Result<JournalPage, Error> {
+    let (job, most) = (id.get(), rows(MAX_PAGE));
+    let after = after.map_or(Ok(0), |cursor| cursor.entry(job))?;
+    let found = queue.run(ReadJournal { job, after, most }).await?;
+    // The entry about the job's end comes last. A full page without it may have a successor.
+    let last = found.last.filter(|_| found.more || rows(found.rows) >= most);
+    Ok(JournalPage { entries: found.entries, next: last.map(|entry| Cursor::behind(job, entry)) })
+}
+
+pub(crate) async fn stats_up_to(queue: &impl Runner, most: u32) -> Result<Stats, Error> {
+    queue.run(CountJobsUpTo(rows(most))).await
+}
+
+pub(crate) async fn pause_kind(queue: &impl Runner, kind: &str) -> Result<bool, Error> {
+    check_kind(kind)?;
+    queue.run(PauseKind(kind.to_owned())).await
+}
+
+pub(crate) async fn resume_kind(queue: &impl Runner, kind: &str) -> Result<bool, Error> {
+    check_kind(kind)?;
+    queue.run(ResumeKind(kind.to_owned())).await
+}
+
+pub(crate) async fn cancel(queue: &impl Runner, id: JobId) -> Result<CancelOutcome, Error> {
+    match change_one(queue, id, &LIVE, Cancel).await? {
+        CancelAnswer::Cancelled(_) => Ok(CancelOutcome::Cancelled),
+        CancelAnswer::Requested => Ok(CancelOutcome::Requested),
+        CancelAnswer::Finished => Ok(CancelOutcome::AlreadyFinished),
+        CancelAnswer::NotThere => Ok(CancelOutcome::NotFound),
+        CancelAnswer::Busy | CancelAnswer::NotTouched | CancelAnswer::MayGoOn => Err(unexpected_answer()),
+    }
+}
+
+pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result<CancelledAll, Error> {
+    let mut done = CancelledAll::default();
+    let tally = |answer| {
+        match answer {
+            CancelAnswer::Cancelled(_) => done.cancelled += 1,
+            CancelAnswer::Requested => done.requested += 1,
+            CancelAnswer::Busy => done.skipped += 1,
+            // The job has changed since it was found, and no longer matches. Or it is only the parent of one.
+            CancelAnswer::Finished | CancelAnswer::NotThere | CancelAnswer::NotTouched | CancelAnswer::MayGoOn => {
+                return false;
+            }
+        }
+        true
+    };
+    done.next = change_all(queue, Scan::new(filter, &LIVE)?, Cancel, tally).await?;
+    Ok(done)
+}
+
+pub(crate) async fn requeue(queue: &impl Runner, id: JobId) -> Result<RequeueOutcome, Error> {
+    match change_one(queue, id, &ENDS, Requeue).await? {
+        RequeueAnswer::Requeued(_) => Ok(RequeueOutcome::Requeued),
+        RequeueAnswer::NotFinished => Ok(RequeueOutcome::NotFinished),
+        RequeueAnswer::NotThere => Ok(RequeueOutcome::NotFound),
+        RequeueAnswer::Conflict(other) => Ok(RequeueOutcome::Conflict(JobId(other))),
+        RequeueAnswer::Busy | RequeueAnswer::NotTouched => Err(unexpected_answer()),
+    }
+}
+
+/// Without a status in the filter only dead jobs, so that a forgotten status does not run the whole history again.
+pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> Result<RequeuedAll, Error> {
+    if filter.statuses.is_empty() {
+        filter.statuses.push(JobStatus::Dead);
+    }
+    let mut done = RequeuedAll::default();
+    let tally = |answer| {
+        match answer {
+            RequeueAnswer::Requeued(_) => done.requeued += 1,
+            RequeueAnswer::Conflict(_) => done.conflicts += 1,
+            RequeueAnswer::Busy => done.skipped += 1,
+            RequeueAnswer::NotFinished | RequeueAnswer::NotThere | RequeueAnswer::NotTouched => return false,
+        }
+        true
+    };
+    done.next = change_all(queue, Scan::new(filter, &ENDS)?, Requeue, tally).await?;
+    Ok(done)
+}
+
+pub(crate) async fn run_now(queue: &impl Runner, id: JobId) -> Result<RunNowOutcome, Error> {
+    match change_one(queue, id, &[JobStatus::Pending], RunNow).await? {
+        RunNowAnswer::Ready(_) => Ok(RunNowOutcome::Ready),
+        RunNowAnswer::WasReady => Ok(RunNowOutcome::AlreadyReady),
+        RunNowAnswer::Claimed => Ok(RunNowOutcome::Running),
+        RunNowAnswer::Finished => Ok(RunNowOutcome::AlreadyFinished),
+        RunNowAnswer::NotThere => Ok(RunNowOutcome::NotFound),
+        RunNowAnswer::Busy => Err(unexpected_answer()),
+    }
+}
+
+pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Result<RunNowAll, Error> {
+    let mut done = RunNowAll::default();
+    let tally = |answer| {
+        match answer {
+            RunNowAnswer::Ready(_) => done.ready += 1,
+            RunNowAnswer::Busy => done.skipped += 1,
+            // It waits for nothing but a worker, or it has changed since it was found.
+            RunNowAnswer::WasReady | RunNowAnswer::Claimed | RunNowAnswer::Finished | RunNowAnswer::NotThere => {
+                return false;
+            }
+        }
+        true
+    };
+    done.next = change_all(queue, Scan::new(filter, &[JobStatus::Pending])?, RunNow, tally).await?;
+    Ok(done)
+}
+
+pub(crate) async fn delete(queue: &impl Runner, id: JobId) -> Result<DeleteOutcome, Error> {
+    match change_one(queue, id, &ENDS, Delete).await? {
+        DeleteAnswer::Deleted(_) => Ok(DeleteOutcome::Deleted),
+        DeleteAnswer::NotFinished => Ok(DeleteOutcome::NotFinished),
+        DeleteAnswer::NotThere => Ok(DeleteOutcome::NotFound),
+        DeleteAnswer::Busy | DeleteAnswer::NotTouched => Err(unexpected_answer()),
+    }
+}
+
+/// The filter has to name the statuses, so that a forgotten one does not delete the whole history.
+pub(crate) async fn delete_all(queue: &impl Runner, filter: JobFilter) -> Result<DeletedAll, Error> {
+    if filter.statuses.is_empty() || !filter.statuses.iter().all(|status| status.is_finished()) {
+        let what =
+            "deleting jobs: the filter must say which; add the status completed, dead or cancelled, and no other";
+        return Err(Error::new(ErrorKind::Config, what));
+    }
+    let mut done = DeletedAll::default();
+    let tally = |answer| {
+        match answer {
+            DeleteAnswer::Deleted(_) => done.deleted += 1,
+            DeleteAnswer::Busy => done.skipped += 1,
+            DeleteAnswer::NotFinished | DeleteAnswer::NotThere | DeleteAnswer::NotTouched => return false,
+        }
+        true
+    };
+    done.next = change_all(queue, Scan::new(filter, &ENDS)?, Delete, tally).await?;
+    Ok(done)
+}
+
+/// Changes a job if it has one of these statuses. Waits while its row is locked.
+async fn change_one<A, O: Operation<Output = Vec<(i64, A)>>>(
+    queue: &impl Runner,
+    id: JobId,
+    statuses: &[JobStatus],
+    change: fn(Touch) -> O,
+) -> Result<A, Error> {
+    let touch = Touch { ids: vec![id.get()], statuses: statuses.to_vec(), patient: true, by: queue.user() };
+    // Its parent and its children may have rows, too.
+    let own = queue.run(change(touch)).await?.into_iter().find(|(job, _)| *job == id.get());
+    own.map(|(_, answer)| answer).ok_or_else(unexpected_answer)
+}
+
+/// Changes the jobs that match, batch by batch. `tally` counts a result, and returns whether its job still matched.
+///
+/// Returns where the next call resumes, if the filter's limit has ended this one.
+async fn change_all<A, O: Operation<Output = Vec<(i64, A)>>>(
+    queue: &impl Runner,
+    mut scan: Scan,
+    change: fn(Touch) -> O,
+    mut tally: impl FnMut(A) -> bool,
+) -> Result<Option<Cursor>, Error> {
+    let mut left = scan.filter.limit.map(|jobs| rows(jobs.max(1)));
+    let (mut batch, mut searches, mut done) = (BATCH, 0, 0);
+    while let Some(find) = scan.find(batch.min(left.unwrap_or(batch)), false) {
+        searches += 1;
+        let found = queue.run(find).await.map_err(|error| partly_done(done, &error))?;
+        let ids: Vec<i64> = found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable).collect();
+        let count = rows(ids.len());
+        if count > 0 {
+            let touch = Touch { ids, statuses: scan.statuses.clone(), patient: false, by: queue.user() };
+            let Some(answers) = or_shrink(queue.run(change(touch)).await, &mut batch, done)? else { continue };
+            done += answers.into_iter().map(|(_, answer)| u64::from(tally(answer))).sum::<u64>();
+            left = left.map(|left| left - count);
+        }
+        let Some(floor) = found.floor else { break };
+        if left.is_some_and(|left| left <= 0 || searches >= MAX_SEARCHES) {
+            return Ok(Some(Cursor::below(floor)));
+        }
+        scan.below = floor;
+    }
+    Ok(None)
+}
+
+/// Goes through the jobs that match, newest first.
+struct Scan {
+    filter: Arc<JobFilter>,
+    statuses: Vec<JobStatus>,
+    below: i64,
+    /// How many rows of each table the next statement searches.
+    window: i32,
+}
+
+impl Scan {
+    fn new(filter: JobFilter, possible: &[JobStatus]) -> Result<Self, Error> {
+        filter.check()?;
+        let below = filter.below()?;
+        let mut statuses = filter.statuses_among(possible);
+        if filter.finished.is_bounded() || filter.note.is_some() {
+            statuses.retain(|status| status.is_finished());
+        }
+        Ok(Self { filter: Arc::new(filter), statuses, below, window: FIRST_WINDOW })
+    }
+
+    /// The next search, for at most `most` jobs. `None` means that no job can match.
+    fn find(&mut self, most: i32, content: bool) -> Option<Find> {
+        let look = if self.filter.fits_all() { most } else { self.window.max(most) };
+        self.window = self.window.saturating_mul(4).min(LARGEST_WINDOW);
+        let (filter, statuses) = (Arc::clone(&self.filter), self.statuses.clone());
+        let find = Find { filter, statuses, below: self.below, look, most, content };
+        (!self.statuses.is_empty()).then_some(find)
+    }
+}
+
+fn unexpected_answer() -> Error {
+    Error::new(
+        ErrorKind::Internal,
+        "asking the database: the answer does not fit the question; this is a defect in venturi, please report it",
+    )
+}
+
+fn rows(count: impl TryInto<i32>) -> i32 {
+    count.try_into().unwrap_or(i32::MAX)
+}
+
+#[cfg(test)]
+mod tests;

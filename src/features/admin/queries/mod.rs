@@ -1,0 +1,10 @@
+//! The statements of admin calls.
+
+pub(crate) mod cancel;
+pub(crate) mod delete;
+pub(crate) mod find;
+pub(crate) mod journal;
+pub(crate) mod kinds;
+pub(crate) mod requeue;
+pub(crate) mod run_now;
+pub(crate) mod stats;

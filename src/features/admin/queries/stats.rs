@@ -1,0 +1,100 @@
+//! Counts of jobs, and of the claims that workers hold.
+
+use std::collections::BTreeMap;
+
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::job::id::JobId;
+use crate::job::stats::{KindStats, OldestRun, Stats, WorkerClaims};
+use crate::sql::Operation;
+use crate::sql::param::{Param, param};
+use crate::sql::rows::{count, each, get};
+use crate::sql::text::{Text, sql};
+use crate::time;
+
+#[derive(Clone, Debug)]
+pub(crate) struct CountJobs;
+
+impl Operation for CountJobs {
+    type Output = Stats;
+    const TEXT: Text = sql!("stats");
+    const DOING: &'static str = "counting jobs";
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        stats(rows)
+    }
+}
+
+/// Each count stops at this number.
+#[derive(Clone, Debug)]
+pub(crate) struct CountJobsUpTo(pub(crate) i32);
+
+impl Operation for CountJobsUpTo {
+    type Output = Stats;
+    const TEXT: Text = sql!("stats_up_to");
+    const DOING: &'static str = CountJobs::DOING;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.0)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        stats(rows)
+    }
+}
+
+fn stats(rows: &[Row]) -> Result<Stats, ReadError> {
+    let first = rows.first().ok_or_else(|| ReadError::new("no instant"))?;
+    let mut stats = Stats { at: get(first, "at")?, kinds: BTreeMap::new() };
+    for row in rows {
+        let kind = kind_stats(row)?;
+        // The row that brings the instant has no jobs, nor has a kind whose jobs were all cancelled.
+        if kind != KindStats::default() {
+            stats.kinds.insert(get(row, "kind")?, kind);
+        }
+    }
+    Ok(stats)
+}
+
+fn kind_stats(row: &Row) -> Result<KindStats, ReadError> {
+    Ok(KindStats {
+        ready: count(row, "ready")?,
+        scheduled: count(row, "scheduled")?,
+        claimed: count(row, "claimed")?,
+        dead: count(row, "dead")?,
+        finished_last_minute: count(row, "finished")?,
+        oldest_ready: get::<Option<f64>>(row, "waits")?.map(time::seconds),
+        paused: get(row, "paused")?,
+    })
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct ListWorkers;
+
+impl Operation for ListWorkers {
+    type Output = Vec<WorkerClaims>;
+    const TEXT: Text = sql!("workers");
+    const DOING: &'static str = "listing workers";
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, worker_claims)
+    }
+}
+
+fn worker_claims(row: &Row) -> Result<WorkerClaims, ReadError> {
+    let lease_left: f64 = get(row, "lease_left")?;
+    Ok(WorkerClaims {
+        worker: get(row, "worker")?,
+        claims: count(row, "claims")?,
+        expired: count(row, "expired")?,
+        lease_left: (lease_left >= 0.0).then(|| time::seconds(lease_left)),
+        kinds: get(row, "kinds")?,
+        oldest_run: oldest_run(row)?,
+    })
+}
+
+fn oldest_run(row: &Row) -> Result<Option<OldestRun>, ReadError> {
+    let Some(ran) = get::<Option<f64>>(row, "oldest_ran")? else { return Ok(None) };
+    Ok(Some(OldestRun { job: JobId(get(row, "oldest_job")?), kind: get(row, "oldest_kind")?, ran: time::seconds(ran) }))
+}

@@ -1,0 +1,38 @@
+//! The statements of the doctor, one after the other.
+
+use std::time::SystemTime;
+
+use crate::error::{Error, ErrorKind};
+use crate::features::admin::queries::find::ReadJob;
+use crate::features::doctor::listening::ListenResult;
+use crate::features::doctor::queries::{Diagnose, FirstReady};
+use crate::features::doctor::{self, Finding};
+use crate::queue::runner::Runner;
+use crate::schema::inventory::TakeInventory;
+
+/// How many ready jobs to read, to find one that the server can't return.
+const JOBS_TO_READ: i32 = 20;
+
+/// Looks at the schema first, because the facts come from its tables. `wall` is the time on this machine.
+pub(crate) async fn doctor(
+    queue: &impl Runner,
+    listening: ListenResult,
+    wall: SystemTime,
+) -> Result<Vec<Finding>, Error> {
+    let pieces = queue.run(TakeInventory).await?;
+    let facts = queue.run(Diagnose).await.map(|facts| *facts);
+    let may_read = facts.is_ok();
+    let mut findings = doctor::findings(&pieces, facts, &listening, wall)?;
+    if may_read {
+        // Workers can't start a job that can't be read.
+        for job in queue.run(FirstReady(JOBS_TO_READ)).await? {
+            match queue.run(ReadJob(job)).await {
+                Err(error) if error.kind() == ErrorKind::Database => {
+                    findings.insert(0, doctor::unreadable(job, &error))
+                }
+                read => drop(read?),
+            }
+        }
+    }
+    Ok(findings)
+}

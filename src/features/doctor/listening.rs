@@ -1,0 +1,136 @@
+//! Tests whether a notification arrives where a worker would listen.
+//!
+//! The driver carries the [`ListenTest`] out:
+//! 1. Connect as a worker does for listening.
+//! 2. Listen, unless a pooler may share the session.
+//! 3. Let the queue send the test's notification, and wait for it, at most [`ListenTest::PATIENCE`].
+
+use std::time::Duration;
+
+use crate::connection::database::Database;
+use crate::error::Error;
+use crate::sql::notification;
+use crate::sql::notify::Notify;
+
+use super::{Finding, Severity, found};
+
+/// A worker logs this finding and its remedy too.
+pub(crate) const CANNOT_LISTEN: &str =
+    "workers can't listen through a pooler that seems to be in transaction mode, so a job starts at their next poll";
+pub(crate) const LISTEN_ELSEWHERE: &str = "Set Database::listen_on to an address past the pooler. Or set \
+                                           Database::pooled(true) and poll more often (poll_max). See docs/pgbouncer.md.";
+
+#[derive(Clone, Debug)]
+pub(crate) struct ListenTest {
+    channel: String,
+    text: String,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum ListenResult {
+    /// Workers with these settings don't listen.
+    Off,
+    /// The connection could not be opened, or was lost.
+    Failed(String),
+    /// A pooler may share the session, so workers don't listen.
+    Shared,
+    Ended {
+        heard: bool,
+        pooled: bool,
+    },
+}
+
+impl ListenTest {
+    /// How long a notification may take. Usually it takes milliseconds.
+    pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
+    /// For error messages.
+    pub(crate) const DOING: &str = "listening for a notification";
+
+    /// `None` means that workers with these settings don't listen.
+    pub(crate) fn new(database: &Database, seed: u64) -> Option<Self> {
+        // No worker looks for jobs because of it. No worker has this kind, either.
+        let text = notification::encode(&[&format!("doctor {seed:016x}")], notification::NEVER);
+        database.listens().then(|| Self { channel: database.schema_name().as_str().to_owned(), text })
+    }
+
+    pub(crate) fn announcement(&self) -> Notify {
+        Notify { channel: self.channel.clone(), payload: self.text.clone(), keys: Vec::new(), names_job: false }
+    }
+
+    /// Whether this is the test's notification. Others may arrive before it.
+    pub(crate) fn is_it(&self, payload: &str) -> bool {
+        payload == self.text
+    }
+}
+
+impl ListenResult {
+    pub(crate) fn failed(error: &Error) -> Self {
+        Self::Failed(error.to_string())
+    }
+
+    pub(super) fn findings(&self) -> Vec<Finding> {
+        match self {
+            Self::Off => {
+                let evidence =
+                    "workers with these settings don't listen, so a job starts at their next poll".to_owned();
+                let remedy =
+                    "Behind a pooler in transaction mode, set Database::listen_on. Or poll more often (poll_max).";
+                vec![found(Severity::Note, "listener_off", evidence, remedy)]
+            }
+            Self::Failed(why) => {
+                let evidence = format!("workers can't connect to listen and to renew leases: {why}");
+                let remedy = "Let workers connect to the address where they listen: Database::listen_on, or else the \
+                              database's own.";
+                vec![found(Severity::Error, "listener_unreachable", evidence, remedy)]
+            }
+            Self::Shared => vec![found(Severity::Warning, "pooler", CANNOT_LISTEN.to_owned(), LISTEN_ELSEWHERE)],
+            Self::Ended { heard, pooled } => ended(*heard, *pooled),
+        }
+    }
+}
+
+fn ended(heard: bool, pooled: bool) -> Vec<Finding> {
+    let silent = (!heard).then(|| {
+        let patience = ListenTest::PATIENCE.as_secs();
+        let evidence = format!("LISTEN succeeded, but no notification arrived within {patience} s");
+        let remedy = "Behind a pooler in transaction mode, set Database::pooled(true), and listen_on to an \
+                          address past the pooler. If listen_on is set, check that it leads to the same database.";
+        found(Severity::Warning, "listener_silent", evidence, remedy)
+    });
+    let pooler = (pooled && heard).then(|| {
+        let evidence = "workers listen through a pooler in session mode, where each statement is planned again".to_owned();
+        let remedy = "Nothing is needed. If all connections stay in session mode, Database::session_mode(true) is faster: \
+                      see docs/pgbouncer.md.";
+        found(Severity::Note, "pooler", evidence, remedy)
+    });
+    silent.into_iter().chain(pooler).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn codes(listening: &ListenResult) -> Vec<(&'static str, Severity)> {
+        listening.findings().into_iter().map(|finding| (finding.code, finding.severity)).collect()
+    }
+
+    #[test]
+    fn each_result_has_its_finding() {
+        let ended = |heard, pooled| ListenResult::Ended { heard, pooled };
+        assert_eq!(codes(&ended(true, false)), []);
+        assert_eq!(codes(&ended(true, true)), [("pooler", Severity::Note)]);
+        assert_eq!(codes(&ended(false, true)), [("listener_silent", Severity::Warning)]);
+        assert_eq!(codes(&ListenResult::Shared), [("pooler", Severity::Warning)]);
+        assert_eq!(codes(&ListenResult::Off), [("listener_off", Severity::Note)]);
+        assert_eq!(codes(&ListenResult::Failed("no".to_owned())), [("listener_unreachable", Severity::Error)]);
+    }
+
+    #[test]
+    fn the_test_makes_no_worker_look_for_jobs() {
+        let database = Database::new("host=localhost").unwrap();
+        let test = ListenTest::new(&database, 7).unwrap();
+        assert!(!notification::parse(&test.text).is_about_jobs());
+        assert!(test.is_it(&test.text) && !test.is_it("v1;*;0"));
+        assert!(ListenTest::new(&database.listen(false), 7).is_none());
+    }
+}

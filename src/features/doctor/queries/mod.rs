@@ -1,0 +1,105 @@
+//! Questions about the state of the server and of the schema.
+
+pub(crate) mod facts;
+
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::features::doctor::queries::facts::{Facts, Numbers, Taken};
+use crate::sql::Operation;
+use crate::sql::param::{Param, param};
+use crate::sql::rows::{count, each, get, only};
+use crate::sql::text::{Text, sql};
+
+const DOING: &str = "diagnosing";
+
+#[derive(Clone, Debug)]
+pub(crate) struct Diagnose;
+
+impl Operation for Diagnose {
+    type Output = Box<Facts>;
+    const TEXT: Text = sql!("diagnose");
+    const DOING: &'static str = DOING;
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(Box::new(facts(only(rows)?)?))
+    }
+}
+
+fn facts(row: &Row) -> Result<Facts, ReadError> {
+    let aged = |seconds, who| -> Result<Option<(f64, String)>, ReadError> {
+        Ok(get::<Option<f64>>(row, seconds)?.zip(get::<Option<String>>(row, who)?))
+    };
+    Ok(Facts {
+        at: get(row, "at")?,
+        version: get::<Option<i32>>(row, "version")?.unwrap_or_default(),
+        transaction: aged("transaction_seconds", "transaction_who")?,
+        hidden: count(row, "hidden")?,
+        slots: get(row, "slots")?,
+        standbys: get(row, "standbys")?,
+        prepared: aged("prepared_seconds", "prepared_who")?,
+        live_rows: count(row, "live_rows")?,
+        dead_rows: count(row, "dead_rows")?,
+        bytes: count(row, "bytes")?,
+        index_bytes: count(row, "index_bytes")?,
+        autovacuum: get(row, "autovacuum")?,
+        naptime: count(row, "naptime")?,
+        autovacuum_live: get(row, "autovacuum_live")?,
+        options: get(row, "options")?,
+        expired: count(row, "expired")?,
+        unserved: get(row, "unserved")?,
+        paused: get(row, "paused")?,
+        run: aged("run_seconds", "run_who")?,
+        full_workers: get(row, "full_workers")?,
+        failing: get(row, "failing")?,
+        stopped_schedules: get(row, "stopped_schedules")?,
+        odd_schedules: get(row, "odd_schedules")?,
+        waiting_lanes: get(row, "waiting_lanes")?,
+        numbers: numbers(row, ["sequence_readable", "sequence_last", "highest"])?,
+        entries: numbers(row, ["journal_readable", "journal_last", "journal_highest"])?,
+        commits: get(row, "commits")?,
+        fsync: get(row, "fsync")?,
+        encoding: get(row, "encoding")?,
+        connections: connections(row)?,
+    })
+}
+
+fn numbers(row: &Row, [readable, last, highest]: [&str; 3]) -> Result<Option<Numbers>, ReadError> {
+    let (readable, last, highest): (bool, Option<i64>, Option<i64>) =
+        (get(row, readable)?, get(row, last)?, get(row, highest)?);
+    Ok(highest.filter(|_| readable).map(|highest| Numbers { last, highest }))
+}
+
+fn connections(row: &Row) -> Result<Vec<Taken>, ReadError> {
+    let mut all = Vec::new();
+    for (whose, taken, room) in [
+        ("the server", "connections", "room"),
+        ("this role", "role_connections", "role_room"),
+        ("this database", "database_connections", "database_room"),
+    ] {
+        let room: Option<i64> = get(row, room)?;
+        if let Some(room) = room.and_then(|room| u64::try_from(room).ok()) {
+            all.push(Taken { whose, taken: count(row, taken)?, room });
+        }
+    }
+    Ok(all)
+}
+
+/// The oldest ready jobs, at most this many.
+#[derive(Clone, Debug)]
+pub(crate) struct FirstReady(pub(crate) i32);
+
+impl Operation for FirstReady {
+    /// Ids of ready jobs.
+    type Output = Vec<i64>;
+    const TEXT: Text = sql!("first_ready");
+    const DOING: &'static str = DOING;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.0)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "id"))
+    }
+}

@@ -1,0 +1,3 @@
+//! Enqueueing jobs, and waiting for their results.
+
+pub(crate) mod queries;

@@ -1,0 +1,55 @@
+//! How jobs have ended, for callers that wait for them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tokio_postgres::Row;
+
+use crate::connection::batch_size::PORTION;
+use crate::connection::fault::ReadError;
+use crate::job::ended::Ended;
+use crate::job::info::JobStatus;
+use crate::sql::Operation;
+use crate::sql::param::{Param, param};
+use crate::sql::rows::{get, json, status};
+use crate::sql::text::{Text, sql};
+use crate::text::Json;
+
+#[derive(Clone, Debug)]
+pub(crate) struct ReadEnds(pub(crate) BTreeSet<i64>);
+
+/// How a job has ended.
+#[derive(Clone, Debug)]
+pub(crate) enum JobEnd {
+    Known(Ended<Option<Json>>),
+    /// Its note and attachment did not fit into the answer. Ask again.
+    TooLarge,
+}
+
+impl Operation for ReadEnds {
+    /// The jobs that have ended, or that don't exist.
+    type Output = BTreeMap<i64, JobEnd>;
+    const TEXT: Text = sql!("ends");
+    const DOING: &'static str = "looking whether the job has ended";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.0.iter().copied().collect::<Vec<i64>>()), param(i64::from(PORTION))]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        rows.iter().map(|row| Ok((get(row, "id")?, end(row)?))).collect()
+    }
+}
+
+fn end(row: &Row) -> Result<JobEnd, ReadError> {
+    if !get::<bool>(row, "has_room")? {
+        return Ok(JobEnd::TooLarge);
+    }
+    let Some(code) = get::<Option<i16>>(row, "status")? else { return Ok(JobEnd::Known(Ended::Gone)) };
+    let note = get(row, "note")?;
+    Ok(JobEnd::Known(match status(code)? {
+        JobStatus::Completed => Ended::Completed(json(row, "attachment")?),
+        JobStatus::Dead => Ended::Dead(note),
+        JobStatus::Cancelled => Ended::Cancelled(note),
+        other => return Err(ReadError::new(format!("a finished job is {other}"))),
+    }))
+}

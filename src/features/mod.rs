@@ -1,0 +1,13 @@
+//! One folder for each feature.
+#![deny(clippy::disallowed_methods)]
+
+pub(crate) mod admin;
+pub(crate) mod doctor;
+pub(crate) mod enqueue;
+pub(crate) mod lanes;
+pub(crate) mod promotion;
+pub(crate) mod recovery;
+pub(crate) mod retention;
+pub(crate) mod schedule;
+pub(crate) mod throughput;
+pub(crate) mod workflow;

@@ -1,0 +1,3 @@
+//! Promotion: scheduled jobs become ready when they are due.
+
+pub(crate) mod queries;

@@ -1,0 +1,45 @@
+//! Making scheduled jobs ready when they are due.
+
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::sql::Operation;
+use crate::sql::param::{Param, look_back, param};
+use crate::sql::rows::{count, get, only, wait};
+use crate::sql::text::{Text, sql};
+
+#[derive(Clone, Debug)]
+pub(crate) struct Promote {
+    pub(crate) kinds: Vec<&'static str>,
+    /// Seconds.
+    pub(crate) look_back: f64,
+    /// Rows per kind.
+    pub(crate) most: i32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Promoted {
+    pub(crate) promoted: u64,
+    pub(crate) more_due: bool,
+    /// Seconds from now.
+    pub(crate) next_due: Option<f64>,
+}
+
+impl Operation for Promote {
+    type Output = Promoted;
+    const TEXT: Text = sql!("promote");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.kinds), param(look_back(self.look_back)), param(self.most)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let row = only(rows)?;
+        Ok(Promoted {
+            promoted: count(row, "promoted")?,
+            more_due: get(row, "more_due")?,
+            next_due: wait(row, "next_due")?,
+        })
+    }
+}

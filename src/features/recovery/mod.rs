@@ -1,0 +1,3 @@
+//! Recovery of jobs whose leases have expired.
+
+pub(crate) mod queries;

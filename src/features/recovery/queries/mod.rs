@@ -1,0 +1,114 @@
+//! Finding claims of other workers whose lease has run out, and taking them back.
+
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use log::Level;
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::job::id::RunId;
+use crate::job::info::JobStatus;
+use crate::job::lost_claim::{ClaimRecovery, LostClaim};
+use crate::panic_boundary::log_safely;
+use crate::sql::Operation;
+use crate::sql::param::{Param, column, look_back, param, seconds};
+use crate::sql::rows::{each, get, run_id, status};
+use crate::sql::text::{Text, sql};
+
+/// Claims of other workers that have run out.
+#[derive(Clone, Debug)]
+pub(crate) struct Stale {
+    pub(crate) worker: Arc<str>,
+    /// Seconds.
+    pub(crate) look_back: f64,
+    pub(crate) most: i32,
+}
+
+impl Operation for Stale {
+    type Output = Vec<LostClaim>;
+    const TEXT: Text = sql!("stale");
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(look_back(self.look_back)), param(self.most), param(&*self.worker)]
+    }
+
+    /// Leaves out a row that cannot be read, so that the others are recovered.
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let found = rows.iter().map(stale_row).filter_map(|row| match row {
+            Ok(row) => Some(row),
+            Err(error) => {
+                log_safely(Level::Warn, format_args!("a claim whose lease has run out cannot be read: {error}"));
+                None
+            }
+        });
+        Ok(found.collect())
+    }
+
+    fn server_time(claims: &Self::Output) -> Option<SystemTime> {
+        claims.first().map(|claim| claim.found_at)
+    }
+}
+
+fn stale_row(row: &Row) -> Result<LostClaim, ReadError> {
+    Ok(LostClaim {
+        id: run_id(row)?,
+        kind: get(row, "kind")?,
+        failure_count: get(row, "failure_count")?,
+        claimed_by: get(row, "claimed_by")?,
+        found_at: get(row, "at")?,
+    })
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Recover {
+    pub(crate) rows: Vec<ClaimRecovery>,
+}
+
+/// A job whose lost claim has ended.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Recovered {
+    /// The run that was lost.
+    pub(crate) id: RunId,
+    pub(crate) kind: String,
+    /// Its status now.
+    pub(crate) status: JobStatus,
+    /// Seconds.
+    pub(crate) delay: f64,
+    /// It counted for a limit, so another job may start now.
+    pub(crate) counted: bool,
+    /// The job that may go on, because this one has ended.
+    pub(crate) parent: Option<i64>,
+}
+
+impl Operation for Recover {
+    type Output = Vec<Recovered>;
+    const TEXT: Text = sql!("recover");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let mut rows: Vec<&ClaimRecovery> = self.rows.iter().collect();
+        rows.sort_by_key(|row| row.id);
+        vec![
+            column(&rows, |row| row.id.job),
+            column(&rows, |row| row.id.run),
+            column(&rows, |row| row.claimed_by.as_str()),
+            column(&rows, |row| row.dead),
+            column(&rows, |row| seconds(row.delay)),
+        ]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let read = |row: &Row| {
+            Ok(Recovered {
+                id: run_id(row)?,
+                kind: get(row, "kind")?,
+                status: status(get(row, "status")?)?,
+                delay: get(row, "delay")?,
+                counted: get(row, "counted")?,
+                parent: get(row, "parent")?,
+            })
+        };
+        each(rows, read)
+    }
+}

@@ -1,0 +1,300 @@
+//! Schedules: which job is stored at which times.
+#![cfg_attr(
+    not(feature = "schedules"),
+    allow(dead_code, unreachable_pub, unused_imports, reason = "only schedules need this")
+)]
+
+pub(crate) mod calls;
+pub(crate) mod queries;
+pub(crate) mod timetable;
+
+use std::fmt;
+use std::str::FromStr;
+use std::time::{Duration, SystemTime};
+
+use crate::error::{Error, ErrorKind};
+use crate::features::schedule::timetable::Timetable;
+use crate::job::id::JobId;
+use crate::job::submit::{NewJob, Submit};
+use crate::job::task::{Priority, Task, problem_of_name};
+use crate::limits::{MAX_NAME, MAX_PAYLOAD};
+use crate::text::chain;
+
+const MINUTE: Duration = Duration::from_secs(60);
+const DAY: Duration = Duration::from_secs(86_400);
+
+/// A task that is enqueued again and again: at the times of a cron expression, or at an interval.
+///
+/// Give it to a worker with `schedule`, or store it with `set_schedule` of a `Queue`. Any worker that was built with
+/// the feature `schedules` then stores the job when its time has come, even if it doesn't run jobs of this kind. Each
+/// time makes one job, however many workers there are.
+///
+/// ```
+/// # use serde::{Deserialize, Serialize};
+/// # #[derive(Default, Serialize, Deserialize)]
+/// # struct Report;
+/// # impl venturi::Task for Report { const KIND: &'static str = "report"; type Carry = (); }
+/// use std::time::Duration;
+/// use venturi::Schedule;
+///
+/// # fn main() -> Result<(), venturi::Error> {
+/// let daily = Schedule::cron("daily-report", "0 7 * * mon-fri")?.zone("Europe/Berlin")?.of(Report);
+/// let often = Schedule::every("often", Duration::from_secs(15 * 60))?.of(Report);
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Clone, Debug)]
+pub struct Schedule {
+    pub(crate) name: String,
+    pub(crate) rule: Rule,
+    pub(crate) revision: u32,
+    /// An error of the task is reported where the schedule is used.
+    pub(crate) job: Result<NewJob, (ErrorKind, String)>,
+}
+
+/// When a schedule has jobs, as it is stored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Rule {
+    /// The text that [`Timetable::parse`] reads.
+    pub(crate) times: String,
+    pub(crate) zone: String,
+    pub(crate) missed: Missed,
+    pub(crate) overlap: Overlap,
+}
+
+/// Sets up a [`Schedule`]. [`of`](Self::of) completes it.
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct ScheduleBuilder {
+    name: String,
+    rule: Rule,
+    revision: u32,
+}
+
+/// Decides about missed times. A time is missed if no worker has stored its job within a minute.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Missed {
+    /// One job stands for all missed times. It has the latest of them. There is none if that was over a day ago.
+    #[default]
+    Once,
+    /// Each of this many latest times gets a job. At most 1,000.
+    Each(u32),
+    /// Missed times have no job.
+    Skip,
+}
+
+/// Decides about a time that comes before the last job of the schedule has ended.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Overlap {
+    /// The next job is stored anyway. So two jobs of the schedule may run at the same time.
+    #[default]
+    Allow,
+    /// There is no job for this time.
+    Skip,
+}
+
+/// A stored schedule.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ScheduleInfo {
+    /// The name.
+    pub name: String,
+    /// The kind of its jobs.
+    pub kind: String,
+    /// The payload of its jobs, as JSON text.
+    pub payload: String,
+    /// The priority of its jobs.
+    pub priority: Priority,
+    /// The dedup key of its jobs.
+    pub dedup_key: Option<String>,
+    /// The trace context of its jobs.
+    pub trace: Option<String>,
+    /// How long after its time a job may start at the latest.
+    pub start_within: Option<Duration>,
+    /// The lane of its jobs.
+    pub lane: Option<String>,
+    /// The cron expression, or an interval such as `every 15m`.
+    pub times: String,
+    /// The time zone of the cron expression.
+    pub zone: String,
+    /// The rule for missed times.
+    pub missed: Missed,
+    /// The rule for times that come before the last job has ended.
+    pub overlap: Overlap,
+    /// Since when it has been paused. `None` means that it is not paused.
+    pub paused_at: Option<SystemTime>,
+    /// The time of the next job. `None` means that the schedule is paused or has a problem.
+    pub next_at: Option<SystemTime>,
+    /// The time of the last job that was stored.
+    pub last_at: Option<SystemTime>,
+    /// That job.
+    pub last_job: Option<JobId>,
+    /// Why it has no next time. Any change of the schedule removes the problem, and workers try again.
+    pub problem: Option<String>,
+    /// The revision of the definition that a worker has declared last. `None` means that no worker has declared it.
+    pub revision: Option<u32>,
+    /// When a worker declared it last.
+    pub declared_at: Option<SystemTime>,
+}
+
+#[cfg(feature = "schedules")]
+impl Schedule {
+    /// A schedule with the times of a cron expression: minute, hour, day of the month, month and weekday.
+    ///
+    /// A name has 1 to 100 bytes. It belongs to one schedule of the whole queue.
+    ///
+    /// | expression | times |
+    /// |---|---|
+    /// | `0 7 * * mon-fri` | at 7:00 from Monday to Friday |
+    /// | `*/15 * * * *` | at each quarter of an hour |
+    /// | `0 0 L * *` | at the beginning of the last day of the month |
+    /// | `30 0 9 * * mon#1` | 30 seconds after 9:00 on the first Monday of the month; seconds come first |
+    /// | `@daily` | at midnight; also `@hourly`, `@weekly`, `@monthly` and `@yearly` |
+    ///
+    /// If both the day of the month and the weekday are given, one of them is enough.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Config`] when the name or the expression is not valid, or when the expression never comes, such as
+    /// on 30 February.
+    pub fn cron(name: impl Into<String>, expression: &str) -> Result<ScheduleBuilder, Error> {
+        ScheduleBuilder::new(name.into(), expression.trim().to_owned())
+    }
+
+    /// A schedule with a time after each interval, of whole seconds up to 366 days. The first one begins when the
+    /// schedule is stored.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Config`] when the name or the interval is not valid.
+    pub fn every(name: impl Into<String>, interval: Duration) -> Result<ScheduleBuilder, Error> {
+        let name = name.into();
+        let times = timetable::interval(interval).map_err(|problem| refused(&name, &problem))?;
+        ScheduleBuilder::new(name, times)
+    }
+}
+
+#[cfg(feature = "schedules")]
+impl ScheduleBuilder {
+    fn new(name: String, times: String) -> Result<Self, Error> {
+        if let Some(problem) = problem_of_name(&name, MAX_NAME) {
+            return Err(refused(&name, &format!("its name {problem}")));
+        }
+        let rule = Rule { times, zone: "UTC".to_owned(), missed: Missed::default(), overlap: Overlap::default() };
+        let this = Self { name, rule, revision: 1 };
+        this.checked()
+    }
+
+    fn checked(self) -> Result<Self, Error> {
+        match self.rule.timetable() {
+            Ok(_) => Ok(self),
+            Err(problem) => Err(refused(&self.name, &problem)),
+        }
+    }
+
+    /// The time zone of the cron expression, such as `Europe/Berlin`. Default: `UTC`.
+    ///
+    /// When clocks go forward, a fixed time that is left out comes right after the gap. When they go back, a fixed time
+    /// that comes twice counts once. Expressions with `*` or `/` in their hours or minutes run through both.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Config`] when there is no such zone.
+    pub fn zone(mut self, name: impl Into<String>) -> Result<Self, Error> {
+        self.rule.zone = name.into();
+        self.checked()
+    }
+
+    /// Decides about times whose job no worker has stored within a minute. Default: [`Missed::Once`].
+    pub fn missed(mut self, missed: Missed) -> Self {
+        self.rule.missed = missed;
+        self
+    }
+
+    /// Decides about a time that comes before the last job has ended. Default: [`Overlap::Allow`].
+    pub fn overlap(mut self, overlap: Overlap) -> Self {
+        self.rule.overlap = overlap;
+        self
+    }
+
+    /// Says which definition of the schedule is newer. Default: 1.
+    ///
+    /// Raise it when you change a schedule in your code. Then an old version of your program, which may start once more
+    /// during an update, doesn't bring the old definition back.
+    pub fn revision(mut self, revision: u32) -> Self {
+        self.revision = revision;
+        self
+    }
+
+    /// The task of each job: `task`, `&task`, or a [`Submit`] with a priority, a dedup key, a lane, a trace context or a
+    /// latest start.
+    ///
+    /// A pending job with the same dedup key stands for the new one, and stays as it is.
+    pub fn of<'a, T: Task>(self, task: impl Into<Submit<'a, T>>) -> Schedule {
+        let job = task.into().into_job(MAX_PAYLOAD).map(|(job, _)| job);
+        self.with(job)
+    }
+
+    pub(crate) fn with(self, job: Result<NewJob, Error>) -> Schedule {
+        let Self { name, rule, revision } = self;
+        let job = job.and_then(|job| match job {
+            NewJob { once: Some(_), .. } => Err(refused(&name, "its job has a once key; leave that out")),
+            job if job.delay > 0.0 || job.due_at.is_some() => {
+                Err(refused(&name, "its job has a time of its own; the schedule says when it is due"))
+            }
+            job => Ok(job),
+        });
+        Schedule { name, rule, revision, job: job.map_err(|error| (error.kind(), chain(&error))) }
+    }
+}
+
+impl Rule {
+    pub(crate) fn timetable(&self) -> Result<Timetable, String> {
+        Timetable::parse(&self.times, &self.zone)
+    }
+}
+
+impl Missed {
+    /// How many of the latest times get a job, and how long ago each may have been. `late` is the time since the first one.
+    pub(crate) fn limits(self, late: Duration) -> (u32, Duration) {
+        match self {
+            // Nothing is missed yet.
+            _ if late <= MINUTE => (timetable::MOST, MINUTE),
+            Self::Once => (1, DAY),
+            Self::Each(most) => (most.clamp(1, timetable::MOST), Duration::MAX),
+            Self::Skip => (timetable::MOST, MINUTE),
+        }
+    }
+}
+
+/// The word in the table, and in the command's arguments.
+impl fmt::Display for Missed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Once => f.write_str("once"),
+            Self::Each(most) => write!(f, "each {most}"),
+            Self::Skip => f.write_str("skip"),
+        }
+    }
+}
+
+impl FromStr for Missed {
+    type Err = String;
+
+    fn from_str(word: &str) -> Result<Self, String> {
+        match word {
+            "once" => Ok(Self::Once),
+            "skip" => Ok(Self::Skip),
+            _ => {
+                let most = word.strip_prefix("each ").and_then(|most| most.parse().ok());
+                most.map(Self::Each).ok_or_else(|| format!("{word:?} is not `once`, `skip` or, for example, `each 4`"))
+            }
+        }
+    }
+}
+
+pub(crate) fn refused(name: &str, problem: &str) -> Error {
+    Error::new(ErrorKind::Config, format!("the schedule {name:?}: {problem}"))
+}
+
+#[cfg(all(test, feature = "schedules"))]
+mod tests;

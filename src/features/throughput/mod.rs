@@ -1,0 +1,3 @@
+//! Throughput: how many runs end in each minute.
+
+pub(crate) mod queries;

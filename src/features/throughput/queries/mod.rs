@@ -1,0 +1,71 @@
+//! How many runs end in each minute.
+
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::job::stats::Throughput;
+use crate::sql::Operation;
+use crate::sql::param::{Param, column};
+use crate::sql::rows::{count, each, get};
+use crate::sql::text::{Text, sql};
+
+/// The runs of one kind that a worker has not reported yet.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct EndedRuns {
+    pub(crate) kind: &'static str,
+    pub(crate) completed: i64,
+    pub(crate) retried: i64,
+    pub(crate) dead: i64,
+}
+
+impl EndedRuns {
+    pub(crate) fn has_any(&self) -> bool {
+        self.completed + self.retried + self.dead > 0
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct AddThroughput(pub(crate) Vec<EndedRuns>);
+
+impl Operation for AddThroughput {
+    type Output = ();
+    const TEXT: Text = sql!("add_throughput");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let runs: Vec<&EndedRuns> = self.0.iter().collect();
+        vec![
+            column(&runs, |it| it.kind),
+            column(&runs, |it| it.completed),
+            column(&runs, |it| it.retried),
+            column(&runs, |it| it.dead),
+        ]
+    }
+
+    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(())
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct ReadThroughput;
+
+impl Operation for ReadThroughput {
+    type Output = Vec<Throughput>;
+    const TEXT: Text = sql!("throughput");
+    const DOING: &'static str = "reading the throughput";
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, throughput)
+    }
+}
+
+fn throughput(row: &Row) -> Result<Throughput, ReadError> {
+    Ok(Throughput {
+        kind: get(row, "kind")?,
+        minute: get(row, "minute")?,
+        completed: count(row, "completed")?,
+        retried: count(row, "retried")?,
+        dead: count(row, "dead")?,
+    })
+}

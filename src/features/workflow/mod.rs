@@ -1,0 +1,5 @@
+//! Workflows: steps, signals and child jobs.
+
+pub(crate) mod calls;
+pub(crate) mod queries;
+pub(crate) mod steps;

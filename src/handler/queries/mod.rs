@@ -1,0 +1,91 @@
+//! The statements that a handler sends about its own job.
+
+use std::sync::Arc;
+
+use tokio_postgres::Row;
+use tokio_postgres::types::Json as AsJson;
+
+use crate::connection::batch_size::PORTION;
+use crate::connection::fault::ReadError;
+use crate::features::admin::queries::journal::readable;
+use crate::job::id::RunId;
+use crate::job::journal::JournalEntry;
+use crate::sql::Operation;
+use crate::sql::param::{Param, param};
+use crate::sql::rows::only;
+use crate::sql::text::{Text, sql};
+use crate::text::Json;
+use crate::worker::queries::settle::{Settled, answer};
+
+#[derive(Clone, Debug)]
+pub(crate) struct Checkpoint {
+    pub(crate) worker: Arc<str>,
+    pub(crate) id: RunId,
+    pub(crate) carry: Json,
+}
+
+impl Operation for Checkpoint {
+    /// `true` means that the run still had its claim.
+    type Output = bool;
+    const TEXT: Text = sql!("checkpoint");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&*self.worker), param(self.id.job), param(self.id.run), param(AsJson(&*self.carry))]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(!rows.is_empty())
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Complete {
+    pub(crate) worker: Arc<str>,
+    pub(crate) id: RunId,
+    pub(crate) note: Option<String>,
+    pub(crate) attachment: Option<Json>,
+}
+
+impl Operation for Complete {
+    /// The result of a completion in the caller's transaction.
+    type Output = Settled;
+    const TEXT: Text = sql!("complete");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![
+            param(&*self.worker),
+            param(self.id.job),
+            param(self.id.run),
+            param(self.note.as_deref()),
+            param(self.attachment.as_deref().map(AsJson)),
+        ]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        answer(only(rows)?)
+    }
+}
+
+/// The newest entries, for the job's own handler.
+#[derive(Clone, Debug)]
+pub(crate) struct History {
+    pub(crate) job: i64,
+    pub(crate) most: i32,
+}
+
+impl Operation for History {
+    /// Oldest first.
+    type Output = Vec<JournalEntry>;
+    const TEXT: Text = sql!("history");
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.job), param(self.most), param(i64::from(PORTION))]
+    }
+
+    /// The server sends the newest entry first.
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(rows.iter().rev().filter_map(readable).collect())
+    }
+}

@@ -1,0 +1,34 @@
+//! What the calls of features need of a queue.
+
+use crate::error::Error;
+use crate::sql::Operation;
+
+/// Runs statements on the connection of a queue. Tests reply without a server.
+pub(crate) trait Runner: Sync {
+    fn run<O: Operation>(&self, operation: O) -> impl Future<Output = Result<O::Output, Error>> + Send;
+
+    /// The user whom the journal names.
+    fn user(&self) -> Option<String>;
+}
+
+/// Jobs that one statement of a bulk operation writes. Their rows stay locked for some 10 ms.
+pub(crate) const BATCH: i32 = 500;
+
+/// Batches become this many times smaller when the server cancels one because it took too long.
+const SHRINK: i32 = 4;
+
+/// Returns the output of a batch, after `done` jobs of earlier ones. `None` means that it timed out: try again with the new `size`.
+pub(crate) fn or_shrink<T>(output: Result<T, Error>, size: &mut i32, done: u64) -> Result<Option<T>, Error> {
+    match output {
+        Err(error) if *size > 1 && error.is_cancelled() => {
+            *size = (*size / SHRINK).max(1);
+            Ok(None)
+        }
+        output => output.map(Some).map_err(|error| partly_done(done, &error)),
+    }
+}
+
+/// Adds how many jobs were done before the error. If the caller repeats the call, it goes on from there.
+pub(crate) fn partly_done(jobs: u64, error: &Error) -> Error {
+    Error::new(error.kind(), if jobs == 0 { error.to_string() } else { format!("after {jobs} jobs: {error}") })
+}

@@ -1,0 +1,37 @@
+//! The version of the schema.
+
+use std::time::SystemTime;
+
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::sql::Operation;
+use crate::sql::rows::{get, only};
+use crate::sql::text::{Text, sql};
+
+#[derive(Clone, Debug)]
+pub(crate) struct CheckVersion;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Version {
+    pub(crate) version: i32,
+    /// The oldest code that works with this schema.
+    pub(crate) compatible_from: i32,
+    /// By the server's clock.
+    pub(crate) at: SystemTime,
+}
+
+impl Operation for CheckVersion {
+    type Output = Version;
+    const TEXT: Text = sql!("check");
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let row = only(rows)?;
+        let (version, compatible_from) = (get(row, "version")?, get(row, "compatible_from")?);
+        Ok(Version { version, compatible_from, at: get(row, "at")? })
+    }
+
+    fn server_time(version: &Self::Output) -> Option<SystemTime> {
+        Some(version.at)
+    }
+}

@@ -1,0 +1,543 @@
+//! The versions of the schema: which steps to run, and which code works with which version.
+//!
+//! A front-end sends these on one connection: `BEGIN`, [`lock`], [`bootstrap`], [`applied`] and [`inventory`], whose
+//! rows it reads, and each batch of [`plan`]. After a batch it asks for the [`inventory`] again, for [`check_whole`],
+//! and ends with `COMMIT`. It is one transaction, so a crash leaves nothing behind. It holds a lock, so several runners
+//! run each step once. If others use the tables, the batches are tried again: [`Attempts`].
+
+pub(crate) mod attempts;
+pub(crate) mod commands;
+
+use log::Level;
+use tokio_postgres::Row;
+
+use crate::connection::database::{Database, SchemaName};
+use crate::error::{Error, ErrorKind};
+use crate::panic_boundary::log_safely;
+use crate::schema::inventory::{self, Piece, TakeInventory};
+use crate::sql::Operation;
+use crate::sql::param::Param;
+use crate::sql::text::render;
+
+use attempts::LOCK_TIMEOUT;
+
+/// One step of the schema. Forward only, and never edited once released.
+#[derive(Debug)]
+pub(crate) struct Migration {
+    pub(crate) version: i32,
+    pub(crate) name: &'static str,
+    pub(crate) sql: &'static str,
+    /// The oldest code that works with the schema after this step, named by the last migration that code knows.
+    pub(crate) compatible_from: i32,
+}
+
+/// The work that `migrate` would do: see [`pending_migrations`](crate::blocking::pending_migrations).
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PendingMigrations {
+    /// The version that the schema has. 0 means that there are no tables.
+    pub version: i32,
+    /// The newest version that this code knows. A schema may have a newer one if this code works with it.
+    pub newest_known: i32,
+    /// The steps that `migrate` would apply, in this order.
+    pub steps: Vec<MigrationStep>,
+    /// Functions that look for the tables in another schema, as after `ALTER SCHEMA … RENAME`. `migrate` would correct
+    /// them.
+    pub functions: Vec<String>,
+}
+
+/// One step of the schema.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MigrationStep {
+    /// The version that the schema has after it.
+    pub version: i32,
+    /// Its purpose in a word or two: the name of its file in `migrations/`.
+    pub name: &'static str,
+}
+
+/// The oldest version that was released, and so can be migrated.
+const OLDEST: i32 = 4;
+
+/// The first step for a schema of version 4. It leads to the tables that the first of [`MIGRATIONS`] creates.
+const FROM_4: Migration = Migration {
+    version: 5,
+    name: "add_losses_and_needs",
+    sql: include_str!("../../migrations/from_4/0005_add_losses_and_needs.sql"),
+    compatible_from: 4,
+};
+
+/// The steps from an empty schema, in order, without gaps.
+pub(crate) const MIGRATIONS: &[Migration] = &[
+    Migration {
+        version: 5,
+        name: "create_queue",
+        sql: include_str!("../../migrations/0005_create_queue.sql"),
+        compatible_from: 5,
+    },
+    Migration {
+        version: 6,
+        name: "add_claim_times_and_deadlines",
+        sql: include_str!("../../migrations/0006_add_claim_times_and_deadlines.sql"),
+        compatible_from: 5,
+    },
+    Migration {
+        version: 7,
+        name: "add_schedules",
+        sql: include_str!("../../migrations/0007_add_schedules.sql"),
+        compatible_from: 5,
+    },
+    Migration {
+        version: 8,
+        name: "add_lanes",
+        sql: include_str!("../../migrations/0008_add_lanes.sql"),
+        compatible_from: 5,
+    },
+    Migration {
+        version: 9,
+        name: "add_throughput",
+        sql: include_str!("../../migrations/0009_add_throughput.sql"),
+        compatible_from: 5,
+    },
+    Migration {
+        version: 10,
+        name: "add_steps",
+        sql: include_str!("../../migrations/0010_add_steps.sql"),
+        compatible_from: 5,
+    },
+    Migration {
+        version: 11,
+        name: "repair_lanes_and_plans",
+        sql: include_str!("../../migrations/0011_repair_lanes_and_plans.sql"),
+        compatible_from: 5,
+    },
+];
+
+/// All functions of the schema, as this code needs them.
+const FUNCTIONS: &str = concat!(
+    include_str!("../../migrations/functions.sql"),
+    "\n",
+    include_str!("../../migrations/lane_functions.sql"),
+    "\n",
+    include_str!("../../migrations/citus.sql")
+);
+
+/// The version this code was written for.
+pub(crate) fn latest() -> i32 {
+    MIGRATIONS.last().map_or(0, |migration| migration.version)
+}
+
+/// The first batch: lets one runner per schema through at a time, to the end of its transaction.
+///
+/// A migration may take as long as it needs, and so may the wait for another runner, but not the wait for a table. A
+/// role or a database may also have defaults that change how names are stored, or what kind of table is created. So
+/// these are set here.
+pub(crate) fn lock(schema: &SchemaName) -> String {
+    let key = literal(&format!("venturi migrate {}", schema.as_str()));
+    // Not a SELECT, whose row psql would print.
+    // PostgreSQL has `transaction_timeout` since 17, and refuses a SET of what it does not know.
+    let body = literal(&format!(
+        "BEGIN PERFORM pg_catalog.set_config('transaction_timeout', '0', true) \
+         WHERE pg_catalog.current_setting('transaction_timeout', true) <> '0'; \
+         PERFORM pg_catalog.pg_advisory_xact_lock(pg_catalog.hashtextextended({key}, 0)); END"
+    ));
+    // Citus wants to be asked for triggers. Others ignore its setting.
+    let settings = [
+        "statement_timeout = 0",
+        "lock_timeout = 0",
+        "quote_all_identifiers = off",
+        "default_table_access_method = heap",
+        "citus.enable_unsafe_triggers = on",
+    ];
+    let settings = settings.map(|it| format!("SET LOCAL {it};\n")).concat();
+    format!("{settings}DO LANGUAGE plpgsql {body};\nSET LOCAL lock_timeout = '{LOCK_TIMEOUT}';\n")
+}
+
+/// The second batch: the schema and the table of versions, where they are missing.
+///
+/// It looks for them first, because `IF NOT EXISTS` asks for the right to create even when there is nothing to create.
+/// So a role that may only use the schema can call `migrate` at its start.
+pub(crate) fn bootstrap(schema: &SchemaName) -> String {
+    let name = literal(schema.as_str());
+    let create_schema = literal(&render("CREATE SCHEMA {schema}", schema));
+    let create_table = literal(&render(
+        "CREATE TABLE {schema}.migration (\
+         version int NOT NULL CONSTRAINT migration_pkey PRIMARY KEY, \
+         name text NOT NULL, \
+         applied_at timestamptz NOT NULL DEFAULT now(), \
+         compatible_from int NOT NULL, \
+         CONSTRAINT migration_valid CHECK (version > 0 AND compatible_from BETWEEN 1 AND version))",
+        schema,
+    ));
+    let body = literal(&format!(
+        "BEGIN \
+         IF NOT EXISTS (SELECT FROM pg_catalog.pg_namespace WHERE nspname = {name}) THEN EXECUTE {create_schema}; END IF; \
+         IF NOT EXISTS (SELECT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
+         WHERE n.nspname = {name} AND c.relname = 'migration') THEN EXECUTE {create_table}; END IF; \
+         END"
+    ));
+    format!("DO LANGUAGE plpgsql {body};\n")
+}
+
+/// The query for the steps that were run: `version int` and `compatible_from int`.
+pub(crate) fn applied(schema: &SchemaName) -> String {
+    render("SELECT m.version, m.compatible_from FROM {schema}.migration m ORDER BY m.version", schema)
+}
+
+/// The query for what there is in the schema: its text and parameters.
+pub(crate) fn inventory(schema: &SchemaName) -> (String, Vec<Param<'static>>) {
+    (TakeInventory::TEXT.render(schema), TakeInventory.params())
+}
+
+pub(crate) fn pieces(rows: Vec<Row>) -> Result<Vec<Piece>, Error> {
+    let unfit = |why| Error::new(ErrorKind::Internal, format!("migrating the schema: reading its inventory: {why}"));
+    TakeInventory.read(&rows).map_err(unfit)
+}
+
+/// The batches to run, in order. `applied` and `pieces` are the rows of the two queries. No batch means that the schema
+/// is as this code needs it.
+///
+/// # Errors
+///
+/// [`ErrorKind::SchemaTooOld`] when the schema has a version that was never released, [`ErrorKind::SchemaTooNew`] when
+/// later code has changed it in a way that this code cannot work with, [`ErrorKind::SchemaDamaged`] when there is
+/// something in the way.
+pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]) -> Result<Vec<String>, Error> {
+    let (version, compatible_from) = last(applied);
+    check_can_migrate(version, compatible_from)?;
+    check_free(version, pieces)?;
+    let functions = astray(version, pieces);
+    if !functions.is_empty() {
+        let (names, schema) = (listed(&functions), schema.quoted());
+        log_safely(
+            Level::Warn,
+            format_args!("correcting what has not used the tables of its schema {schema}: {names}"),
+        );
+    }
+    let steps = steps_after(version, schema);
+    Ok(if steps.is_empty() && !functions.is_empty() { vec![render(FUNCTIONS, schema)] } else { steps })
+}
+
+/// The steps that a schema of this version lacks, and behind them the functions.
+fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
+    let mut batches: Vec<String> = after(version).map(|step| batch(step, schema)).collect();
+    if !batches.is_empty() {
+        batches.push(render(FUNCTIONS, schema));
+    }
+    if version == OLDEST {
+        let functions: Vec<String> = inventory::signatures().map(|it| literal(&it)).collect();
+        let finish = include_str!("../../migrations/from_4/finish.sql").replace("{functions}", &functions.join(", "));
+        batches.push(render(&finish, schema));
+    }
+    batches
+}
+
+/// A function's `search_path` is text, which still names the old schema after a rename.
+fn astray(version: i32, pieces: &[Piece]) -> Vec<Piece> {
+    // Functions of a later version may be meant to differ.
+    if version > latest() { Vec::new() } else { inventory::astray(pieces) }
+}
+
+/// Checks before the commit that everything is there that the record says. `applied` is the record from before the
+/// batches.
+///
+/// # Errors
+///
+/// [`ErrorKind::SchemaDamaged`] when something is missing. An error that says "run `migrate`" is of no use if `migrate`
+/// then finds all well.
+pub(crate) fn check_whole(applied: &[(i32, i32)], pieces: &[Piece]) -> Result<(), Error> {
+    let (version, _) = last(applied);
+    // This code does not know what later code needs.
+    let missing = if version > latest() { Vec::new() } else { inventory::needed_and_missing(pieces) };
+    if missing.is_empty() {
+        return Ok(());
+    }
+    Err(Error::new(
+        ErrorKind::SchemaDamaged,
+        format!(
+            "migrating the schema: its migrations are recorded, and yet it lacks {}; restore that from a backup or, if its \
+             jobs may be lost, drop the schema and migrate again; `doctor` looks for what else is wrong",
+            listed(&missing)
+        ),
+    ))
+}
+
+fn check_free(version: i32, pieces: &[Piece]) -> Result<(), Error> {
+    let in_the_way = inventory::in_the_way(pieces);
+    if version > 0 || in_the_way.is_empty() {
+        return Ok(());
+    }
+    Err(Error::new(
+        ErrorKind::SchemaDamaged,
+        format!(
+            "migrating the schema: no migration is recorded, and yet it has {}; choose another schema or, if these are \
+             venturi's, restore the table `migration` from a backup",
+            listed(in_the_way)
+        ),
+    ))
+}
+
+fn listed<'a>(pieces: impl IntoIterator<Item = &'a Piece>) -> String {
+    pieces.into_iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+}
+
+fn last(applied: &[(i32, i32)]) -> (i32, i32) {
+    applied.iter().copied().max().unwrap_or((0, 0))
+}
+
+/// Says in words what [`plan`] would do. `applied` is the query's answer, or the error that there is no such table.
+///
+/// # Errors
+///
+/// As [`plan`] and [`check_whole`].
+pub(crate) fn pending(applied: Result<Vec<(i32, i32)>, Error>, pieces: &[Piece]) -> Result<PendingMigrations, Error> {
+    let applied = match applied {
+        Err(error) if error.kind() == ErrorKind::SchemaMissing => Vec::new(),
+        applied => applied?,
+    };
+    let (version, compatible_from) = last(&applied);
+    check_can_migrate(version, compatible_from)?;
+    check_free(version, pieces)?;
+    let steps: Vec<_> = after(version).map(|step| MigrationStep { version: step.version, name: step.name }).collect();
+    if steps.is_empty() {
+        check_whole(&applied, pieces)?;
+    }
+    let functions = astray(version, pieces).into_iter().map(|function| function.name).collect();
+    Ok(PendingMigrations { version, newest_known: latest(), steps, functions })
+}
+
+fn after(version: i32) -> impl Iterator<Item = &'static Migration> {
+    let bridge = (version == OLDEST).then_some(&FROM_4);
+    let reached = bridge.map_or(version, |step| step.version);
+    bridge.into_iter().chain(MIGRATIONS.iter().filter(move |migration| migration.version > reached))
+}
+
+impl Database {
+    /// Returns the SQL that `migrate` would run on a schema of version `from`, for teams that read and run such changes
+    /// by hand. 0 means that there are no tables. It connects to nothing.
+    ///
+    /// It is plain SQL in one transaction, for psql and any other client. Its first failure undoes all of it. It fails
+    /// if the schema does not have the version `from`; `pending_migrations` tells which one it has.
+    ///
+    /// ```
+    /// # fn main() -> Result<(), venturi::Error> {
+    /// let script = venturi::Database::new("host=localhost")?.schema("jobs")?.migration_script(0)?;
+    /// assert!(script.contains(r#"CREATE TABLE "jobs".live"#) && script.ends_with("COMMIT;\n"));
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// [`ErrorKind::Config`] when this code knows no version `from`.
+    pub fn migration_script(&self, from: i32) -> Result<String, Error> {
+        if from != 0 && !(OLDEST..=latest()).contains(&from) {
+            let known = format!("0 (no tables) and {OLDEST} to {}", latest());
+            let what = format!("this code cannot migrate from version {from}, but from {known}");
+            return Err(Error::new(ErrorKind::Config, what));
+        }
+        let schema = self.schema_name();
+        let head = [lock(schema), bootstrap(schema), expect_version(schema, from)];
+        let body: Vec<String> = head.into_iter().chain(steps_after(from, schema)).collect();
+        Ok(format!("BEGIN;\n{}COMMIT;\n", body.join("\n")))
+    }
+}
+
+/// Fails on a schema of another version.
+fn expect_version(schema: &SchemaName, version: i32) -> String {
+    let found = render("SELECT coalesce(max(m.version), 0) INTO found FROM {schema}.migration m", schema);
+    let body = literal(&format!(
+        "DECLARE found int; BEGIN {found}; IF found <> {version} THEN \
+         RAISE EXCEPTION 'venturi: the schema has version %, and this script is for version {version}', found; \
+         END IF; END"
+    ));
+    format!("DO LANGUAGE plpgsql {body};\n")
+}
+
+fn batch(migration: &Migration, schema: &SchemaName) -> String {
+    let Migration { version, name, sql, compatible_from } = migration;
+    let name = literal(name);
+    let note = format!(
+        "INSERT INTO {{schema}}.migration (version, name, compatible_from) VALUES ({version}, {name}, {compatible_from});"
+    );
+    render(&format!("{sql}{note}\n"), schema)
+}
+
+/// Checks that this code may work with a schema of that version, as `check.sql` reports it.
+///
+/// # Errors
+///
+/// [`ErrorKind::SchemaMissing`] or [`ErrorKind::SchemaTooOld`] when `migrate` has to run first,
+/// [`ErrorKind::SchemaTooNew`] when this code is too old.
+pub(crate) fn check_version(version: i32, compatible_from: i32) -> Result<(), Error> {
+    if version == 0 {
+        return Err(Error::new(
+            ErrorKind::SchemaMissing,
+            "checking the schema: it has no tables yet; run `migrate` once, with a role that may create them",
+        ));
+    }
+    check_can_migrate(version, compatible_from)?;
+    let latest = latest();
+    if version < latest {
+        return Err(Error::new(
+            ErrorKind::SchemaTooOld,
+            format!(
+                "checking the schema: it has version {version}, and this code needs {latest}; \
+                 run the `migrate` of this code before it starts"
+            ),
+        ));
+    }
+    Ok(())
+}
+
+/// Checks that this code may change a schema of that version.
+fn check_can_migrate(version: i32, compatible_from: i32) -> Result<(), Error> {
+    if (1..OLDEST).contains(&version) {
+        return Err(Error::new(
+            ErrorKind::SchemaTooOld,
+            format!(
+                "checking the schema: it has version {version}, which was never released; \
+                 bring it to version {OLDEST} with venturi's commit 3e9f81d, then run `migrate` again"
+            ),
+        ));
+    }
+    let latest = latest();
+    if version <= latest || compatible_from <= latest {
+        return Ok(());
+    }
+    Err(Error::new(
+        ErrorKind::SchemaTooNew,
+        format!(
+            "checking the schema: it has version {version}, which needs code of version {compatible_from} or later, \
+             and this code has {latest}; update venturi in this program"
+        ),
+    ))
+}
+
+/// A string literal for any text, also where `standard_conforming_strings` is off.
+fn literal(text: &str) -> String {
+    let escape = if text.contains('\\') { "E" } else { "" };
+    format!("{escape}'{}'", text.replace('\\', r"\\").replace('\'', "''"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::schema::inventory::tests::whole;
+
+    fn first() -> i32 {
+        MIGRATIONS[0].version
+    }
+
+    #[test]
+    fn the_list_is_the_folder_in_order_and_without_gaps() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations");
+        let mut files: Vec<String> =
+            std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+        files.sort();
+        let steps = MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name));
+        let others = ["citus.sql", "from_4", "functions.sql", "lane_functions.sql"].map(str::to_owned);
+        let listed: Vec<String> = steps.chain(others).collect();
+        assert_eq!(files, listed);
+        for (migration, version) in MIGRATIONS.iter().zip(first()..) {
+            assert_eq!(migration.version, version);
+            assert!((first()..=version).contains(&migration.compatible_from), "{version}");
+            assert!(migration.sql.starts_with("-- Safe "), "line 1 of {version} says when it is safe");
+        }
+    }
+
+    #[test]
+    fn each_mismatch_of_code_and_schema_says_what_to_do() {
+        let kind = |version, compatible_from| check_version(version, compatible_from).map_err(|error| error.kind());
+        let latest = latest();
+        assert_eq!(kind(latest, 1), Ok(()));
+        assert_eq!(kind(0, 0), Err(ErrorKind::SchemaMissing));
+        assert_eq!(kind(4, 1), Err(ErrorKind::SchemaTooOld));
+        assert_eq!(kind(latest + 1, latest), Ok(()), "later code left the schema usable for us");
+        assert_eq!(kind(latest + 1, latest + 1), Err(ErrorKind::SchemaTooNew));
+        let error = check_version(latest + 1, latest + 1).unwrap_err().to_string();
+        assert!(error.contains("update venturi"), "{error}");
+    }
+
+    #[test]
+    fn what_is_pending_is_what_would_be_applied() {
+        let versions = |applied: &[(i32, i32)]| {
+            let pieces = if applied.is_empty() { Vec::new() } else { whole() };
+            pending(Ok(applied.to_vec()), &pieces)
+                .map(|it| it.steps.iter().map(|step| step.version).collect::<Vec<_>>())
+        };
+        assert_eq!(versions(&[]).unwrap(), (first()..=latest()).collect::<Vec<_>>());
+        assert_eq!(versions(&[(first(), first())]).unwrap(), (first() + 1..=latest()).collect::<Vec<_>>());
+        assert_eq!(versions(&[(latest(), 1)]).unwrap(), Vec::<i32>::new());
+        let newer = pending(Ok(vec![(latest() + 1, 1)]), &whole()).unwrap();
+        assert_eq!((newer.version, newer.newest_known, newer.steps.len()), (latest() + 1, latest(), 0));
+        assert!(versions(&[(latest() + 1, latest() + 1)]).is_err());
+        let missing = pending(Err(Error::new(ErrorKind::SchemaMissing, "no tables")), &[]).unwrap();
+        assert_eq!((missing.version, missing.steps.len()), (0, MIGRATIONS.len()));
+        assert!(pending(Err(Error::new(ErrorKind::Permission, "no")), &[]).is_err());
+    }
+
+    #[test]
+    fn a_schema_that_was_never_released_is_refused_with_what_to_do() {
+        let schema = Database::new("host=localhost").unwrap().schema_name().clone();
+        for version in 1..OLDEST {
+            let applied: Vec<(i32, i32)> = (1..=version).map(|version| (version, 1)).collect();
+            for error in [
+                plan(&schema, &applied, &whole()).unwrap_err(),
+                pending(Ok(applied.clone()), &whole()).unwrap_err(),
+                check_version(version, 1).unwrap_err(),
+            ] {
+                assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::SchemaTooOld, false));
+                let said = error.to_string();
+                assert!(["never released", "3e9f81d"].iter().all(|it| said.contains(it)), "{said}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_functions_come_after_the_last_step_and_alone_where_they_have_to_be_corrected() {
+        let schema = Database::new("host=localhost").unwrap().schema_name().clone();
+        let plan = |applied: &[(i32, i32)], pieces: &[Piece]| plan(&schema, applied, pieces).unwrap();
+        let functions = render(FUNCTIONS, &schema);
+        let all = plan(&[], &[]);
+        assert_eq!((all.len(), all.last()), (MIGRATIONS.len() + 1, Some(&functions)));
+        let now = [(latest(), first())];
+        assert_eq!(plan(&now, &whole()), [""; 0]);
+        let mut renamed = whole();
+        renamed.iter_mut().for_each(|piece| piece.shape = piece.shape.replace("(schema)", "old"));
+        assert_eq!(plan(&now, &renamed), [functions]);
+    }
+
+    #[test]
+    fn what_is_there_has_to_fit_what_is_recorded() {
+        let damaged = |applied: &[(i32, i32)], pieces: &[Piece]| {
+            let error = pending(Ok(applied.to_vec()), pieces).err();
+            error.map(|error| (error.kind() == ErrorKind::SchemaDamaged, error.to_string()))
+        };
+        let (all, now) = (whole(), [(latest(), 1)]);
+        assert_eq!(damaged(&now, &all), None);
+        let (is_damage, said) = damaged(&now, &[]).unwrap();
+        assert!(is_damage && said.contains("lacks table finished") && said.contains("doctor"), "{said}");
+        assert_eq!(damaged(&[(latest() + 1, 1)], &[]), None, "later code may need less");
+        let (is_damage, said) = damaged(&[], &all).unwrap();
+        assert!(is_damage && said.contains("another schema") && said.contains("table live"), "{said}");
+    }
+
+    #[test]
+    fn there_is_a_script_from_each_version_that_is_known() {
+        let database = Database::new("host=localhost").unwrap();
+        for unknown in [-1, 1, OLDEST - 1, latest() + 1] {
+            assert_eq!(database.migration_script(unknown).unwrap_err().kind(), ErrorKind::Config);
+        }
+        let nothing = database.migration_script(latest()).unwrap();
+        assert!(!nothing.contains("CREATE FUNCTION"), "{nothing}");
+    }
+
+    #[test]
+    fn a_literal_holds_any_text() {
+        assert_eq!(literal("plain"), "'plain'");
+        assert_eq!(literal("it's"), "'it''s'");
+        assert_eq!(literal(r"a\b'c"), r"E'a\\b''c'");
+    }
+}

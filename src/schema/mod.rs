@@ -1,0 +1,6 @@
+//! The schema: its migrations, its version and its inventory.
+#![deny(clippy::disallowed_methods)]
+
+pub(crate) mod check;
+pub(crate) mod inventory;
+pub(crate) mod migration;

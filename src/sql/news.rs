@@ -1,0 +1,49 @@
+//! What workers have to hear of a change.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use crate::sql::notify::Notify;
+use crate::time::seconds;
+
+/// Committed changes that workers have not been notified of.
+#[derive(Debug, Default)]
+pub(crate) struct News {
+    /// Kinds with new jobs that are ready.
+    ready: BTreeSet<String>,
+    /// Kinds with new jobs that are scheduled, and the seconds until the first of them is due.
+    due: BTreeMap<String, f64>,
+    /// Running jobs that a caller has asked to end.
+    pub(crate) cancelled: BTreeSet<i64>,
+    /// Jobs that have paused for something which has happened. They are woken before workers are notified.
+    pub(crate) may_go_on: BTreeSet<i64>,
+}
+
+impl News {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.ready.is_empty() && self.due.is_empty() && self.cancelled.is_empty() && self.may_go_on.is_empty()
+    }
+
+    pub(crate) fn add_job(&mut self, kind: &str, due_in: f64) {
+        if due_in <= 0.0 {
+            if !self.ready.contains(kind) {
+                self.ready.insert(kind.to_owned());
+            }
+        } else if let Some(soonest) = self.due.get_mut(kind) {
+            *soonest = soonest.min(due_in);
+        } else {
+            self.due.insert(kind.to_owned(), due_in);
+        }
+    }
+
+    /// One notification for all of it. It says when the first of these jobs is due.
+    pub(crate) fn into_notification(self, channel: &str) -> Notify {
+        let soonest = self.due.values().copied().fold(f64::INFINITY, f64::min);
+        let due_in = if self.ready.is_empty() { seconds(soonest) } else { Duration::ZERO };
+        let mut kinds = self.ready;
+        kinds.extend(self.due.into_keys());
+        let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
+        let cancelled: Vec<i64> = self.cancelled.into_iter().collect();
+        Notify::new(channel, &kinds, due_in, &cancelled)
+    }
+}

@@ -1,0 +1,34 @@
+//! Finding the runs whose jobs were cancelled.
+
+use std::sync::Arc;
+
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::job::id::RunId;
+use crate::sql::Operation;
+use crate::sql::param::{Param, param, runs};
+use crate::sql::rows::{each, run_id};
+use crate::sql::text::{Text, sql};
+
+/// Which of these runs of this worker were asked to end.
+#[derive(Clone, Debug)]
+pub(crate) struct Cancellations {
+    pub(crate) worker: Arc<str>,
+    pub(crate) runs: Vec<RunId>,
+}
+
+impl Operation for Cancellations {
+    /// The runs that were asked to end.
+    type Output = Vec<RunId>;
+    const TEXT: Text = sql!("cancellations");
+    const DOING: &'static str = "looking for cancellations";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        [param(&*self.worker)].into_iter().chain(runs(&self.runs)).collect()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, run_id)
+    }
+}

@@ -1,0 +1,138 @@
+//! Settling and claiming in one transaction, and in one statement where that is possible.
+
+use std::time::SystemTime;
+
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::job::id::RunId;
+use crate::sql::rows::{each, only};
+use crate::sql::text::{Text, with_part};
+use crate::sql::{Command, Operation};
+use crate::worker::queries::claim::{CLAIM, Claim, ClaimReply, Look, in_lanes};
+use crate::worker::queries::settle::{COMPLETED, DISCARDED, Settle, Settled, accepted, brief, settled};
+
+const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Look::Plain));
+const EXCHANGE_COMPLETED_FROM: Text = Text::new("exchange_completed_from", || exchange(COMPLETED, Look::From));
+const EXCHANGE_COMPLETED_MANY: Text = Text::new("exchange_completed_many", || exchange(COMPLETED, Look::Many));
+const EXCHANGE_DISCARDED: Text = Text::new("exchange_discarded", || exchange(DISCARDED, Look::Plain));
+const EXCHANGE_DISCARDED_FROM: Text = Text::new("exchange_discarded_from", || exchange(DISCARDED, Look::From));
+const EXCHANGE_DISCARDED_MANY: Text = Text::new("exchange_discarded_many", || exchange(DISCARDED, Look::Many));
+const EXCHANGE_IN_LANES: Text = Text::new("exchange_in_lanes", || exchange_in_lanes(COMPLETED));
+const EXCHANGE_IN_LANES_DISCARDED: Text = Text::new("exchange_in_lanes_discarded", || exchange_in_lanes(DISCARDED));
+
+fn exchange(settle: &str, look: Look) -> String {
+    let settled = behind(&brief(settle), look.params());
+    with_part(&look.fill(include_str!("exchange.sql")), "{settled}", &settled)
+}
+
+fn exchange_in_lanes(settle: &str) -> String {
+    let settled = behind(&brief(settle), Look::InLanes.params());
+    let claim = in_lanes(include_str!("exchange_in_lanes.sql"), "$6::int + 0 * (SELECT count(*)::int FROM done)");
+    with_part(&claim, "{settled}", &settled)
+}
+
+/// The text with its parameters from the second on behind this many others. The first one, the worker, is the same.
+fn behind(sql: &str, others: usize) -> String {
+    let mut parts = sql.split('$');
+    let mut moved = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let rest = part.trim_start_matches(|digit: char| digit.is_ascii_digit());
+        let nth: usize = part.strip_suffix(rest).and_then(|digits| digits.parse().ok()).unwrap_or_default();
+        let nth = if nth > 1 { nth + others - 1 } else { nth };
+        moved.push_str(&format!("${nth}{rest}"));
+    }
+    moved
+}
+
+/// Settles, then claims. So the claim finds the slots' jobs gone, and the jobs that came back ready.
+#[derive(Clone, Debug)]
+pub(crate) struct SettleAndClaim {
+    pub(crate) settle: Option<Settle>,
+    pub(crate) claim: Option<Claim>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Exchanged {
+    pub(crate) settled: Vec<(RunId, Settled)>,
+    pub(crate) claim: Option<ClaimReply>,
+}
+
+/// One statement for both. A brief settlement makes no job ready, so the claim misses nothing.
+fn in_one(settle: &Settle, claim: &Claim) -> Option<Text> {
+    match (claim.look(), settle.discard) {
+        _ if !settle.brief => None,
+        (Look::Plain, false) => Some(EXCHANGE_COMPLETED),
+        (Look::From, false) => Some(EXCHANGE_COMPLETED_FROM),
+        (Look::Many, false) => Some(EXCHANGE_COMPLETED_MANY),
+        (Look::Plain, true) => Some(EXCHANGE_DISCARDED),
+        (Look::From, true) => Some(EXCHANGE_DISCARDED_FROM),
+        (Look::Many, true) => Some(EXCHANGE_DISCARDED_MANY),
+        (Look::InLanes, false) => Some(EXCHANGE_IN_LANES),
+        (Look::InLanes, true) => Some(EXCHANGE_IN_LANES_DISCARDED),
+        (Look::Unlocked, _) => None,
+    }
+}
+
+impl Operation for SettleAndClaim {
+    type Output = Exchanged;
+    const TEXT: Text = CLAIM;
+    const WRITES: bool = true;
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        if let (Some(settle), Some(claim)) = (&self.settle, &self.claim) {
+            if let Some(text) = in_one(settle, claim) {
+                let params = claim.params().into_iter().chain(settle.params().into_iter().skip(1)).collect();
+                return vec![Command::new(text, params)];
+            }
+        }
+        let settle = self.settle.as_ref().map(|settle| Command::new(settle.text(), settle.params()));
+        let claim = self.claim.as_ref().map(|claim| Command::new(claim.text(), claim.params()));
+        settle.into_iter().chain(claim).collect()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let (settled, claimed) = match (&self.settle, &self.claim) {
+            (Some(_), Some(_)) => rows.split_at(rows.len().min(1)),
+            (Some(_), None) => (rows, [].as_slice()),
+            (None, _) => ([].as_slice(), rows),
+        };
+        self.read_both(settled, claimed)
+    }
+
+    fn read_all(&self, results: &[Vec<Row>]) -> Result<Self::Output, ReadError> {
+        match results {
+            [settled, claimed] if self.settle.is_some() && self.claim.is_some() => self.read_both(settled, claimed),
+            [rows] => self.read(rows),
+            _ => Err(ReadError::new(format!("{} results of an exchange", results.len()))),
+        }
+    }
+
+    #[cfg(test)]
+    fn name(&self) -> &'static str {
+        let is_bounded = self.claim.as_ref().is_some_and(|claim| claim.bounds.is_some());
+        match (&self.settle, &self.claim) {
+            (Some(_), Some(_)) if is_bounded => "exchange_from",
+            (Some(_), Some(_)) => "exchange",
+            (Some(_), None) => "settle",
+            (None, _) if is_bounded => "claim_from",
+            (None, _) => "claim",
+        }
+    }
+
+    fn server_time(exchanged: &Self::Output) -> Option<SystemTime> {
+        exchanged.claim.as_ref()?.jobs.first().map(|job| job.claimed_at)
+    }
+}
+
+impl SettleAndClaim {
+    fn read_both(&self, settled_rows: &[Row], claimed: &[Row]) -> Result<Exchanged, ReadError> {
+        let settled = match &self.settle {
+            None => Vec::new(),
+            Some(settle) if settle.brief => accepted(only(settled_rows)?)?,
+            Some(_) => each(settled_rows, settled)?,
+        };
+        let claim = self.claim.as_ref().map(|claim| ClaimReply::read(claim, claimed));
+        Ok(Exchanged { settled, claim })
+    }
+}

@@ -1,0 +1,10 @@
+//! The statements that claim jobs, renew their leases and settle them.
+
+pub(crate) mod cancellations;
+pub(crate) mod claim;
+pub(crate) mod exchange;
+pub(crate) mod next_ready;
+pub(crate) mod next_work;
+pub(crate) mod own_claims;
+pub(crate) mod renew;
+pub(crate) mod settle;

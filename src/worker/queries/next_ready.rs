@@ -1,0 +1,40 @@
+//! The job that a claim of one would take, for a claim that fails.
+
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::sql::param::{Param, param};
+use crate::sql::rows::{each, get};
+use crate::sql::text::{Text, sql};
+use crate::sql::{Command, Operation};
+
+const IN_LANES: Text = sql!("next_ready_in_lanes");
+
+#[derive(Clone, Debug)]
+pub(crate) struct NextReady {
+    pub(crate) kinds: Vec<String>,
+    pub(crate) floor: i32,
+    pub(crate) skip: Vec<i64>,
+    pub(crate) suspect: bool,
+    /// A claim from lane to lane would take it.
+    pub(crate) in_lanes: bool,
+}
+
+impl Operation for NextReady {
+    /// Ids of ready jobs.
+    type Output = Vec<i64>;
+    const TEXT: Text = sql!("next_ready");
+    const DOING: &'static str = "looking for a job that cannot be claimed";
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        vec![Command::new(if self.in_lanes { IN_LANES } else { Self::TEXT }, self.params())]
+    }
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.kinds), param(self.floor), param(&self.skip), param(self.suspect)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "id"))
+    }
+}

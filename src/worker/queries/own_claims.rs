@@ -1,0 +1,33 @@
+//! The claims that the server has for a worker.
+
+use std::sync::Arc;
+
+use tokio_postgres::Row;
+
+use crate::connection::fault::ReadError;
+use crate::job::id::RunId;
+use crate::sql::Operation;
+use crate::sql::param::{Param, param, runs};
+use crate::sql::rows::{each, get, run_id};
+use crate::sql::text::{Text, sql};
+
+#[derive(Clone, Debug)]
+pub(crate) struct OwnClaims {
+    pub(crate) worker: Arc<str>,
+    /// The runs that the worker knows.
+    pub(crate) runs: Vec<RunId>,
+}
+
+impl Operation for OwnClaims {
+    /// Says of each run if it has completed its job itself. Then the worker holds it no more.
+    type Output = Vec<(RunId, bool)>;
+    const TEXT: Text = sql!("own_claims");
+
+    fn params(&self) -> Vec<Param<'_>> {
+        [param(&*self.worker)].into_iter().chain(runs(&self.runs)).collect()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| Ok((run_id(row)?, get(row, "completed")?)))
+    }
+}

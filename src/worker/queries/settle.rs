@@ -1,0 +1,151 @@
+//! Settling finished runs.
+
+use std::sync::Arc;
+
+use tokio_postgres::Row;
+use tokio_postgres::types::Json as AsJson;
+
+use crate::connection::fault::ReadError;
+use crate::job::id::RunId;
+use crate::job::journal::JournalEvent;
+use crate::sql::param::{Param, column, param, seconds};
+use crate::sql::rows::get;
+use crate::sql::text::{Text, sql, with_part};
+use crate::text::{self, Json};
+
+pub(super) const SETTLE: Text = sql!("settle");
+pub(super) const SETTLE_COMPLETED: Text =
+    Text::new("settle_completed", || with_part(include_str!("settle_completed.sql"), "{completed}", &brief(COMPLETED)));
+pub(super) const SETTLE_DISCARDED: Text =
+    Text::new("settle_discarded", || with_part(include_str!("settle_discarded.sql"), "{discarded}", &brief(DISCARDED)));
+
+/// The SQL of a brief settlement.
+pub(super) const COMPLETED: &str = include_str!("parts/completed.sql");
+pub(super) const DISCARDED: &str = include_str!("parts/discarded.sql");
+
+/// Fills in what both brief settlements share.
+pub(super) fn brief(template: &str) -> String {
+    with_part(template, "{claimed_rows}", include_str!("parts/claimed_rows.sql"))
+}
+
+/// Results of runs of one worker.
+#[derive(Clone, Debug)]
+pub(crate) struct Settle {
+    pub(crate) worker: Arc<str>,
+    pub(crate) rows: Vec<Settlement>,
+    /// Delete completed jobs instead of keeping them.
+    pub(crate) discard: bool,
+    /// All rows are completed, and the answer names only those that are accepted.
+    pub(crate) brief: bool,
+}
+
+/// The result of one run.
+#[derive(Clone, Debug)]
+pub(crate) struct Settlement {
+    pub(crate) id: RunId,
+    pub(crate) outcome: JournalEvent,
+    /// Seconds until it may run again; for retried and paused.
+    pub(crate) delay: f64,
+    pub(crate) note: Option<String>,
+    pub(crate) attachment: Option<Json>,
+    /// `None` means that the stored one stays.
+    pub(crate) carry: Option<Json>,
+    /// The handler never began. So the job keeps the deadline for its start.
+    pub(crate) unstarted: bool,
+}
+
+impl Settlement {
+    /// The error, if the run has failed.
+    pub(crate) fn error(&self) -> Option<String> {
+        let has_failed = matches!(self.outcome, JournalEvent::Retried | JournalEvent::Dead);
+        has_failed.then(|| self.note.clone()).flatten()
+    }
+
+    /// Escapes what a database in another encoding than UTF-8 may lack: all of it in JSON, where that changes nothing, and
+    /// in the note symbols before letters. Returns `false` if there was nothing to escape.
+    pub(crate) fn escape(&mut self) -> bool {
+        let note = self.note.as_deref().and_then(text::escaped);
+        let [attachment, carry] = [&self.attachment, &self.carry].map(|it| it.as_ref().and_then(text::escaped_json));
+        let has_changed = note.is_some() || attachment.is_some() || carry.is_some();
+        self.note = note.or(self.note.take());
+        self.attachment = attachment.or(self.attachment.take());
+        self.carry = carry.or(self.carry.take());
+        has_changed
+    }
+}
+
+impl Settle {
+    pub(super) fn text(&self) -> Text {
+        match (self.brief, self.discard) {
+            (true, true) => SETTLE_DISCARDED,
+            (true, false) => SETTLE_COMPLETED,
+            (false, _) => SETTLE,
+        }
+    }
+
+    /// Rows are locked in the order in which they come, so they go in the order of their ids.
+    pub(super) fn params(&self) -> Vec<Param<'_>> {
+        let mut rows: Vec<&Settlement> = self.rows.iter().collect();
+        rows.sort_by_key(|row| row.id);
+        let mut params = vec![param(&*self.worker), column(&rows, |row| row.id.job), column(&rows, |row| row.id.run)];
+        if !self.brief {
+            params.push(column(&rows, |row| row.outcome.code()));
+            params.push(column(&rows, |row| seconds(row.delay)));
+        } else if !self.discard {
+            rows.retain(|row| row.note.is_some() || row.attachment.is_some());
+            params.push(column(&rows, |row| row.id.job));
+        }
+        if !self.brief || !self.discard {
+            params.push(column(&rows, |row| row.note.as_deref()));
+            params.push(column(&rows, |row| row.attachment.as_deref().map(AsJson)));
+        }
+        if !self.brief {
+            params.push(column(&rows, |row| row.carry.as_deref().map(AsJson)));
+            params.push(param(self.discard));
+            params.push(column(&rows, |row| row.unstarted));
+        }
+        params
+    }
+}
+
+/// The server's answer to one result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Settled {
+    Accepted,
+    /// The claim is not ours any more, and the result was never stored.
+    Refused,
+    /// Still ours, but another transaction holds the row: try again later.
+    Busy,
+    /// An earlier attempt, whose reply was lost, had stored it.
+    Landed,
+    /// The run had completed its job itself before, in a transaction of its handler. That stands.
+    Completed,
+    /// The job has ended as cancelled, by this result or by an earlier attempt of it, because someone had asked for that.
+    Cancelled,
+}
+
+/// Reads the row of a brief settlement, which names nothing else.
+pub(super) fn accepted(row: &Row) -> Result<Vec<(RunId, Settled)>, ReadError> {
+    let (ids, runs): (Option<Vec<i64>>, Option<Vec<i32>>) = (get(row, "ids")?, get(row, "runs")?);
+    let (ids, runs) = (ids.unwrap_or_default(), runs.unwrap_or_default());
+    if ids.len() != runs.len() {
+        return Err(ReadError::new(format!("{} jobs and {} runs were accepted", ids.len(), runs.len())));
+    }
+    Ok(ids.into_iter().zip(runs).map(|(job, run)| (RunId { job, run }, Settled::Accepted)).collect())
+}
+
+pub(super) fn settled(row: &Row) -> Result<(RunId, Settled), ReadError> {
+    Ok((RunId { job: get(row, "job")?, run: get(row, "run")? }, answer(row)?))
+}
+
+pub(crate) fn answer(row: &Row) -> Result<Settled, ReadError> {
+    match get::<i16>(row, "answer")? {
+        0 => Ok(Settled::Accepted),
+        1 => Ok(Settled::Refused),
+        2 => Ok(Settled::Busy),
+        3 => Ok(Settled::Landed),
+        4 => Ok(Settled::Completed),
+        5 => Ok(Settled::Cancelled),
+        other => Err(ReadError::new(format!("answer {other} of a settlement"))),
+    }
+}
