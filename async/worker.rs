@@ -204,7 +204,7 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
         self
     }
 
-    crate::worker::builder::knobs!();
+    crate::worker::builder::builder_setters!();
 
     /// Runs handlers in parallel on an executor. Default: they run inside the worker's `run` future, all on one thread.
     ///

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use crate::features::workflow::steps::{Checked, Running, Step, Wait};
 use crate::handler::context::{Context, checked_in_transaction, stored_in_transaction};
 use crate::handler::outcome::TaskError;
+use crate::handler::request::Verdict;
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
@@ -113,9 +114,14 @@ impl<C> Steps for Context<C> {
         if let Some(result) = step.result()? {
             return Ok(result);
         }
-        let (check, texts) = self.check_in_transaction();
-        let running = admit(&step, checked_in_transaction(ask(transaction, &texts, &check)))?;
+        let verdict = step.check_claim_beside_transaction().wait();
+        let is_unconfirmed = matches!(verdict, Ok(Verdict::Unconfirmed));
+        let running = admit(&step, verdict)?;
         let result = running.work(|| work(transaction))?;
+        if is_unconfirmed {
+            let (check, texts) = self.check_in_transaction();
+            checked_in_transaction(&step, ask(transaction, &texts, &check))?;
+        }
         let (statement, texts) = self.step_in_transaction(&step, step.encode(&result)?);
         stored_in_transaction(name, ask(transaction, &texts, &statement))?;
         Ok(result)

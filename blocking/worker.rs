@@ -156,7 +156,7 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
         self
     }
 
-    builder::knobs!();
+    builder::builder_setters!();
 
     /// Checks the settings and makes the worker. It doesn't connect yet.
     ///

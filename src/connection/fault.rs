@@ -126,6 +126,10 @@ impl Fault {
         Self { code: Some(SqlState::READ_ONLY_SQL_TRANSACTION), ..fault }
     }
 
+    pub(crate) fn is_lock_timeout(&self) -> bool {
+        self.code == Some(SqlState::LOCK_NOT_AVAILABLE)
+    }
+
     pub(crate) fn is_read_only(&self) -> bool {
         self.code == Some(SqlState::READ_ONLY_SQL_TRANSACTION)
     }

@@ -1,6 +1,7 @@
 //! The state of one connection: down, connecting, or up with at most one statement in flight.
 
-use std::mem::{self, Discriminant, discriminant};
+use std::fmt::Debug;
+use std::mem;
 use std::time::{Duration, Instant};
 
 use crate::job::backoff::Retry;
@@ -21,16 +22,29 @@ pub(crate) type Epoch = u64;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct StatementId(pub(crate) u64);
 
-/// A connection that is made again whenever it is lost. `P` is the purpose of the statement in flight.
+/// What a statement in flight is for.
+pub(crate) trait Purpose {
+    type Class: Copy + Debug + PartialEq;
+
+    fn class(&self) -> Self::Class;
+}
+
+impl Purpose for () {
+    type Class = ();
+
+    fn class(&self) {}
+}
+
+/// A connection that is made again whenever it is lost.
 #[derive(Debug)]
-pub(crate) struct LinkState<P> {
+pub(crate) struct LinkState<P: Purpose> {
     pub(crate) epoch: Epoch,
     status: LinkStatus<P>,
     retry: Retry,
-    /// The waits after statements without a reply. They grow until a statement with the same purpose gets a reply.
+    /// The waits after statements without a reply. They grow until a statement of the same class gets a reply.
     /// Other statements don't count: while commits wait for a lost standby, reads still succeed.
     silence: Retry,
-    unanswered: Option<Discriminant<P>>,
+    unanswered: Option<P::Class>,
     /// `true` when a connection of this link has ever worked.
     pub(crate) proven: bool,
 }
@@ -55,7 +69,7 @@ impl<P> SentStatement<P> {
     }
 }
 
-impl<P> LinkState<P> {
+impl<P: Purpose> LinkState<P> {
     pub(crate) fn new(seed: u64, now: Instant) -> Self {
         let (retry, silence) = (Retry::new(seed), Retry::new(seed));
         Self { epoch: 0, status: LinkStatus::Down { retry_at: now }, retry, silence, unanswered: None, proven: false }
@@ -86,11 +100,6 @@ impl<P> LinkState<P> {
         matches!(self.status, LinkStatus::Up { in_flight: None, paused_until: None })
     }
 
-    /// `true` when the link is up and has no statement in flight. It may wait after a failure.
-    pub(crate) fn is_free(&self) -> bool {
-        matches!(self.status, LinkStatus::Up { in_flight: None, .. })
-    }
-
     pub(crate) fn pass_time(&mut self, now: Instant) {
         if let LinkStatus::Up { paused_until, .. } = &mut self.status {
             paused_until.take_if(|until| *until <= now);
@@ -112,7 +121,7 @@ impl<P> LinkState<P> {
     pub(crate) fn healthy(&mut self, purpose: &P) {
         self.proven = true;
         self.retry.reset();
-        if self.unanswered.take_if(|it| *it == discriminant(purpose)).is_some() {
+        if self.unanswered.take_if(|it| *it == purpose.class()).is_some() {
             self.silence.reset();
         }
     }
@@ -122,7 +131,7 @@ impl<P> LinkState<P> {
     pub(crate) fn down(&mut self, now: Instant) -> (Duration, Option<P>) {
         let before = mem::replace(&mut self.status, LinkStatus::Down { retry_at: now });
         let in_flight = if let LinkStatus::Up { in_flight, .. } = before { in_flight } else { None };
-        let unanswered = in_flight.as_ref().filter(|it| it.deadline() <= now).map(|it| discriminant(&it.purpose));
+        let unanswered = in_flight.as_ref().filter(|it| it.deadline() <= now).map(|it| it.purpose.class());
         let retry = if unanswered.is_some() { &mut self.silence } else { &mut self.retry };
         let wait = retry.next_delay();
         self.unanswered = unanswered.or(self.unanswered);

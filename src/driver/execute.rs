@@ -6,8 +6,9 @@ use std::io::Cursor;
 use std::pin::pin;
 use std::sync::Arc;
 
-use futures_util::future::{join_all, join3, try_join_all};
+use futures_util::future::{join, join_all, join3, try_join_all};
 use futures_util::{FutureExt, SinkExt};
+use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
 
 use crate::connection::database::Database;
@@ -15,6 +16,7 @@ use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::connection::pooler::Route;
 use crate::sql::citus::SESSION_ON_CITUS;
 use crate::sql::param::typed;
+use crate::sql::session::LockWait;
 use crate::sql::statement::{Reply, Statement};
 use crate::sql::text::{Text, Texts};
 use crate::sql::{Command, Encoded};
@@ -26,13 +28,15 @@ pub(super) struct StatementClient {
     /// There is a pooler, which may give the server's connection to another client after each transaction.
     pooled: bool,
     begin: &'static str,
+    /// That of the last statement.
+    lock_wait: Cell<LockWait>,
     prepared: RefCell<HashMap<Text, Prepared>>,
 }
 
 impl StatementClient {
     pub(super) fn new(client: Client, texts: Texts, database: &Database, route: Route) -> Self {
         let (pooled, begin) = (route.is_pooled(), database.begin(route));
-        Self { client, texts, pooled, begin, prepared: RefCell::default() }
+        Self { client, texts, pooled, begin, lock_wait: Cell::new(LockWait::Long), prepared: RefCell::default() }
     }
 
     /// Runs the statement's commands and reads their rows. Several commands share a transaction.
@@ -41,9 +45,24 @@ impl StatementClient {
     /// too, because its state is unknown then.
     ///
     /// `is_sent` becomes `true` when another statement may be sent behind this one. Some are in doubt until they have ended.
-    pub(super) async fn execute(&self, statement: &Statement, is_sent: &Cell<bool>) -> Result<Reply, Fault> {
+    pub(super) async fn execute(
+        &self,
+        statement: &Statement,
+        lock_wait: LockWait,
+        is_sent: &Cell<bool>,
+    ) -> Result<Reply, Fault> {
         let commands = statement.commands();
-        let rows = if self.pooled { self.borrow(&commands).await } else { self.own(&commands, is_sent).await };
+        let is_set = self.lock_wait.replace(lock_wait) == lock_wait;
+        let rows = if self.pooled {
+            self.borrow(&commands).await
+        } else if is_set {
+            self.own(&commands, is_sent).await
+        } else {
+            // One round trip, as in `transaction`.
+            let set = format!("SET {}", lock_wait.setting());
+            let (set, rows) = join(self.client.batch_execute(&set), self.own(&commands, is_sent)).await;
+            set.map_err(unknown).and(rows)
+        };
         Ok(statement.read(&rows?)?)
     }
 
@@ -163,7 +182,9 @@ impl StatementClient {
         let failed = Cell::new(false);
         let noted = |result: &Result<Vec<Row>, Error>| failed.set(failed.get() || result.is_err());
         let queries = commands.map(|command| command.inspect(noted));
-        let begin = self.client.batch_execute(self.begin);
+        let is_short = self.pooled && self.lock_wait.get() == LockWait::Short;
+        let short = is_short.then(|| format!("{}SET LOCAL {}", self.begin, LockWait::Short.setting()));
+        let begin = self.client.batch_execute(short.as_deref().unwrap_or(self.begin));
         let end = async {
             let end = if failed.get() { "ROLLBACK" } else { "COMMIT" };
             self.client.batch_execute(end).await
@@ -171,7 +192,9 @@ impl StatementClient {
         let (begun, results, ended) = join3(begin, join_all(queries), end).await;
         begun.map_err(unknown)?;
         let rows = results.into_iter().collect::<Result<Vec<_>, Error>>().map_err(Fault::from_postgres)?;
-        ended.map_err(unknown)?;
+        // A commit that notifies waits for a lock. If that times out, the server has rolled back.
+        let is_lock_timeout = |error: &Error| error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE);
+        ended.map_err(|error| if is_lock_timeout(&error) { Fault::from_postgres(error) } else { unknown(error) })?;
         Ok(rows)
     }
 }

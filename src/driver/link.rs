@@ -15,6 +15,7 @@ use crate::connection::database::Database;
 use crate::connection::fault::Fault;
 use crate::connection::link::{Epoch, StatementId};
 use crate::connection::pooler::Route;
+use crate::sql::session::LockWait;
 use crate::sql::statement::{Reply, Statement};
 use crate::sql::text::Texts;
 
@@ -101,7 +102,7 @@ impl LinkDriver {
     }
 
     /// Sends the statement behind those that are in flight. It is executed after their commits, even if they fail.
-    pub(super) fn execute(&mut self, id: StatementId, statement: Statement) {
+    pub(super) fn execute(&mut self, id: StatementId, statement: Statement, lock_wait: LockWait) {
         let ConnectionState::Up(up) = &mut self.state else {
             debug_assert!(false, "a statement is sent only while the link is up");
             return;
@@ -109,7 +110,7 @@ impl LinkDriver {
         let client = Rc::clone(&up.client);
         let is_sent = Rc::new(Cell::new(false));
         let sent = Rc::clone(&is_sent);
-        let answer = async move { client.execute(&statement, &sent).await }.boxed_local();
+        let answer = async move { client.execute(&statement, lock_wait, &sent).await }.boxed_local();
         let cancel_on_drop = up.traffic.cancel_on_drop();
         up.in_flight.push_back(Execution { id, answer: maybe_done(answer), is_sent, cancel_on_drop });
     }

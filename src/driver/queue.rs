@@ -27,6 +27,7 @@ use crate::queue::waiting::WaitForEnd;
 use crate::queue::watching::Watcher;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
 use crate::sql::Operation;
+use crate::sql::session::LockWait;
 use crate::sql::text::Texts;
 use crate::threads::observers::EventSink;
 use crate::time::{later, sooner};
@@ -287,7 +288,7 @@ impl QueueDriver {
             QueueOutput::Connect(epoch) => link.connect(epoch),
             QueueOutput::ConnectToStandby(epoch) => link.connect_to_standby(epoch),
             QueueOutput::Disconnect => link.disconnect(),
-            QueueOutput::Execute(id, statement) => link.execute(id, statement),
+            QueueOutput::Execute(id, statement) => link.execute(id, statement, LockWait::Long),
             QueueOutput::Answer(id, answer) => {
                 if let Some(caller) = self.answers.remove(&id) {
                     // Fails when the caller has stopped waiting.

@@ -2,13 +2,14 @@
 
 use std::mem;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_channel::{Receiver, Sender};
 use log::Level;
 
 use crate::connection::database::Database;
 use crate::error::{Error, ErrorKind};
+use crate::features;
 use crate::features::doctor::listening::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::handler::cancellation::{CancelHook, CancellationToken};
 use crate::handler::context::WorkerInfo;
@@ -19,8 +20,9 @@ use crate::threads::pool::Pool;
 use crate::threads::runner::BlockingRunner;
 use crate::threads::runs::{NewRun, RunHandles};
 use crate::time::later;
+use crate::worker::engine::Engine;
 use crate::worker::shutdown_report::ShutdownReport;
-use crate::worker::{Engine, Input, Link, Output, Rules, Start};
+use crate::worker::{Input, Link, Output, Rules, Start};
 
 use super::host::within;
 use super::inputs::{Incoming, Inputs};
@@ -98,7 +100,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
             pool: Pool::new(handlers.runners, handlers.state, own_inbox.clone(), rules.config.concurrency),
             runs: RunHandles::new(own_inbox, shutdown.clone()),
             events: EventSink::new(rules.config.observers.clone(), Some(Arc::clone(&rules.worker))),
-            engine: Engine::new(rules, now(), move || woken.send(Input::SlotsLeft)),
+            engine: Engine::new(rules, features::duties, now(), move || woken.send(Input::SlotsLeft)),
             links: [
                 LinkDriver::new(database.clone()),
                 LinkDriver::new(database.clone()),
@@ -165,23 +167,15 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
                 self.engine.input(now, Input::Tick);
             }
             for it in incoming {
-                self.notice_pooler(now, &it);
                 let input = into_input(it);
-                if let Input::Finished(id, _) = input {
-                    self.runs.remove(id);
+                match input {
+                    Input::Finished(id, _) => self.runs.remove(id),
+                    Input::Connected(Link::Watch, _, route) if self.wants_to_listen && !route.can_listen() => {
+                        log_safely(Level::Warn, format_args!("{CANNOT_LISTEN}. {LISTEN_ELSEWHERE}"));
+                    }
+                    _ => {}
                 }
                 self.engine.input(now, input);
-            }
-        }
-    }
-
-    /// Tells the engine whether a new watch link can listen.
-    fn notice_pooler(&mut self, now: Instant, incoming: &Incoming<Input>) {
-        let Incoming::Link(nth, LinkNews::Connected(_, route)) = incoming else { return };
-        if self.wants_to_listen && Link::ALL.get(*nth) == Some(&Link::Watch) {
-            self.engine.set_listening(now, route.can_listen());
-            if !route.can_listen() {
-                log_safely(Level::Warn, format_args!("{CANNOT_LISTEN}. {LISTEN_ELSEWHERE}"));
             }
         }
     }
@@ -206,7 +200,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
         match output {
             Output::Connect(link, epoch) => self.link(link).connect(epoch),
             Output::Disconnect(link) => self.link(link).disconnect(),
-            Output::Execute(link, id, statement) => self.link(link).execute(id, statement),
+            Output::Execute(link, id, statement, lock_wait) => self.link(link).execute(id, statement, lock_wait),
             Output::Start(start) => self.start(*start),
             Output::Cancel(id, reason) => self.runs.cancel(id, reason),
             Output::Abort(id) => self.runs.abort(id),
@@ -216,12 +210,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
     }
 
     fn link(&mut self, link: Link) -> &mut LinkDriver {
-        let [work, second, watch] = &mut self.links;
-        match link {
-            Link::Work => work,
-            Link::Second => second,
-            Link::Watch => watch,
-        }
+        link.pick(self.links.each_mut())
     }
 
     fn start(&mut self, start: Start) {
@@ -245,7 +234,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
 fn into_input(incoming: Incoming<Input>) -> Input {
     let link = |nth| Link::ALL.get(nth).copied().unwrap_or(Link::Watch);
     match incoming {
-        Incoming::Link(nth, LinkNews::Connected(epoch, _)) => Input::Connected(link(nth), epoch),
+        Incoming::Link(nth, LinkNews::Connected(epoch, route)) => Input::Connected(link(nth), epoch, route),
         Incoming::Link(nth, LinkNews::Lost(epoch, fault)) => Input::Lost(link(nth), epoch, fault),
         Incoming::Link(_, LinkNews::Reply(id, reply)) => Input::Reply(id, reply),
         Incoming::Link(_, LinkNews::Notified(payload)) => Input::Notified(payload),

@@ -11,3 +11,24 @@ pub(crate) mod retention;
 pub(crate) mod schedule;
 pub(crate) mod throughput;
 pub(crate) mod workflow;
+
+use crate::worker::context::Context;
+use crate::worker::duty::{Duties, Scheduled};
+
+/// What a worker does for the features. On each connection, an earlier duty goes first.
+pub(crate) fn duties(cx: &Context) -> Duties {
+    let mut duties: Duties = vec![
+        Scheduled::new(lanes::duty::Declaration::new(cx)),
+        Scheduled::new(workflow::duty::claim_checks::ClaimChecks::default()),
+        Scheduled::new(workflow::duty::requests::Requests::default()),
+        Scheduled::new(workflow::duty::wakes::Wakes::new(cx)),
+        Scheduled::new(recovery::duty::Recovery::new()),
+        Scheduled::new(promotion::duty::Promotion::default()),
+        Scheduled::new(throughput::duty::Reporter::default()),
+        Scheduled::new(retention::duty::Retention::new(cx)),
+    ];
+    if cx.rules.config.fires_schedules {
+        duties.insert(0, Scheduled::new(schedule::duty::Scheduler::default()));
+    }
+    duties
+}

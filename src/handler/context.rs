@@ -11,7 +11,7 @@ use crate::connection::database::Database;
 use crate::connection::fault::Fault;
 use crate::error::{Error, ErrorKind};
 use crate::features::workflow::queries::{CheckClaims, ClaimState, StepAnswer, StoreSteps};
-use crate::features::workflow::steps::{Checked, Step, Steps};
+use crate::features::workflow::steps::{Step, Steps};
 use crate::handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 use crate::handler::middleware::{Layers, RunInfo};
 use crate::handler::outcome::{Outcome, TaskError};
@@ -279,8 +279,6 @@ impl<C> Context<C> {
     }
 
     /// The statement that checks the claim in the handler's own transaction, and the SQL of the schema.
-    ///
-    /// The worker is not asked. Behind a pooler it might wait for the connection that this transaction holds.
     pub(crate) fn check_in_transaction(&self) -> (Statement, Texts) {
         let WorkerParts { name, texts, .. } = &*self.worker.info.0;
         (CheckClaims { worker: Arc::clone(name), runs: vec![self.facts.id] }.into(), texts.clone())
@@ -378,15 +376,15 @@ pub(crate) fn completed(answer: Result<Reply, Fault>) -> Result<(), Error> {
 }
 
 /// Reads the reply to a check of the claim in the handler's own transaction.
-pub(crate) fn checked_in_transaction(answer: Result<Reply, Fault>) -> Checked {
+pub(crate) fn checked_in_transaction(step: &Step, answer: Result<Reply, Fault>) -> Result<(), TaskError> {
     let doing = CheckClaims::DOING;
     let states = answer.and_then(Reply::take::<CheckClaims>).map_err(|fault| fault.to_callers_error(doing))?;
-    Ok(match states.first() {
+    match states.first() {
         // An expired lease does no harm. If the job is recovered meanwhile, the work is rolled back.
-        Some(ClaimState::Held(_)) => None,
-        Some(ClaimState::Cancelled) => Some(CancelReason::Requested),
-        Some(ClaimState::Lost) | None => Some(CancelReason::ClaimLost),
-    })
+        Some(ClaimState::Held(_)) => Ok(()),
+        Some(ClaimState::Cancelled) => Err(step.refuse(CancelReason::Requested)),
+        Some(ClaimState::Lost) | None => Err(step.refuse(CancelReason::ClaimLost)),
+    }
 }
 
 /// Turns the reply to a step in the handler's own transaction into the handler's result.

@@ -9,7 +9,6 @@ use crate::error::{Error, ErrorKind};
 use crate::features::workflow::queries::{ChildrenPage, StepAnswer, StepEntry, StepResult};
 use crate::handler::cancellation::CancelReason;
 use crate::job::id::RunId;
-use crate::job::info::JobInfo;
 use crate::job::journal::JournalEntry;
 use crate::job::submit::NewJob;
 use crate::panic_boundary::guarded;
@@ -23,10 +22,10 @@ pub(crate) enum HandlerRequest {
     Checkpoint { carry: Json, sender: AnswerSender<()> },
     /// Read the newest entries of the job's journal.
     History { most: u32, sender: AnswerSender<Vec<JournalEntry>> },
-    /// Read what the job has behind it. `found` was read already, up to the entry `after`.
-    Steps { found: Vec<StepEntry>, after: i64, sender: AnswerSender<Vec<StepEntry>> },
+    /// Read what the job has behind it.
+    Steps(AnswerSender<Vec<StepEntry>>),
     /// Find out if there is a reason not to begin a step.
-    CheckClaim(AnswerSender<Option<CancelReason>>),
+    CheckClaim { in_transaction: bool, sender: AnswerSender<Verdict> },
     /// Store the result of a step.
     StoreStep(StoreStep),
     /// Put this signal aside, because the handler can't read its value.
@@ -34,9 +33,18 @@ pub(crate) enum HandlerRequest {
     /// Enqueue the children of a step.
     StoreChildren { name: Arc<str>, jobs: Arc<Vec<NewJob>>, sender: AnswerSender<StepAnswer> },
     /// Read how the children with these ids have ended.
-    Children { first: i64, last: i64, or_cancel: bool, found: Vec<JobInfo>, sender: AnswerSender<ChildrenPage> },
+    Children { first: i64, last: i64, or_cancel: bool, sender: AnswerSender<ChildrenPage> },
     /// Cancel these children.
     Cancel { jobs: Vec<i64>, sender: AnswerSender<()> },
+}
+
+/// Whether a step may begin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    Begin,
+    /// The server could not be asked. The step may begin, and has to check its claim in its own transaction.
+    Unconfirmed,
+    End(CancelReason),
 }
 
 #[derive(Debug)]

@@ -30,7 +30,7 @@ use std::time::Instant;
 
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::{Fault, FaultKind};
-use crate::connection::link::{Epoch, LinkState, StatementId};
+use crate::connection::link::{Epoch, LinkState, Purpose, StatementId};
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
 use crate::features::enqueue::queries::ends::ReadEnds;
@@ -99,6 +99,14 @@ enum QueuePurpose {
     Look(Look),
     /// Wakes the jobs that may go on.
     Wake,
+}
+
+impl Purpose for QueuePurpose {
+    type Class = std::mem::Discriminant<Self>;
+
+    fn class(&self) -> Self::Class {
+        std::mem::discriminant(self)
+    }
 }
 
 impl QueuePurpose {

@@ -18,6 +18,25 @@ use crate::connection::pooler::Route;
 /// a statement whose rows row-level security would hide.
 pub(crate) const SESSION: &str = include_str!("parts/session.sql");
 
+/// How long a statement waits for a lock. Its connection sends nothing else meanwhile.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum LockWait {
+    /// As in [`SESSION`].
+    Long,
+    /// Long enough for the locks of other workers, which last a commit.
+    Short,
+}
+
+impl LockWait {
+    /// What follows `SET` or `SET LOCAL`.
+    pub(crate) fn setting(self) -> &'static str {
+        match self {
+            Self::Long => "lock_timeout = '5s'",
+            Self::Short => "lock_timeout = '25ms'",
+        }
+    }
+}
+
 /// How often to send the settings before the server's refusal stands.
 ///
 /// A role's own `statement_timeout` may be shorter than a busy machine takes to begin on the first of them.

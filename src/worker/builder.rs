@@ -12,7 +12,7 @@ use crate::worker::settings::{Config, worker_name};
 ///
 /// There is one text for both front-ends, so they always have the same settings.
 #[cfg(feature = "driver")]
-macro_rules! knobs {
+macro_rules! builder_setters {
     () => {
         /// The database whose queue this worker serves. Default: the one in `DATABASE_URL`.
         #[must_use]
@@ -250,7 +250,7 @@ macro_rules! knobs {
     };
 }
 #[cfg(feature = "driver")]
-pub(crate) use knobs;
+pub(crate) use builder_setters;
 
 /// Checks the settings, and turns them into the engine's rules.
 pub(crate) fn assemble<R>(

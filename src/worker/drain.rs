@@ -8,10 +8,10 @@
 )]
 
 use std::sync::Arc;
-use std::time::Instant;
 
-use super::Engine;
-use crate::events::observer::Event;
+use super::Rules;
+use super::notice::{Notice, Outbox};
+use super::runs::result::CountsAs;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
@@ -59,76 +59,48 @@ pub struct Ran {
 }
 
 /// How far the worker has come.
-#[derive(Debug)]
 pub(super) struct DrainProgress {
-    limits: Drain,
-    claimed: usize,
-    /// No run has ended since the worker asked for the next work. A run may enqueue jobs without a notification.
+    /// How many jobs may still be claimed.
+    left: usize,
+    /// No run has ended since the last poll. A run may enqueue jobs without a notification.
     confirmed: bool,
     ran: Vec<Ran>,
 }
 
 impl DrainProgress {
-    pub(super) fn new(limits: Drain) -> Self {
-        Self { limits, claimed: 0, confirmed: false, ran: Vec::new() }
+    pub(super) fn new(drain: &Drain) -> Self {
+        Self { left: drain.most.unwrap_or(usize::MAX), confirmed: false, ran: Vec::new() }
     }
 
-    /// How many jobs may still be claimed.
     pub(super) fn left(&self) -> usize {
-        self.limits.most.map_or(usize::MAX, |most| most.saturating_sub(self.claimed))
+        self.left
     }
 
-    pub(super) fn skip(&self) -> &[i64] {
-        &self.limits.skip
-    }
-
-    pub(super) fn claimed(&mut self, jobs: usize) {
-        self.claimed = self.claimed.saturating_add(jobs);
-    }
-
-    pub(super) fn observe(&mut self, event: &Event) {
-        match event {
-            Event::Settled { job, run, kind, outcome, .. } => {
-                self.ran.push(Ran { job: *job, run: *run, kind, outcome: *outcome });
+    pub(super) fn on_notice(&mut self, rules: &Rules, notice: &Notice) {
+        match notice {
+            Notice::Claimed { jobs: jobs @ 1.., .. } => {
+                (self.left, self.confirmed) = (self.left.saturating_sub(*jobs), false)
             }
-            Event::Expired { job, run, kind } => {
-                self.ran.push(Ran { job: *job, run: *run, kind, outcome: JournalEvent::Cancelled });
+            Notice::Stored(result) if result.kind.is_some() && !matches!(result.counts_as, CountsAs::Released(_)) => {
+                let (id, kind, outcome) =
+                    (result.settlement.id, rules.kind_name(result.kind), result.settlement.outcome);
+                self.ran.push(Ran { job: id.job_id(), run: id.run_count(), kind, outcome });
             }
             _ => {}
         }
     }
 
+    /// For a worker without runs. `is_quiet` means that no duty expects jobs.
+    pub(super) fn is_over(&mut self, out: &Outbox, is_quiet: bool) -> bool {
+        let is_over = self.left == 0 || is_quiet && self.confirmed;
+        if is_quiet && !is_over {
+            self.confirmed = true;
+            out.notice(Notice::PollWanted);
+        }
+        is_over
+    }
+
     pub(super) fn into_ran(self) -> Vec<Ran> {
         self.ran
-    }
-}
-
-impl Engine {
-    /// Shuts down if this worker drains and nothing is ready, due or claimed any more.
-    pub(super) fn end_drain(&mut self, now: Instant) {
-        let (is_running, has_fired) = (self.is_running(), self.has_fired_schedules(now));
-        let Some(drain) = self.drain.as_mut().filter(|_| is_running) else { return };
-        if !self.runs.is_empty() || !self.settling.is_empty() || !has_fired {
-            drain.confirmed = false;
-        } else if !self.work.is_idle() {
-            // Its reply may bring jobs.
-        } else if drain.left() == 0 || drain.confirmed && self.is_quiet() {
-            self.shut_down(now);
-        } else if self.is_quiet() {
-            self.confirm_drain(now);
-        }
-    }
-
-    fn confirm_drain(&mut self, now: Instant) {
-        if let Some(drain) = &mut self.drain {
-            drain.confirmed = true;
-        }
-        self.claiming.want_next_work();
-        self.drive_work(now);
-    }
-
-    /// True if we know all there is, and nothing of it has to be done now.
-    fn is_quiet(&self) -> bool {
-        self.claiming.is_quiet(&self.timers) && !self.due_jobs.is_wanted() && !self.lost_claims.is_wanted()
     }
 }

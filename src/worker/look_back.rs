@@ -14,7 +14,7 @@ const MARGIN: Duration = Duration::from_secs(10);
 const UNBOUNDED_EVERY: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Default)]
-pub(super) struct LookBack {
+pub(crate) struct LookBack {
     searched_at: Option<Instant>,
     /// When a search without a limit was made.
     unbounded_at: Option<Instant>,
@@ -24,17 +24,17 @@ pub(super) struct LookBack {
 
 impl LookBack {
     /// The next search has no limit, because it may have to find something old.
-    pub(super) fn search_everything(&mut self) {
+    pub(crate) fn search_everything(&mut self) {
         self.unbounded_next = true;
     }
 
     /// How many seconds the next search looks back.
-    pub(super) fn next(&self, now: Instant) -> f64 {
+    pub(crate) fn next(&self, now: Instant) -> f64 {
         if self.unbounded_next { UNBOUNDED } else { self.since_last(now) }
     }
 
     /// The seconds since the last search, even if the next one has no limit.
-    pub(super) fn since_last(&self, now: Instant) -> f64 {
+    pub(crate) fn since_last(&self, now: Instant) -> f64 {
         match (self.searched_at, self.unbounded_at) {
             (Some(last), Some(unbounded)) if now.saturating_duration_since(unbounded) < UNBOUNDED_EVERY => {
                 (now.saturating_duration_since(last) + MARGIN).as_secs_f64()
@@ -44,7 +44,7 @@ impl LookBack {
     }
 
     /// Starts the next search, and returns how many seconds it looks back.
-    pub(super) fn start(&mut self, now: Instant) -> f64 {
+    pub(crate) fn start(&mut self, now: Instant) -> f64 {
         let look_back = self.next(now);
         self.unbounded_next = false;
         self.searched(now, look_back);
@@ -52,7 +52,7 @@ impl LookBack {
     }
 
     /// A search at this time has found all there is.
-    pub(super) fn searched(&mut self, at: Instant, look_back: f64) {
+    pub(crate) fn searched(&mut self, at: Instant, look_back: f64) {
         self.searched_at = Some(at);
         if look_back >= UNBOUNDED {
             self.unbounded_at = Some(at);

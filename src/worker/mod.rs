@@ -1,61 +1,43 @@
 //! Decides for a worker: when to claim, what happens to each job, and how to stop.
+//!
+//! This file has what the worker and its driver say to each other. `engine.rs` routes it to the parts that decide.
 #![deny(clippy::disallowed_methods)]
 
-mod aborting;
 pub(crate) mod builder;
-mod cancelling;
-mod claim_checks;
-mod claim_start;
-mod claiming;
-mod cleanup;
-mod declaring;
+pub(crate) mod capacity;
+pub(crate) mod claim;
+mod connections;
+pub(crate) mod context;
 pub(crate) mod drain;
-mod due_jobs;
-mod first_look;
-mod handler_requests;
-mod in_flight;
+pub(crate) mod duty;
+pub(crate) mod engine;
+mod exchange;
+pub(crate) mod health;
 pub(crate) mod kinds;
-mod lane_cursor;
-mod lanes;
-mod leases;
-mod links;
-mod look_back;
-mod lost_claims;
-mod notifying;
-mod outages;
-mod own_claims;
-mod priority_turns;
+mod lease;
+pub(crate) mod look_back;
+pub(crate) mod notice;
+mod notify;
+pub(crate) mod quarantine;
 pub(crate) mod queries;
-mod refused_jobs;
-mod run_result;
 mod runs;
-mod schedules;
-mod second_link;
 mod server_clock;
 pub(crate) mod settings;
-mod settling;
+mod settle;
 pub(crate) mod shared_slots;
-mod sharing;
 mod shutdown;
 pub(crate) mod shutdown_report;
-mod slots;
-mod slots_taken;
-mod starting;
-mod throughput;
-mod timers;
-mod waits;
-mod watch_link;
-mod work_link;
+pub(crate) mod timer;
 
 #[cfg(test)]
 pub(crate) mod tests;
 
-use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::connection::fault::Fault;
-use crate::connection::link::{Epoch, LinkState, StatementId};
+use crate::connection::link::{Epoch, StatementId};
+use crate::connection::pooler::Route;
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::handler::cancellation::CancelReason;
@@ -64,44 +46,22 @@ use crate::handler::request::HandlerRequest;
 use crate::job::backoff::Backoff;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
+use crate::sql::session::LockWait;
 use crate::sql::statement::{Reply, Statement};
-use crate::time::later;
 
-use cancelling::Cancelling;
-use claiming::Claiming;
-use cleanup::CleanupRound;
-use declaring::Declaration;
-use drain::DrainProgress;
-use due_jobs::DueJobs;
-use first_look::FirstLook;
-use handler_requests::HandlerRequests;
-use in_flight::Sent;
 use kinds::KindRule;
-use lost_claims::LostClaims;
-use notifying::Announcements;
-use outages::Outages;
-use own_claims::LostReplies;
-use refused_jobs::RefusedJobs;
-use runs::ActiveRuns;
-use schedules::Schedules;
-use server_clock::ServerClock;
 use settings::Config;
-use settling::{SettleDelay, Settling};
-use sharing::Sharing;
-use shutdown::Phase;
 use shutdown_report::ShutdownReport;
-use throughput::Throughput;
-use timers::{Timer, Timers};
-use waits::Waits;
-use watch_link::Subscription;
-use work_link::SchemaCheck;
+
+/// A lease is renewed when a third of it has passed. So two renewals may fail before it expires.
+const RENEWALS_PER_LEASE: u32 = 3;
 
 /// A connection of the worker. Their number doesn't depend on the number of slots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Link {
     /// Claims and settles.
     Work,
-    /// Settles and claims beside the work link, if there is much to do.
+    /// Settles and claims beside the work connection, if there is much to do.
     Second,
     /// Listens, renews leases and notifies. So none of this waits behind claims.
     Watch,
@@ -111,10 +71,15 @@ impl Link {
     pub(crate) const ALL: [Self; 3] = [Self::Work, Self::Second, Self::Watch];
 
     pub(crate) fn name(self) -> &'static str {
+        self.pick(["work", "second", "watch"])
+    }
+
+    /// Its own one of three values, which are in the order of [`ALL`](Self::ALL).
+    pub(crate) fn pick<T>(self, [work, second, watch]: [T; 3]) -> T {
         match self {
-            Self::Work => "work",
-            Self::Second => "second",
-            Self::Watch => "watch",
+            Self::Work => work,
+            Self::Second => second,
+            Self::Watch => watch,
         }
     }
 }
@@ -124,10 +89,10 @@ impl Link {
 pub(crate) enum Input {
     /// Only time has passed.
     Tick,
-    /// A notification arrived on the watch link.
+    /// A notification arrived on the watch connection.
     Notified(String),
     /// The connection that [`Output::Connect`] asked for is there, with its session settings.
-    Connected(Link, Epoch),
+    Connected(Link, Epoch, Route),
     /// This connection could not be made, or is gone.
     Lost(Link, Epoch, Fault),
     /// The reply to [`Output::Execute`].
@@ -156,7 +121,7 @@ pub(crate) enum Output {
     /// Drop the link's connection at once, whatever it is doing. Report nothing.
     Disconnect(Link),
     /// Execute this statement on the link. Report `Reply`, or `Lost` if the connection ends.
-    Execute(Link, StatementId, Statement),
+    Execute(Link, StatementId, Statement, LockWait),
     /// Start this run. Report `Finished` in the end.
     Start(Box<Start>),
     /// Cancel the run's token.
@@ -177,7 +142,7 @@ pub(crate) struct Start {
     /// The index in [`Rules::kinds`].
     pub(crate) kind: usize,
     pub(crate) job: ClaimedJob,
-    /// True if the start of the handler has to be reported, because its time-out counts from there.
+    /// True if the start of the handler has to be reported, because its timeout counts from there.
     pub(crate) report_start: bool,
 }
 
@@ -190,226 +155,48 @@ pub(crate) struct Rules {
     pub(crate) worker: Arc<str>,
     /// The NOTIFY channel, which is the schema's name.
     pub(crate) channel: String,
-    /// False if this worker hears no notifications, for example behind a pooler.
+    /// False if this worker does not want notifications.
     pub(crate) listen: bool,
     /// A random number. It spreads actions that all workers would otherwise do at the same time.
     pub(crate) seed: u64,
 }
 
 impl Rules {
-    fn backoff_of(&self, kind: Option<usize>) -> Backoff {
-        kind.and_then(|kind| self.kinds.get(kind)).map_or(self.config.backoff, |rule| rule.backoff)
-    }
-
-    fn timeout_of(&self, kind: usize) -> Duration {
-        self.kinds.get(kind).and_then(|rule| rule.timeout).unwrap_or_default()
-    }
-
-    fn shortest_lease(&self) -> Option<Duration> {
-        self.kinds.iter().map(|rule| rule.lease).min()
-    }
-
-    fn kind_index(&self, kind: &str) -> Option<usize> {
+    pub(crate) fn kind_index(&self, kind: &str) -> Option<usize> {
         self.kinds.iter().position(|rule| rule.names().any(|name| name == kind))
     }
-}
 
-/// The worker's state machine. It decides, and never waits.
-///
-/// The driver tells it what has happened and does what it says:
-///
-/// > 1. Call [`output`](Self::output) until it is `None`, doing each thing at once and waiting for none of them.
-/// > 2. Wait until something happened, at most until [`deadline`](Self::deadline).
-/// > 3. Pass everything that happened to [`input`](Self::input), with the time at which it is passed.
-///
-/// The driver passes on all events before it asks for the next output. This makes batches: results gather while a
-/// statement is in flight, and then one exchange settles them all and claims jobs for all free slots.
-///
-/// An input may come late, twice or never. The engine has its own deadline for each statement and for each attempt to
-/// connect. `now` must not run backwards.
-#[derive(Debug)]
-pub(crate) struct Engine {
-    rules: Rules,
-    phase: Phase,
-
-    work: LinkState<Sent>,
-    second: LinkState<Sent>,
-    watch: LinkState<Sent>,
-    /// Counts the statements that were sent, to number them.
-    statements: u64,
-    schema_check: SchemaCheck,
-    subscription: Subscription,
-    lost_replies: LostReplies,
-
-    runs: ActiveRuns,
-    /// Only a worker that shares its slots with others has this.
-    sharing: Option<Sharing>,
-    claiming: Claiming,
-    declaration: Declaration,
-    due_jobs: DueJobs,
-    lost_claims: LostClaims,
-    refused_jobs: RefusedJobs,
-    settling: Settling,
-    settle_delay: SettleDelay,
-    handler_requests: HandlerRequests,
-    waits: Waits,
-    cancelling: Cancelling,
-    announcements: Announcements,
-    first_look: FirstLook,
-    cleanup: CleanupRound,
-    schedules: Schedules,
-    throughput: Throughput,
-
-    timers: Timers,
-    clock: ServerClock,
-    outages: Outages,
-    /// The last renewal failed.
-    renewals_fail: bool,
-    /// The time of the longest run that did not fail.
-    longest_run: Duration,
-    /// When [`advance`](Self::advance) was called last.
-    advanced_to: Instant,
-    /// The deadline that the driver was given last.
-    deadline: Option<Instant>,
-
-    report: ShutdownReport,
-    /// Only a worker of tests has this.
-    drain: Option<DrainProgress>,
-    outbox: VecDeque<Output>,
-}
-
-impl Engine {
-    /// `wake` has to pass on [`Input::SlotsLeft`]. It is called on threads of other workers.
-    pub(crate) fn new(rules: Rules, now: Instant, wake: impl Fn() + Send + Sync + 'static) -> Self {
-        let mut engine = Self {
-            phase: Phase::Running,
-            work: LinkState::new(rules.seed, now),
-            second: LinkState::new(rules.seed.rotate_left(16), now),
-            watch: LinkState::new(rules.seed.rotate_left(32), now),
-            statements: 0,
-            schema_check: SchemaCheck::default(),
-            subscription: Subscription::default(),
-            lost_replies: LostReplies::default(),
-            runs: ActiveRuns::new(rules.kinds.len()),
-            sharing: rules.config.shared_slots.as_ref().map(|slots| Sharing::new(slots, &rules, wake)),
-            claiming: Claiming::new(&rules),
-            declaration: Declaration::new(&rules),
-            due_jobs: DueJobs::new(),
-            lost_claims: LostClaims::new(),
-            refused_jobs: RefusedJobs::default(),
-            settling: Settling::default(),
-            settle_delay: SettleDelay::default(),
-            handler_requests: HandlerRequests::default(),
-            waits: Waits::default(),
-            cancelling: Cancelling::default(),
-            announcements: Announcements::default(),
-            first_look: FirstLook::default(),
-            cleanup: CleanupRound::new(&rules),
-            schedules: Schedules::default(),
-            throughput: Throughput::new(&rules),
-            timers: Timers::default(),
-            clock: ServerClock::default(),
-            outages: Outages::default(),
-            renewals_fail: false,
-            longest_run: Duration::ZERO,
-            advanced_to: now,
-            deadline: None,
-            report: ShutdownReport::default(),
-            drain: rules.config.drain.clone().map(DrainProgress::new),
-            outbox: VecDeque::new(),
-            rules,
-        };
-        engine.timers.set(Timer::Poll, later(now, engine.rules.config.poll_max));
-        let rest = engine.cleanup.first_rest();
-        engine.timers.set(Timer::Cleanup, later(now, rest));
-        engine.timers.set(Timer::MissedWakes, later(now, waits::FIRST_LOOK));
-        engine.advance(now);
-        engine
-    }
-
-    /// Takes in an event. [`output`](Self::output) decides what follows from it.
-    pub(crate) fn input(&mut self, now: Instant, input: Input) {
-        if self.is_stopped() {
-            return;
-        }
-        self.notice_suspension(now);
-        match input {
-            Input::Tick | Input::SlotsLeft => {}
-            Input::Notified(payload) => self.notified(now, &payload),
-            Input::Connected(link, epoch) => self.connected(now, link, epoch),
-            Input::Lost(link, epoch, fault) => self.lost(now, link, epoch, &fault),
-            Input::Reply(id, reply) => self.replied(now, id, reply),
-            Input::Started(id) => self.started(now, id),
-            Input::Finished(id, report) => self.finished(now, id, report),
-            Input::Asked(id, ask) => self.handler_requests.add(id, ask),
-            Input::Shutdown => self.shut_down(now),
-            Input::Abandoned => self.abandon(now),
-        }
-    }
-
-    /// The next thing to do. `None` until something happens again.
-    ///
-    /// Decisions are made here and not in [`input`](Self::input), so that they see everything that has happened by now.
-    pub(crate) fn output(&mut self, now: Instant) -> Option<Output> {
-        if self.outbox.is_empty() && !self.is_stopped() {
-            self.advance(now);
-        }
-        self.outbox.pop_front()
-    }
-
-    /// When to come back even if nothing happens.
-    pub(crate) fn deadline(&mut self) -> Option<Instant> {
-        self.deadline = if self.is_stopped() { None } else { self.next_deadline() };
-        self.deadline
-    }
-
-    /// Decides what to do at this time.
-    fn advance(&mut self, now: Instant) {
-        self.advanced_to = now;
-        self.pass_time(now);
-        if self.is_forced() && !self.work.is_up() {
-            self.handler_requests.refuse_all();
-        }
-        self.drive_work(now);
-        self.drive_second(now);
-        self.drive_watch(now);
-        self.end_drain(now);
-        self.stop_when_done();
-        self.report_shared_slots(now);
-    }
-
-    /// We may have missed something, so search everything again.
-    fn search_everything(&mut self) {
-        self.claiming.search_everything();
-        self.due_jobs.search_everything();
-        self.lost_claims.search_everything();
-    }
-
-    fn link(&mut self, link: Link) -> &mut LinkState<Sent> {
-        match link {
-            Link::Work => &mut self.work,
-            Link::Second => &mut self.second,
-            Link::Watch => &mut self.watch,
-        }
-    }
-
-    fn observe(&mut self, event: Event) {
-        if let Some(drain) = &mut self.drain {
-            drain.observe(&event);
-        }
-        self.outbox.push_back(Output::Observe(event));
-    }
-
-    fn rule(&self, kind: usize) -> Option<&KindRule> {
-        self.rules.kinds.get(kind)
-    }
-
-    fn kind_index(&self, kind: &str) -> Option<usize> {
-        self.rules.kind_index(kind)
+    pub(crate) fn kind(&self, index: impl Into<Option<usize>>) -> Option<&KindRule> {
+        self.kinds.get(index.into()?)
     }
 
     /// The name for events. It is empty if this worker doesn't know the kind.
-    fn kind_name(&self, kind: Option<usize>) -> &'static str {
-        kind.and_then(|kind| self.rule(kind)).map_or("", |rule| rule.kind)
+    pub(crate) fn kind_name(&self, index: impl Into<Option<usize>>) -> &'static str {
+        self.kind(index).map_or("", |rule| rule.kind)
+    }
+
+    /// The names that jobs for this worker may be stored with.
+    pub(crate) fn names(&self) -> Vec<&'static str> {
+        self.kinds.iter().flat_map(KindRule::names).collect()
+    }
+
+    pub(crate) fn backoff_of(&self, kind: Option<usize>) -> Backoff {
+        self.kind(kind).map_or(self.config.backoff, |rule| rule.backoff)
+    }
+
+    pub(crate) fn has_limits(&self) -> bool {
+        self.kinds.iter().any(|kind| !kind.limits.is_none())
+    }
+
+    pub(crate) fn shortest_lease(&self) -> Duration {
+        self.kinds.iter().map(|rule| rule.lease).min().unwrap_or(self.config.lease)
+    }
+
+    pub(crate) fn renewal_interval(&self) -> Duration {
+        self.shortest_lease() / RENEWALS_PER_LEASE
+    }
+
+    fn timeout_of(&self, kind: usize) -> Option<Duration> {
+        self.kind(kind)?.timeout
     }
 }

@@ -7,10 +7,7 @@
 use std::time::{Duration, Instant, SystemTime};
 
 use crate::sql::notification::Notification;
-use crate::sql::statement::Reply;
 use crate::time::later;
-
-use super::Engine;
 
 /// Two clocks may drift apart by one part in 25. Good clocks drift by one part in 10,000, and a clock that is being
 /// corrected by one in 2,000.
@@ -24,7 +21,7 @@ const AT_ONCE: Duration = Duration::from_millis(20);
 const MARGIN: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Default)]
-pub(super) struct ServerClock {
+pub(crate) struct ServerClock {
     heard: Option<Heard>,
 }
 
@@ -38,7 +35,7 @@ struct Heard {
 
 impl ServerClock {
     /// Compares the time in a reply. Returns true if the clock was set ahead.
-    fn hear(&mut self, sent: Instant, now: Instant, at: SystemTime) -> bool {
+    pub(super) fn hear(&mut self, sent: Instant, now: Instant, at: SystemTime) -> bool {
         let ahead = self.latest_at(now).and_then(|latest| at.duration_since(latest).ok());
         let jumped = ahead.is_some_and(|ahead| ahead > MARGIN);
         // A slow reply says less than an earlier quick one.
@@ -56,7 +53,7 @@ impl ServerClock {
     }
 
     /// The time until the server's clock shows a multiple of this period. It is too long rather than too short.
-    pub(super) fn until_multiple_of(&self, period: Duration, now: Instant) -> Duration {
+    pub(crate) fn until_multiple_of(&self, period: Duration, now: Instant) -> Duration {
         let Some(Heard { at, answered, .. }) = &self.heard else { return period };
         let shown =
             at.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default() + now.saturating_duration_since(*answered);
@@ -69,21 +66,12 @@ impl ServerClock {
         let Heard { at, answered, .. } = self.heard.as_ref()?;
         Some(later(*answered, time.duration_since(*at).unwrap_or_default()))
     }
-}
-
-impl Engine {
-    pub(super) fn compare_clocks(&mut self, now: Instant, sent: Instant, reply: &Reply) {
-        if reply.server_time().is_some_and(|at| self.clock.hear(sent, now, at)) {
-            self.server_clock_jumped(now);
-            self.search_everything();
-        }
-    }
 
     /// When the jobs of a notification are due. The notification comes with the commit, which may be long after it was
     /// written.
     pub(super) fn due_here(&self, now: Instant, news: &Notification) -> Instant {
         let if_at_once = later(now, news.due_in);
-        let known = news.due_at.and_then(|at| self.clock.here(at));
+        let known = news.due_at.and_then(|at| self.here(at));
         known.filter(|at| later(*at, AT_ONCE) < if_at_once).unwrap_or(if_at_once)
     }
 }

@@ -72,6 +72,11 @@ impl SharedSlots {
         Membership { slots: self.clone(), id, told: None }
     }
 
+    pub(super) fn occupancy(&self) -> Occupancy {
+        let division = self.lock();
+        Occupancy { slots: division.slots, free: division.free(), ended: division.ended }
+    }
+
     fn lock(&self) -> MutexGuard<'_, Division> {
         self.0.division.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -81,6 +86,14 @@ impl fmt::Debug for SharedSlots {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SharedSlots").field("slots", &self.0.slots).field("free", &self.lock().free()).finish()
     }
+}
+
+/// The slots of all workers together.
+pub(super) struct Occupancy {
+    pub(super) slots: usize,
+    pub(super) free: usize,
+    /// How many runs have ended in them.
+    pub(super) ended: u64,
 }
 
 /// The slots of one worker, as it reports them.
@@ -119,12 +132,6 @@ impl Membership {
             let woken = self.slots.lock().report(self.id, usage);
             woken.iter().for_each(Wake::call);
         }
-    }
-
-    /// How many slots there are, how many are free, and how many runs have ended in all of them.
-    pub(super) fn state(&self) -> (usize, usize, u64) {
-        let division = self.slots.lock();
-        (division.slots, division.free(), division.ended)
     }
 }
 

@@ -1,4 +1,5 @@
 //! Lanes, and limits of concurrency and rate.
 
 pub(crate) mod calls;
+pub(super) mod duty;
 pub(crate) mod queries;

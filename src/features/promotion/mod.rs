@@ -1,3 +1,4 @@
 //! Promotion: scheduled jobs become ready when they are due.
 
+pub(super) mod duty;
 pub(crate) mod queries;

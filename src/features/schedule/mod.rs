@@ -5,6 +5,7 @@
 )]
 
 pub(crate) mod calls;
+pub(super) mod duty;
 pub(crate) mod queries;
 pub(crate) mod timetable;
 

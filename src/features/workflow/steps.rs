@@ -162,7 +162,7 @@ impl Step {
 
     /// As [`read`](Self::read), but always. A signal can come at any time.
     pub(crate) fn read_again(&self) -> Answer<Vec<StepEntry>> {
-        self.ask(|sender| HandlerRequest::Steps { found: Vec::new(), after: 0, sender })
+        self.ask(HandlerRequest::Steps)
     }
 
     pub(crate) fn learn(&self, entries: Vec<StepEntry>) {
@@ -278,8 +278,7 @@ impl Step {
     pub(crate) fn ends(&self, answer: StepAnswer, or_cancel: bool) -> Result<(usize, Answer<ChildrenPage>), Error> {
         let StepAnswer::Earlier(stored) = answer else { return Err(self.lost()) };
         let (first, last, count) = self.decode(stored.as_ref())?.unwrap_or_default();
-        let found = Vec::new();
-        Ok((count, self.ask(|sender| HandlerRequest::Children { first, last, or_cancel, found, sender })))
+        Ok((count, self.ask(|sender| HandlerRequest::Children { first, last, or_cancel, sender })))
     }
 
     /// Cancels the children that have not ended, if they are not wanted any more.

@@ -144,7 +144,19 @@ pub(crate) struct Bounds {
     pub(crate) ids: Vec<i64>,
 }
 
+impl ClaimReply {
+    /// How many rows were claimed.
+    pub(crate) fn size(&self) -> usize {
+        self.jobs.len() + self.malformed.len()
+    }
+}
+
 impl Claim {
+    /// How many jobs it is for.
+    pub(crate) fn size(&self) -> usize {
+        usize::try_from(self.want).unwrap_or(0)
+    }
+
     pub(super) fn look(&self) -> Look {
         match self.bounds {
             _ if self.round.is_some() => Look::InLanes,

@@ -2,6 +2,7 @@
 
 use tokio_postgres::Row;
 
+use super::claim::Claim;
 use crate::connection::fault::ReadError;
 use crate::sql::param::{Param, param};
 use crate::sql::rows::{each, get};
@@ -18,6 +19,13 @@ pub(crate) struct NextReady {
     pub(crate) suspect: bool,
     /// A claim from lane to lane would take it.
     pub(crate) in_lanes: bool,
+}
+
+impl NextReady {
+    pub(crate) fn of(claim: &Claim) -> Self {
+        let (kinds, skip) = (claim.kinds.iter().map(ToString::to_string).collect(), claim.skip.clone());
+        Self { kinds, floor: claim.floor, skip, suspect: claim.suspect, in_lanes: claim.round.is_some() }
+    }
 }
 
 impl Operation for NextReady {

@@ -18,12 +18,6 @@ pub(crate) struct EndedRuns {
     pub(crate) dead: i64,
 }
 
-impl EndedRuns {
-    pub(crate) fn has_any(&self) -> bool {
-        self.completed + self.retried + self.dead > 0
-    }
-}
-
 #[derive(Clone, Debug)]
 pub(crate) struct AddThroughput(pub(crate) Vec<EndedRuns>);
 

@@ -10,10 +10,10 @@ use super::{Step, Steps};
 use crate::error::{Error, ErrorKind};
 use crate::handler::cancellation::CancelReason;
 use crate::handler::outcome::{Outcome, TaskError};
-use crate::handler::request::{Answer, AnswerSender, HandlerRequest};
+use crate::handler::request::{Answer, AnswerSender, HandlerRequest, Verdict};
 
-/// The result of a check of the claim: the reason why no step may begin, if there is one.
-pub(crate) type Checked = Result<Option<CancelReason>, Error>;
+/// The result of a check of the claim.
+pub(crate) type Checked = Result<Verdict, Error>;
 
 #[derive(Default)]
 pub(super) struct Admission {
@@ -36,17 +36,26 @@ impl Steps {
 
 impl Step {
     /// Asks the worker, unless the run knows that it has to end.
-    pub(crate) fn check_claim(&self) -> Answer<Option<CancelReason>> {
+    pub(crate) fn check_claim(&self) -> Answer<Verdict> {
+        self.check(false)
+    }
+
+    /// The same for a step whose transaction is open. No query may run there before its work, which may set the isolation level.
+    pub(crate) fn check_claim_beside_transaction(&self) -> Answer<Verdict> {
+        self.check(true)
+    }
+
+    fn check(&self, in_transaction: bool) -> Answer<Verdict> {
         match self.reason_to_end() {
-            Some(reason) => Answer::known(Ok(Some(reason))),
-            None => self.ask(HandlerRequest::CheckClaim),
+            Some(reason) => Answer::known(Ok(Verdict::End(reason))),
+            None => self.ask(|sender| HandlerRequest::CheckClaim { in_transaction, sender }),
         }
     }
 
     /// Lets the work begin, or returns the reason to [`refuse`](Self::refuse) it.
     pub(crate) fn admit(&self, checked: Checked) -> Result<Result<Running<'_>, CancelReason>, Error> {
         // The run may have been told to end during the check.
-        if let Some(reason) = self.reason_to_end().map_or(checked, |reason| Ok(Some(reason)))? {
+        if let Verdict::End(reason) = self.reason_to_end().map_or(checked, |reason| Ok(Verdict::End(reason)))? {
             return Ok(Err(reason));
         }
         self.steps.state().admission.running += 1;

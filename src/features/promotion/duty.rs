@@ -1,0 +1,116 @@
+//! Decides when to scan for due jobs.
+//!
+//! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is.
+//! 2. While this worker has enough to do, scan at most twice a second. Each scan may notify other workers.
+//! 3. Usually look back only to the previous scan (`src/worker/look_back.rs`).
+
+use std::time::{Duration, Instant};
+
+use super::queries::Promote;
+use crate::job::lost_claim::PASS;
+use crate::time::seconds;
+use crate::worker::Link;
+use crate::worker::capacity::Capacity;
+use crate::worker::claim::contention::RETRY_LOCKED;
+use crate::worker::context::Context;
+use crate::worker::duty::{Call, Duty, Handled, Replied};
+use crate::worker::look_back::LookBack;
+use crate::worker::notice::Notice;
+use crate::worker::timer::Timer;
+
+/// The shortest time between two scans of a busy worker.
+const BUSY_INTERVAL: Duration = Duration::from_millis(500);
+
+#[derive(Default)]
+pub(crate) struct Promotion {
+    /// No job is known to be due.
+    is_caught_up: bool,
+    next_due: Timer,
+    /// A due time that we learned after sending the current query. The reply can't include it.
+    due_since_query: Timer,
+    /// There may be jobs that are ready already.
+    has_backlog: bool,
+    interval: Timer,
+    look_back: LookBack,
+}
+
+impl Duty for Promotion {
+    const LINK: Link = Link::Work;
+
+    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        let is_busy = self.has_backlog || !cx.can_start_jobs();
+        if self.is_caught_up || !cx.is_running() || is_busy && self.interval.is_running(cx.now) {
+            return None;
+        }
+        self.is_caught_up = true;
+        self.due_since_query.stop();
+        self.interval.set(cx.after(BUSY_INTERVAL));
+        let look_back = self.look_back.start(cx.now);
+        Some(Call::new(Promote { kinds: cx.rules.names(), look_back, most: PASS }, Self::promoted))
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([self.next_due, self.interval]).filter(|_| cx.can_start_jobs())
+    }
+
+    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        match *notice {
+            Notice::Claimable => self.has_backlog = true,
+            Notice::Claimed { may_be_more, .. } => self.has_backlog = may_be_more,
+            Notice::Rescan => self.rescan(),
+            Notice::DueAt(at) => {
+                self.next_due.set_sooner(at);
+                self.due_since_query.set_sooner(at);
+                self.look_back.search_everything();
+            }
+            Notice::PollSent => self.due_since_query.stop(),
+            Notice::Polled(work) => {
+                self.learn(cx, work.next_due);
+                if work.due {
+                    self.rescan();
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn tick(&mut self, cx: &Context) {
+        self.due_since_query.take(cx.now);
+        self.is_caught_up &= !self.next_due.take(cx.now);
+    }
+
+    fn may_find_jobs(&self, _: &Context) -> bool {
+        !self.is_caught_up
+    }
+}
+
+impl Promotion {
+    /// We may have missed some, however long ago they were due.
+    fn rescan(&mut self) {
+        self.is_caught_up = false;
+        self.look_back.search_everything();
+    }
+
+    fn learn(&mut self, cx: &Context, next_due: Option<f64>) {
+        self.next_due = self.due_since_query;
+        self.next_due.set_sooner(next_due.map(|due| cx.after(seconds(due))));
+    }
+
+    fn promoted(&mut self, cx: &Context, sent: &Promote, reply: Replied<'_, Promote>) -> Handled {
+        let reply = reply.inspect_err(|_| self.rescan())?;
+        self.learn(cx, reply.next_due);
+        if reply.more_due {
+            self.look_back.search_everything();
+            self.next_due.set_sooner(if reply.promoted > 0 { cx.now } else { cx.after(RETRY_LOCKED) });
+        }
+        if let Ok(jobs @ 1..) = usize::try_from(reply.promoted) {
+            cx.out.notice(Notice::Claimable);
+            // If this worker may lack capacity, others should take some. We don't know their kinds.
+            let open = Capacity::new(cx, &[], cx.usable_slots()).kinds;
+            if open.iter().filter(|kind| kind.slots >= jobs).count() < cx.rules.kinds.len() {
+                sent.kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,66 @@
+//! Delays recovery after an outage.
+//!
+//! During an outage no worker can renew its leases. When it is over, all leases may have expired although all workers are
+//! alive. So this worker waits before it takes their jobs, until they had time to renew.
+//!
+//! Only time with a connection counts, because other workers have theirs then, too. An outage adds the time that it
+//! takes, up to the whole delay. So a long outage is followed by the whole delay. But a connection that is lost for a moment,
+//! again and again, doesn't stop this worker from recovering jobs.
+
+use std::time::{Duration, Instant};
+
+use crate::worker::context::Context;
+use crate::worker::health::SILENCE;
+use crate::worker::notice::Outage;
+use crate::worker::timer::Timer;
+
+/// The shortest delay after the work connection came up.
+const DELAY: Duration = Duration::from_secs(10);
+
+/// The delay after the server's clock was set ahead. Each worker hears that clock after [`SILENCE`] at the latest, notices
+/// the jump and renews its leases.
+const DELAY_AFTER_JUMP: Duration = SILENCE.saturating_add(DELAY);
+
+#[derive(Default)]
+pub(super) struct Grace {
+    end: Timer,
+    /// When the current outage began.
+    outage_since: Option<Instant>,
+}
+
+impl Grace {
+    pub(super) fn timer(&self) -> Timer {
+        self.end
+    }
+
+    pub(super) fn holds(&self, cx: &Context) -> bool {
+        self.end.is_running(cx.now)
+    }
+
+    pub(super) fn extend(&mut self, cx: &Context, outage: Outage) {
+        match outage {
+            Outage::Began => _ = self.outage_since.get_or_insert(cx.now),
+            Outage::Ended => {
+                let since = self.outage_since.take().unwrap_or(cx.now);
+                self.add(cx, since);
+            }
+            Outage::Suspected(since) if self.outage_since.is_none() => self.add(cx, since),
+            Outage::Suspected(_) => {}
+            Outage::ClockJumped => {
+                self.outage_since = self.outage_since.and(Some(cx.now));
+                self.end.set(cx.after(whole(cx, DELAY_AFTER_JUMP)));
+            }
+        }
+    }
+
+    /// Adds an outage that ends now.
+    fn add(&mut self, cx: &Context, since: Instant) {
+        let (left, whole) = (self.end.after(since).map(|end| end - since), whole(cx, DELAY));
+        self.end.set(cx.after(left.map_or(whole, |left| left.saturating_add(cx.since(since)).min(whole).max(left))));
+    }
+}
+
+fn whole(cx: &Context, least: Duration) -> Duration {
+    // A worker that drains is the only one.
+    if cx.rules.config.drain.is_some() { Duration::ZERO } else { cx.rules.renewal_interval().max(least) }
+}

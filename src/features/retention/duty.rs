@@ -1,0 +1,119 @@
+//! Decides when to delete old rows, and which.
+//!
+//! Workers that were built with a retention delete finished jobs. All workers delete expired once keys. They delete one small
+//! batch at a time over the watch connection, so no claim and no settlement waits for it. Renewals and notifications go before the
+//! next batch. The statements skip locked rows, so several workers can share the work.
+
+use std::time::{Duration, Instant};
+
+use super::queries::{CleanupBatch, CleanupOnce, Deleted};
+use crate::job::backoff::mix;
+use crate::job::info::JobStatus;
+use crate::worker::Link;
+use crate::worker::context::Context;
+use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
+use crate::worker::timer::Timer;
+
+/// The average time between two rounds. The more workers there are, the sooner one of them starts the next round.
+const REST: Duration = Duration::from_secs(60);
+
+/// The first rest is this much shorter, so that workers which live less than a minute delete old rows, too.
+const FIRST_REST_PART: u32 = 8;
+
+/// The time between two batches of a round. So a worker deletes about 10,000 rows a second at most.
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// The rows of one batch, which takes about 5 ms. After a failure the next batch is half as large, because jobs can have any
+/// number of journal entries.
+const BATCH: i32 = 500;
+
+/// What a part of a round deletes.
+#[derive(Clone, Copy, Debug)]
+enum Part {
+    /// Jobs that ended with this status so long ago.
+    Jobs(JobStatus, Duration),
+    OnceKeys,
+}
+
+pub(crate) struct Retention {
+    parts: Vec<Part>,
+    /// The index of the current part.
+    current: usize,
+    /// How far the batches of the current part have come, in seconds since 1970.
+    from: f64,
+    most: i32,
+    /// Gives each rest another length, so that workers which start together don't stay together.
+    seed: u64,
+    due: Timer,
+}
+
+impl Duty for Retention {
+    const LINK: Link = Link::Watch;
+
+    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        if !cx.is_running() || !self.due.take(cx.now) {
+            return None;
+        }
+        let (from, most) = (self.from, self.most);
+        Some(match *self.parts.get(self.current)? {
+            Part::Jobs(status, age) => {
+                Call::new(CleanupBatch { status, age: age.as_secs_f64(), from, most }, Self::replied)
+            }
+            Part::OnceKeys => Call::new(CleanupOnce { from, most }, Self::replied).named("cleanup"),
+        })
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([self.due])
+    }
+}
+
+impl Retention {
+    pub(crate) fn new(cx: &Context) -> Self {
+        let jobs = cx.rules.config.retention.ages().map(|(status, age)| Part::Jobs(status, age));
+        let (parts, seed, due) = (jobs.chain([Part::OnceKeys]).collect(), cx.rules.seed, Timer::default());
+        let mut new = Self { parts, current: 0, from: f64::NEG_INFINITY, most: BATCH, seed, due };
+        new.due = Timer::at(cx.after(new.rest() / FIRST_REST_PART));
+        new
+    }
+
+    fn replied<O>(&mut self, cx: &Context, _: &O, reply: Replied<'_, CleanupBatch>) -> Handled {
+        let wait = if let Ok(deleted) = reply { self.deleted(deleted) } else { self.failed() };
+        self.due.set(cx.after(wait));
+        reply.map(drop).map_err(|_| Resend::In(wait))
+    }
+
+    /// Between half and one and a half times the average.
+    fn rest(&mut self) -> Duration {
+        self.seed = mix(self.seed);
+        let part = u32::try_from(self.seed % 1_024).unwrap_or(0);
+        REST / 2 + REST * part / 1_024
+    }
+
+    /// Returns the time until the next batch.
+    fn deleted(&mut self, deleted: Deleted) -> Duration {
+        let was_full = deleted.jobs >= u64::from(self.most.unsigned_abs());
+        self.most = self.most.saturating_mul(2).min(BATCH);
+        if let Some(reached) = deleted.reached.filter(|_| was_full) {
+            self.from = reached;
+            return PAUSE;
+        }
+        self.from = f64::NEG_INFINITY;
+        self.current += 1;
+        if self.current < self.parts.len() {
+            return PAUSE;
+        }
+        self.current = 0;
+        self.rest()
+    }
+
+    /// Returns the time until the next batch.
+    fn failed(&mut self) -> Duration {
+        self.most = (self.most / 2).max(1);
+        if matches!(self.parts.get(self.current), Some(Part::OnceKeys)) {
+            // A role that may not delete them continues with jobs.
+            (self.current, self.from) = (0, f64::NEG_INFINITY);
+        }
+        self.rest()
+    }
+}

@@ -1,0 +1,204 @@
+//! Decides when jobs of schedules are stored.
+//!
+//! There is no leader. Each worker checks for schedules that are due, calculates their next times, and stores job and next time
+//! in one statement. It names the times that it has read. So if another worker was first, the statement does nothing.
+//!
+//! All of this goes over the watch connection, which is free even in a busy worker.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+
+use super::Overlap;
+use super::queries::{
+    DeclareSchedules, Declared, DueSchedule, DueSchedules, FindDueSchedules, FireSchedules, FiredJob, Firing,
+    ScheduleAnswer,
+};
+use crate::connection::fault::{Fault, FaultKind};
+use crate::events::observer::Event;
+use crate::panic_boundary::guarded;
+use crate::time::seconds;
+use crate::worker::Link;
+use crate::worker::context::Context;
+use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
+use crate::worker::notice::Notice;
+use crate::worker::timer::Timer;
+
+/// Schedules of one statement, which takes about 10 ms.
+const BATCH: i32 = 100;
+
+/// Jobs that schedules may store together. It takes about 100 ms. More happen only after an outage.
+const JOBS: usize = 1_000;
+
+/// How often to check if nothing is due. Changes are notified, so this only matters if a notification was lost.
+const CHECK_AT_LEAST: Duration = Duration::from_secs(30);
+
+/// How soon to try again after a failure that may pass, or if another worker may have been first.
+const SOON: Duration = Duration::from_secs(1);
+
+/// How long to wait after the server has rejected something.
+const REJECTED: Duration = Duration::from_secs(60);
+
+/// How often a worker says that its code still has its schedules. The doctor lists those that no worker has named for a week.
+const DECLARE_AGAIN: Duration = Duration::from_secs(86_400);
+
+#[derive(Default)]
+pub(crate) struct Scheduler {
+    /// The schedules in the code of this worker are stored already.
+    are_stored: bool,
+    declare: Timer,
+    check: Timer,
+    /// Schedules whose jobs will be stored next.
+    due: Vec<Arc<[Firing]>>,
+    /// Schedules whose jobs could not be stored, and how long they are skipped.
+    skipped: Vec<(String, Timer)>,
+}
+
+impl Duty for Scheduler {
+    const LINK: Link = Link::Watch;
+
+    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        if !cx.is_running() {
+            None
+        } else if self.declare.take(cx.now) {
+            let schedules = Arc::clone(&cx.rules.config.schedules);
+            Some(Call::new(DeclareSchedules { schedules, store: !self.are_stored }, Self::declared))
+        } else if let Some(due) = self.due.pop() {
+            Some(Call::new(FireSchedules(due), Self::fired))
+        } else if self.check.take(cx.now) {
+            self.skipped.retain(|(_, timer)| timer.is_running(cx.now));
+            self.check.set(cx.soonest(self.skipped.iter().map(|(_, timer)| *timer)));
+            let skip = self.skipped.iter().map(|(name, _)| name.clone()).collect();
+            Some(Call::new(FindDueSchedules { most: BATCH, skip }, Self::found))
+        } else {
+            None
+        }
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([self.declare, self.check])
+    }
+
+    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        if let Notice::Connected(Link::Watch) | Notice::SchedulesChanged | Notice::Rescan = notice {
+            self.check.set(cx.now);
+            if !self.are_stored && !cx.rules.config.schedules.is_empty() {
+                self.declare.set(cx.now);
+            }
+        }
+    }
+
+    fn may_find_jobs(&self, cx: &Context) -> bool {
+        let declares_soon = self.declare.has_expired(cx.after(SOON));
+        declares_soon || !self.due.is_empty() || !self.check.is_running(cx.now)
+    }
+}
+
+impl Scheduler {
+    fn declared(&mut self, cx: &Context, _: &DeclareSchedules, reply: Replied<'_, DeclareSchedules>) -> Handled {
+        for Declared { schedule, answer } in reply.map_err(|fault| retry(cx, &mut self.declare, fault))? {
+            let problem = match answer {
+                ScheduleAnswer::Replaced => {
+                    "this worker has replaced another definition with the same revision; raise `revision` when you \
+                     change a schedule, or workers with the old code bring the old one back"
+                        .to_owned()
+                }
+                ScheduleAnswer::OtherKind(kind) => format!(
+                    "it exists with the kind {kind}, so that of this worker is not used; choose another name, or raise \
+                     `revision` to replace it"
+                ),
+                ScheduleAnswer::Older => {
+                    "a definition with a higher revision is stored, so that of this worker is not used".to_owned()
+                }
+            };
+            cx.out.observe(Event::ScheduleProblem { schedule, problem });
+        }
+        self.are_stored = true;
+        self.declare.set(cx.after(DECLARE_AGAIN));
+        self.check.set(cx.now);
+        Ok(())
+    }
+
+    fn found(&mut self, cx: &Context, _: &FindDueSchedules, reply: Replied<'_, FindDueSchedules>) -> Handled {
+        let DueSchedules { due, at, next_in } = reply.map_err(|fault| retry(cx, &mut self.check, fault))?;
+        let has_more = due.len() >= usize::try_from(BATCH).unwrap_or(usize::MAX);
+        let firings: Vec<Firing> = due.into_iter().map(|schedule| fire(schedule, at)).collect();
+        let following = firings.iter().filter_map(|firing| firing.following.as_ref().ok()?.duration_since(at).ok());
+        let next_in = following.chain(next_in.map(seconds)).min();
+        let next_in = if has_more { Duration::ZERO } else { next_in.unwrap_or(Duration::MAX) };
+        // A schedule may have changed since the server checked. Then the timer is set already.
+        let wait = next_in.min(cx.rules.config.poll_max.max(CHECK_AT_LEAST));
+        self.check.set_sooner(cx.after(wait));
+        for firing in &firings {
+            if let Err(problem) = firing.following.clone() {
+                cx.out.observe(Event::ScheduleProblem { schedule: firing.name.clone(), problem });
+            }
+        }
+        let jobs: usize = firings.iter().map(|firing| firing.times.len()).sum();
+        if jobs > JOBS {
+            self.due.extend(firings.into_iter().map(|one| Arc::from([one])));
+        } else if !firings.is_empty() {
+            self.due.push(firings.into());
+        }
+        Ok(())
+    }
+
+    fn fired(&mut self, cx: &Context, sent: &FireSchedules, reply: Replied<'_, FireSchedules>) -> Handled {
+        let jobs = reply.map_err(|fault| self.not_fired(cx, &sent.0, fault))?;
+        let has_job = |name: &str| jobs.iter().any(|job| job.schedule == name);
+        if sent.0.iter().any(|firing| !firing.times.is_empty() && !has_job(&firing.name)) {
+            self.check.set_sooner(cx.after(SOON));
+        }
+        for FiredJob { schedule, job, kind } in jobs {
+            // The server notifies workers, but this one may not listen.
+            if cx.rules.kind_index(&kind).is_some() {
+                cx.out.notice(Notice::Claimable);
+            }
+            cx.out.observe(Event::ScheduleFired { schedule, job, kind });
+        }
+        Ok(())
+    }
+
+    /// A schedule whose job the server rejects must not hold up the others.
+    fn not_fired(&mut self, cx: &Context, sent: &[Firing], fault: &Fault) -> Resend {
+        if fault.kind == FaultKind::Statement {
+            let [only] = sent else {
+                self.due.extend(sent.iter().map(|one| Arc::from([one.clone()])));
+                return Resend::In(Duration::ZERO);
+            };
+            self.skipped.push((only.name.clone(), Timer::at(cx.after(REJECTED))));
+            let problem = format!("the server refuses its job: {}", fault.message);
+            cx.out.observe(Event::ScheduleProblem { schedule: only.name.clone(), problem });
+        }
+        retry(cx, &mut self.check, fault)
+    }
+}
+
+/// A long wait after a fault that passes would miss a time, which `Missed::Skip` then drops.
+fn retry(cx: &Context, timer: &mut Timer, fault: &Fault) -> Resend {
+    let wait = if matches!(fault.kind, FaultKind::Link | FaultKind::Transient) { SOON } else { REJECTED };
+    timer.set_sooner(cx.after(wait));
+    Resend::In(wait)
+}
+
+/// Decides which times have a job, and which time is the next one.
+fn fire(schedule: DueSchedule, at: SystemTime) -> Firing {
+    let DueSchedule { name, rule, merges, counts_from, next_at } = schedule;
+    let decide = || {
+        let rule = rule?;
+        let timetable = rule.timetable()?;
+        let first = next_at.or_else(|| timetable.next(counts_from)).ok_or("it has no more times")?;
+        if first > at {
+            return Ok((Vec::new(), Ok(first)));
+        }
+        let (most, oldest) = rule.missed.limits(at.duration_since(first).unwrap_or_default());
+        // Several jobs at once would overlap, or be merged.
+        let most = if merges || rule.overlap == Overlap::Skip { 1 } else { most };
+        let is_recent = |time: &SystemTime| at.duration_since(*time).unwrap_or_default() <= oldest;
+        let times = timetable.latest(first, at, most).into_iter().filter(is_recent).collect();
+        Ok((times, timetable.following(first, at).ok_or_else(|| "it has no more times".to_owned())))
+    };
+    // The expression may be anything, and what reads it is not ours.
+    let decided = guarded(decide).unwrap_or_else(Err);
+    let (times, following) = decided.unwrap_or_else(|problem: String| (Vec::new(), Err(problem)));
+    Firing { name, counts_from, next_at, times, following }
+}

@@ -1,0 +1,86 @@
+//! Counts the runs that end, and reports them to the server for charts.
+//!
+//! A report that may have been stored is not sent again. So no run counts twice, and some may be missing.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use super::queries::{AddThroughput, EndedRuns};
+use crate::job::journal::JournalEvent;
+use crate::worker::Link;
+use crate::worker::context::Context;
+use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
+use crate::worker::notice::Notice;
+use crate::worker::timer::Timer;
+
+/// Workers report at multiples of this time by the server's clock. So each minute gets six reports of a busy worker.
+const EVERY: Duration = Duration::from_secs(10);
+
+/// The time until the next report, if the server has rejected one. Most likely the role lacks a privilege.
+const REJECTED: Duration = Duration::from_secs(60);
+
+/// All workers write the same rows at the same moment. A report that meets their locks is sent again this often.
+const LOCK_RETRIES: u32 = 4;
+
+#[derive(Default)]
+pub(crate) struct Reporter {
+    /// The runs that have ended since the last report.
+    ended: BTreeMap<&'static str, EndedRuns>,
+    due: Timer,
+    again: Option<Call<Self>>,
+}
+
+impl Duty for Reporter {
+    const LINK: Link = Link::Watch;
+
+    /// A worker that stops reports its last runs at once. A forced one doesn't wait for the others, which may never end.
+    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        let is_last = cx.shutdown.is_forced() || !cx.is_running() && cx.runs.is_empty();
+        self.again.take().or_else(|| {
+            let is_time = (self.due.take(cx.now) || is_last) && !self.ended.is_empty();
+            is_time
+                .then(|| report(AddThroughput(std::mem::take(&mut self.ended).into_values().collect()), LOCK_RETRIES))
+        })
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([self.due])
+    }
+
+    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        let Notice::Stored(result) = notice else { return };
+        let Some(kind) = cx.rules.kind(result.kind).map(|rule| rule.kind) else { return };
+        let count: fn(&mut EndedRuns) = match result.settlement.outcome {
+            JournalEvent::Completed => |runs| runs.completed += 1,
+            JournalEvent::Retried => |runs| runs.retried += 1,
+            JournalEvent::Dead => |runs| runs.dead += 1,
+            _ => return,
+        };
+        count(self.ended.entry(kind).or_insert(EndedRuns { kind, ..EndedRuns::default() }));
+        if !self.due.is_set() {
+            self.due.set(cx.after(cx.connections.clock().until_multiple_of(EVERY, cx.now)));
+        }
+    }
+
+    fn delays_stop(&self, cx: &Context) -> bool {
+        cx.connections.is_up(Self::LINK) && (!self.ended.is_empty() || self.again.is_some())
+    }
+}
+
+fn report(runs: AddThroughput, retries: u32) -> Call<Reporter> {
+    let then =
+        move |it: &mut Reporter, cx: &Context, sent: &AddThroughput, reply: Replied<'_, AddThroughput>| -> Handled {
+            match reply {
+                Err(fault) if fault.is_lock_timeout() && retries > 0 => {
+                    it.again = Some(report(sent.clone(), retries - 1));
+                    Err(Resend::WithBackoff)
+                }
+                Err(_) if cx.connections.is_up(Reporter::LINK) => {
+                    it.due.set(cx.after(REJECTED));
+                    Err(Resend::In(REJECTED))
+                }
+                _ => Ok(()),
+            }
+        };
+    Call::new(runs, then).delaying_stop()
+}

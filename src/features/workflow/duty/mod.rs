@@ -1,0 +1,5 @@
+//! What a worker does for jobs with steps and waits.
+
+pub(crate) mod claim_checks;
+pub(crate) mod requests;
+pub(crate) mod wakes;

@@ -1,0 +1,48 @@
+//! Which kinds have capacity for more runs.
+
+use super::context::Context;
+use super::kinds::KindRule;
+
+/// The kinds that may get some of the free slots.
+pub(crate) struct Capacity<'a> {
+    pub(crate) kinds: Vec<OpenKind<'a>>,
+    free: usize,
+    /// Only slots are free that are reserved for these kinds.
+    pub(super) reserved: bool,
+}
+
+pub(crate) struct OpenKind<'a> {
+    pub(super) index: usize,
+    pub(super) rule: &'a KindRule,
+    /// How many more of it may run.
+    pub(crate) slots: usize,
+}
+
+impl<'a> Capacity<'a> {
+    /// For `free` slots, once a run of each kind in `ending` is settled.
+    pub(crate) fn new(cx: &'a Context, ending: &[usize], free: usize) -> Self {
+        let running =
+            |index| cx.runs.of_kind(index).saturating_sub(ending.iter().filter(|kind| **kind == index).count());
+        let kinds = || cx.rules.kinds.iter().enumerate();
+        let kept = |index: usize, rule: &KindRule| rule.reserved.saturating_sub(running(index));
+        let for_all = free.saturating_sub(kinds().map(|(index, rule)| kept(index, rule)).sum());
+        let open = kinds().map(|(index, rule)| {
+            let share = if for_all > 0 { for_all } else { kept(index, rule).min(free) };
+            OpenKind { index, rule, slots: rule.cap.map_or(share, |cap| cap.saturating_sub(running(index)).min(share)) }
+        });
+        let (kinds, reserved) = (open.filter(|kind| kind.slots > 0).collect(), for_all == 0);
+        Self { kinds, free: if reserved { free } else { for_all }, reserved }
+    }
+
+    /// How many jobs of all kinds may start.
+    pub(super) fn slots(&self) -> usize {
+        self.kinds.iter().map(|kind| kind.slots).fold(0, usize::saturating_add).min(self.free)
+    }
+}
+
+impl OpenKind<'_> {
+    /// How many rows a claim may read of it. For a kind without a cap, the size of the claim is limit enough.
+    pub(super) fn rows(&self) -> i32 {
+        if self.rule.cap.is_some() { i32::try_from(self.slots).unwrap_or(i32::MAX) } else { i32::MAX }
+    }
+}

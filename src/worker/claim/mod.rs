@@ -1,0 +1,418 @@
+//! Decides when to claim jobs, and which. A claim takes one job for each free slot.
+
+pub(crate) mod contention;
+mod demand;
+mod fairness;
+mod lane_cursor;
+mod lanes;
+mod poll;
+mod priority_turns;
+mod sharing;
+mod start;
+mod throttle;
+
+use std::time::Instant;
+
+use super::Link;
+use super::capacity::Capacity;
+use super::context::Context;
+use super::duty::{Handled, Replied};
+use super::notice::{Effect, Notice};
+use super::quarantine::Quarantine;
+use super::queries::claim::{Claim, ClaimReply};
+use super::queries::next_ready::NextReady;
+use super::queries::next_work::NextWork;
+use super::queries::settle::Settlement;
+use super::runs::result::RunResult;
+use crate::connection::batch_size::BatchSize;
+use crate::connection::fault::Fault;
+use crate::events::observer::Event;
+
+use contention::Contention;
+use demand::Demand;
+use fairness::{NameTurns, Yielding};
+use lanes::Lanes;
+use poll::Poll;
+use priority_turns::{Floor, PriorityTurns};
+use sharing::Sharing;
+use start::ClaimStart;
+use throttle::Throttle;
+
+pub(super) struct Claimer {
+    plain: Demand,
+    reserved: Demand,
+    lanes: Option<Lanes>,
+    poll: Poll,
+    /// The claim of the work connection.
+    in_flight: Option<Scope>,
+    last: Last,
+    /// Kinds with limits are not claimed before that.
+    limits_are_declared: bool,
+    /// How many jobs one claim may take. It is halved after a failure.
+    size: BatchSize,
+    start: ClaimStart,
+    contention: Contention,
+    priorities: PriorityTurns,
+    names: NameTurns,
+    yielding: Yielding,
+    throttle: Throttle,
+    quarantine: Quarantine,
+    sharing: Option<Sharing>,
+}
+
+/// How a claim was limited, beyond what its statement says.
+struct Scope {
+    want: usize,
+    floor: Floor,
+    /// It left out jobs that yield.
+    yielded: bool,
+    /// It was only for kinds with reserved slots, because no other slot was free.
+    reserved: bool,
+}
+
+/// How the last claim has ended.
+enum Last {
+    Short,
+    Full,
+    Failed,
+    /// It was for a single job. With the query for that job, and the server's message.
+    Rejected(NextReady, String),
+}
+
+impl Claimer {
+    pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
+        let rules = &cx.rules;
+        Self {
+            plain: Demand::Wanted,
+            reserved: Demand::Wanted,
+            lanes: None,
+            poll: Poll::new(cx),
+            in_flight: None,
+            last: Last::Short,
+            limits_are_declared: !rules.has_limits(),
+            size: BatchSize::of_jobs(rules.config.concurrency),
+            start: ClaimStart::new(rules.kinds.len()),
+            contention: Contention::default(),
+            priorities: PriorityTurns::new(rules.config.priority_ratio, rules.seed),
+            names: NameTurns::new(rules),
+            yielding: Yielding::default(),
+            throttle: Throttle::default(),
+            quarantine: Quarantine::default(),
+            sharing: Sharing::new(rules, wake),
+        }
+    }
+
+    /// True if there are more jobs than slots, and no claim needs a special limit.
+    pub(super) fn has_plain_backlog(&self) -> bool {
+        matches!(self.last, Last::Full)
+            && self.lanes.as_ref().is_none_or(|lanes| lanes.demand == Demand::Idle)
+            && self.contention.is_none()
+            && self.yielding.0.is_empty()
+            && !self.priorities.is_behind()
+    }
+
+    /// True if we know that there is nothing to claim now.
+    pub(super) fn is_quiet(&self, cx: &Context) -> bool {
+        let waits = cx.soonest([self.contention.timer(), self.throttle.timer()]).is_some();
+        self.plain == Demand::Idle && !self.poll.is_wanted() && !waits && self.limits_are_declared
+    }
+
+    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+        let timers = [self.poll.timer(), self.contention.timer(), self.throttle.timer()];
+        let own = cx.soonest(self.quarantine.timers().chain(timers)).filter(|_| cx.can_start_jobs());
+        let sharing = self.sharing.as_ref().and(Sharing::patience(cx).after(cx.now));
+        [own, sharing, self.lanes.as_ref().and_then(|lanes| lanes.deadline(cx))].into_iter().flatten().min()
+    }
+
+    pub(super) fn tick(&mut self, cx: &Context) {
+        if self.contention.tick(cx) {
+            self.claim_again();
+        }
+        // The reply to a poll raises the other demands. But only a claim can tell if a job in a lane may start.
+        if (self.poll.tick(cx) && self.lanes.is_some()) | self.quarantine.release(cx) {
+            self.wake();
+        }
+        self.lanes.iter_mut().for_each(|lanes| lanes.tick(cx));
+    }
+
+    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        self.poll.on_notice(cx, notice);
+        self.lanes.iter_mut().for_each(|lanes| lanes.on_notice(cx, notice));
+        match notice {
+            Notice::Claimable => self.wake(),
+            Notice::Rescan => {
+                self.start.search_fully();
+                self.wake();
+            }
+            Notice::LimitsDeclared => {
+                self.limits_are_declared = true;
+                self.use_lanes();
+            }
+            Notice::HandlerStopped(run) => {
+                self.throttle.handler_stopped(cx, run.how);
+                self.sharing.iter_mut().for_each(Sharing::handler_stopped);
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn run_ended(&mut self, result: &Settlement) {
+        self.yielding.run_ended(result);
+    }
+
+    /// The claim to send now. `settling` are the results that the same exchange carries.
+    pub(super) fn claim(&mut self, cx: &Context, link: Link, settling: &[Settlement]) -> Option<Claim> {
+        if !self.wants_jobs(cx) {
+            return None;
+        }
+        let stopped = settling.iter().filter_map(|it| cx.runs.get(it.id)).filter(|run| !run.is_running());
+        let ending: Vec<usize> = stopped.map(|run| run.kind).collect();
+        let free = ending.len() + if link == Link::Work { cx.runs.free_slots() } else { 0 };
+        let mut capacity = self.capacity(cx, &ending, free.min(cx.shutdown.claims_left()));
+        if let Some(shared) = self.sharing.as_mut().map(|sharing| sharing.take(cx, capacity.slots())) {
+            capacity = self.capacity(cx, &ending, shared);
+        }
+        if capacity.slots() == 0 || capacity.reserved && !self.reserved.is_wanted() {
+            return None;
+        }
+        cx.out.notice(Notice::ClaimSent);
+        let claim = self.plain_claim(cx, &capacity);
+        Some(if link == Link::Work { self.narrow(cx, claim, capacity.reserved) } else { claim })
+    }
+
+    fn plain_claim(&self, cx: &Context, capacity: &Capacity<'_>) -> Claim {
+        let turn = self.names.current();
+        let named =
+            || capacity.kinds.iter().flat_map(|kind| kind.rule.names_in_turn(turn).map(move |name| (name, kind)));
+        Claim {
+            worker: cx.rules.worker.clone(),
+            kinds: named().map(|(name, _)| name).collect(),
+            leases: named().map(|(_, kind)| kind.rule.lease.as_secs_f64()).collect(),
+            room: named().map(|(_, kind)| kind.rows()).collect(),
+            floor: Floor::None.code(),
+            want: i32::try_from(capacity.slots().min(self.size.get())).unwrap_or(i32::MAX),
+            spare: self.contention.extra_rows(),
+            // As many as the work connection takes now, and with its next claim.
+            past: i32::try_from(2 * self.claiming()).unwrap_or(i32::MAX),
+            look_back: self.poll.look_back_of_claim(cx),
+            skip: self.skipped(cx).chain(self.yielding.0.iter().copied()).collect(),
+            suspect: false,
+            bounds: self.start.bounds(cx.now, named().map(|(_, kind)| kind.index)),
+            past_locked: false,
+            round: None,
+        }
+    }
+
+    /// Adds what only the work connection cares for: priorities, suspects, lanes and locked rows.
+    fn narrow(&mut self, cx: &Context, mut claim: Claim, reserved: bool) -> Claim {
+        let turn = self.priorities.turn(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
+        claim.want = claim.want.min(i32::try_from(turn.slots).unwrap_or(i32::MAX));
+        claim.floor = turn.floor.code();
+        claim.suspect = !cx.runs.have_suspect();
+        claim.round = self.lanes.as_mut().and_then(|lanes| lanes.send(cx, &claim.kinds));
+        claim.past_locked = claim.round.is_none() && self.contention.steps_over_locks();
+        claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
+        *(if reserved { &mut self.reserved } else { &mut self.plain }) = Demand::InFlight;
+        let yielded = !self.yielding.0.is_empty();
+        self.in_flight = Some(Scope { want: claim.size(), floor: turn.floor, yielded, reserved });
+        claim
+    }
+
+    pub(super) fn claimed(&mut self, cx: &Context, link: Link, sent_at: Instant, sent: &Claim, mut reply: ClaimReply) {
+        let got = reply.size();
+        self.size.answered(got, cx.since(sent_at));
+        let scope = self.in_flight.take_if(|_| link == Link::Work);
+        self.priorities
+            .claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.as_ref().map_or(Floor::None, |it| it.floor));
+        match scope {
+            Some(scope) => self.learn(cx, &scope, sent, &mut reply),
+            // The work connection finds out why.
+            None if got < sent.size() => (self.last, self.plain) = (Last::Short, Demand::Wanted),
+            None => self.plain.raise(),
+        }
+        let may_be_more = self.plain.is_wanted();
+        self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
+        if got > 0 {
+            self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
+            cx.out.observe(Event::Claimed { count: got });
+        }
+        reply.malformed.iter().for_each(|row| cx.out.effect(Effect::Settle(RunResult::unreadable(&cx.rules, row))));
+        cx.out.effect(Effect::Start(reply.jobs));
+        cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
+    }
+
+    /// Learns from a reply whether to claim again, and how.
+    fn learn(&mut self, cx: &Context, scope: &Scope, sent: &Claim, reply: &mut ClaimReply) {
+        let is_full = reply.size() >= scope.want;
+        let mut left_some_out = scope.reserved || scope.yielded || !scope.floor.is_none();
+        if scope.reserved {
+            self.reserved.ended(is_full);
+            if !self.reserved.is_wanted() {
+                // There may be locked jobs or jobs in lanes, which such a claim doesn't see.
+                self.poll.want();
+            }
+        } else if is_full {
+            (self.last, self.plain) = (Last::Full, Demand::Wanted);
+            self.names.full();
+            self.contention.full(cx, sent.past_locked);
+        } else {
+            left_some_out = self.widen(scope, sent);
+            let may_be_more = left_some_out || self.explain_short(cx, sent, reply);
+            self.plain.ended(may_be_more);
+            self.last = Last::Short;
+        }
+        self.start.claimed(cx, sent, reply);
+        let Some((lanes, seen)) = self.lanes.as_mut().zip(reply.lanes.take()) else { return };
+        if left_some_out {
+            lanes.demand.raise();
+        }
+        if seen.more && !scope.reserved {
+            self.reserved.raise();
+        }
+        if lanes.claimed(cx, sent, reply.size(), seen) {
+            self.claim_again();
+        }
+    }
+
+    /// Drops one limit of a claim that came back short. Returns `false` if the claim had none.
+    fn widen(&mut self, scope: &Scope, sent: &Claim) -> bool {
+        if !scope.floor.is_none() {
+            // The next claim takes all priorities, because this one was not full.
+        } else if scope.yielded {
+            self.yielding.0.clear();
+        } else if sent.bounds.is_some() {
+            self.start.search_fully();
+        } else {
+            return self.names.short();
+        }
+        true
+    }
+
+    /// Finds out why a claim for all jobs came back short. Returns `true` if another one should follow at once.
+    fn explain_short(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) -> bool {
+        let (got, saw_more) = (reply.size(), reply.looked > u64::try_from(reply.size()).unwrap_or(u64::MAX));
+        if let Some(lanes) = &reply.lanes {
+            // Limits may hold back the rest, and then there is nothing to try again.
+            self.note_locked(cx, false);
+            if got == 0 {
+                self.poll.want();
+            }
+            // A job that has changed during the claim was chosen, but not taken.
+            return saw_more || got == 0 && lanes.served;
+        }
+        if got > 0 && (saw_more || !sent.past_locked && !self.names.are_several()) {
+            self.note_locked(cx, saw_more);
+        } else {
+            // An empty reply doesn't tell whether other transactions hold all jobs. Nor does the last one of several turns.
+            self.poll.want();
+        }
+        false
+    }
+
+    /// `rejection` is the fault if one of the claimed jobs has caused it.
+    pub(super) fn failed(&mut self, link: Link, sent: &Claim, rejection: Option<&Fault>) {
+        self.in_flight.take_if(|_| link == Link::Work);
+        self.size.failed(sent.size());
+        self.wake();
+        let rejection = rejection.filter(|_| sent.want == 1);
+        self.last = rejection.map_or(Last::Failed, |fault| Last::Rejected(NextReady::of(sent), fault.message.clone()));
+    }
+
+    /// The query for the job that a rejected claim was for.
+    pub(super) fn find_rejected(&self, cx: &Context) -> Option<NextReady> {
+        let Last::Rejected(search, _) = &self.last else { return None };
+        cx.is_running().then(|| search.clone())
+    }
+
+    pub(super) fn found_rejected(&mut self, cx: &Context, reply: Replied<'_, NextReady>) -> Handled {
+        if let (Last::Rejected(_, error), Some(job)) = (std::mem::replace(&mut self.last, Last::Failed), reply?.first())
+        {
+            self.quarantine.add(cx, *job, error);
+        }
+        Ok(())
+    }
+
+    /// The poll to send now. A claim goes first.
+    pub(super) fn poll(&mut self, cx: &Context) -> Option<NextWork> {
+        if !cx.is_running() || !self.poll.is_wanted() {
+            return None;
+        }
+        let capacity = self.capacity(cx, &[], cx.runs.free_slots());
+        let claims = self.plain.is_wanted() && (self.reserved.is_wanted() || !capacity.reserved);
+        let look_back = self.poll.start(cx, cx.can_start_jobs() && !claims)?;
+        if self.lanes.is_none() {
+            self.poll.restart_interval(cx);
+        }
+        Some(NextWork {
+            kinds: cx.rules.names(),
+            worker: cx.rules.worker.clone(),
+            look_back,
+            horizon: cx.rules.config.poll_max.as_secs_f64(),
+            open: capacity.kinds.iter().flat_map(|kind| kind.rule.names()).collect(),
+            skip: self.skipped(cx).collect(),
+            suspect: !cx.runs.have_suspect(),
+        })
+    }
+
+    pub(super) fn polled(&mut self, cx: &Context, reply: Replied<'_, NextWork>) -> Handled {
+        let work = reply.inspect_err(|_| self.poll.want())?;
+        // The last claim didn't get these jobs. They are locked, or no notification has told of them.
+        self.note_locked(cx, work.ready);
+        if work.lanes && self.lanes.is_none() {
+            self.use_lanes();
+        }
+        cx.out.notice(Notice::Polled(work));
+        Ok(())
+    }
+
+    pub(super) fn report_shared_slots(&mut self, cx: &Context) {
+        let Some(mut sharing) = self.sharing.take() else { return };
+        let claims_soon = self.wants_jobs(cx) && matches!(self.last, Last::Short | Last::Full);
+        sharing.report(cx, self.claiming(), claims_soon.then(|| self.capacity(cx, &[], cx.runs.free_slots()).slots()));
+        self.sharing = Some(sharing);
+    }
+
+    fn wants_jobs(&self, cx: &Context) -> bool {
+        let expects_jobs = self.plain.is_wanted() || matches!(self.last, Last::Full);
+        expects_jobs && cx.is_running() && !self.throttle.timer().is_running(cx.now)
+    }
+
+    /// How many jobs the work connection is claiming.
+    fn claiming(&self) -> usize {
+        self.in_flight.as_ref().map_or(0, |scope| scope.want)
+    }
+
+    fn capacity<'a>(&self, cx: &'a Context, ending: &[usize], free: usize) -> Capacity<'a> {
+        let mut capacity = Capacity::new(cx, ending, free);
+        capacity.kinds.retain(|kind| self.limits_are_declared || kind.rule.limits.is_none());
+        capacity
+    }
+
+    /// Jobs that this worker must not claim now.
+    fn skipped(&self, cx: &Context) -> impl Iterator<Item = i64> {
+        let of_tests = cx.rules.config.drain.iter().flat_map(|drain| drain.skip.iter().copied());
+        cx.runs.zombies().chain(self.quarantine.jobs()).chain(of_tests)
+    }
+
+    fn note_locked(&mut self, cx: &Context, some_are_locked: bool) {
+        if self.contention.short(cx, some_are_locked) {
+            self.claim_again();
+        }
+    }
+
+    fn use_lanes(&mut self) {
+        self.lanes.get_or_insert_with(Lanes::new);
+        self.wake();
+    }
+
+    /// There may be a job of any class.
+    fn wake(&mut self) {
+        self.claim_again();
+        self.lanes.iter_mut().for_each(Lanes::wake);
+    }
+
+    fn claim_again(&mut self) {
+        self.plain.raise();
+        self.reserved.raise();
+    }
+}

@@ -1,0 +1,98 @@
+//! Decides when to poll: are there jobs, and when will there be some?
+//!
+//! An empty reply to a claim doesn't tell why. So the worker polls before it goes idle, and again after each `poll_max`.
+//!
+//! Polls also check for expired leases of other workers, and so do claims, once a second. While an old snapshot keeps deleted rows
+//! in the index, each check steps over them (measured: 1.3 ms for 15,000 rows, beside a claim of 0.2 ms).
+
+use std::time::{Duration, Instant};
+
+use crate::time::later;
+use crate::worker::context::Context;
+use crate::worker::look_back::LookBack;
+use crate::worker::notice::Notice;
+use crate::worker::timer::Timer;
+
+/// The shortest time between two claims that also check for expired leases.
+const CHECK_LEASES_EVERY: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    NotDue,
+    WhenIdle,
+    /// The worker has been busy for a whole `poll_max`.
+    Overdue,
+}
+
+pub(super) struct Poll {
+    urgency: Urgency,
+    interval: Timer,
+    leases: LookBack,
+    leases_checked: Timer,
+}
+
+impl Poll {
+    pub(super) fn new(cx: &Context) -> Self {
+        let interval = Timer::at(cx.after(cx.rules.config.poll_max));
+        Self { urgency: Urgency::WhenIdle, interval, leases: LookBack::default(), leases_checked: Timer::default() }
+    }
+
+    pub(super) fn want(&mut self) {
+        self.urgency = self.urgency.max(Urgency::WhenIdle);
+    }
+
+    pub(super) fn is_wanted(&self) -> bool {
+        self.urgency != Urgency::NotDue
+    }
+
+    pub(super) fn timer(&self) -> Timer {
+        self.interval
+    }
+
+    pub(super) fn restart_interval(&mut self, cx: &Context) {
+        self.interval.set(cx.after(cx.rules.config.poll_max));
+    }
+
+    /// Returns true if `poll_max` has passed.
+    pub(super) fn tick(&mut self, cx: &Context) -> bool {
+        let has_passed = self.interval.has_expired(cx.now);
+        if has_passed {
+            self.urgency = if self.is_wanted() { Urgency::Overdue } else { Urgency::WhenIdle };
+            self.restart_interval(cx);
+        }
+        has_passed
+    }
+
+    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        match notice {
+            Notice::PollWanted => self.want(),
+            Notice::LeasesScanned => _ = self.leases.start(cx.now),
+            Notice::Rescan => {
+                self.want();
+                self.leases.search_everything();
+            }
+            _ => {}
+        }
+    }
+
+    /// If it is time to poll: how many seconds to look back.
+    pub(super) fn start(&mut self, cx: &Context, is_idle: bool) -> Option<f64> {
+        (self.urgency >= if is_idle { Urgency::WhenIdle } else { Urgency::Overdue }).then(|| {
+            self.urgency = Urgency::NotDue;
+            cx.out.notice(Notice::PollSent);
+            self.leases.next(cx.now)
+        })
+    }
+
+    /// How many seconds the next claim looks back for expired leases. 0 if another claim has just checked.
+    pub(super) fn look_back_of_claim(&self, cx: &Context) -> f64 {
+        if self.leases_checked.is_running(cx.now) { 0.0 } else { self.leases.since_last(cx.now) }
+    }
+
+    pub(super) fn claim_checked(&mut self, cx: &Context, sent_at: Instant, look_back: f64, found: bool) {
+        if look_back > 0.0 {
+            self.leases_checked.set(later(sent_at, CHECK_LEASES_EVERY));
+            if found { cx.out.notice(Notice::LeaseExpired) } else { self.leases.searched(sent_at, look_back) }
+        }
+    }
+}

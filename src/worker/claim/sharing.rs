@@ -1,0 +1,66 @@
+//! Takes shared slots and gives them back. `shared_slots.rs` decides how many a worker may have.
+
+use std::time::Duration;
+
+use crate::time::later;
+use crate::worker::context::Context;
+use crate::worker::shared_slots::{Membership, Usage};
+use crate::worker::timer::Timer;
+use crate::worker::{Link, Rules};
+
+/// How long others leave slots to this worker while it waits for the server. A healthy server replies earlier.
+const PATIENCE: Duration = Duration::from_millis(20);
+
+pub(super) struct Sharing {
+    membership: Membership,
+    /// The most jobs that this worker can run.
+    most: usize,
+    /// How many jobs the next claim may find.
+    likely: usize,
+    /// How many runs have ended.
+    ended: u64,
+}
+
+impl Sharing {
+    pub(super) fn new(rules: &Rules, wake: impl Fn() + Send + Sync + 'static) -> Option<Self> {
+        let membership = rules.config.shared_slots.as_ref()?.join(wake);
+        let caps = rules.kinds.iter().map(|kind| kind.cap.unwrap_or(usize::MAX)).fold(0, usize::saturating_add);
+        Some(Self { membership, most: caps.min(rules.config.concurrency), likely: 1, ended: 0 })
+    }
+
+    /// When it expires, other workers no longer leave slots to this one.
+    pub(super) fn patience(cx: &Context) -> Timer {
+        Timer::at(cx.connections.busy_since(Link::Work).map(|since| later(since, PATIENCE)))
+    }
+
+    pub(super) fn handler_stopped(&mut self) {
+        self.ended += 1;
+    }
+
+    /// Takes slots for a claim, and returns how many. The worker itself has capacity for `most` jobs.
+    pub(super) fn take(&mut self, cx: &Context, most: usize) -> usize {
+        if most == 0 { 0 } else { self.membership.take(cx.runs.handlers(), most, self.likely) }
+    }
+
+    /// Learns from a claim how many jobs there may be.
+    pub(super) fn claimed(&mut self, was_full: bool, claims_again: bool) {
+        if was_full {
+            self.likely = self.likely.saturating_mul(2);
+        } else if !claims_again {
+            self.likely = 1;
+        }
+    }
+
+    /// Tells the other workers what this one has, and how many more slots it could fill at once. `capacity` is `None` if it doesn't
+    /// want to claim.
+    pub(super) fn report(&mut self, cx: &Context, claiming: usize, capacity: Option<usize>) {
+        let taken = cx.runs.handlers() + claiming;
+        let wanted = match capacity {
+            Some(slots) if cx.connections.is_idle(Link::Work) => slots,
+            // The slots of the results in flight will be free.
+            Some(_) if Self::patience(cx).is_running(cx.now) => self.most.saturating_sub(taken),
+            _ => 0,
+        };
+        self.membership.report(Usage { taken, wanted: wanted.min(self.likely), ended: self.ended });
+    }
+}

@@ -1,0 +1,221 @@
+//! The connections of a worker, with one statement in flight on each. Also notices outages.
+
+use std::time::{Duration, Instant};
+
+use super::notice::{Effect, Notice, Outage, Outbox};
+use super::server_clock::ServerClock;
+use super::timer::Timer;
+use super::{Link, Output, Rules};
+use crate::connection::fault::{Fault, FaultKind};
+use crate::connection::link::{Epoch, LinkState, Purpose, StatementId};
+use crate::connection::pooler::Route;
+use crate::events::observer::Event;
+use crate::sql::session::LockWait;
+use crate::sql::statement::{Reply, Statement};
+
+/// A statement in flight.
+#[derive(Debug)]
+pub(crate) struct Sent {
+    /// The place of its duty.
+    pub(super) duty: usize,
+    pub(super) name: &'static str,
+    pub(super) lock_wait: LockWait,
+}
+
+impl Purpose for Sent {
+    type Class = &'static str;
+
+    fn class(&self) -> &'static str {
+        self.name
+    }
+}
+
+/// A statement that is no longer in flight.
+pub(crate) struct Ended {
+    pub(super) link: Link,
+    pub(super) duty: usize,
+    pub(super) reply: Result<Reply, Fault>,
+}
+
+struct Connection {
+    state: LinkState<Sent>,
+    /// Each attempt to connect may take another way to the server.
+    route: Route,
+    used_at: Instant,
+}
+
+pub(crate) struct Connections {
+    /// In the order of [`Link::ALL`].
+    all: [Connection; 3],
+    /// Counts the statements that were sent, to number them.
+    statements: u64,
+    wants_to_listen: bool,
+    is_outage: bool,
+    /// After a reply that takes this long, other workers may have lost their leases.
+    too_slow: Duration,
+    clock: ServerClock,
+    out: Outbox,
+}
+
+impl Connections {
+    pub(super) fn new(rules: &Rules, out: &Outbox, now: Instant) -> Self {
+        let states = [0, 16, 32].map(|bits| LinkState::new(rules.seed.rotate_left(bits), now));
+        Self {
+            all: states.map(|state| Connection { state, route: Route::Direct, used_at: now }),
+            statements: 0,
+            wants_to_listen: rules.listen,
+            is_outage: false,
+            too_slow: 2 * rules.renewal_interval(),
+            clock: ServerClock::default(),
+            out: out.clone(),
+        }
+    }
+
+    pub(crate) fn is_up(&self, link: Link) -> bool {
+        self.get(link).state.is_up()
+    }
+
+    pub(crate) fn is_pooled(&self, link: Link) -> bool {
+        self.get(link).route.is_pooled()
+    }
+
+    pub(crate) fn clock(&self) -> &ServerClock {
+        &self.clock
+    }
+
+    pub(super) fn is_idle(&self, link: Link) -> bool {
+        self.get(link).state.is_idle()
+    }
+
+    /// When the statement in flight was sent.
+    pub(super) fn busy_since(&self, link: Link) -> Option<Instant> {
+        self.get(link).state.sent_at()
+    }
+
+    /// When it came up, or sent its last statement.
+    pub(super) fn used_at(&self, link: Link) -> Instant {
+        self.get(link).used_at
+    }
+
+    /// False if this worker hears no notifications, for example behind a pooler.
+    pub(super) fn listens(&self) -> bool {
+        self.wants_to_listen && self.get(Link::Watch).route.can_listen()
+    }
+
+    pub(super) fn timers(&self) -> impl Iterator<Item = Timer> {
+        self.all.iter().map(|it| Timer::at(it.state.deadline()))
+    }
+
+    /// Starts to connect if it is down and its backoff is over.
+    pub(super) fn connect(&mut self, now: Instant, link: Link) {
+        if let Some(epoch) = self.get_mut(link).state.connect(now) {
+            self.out.output(Output::Connect(link, epoch));
+        }
+    }
+
+    pub(super) fn connected(&mut self, now: Instant, link: Link, epoch: Epoch, route: Route) {
+        let it = self.get_mut(link);
+        if !it.state.is_current(epoch) {
+            return;
+        }
+        it.state.up();
+        (it.route, it.used_at) = (route, now);
+        match (link, it.state.proven) {
+            (Link::Work, true) => self.out.notice(Notice::Rescan),
+            (_, true) => self.outage(Outage::Suspected(now)),
+            (_, false) => {}
+        }
+        if link == Link::Work {
+            self.outage(Outage::Ended);
+        }
+        self.out.observe(Event::LinkUp { link: link.name() });
+        self.out.notice(Notice::Connected(link));
+    }
+
+    pub(super) fn lost(&mut self, now: Instant, link: Link, epoch: Epoch, fault: Fault) -> Option<Ended> {
+        let state = Some(&self.get(link).state).filter(|state| state.is_current(epoch))?;
+        if link == Link::Work && !state.proven && matches!(fault.kind, FaultKind::Fatal(_)) {
+            self.out.effect(Effect::Fail(fault.to_error("connecting the worker")));
+            return None;
+        }
+        if link == Link::Work {
+            self.outage(Outage::Began);
+        } else if state.is_up() {
+            self.outage(Outage::Suspected(now));
+        }
+        let (retry_in, sent) = self.get_mut(link).state.down(now);
+        self.out.observe(Event::LinkLost { link: link.name(), error: fault.message.clone(), retry_in });
+        if sent.is_some() && link != Link::Watch {
+            self.out.notice(Notice::ReplyLost);
+        }
+        Some(Ended { link, duty: sent?.duty, reply: Err(fault) })
+    }
+
+    pub(super) fn execute(&mut self, now: Instant, link: Link, statement: Statement, sent: Sent) {
+        self.statements += 1;
+        let id = StatementId(self.statements);
+        self.out.output(Output::Execute(link, id, statement, sent.lock_wait));
+        let it = self.get_mut(link);
+        it.state.sent(id, sent, now);
+        it.used_at = now;
+    }
+
+    pub(super) fn replied(&mut self, now: Instant, id: StatementId, reply: Result<Reply, Fault>) -> Option<Ended> {
+        let link = Link::ALL.into_iter().find(|link| self.get(*link).state.is_in_flight(id))?;
+        if let Err(fault @ Fault { kind: FaultKind::Link, .. }) = reply {
+            return self.disconnect(now, link, fault);
+        }
+        let (sent_at, sent) = (self.busy_since(link)?, self.get_mut(link).state.take(id)?);
+        self.was_silent(sent_at, now);
+        match &reply {
+            Ok(reply) => {
+                self.get_mut(link).state.healthy(&sent);
+                if link == Link::Work && self.is_outage {
+                    self.outage(Outage::Ended);
+                }
+                if reply.server_time().is_some_and(|at| self.clock.hear(sent_at, now, at)) {
+                    self.outage(Outage::ClockJumped);
+                    self.out.notice(Notice::Rescan);
+                }
+            }
+            // Other workers can't renew their leases either. The failure of a background duty does not show that.
+            Err(Fault { kind: FaultKind::Transient, .. }) if link == Link::Work && sent.lock_wait == LockWait::Long => {
+                self.outage(Outage::Began);
+            }
+            Err(_) => {}
+        }
+        Some(Ended { link, duty: sent.duty, reply })
+    }
+
+    /// The worker has heard nothing in this time, although it has waited for something.
+    pub(super) fn was_silent(&mut self, since: Instant, now: Instant) {
+        if now.saturating_duration_since(since) >= self.too_slow {
+            self.outage(Outage::Suspected(since));
+        }
+    }
+
+    /// Drops the connection if connecting or its statement takes too long.
+    pub(super) fn time_out(&mut self, now: Instant, link: Link) -> Option<Ended> {
+        if self.get(link).state.is_overdue(now) { self.disconnect(now, link, Fault::deadline()) } else { None }
+    }
+
+    fn disconnect(&mut self, now: Instant, link: Link, fault: Fault) -> Option<Ended> {
+        self.out.output(Output::Disconnect(link));
+        self.lost(now, link, self.get(link).state.epoch, fault)
+    }
+
+    fn outage(&mut self, outage: Outage) {
+        if let Outage::Began | Outage::Ended = outage {
+            self.is_outage = matches!(outage, Outage::Began);
+        }
+        self.out.notice(Notice::Outage(outage));
+    }
+
+    fn get(&self, link: Link) -> &Connection {
+        link.pick(self.all.each_ref())
+    }
+
+    fn get_mut(&mut self, link: Link) -> &mut Connection {
+        link.pick(self.all.each_mut())
+    }
+}

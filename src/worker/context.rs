@@ -1,0 +1,73 @@
+//! What a duty may read of the worker.
+
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use super::Rules;
+use super::connections::Connections;
+use super::notice::{Announcement, Notice, Outbox};
+use super::runs::Runs;
+use super::shutdown::Shutdown;
+use super::timer::Timer;
+use crate::time::{later, seconds};
+
+/// Only the engine has it mutably.
+pub(crate) struct Context {
+    pub(crate) now: Instant,
+    pub(crate) rules: Rc<Rules>,
+    pub(crate) connections: Connections,
+    pub(crate) runs: Runs,
+    pub(crate) shutdown: Shutdown,
+    pub(crate) out: Outbox,
+}
+
+impl Context {
+    pub(super) fn new(rules: Rules, now: Instant) -> Self {
+        let (rules, out) = (Rc::new(rules), Outbox::default());
+        let (runs, shutdown) = (Runs::new(&rules, &out), Shutdown::new(&rules, &out));
+        Self { now, connections: Connections::new(&rules, &out, now), runs, shutdown, rules, out }
+    }
+
+    pub(crate) fn after(&self, wait: Duration) -> Instant {
+        later(self.now, wait)
+    }
+
+    pub(crate) fn since(&self, earlier: Instant) -> Duration {
+        self.now.saturating_duration_since(earlier)
+    }
+
+    /// The first of these timers that is still to expire. The others have had their effect, or wait for something to happen.
+    pub(crate) fn soonest(&self, timers: impl IntoIterator<Item = Timer>) -> Option<Instant> {
+        timers.into_iter().filter_map(|timer| timer.after(self.now)).min()
+    }
+
+    /// False once the shutdown has begun.
+    pub(crate) fn is_running(&self) -> bool {
+        self.shutdown.is_running()
+    }
+
+    /// Timers that only find jobs need not wake a worker that can't start one.
+    pub(crate) fn can_start_jobs(&self) -> bool {
+        self.is_running() && self.runs.free_slots() > 0
+    }
+
+    /// The free slots that no other worker of this program has taken.
+    pub(crate) fn usable_slots(&self) -> usize {
+        let shared = self.rules.config.shared_slots.as_ref();
+        self.runs.free_slots().min(shared.map_or(usize::MAX, |slots| slots.occupancy().free))
+    }
+
+    /// Tells all workers, this one too, that a job of this kind is due after `delay` seconds.
+    pub(crate) fn announce(&self, kind: &str, delay: f64) {
+        let (ours, theirs) = if delay > 0.0 {
+            let at = self.after(seconds(delay));
+            (Notice::DueAt(at), Announcement::Due(kind.to_owned(), at))
+        } else {
+            (Notice::Claimable, Announcement::Ready(kind.to_owned()))
+        };
+        self.out.notice(Notice::Announce(theirs));
+        if self.rules.kind_index(kind).is_some() {
+            self.out.notice(ours);
+        }
+    }
+}

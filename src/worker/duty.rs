@@ -1,0 +1,219 @@
+//! The trait of everything that sends statements for a worker.
+//!
+//! A duty that fails delays only itself, because each has its own backoff. A duty that meets a lock gives the connection back
+//! after a moment, and tries again later.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use super::Link;
+use super::connections::{Ended, Sent};
+use super::context::Context;
+use super::notice::Notice;
+use super::timer::Timer;
+use crate::connection::fault::Fault;
+use crate::events::observer::Event;
+use crate::handler::request::HandlerRequest;
+use crate::job::backoff::{Retry, mix};
+use crate::job::id::RunId;
+use crate::sql::Operation;
+use crate::sql::session::LockWait;
+use crate::sql::statement::{Reply, Statement};
+use crate::time::sooner;
+
+/// Short waits for locks fail in ordinary use. They are reported when they have failed this often in a row.
+const SILENT_LOCK_TIMEOUTS: u32 = 6;
+
+pub(crate) trait Duty: Sized + 'static {
+    const LINK: Link;
+    /// Only a duty that the jobs can't do without should wait long, because it holds its connection meanwhile.
+    const LOCK_WAIT: LockWait = LockWait::Short;
+
+    /// The statement to send now over this connection, which is free.
+    fn next(&mut self, cx: &Context, link: Link) -> Option<Call<Self>>;
+
+    /// When to come back even if nothing happens.
+    fn deadline(&self, _: &Context) -> Option<Instant> {
+        None
+    }
+
+    fn on_notice(&mut self, _: &Context, _: &Notice) {}
+
+    /// Does what follows from the time alone, whatever the state of the connections is.
+    fn tick(&mut self, _: &Context) {}
+
+    /// Takes the request of a handler, or returns it if it is for another duty.
+    fn on_request(&mut self, _: &Context, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+        Some(request)
+    }
+
+    fn uses(&self, _: &Context, link: Link) -> bool {
+        link == Self::LINK
+    }
+
+    /// True if a graceful shutdown has to wait for it.
+    fn delays_stop(&self, _: &Context) -> bool {
+        false
+    }
+
+    /// True if it has work now that may make jobs claimable. A worker that drains waits for that.
+    fn may_find_jobs(&self, _: &Context) -> bool {
+        false
+    }
+}
+
+/// The output of a statement, or why there is none. After a lost connection the statement may have taken effect.
+pub(crate) type Replied<'a, O> = Result<<O as Operation>::Output, &'a Fault>;
+
+/// When a duty tries again after a failure.
+pub(crate) enum Resend {
+    /// The duty is not asked for statements during a wait that grows with each failure. `?` on a fault gives this.
+    WithBackoff,
+    /// The duty has its own timer for it, and may send other statements meanwhile.
+    In(Duration),
+}
+
+impl From<&Fault> for Resend {
+    fn from(_: &Fault) -> Self {
+        Self::WithBackoff
+    }
+}
+
+pub(crate) type Handled = Result<(), Resend>;
+
+type Then<D> = Box<dyn FnOnce(&mut D, &Context, Result<Reply, &Fault>) -> Handled>;
+
+/// A statement, and the function of its duty that takes the reply.
+pub(crate) struct Call<D> {
+    statement: Statement,
+    name: &'static str,
+    then: Then<D>,
+    delays_stop: bool,
+}
+
+impl<D> Call<D> {
+    pub(crate) fn new<O: Operation>(
+        operation: O,
+        then: impl FnOnce(&mut D, &Context, &O, Replied<'_, O>) -> Handled + 'static,
+    ) -> Self {
+        let operation = Arc::new(operation);
+        let statement = Statement::shared(Arc::clone(&operation));
+        let then: Then<D> = Box::new(move |duty, cx, reply| match reply.map(Reply::take::<O>) {
+            Ok(Ok(output)) => then(duty, cx, &operation, Ok(output)),
+            Ok(Err(ref fault)) | Err(&ref fault) => then(duty, cx, &operation, Err(fault)),
+        });
+        Self { statement, name: O::TEXT.name, then, delays_stop: false }
+    }
+
+    /// Its name in events, if that is not the name of its SQL.
+    pub(crate) fn named(self, name: &'static str) -> Self {
+        Self { name, ..self }
+    }
+
+    /// A graceful shutdown waits for its reply.
+    pub(crate) fn delaying_stop(self) -> Self {
+        Self { delays_stop: true, ..self }
+    }
+}
+
+/// A duty with its statements in flight and its backoff.
+pub(crate) struct Scheduled<D> {
+    pub(super) duty: D,
+    in_flight: BTreeMap<Link, Call<D>>,
+    retry: Option<Retry>,
+    backoff: Timer,
+    lock_timeouts: u32,
+}
+
+impl<D: Duty> Scheduled<D> {
+    pub(crate) fn new(duty: D) -> Box<Self> {
+        Box::new(Self { duty, in_flight: BTreeMap::new(), retry: None, backoff: Timer::default(), lock_timeouts: 0 })
+    }
+
+    fn rejected(&mut self, cx: &Context, statement: &'static str, fault: &Fault, resend: Resend) {
+        let retry_in = match resend {
+            Resend::In(wait) => wait,
+            Resend::WithBackoff => {
+                let wait = self.retry.get_or_insert_with(|| Retry::new(mix(cx.rules.seed))).next_delay();
+                self.backoff.set(cx.after(wait));
+                wait
+            }
+        };
+        let is_short = D::LOCK_WAIT == LockWait::Short && fault.is_lock_timeout();
+        self.lock_timeouts = self.lock_timeouts.saturating_add(is_short.into());
+        if !is_short || self.lock_timeouts > SILENT_LOCK_TIMEOUTS {
+            cx.out.observe(Event::StatementFailed { statement, error: fault.message.clone(), retry_in });
+        }
+    }
+}
+
+/// A [`Scheduled`] duty of any type.
+pub(crate) trait AnyDuty {
+    /// `nth` is its place among the duties.
+    fn send(&mut self, cx: &Context, link: Link, nth: usize) -> Option<(Statement, Sent)>;
+    fn on_end(&mut self, cx: &Context, ended: Ended);
+    fn on_notice(&mut self, cx: &Context, notice: &Notice);
+    fn on_request(&mut self, cx: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest>;
+    fn tick(&mut self, cx: &Context);
+    fn deadline(&self, cx: &Context) -> Option<Instant>;
+    fn delays_stop(&self, cx: &Context) -> bool;
+    fn may_find_jobs(&self, cx: &Context) -> bool;
+}
+
+impl<D: Duty> AnyDuty for Scheduled<D> {
+    fn send(&mut self, cx: &Context, link: Link, nth: usize) -> Option<(Statement, Sent)> {
+        if self.backoff.is_running(cx.now) || !self.duty.uses(cx, link) {
+            return None;
+        }
+        let call = self.duty.next(cx, link)?;
+        let sent = (call.statement.clone(), Sent { duty: nth, name: call.name, lock_wait: D::LOCK_WAIT });
+        self.in_flight.insert(link, call);
+        Some(sent)
+    }
+
+    fn on_end(&mut self, cx: &Context, Ended { link, reply, .. }: Ended) {
+        let Some(Call { name, then, .. }) = self.in_flight.remove(&link) else { return };
+        match reply {
+            Ok(reply) => {
+                (self.retry, self.lock_timeouts) = (None, 0);
+                _ = then(&mut self.duty, cx, Ok(reply));
+            }
+            Err(fault) => match then(&mut self.duty, cx, Err(&fault)) {
+                // A lost connection has its own event and its own backoff.
+                Err(resend) if cx.connections.is_up(link) => self.rejected(cx, name, &fault, resend),
+                _ => {}
+            },
+        }
+    }
+
+    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        if matches!(notice, Notice::Connected(link) if *link == D::LINK) {
+            self.backoff.stop();
+        }
+        self.duty.on_notice(cx, notice);
+    }
+
+    fn on_request(&mut self, cx: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+        self.duty.on_request(cx, id, request)
+    }
+
+    fn tick(&mut self, cx: &Context) {
+        self.duty.tick(cx);
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        sooner(self.duty.deadline(cx), self.backoff.after(cx.now))
+    }
+
+    fn delays_stop(&self, cx: &Context) -> bool {
+        self.duty.delays_stop(cx) || self.in_flight.values().any(|call| call.delays_stop)
+    }
+
+    fn may_find_jobs(&self, cx: &Context) -> bool {
+        self.duty.may_find_jobs(cx) || !self.in_flight.is_empty()
+    }
+}
+
+/// Duties, the most urgent one first.
+pub(crate) type Duties = Vec<Box<dyn AnyDuty>>;

@@ -1,0 +1,212 @@
+//! Routes between the driver and the parts of a worker, and between the parts. It decides nothing itself.
+
+use std::time::{Duration, Instant};
+
+use super::connections::Ended;
+use super::context::Context;
+use super::duty::{AnyDuty, Duties, Duty, Scheduled};
+use super::exchange::Exchanger;
+use super::health::{Heartbeat, SchemaCheck};
+use super::lease::{reconcile::Reconciler, renew::Renewer};
+use super::notice::{Effect, Notice};
+use super::notify::{Notifier, subscription::Subscription};
+use super::runs::{cancellations::Cancelling, stall::StallDetector};
+use super::{Input, Link, Output, Rules};
+
+/// A worker that wakes up this much too late was suspended. On a busy machine it is seldom that late.
+const SUSPENDED: Duration = Duration::from_secs(1);
+
+/// The worker's state machine. It never waits.
+///
+/// The driver tells it what has happened and does what it says:
+///
+/// > 1. Call [`output`](Self::output) until it is `None`, doing each thing at once and waiting for none of them.
+/// > 2. Wait until something happened, at most until [`deadline`](Self::deadline).
+/// > 3. Pass everything that happened to [`input`](Self::input), with the time at which it is passed.
+///
+/// The driver passes on all events before it asks for the next output. This makes batches: results gather while a
+/// statement is in flight, and then one exchange settles them all and claims jobs for all free slots.
+///
+/// An input may come late, twice or never. The engine has its own deadline for each statement and for each attempt to
+/// connect. `now` must not run backwards.
+pub(crate) struct Engine {
+    cx: Context,
+    duties: AllDuties,
+    /// The schema fits this code. Until then, only its check is sent.
+    is_open: bool,
+    /// The deadline that the driver was given last.
+    deadline: Option<Instant>,
+}
+
+struct AllDuties {
+    /// The check of the schema is the first one.
+    others: Duties,
+    /// It comes last, because a busy worker always has an exchange to send.
+    exchanger: Box<Scheduled<Exchanger>>,
+}
+
+impl AllDuties {
+    fn iter(&mut self) -> impl Iterator<Item = &mut (dyn AnyDuty + 'static)> {
+        let exchanger: &mut dyn AnyDuty = &mut *self.exchanger;
+        self.others.iter_mut().map(Box::as_mut).chain([exchanger])
+    }
+}
+
+impl Engine {
+    /// `wake` has to pass on [`Input::SlotsLeft`]. It is called on threads of other workers.
+    pub(crate) fn new(
+        rules: Rules,
+        features: fn(&Context) -> Duties,
+        now: Instant,
+        wake: impl Fn() + Send + Sync + 'static,
+    ) -> Self {
+        let cx = Context::new(rules, now);
+        let mut others: Duties = vec![
+            Scheduled::new(SchemaCheck::default()),
+            Scheduled::new(Renewer::default()),
+            Scheduled::new(Reconciler::default()),
+            Scheduled::new(Subscription::default()),
+            Scheduled::new(Cancelling::default()),
+            Scheduled::new(Notifier::default()),
+            Scheduled::new(StallDetector::default()),
+        ];
+        others.extend(features(&cx));
+        others.push(Scheduled::new(Heartbeat));
+        let exchanger = Scheduled::new(Exchanger::new(&cx, wake));
+        Self { cx, duties: AllDuties { others, exchanger }, is_open: false, deadline: None }
+    }
+
+    /// Takes in an event. [`output`](Self::output) decides what follows from it.
+    pub(crate) fn input(&mut self, now: Instant, input: Input) {
+        let cx = &mut self.cx;
+        if cx.shutdown.is_stopped() {
+            return;
+        }
+        if self.deadline.take().is_some_and(|due| now.saturating_duration_since(due) >= SUSPENDED) {
+            cx.connections.was_silent(cx.now, now);
+        }
+        cx.now = now;
+        let mut ended = None;
+        match input {
+            Input::Tick | Input::SlotsLeft => {}
+            Input::Notified(payload) => cx.out.notice(Notice::Notified(payload)),
+            Input::Connected(link, epoch, route) => cx.connections.connected(now, link, epoch, route),
+            Input::Lost(link, epoch, fault) => ended = cx.connections.lost(now, link, epoch, fault),
+            Input::Reply(id, reply) => ended = cx.connections.replied(now, id, reply),
+            Input::Started(id) => cx.runs.handler_started(now, id),
+            Input::Finished(id, report) => cx.runs.handler_stopped(now, id, report),
+            Input::Asked(id, request) => {
+                self.duties.iter().try_fold(request, |request, duty| duty.on_request(cx, id, request));
+            }
+            Input::Shutdown => cx.shutdown.begin(now, &mut cx.runs, None),
+            Input::Abandoned => cx.shutdown.abandon(now, &mut cx.runs),
+        }
+        self.deliver(ended);
+    }
+
+    /// The next thing to do. `None` until something happens again.
+    ///
+    /// Decisions are made here and not in [`input`](Self::input), so that they see everything that has happened by now.
+    pub(crate) fn output(&mut self, now: Instant) -> Option<Output> {
+        self.cx.out.next_output().or_else(|| {
+            if !self.cx.shutdown.is_stopped() {
+                self.cx.now = now;
+                self.advance();
+                self.duties.exchanger.duty.report_shared_slots(&self.cx);
+            }
+            self.cx.out.next_output()
+        })
+    }
+
+    /// When to come back even if nothing happens.
+    pub(crate) fn deadline(&mut self) -> Option<Instant> {
+        let cx = &self.cx;
+        let own = cx.soonest(cx.connections.timers().chain(cx.runs.timers()).chain(cx.shutdown.timers(&cx.runs)));
+        let all = self.duties.iter().filter_map(|duty| duty.deadline(cx)).chain(own);
+        self.deadline = all.min().filter(|_| !cx.shutdown.is_stopped());
+        self.deadline
+    }
+
+    #[cfg(test)]
+    pub(super) fn context(&self) -> &Context {
+        &self.cx
+    }
+
+    fn advance(&mut self) {
+        self.tick();
+        if self.cx.shutdown.is_out_of_time(self.cx.now, &self.cx.runs) {
+            self.cx.shutdown.give_up(&mut self.cx.runs);
+            self.duties.exchanger.duty.give_up(&self.cx);
+            self.route();
+            return self.cx.shutdown.stop(&self.cx.runs);
+        }
+        let cx = &mut self.cx;
+        if cx.shutdown.stops_by_itself() && !self.duties.exchanger.delays_stop(cx) {
+            let is_quiet = self.is_open && !self.duties.iter().any(|duty| duty.may_find_jobs(cx));
+            cx.shutdown.end_drain(cx.now, &mut cx.runs, is_quiet);
+            self.route();
+        }
+        Link::ALL.into_iter().for_each(|link| self.drive(link));
+        let cx = &mut self.cx;
+        if !cx.is_running() && cx.runs.is_empty() && !self.duties.iter().any(|duty| duty.delays_stop(cx)) {
+            cx.shutdown.stop(&cx.runs);
+        }
+    }
+
+    fn tick(&mut self) {
+        let now = self.cx.now;
+        for link in Link::ALL {
+            let ended = self.cx.connections.time_out(now, link);
+            self.deliver(ended);
+        }
+        self.cx.runs.tick(now);
+        self.cx.shutdown.tick(now, &mut self.cx.runs);
+        self.duties.iter().for_each(|duty| duty.tick(&self.cx));
+        self.route();
+    }
+
+    /// Connects, or sends the most urgent statement.
+    fn drive(&mut self, link: Link) {
+        let cx = &mut self.cx;
+        if !link.pick([true, self.duties.exchanger.duty.uses(cx, link), self.is_open]) {
+            return;
+        }
+        cx.connections.connect(cx.now, link);
+        if cx.connections.is_idle(link) {
+            let duties = self.duties.iter().take(if self.is_open { usize::MAX } else { 1 });
+            if let Some((statement, sent)) = duties.enumerate().find_map(|(nth, duty)| duty.send(cx, link, nth)) {
+                cx.connections.execute(cx.now, link, statement, sent);
+            }
+            self.route();
+        }
+    }
+
+    /// Gives a reply to its duty, which first hears what else has happened.
+    fn deliver(&mut self, ended: Option<Ended>) {
+        self.route();
+        let Some(ended) = ended else { return };
+        if let Some(duty) = self.duties.iter().nth(ended.duty) {
+            duty.on_end(&self.cx, ended);
+        }
+        self.route();
+    }
+
+    fn route(&mut self) {
+        let cx = &mut self.cx;
+        while let Some(effect) = cx.out.next_effect() {
+            match effect {
+                Effect::Notice(notice) => {
+                    cx.shutdown.on_notice(&notice);
+                    self.duties.iter().for_each(|duty| duty.on_notice(cx, &notice));
+                }
+                Effect::Open => self.is_open = true,
+                Effect::Start(jobs) => jobs.into_iter().for_each(|job| cx.runs.start(cx.now, job)),
+                Effect::Settle(result) => self.duties.exchanger.duty.settle(result),
+                Effect::Orphan(id) => self.duties.exchanger.duty.release_orphan(cx, id),
+                Effect::Row(id, row) => cx.runs.set_row(id, row),
+                Effect::ClaimLost(id) => cx.runs.claim_lost(cx.now, id),
+                Effect::Fail(error) => cx.shutdown.begin(cx.now, &mut cx.runs, Some(error)),
+            }
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! Sends results and claims together. One such exchange frees slots and fills them again.
+//!
+//! With one connection, the server waits while the worker starts the jobs of a reply, and the worker waits while the server
+//! settles and claims. So a busy worker with many slots has two exchanges in flight, each for half of its slots.
+//!
+//! The second connection only has the simple part of the work, so that all other rules are about one:
+//! 1. It settles completed jobs, and claims as many. So the slots that are free belong to the work connection.
+//! 2. It claims only after full claims, and only if no kind has a cap, reserved slots, a lane or a limit, and the worker shares no
+//!    slots. So these never depend on two claims.
+//! 3. It never claims a suspect, and it waits while less urgent jobs should have their turn.
+//! 4. It leaves the first rows to the work connection, so that neither meets rows that the other has locked. This saves the server a
+//!    sixth of its work for each job.
+//!
+//! It is opened when it is needed for the first time. While it is down, the work connection does everything.
+
+use std::time::{Duration, Instant};
+
+use super::Link;
+use super::claim::Claimer;
+use super::context::Context;
+use super::duty::{Call, Duty, Handled, Replied, Resend};
+use super::notice::Notice;
+use super::queries::exchange::SettleAndClaim;
+use super::runs::result::RunResult;
+use super::settle::Settler;
+use crate::connection::fault::{Fault, FaultKind};
+use crate::events::observer::Event;
+use crate::job::id::RunId;
+use crate::sql::session::LockWait;
+use crate::time::sooner;
+
+pub(super) struct Exchanger {
+    claimer: Claimer,
+    settler: Settler,
+    /// The work connection has an exchange in flight.
+    is_exchanging: bool,
+    /// A row that is settled during a reconciliation would look lost.
+    reconcile_waits: bool,
+}
+
+impl Duty for Exchanger {
+    const LINK: Link = Link::Work;
+    const LOCK_WAIT: LockWait = LockWait::Long;
+
+    fn uses(&self, cx: &Context, link: Link) -> bool {
+        link == Link::Work || link == Link::Second && self.is_exchanging && self.second_helps(cx)
+    }
+
+    fn next(&mut self, cx: &Context, link: Link) -> Option<Call<Self>> {
+        if self.settler.is_gathering(cx) {
+            return None;
+        }
+        if link == Link::Second {
+            return if self.settler.has_for_second(cx) { self.exchange(cx, link) } else { None };
+        }
+        if let Some(search) = self.claimer.find_rejected(cx) {
+            return Some(Call::new(search, |it: &mut Self, cx, _, reply| it.claimer.found_rejected(cx, reply)));
+        }
+        self.exchange(cx, link).or_else(|| {
+            Some(Call::new(self.claimer.poll(cx)?, |it: &mut Self, cx, _, reply| it.claimer.polled(cx, reply)))
+        })
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        sooner(self.claimer.deadline(cx), self.settler.deadline(cx))
+    }
+
+    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        if let Notice::ReconcileWaits(waits) = notice {
+            self.reconcile_waits = *waits;
+        }
+        self.settler.on_notice(notice);
+        self.claimer.on_notice(cx, notice);
+    }
+
+    fn tick(&mut self, cx: &Context) {
+        self.claimer.tick(cx);
+    }
+
+    fn delays_stop(&self, _: &Context) -> bool {
+        !self.settler.is_empty()
+    }
+
+    fn may_find_jobs(&self, cx: &Context) -> bool {
+        !self.claimer.is_quiet(cx)
+    }
+}
+
+impl Exchanger {
+    pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
+        Self { claimer: Claimer::new(cx, wake), settler: Settler::new(), is_exchanging: false, reconcile_waits: false }
+    }
+
+    pub(super) fn settle(&mut self, result: Box<RunResult>) {
+        self.claimer.run_ended(&result.settlement);
+        self.settler.add(result);
+    }
+
+    pub(super) fn release_orphan(&mut self, cx: &Context, id: RunId) {
+        if self.settler.add(RunResult::released(id, None, "the reply to its claim was lost")) {
+            cx.out.observe(Event::Orphan { job: id.job_id(), run: id.run_count() });
+        }
+    }
+
+    pub(super) fn give_up(&mut self, cx: &Context) {
+        self.settler.give_up(cx);
+    }
+
+    pub(super) fn report_shared_slots(&mut self, cx: &Context) {
+        self.claimer.report_shared_slots(cx);
+    }
+
+    fn second_helps(&self, cx: &Context) -> bool {
+        let config = &cx.rules.config;
+        config.concurrency / 2 >= config.least_beside
+            && cx.is_running()
+            && config.drain.is_none()
+            && config.shared_slots.is_none()
+            && cx.rules.kinds.iter().all(|kind| kind.cap.is_none() && kind.reserved == 0)
+            && self.claimer.has_plain_backlog()
+            && !self.settler.goes_alone()
+            && !self.reconcile_waits
+    }
+
+    /// Settles results, and claims jobs for the slots that become free.
+    fn exchange(&mut self, cx: &Context, link: Link) -> Option<Call<Self>> {
+        let is_split = cx.connections.is_up(Link::Second) && self.second_helps(cx);
+        let most = if is_split { cx.rules.config.concurrency.div_ceil(2) } else { usize::MAX };
+        let settle = self.settler.batch(cx, link, most);
+        let claim = match &settle {
+            Some(_) if self.settler.goes_alone() => None,
+            settle => self.claimer.claim(cx, link, settle.as_ref().map_or(&[], |settle| &settle.rows)),
+        };
+        if settle.is_none() && claim.is_none() {
+            return None;
+        }
+        self.is_exchanging |= link == Link::Work;
+        let (exchange, sent_at) = (SettleAndClaim { settle, claim }, cx.now);
+        let call =
+            Call::new(exchange, move |it: &mut Self, cx, sent, reply| it.exchanged(cx, link, sent_at, sent, reply));
+        Some(call.named("exchange").delaying_stop())
+    }
+
+    fn exchanged(
+        &mut self,
+        cx: &Context,
+        link: Link,
+        sent_at: Instant,
+        sent: &SettleAndClaim,
+        reply: Replied<'_, SettleAndClaim>,
+    ) -> Handled {
+        self.is_exchanging &= link != Link::Work;
+        let reply = reply.map_err(|fault| self.failed(cx, link, sent, fault))?;
+        let rows = sent.settle.as_ref().map_or(&[][..], |settle| &settle.rows);
+        self.settler.settled(cx, sent_at, rows, reply.settled);
+        if let Some((claim, claimed)) = sent.claim.as_ref().zip(reply.claim) {
+            self.settler.gather(cx, sent_at);
+            self.claimer.claimed(cx, link, sent_at, claim, claimed);
+        }
+        Ok(())
+    }
+
+    /// The next exchange is smaller. This one may have been too large for the network, or the server may reject one of its jobs.
+    fn failed(&mut self, cx: &Context, link: Link, sent: &SettleAndClaim, fault: &Fault) -> Resend {
+        let is_rejected = fault.kind == FaultKind::Statement;
+        if let Some(claim) = &sent.claim {
+            self.claimer.failed(link, claim, Some(fault).filter(|_| is_rejected && sent.settle.is_none()));
+            if !cx.connections.is_up(link) {
+                cx.out.notice(Notice::ClaimInDoubt);
+            }
+        }
+        if let Some(settle) = &sent.settle {
+            self.settler.failed(cx, &settle.rows, Some(fault).filter(|_| is_rejected && sent.claim.is_none()));
+        }
+        let can_shrink = sent.claim.as_ref().is_none_or(|claim| claim.want > 1);
+        if is_rejected && can_shrink { Resend::In(Duration::ZERO) } else { Resend::WithBackoff }
+    }
+}

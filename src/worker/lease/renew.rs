@@ -1,0 +1,100 @@
+//! Renews the leases of this worker's claims.
+//!
+//! A renewal is the only sign of life that other workers see. So it continues, whatever state the worker is in, until the
+//! handler has really stopped. A renewal may miss a claim without it being lost, so then the claims are reconciled.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use crate::handler::cancellation::CancelReason;
+use crate::job::id::RunId;
+use crate::sql::session::LockWait;
+use crate::time::later;
+use crate::worker::context::Context;
+use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
+use crate::worker::notice::{Notice, Outage};
+use crate::worker::queries::renew::Renew;
+use crate::worker::runs::run::RowState;
+use crate::worker::timer::Timer;
+use crate::worker::{Link, Output, RENEWALS_PER_LEASE};
+
+/// The shortest time between two renewals, even for a very short lease.
+const MIN_INTERVAL: Duration = Duration::from_millis(300);
+
+/// The longest time until a renewal is sent again that has failed.
+const MAX_RETRY: Duration = Duration::from_secs(5);
+
+/// After a statement has kept the watch connection busy for this long, the work connection renews. Most take a millisecond.
+const STUCK: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+pub(crate) struct Renewer {
+    due: Timer,
+    /// The wait after the last renewal, if that has failed.
+    retry_in: Duration,
+}
+
+impl Duty for Renewer {
+    const LINK: Link = Link::Watch;
+    const LOCK_WAIT: LockWait = LockWait::Long;
+
+    fn uses(&self, cx: &Context, link: Link) -> bool {
+        let can_watch = cx.connections.is_up(Link::Watch) && !stuck(cx).has_expired(cx.now);
+        link == if can_watch { Link::Watch } else { Link::Work }
+    }
+
+    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        if !self.due.take(cx.now) {
+            return None;
+        }
+        let runs = cx.runs.iter().filter(|(_, run)| run.is_renewed());
+        let leases: Vec<_> = runs.filter_map(|(id, run)| Some((id, cx.rules.kind(run.kind)?.lease))).collect();
+        let Some(shortest) = leases.iter().map(|(_, lease)| *lease).min() else {
+            cx.out.notice(Notice::RenewalsFail(false));
+            return None;
+        };
+        self.due.set(cx.after((shortest / RENEWALS_PER_LEASE).max(MIN_INTERVAL)));
+        let rows = leases.into_iter().map(|(id, lease)| (id, lease.as_secs_f64())).collect();
+        Some(Call::new(Renew { worker: cx.rules.worker.clone(), rows }, Self::renewed))
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([self.due, stuck(cx)])
+    }
+
+    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        match notice {
+            Notice::RunStarted(_, kind) if cx.rules.config.renew_leases => {
+                self.due.set_sooner(cx.rules.kind(*kind).map(|rule| cx.after(rule.lease / RENEWALS_PER_LEASE)));
+            }
+            Notice::Outage(Outage::Began) => {}
+            Notice::Outage(_) | Notice::RenewalWanted if self.due.is_set() => self.due.set(cx.now),
+            _ => {}
+        }
+    }
+}
+
+fn stuck(cx: &Context) -> Timer {
+    Timer::at(cx.connections.busy_since(Link::Watch).map(|since| later(since, STUCK)))
+}
+
+impl Renewer {
+    fn renewed(&mut self, cx: &Context, sent: &Renew, reply: Replied<'_, Renew>) -> Handled {
+        cx.out.notice(Notice::RenewalsFail(reply.is_err()));
+        let Ok((renewed, _)) = reply else {
+            self.retry_in = (2 * self.retry_in).clamp(MIN_INTERVAL, MAX_RETRY);
+            self.due.set_sooner(cx.after(self.retry_in));
+            return Err(Resend::In(self.retry_in));
+        };
+        self.retry_in = Duration::ZERO;
+        let cancelled: BTreeMap<RunId, bool> = renewed.into_iter().collect();
+        for (id, run) in sent.rows.iter().filter_map(|(id, _)| Some((*id, cx.runs.get(*id)?))) {
+            match cancelled.get(&id) {
+                Some(true) => cx.out.output(Output::Cancel(id, CancelReason::Requested)),
+                None if run.row == RowState::Claimed => cx.out.notice(Notice::ReconcileWanted),
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+}

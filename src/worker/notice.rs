@@ -1,0 +1,170 @@
+//! What the parts of a worker tell each other. None calls another one: the engine delivers these messages, in order.
+
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use super::queries::next_work::WorkAhead;
+use super::runs::result::RunResult;
+use super::runs::run::RowState;
+use super::shutdown_report::LeftReason;
+use super::{Link, Output};
+use crate::error::Error;
+use crate::events::observer::Event;
+use crate::job::claimed::ClaimedJob;
+use crate::job::id::RunId;
+use crate::sql::notification::CancelledJobs;
+
+/// A message for all duties.
+#[derive(Debug)]
+pub(crate) enum Notice {
+    Connected(Link),
+    /// A statement for this worker's claims has lost its reply. It may take effect or not.
+    ReplyLost,
+    /// That statement was a claim.
+    ClaimInDoubt,
+    Outage(Outage),
+    /// The worker may have missed something, so all hints are void.
+    Rescan,
+
+    /// The payload of a notification.
+    Notified(String),
+    /// These running jobs may have been cancelled.
+    CancelRequested(CancelledJobs),
+    SchedulesChanged,
+    /// Other workers should hear of this.
+    Announce(Announcement),
+
+    /// There may be a job for this worker now.
+    Claimable,
+    /// A job for this worker will be due at this time.
+    DueAt(Instant),
+    /// What this job waits for may have happened.
+    MayResume(i64),
+    /// The limits in the code of this worker are stored.
+    LimitsDeclared,
+    /// A claim has found that some kinds have limits, or that none has.
+    Limited(bool),
+    ClaimSent,
+    Claimed {
+        jobs: usize,
+        may_be_more: bool,
+    },
+    PollWanted,
+    PollSent,
+    Polled(WorkAhead),
+
+    /// With the index of its kind.
+    RunStarted(RunId, usize),
+    HandlerStopped(Stopped),
+    /// The server has stored this result. The run still has its slot.
+    Stored(Box<RunResult>),
+    /// A result was discarded. With the index of its kind, if that is known.
+    LateResult(RunId, Option<usize>),
+    LeftClaimed(RunId, Option<usize>, LeftReason),
+
+    RenewalWanted,
+    /// The last renewal has failed, or not.
+    RenewalsFail(bool),
+    /// The server may disagree about which claims this worker has.
+    ReconcileWanted,
+    /// While `true`, a reconciliation waits until the second connection is free.
+    ReconcileWaits(bool),
+    /// The lease of another worker has expired.
+    LeaseExpired,
+    /// Recovery scans for expired leases.
+    LeasesScanned,
+}
+
+/// A time in which workers could not renew their leases.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Outage {
+    /// The work connection is lost, or the server rejects its statements for now.
+    Began,
+    /// It works. A worker that has just connected can't know whether there was an outage.
+    Ended,
+    /// The work connection stayed up, but other workers may have been cut off since then.
+    Suspected(Instant),
+    /// The server's clock was set ahead, so all leases have expired.
+    ClockJumped,
+}
+
+#[derive(Debug)]
+pub(crate) enum Announcement {
+    Ready(String),
+    Due(String, Instant),
+    /// Jobs of an unknown kind are ready.
+    Any,
+    /// This running job was asked to end.
+    Cancelled(i64),
+}
+
+/// A run whose handler has stopped.
+#[derive(Debug)]
+pub(crate) struct Stopped {
+    pub(super) started_at: Instant,
+    pub(super) in_lane: bool,
+    pub(super) how: Stop,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stop {
+    /// It has completed or paused after this time.
+    Succeeded(Duration),
+    Failed,
+    /// No thread could be started for it.
+    NotStarted,
+    /// The spawner has dropped it.
+    Discarded,
+}
+
+/// A message for one part, or a notice for all.
+#[derive(Debug)]
+pub(super) enum Effect {
+    Notice(Notice),
+    /// The schema fits this code, so the other duties may begin.
+    Open,
+    Start(Vec<ClaimedJob>),
+    Settle(Box<RunResult>),
+    /// The server has a claim in this worker's name that has no run.
+    Orphan(RunId),
+    /// The row of this run has a new state.
+    Row(RunId, RowState),
+    ClaimLost(RunId),
+    /// Waiting can't help. The worker stops, and returns this error.
+    Fail(Error),
+}
+
+/// Takes the messages of all parts, and their instructions to the driver. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct Outbox {
+    effects: Rc<RefCell<VecDeque<Effect>>>,
+    outputs: Rc<RefCell<VecDeque<Output>>>,
+}
+
+impl Outbox {
+    pub(crate) fn notice(&self, notice: Notice) {
+        self.effect(Effect::Notice(notice));
+    }
+
+    pub(crate) fn observe(&self, event: Event) {
+        self.output(Output::Observe(event));
+    }
+
+    pub(super) fn effect(&self, effect: Effect) {
+        self.effects.borrow_mut().push_back(effect);
+    }
+
+    pub(super) fn output(&self, output: Output) {
+        self.outputs.borrow_mut().push_back(output);
+    }
+
+    pub(super) fn next_effect(&self) -> Option<Effect> {
+        self.effects.borrow_mut().pop_front()
+    }
+
+    pub(super) fn next_output(&self) -> Option<Output> {
+        self.outputs.borrow_mut().pop_front()
+    }
+}

@@ -1,0 +1,139 @@
+//! Decides which of several idle workers looks for a single new job.
+//!
+//! All workers of its kind hear of the job, but only one can have it. So the worker that has found the last one looks first. It
+//! tells the others which job it has taken, and whether it has room for more. They wait for a short time, each for another
+//! one, and look only if the job has not been taken by then.
+//!
+//! So no job depends on the first worker. If it is frozen, busy or gone, another one finds the job a moment later, and is
+//! the first from then on. If there is no first worker, or it has no more room, all workers look at once. They also do so
+//! for several jobs that were enqueued together.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::{Duration, Instant};
+
+use crate::job::backoff::mix;
+use crate::sql::notification::{self, Notification, Room};
+use crate::sql::notify::Notify;
+use crate::worker::Link;
+use crate::worker::context::Context;
+use crate::worker::notice::Notice;
+use crate::worker::timer::Timer;
+
+/// The shortest time that a worker leaves a job to the first one, which needs some milliseconds to take it and say so.
+const SHORTEST_WAIT: Duration = Duration::from_millis(10);
+
+/// The longest such time.
+pub(crate) const LONGEST_WAIT: Duration = Duration::from_millis(40);
+
+/// The time between two messages of a worker that has no others to tell.
+const ALONE_FOR: Duration = Duration::from_secs(1);
+
+/// The most jobs that a worker remembers or tells at once.
+const MOST: usize = 64;
+
+#[derive(Debug, Default)]
+pub(super) struct FirstLook {
+    /// The kinds for which another worker looks first.
+    others: BTreeSet<usize>,
+    /// Jobs that this worker leaves to others for a moment.
+    left: BTreeSet<i64>,
+    take_over: Timer,
+    /// The latest jobs that this worker looks for.
+    sought: VecDeque<i64>,
+    /// Jobs that this worker has taken, and that others may look for.
+    taken: Vec<i64>,
+    /// There may be other workers again at this time.
+    alone: Timer,
+    /// Counts the waits, so that each is another one.
+    waits: u64,
+}
+
+impl FirstLook {
+    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([self.take_over]).filter(|_| cx.can_start_jobs())
+    }
+
+    pub(super) fn tick(&mut self, cx: &Context) {
+        if self.take_over.take(cx.now) {
+            cx.out.notice(Notice::Claimable);
+        }
+    }
+
+    pub(super) fn on_notice(&mut self, notice: &Notice) {
+        match notice {
+            // Some messages may be missing, so this worker does not wait for others.
+            Notice::Connected(Link::Watch) => self.others.clear(),
+            // A claim finds all jobs that are there.
+            Notice::ClaimSent => {
+                std::mem::take(&mut self.left).into_iter().for_each(|job| self.seek(job));
+                self.take_over.stop();
+            }
+            Notice::RunStarted(id, _) => {
+                if let Some(at) = self.sought.iter().position(|sought| *sought == id.job) {
+                    self.sought.remove(at);
+                    self.tell_taken(id.job);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// There was no other worker to tell.
+    pub(super) fn is_alone(&mut self, cx: &Context) {
+        self.alone.set(cx.after(ALONE_FOR));
+    }
+
+    /// Takes in what another worker says, or this one's own message when it comes back. The last one counts.
+    pub(super) fn heard(&mut self, cx: &Context, news: &Notification, is_ours: bool) {
+        let Some((room, kinds)) = &news.looks else { return };
+        for kind in kinds.iter().filter_map(|kind| cx.rules.kind_index(kind)) {
+            _ = if is_ours || *room == Room::Full { self.others.remove(&kind) } else { self.others.insert(kind) };
+        }
+        self.left.retain(|job| !news.taken.contains(job));
+        if self.left.is_empty() {
+            self.take_over.stop();
+        }
+    }
+
+    /// Returns true if another worker looks for this new job first.
+    pub(super) fn leaves_to_others(&mut self, cx: &Context, job: i64, kinds: &[String]) -> bool {
+        if cx.runs.has_job(job) {
+            self.tell_taken(job);
+            return true;
+        }
+        let mut own = kinds.iter().filter_map(|kind| cx.rules.kind_index(kind));
+        if !own.all(|kind| self.others.contains(&kind)) || self.left.len() >= MOST {
+            self.seek(job);
+            return false;
+        }
+        self.waits += 1;
+        let spread = u64::try_from((LONGEST_WAIT - SHORTEST_WAIT).as_micros()).unwrap_or(1);
+        let more = Duration::from_micros(mix(cx.rules.seed ^ self.waits) % spread);
+        self.left.insert(job);
+        self.take_over.set_sooner(cx.after(SHORTEST_WAIT + more));
+        true
+    }
+
+    /// Tells the others which jobs this worker has taken.
+    pub(super) fn next(&mut self, cx: &Context) -> Option<Notify> {
+        let taken = std::mem::take(&mut self.taken);
+        if taken.is_empty() || self.alone.is_running(cx.now) {
+            return None;
+        }
+        let room = if cx.is_running() && cx.usable_slots() > 0 { Room::Some } else { Room::Full };
+        let kinds = cx.rules.names();
+        let payload = notification::encode_taken(&kinds, room, &taken)?;
+        Some(Notify { payload, ..Notify::new(&cx.rules.channel, &kinds, Duration::ZERO, &[]) })
+    }
+
+    fn seek(&mut self, job: i64) {
+        self.sought.push_back(job);
+        self.sought.drain(..self.sought.len().saturating_sub(MOST));
+    }
+
+    fn tell_taken(&mut self, job: i64) {
+        if self.taken.len() < MOST {
+            self.taken.push(job);
+        }
+    }
+}

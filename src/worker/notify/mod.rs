@@ -1,0 +1,164 @@
+//! Notifications: what this worker tells others, and what it learns from them.
+//!
+//! A worker that makes jobs claimable tells the others. It sends one notification for everything since the last one.
+
+pub(super) mod first_look;
+pub(super) mod subscription;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::mem::take;
+use std::time::{Duration, Instant};
+
+use super::Link;
+use super::context::Context;
+use super::duty::{Call, Duty, Handled, Replied};
+use super::notice::{Announcement, Notice};
+use crate::sql::notification::{self, Kinds};
+use crate::sql::notify::Notify;
+use crate::sql::session::LockWait;
+
+use first_look::FirstLook;
+
+/// How many of our own notifications are remembered, to recognise them when they come back.
+const MAX_ECHOES: usize = 64;
+
+#[derive(Default)]
+pub(super) struct Notifier {
+    unsent: Unsent,
+    /// Our latest notifications, which may still come back.
+    echoes: VecDeque<String>,
+    first_look: FirstLook,
+}
+
+impl Duty for Notifier {
+    const LINK: Link = Link::Watch;
+    /// Transactions that notify commit one at a time.
+    const LOCK_WAIT: LockWait = LockWait::Long;
+
+    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        let notify = self.unsent.next(cx.now, &cx.rules.channel).or_else(|| self.first_look.next(cx))?;
+        self.echoes.push_back(notify.payload.clone());
+        if self.echoes.len() > MAX_ECHOES {
+            self.echoes.pop_front();
+        }
+        Some(Call::new(notify, Self::sent).delaying_stop())
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        self.first_look.deadline(cx)
+    }
+
+    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        match notice {
+            Notice::Notified(payload) => self.heard(cx, payload),
+            Notice::Announce(announcement) => self.unsent.add(announcement),
+            // A notification that was sent before LISTEN does not come back.
+            Notice::Rescan => self.echoes.clear(),
+            _ => self.first_look.on_notice(notice),
+        }
+    }
+
+    fn tick(&mut self, cx: &Context) {
+        self.first_look.tick(cx);
+    }
+
+    fn delays_stop(&self, cx: &Context) -> bool {
+        cx.connections.is_up(Self::LINK) && self.unsent != Unsent::default()
+    }
+}
+
+impl Notifier {
+    fn heard(&mut self, cx: &Context, payload: &str) {
+        let (is_ours, news) = (self.is_echo(payload), notification::parse(payload));
+        self.first_look.heard(cx, &news, is_ours);
+        if is_ours {
+            return;
+        }
+        if news.schedules {
+            cx.out.notice(Notice::SchedulesChanged);
+        }
+        match (&news.kinds, news.job) {
+            _ if !news.is_about_jobs() => {}
+            (Kinds::Some(kinds), _) if kinds.iter().all(|kind| cx.rules.kind_index(kind).is_none()) => {}
+            _ if !news.due_in.is_zero() => cx.out.notice(Notice::DueAt(cx.connections.clock().due_here(cx.now, &news))),
+            (Kinds::Some(kinds), Some(job)) if self.first_look.leaves_to_others(cx, job, kinds) => {}
+            _ => cx.out.notice(Notice::Claimable),
+        }
+        cx.out.notice(Notice::CancelRequested(news.cancelled));
+    }
+
+    fn sent(&mut self, cx: &Context, sent: &Notify, reply: Replied<'_, Notify>) -> Handled {
+        // If no other worker listens for these kinds, the server has sent nothing. So this notification does not come back.
+        if !matches!(reply, Ok(true)) {
+            let is_echo = self.is_echo(&sent.payload);
+            if notification::parse(&sent.payload).looks.is_some() {
+                self.first_look.is_alone(cx);
+            } else if !is_echo {
+                // Another worker's notification had the same text, and we took it for ours.
+                self.heard(cx, &sent.payload);
+            }
+        }
+        // It is not sent again, because workers also poll. But the next one is for all kinds.
+        self.unsent.any |= reply.is_err();
+        Ok(reply.map(drop)?)
+    }
+
+    /// Returns true if this is one of our own notifications that comes back.
+    fn is_echo(&mut self, payload: &str) -> bool {
+        let found = self.echoes.iter().position(|echo| echo == payload);
+        found.and_then(|at| self.echoes.remove(at)).is_some()
+    }
+}
+
+/// The announcements since the last notification.
+#[derive(Default, PartialEq)]
+struct Unsent {
+    ready: BTreeSet<String>,
+    /// Kinds with jobs for later, and when the first of them is due.
+    due: BTreeMap<String, Instant>,
+    any: bool,
+    cancelled: Vec<i64>,
+}
+
+impl Unsent {
+    fn add(&mut self, announcement: &Announcement) {
+        match announcement {
+            Announcement::Ready(kind) => _ = self.ready.insert(kind.clone()),
+            Announcement::Due(kind, at) => {
+                self.due.entry(kind.clone()).and_modify(|first| *first = *at.min(first)).or_insert(*at);
+            }
+            Announcement::Any => self.any = true,
+            Announcement::Cancelled(job) => self.cancelled.push(*job),
+        }
+    }
+
+    fn next(&mut self, now: Instant, channel: &str) -> Option<Notify> {
+        let tell = |kinds: Vec<&str>, due_in| Some(Notify::new(channel, &kinds, due_in, &[]));
+        if !self.cancelled.is_empty() {
+            Some(Notify::new(channel, &[], notification::NEVER, &take(&mut self.cancelled)))
+        } else if take(&mut self.any) {
+            self.ready.clear();
+            tell(Vec::new(), Duration::ZERO)
+        } else if !self.ready.is_empty() {
+            tell(take(&mut self.ready).iter().map(String::as_str).collect(), Duration::ZERO)
+        } else {
+            // Zero would say that the jobs are ready, and then no other worker would promote them.
+            let due_in = self.due.values().min()?.saturating_duration_since(now).max(Duration::from_millis(1));
+            tell(take(&mut self.due).keys().map(String::as_str).collect(), due_in)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[expect(clippy::disallowed_methods, reason = "any instant will do")]
+    fn a_due_time_that_has_passed_is_still_announced_as_one() {
+        let (due, mut unsent) = (Instant::now(), Unsent::default());
+        unsent.add(&Announcement::Due("a".to_owned(), due));
+        let sent = unsent.next(due + Duration::from_secs(1), "channel").unwrap();
+        assert!(!notification::parse(&sent.payload).due_in.is_zero());
+    }
+}

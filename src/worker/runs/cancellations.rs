@@ -1,0 +1,96 @@
+//! Finds out which running jobs were cancelled.
+//!
+//! The job's row says so. A notification only names jobs to check, and costs nothing if none of them runs here. If it is
+//! lost, the next renewal finds out. A worker without notifications checks all its jobs as often as it polls.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use super::run::{RowState, Run};
+use crate::handler::cancellation::CancelReason;
+use crate::job::id::RunId;
+use crate::sql::notification::CancelledJobs;
+use crate::worker::context::Context;
+use crate::worker::duty::{Call, Duty, Handled, Replied};
+use crate::worker::notice::Notice;
+use crate::worker::queries::cancellations::Cancellations;
+use crate::worker::timer::Timer;
+use crate::worker::{Link, Output};
+
+/// The most jobs that are remembered in case a claim in flight brings them. The next renewal finds the others.
+const MAX_EARLY: usize = 1_000;
+
+/// The shortest time between two checks of a worker without notifications, even if it polls more often.
+const MIN_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+pub(crate) struct Cancelling {
+    /// Running jobs to check.
+    named: BTreeSet<i64>,
+    /// Jobs that didn't run here when they were named.
+    early: BTreeSet<i64>,
+    /// When the last of them was named.
+    early_at: Option<Instant>,
+    poll: Timer,
+}
+
+impl Duty for Cancelling {
+    const LINK: Link = Link::Watch;
+
+    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        let named = std::mem::take(&mut self.named).into_iter().flat_map(|job| cx.runs.of_job(job));
+        let runs: Vec<RunId> = named.filter(|(_, run)| run.row == RowState::Claimed).map(|(id, _)| id).collect();
+        (!runs.is_empty()).then(|| Call::new(Cancellations { worker: cx.rules.worker.clone(), runs }, Self::checked))
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([self.poll])
+    }
+
+    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        match notice {
+            Notice::Rescan | Notice::CancelRequested(CancelledJobs::Any) => self.name_all(cx),
+            Notice::CancelRequested(CancelledJobs::These(jobs)) => jobs.iter().for_each(|job| self.name(cx, *job)),
+            Notice::RunStarted(id, _) => self.named.extend(self.early.take(&id.job)),
+            _ => {}
+        }
+    }
+
+    fn tick(&mut self, cx: &Context) {
+        // Only a claim that was sent before a job was named can bring it.
+        let mut sent = [Link::Work, Link::Second].into_iter().filter_map(|link| cx.connections.busy_since(link));
+        if self.early_at.take_if(|named_at| sent.all(|at| at > *named_at)).is_some() {
+            self.early.clear();
+        }
+        if self.poll.take(cx.now) {
+            self.name_all(cx);
+        }
+        if !cx.connections.listens() && !cx.runs.is_empty() {
+            self.poll.set_sooner(cx.after(cx.rules.config.poll_max.max(MIN_INTERVAL)));
+        }
+    }
+}
+
+impl Cancelling {
+    fn name(&mut self, cx: &Context, job: i64) {
+        if cx.runs.has_job(job) {
+            self.named.insert(job);
+        } else if self.early.len() < MAX_EARLY {
+            self.early.insert(job);
+            self.early_at = Some(cx.now);
+        }
+    }
+
+    fn name_all(&mut self, cx: &Context) {
+        self.named.extend(cx.runs.running().map(|(id, _)| id.job));
+    }
+
+    fn checked(&mut self, cx: &Context, sent: &Cancellations, reply: Replied<'_, Cancellations>) -> Handled {
+        for id in reply.inspect_err(|_| self.named.extend(sent.runs.iter().map(|id| id.job)))? {
+            if cx.runs.get(id).is_some_and(Run::is_running) {
+                cx.out.output(Output::Cancel(id, CancelReason::Requested));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,159 @@
+//! Decides what happens to a job when its run has ended.
+
+use super::run::Run;
+use crate::handler::report::{RunEnd, RunReport};
+use crate::job::id::RunId;
+use crate::job::journal::JournalEvent;
+use crate::job::lost_claim::has_failed_too_often;
+use crate::limits::MAX_DELAY;
+use crate::text;
+use crate::worker::Rules;
+use crate::worker::queries::claim::Malformed;
+use crate::worker::queries::settle::Settlement;
+use crate::worker::settings::{DecodePolicy, PanicPolicy};
+
+/// The note of a run whose handler forgot to commit, or could not.
+const NOT_COMMITTED: &str = "the handler called complete_in and returned Completed, \
+    but the transaction was not committed";
+
+/// What is to be stored for a claim.
+#[derive(Debug)]
+pub(crate) struct RunResult {
+    pub(crate) settlement: Settlement,
+    /// `None` if this worker doesn't know the job's kind.
+    pub(crate) kind: Option<usize>,
+    pub(crate) counts_as: CountsAs,
+    /// Its job stays, although this worker deletes completed jobs. Another job may read its result.
+    pub(crate) kept: bool,
+}
+
+/// How a stored result appears in the worker's report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CountsAs {
+    Settled,
+    TimedOut,
+    /// The handler says that it has completed the job itself. The result only applies if it has not.
+    CompletedItself,
+    /// The handler has completed the job itself, and then ended in another way.
+    Overruled,
+    /// Given back without a failure, for this reason.
+    Released(&'static str),
+    /// Cancelled instead of started, because it should have started earlier.
+    Expired,
+}
+
+impl RunResult {
+    /// Gives a job back that can't run here.
+    pub(crate) fn released(id: RunId, kind: Option<usize>, why: &'static str) -> Box<Self> {
+        let settlement = Settlement { note: Some(why.to_owned()), unstarted: true, ..bare(id, JournalEvent::Released) };
+        Box::new(Self { settlement, kind, counts_as: CountsAs::Released(why), kept: false })
+    }
+
+    /// A claimed row that could not be read must not stay claimed.
+    pub(crate) fn unreadable(rules: &Rules, row: &Malformed) -> Box<Self> {
+        let (kind, message) = (rules.kind_index(&row.kind), format!("cannot decode the row: {}", row.why));
+        let settlement = undecodable(rules, row.id, kind, row.failure_count, message);
+        Box::new(Self { settlement, kind, counts_as: CountsAs::Settled, kept: false })
+    }
+
+    /// Ends a job that should have started earlier.
+    pub(super) fn expired(id: RunId, kind: usize) -> Box<Self> {
+        let settlement = Settlement { note: Some("expired".to_owned()), ..bare(id, JournalEvent::Cancelled) };
+        Box::new(Self { settlement, kind: Some(kind), counts_as: CountsAs::Expired, kept: false })
+    }
+
+    pub(super) fn reported(rules: &Rules, id: RunId, run: &Run, report: RunReport, is_forced: bool) -> Box<Self> {
+        let counts_as = match report.end {
+            RunEnd::Aborted if run.has_timed_out() => CountsAs::TimedOut,
+            RunEnd::NotStarted if !is_forced => CountsAs::Released("not_started"),
+            RunEnd::Aborted | RunEnd::NotStarted => CountsAs::Released("shutdown_timeout"),
+            RunEnd::Discarded => CountsAs::Released("discarded"),
+            RunEnd::CompletedItself => CountsAs::CompletedItself,
+            _ => CountsAs::Settled,
+        };
+        let kept = run.parent.is_some() && rules.config.discard_completed;
+        Box::new(Self { settlement: of_report(rules, id, run, report), kind: Some(run.kind), counts_as, kept })
+    }
+
+    pub(super) fn timed_out(rules: &Rules, id: RunId, run: &Run) -> Box<Self> {
+        let settlement = of_timeout(rules, id, run.kind, run.failure_count);
+        Box::new(Self { settlement, kind: Some(run.kind), counts_as: CountsAs::TimedOut, kept: false })
+    }
+}
+
+/// The result to store for a run that has ended like this.
+fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settlement {
+    let RunReport { end, carry, attachment, degraded, .. } = report;
+    let note = |text: Option<String>| join_notes(text, degraded.clone());
+    let retried = |text: String| failed(rules, id, Some(run.kind), run.failure_count, note(Some(text)));
+    match end {
+        RunEnd::Completed { note: text } => {
+            Settlement { attachment, note: note(text), ..bare(id, JournalEvent::Completed) }
+        }
+        // This applies only if the handler's transaction was not committed.
+        RunEnd::CompletedItself => Settlement { attachment, ..retried(NOT_COMMITTED.into()) },
+        RunEnd::Paused { resume_in, note: text } => {
+            let delay = resume_in.min(MAX_DELAY).as_secs_f64();
+            Settlement { delay, attachment, carry, note: note(text), ..bare(id, JournalEvent::Paused) }
+        }
+        RunEnd::Failed { message, permanent: true } => {
+            Settlement { attachment, note: note(Some(message)), ..bare(id, JournalEvent::Dead) }
+        }
+        RunEnd::Failed { message, permanent: false } => Settlement { attachment, carry, ..retried(message) },
+        RunEnd::Panicked(message) => match rules.config.panic_policy {
+            PanicPolicy::Retry => retried(message),
+            PanicPolicy::Dead => Settlement { note: note(Some(message)), ..bare(id, JournalEvent::Dead) },
+        },
+        RunEnd::Undecodable(message) => undecodable(rules, id, Some(run.kind), run.failure_count, message),
+        RunEnd::Aborted if run.has_timed_out() => of_timeout(rules, id, run.kind, run.failure_count),
+        RunEnd::NotStarted => Settlement { unstarted: true, ..bare(id, JournalEvent::Released) },
+        RunEnd::Aborted | RunEnd::Discarded => bare(id, JournalEvent::Released),
+    }
+}
+
+/// The result for a run that took too long. Its job never runs again at once, because it would most likely hang again.
+fn of_timeout(rules: &Rules, id: RunId, kind: usize, failures_before: i32) -> Settlement {
+    let note = Some(format!("timed out after {:?}", rules.timeout_of(kind).unwrap_or_default()));
+    let failed = failed(rules, id, Some(kind), failures_before, note);
+    let base = rules.backoff_of(Some(kind)).base().as_secs_f64();
+    let delay = if failed.outcome == JournalEvent::Retried { failed.delay.max(base) } else { 0.0 };
+    Settlement { delay, ..failed }
+}
+
+/// The job runs again after its kind's backoff, unless it has failed too often.
+fn failed(rules: &Rules, id: RunId, kind: Option<usize>, failures_before: i32, note: Option<String>) -> Settlement {
+    // A count that was written by hand may be negative.
+    let failures = failures_before.max(0).unsigned_abs().saturating_add(1);
+    if has_failed_too_often(rules.config.backstop, failures) {
+        return Settlement { note, ..bare(id, JournalEvent::Dead) };
+    }
+    let delay = rules.backoff_of(kind).delay(failures, rules.config.jitter, id.job);
+    Settlement { delay: delay.as_secs_f64(), note, ..bare(id, JournalEvent::Retried) }
+}
+
+/// The job waits as long as its backoff allows. Most likely, workers that can read it are being deployed.
+fn undecodable(rules: &Rules, id: RunId, kind: Option<usize>, failures_before: i32, message: String) -> Settlement {
+    let note = join_notes(Some(message), None);
+    match rules.config.decode_policy {
+        DecodePolicy::Retry => {
+            let failed = failed(rules, id, kind, failures_before, note);
+            let longest = rules.backoff_of(kind).cap().as_secs_f64();
+            let delay = if failed.outcome == JournalEvent::Retried { longest } else { 0.0 };
+            Settlement { delay, ..failed }
+        }
+        DecodePolicy::Dead => Settlement { note, ..bare(id, JournalEvent::Dead) },
+    }
+}
+
+fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
+    Settlement { id, outcome, delay: 0.0, note: None, attachment: None, carry: None, unstarted: false }
+}
+
+/// The note to store: what the handler said, after what could not be stored as it wanted.
+fn join_notes(text: Option<String>, degraded: Option<String>) -> Option<String> {
+    let joined = match (text, degraded) {
+        (Some(text), Some(degraded)) => format!("{degraded}; {text}"),
+        (text, degraded) => text.or(degraded)?,
+    };
+    Some(text::note(&joined))
+}

@@ -1,0 +1,127 @@
+//! The state of one run: that of its handler, and that of its job's row.
+
+use std::time::{Duration, Instant};
+
+use crate::job::claimed::ClaimedJob;
+use crate::worker::timer::Timer;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Run {
+    pub(crate) kind: usize,
+    pub(super) blocking: bool,
+    /// Failures before this run.
+    pub(super) failure_count: i32,
+    /// The job was lost twice with its worker, so it may be what ends the process.
+    pub(super) suspect: bool,
+    /// It was claimed from lane to lane, so it may count for a limit.
+    pub(crate) in_lane: bool,
+    /// The job that waits for the end of this one.
+    pub(crate) parent: Option<i64>,
+    /// The job has children, which are deleted with it.
+    pub(crate) has_children: bool,
+    pub(crate) handler: HandlerState,
+    pub(crate) row: RowState,
+    /// A later run of the same job was claimed here, and given back.
+    pub(super) superseded: bool,
+    /// Set while a future is being stopped. A thread can't be stopped.
+    pub(super) abort: Option<Abort>,
+    /// Set when the handler starts, if its kind has a timeout.
+    pub(super) timeout: Timer,
+    pub(super) started_at: Instant,
+    /// From the start until the handler stopped or timed out. `None` before that.
+    pub(crate) ran: Option<Duration>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum HandlerState {
+    Running,
+    Stopped,
+    /// It stopped after its timeout, before that was stored.
+    StoppedLate,
+}
+
+/// The state of the job's row, as this run sees it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RowState {
+    /// Claimed by this run, which has no result yet.
+    Claimed,
+    /// Claimed by this run, whose result the server has not taken yet.
+    Unsettled,
+    /// Completed by the handler in its own transaction. The run goes on.
+    Completed,
+    /// Completed by the handler, and counted. If the handler still returns something, that is no late result.
+    Done,
+    /// Settled or lost. If the handler still returns something, that is a late result.
+    Gone,
+}
+
+impl RowState {
+    /// True if this run has nothing left to store.
+    pub(super) fn is_over(self) -> bool {
+        matches!(self, Self::Done | Self::Gone)
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Abort {
+    pub(super) reason: AbortReason,
+    /// How long the handler has to stop. It is stopped when this time is over, or if there is no limit.
+    pub(super) patience: Timer,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum AbortReason {
+    Shutdown,
+    /// It was aborted at once. When the patience ends, we stop renewing its lease.
+    TimedOut,
+    /// It may end by itself. When the patience ends, it is aborted.
+    ClaimLost,
+}
+
+impl Run {
+    pub(super) fn new(now: Instant, kind: usize, blocking: bool, job: &ClaimedJob) -> Self {
+        Self {
+            kind,
+            blocking,
+            failure_count: job.failure_count,
+            suspect: job.suspect,
+            in_lane: job.lane.is_some(),
+            parent: job.parent,
+            has_children: false,
+            handler: HandlerState::Running,
+            row: RowState::Claimed,
+            superseded: false,
+            abort: None,
+            timeout: Timer::default(),
+            started_at: now,
+            ran: None,
+        }
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.handler == HandlerState::Running
+    }
+
+    /// True if its future was aborted because it took too long.
+    pub(super) fn has_timed_out(&self) -> bool {
+        self.abort.is_some_and(|abort| abort.reason == AbortReason::TimedOut)
+    }
+
+    /// True while its lease is renewed. This goes on until its row is settled. But a future that doesn't stop after its
+    /// timeout might hang forever, so its lease may expire.
+    pub(crate) fn is_renewed(&self) -> bool {
+        let hangs = self.has_timed_out() && self.abort.is_some_and(|abort| !abort.patience.is_set());
+        matches!(self.row, RowState::Claimed | RowState::Unsettled) && !hangs
+    }
+
+    /// For a handler that still runs. Its token may not say so: it keeps its first reason, and a frozen worker passes its
+    /// deadlines late.
+    pub(crate) fn is_past_timeout(&self, now: Instant) -> bool {
+        // Only a timeout gives a result to such a handler.
+        self.row == RowState::Unsettled || self.has_timed_out() || self.timeout.has_expired(now)
+    }
+
+    pub(super) fn timers(&self) -> [Timer; 2] {
+        [self.timeout, self.abort.map(|abort| abort.patience).unwrap_or_default()]
+    }
+}

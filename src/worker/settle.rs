@@ -1,0 +1,285 @@
+//! Sends the results of runs until the server has accepted or rejected them.
+//!
+//! Sending a result again does no harm. The statement only changes a row that this run still has, and its reply tells a
+//! result that was stored before from one that came too late.
+//!
+//! Short runs that were claimed together are settled together. The first of them end while the last are still being started.
+//! Without a short delay, an exchange for a few results would be followed by one for the rest, and two cost more than one.
+
+use std::collections::btree_map::{BTreeMap, Entry};
+use std::time::{Duration, Instant};
+
+use tokio_postgres::error::SqlState;
+
+use super::Link;
+use super::context::Context;
+use super::notice::{Announcement, Effect, Notice};
+use super::queries::settle::{Settle, Settled, Settlement};
+use super::runs::result::{CountsAs, RunResult};
+use super::runs::run::RowState;
+use super::shutdown_report::LeftReason;
+use super::timer::Timer;
+use crate::connection::batch_size::BatchSize;
+use crate::connection::fault::Fault;
+use crate::events::observer::Event;
+use crate::job::backoff::Retry;
+use crate::job::id::RunId;
+use crate::job::journal::JournalEvent;
+use crate::text;
+
+/// The most results of one statement. It limits the memory and the time of one exchange.
+const MAX_BATCH: usize = 1_000;
+
+/// The time until a result is sent again whose row another transaction had locked. Mostly that is this worker's own renewal.
+const LOCKED_RETRY: Duration = Duration::from_millis(20);
+
+/// How often that time is doubled, up to 1.3 seconds. The other transaction may be a handler's that completes the job, which
+/// can take long.
+const LOCKED_DOUBLINGS: u32 = 6;
+
+/// Results wait for this part of the time that the claim took.
+const DELAY_PART: u32 = 4;
+
+/// The longest such delay, in case the claim was slow for another reason.
+const MAX_DELAY: Duration = Duration::from_millis(5);
+
+pub(super) struct Settler {
+    pending: BTreeMap<RunId, Pending>,
+    /// How many results the next statement may carry.
+    size: BatchSize,
+    /// The last exchange failed, so results go without a claim. Otherwise a failing claim would hold them back.
+    alone: bool,
+    gathering: Gathering,
+}
+
+/// The boxes keep the map quick, because removing an entry moves its neighbours.
+struct Pending {
+    result: Box<RunResult>,
+    attempt: Attempt,
+    not_before: Timer,
+    /// How often another transaction had locked the row.
+    locked: u32,
+    /// Set when the server has rejected the note, attachment and carry, so that they were dropped.
+    degraded: Option<Box<Retry>>,
+}
+
+#[derive(PartialEq, Eq)]
+enum Attempt {
+    First,
+    InFlight,
+    /// It was sent and is not settled, so the next statement asks what happened to it.
+    InDoubt,
+}
+
+impl Pending {
+    /// For such results a brief reply is enough, which lists only the accepted ones.
+    fn is_simple(&self) -> bool {
+        self.attempt == Attempt::First && self.result.settlement.outcome == JournalEvent::Completed
+    }
+
+    fn can_go(&self, now: Instant, link: Link) -> bool {
+        self.is_simple() || link == Link::Work && self.attempt != Attempt::InFlight && !self.not_before.is_running(now)
+    }
+}
+
+/// The runs of the latest claim, whose results wait for each other.
+#[derive(Default)]
+struct Gathering {
+    /// Other runs have other times.
+    started_at: Option<Instant>,
+    started: usize,
+    stopped: usize,
+    end: Timer,
+}
+
+impl Gathering {
+    fn timer(&self) -> Timer {
+        if (1..self.started).contains(&self.stopped) { self.end } else { Timer::default() }
+    }
+}
+
+impl Settler {
+    pub(super) fn new() -> Self {
+        let (pending, size) = (BTreeMap::new(), BatchSize::of_jobs(MAX_BATCH));
+        Self { pending, size, alone: false, gathering: Gathering::default() }
+    }
+
+    /// Returns false if the claim has a result already.
+    pub(super) fn add(&mut self, result: Box<RunResult>) -> bool {
+        let Entry::Vacant(entry) = self.pending.entry(result.settlement.id) else { return false };
+        entry.insert(Pending {
+            result,
+            attempt: Attempt::First,
+            not_before: Timer::default(),
+            locked: 0,
+            degraded: None,
+        });
+        true
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.pending.is_empty()
+    }
+
+    pub(super) fn goes_alone(&self) -> bool {
+        self.alone
+    }
+
+    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest(self.pending.values().map(|it| it.not_before).chain([self.gathering.timer()]))
+    }
+
+    /// The jobs of a claim that was sent at this time are about to start.
+    pub(super) fn gather(&mut self, cx: &Context, sent_at: Instant) {
+        let end = Timer::at(cx.after((cx.since(sent_at) / DELAY_PART).min(MAX_DELAY)));
+        self.gathering = Gathering { started_at: Some(cx.now), started: 0, stopped: 0, end };
+    }
+
+    /// True while results wait for those of other short runs.
+    pub(super) fn is_gathering(&self, cx: &Context) -> bool {
+        cx.is_running() && self.gathering.timer().is_running(cx.now)
+    }
+
+    pub(super) fn on_notice(&mut self, notice: &Notice) {
+        match notice {
+            Notice::RunStarted(..) => self.gathering.started += 1,
+            Notice::HandlerStopped(run) if self.gathering.started_at == Some(run.started_at) => {
+                self.gathering.stopped += 1
+            }
+            _ => {}
+        }
+    }
+
+    /// True if enough results can go over the second connection.
+    pub(super) fn has_for_second(&self, cx: &Context) -> bool {
+        self.pending.values().filter(|it| it.is_simple()).nth(cx.rules.config.least_beside.saturating_sub(1)).is_some()
+    }
+
+    /// The results that the next statement of this connection carries, at most `most`.
+    pub(super) fn batch(&mut self, cx: &Context, link: Link, most: usize) -> Option<Settle> {
+        // The first result decides whether the jobs of all stay.
+        let (mut rows, mut brief, mut kept) = (Vec::new(), true, None);
+        let ready = self.pending.values_mut().filter(|it| it.can_go(cx.now, link));
+        let alike = ready.filter(|it| *kept.get_or_insert(it.result.kept) == it.result.kept);
+        for it in alike.take(self.size.get().min(most)) {
+            brief &= it.is_simple();
+            it.attempt = Attempt::InFlight;
+            rows.push(it.result.settlement.clone());
+        }
+        let discard = !kept? && cx.rules.config.discard_completed;
+        Some(Settle { worker: cx.rules.worker.clone(), rows, brief, discard })
+    }
+
+    pub(super) fn settled(
+        &mut self,
+        cx: &Context,
+        sent_at: Instant,
+        sent: &[Settlement],
+        replies: Vec<(RunId, Settled)>,
+    ) {
+        self.alone = false;
+        self.size.answered(sent.len(), cx.since(sent_at));
+        for (id, reply) in replies {
+            let Some(mut it) = self.pending.remove(&id) else { continue };
+            match reply {
+                Settled::Accepted | Settled::Landed => stored(cx, it.result, RowState::Gone),
+                Settled::Cancelled => cancelled(cx, it.result),
+                Settled::Completed => completed_itself(cx, it.result),
+                Settled::Refused => {
+                    cx.out.notice(Notice::LateResult(id, it.result.kind));
+                    cx.out.effect(Effect::Row(id, RowState::Gone));
+                }
+                Settled::Busy => {
+                    it.not_before.set(cx.after(LOCKED_RETRY * (1 << it.locked)));
+                    it.locked = (it.locked + 1).min(LOCKED_DOUBLINGS);
+                    self.pending.insert(id, it);
+                }
+            }
+        }
+        self.returned(sent);
+    }
+
+    /// `rejection` is the fault if one of these results has caused it.
+    pub(super) fn failed(&mut self, cx: &Context, sent: &[Settlement], rejection: Option<&Fault>) {
+        self.returned(sent);
+        self.size.failed(sent.len());
+        self.alone |= rejection.is_none();
+        if let ([only], Some(fault)) = (sent, rejection) {
+            self.degrade(cx, only.id, fault);
+        }
+    }
+
+    pub(super) fn give_up(&mut self, cx: &Context) {
+        for (id, it) in std::mem::take(&mut self.pending) {
+            cx.out.notice(Notice::LeftClaimed(id, it.result.kind, LeftReason::NotStored));
+        }
+    }
+
+    /// These results are no longer in flight. Those that are still here were not settled.
+    fn returned(&mut self, sent: &[Settlement]) {
+        for row in sent {
+            if let Some(it) = self.pending.get_mut(&row.id) {
+                it.attempt = Attempt::InDoubt;
+            }
+        }
+    }
+
+    /// The server rejects the content of a result. Sends it without that, and if this doesn't help, later.
+    fn degrade(&mut self, cx: &Context, id: RunId, fault: &Fault) {
+        let Some(it) = self.pending.get_mut(&id) else { return };
+        let settlement = &mut it.result.settlement;
+        // The database has another encoding than UTF-8.
+        if fault.code == Some(SqlState::UNTRANSLATABLE_CHARACTER) && settlement.escape() {
+            return;
+        }
+        if let Some(retry) = &mut it.degraded {
+            return it.not_before.set(cx.after(retry.next_delay()));
+        }
+        it.degraded = Some(Box::new(Retry::new(cx.rules.seed)));
+        let what = format!("the server refused to store what this run left: {}", fault.message);
+        (settlement.note, settlement.attachment, settlement.carry) = (Some(text::note(&what)), None, None);
+        cx.out.observe(Event::Degraded { job: id.job_id(), run: id.run_count(), what });
+    }
+}
+
+/// The job was cancelled before its result was stored. That counts, whatever the result was.
+fn cancelled(cx: &Context, mut result: Box<RunResult>) {
+    result.settlement.outcome = JournalEvent::Cancelled;
+    if let CountsAs::Released(_) = result.counts_as {
+        result.counts_as = CountsAs::Settled;
+    }
+    stored(cx, result, RowState::Gone);
+}
+
+/// The handler had completed the job itself. That counts, however it ended afterwards.
+fn completed_itself(cx: &Context, mut result: Box<RunResult>) {
+    let outcome = std::mem::replace(&mut result.settlement.outcome, JournalEvent::Completed);
+    if result.counts_as != CountsAs::CompletedItself {
+        result.counts_as = CountsAs::Overruled;
+        let (id, kind) = (result.settlement.id, cx.rules.kind_name(result.kind));
+        cx.out.observe(Event::Overruled { job: id.job_id(), run: id.run_count(), kind, outcome });
+    }
+    stored(cx, result, RowState::Done);
+}
+
+fn stored(cx: &Context, result: Box<RunResult>, row: RowState) {
+    let Settlement { id, outcome, delay, .. } = result.settlement;
+    let is_pending = matches!(outcome, JournalEvent::Retried | JournalEvent::Paused | JournalEvent::Released);
+    if let Some(rule) = cx.rules.kind(result.kind) {
+        let (job, run, kind) = (id.job_id(), id.run_count(), rule.kind);
+        let ran = cx.runs.get(id).and_then(|run| run.ran).unwrap_or_default();
+        cx.out.observe(match result.counts_as {
+            CountsAs::Released(reason) => Event::Released { job, run, kind, reason },
+            CountsAs::Expired => Event::Expired { job, run, kind },
+            _ => Event::Settled { job, run, kind, outcome, ran, error: result.settlement.error() },
+        });
+        // We don't know under which name the job is stored.
+        rule.names().filter(|_| is_pending).for_each(|name| cx.announce(name, delay));
+    } else if is_pending {
+        // It got its event when the row was found.
+        cx.out.notice(Notice::Announce(Announcement::Any));
+        cx.out.notice(Notice::Claimable);
+    }
+    cx.out.notice(Notice::Stored(result));
+    cx.out.effect(Effect::Row(id, row));
+}
