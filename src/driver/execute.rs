@@ -6,9 +6,8 @@ use std::io::Cursor;
 use std::pin::pin;
 use std::sync::Arc;
 
-use futures_util::future::{join, join_all, join3, try_join_all};
+use futures_util::future::{join_all, join4, try_join_all};
 use futures_util::{FutureExt, SinkExt};
-use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
 
 use crate::connection::database::Database;
@@ -16,7 +15,7 @@ use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::connection::pooler::Route;
 use crate::sql::citus::SESSION_ON_CITUS;
 use crate::sql::param::typed;
-use crate::sql::session::LockWait;
+use crate::sql::session::{LONG_LOCK_WAIT, LockWait, SHORT_LOCK_WAIT};
 use crate::sql::statement::{Reply, Statement};
 use crate::sql::text::{Text, Texts};
 use crate::sql::{Command, Encoded};
@@ -28,15 +27,13 @@ pub(super) struct StatementClient {
     /// There is a pooler, which may give the server's connection to another client after each transaction.
     pooled: bool,
     begin: &'static str,
-    /// That of the last statement.
-    lock_wait: Cell<LockWait>,
     prepared: RefCell<HashMap<Text, Prepared>>,
 }
 
 impl StatementClient {
     pub(super) fn new(client: Client, texts: Texts, database: &Database, route: Route) -> Self {
         let (pooled, begin) = (route.is_pooled(), database.begin(route));
-        Self { client, texts, pooled, begin, lock_wait: Cell::new(LockWait::Long), prepared: RefCell::default() }
+        Self { client, texts, pooled, begin, prepared: RefCell::default() }
     }
 
     /// Runs the statement's commands and reads their rows. Several commands share a transaction.
@@ -48,44 +45,40 @@ impl StatementClient {
     pub(super) async fn execute(
         &self,
         statement: &Statement,
-        lock_wait: LockWait,
+        wait: LockWait,
         is_sent: &Cell<bool>,
     ) -> Result<Reply, Fault> {
         let commands = statement.commands();
-        let is_set = self.lock_wait.replace(lock_wait) == lock_wait;
-        let rows = if self.pooled {
-            self.borrow(&commands).await
-        } else if is_set {
-            self.own(&commands, is_sent).await
-        } else {
-            // One round trip, as in `transaction`.
-            let set = format!("SET {}", lock_wait.setting());
-            let (set, rows) = join(self.client.batch_execute(&set), self.own(&commands, is_sent)).await;
-            set.map_err(unknown).and(rows)
-        };
+        let rows =
+            if self.pooled { self.borrow(&commands, wait).await } else { self.own(&commands, wait, is_sent).await };
         Ok(statement.read(&rows?)?)
     }
 
     /// Without a pooler, statements stay prepared.
-    async fn own(&self, commands: &[Command<'_>], is_sent: &Cell<bool>) -> Result<Vec<Vec<Row>>, Fault> {
-        let prepared = try_join_all(commands.iter().map(|command| self.prepare(command.text)));
-        let prepared = prepared.await.map_err(|error| Fault::from_postgres(error).not_sent())?;
+    async fn own(
+        &self,
+        commands: &[Command<'_>],
+        wait: LockWait,
+        is_sent: &Cell<bool>,
+    ) -> Result<Vec<Vec<Row>>, Fault> {
+        let prepared = try_join_all(commands.iter().map(|command| self.prepare(command.text, wait)));
+        let prepared = prepared.await.map_err(Fault::not_sent)?;
         let ready: Vec<_> = prepared.iter().zip(commands).collect();
         match ready.as_slice() {
-            [(prepared, command)] => {
+            [(prepared, command)] if wait == LockWait::Long => {
                 // A query is sent as soon as its future is polled.
                 is_sent.set(command.data.is_none());
                 Ok(vec![self.query(prepared, command).await.map_err(Fault::from_postgres)?])
             }
             ready => {
                 let queries = ready.iter().map(|(prepared, command)| self.query(prepared, command));
-                self.transaction(queries).await
+                self.transaction(wait, queries).await
             }
         }
     }
 
     /// Over a pooler nothing may stay behind after the transaction, so nothing is prepared.
-    async fn borrow(&self, commands: &[Command<'_>]) -> Result<Vec<Vec<Row>>, Fault> {
+    async fn borrow(&self, commands: &[Command<'_>], wait: LockWait) -> Result<Vec<Vec<Row>>, Fault> {
         if commands.iter().any(|command| command.data.is_some()) {
             return self.borrow_to_copy(commands).await;
         }
@@ -93,7 +86,7 @@ impl StatementClient {
         for command in commands {
             texts.push(self.sql(command.text).await.map_err(|error| Fault::from_postgres(error).not_sent())?);
         }
-        self.transaction(texts.iter().zip(commands).map(|(sql, command)| self.query_once(sql, command))).await
+        self.transaction(wait, texts.iter().zip(commands).map(|(sql, command)| self.query_once(sql, command))).await
     }
 
     async fn query_once(&self, sql: &str, command: &Command<'_>) -> Result<Vec<Row>, Error> {
@@ -137,16 +130,22 @@ impl StatementClient {
         Ok(vec![Vec::new(); commands.len()])
     }
 
-    async fn prepare(&self, text: Text) -> Result<Prepared, Error> {
-        let known = self.prepared.borrow().get(&text).cloned();
-        match known {
-            Some(prepared) => Ok(prepared),
-            None => {
-                let prepared = self.client.prepare(&self.sql(text).await?).await?;
-                self.prepared.borrow_mut().insert(text, prepared.clone());
-                Ok(prepared)
-            }
+    /// Preparing a statement locks its tables, too.
+    async fn prepare(&self, text: Text, wait: LockWait) -> Result<Prepared, Fault> {
+        if let Some(prepared) = self.prepared.borrow().get(&text) {
+            return Ok(prepared.clone());
         }
+        let sql = self.sql(text).await.map_err(Fault::from_postgres)?;
+        let preparing = self.client.prepare(&sql);
+        let prepared = match wait {
+            LockWait::Long => preparing.await.map_err(Fault::from_postgres)?,
+            LockWait::Short => {
+                let mut one = self.transaction(wait, [preparing].into_iter()).await?;
+                one.pop().ok_or_else(|| Fault::malformed("nothing was prepared"))?
+            }
+        };
+        self.prepared.borrow_mut().insert(text, prepared.clone());
+        Ok(prepared)
     }
 
     async fn query(&self, prepared: &Prepared, command: &Command<'_>) -> Result<Vec<Row>, Error> {
@@ -174,27 +173,25 @@ impl StatementClient {
     ///
     /// The `COMMIT` of a failed transaction rolls back, but the client reports success. So errors of commands count
     /// first.
-    async fn transaction<F>(&self, commands: impl Iterator<Item = F>) -> Result<Vec<Vec<Row>>, Fault>
+    async fn transaction<F, T>(&self, wait: LockWait, commands: impl Iterator<Item = F>) -> Result<Vec<T>, Fault>
     where
-        F: Future<Output = Result<Vec<Row>, Error>>,
+        F: Future<Output = Result<T, Error>>,
     {
         // Already set when the end is sent, if the client could not even send a command.
         let failed = Cell::new(false);
-        let noted = |result: &Result<Vec<Row>, Error>| failed.set(failed.get() || result.is_err());
+        let noted = |result: &Result<T, Error>| failed.set(failed.get() || result.is_err());
         let queries = commands.map(|command| command.inspect(noted));
-        let is_short = self.pooled && self.lock_wait.get() == LockWait::Short;
-        let short = is_short.then(|| format!("{}SET LOCAL {}", self.begin, LockWait::Short.setting()));
+        let short = (wait == LockWait::Short).then(|| format!("{};{SHORT_LOCK_WAIT}", self.begin));
         let begin = self.client.batch_execute(short.as_deref().unwrap_or(self.begin));
+        let restore = async { if short.is_some() { self.client.batch_execute(LONG_LOCK_WAIT).await } else { Ok(()) } };
         let end = async {
             let end = if failed.get() { "ROLLBACK" } else { "COMMIT" };
             self.client.batch_execute(end).await
         };
-        let (begun, results, ended) = join3(begin, join_all(queries), end).await;
+        let (begun, results, restored, ended) = join4(begin, join_all(queries), restore, end).await;
         begun.map_err(unknown)?;
         let rows = results.into_iter().collect::<Result<Vec<_>, Error>>().map_err(Fault::from_postgres)?;
-        // A commit that notifies waits for a lock. If that times out, the server has rolled back.
-        let is_lock_timeout = |error: &Error| error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE);
-        ended.map_err(|error| if is_lock_timeout(&error) { Fault::from_postgres(error) } else { unknown(error) })?;
+        restored.and(ended).map_err(unknown)?;
         Ok(rows)
     }
 }

@@ -27,15 +27,10 @@ pub(crate) enum LockWait {
     Short,
 }
 
-impl LockWait {
-    /// What follows `SET` or `SET LOCAL`.
-    pub(crate) fn setting(self) -> &'static str {
-        match self {
-            Self::Long => "lock_timeout = '5s'",
-            Self::Short => "lock_timeout = '25ms'",
-        }
-    }
-}
+pub(crate) const SHORT_LOCK_WAIT: &str = "SET LOCAL lock_timeout = '25ms'";
+
+/// For the commit after it. Transactions that notify commit one at a time, and on a busy server that lock is never free.
+pub(crate) const LONG_LOCK_WAIT: &str = "SET LOCAL lock_timeout = '5s'";
 
 /// How often to send the settings before the server's refusal stands.
 ///

@@ -55,6 +55,7 @@ pub(super) struct Heartbeat;
 
 impl Duty for Heartbeat {
     const LINK: Link = Link::Watch;
+    const LOCK_WAIT: LockWait = LockWait::Long;
 
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
         self.deadline(cx).is_none().then(|| Call::new(CheckVersion, |_, _, _, reply| Ok(reply.map(drop)?)))

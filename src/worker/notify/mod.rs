@@ -32,7 +32,6 @@ pub(super) struct Notifier {
 
 impl Duty for Notifier {
     const LINK: Link = Link::Watch;
-    /// Transactions that notify commit one at a time.
     const LOCK_WAIT: LockWait = LockWait::Long;
 
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {

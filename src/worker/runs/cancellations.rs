@@ -10,6 +10,7 @@ use super::run::{RowState, Run};
 use crate::handler::cancellation::CancelReason;
 use crate::job::id::RunId;
 use crate::sql::notification::CancelledJobs;
+use crate::sql::session::LockWait;
 use crate::worker::context::Context;
 use crate::worker::duty::{Call, Duty, Handled, Replied};
 use crate::worker::notice::Notice;
@@ -36,6 +37,7 @@ pub(crate) struct Cancelling {
 
 impl Duty for Cancelling {
     const LINK: Link = Link::Watch;
+    const LOCK_WAIT: LockWait = LockWait::Long;
 
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
         let named = std::mem::take(&mut self.named).into_iter().flat_map(|job| cx.runs.of_job(job));
