@@ -3,6 +3,7 @@
 
 use crate::cluster;
 mod interrupted;
+mod locked;
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -109,8 +110,9 @@ impl Notes {
         self.note(children.iter().map(end).collect::<Vec<_>>().join(", "));
     }
 
+    /// It fails if the transaction has run a query before.
     fn insert(&self) -> String {
-        format!("INSERT INTO {}.effect DEFAULT VALUES", self.schema)
+        format!("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; INSERT INTO {}.effect DEFAULT VALUES", self.schema)
     }
 }
 
@@ -126,7 +128,7 @@ impl venturi::blocking::Handler<&'static Notes> for Plan {
                 StepIn(name, commits) => {
                     let mut client = Client::connect(&notes.url, NoTls)?;
                     let mut transaction = client.transaction()?;
-                    context.step_in(&mut transaction, name, |it| Ok(it.execute(&notes.insert(), &[])?))?;
+                    context.step_in(&mut transaction, name, |it| Ok(it.batch_execute(&notes.insert())?))?;
                     if !commits && context.run_count() == 1 {
                         return Err("the first transaction is rolled back".into());
                     }
@@ -163,7 +165,7 @@ impl venturi::r#async::Handler<&'static Notes> for Plan {
                     let (mut client, connection) = tokio_postgres::connect(&notes.url, NoTls).await?;
                     tokio::spawn(connection);
                     let transaction = client.transaction().await?;
-                    let insert = async || Ok(transaction.execute(&notes.insert(), &[]).await?);
+                    let insert = async || Ok(transaction.batch_execute(&notes.insert()).await?);
                     context.step_in(&transaction, name, insert).await?;
                     if !commits && context.run_count() == 1 {
                         return Err("the first transaction is rolled back".into());

@@ -136,7 +136,7 @@ impl venturi::r#async::Handler<&'static Notes> for Concurrent {
     }
 }
 
-fn until(what: &str, is_true: impl Fn() -> bool) {
+pub(super) fn until(what: &str, is_true: impl Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(120);
     while !is_true() {
         assert!(Instant::now() < deadline, "waited in vain for {what}");
