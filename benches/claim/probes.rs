@@ -95,14 +95,14 @@ impl Probe {
     /// The library's own text.
     fn text(self, schema: &str, kinds: usize) -> String {
         let text = match self {
-            Self::Claim { want } if kinds > depth(want) => include_str!("../../src/sql/assembled/claim_many.sql"),
-            Self::Claim { .. } => include_str!("../../src/sql/assembled/claim.sql"),
-            Self::ClaimFrom { .. } => include_str!("../../src/sql/assembled/claim_from.sql"),
-            Self::ClaimInLanes { .. } => include_str!("../../src/sql/assembled/claim_in_lanes.sql"),
-            Self::Stale { .. } => include_str!("../../src/sql/stale.sql"),
-            Self::Promote { .. } => include_str!("../../src/sql/assembled/promote.sql"),
-            Self::NextWork => include_str!("../../src/sql/assembled/next_work.sql"),
-            Self::DueSchedules => include_str!("../../src/sql/due_schedules.sql"),
+            Self::Claim { want } if kinds > depth(want) => include_str!("../../tests/snapshots/claim_many.sql"),
+            Self::Claim { .. } => include_str!("../../tests/snapshots/claim.sql"),
+            Self::ClaimFrom { .. } => include_str!("../../tests/snapshots/claim_from.sql"),
+            Self::ClaimInLanes { .. } => include_str!("../../tests/snapshots/claim_in_lanes.sql"),
+            Self::Stale { .. } => include_str!("../../src/features/recovery/queries/stale.sql"),
+            Self::Promote { .. } => include_str!("../../tests/snapshots/promote.sql"),
+            Self::NextWork => include_str!("../../tests/snapshots/next_work.sql"),
+            Self::DueSchedules => include_str!("../../src/features/schedule/queries/due_schedules.sql"),
         };
         text.replace("{schema}", schema).replace("\"venturi\"", schema)
     }

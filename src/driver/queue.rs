@@ -26,7 +26,7 @@ use crate::queue::settings::QueueSettings;
 use crate::queue::waiting::WaitForEnd;
 use crate::queue::watching::Watcher;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
-use crate::sql::Operation;
+use crate::sql::statement::{Reply, Statement};
 use crate::sql::text::Texts;
 use crate::threads::observers::EventSink;
 use crate::time::{later, sooner};
@@ -214,9 +214,9 @@ impl QueueHandle {
 }
 
 impl Runner for QueueHandle {
-    async fn run<O: Operation>(&self, operation: O) -> Result<O::Output, Error> {
-        match self.call(Request::Inquire(operation.into())).await? {
-            Response::Found(reply) => reply.take::<O>().map_err(|fault| fault.to_error(O::DOING)),
+    async fn send(&self, statement: Statement) -> Result<Reply, Error> {
+        match self.call(Request::Inquire(statement)).await? {
+            Response::Found(reply) => Ok(reply),
             _ => Err(has_ended()),
         }
     }

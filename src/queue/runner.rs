@@ -1,11 +1,16 @@
 //! What the calls of features need of a queue.
 
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::sql::Operation;
+use crate::sql::statement::{Reply, Statement};
 
 /// Runs statements on the connection of a queue. Tests reply without a server.
 pub(crate) trait Runner: Sync {
-    fn run<O: Operation>(&self, operation: O) -> impl Future<Output = Result<O::Output, Error>> + Send;
+    fn send(&self, statement: Statement) -> impl Future<Output = Result<Reply, Error>> + Send;
+
+    fn run<O: Operation>(&self, operation: O) -> impl Future<Output = Result<O::Output, Error>> + Send {
+        async { self.send(operation.into()).await?.take::<O>().map_err(|_| unexpected_answer()) }
+    }
 
     /// The user whom the journal names.
     fn user(&self) -> Option<String>;
@@ -32,3 +37,13 @@ pub(crate) fn or_shrink<T>(output: Result<T, Error>, size: &mut i32, done: u64) 
 pub(crate) fn partly_done(jobs: u64, error: &Error) -> Error {
     Error::new(error.kind(), if jobs == 0 { error.to_string() } else { format!("after {jobs} jobs: {error}") })
 }
+
+pub(crate) fn unexpected_answer() -> Error {
+    Error::new(
+        ErrorKind::Internal,
+        "asking the database: the answer does not fit the question; this is a defect in venturi, please report it",
+    )
+}
+
+#[cfg(test)]
+pub(crate) mod tests;

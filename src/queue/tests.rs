@@ -7,10 +7,10 @@ use crate::connection::fault::OutcomeKnown;
 use crate::error::ErrorKind;
 use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
 use crate::features::admin::queries::find::ReadJob;
-use crate::features::admin::queries::kinds::ResumeKind;
+use crate::features::admin::queries::kinds::{ListPausedKinds, ResumeKind};
 use crate::features::admin::queries::run_now::{RunNow, RunNowAnswer};
 use crate::features::admin::queries::stats::CountJobs;
-use crate::features::enqueue::queries::{NewId, ReserveIds, ReservedIds};
+use crate::features::enqueue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
 use crate::features::recovery::queries::{Recover, Recovered};
 use crate::features::workflow::queries::{SendSignal, SignalAnswer};
 use crate::job::id::RunId;
@@ -71,7 +71,11 @@ impl TestQueue {
         let mut queue = Self::with(settings);
         queue.tell(QueueInput::Call(0, Request::Probe));
         queue.tell(QueueInput::Connected(queue.epoch));
-        queue.reply(Reply::Version { version: latest(), compatible_from: 1, at: SystemTime::UNIX_EPOCH });
+        queue.reply(Reply::new::<CheckVersion>(Version {
+            version: latest(),
+            compatible_from: 1,
+            at: SystemTime::UNIX_EPOCH,
+        }));
         assert_eq!(queue.answers.remove(&0).unwrap().unwrap(), Response::Ready);
         queue
     }
@@ -94,7 +98,7 @@ impl TestQueue {
                 }
                 QueueOutput::Disconnect => self.in_flight.clear(),
                 QueueOutput::Execute(id, statement) => {
-                    let follows = matches!((&statement, self.in_flight.len()), (Statement::Notify(_), 1));
+                    let follows = statement.is::<Notify>() && self.in_flight.len() == 1;
                     assert!(self.in_flight.is_empty() || follows, "one statement in flight, and perhaps its news");
                     self.in_flight.push_back((id, statement));
                 }
@@ -118,15 +122,15 @@ impl TestQueue {
 
     /// Returns the reserved ids for a call that is copied.
     fn reserve(&mut self) {
-        let Statement::Reserve(ReserveIds(count)) = *self.sent() else { panic!("{:?}", self.sent()) };
-        self.reply(Reply::Reserved(ReservedIds { ids: (1..=i64::from(count)).collect(), at: 0 }));
+        let ReserveIds(count) = *self.sent().get::<ReserveIds>().unwrap();
+        self.reply(Reply::new::<ReserveIds>(ReservedIds { ids: (1..=i64::from(count)).collect(), at: 0 }));
     }
 
     /// Returns the reply to a COPY.
     fn copy(&mut self) {
-        let Statement::Copy(copy) = self.sent() else { panic!("{:?}", self.sent()) };
+        let copy = self.sent().get::<CopyJobs>().unwrap();
         let ids = copy.numbers.ids.iter().map(|id| NewId { id: *id, due_in: None }).collect();
-        self.reply(Reply::Enqueued(ids));
+        self.reply(Reply::new::<Enqueue>(ids));
     }
 
     fn cut(&mut self) {
@@ -144,10 +148,8 @@ impl TestQueue {
     }
 
     fn rows(&self) -> usize {
-        match self.sent() {
-            Statement::Enqueue(enqueue) => enqueue.len(),
-            other => panic!("{other:?}"),
-        }
+        let enqueue = self.sent().get::<Enqueue>().unwrap();
+        enqueue.len()
     }
 
     fn reply(&mut self, reply: Reply) {
@@ -156,10 +158,10 @@ impl TestQueue {
     }
 
     fn store(&mut self) {
-        let Statement::Enqueue(enqueue) = self.sent() else { panic!("{:?}", self.sent()) };
+        let enqueue = self.sent().get::<Enqueue>().unwrap();
         let jobs = enqueue.calls.iter().flat_map(NewJobs::rows);
         let ids = (1..).zip(jobs).map(|(id, job)| NewId { id, due_in: Some(job.delay) }).collect();
-        self.reply(Reply::Enqueued(ids));
+        self.reply(Reply::new::<Enqueue>(ids));
     }
 
     /// Refuses the first statement in flight. If that stores jobs, the notification behind them still gets its answer.
@@ -167,8 +169,8 @@ impl TestQueue {
         let (id, refused) = self.in_flight.pop_front().expect("a statement is in flight");
         let fault = Fault { kind, outcome: OutcomeKnown::NotDone, ..Fault::link("refused") };
         self.tell(QueueInput::Reply(id, Err(fault)));
-        if matches!(refused, Statement::Enqueue(_)) && !self.in_flight.is_empty() {
-            self.reply(Reply::Notified(true));
+        if refused.is::<Enqueue>() && !self.in_flight.is_empty() {
+            self.reply(Reply::new::<Notify>(true));
         }
     }
 
@@ -200,7 +202,7 @@ fn calls_that_come_while_a_statement_is_in_flight_share_the_next() {
         queue.enqueue(id, 0.0);
     }
     queue.store();
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     assert_eq!(queue.rows(), 4);
 }
 
@@ -210,8 +212,8 @@ fn a_call_is_answered_when_its_notification_has_been_sent() {
     queue.enqueue(1, 0.0);
     queue.store();
     assert!(queue.answers.is_empty());
-    assert!(matches!(queue.sent(), Statement::Notify(notify) if notify.payload == "v1;a;0"));
-    queue.reply(Reply::Done);
+    assert!(matches!(queue.sent().get::<Notify>(), Some(notify) if notify.payload == "v1;a;0"));
+    queue.reply(Reply::new::<Notify>(true));
     assert_eq!(queue.answers[&1].as_ref().unwrap(), &Response::Enqueued(vec![1]));
 }
 
@@ -219,11 +221,14 @@ fn a_call_is_answered_when_its_notification_has_been_sent() {
 fn new_jobs_and_their_notification_are_sent_together() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);
-    assert!(matches!(&queue.in_flight[1].1, Statement::Notify(it) if it.names_job && it.payload == "v1;a;0"));
+    assert!(matches!(queue.in_flight[1].1.get::<Notify>(), Some(it) if it.names_job && it.payload == "v1;a;0"));
     queue.store();
-    queue.reply(Reply::Notified(true));
+    queue.reply(Reply::new::<Notify>(true));
     queue.enqueue_many(2, 3);
-    assert!(matches!(&queue.in_flight[1].1, Statement::Notify(it) if !it.names_job), "one of them is not the only one");
+    assert!(
+        matches!(queue.in_flight[1].1.get::<Notify>(), Some(it) if !it.names_job),
+        "one of them is not the only one"
+    );
 }
 
 #[test]
@@ -235,7 +240,7 @@ fn a_notification_follows_the_answer_if_it_depends_on_it_or_if_there_is_a_pooler
     queue.enqueue(1, 0.0);
     assert_eq!(queue.in_flight.len(), 1);
     queue.store();
-    assert!(matches!(queue.sent(), Statement::Notify(it) if !it.names_job));
+    assert!(matches!(queue.sent().get::<Notify>(), Some(it) if !it.names_job));
 }
 
 #[test]
@@ -244,13 +249,13 @@ fn once_the_server_has_accepted_a_notification_calls_do_not_wait_for_theirs() {
     queue.enqueue(1, 0.0);
     queue.store();
     assert!(queue.answers.is_empty(), "the server may refuse it");
-    queue.reply(Reply::Notified(true));
+    queue.reply(Reply::new::<Notify>(true));
     queue.enqueue(2, 0.0);
     queue.store();
     assert!(queue.answers[&2].is_ok());
     queue.enqueue(3, 0.0);
-    assert!(matches!(queue.sent(), Statement::Notify(_)), "the next statement waits for it");
-    queue.reply(Reply::Notified(true));
+    assert!(queue.sent().is::<Notify>(), "the next statement waits for it");
+    queue.reply(Reply::new::<Notify>(true));
     assert_eq!(queue.rows(), 1);
 }
 
@@ -260,10 +265,10 @@ fn a_refused_notification_is_sent_once_more_to_all_workers() {
     queue.enqueue(1, 0.0);
     queue.store();
     queue.enqueue(2, 0.0);
-    assert!(matches!(queue.sent(), Statement::Notify(notify) if !notify.keys.is_empty()));
+    assert!(matches!(queue.sent().get::<Notify>(), Some(notify) if !notify.keys.is_empty()));
     queue.refuse(FaultKind::Statement);
     assert!(
-        matches!(queue.sent(), Statement::Notify(Notify { payload, keys, .. }) if payload == "v1;a;0" && keys.is_empty())
+        matches!(queue.sent().get::<Notify>(), Some(Notify { payload, keys, .. }) if payload == "v1;a;0" && keys.is_empty())
     );
     assert!(queue.answers.is_empty(), "the caller waits for that");
     queue.refuse(FaultKind::Statement);
@@ -288,7 +293,7 @@ fn a_scheduled_job_is_announced_with_its_time() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 1.5);
     queue.store();
-    assert!(matches!(queue.sent(), Statement::Notify(notify) if notify.payload == "v1;a;1500"));
+    assert!(matches!(queue.sent().get::<Notify>(), Some(notify) if notify.payload == "v1;a;1500"));
 }
 
 #[test]
@@ -314,7 +319,7 @@ fn a_job_that_was_never_sent_is_sent_over_the_next_connection() {
     queue.pass(Duration::from_secs(1));
     queue.tell(QueueInput::Connected(queue.epoch));
     queue.store();
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&1].is_ok());
 }
 
@@ -359,7 +364,7 @@ fn one_refused_job_does_not_take_its_neighbours_along() {
         queue.enqueue(id, 0.0);
     }
     queue.store();
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     queue.refuse(FaultKind::Statement);
     let mut outcomes = Vec::new();
     for id in 2..=4 {
@@ -368,7 +373,7 @@ fn one_refused_job_does_not_take_its_neighbours_along() {
             queue.refuse(FaultKind::Statement);
         } else {
             queue.store();
-            queue.reply(Reply::Done);
+            queue.reply(Reply::new::<Notify>(true));
         }
         outcomes.push(queue.answers[&id].is_ok());
     }
@@ -410,7 +415,7 @@ fn a_server_that_is_busy_is_asked_again_a_little_later() {
     assert!(queue.in_flight.is_empty() && queue.answers.is_empty());
     queue.pass(Duration::from_millis(200));
     queue.store();
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&1].is_ok());
 }
 
@@ -437,7 +442,11 @@ fn an_unusable_schema_is_reported_once_and_the_queue_ends_with_its_handle() {
     let mut queue = TestQueue::new();
     queue.tell(QueueInput::Call(1, Request::Probe));
     queue.tell(QueueInput::Connected(queue.epoch));
-    queue.reply(Reply::Version { version: latest() + 1, compatible_from: latest() + 1, at: SystemTime::UNIX_EPOCH });
+    queue.reply(Reply::new::<CheckVersion>(Version {
+        version: latest() + 1,
+        compatible_from: latest() + 1,
+        at: SystemTime::UNIX_EPOCH,
+    }));
     assert_eq!(queue.failure(1), ErrorKind::SchemaTooNew);
     assert!(queue.in_flight.is_empty(), "no call waits, so no statement is sent");
     queue.tell(QueueInput::Closed);
@@ -454,7 +463,11 @@ fn a_missing_schema_is_checked_again_only_for_the_next_call() {
     queue.pass(Duration::from_secs(60));
     assert!(queue.in_flight.is_empty());
     queue.enqueue(2, 0.0);
-    queue.reply(Reply::Version { version: latest(), compatible_from: 1, at: SystemTime::UNIX_EPOCH });
+    queue.reply(Reply::new::<CheckVersion>(Version {
+        version: latest(),
+        compatible_from: 1,
+        at: SystemTime::UNIX_EPOCH,
+    }));
     assert_eq!(queue.rows(), 1);
 }
 
@@ -474,7 +487,7 @@ fn waiting_calls_are_done_after_the_last_handle_is_dropped() {
     queue.tell(QueueInput::Closed);
     assert!(!queue.stopped);
     queue.store();
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     assert!(queue.stopped && queue.answers[&1].is_ok());
 }
 
@@ -489,15 +502,13 @@ fn expired_claims_are_recovered_pass_by_pass_with_their_failures_counted() {
         claimed_by: "gone:1:x".into(),
         found_at: SystemTime::UNIX_EPOCH,
     };
-    assert!(matches!(queue.sent(), Statement::Stale(_)));
-    queue.reply(Reply::Stale(vec![stale(0), stale(19)]));
-    match queue.sent() {
-        Statement::Recover(Recover { rows }) => {
-            assert!(rows[0].delay > 0.0 && !rows[0].dead, "never at once: a crash must not be repeated at once");
-            assert!(rows[1].dead, "the twentieth failure is the last");
-        }
-        other => panic!("{other:?}"),
-    }
+    assert!(queue.sent().is::<Stale>());
+    queue.reply(Reply::new::<Stale>(vec![stale(0), stale(19)]));
+    let Recover { rows } = queue.sent().get().unwrap();
+
+    assert!(rows[0].delay > 0.0 && !rows[0].dead, "never at once: a crash must not be repeated at once");
+    assert!(rows[1].dead, "the twentieth failure is the last");
+
     let recovered = |status| Recovered {
         id: RunId { job: 7, run: 1 },
         kind: "a".into(),
@@ -507,9 +518,9 @@ fn expired_claims_are_recovered_pass_by_pass_with_their_failures_counted() {
         parent: None,
     };
     let statuses = [JobStatus::Pending, JobStatus::Dead, JobStatus::Cancelled];
-    queue.reply(Reply::Recovered(statuses.map(recovered).into()));
-    queue.reply(Reply::Stale(Vec::new()));
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Recover>(statuses.map(recovered).into()));
+    queue.reply(Reply::new::<Stale>(Vec::new()));
+    queue.reply(Reply::new::<Notify>(true));
     let done = RecoveredStale { repended: 1, dead: 1, cancelled: 1 };
     assert_eq!(queue.answers[&1].as_ref().unwrap(), &Response::Recovered(done));
     let told = queue.events.iter().filter_map(|event| match event {
@@ -523,7 +534,7 @@ fn expired_claims_are_recovered_pass_by_pass_with_their_failures_counted() {
 fn a_recovery_without_jobs_sends_no_notification() {
     let mut queue = TestQueue::ready();
     queue.tell(QueueInput::Call(1, Request::RecoverStale));
-    queue.reply(Reply::Stale(Vec::new()));
+    queue.reply(Reply::new::<Stale>(Vec::new()));
     assert!(queue.in_flight.is_empty());
     assert_eq!(queue.answers[&1].as_ref().unwrap(), &Response::Recovered(RecoveredStale::default()));
 }
@@ -534,8 +545,8 @@ fn many_rows_are_copied_under_numbers_that_were_reserved() {
     queue.enqueue_many(1, COPY_FROM);
     queue.reserve();
     queue.copy();
-    assert!(matches!(queue.sent(), Statement::Notify(_)));
-    queue.reply(Reply::Done);
+    assert!(queue.sent().is::<Notify>());
+    queue.reply(Reply::new::<Notify>(true));
     let Response::Enqueued(ids) = queue.answers[&1].as_ref().unwrap() else { panic!() };
     assert_eq!((ids.len(), ids[0], ids.is_sorted()), (COPY_FROM, 1, true));
 }
@@ -550,11 +561,11 @@ fn a_copy_shares_nothing_with_the_calls_around_it_and_keeps_its_place() {
     for rows in [1, 1] {
         assert_eq!(queue.rows(), rows);
         queue.store();
-        queue.reply(Reply::Done);
+        queue.reply(Reply::new::<Notify>(true));
     }
     queue.reserve();
     queue.copy();
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     assert_eq!(queue.rows(), 1);
 }
 
@@ -596,7 +607,7 @@ fn waiting_calls_hold_no_more_memory_than_the_limit() {
     assert!(refused.iter().all(|id| queue.failure(*id) == ErrorKind::Overloaded));
     queue.connect_again();
     queue.store();
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     assert_eq!(queue.answers.values().filter(|answer| answer.is_ok()).count(), 100 - refused.len());
     queue.enqueue(101, 0.0);
     assert_eq!(queue.rows(), 1, "there is room again");
@@ -633,40 +644,33 @@ fn a_queue_without_notifications_answers_at_the_commit() {
 }
 
 fn inquire(queue: &mut TestQueue, id: CallId, inquiry: Statement) {
-    queue.tell(QueueInput::Call(id, Request::Inquire(Box::new(inquiry))));
+    queue.tell(QueueInput::Call(id, Request::Inquire(inquiry)));
 }
 
 fn cancel(patient: bool) -> Statement {
-    Statement::Cancel(Cancel(Touch {
-        ids: vec![7],
-        statuses: vec![JobStatus::Pending, JobStatus::Claimed],
-        patient,
-        by: None,
-    }))
+    Cancel(Touch { ids: vec![7], statuses: vec![JobStatus::Pending, JobStatus::Claimed], patient, by: None }).into()
 }
 
 fn cancelled(answer: CancelAnswer) -> Reply {
-    Reply::Cancelled(vec![(7, answer)])
+    Reply::new::<Cancel>(vec![(7, answer)])
 }
 
 fn notified(queue: &TestQueue) -> &str {
-    match queue.sent() {
-        Statement::Notify(notify) => &notify.payload,
-        other => panic!("{other:?}"),
-    }
+    let notify = queue.sent().get::<Notify>().unwrap();
+    &notify.payload
 }
 
 #[test]
 fn an_admin_statement_is_sent_between_the_inserts() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);
-    inquire(&mut queue, 2, Statement::Job(ReadJob(7)));
+    inquire(&mut queue, 2, ReadJob(7).into());
     queue.enqueue(3, 0.0);
     queue.store();
-    queue.reply(Reply::Done);
-    assert!(matches!(queue.sent(), Statement::Job(ReadJob(7))));
-    queue.reply(Reply::Job(None));
-    assert!(matches!(queue.answers[&2], Ok(Response::Found(Reply::Job(None)))));
+    queue.reply(Reply::new::<Notify>(true));
+    assert!(matches!(queue.sent().get::<ReadJob>(), Some(ReadJob(7))));
+    queue.reply(Reply::new::<ReadJob>(None));
+    assert!(matches!(&queue.answers[&2], Ok(Response::Found(job)) if job.get::<ReadJob>().unwrap().is_none()));
     assert_eq!(queue.rows(), 1, "and the next insert goes on");
 }
 
@@ -677,17 +681,17 @@ fn workers_are_notified_before_an_admin_call_is_answered() {
     queue.reply(cancelled(CancelAnswer::Requested));
     assert!(queue.answers.is_empty());
     assert_eq!(notified(&queue), "v1;*;3153600000000;cancel=7");
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&1].is_ok());
-    inquire(&mut queue, 2, Statement::ResumeKind(ResumeKind("a".into())));
-    queue.reply(Reply::Changed(true));
+    inquire(&mut queue, 2, ResumeKind("a".into()).into());
+    queue.reply(Reply::new::<ResumeKind>(true));
     assert_eq!(notified(&queue), "v1;a;0");
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     let touch = Touch { ids: vec![7, 8], statuses: vec![JobStatus::Pending], patient: false, by: None };
-    inquire(&mut queue, 4, Statement::RunNow(RunNow(touch)));
-    queue.reply(Reply::RunNow(vec![(7, RunNowAnswer::Ready("b".into())), (8, RunNowAnswer::Claimed)]));
+    inquire(&mut queue, 4, RunNow(touch).into());
+    queue.reply(Reply::new::<RunNow>(vec![(7, RunNowAnswer::Ready("b".into())), (8, RunNowAnswer::Claimed)]));
     assert_eq!(notified(&queue), "v1;b;0");
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     inquire(&mut queue, 3, cancel(true));
     queue.reply(cancelled(CancelAnswer::Cancelled(None)));
     assert!(queue.answers[&3].is_ok(), "no worker needs to know of a job that was only pending");
@@ -700,19 +704,19 @@ fn workers_are_notified_before_an_admin_call_is_answered() {
 fn a_job_that_waits_is_woken_before_a_call_is_answered() {
     let mut queue = TestQueue::ready();
     inquire(&mut queue, 1, cancel(true));
-    queue.reply(Reply::Cancelled(vec![(7, CancelAnswer::Cancelled(None)), (5, CancelAnswer::MayGoOn)]));
-    assert!(matches!(queue.sent(), Statement::Wake(wake) if wake.jobs == [5]), "{:?}", queue.sent());
-    queue.reply(Reply::Woken(vec![(5, "parent".into())]));
+    queue.reply(Reply::new::<Cancel>(vec![(7, CancelAnswer::Cancelled(None)), (5, CancelAnswer::MayGoOn)]));
+    assert!(matches!(queue.sent().get::<Wake>(), Some(wake) if wake.jobs == [5]), "{:?}", queue.sent());
+    queue.reply(Reply::new::<Wake>(vec![(5, "parent".into())]));
     assert_eq!(notified(&queue), "v1;parent;0");
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&1].is_ok());
     let signal = SendSignal { job: 5, name: "paid".into(), value: serde_json::value::to_raw_value(&1).unwrap() };
     inquire(&mut queue, 2, signal.clone().into());
-    queue.reply(Reply::Signalled(SignalAnswer::Stored));
-    queue.reply(Reply::Woken(Vec::new()));
+    queue.reply(Reply::new::<SendSignal>(SignalAnswer::Stored));
+    queue.reply(Reply::new::<Wake>(Vec::new()));
     assert!(queue.answers[&2].is_ok(), "the job does not wait for it yet");
     inquire(&mut queue, 3, signal.into());
-    queue.reply(Reply::Signalled(SignalAnswer::Stored));
+    queue.reply(Reply::new::<SendSignal>(SignalAnswer::Stored));
     queue.refuse(FaultKind::Transient);
     assert!(queue.answers[&3].is_ok(), "a worker finds the job");
 }
@@ -725,7 +729,7 @@ fn a_busy_row_is_tried_again_and_other_calls_go_first() {
     assert!(queue.in_flight.is_empty());
     queue.enqueue(2, 0.0);
     queue.store();
-    queue.reply(Reply::Done);
+    queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&2].is_ok());
     queue.pass(Duration::from_millis(60));
     queue.reply(cancelled(CancelAnswer::Finished));
@@ -753,7 +757,7 @@ fn a_row_that_stays_busy_is_given_up_at_the_deadline() {
 #[test]
 fn after_a_lost_answer_a_read_is_repeated_and_a_write_is_not() {
     let mut queue = TestQueue::ready();
-    inquire(&mut queue, 1, Statement::Stats(CountJobs));
+    inquire(&mut queue, 1, CountJobs.into());
     inquire(&mut queue, 2, cancel(true));
     let lose = |queue: &mut TestQueue| {
         queue.in_flight.clear();
@@ -762,8 +766,8 @@ fn after_a_lost_answer_a_read_is_repeated_and_a_write_is_not() {
         queue.tell(QueueInput::Connected(queue.epoch));
     };
     lose(&mut queue);
-    assert!(matches!(queue.sent(), Statement::Stats(_)));
-    queue.reply(Reply::PausedKinds(Vec::new()));
+    assert!(queue.sent().is::<CountJobs>());
+    queue.reply(Reply::new::<ListPausedKinds>(Vec::new()));
     lose(&mut queue);
     assert_eq!(queue.failure(2), ErrorKind::Unknown);
     assert!(!queue.answers[&2].as_ref().unwrap_err().is_retryable());
@@ -810,11 +814,11 @@ fn a_queue_that_found_only_standbys_waits_for_no_primary_until_it_has_found_one(
 fn only_the_first_connection_turns_to_a_standby() {
     let find_standby = |queue: &mut TestQueue| queue.tell(QueueInput::Lost(queue.epoch, Fault::takes_no_writes()));
     let mut queue = TestQueue::new();
-    queue.tell(QueueInput::Call(1, Request::Inquire(Box::new(Statement::Job(ReadJob(7))))));
+    queue.tell(QueueInput::Call(1, Request::Inquire(ReadJob(7).into())));
     find_standby(&mut queue);
     assert!(queue.takes_standby && queue.answers.is_empty());
     queue.tell(QueueInput::Connected(queue.epoch));
-    assert!(matches!(queue.sent(), Statement::Check(_)));
+    assert!(queue.sent().is::<CheckVersion>());
 
     let mut queue = TestQueue::ready();
     queue.cut();
@@ -838,7 +842,7 @@ fn sent_over(line: usize) -> Vec<usize> {
     }
     let mut sent = Vec::new();
     while !queue.in_flight.is_empty() {
-        let Statement::Enqueue(enqueue) = queue.sent() else { panic!("{:?}", queue.sent()) };
+        let enqueue = queue.sent().get::<Enqueue>().unwrap();
         let bytes = enqueue.calls.iter().map(NewJobs::bytes).sum();
         sent.push(bytes);
         queue.now += Duration::from_secs(1) * u32::try_from(bytes).unwrap() / u32::try_from(line).unwrap();

@@ -171,7 +171,7 @@ mod tests {
                 match output {
                     QueueOutput::Connect(epoch) => self.epoch = epoch,
                     QueueOutput::Disconnect => self.in_flight = None,
-                    QueueOutput::Execute(id, Statement::Stats(_)) => {
+                    QueueOutput::Execute(id, statement) if statement.is::<CountJobs>() => {
                         assert!(self.in_flight.replace(id).is_none(), "one count at a time");
                         self.counts += 1;
                     }
@@ -210,7 +210,7 @@ mod tests {
     }
 
     fn stats() -> Result<Reply, Fault> {
-        Ok(Reply::Stats(Stats { at: SystemTime::UNIX_EPOCH, kinds: BTreeMap::new() }))
+        Ok(Reply::new::<CountJobs>(Stats { at: SystemTime::UNIX_EPOCH, kinds: BTreeMap::new() }))
     }
 
     fn refusal(kind: FaultKind) -> Result<Reply, Fault> {

@@ -4,3 +4,6 @@
 pub(crate) mod check;
 pub(crate) mod inventory;
 pub(crate) mod migration;
+
+#[cfg(test)]
+mod tests;

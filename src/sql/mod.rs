@@ -11,6 +11,9 @@ pub(crate) mod notification;
 pub(crate) mod notify;
 pub(crate) mod param;
 pub(crate) mod rows;
+#[cfg(any(test, fuzzing))]
+#[path = "tests/samples.rs"]
+pub(crate) mod samples;
 pub(crate) mod session;
 pub(crate) mod statement;
 #[cfg(test)]

@@ -24,6 +24,11 @@ impl Statement {
     }
 
     #[cfg(test)]
+    pub(crate) fn is<O: Operation>(&self) -> bool {
+        self.get::<O>().is_some()
+    }
+
+    #[cfg(test)]
     pub(crate) fn get<O: Operation>(&self) -> Option<&O> {
         self.0.as_any().downcast_ref()
     }

@@ -10,179 +10,124 @@
 
 mod assembled;
 mod citus;
-mod claiming;
 #[path = "../../tests/cluster/mod.rs"]
-mod cluster;
-mod completing;
-mod controlling;
+pub(crate) mod cluster;
 mod deadlines;
-mod discarding;
-mod ends;
-mod enqueue_function;
-mod enqueueing;
-mod finding;
-mod lanes;
-mod migrating;
 mod model;
 mod nonsense;
 mod notifying;
 mod overtaken;
-mod plans;
-mod recovering;
-mod renewing;
-mod repeating;
 mod rights;
-mod scheduling;
-mod settling;
 mod statistics;
 mod storm;
 mod texts;
-mod trace;
-mod waiting;
 
-use std::collections::BTreeMap;
+pub(crate) use std::collections::BTreeMap;
+
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::io::Write;
-use std::sync::Arc;
-use std::time::SystemTime;
+use std::path::PathBuf;
 
-use postgres::types::FromSql;
-use postgres::{Client, GenericClient, NoTls, Row};
-use serde_json::value::RawValue;
+pub(crate) use std::sync::Arc;
+pub(crate) use std::time::SystemTime;
 
-use crate::connection::database::SchemaName;
-use crate::job::claimed::ClaimedJob;
-use crate::job::filter::JobFilter;
-use crate::job::id::RunId;
-use crate::job::info::JobStatus;
-use crate::job::journal::JournalEvent;
-use crate::job::limits::{Limits, OnDead};
-use crate::job::submit::{NewJob, NewJobs};
-use crate::job::task::Priority;
-use crate::schema::migration;
-use crate::schema::migration::commands::commands;
-use crate::text::Json;
+pub(crate) use postgres::types::FromSql;
+pub(crate) use postgres::{Client, GenericClient, NoTls, Row};
 
-use super::cancel::*;
-use super::check::*;
-use super::checkpoint::*;
-use super::claim::*;
-use super::cleanup::*;
-use super::complete::*;
-use super::delete::*;
-use super::diagnose::*;
-use super::ends::*;
-use super::enqueue::*;
-use super::enqueue_keyed::*;
-use super::exchange::*;
-use super::find::*;
-use super::journal::*;
-use super::kinds::*;
-use super::limits::*;
-use super::next_ready::*;
-use super::next_work::*;
-use super::notify::*;
-use super::own_claims::*;
-use super::param::*;
-use super::promote::*;
-use super::recover::*;
-use super::renew::*;
-use super::reply::*;
-use super::requeue::*;
-use super::run_now::*;
-use super::schedules::*;
-use super::session::*;
-use super::settle::*;
-use super::stats::*;
-use super::steps::*;
-use super::text::*;
-use super::throughput::*;
-use super::*;
+pub(crate) use crate::connection::database::SchemaName;
+pub(crate) use crate::job::claimed::ClaimedJob;
+pub(crate) use crate::job::filter::JobFilter;
+pub(crate) use crate::job::id::RunId;
+pub(crate) use crate::job::info::JobStatus;
+pub(crate) use crate::job::journal::JournalEvent;
+pub(crate) use crate::job::limits::{Limits, OnDead};
+pub(crate) use crate::job::submit::{NewJob, NewJobs};
+pub(crate) use crate::job::task::Priority;
+pub(crate) use crate::schema::migration;
+pub(crate) use crate::schema::migration::commands::commands;
+pub(crate) use crate::text::Json;
 
-const ME: &str = "here:1:me";
-const OTHER: &str = "there:2:other";
-const ALWAYS: f64 = 1e9;
+pub(crate) use super::param::*;
+pub(crate) use super::samples::*;
+pub(crate) use super::session::*;
+pub(crate) use super::statement::{self, Reply, Statement};
+pub(crate) use super::text::*;
+pub(crate) use super::{Command, Operation};
 
 /// A schema of its own in the shared database, and a session as the front-ends open them.
-struct Db {
-    client: Client,
-    schema: SchemaName,
-    texts: Texts,
+pub(crate) struct Db {
+    pub(crate) client: Client,
+    pub(crate) schema: SchemaName,
+    pub(crate) texts: Texts,
 }
 
 impl Db {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let mut db = Self::without_schema();
         migrate(&mut db.client, &db.schema).unwrap();
         db.texts.learn_home(db.client.query(&db.texts.find_home(), &[]).unwrap().first());
         db
     }
 
-    fn without_schema() -> Self {
+    pub(crate) fn without_schema() -> Self {
         let name = format!("statement_{:016x}", RandomState::new().build_hasher().finish());
         let schema = schema_named(&name);
         Self { client: session(), texts: Texts::new(&schema), schema }
     }
 
-    fn ask(&mut self, statement: &Statement) -> Reply {
-        ask(&mut self.client, &self.texts, statement)
+    pub(crate) fn ask<Q: Question>(&mut self, question: Q) -> Q::Output {
+        ask(&mut self.client, &self.texts, &question)
     }
 
-    fn render(&self, sql: &str) -> String {
+    pub(crate) fn render(&self, sql: &str) -> String {
         render(sql, &self.schema)
     }
 
-    fn run(&mut self, sql: &str) {
+    pub(crate) fn run(&mut self, sql: &str) {
         let sql = self.render(sql);
         self.client.batch_execute(&sql).unwrap();
     }
 
-    fn rows(&mut self, sql: &str) -> Vec<Row> {
+    pub(crate) fn rows(&mut self, sql: &str) -> Vec<Row> {
         let sql = self.render(sql);
         self.client.query(&sql, &[]).unwrap()
     }
 
-    fn value<T: for<'a> FromSql<'a>>(&mut self, sql: &str) -> T {
+    pub(crate) fn value<T: for<'a> FromSql<'a>>(&mut self, sql: &str) -> T {
         self.rows(sql)[0].get(0)
     }
 
-    fn enqueue(&mut self, rows: Vec<NewJob>) -> Vec<i64> {
-        match self.ask(&enqueue(rows)) {
-            Reply::Enqueued(ids) => ids.into_iter().map(|it| it.id).collect(),
-            other => panic!("{other:?}"),
-        }
+    pub(crate) fn enqueue(&mut self, rows: Vec<NewJob>) -> Vec<i64> {
+        self.ask(enqueue(rows)).into_iter().map(|it| it.id).collect()
     }
 
-    fn enqueue_one(&mut self, kind: &str) -> i64 {
+    pub(crate) fn enqueue_one(&mut self, kind: &str) -> i64 {
         self.enqueue(vec![job(kind)])[0]
     }
 
-    fn claim(&mut self, claim: Claim) -> ClaimReply {
-        match self.ask(&Statement::Exchange(SettleAndClaim { settle: None, claim: Some(claim) })) {
-            Reply::Exchange { claim: Some(reply), .. } => reply,
-            other => panic!("{other:?}"),
-        }
+    pub(crate) fn claim(&mut self, claim: Claim) -> ClaimReply {
+        self.ask(SettleAndClaim { settle: None, claim: Some(claim) }).claim.unwrap()
     }
 
     /// Enqueues a job of kind "a" and claims it.
-    fn claimed_one(&mut self, worker: &str) -> RunId {
+    pub(crate) fn claimed_one(&mut self, worker: &str) -> RunId {
         let id = self.enqueue_one("a");
         self.claim_one(worker, id)
     }
 
-    fn claim_one(&mut self, worker: &str, id: i64) -> RunId {
+    pub(crate) fn claim_one(&mut self, worker: &str, id: i64) -> RunId {
         let reply = self.claim(claim(worker));
         reply.jobs.iter().map(|job| job.id).find(|run| run.job == id).unwrap()
     }
 
-    fn settle(&mut self, worker: &str, rows: Vec<Settlement>) -> Vec<(RunId, Settled)> {
-        match self.ask(&settlement(worker, rows)) {
-            Reply::Exchange { settled, claim: None } => settled,
+    pub(crate) fn settle(&mut self, worker: &str, rows: Vec<Settlement>) -> Vec<(RunId, Settled)> {
+        match self.ask(settlement(worker, rows)) {
+            Exchanged { settled, claim: None } => settled,
             other => panic!("{other:?}"),
         }
     }
 
-    fn settle_one(&mut self, worker: &str, row: Settlement) -> Settled {
+    pub(crate) fn settle_one(&mut self, worker: &str, row: Settlement) -> Settled {
         let id = row.id;
         let answers = self.settle(worker, vec![row]);
         assert_eq!(answers.len(), 1);
@@ -191,20 +136,16 @@ impl Db {
     }
 
     /// Lets the leases of all claims run out.
-    fn expire(&mut self) {
+    pub(crate) fn expire(&mut self) {
         self.run("UPDATE {schema}.live SET claim_expires_at = now() - interval '5 s' WHERE state = 2");
     }
 
-    fn inquire(&mut self, operation: impl Into<Statement>) -> Reply {
-        self.ask(&operation.into())
-    }
-
     /// Asks for a running job to be cancelled, as a queue would.
-    fn request_cancel(&mut self, job: i64) {
+    pub(crate) fn request_cancel(&mut self, job: i64) {
         self.run(&format!("UPDATE {{schema}}.live SET cancel_requested_at = now() WHERE id = {job}"));
     }
 
-    fn job(&mut self, id: i64) -> JobRow {
+    pub(crate) fn job(&mut self, id: i64) -> JobRow {
         let rows = self.rows(&format!(
             "SELECT status, run_count, failure_count, carry::text, claimed_by, outcome, note, attachment::text, \
              extract(epoch FROM visible_at - now())::float8 AS due_in FROM {{schema}}.jobs WHERE id = {id}"
@@ -214,7 +155,7 @@ impl Db {
     }
 
     /// Run, event and note of each entry, in order of time.
-    fn history(&mut self, id: i64) -> Vec<(i32, String, Option<String>)> {
+    pub(crate) fn history(&mut self, id: i64) -> Vec<(i32, String, Option<String>)> {
         let sql = format!("SELECT * FROM {{schema}}.journal_entries WHERE job_id = {id} ORDER BY at, id");
         self.rows(&sql).iter().map(|row| (row.get("run_no"), row.get("event"), row.get("note"))).collect()
     }
@@ -228,20 +169,20 @@ impl Drop for Db {
 }
 
 #[derive(Debug)]
-struct JobRow {
-    status: String,
-    runs: i32,
-    failures: i32,
-    carry: Option<String>,
-    claimed_by: Option<String>,
-    outcome: Option<String>,
-    note: Option<String>,
-    attachment: Option<String>,
-    due_in: f64,
+pub(crate) struct JobRow {
+    pub(crate) status: String,
+    pub(crate) runs: i32,
+    pub(crate) failures: i32,
+    pub(crate) carry: Option<String>,
+    pub(crate) claimed_by: Option<String>,
+    pub(crate) outcome: Option<String>,
+    pub(crate) note: Option<String>,
+    pub(crate) attachment: Option<String>,
+    pub(crate) due_in: f64,
 }
 
 impl JobRow {
-    fn from(row: &Row) -> Self {
+    pub(crate) fn from(row: &Row) -> Self {
         Self {
             status: row.get("status"),
             runs: row.get("run_count"),
@@ -255,12 +196,12 @@ impl JobRow {
         }
     }
 
-    fn is_due_in(&self, seconds: f64) -> bool {
+    pub(crate) fn is_due_in(&self, seconds: f64) -> bool {
         (self.due_in - seconds).abs() < 20.0
     }
 }
 
-fn schema_named(name: &str) -> SchemaName {
+pub(crate) fn schema_named(name: &str) -> SchemaName {
     SchemaName::new(name).unwrap()
 }
 
@@ -271,7 +212,7 @@ pub(crate) fn session() -> Client {
 }
 
 /// As a front-end does it.
-fn migrate(client: &mut Client, schema: &SchemaName) -> Result<usize, crate::error::Error> {
+pub(crate) fn migrate(client: &mut Client, schema: &SchemaName) -> Result<usize, crate::error::Error> {
     let mut transaction = client.transaction().unwrap();
     let run = |transaction: &mut postgres::Transaction<'_>, script: &str| {
         commands(script).into_iter().for_each(|command| transaction.batch_execute(command).unwrap());
@@ -291,11 +232,15 @@ fn migrate(client: &mut Client, schema: &SchemaName) -> Result<usize, crate::err
     Ok(batches.len())
 }
 
-fn try_ask(client: &mut impl GenericClient, texts: &Texts, statement: &Statement) -> Result<Reply, postgres::Error> {
+pub(crate) fn try_ask<Q: Question>(
+    client: &mut impl GenericClient,
+    texts: &Texts,
+    question: &Q,
+) -> Result<Q::Output, postgres::Error> {
     let mut transaction = client.transaction()?;
     let mut results = Vec::new();
-    for Command { text, params, data } in statement.commands() {
-        let mut sql = transaction.prepare(texts.sql(text))?;
+    for Command { text, params, data } in question.erased().commands() {
+        let mut sql = transaction.prepare(&texts.sql(text))?;
         if texts.is_distributed() == Some(true) {
             transaction.batch_execute("SET LOCAL plan_cache_mode = force_custom_plan")?;
             sql = transaction.prepare(&texts.for_node(text, &sql))?;
@@ -311,130 +256,101 @@ fn try_ask(client: &mut impl GenericClient, texts: &Texts, statement: &Statement
         results.push(transaction.query(&sql, &params)?);
     }
     transaction.commit()?;
-    Ok(match <[_; 1]>::try_from(results) {
-        Ok([rows]) => taken_in(statement, rows),
-        Err(results) => statement.read(&results).unwrap(),
-    })
-}
-
-/// As a connection of our own reads what is one command.
-fn taken_in(statement: &Statement, rows: Vec<Row>) -> Reply {
-    let mut intake = Intake::new(statement);
-    rows.into_iter().for_each(|row| intake.take(row));
-    intake.end().unwrap()
+    Ok(question.output(&results))
 }
 
 /// As it is asked over a client of the application's, in whatever transaction that is.
-fn ask_inside(client: &mut impl GenericClient, texts: &Texts, statement: &Statement) -> Result<Reply, postgres::Error> {
+pub(crate) fn ask_inside<Q: Question>(
+    client: &mut impl GenericClient,
+    texts: &Texts,
+    question: &Q,
+) -> Result<Q::Output, postgres::Error> {
     let query = |it: &Command<'_>| {
         let sql = match texts.is_distributed() {
-            Some(true) => texts.for_node(it.text, &client.prepare(texts.sql(it.text))?),
-            _ => texts.sql(it.text).into(),
+            Some(true) => texts.for_node(it.text, &client.prepare(&texts.sql(it.text))?),
+            _ => texts.sql(it.text),
         };
         client.query_typed(&sql, &typed(&it.params))
     };
-    let results: Vec<Vec<Row>> = statement.commands().iter().map(query).collect::<Result<_, _>>()?;
-    Ok(statement.read(&results).unwrap())
+    let results: Vec<Vec<Row>> = question.erased().commands().iter().map(query).collect::<Result<_, _>>()?;
+    Ok(question.output(&results))
 }
 
 /// The text with this name.
-fn named(name: &str) -> Text {
+pub(crate) fn named(name: &str) -> Text {
     texts().find(|text| text.name == name).unwrap()
 }
 
-fn ask(client: &mut impl GenericClient, texts: &Texts, statement: &Statement) -> Reply {
-    try_ask(client, texts, statement).unwrap()
+pub(crate) fn ask<Q: Question>(client: &mut impl GenericClient, texts: &Texts, question: &Q) -> Q::Output {
+    try_ask(client, texts, question).unwrap()
 }
 
-fn json(text: &str) -> Json {
-    RawValue::from_string(text.to_owned()).unwrap()
-}
-
-/// One completed run.
-fn ended(kind: &'static str) -> EndedRuns {
-    EndedRuns { kind, completed: 1, ..EndedRuns::default() }
-}
-
-fn job(kind: &str) -> NewJob {
-    NewJob::new(kind.to_owned().into(), Priority::Normal, json("{}"))
-}
-
-fn enqueue(rows: Vec<NewJob>) -> Statement {
-    Statement::Enqueue(Enqueue { calls: vec![NewJobs::new(rows)], channel: None })
-}
-
-/// All that there is of the kinds "a" and "b".
-/// By a worker with room for all of its kinds.
-fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
-    let (kinds, open) = (kinds.to_vec(), kinds.to_vec());
-    NextWork {
-        kinds,
-        open,
-        worker: worker.into(),
-        look_back: ALWAYS,
-        horizon: 1_000.0,
-        skip: Vec::new(),
-        suspect: true,
-    }
-}
-
-fn claim(worker: &str) -> Claim {
-    Claim {
-        worker: worker.into(),
-        kinds: vec!["a", "b"],
-        leases: vec![60.0, 60.0],
-        room: vec![1_000, 1_000],
-        floor: 0,
-        want: 1_000,
-        spare: 4,
-        past: 0,
-        look_back: ALWAYS,
-        skip: Vec::new(),
-        bounds: None,
-        round: None,
-        past_locked: false,
-        suspect: true,
-    }
-}
-
-/// A claim of the kind "a" from lane to lane, behind this lane.
-fn in_lanes(worker: &str, after: &str) -> Claim {
-    let after = vec![Some(after.to_owned()).filter(|after| !after.is_empty())];
-    let round = Some(Round { after, hints: "{}".to_owned() });
-    Claim { kinds: vec!["a"], leases: vec![60.0], room: vec![1_000], round, ..claim(worker) }
-}
-
-/// As deep as any.
-fn find(filter: JobFilter, statuses: &[JobStatus]) -> Find {
-    let content = !filter.without_content;
-    Find { filter: filter.into(), statuses: statuses.to_vec(), below: i64::MAX, look: 20_000, most: 1_000, content }
-}
-
-/// All finished jobs of a kind, however old.
-fn old_of(kind: &str) -> KindBatch {
-    let ages = [JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled].map(|status| (status, 0.0));
-    KindBatch { kind: kind.into(), ages: ages.into(), first: i64::MIN, most: 500 }
-}
-
-fn ids(reply: &ClaimReply) -> Vec<i64> {
+pub(crate) fn ids(reply: &ClaimReply) -> Vec<i64> {
     reply.jobs.iter().map(|job| job.id.job).collect()
 }
 
-/// As an engine settles a batch in which all completed.
-fn brief(rows: Vec<Settlement>, discard: bool) -> Statement {
-    Statement::Exchange(SettleAndClaim {
-        settle: Some(Settle { worker: ME.into(), rows, discard, brief: true }),
-        claim: None,
-    })
+/// An operation, whose output is typed, or a statement from a mixed list.
+pub(crate) trait Question {
+    type Output;
+    fn erased(&self) -> &dyn statement::AnyOperation;
+    fn output(&self, results: &[Vec<Row>]) -> Self::Output;
 }
 
-fn settlement(worker: &str, rows: Vec<Settlement>) -> Statement {
-    Statement::Exchange(SettleAndClaim {
-        settle: Some(Settle { worker: worker.into(), rows, discard: false, brief: false }),
-        claim: None,
-    })
+impl<O: Operation> Question for O {
+    type Output = O::Output;
+
+    fn erased(&self) -> &dyn statement::AnyOperation {
+        self
+    }
+
+    fn output(&self, results: &[Vec<Row>]) -> O::Output {
+        self.read_all(results).unwrap()
+    }
 }
 
-fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
-    Settlement { id, outcome, delay: 0.0, note: None, attachment: None, carry: None, unstarted: false }
+impl Question for Statement {
+    type Output = Reply;
+
+    fn erased(&self) -> &dyn statement::AnyOperation {
+        &**self
+    }
+
+    fn output(&self, results: &[Vec<Row>]) -> Reply {
+        self.read(results).unwrap()
+    }
+}
+
+/// Each text that a sample sends, once.
+pub(crate) fn texts() -> impl Iterator<Item = Text> {
+    let all: BTreeMap<_, _> = samples().iter().flat_map(|it| it.commands()).map(|it| (it.text.name, it.text)).collect();
+    all.into_values()
+}
+
+/// The production files in `src/` with this extension.
+pub(crate) fn sources(extension: &str) -> Vec<PathBuf> {
+    let (mut found, mut paths) = (Vec::new(), vec![PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("src")]);
+    while let Some(path) = paths.pop() {
+        if path.is_dir() {
+            let entries = path.read_dir().unwrap().map(|entry| entry.unwrap().path());
+            paths.extend(entries.filter(|path| path.file_stem().unwrap() != "tests"));
+        } else if path.extension().is_some_and(|it| it == extension) {
+            found.push(path);
+        }
+    }
+    found
+}
+
+/// The SQL files of statements, by name. Parts and the queries of migrations are none.
+pub(crate) fn sql_files() -> BTreeMap<String, String> {
+    let mut files = BTreeMap::new();
+    for path in sources("sql") {
+        if !["parts", "migration"].iter().any(|folder| path.parent().unwrap().ends_with(folder)) {
+            let name = path.file_stem().unwrap().to_str().unwrap().to_owned();
+            assert!(
+                files.insert(name, std::fs::read_to_string(&path).unwrap()).is_none(),
+                "{path:?}: the name is taken"
+            );
+        }
+    }
+    files
 }

@@ -16,39 +16,22 @@ use tokio_postgres::types::Type;
 
 use crate::connection::database::{Database, SchemaName};
 use crate::error::ErrorKind;
-use crate::features::admin::queries::cancel::{Cancel, Touch};
-use crate::features::admin::queries::find::{Find, ReadJob};
-use crate::features::admin::queries::journal::ReadJournal;
-use crate::features::admin::queries::kinds::{ListPausedKinds, PauseKind};
-use crate::features::admin::queries::requeue::Requeue;
-use crate::features::admin::queries::stats::{CountJobs, ListWorkers};
-use crate::features::doctor::queries::Diagnose;
+use crate::features::enqueue::queries::Enqueue;
 use crate::features::enqueue::queries::keyed::{EnqueueKeyed, KeyedJob};
-use crate::features::enqueue::queries::{Enqueue, ReserveIds};
-use crate::features::promotion::queries::Promote;
-use crate::features::recovery::queries::{Recover, Stale};
-use crate::features::retention::queries::CleanupBatch;
-use crate::handler::queries::History;
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::dedup_key::DedupKey;
-use crate::job::filter::{Cursor, JobFilter};
-use crate::job::info::JobStatus;
+use crate::job::filter::Cursor;
 use crate::job::submit::{NewJob, NewJobs};
 use crate::job::task::{Priority, Task, check_kind};
 use crate::limits::{MAX_DELAY, MAX_KEY, MAX_NAME};
-use crate::schema::check::CheckVersion;
-use crate::schema::inventory::TakeInventory;
+use crate::sql::Operation;
 use crate::sql::notification::{self, CancelledJobs, Kinds};
 use crate::sql::param::typed;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::samples::{ME, claim, samples};
+use crate::sql::statement::Statement;
 use crate::sql::text::render;
-use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::claim::{Bounds, Claim};
-use crate::worker::queries::exchange::SettleAndClaim;
-use crate::worker::queries::next_work::NextWork;
-use crate::worker::queries::own_claims::OwnClaims;
-use crate::worker::queries::renew::Renew;
-use crate::worker::queries::settle::Settle;
+use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::settings::worker_name;
 
 /// Any program can notify on the channel.
@@ -286,11 +269,11 @@ pub const TYPES: &[Type] = &[
 /// row that names its run is accounted for. `results` are two lists of rows of [`COLUMNS`].
 pub fn rows(results: &[Vec<Row>; 2]) {
     let [one, _] = results;
-    for statement in questions(one.len()) {
-        let both = matches!(&statement, Statement::Exchange(SettleAndClaim { settle: Some(settle), claim: Some(_) }) if !settle.brief);
+    for statement in samples().into_iter().chain(new_jobs(one.len())) {
+        let both = statement.commands().len() > 1;
         let results = if both { results.as_slice() } else { std::slice::from_ref(one) };
         let Ok(reply) = statement.read(results) else { continue };
-        if let Reply::Exchange { claim: Some(claim), .. } = &reply {
+        if let Some(Exchanged { claim: Some(claim), .. }) = reply.get::<SettleAndClaim>() {
             let asked = results.last().map_or(0, Vec::len);
             assert!(claim.jobs.len() + claim.malformed.len() <= asked);
             assert!(claim.jobs.is_sorted_by_key(|job| (job.priority, job.created_at, job.id)));
@@ -305,91 +288,11 @@ pub fn rows(results: &[Vec<Row>; 2]) {
 /// What was read of a row can be where the next claim begins.
 fn writable(id: i64, at: SystemTime) {
     let bounds = Bounds { created_at: vec![Some(at)], ids: vec![id] };
-    let statement =
-        Statement::Exchange(SettleAndClaim { settle: None, claim: Some(claim(&"host:1:fuzz".into(), Some(bounds))) });
+    let statement = SettleAndClaim { settle: None, claim: Some(Claim { bounds: Some(bounds), ..claim(ME) }) };
     for command in statement.commands() {
         for (value, ty) in typed(&command.params) {
             assert!(value.to_sql_checked(&ty, &mut Default::default()).is_ok(), "{value:?}");
         }
-    }
-}
-
-/// Each statement that has an answer, for so many rows.
-fn questions(rows: usize) -> Vec<Statement> {
-    let worker: Arc<str> = "host:1:fuzz".into();
-    let settle = |brief| Some(Settle { worker: Arc::clone(&worker), rows: Vec::new(), discard: false, brief });
-    let touch = Touch { ids: Vec::new(), statuses: Vec::new(), patient: false, by: None };
-    let find = Find {
-        filter: Arc::new(JobFilter::new()),
-        statuses: Vec::new(),
-        below: i64::MAX,
-        look: 1,
-        most: 1,
-        content: true,
-    };
-    let batch = CleanupBatch { status: JobStatus::Dead, age: 0.0, from: 0.0, most: 1 };
-    let mut all = vec![
-        Statement::Exchange(SettleAndClaim { settle: None, claim: Some(claim(&worker, None)) }),
-        Statement::Exchange(SettleAndClaim { settle: settle(false), claim: None }),
-        Statement::Exchange(SettleAndClaim { settle: settle(true), claim: Some(claim(&worker, None)) }),
-        Statement::Exchange(SettleAndClaim {
-            settle: settle(false),
-            claim: Some(claim(&worker, Some(Bounds { created_at: Vec::new(), ids: Vec::new() }))),
-        }),
-        Statement::Stale(Stale { worker: Arc::clone(&worker), look_back: 0.0, most: 1 }),
-        Statement::Recover(Recover { rows: Vec::new() }),
-        Statement::Promote(Promote { kinds: Vec::new(), look_back: 0.0, most: 1 }),
-        Statement::NextWork(NextWork {
-            kinds: Vec::new(),
-            worker: Arc::clone(&worker),
-            look_back: 0.0,
-            horizon: 1.0,
-            open: Vec::new(),
-            skip: Vec::new(),
-            suspect: true,
-        }),
-        Statement::Renew(Renew { worker: Arc::clone(&worker), rows: Vec::new() }),
-        Statement::OwnClaims(OwnClaims { worker: Arc::clone(&worker), runs: Vec::new() }),
-        Statement::Reserve(ReserveIds(1)),
-        Statement::History(History { job: 1, most: 1 }),
-        Statement::Check(CheckVersion),
-    ];
-    all.extend(new_jobs(rows));
-    let inquiries = [
-        Statement::Job(ReadJob(1)),
-        Statement::Find(find),
-        Statement::Journal(ReadJournal { job: 1, after: 0, most: 1 }),
-        Statement::Stats(CountJobs),
-        Statement::PausedKinds(ListPausedKinds),
-        Statement::Workers(ListWorkers),
-        Statement::Diagnose(Diagnose),
-        Statement::Inventory(TakeInventory),
-        Statement::Cancel(Cancel(touch.clone())),
-        Statement::Requeue(Requeue(touch)),
-        Statement::PauseKind(PauseKind("a".to_owned())),
-        Statement::Cleanup(batch),
-        Statement::Cancellations(Cancellations { worker, runs: Vec::new() }),
-    ];
-    all.extend(inquiries);
-    all
-}
-
-fn claim(worker: &Arc<str>, bounds: Option<Bounds>) -> Claim {
-    Claim {
-        worker: Arc::clone(worker),
-        kinds: Vec::new(),
-        leases: Vec::new(),
-        room: Vec::new(),
-        floor: 0,
-        want: 1,
-        spare: 0,
-        past: 0,
-        look_back: 0.0,
-        skip: Vec::new(),
-        suspect: true,
-        bounds,
-        round: None,
-        past_locked: false,
     }
 }
 
@@ -399,7 +302,7 @@ fn new_jobs(rows: usize) -> [Statement; 2] {
     let keyed = Arc::new(KeyedJob { job: Arc::new(job.clone()), stance: None, skip: Vec::new() });
     let plain = Enqueue { calls: vec![NewJobs::new(vec![job; rows])], channel: None };
     let keyed = EnqueueKeyed { rows: vec![keyed; rows], wait: false, notify: false };
-    [Statement::Enqueue(plain), Statement::EnqueueKeyed(keyed)]
+    [plain.into(), keyed.into()]
 }
 
 #[cfg(test)]

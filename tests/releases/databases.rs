@@ -28,7 +28,7 @@ fn assert_same(found: &BTreeSet<String>, expected: &BTreeSet<String>, version: i
 
 /// The inventory of everything in the schema, with the definitions that it leaves out.
 fn inventory(frozen: &mut Frozen) -> BTreeSet<String> {
-    let inventory = file("src/sql/inventory.sql").replace("{schema_in_text}", "frozen_schema");
+    let inventory = file("src/schema/inventory.sql").replace("{schema_in_text}", "frozen_schema");
     let inventory = inventory.replace("$1::", "ARRAY[c.relname]::").replace("$2::", "ARRAY[p.proname]::");
     let definitions = "WITH home AS (SELECT 'frozen_schema'::regnamespace::oid)
         SELECT relname, concat(reloptions, pg_get_viewdef(oid)) FROM pg_class WHERE relnamespace = (TABLE home)

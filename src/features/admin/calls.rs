@@ -20,7 +20,7 @@ use crate::limits::MAX_PAGE;
 use crate::queue::admin_results::{
     CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
 };
-use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
+use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done, unexpected_answer};
 use crate::sql::Operation;
 
 /// Rows of each table that a filtered listing searches with its first statement, and with later ones at most. The
@@ -276,13 +276,6 @@ impl Scan {
         let find = Find { filter, statuses, below: self.below, look, most, content };
         (!self.statuses.is_empty()).then_some(find)
     }
-}
-
-fn unexpected_answer() -> Error {
-    Error::new(
-        ErrorKind::Internal,
-        "asking the database: the answer does not fit the question; this is a defect in venturi, please report it",
-    )
 }
 
 fn rows(count: impl TryInto<i32>) -> i32 {

@@ -88,3 +88,6 @@ fn ages(criteria: &Cleanup) -> Result<Vec<(JobStatus, f64)>, Error> {
 fn to_the_end(_: Cleaned) -> ControlFlow<()> {
     ControlFlow::Continue(())
 }
+
+#[cfg(test)]
+mod tests;

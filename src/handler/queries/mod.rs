@@ -89,3 +89,6 @@ impl Operation for History {
         Ok(rows.iter().rev().filter_map(readable).collect())
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -7,6 +7,7 @@ use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found};
 use crate::job::dedup_key::DedupKey;
 use crate::job::enqueued::Effect;
 use crate::job::task::{Merge, Pending, Priority};
+use crate::sql::notify::Listen;
 use crate::sql::statement::{Reply, Statement};
 
 use super::*;
@@ -35,7 +36,7 @@ fn enqueue(words: &[&str]) -> EnqueueInTransaction<'static, Word, std::vec::Into
 }
 
 fn ids(count: i64) -> Reply {
-    Reply::Enqueued((0..count).map(|id| NewId { id, due_in: None }).collect())
+    Reply::new::<Enqueue>((0..count).map(|id| NewId { id, due_in: None }).collect())
 }
 
 fn stored(id: i64) -> KeyedAnswer {
@@ -57,7 +58,7 @@ fn changed() -> KeyedAnswer {
 }
 
 fn keys(inside: Option<Statement>) -> Vec<String> {
-    let Some(Statement::EnqueueKeyed(EnqueueKeyed { rows, wait: true, notify: true })) = inside else {
+    let Some(EnqueueKeyed { rows, wait: true, notify: true }) = inside.as_ref().and_then(Statement::get) else {
         panic!("{inside:?}")
     };
     rows.iter().map(|row| row.job.dedup_key.clone().unwrap()).collect()
@@ -67,7 +68,9 @@ fn keys(inside: Option<Statement>) -> Vec<String> {
 fn a_job_without_a_key_is_one_statement() {
     let mut enqueue = enqueue(&["plain"]);
     let asked = enqueue.next();
-    let Some(Statement::Enqueue(Enqueue { channel: Some(channel), .. })) = &asked else { panic!("{asked:?}") };
+    let Some(Enqueue { channel: Some(channel), .. }) = asked.as_ref().and_then(Statement::get) else {
+        panic!("{asked:?}")
+    };
     assert_eq!(channel, "venturi");
     enqueue.answered(Ok(ids(1)));
     assert!(enqueue.next().is_none() && !enqueue.has_failed());
@@ -78,7 +81,7 @@ fn a_job_without_a_key_is_one_statement() {
 fn a_job_with_a_key_is_one_statement_if_none_is_pending() {
     let mut enqueue = enqueue(&["k:1"]);
     assert_eq!(keys(enqueue.next()), ["k"]);
-    enqueue.answered(Ok(Reply::Keyed(vec![stored(5)])));
+    enqueue.answered(Ok(Reply::new::<EnqueueKeyed>(vec![stored(5)])));
     assert!(enqueue.next().is_none() && !enqueue.has_failed());
     assert_eq!(enqueue.finish_one().unwrap().id, JobId(5));
 }
@@ -98,14 +101,14 @@ fn a_call_without_tasks_or_with_an_unusable_first_one_sends_nothing() {
 fn keys_are_taken_in_their_order_and_the_results_are_in_the_order_of_the_tasks() {
     let words: Vec<String> = (0..150).rev().map(|nth| format!("{nth:03}:1")).collect();
     let mut enqueue = enqueue(&words.iter().map(String::as_str).chain(["plain"]).collect::<Vec<_>>());
-    assert!(matches!(enqueue.next(), Some(Statement::Enqueue(_))));
+    assert!(enqueue.next().unwrap().is::<Enqueue>());
     enqueue.answered(Ok(ids(1)));
     let mut taken = Vec::new();
     for most in [100, 50] {
         let keys = keys(enqueue.next());
         assert_eq!(keys.len(), most);
         let answers = keys.iter().map(|key| stored(1_000 + key.parse::<i64>().unwrap()));
-        enqueue.answered(Ok(Reply::Keyed(answers.collect())));
+        enqueue.answered(Ok(Reply::new::<EnqueueKeyed>(answers.collect())));
         taken.extend(keys);
     }
     assert!(taken.is_sorted(), "{taken:?}");
@@ -118,12 +121,12 @@ fn keys_are_taken_in_their_order_and_the_results_are_in_the_order_of_the_tasks()
 fn a_task_that_meets_a_pending_job_decides_and_asks_again() {
     let mut enqueue = enqueue(&["k:new"]);
     enqueue.next();
-    enqueue.answered(Ok(Reply::Keyed(vec![changed()])));
+    enqueue.answered(Ok(Reply::new::<EnqueueKeyed>(vec![changed()])));
     let asked = enqueue.next();
-    let Some(Statement::EnqueueKeyed(EnqueueKeyed { rows, .. })) = &asked else { panic!("{asked:?}") };
+    let Some(EnqueueKeyed { rows, .. }) = asked.as_ref().and_then(Statement::get) else { panic!("{asked:?}") };
     let stance = rows[0].stance.as_ref().unwrap();
     assert!(matches!(stance.decision, Decision::Replace) && stance.expected == "v");
-    enqueue.answered(Ok(Reply::Keyed(vec![stored(7)])));
+    enqueue.answered(Ok(Reply::new::<EnqueueKeyed>(vec![stored(7)])));
     assert!(enqueue.next().is_none(), "two statements are all");
 }
 
@@ -131,7 +134,7 @@ fn a_task_that_meets_a_pending_job_decides_and_asks_again() {
 fn a_merge_that_panics_ends_it_and_so_does_a_refusal() {
     let mut panics = enqueue(&["k:x"]);
     panics.next();
-    panics.answered(Ok(Reply::Keyed(vec![changed()])));
+    panics.answered(Ok(Reply::new::<EnqueueKeyed>(vec![changed()])));
     assert!(panics.next().is_none() && panics.has_failed());
     assert_eq!(panics.finish_one().unwrap_err().kind(), ErrorKind::Merge);
 
@@ -147,6 +150,6 @@ fn a_merge_that_panics_ends_it_and_so_does_a_refusal() {
 fn a_reply_that_was_not_asked_for_is_an_error() {
     let mut enqueue = enqueue(&["one"]);
     enqueue.next();
-    enqueue.answered(Ok(Reply::Done));
+    enqueue.answered(Ok(Reply::new::<Listen>(())));
     assert!(enqueue.has_failed());
 }

@@ -7,7 +7,7 @@ use crate::job::enqueued::{Effect, Enqueued};
 use crate::job::id::JobId;
 use crate::job::submit::Once;
 use crate::queue::call::{KeyedRequest, KeyedResponse};
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::Reply;
 
 use super::*;
 
@@ -44,10 +44,8 @@ impl TestQueue {
 
     /// The keys of the statement in flight.
     fn keys(&self) -> Vec<String> {
-        match self.sent() {
-            Statement::EnqueueKeyed(it) => it.rows.iter().filter_map(|row| row.job.dedup_key.clone()).collect(),
-            other => panic!("{other:?}"),
-        }
+        let it = self.sent().get::<EnqueueKeyed>().unwrap();
+        it.rows.iter().filter_map(|row| row.job.dedup_key.clone()).collect()
     }
 
     fn is_idle(&self) -> bool {
@@ -55,8 +53,8 @@ impl TestQueue {
     }
 
     fn notified(&mut self) {
-        assert!(matches!(self.sent(), Statement::Notify(_)));
-        self.reply(Reply::Done);
+        assert!(self.sent().is::<Notify>());
+        self.reply(Reply::new::<Notify>(true));
     }
 }
 
@@ -65,7 +63,7 @@ fn a_first_enqueue_of_a_key_is_one_statement_and_the_notification() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
     assert_eq!(queue.keys(), ["k"]);
-    queue.reply(Reply::Keyed(vec![stored(7, true)]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(7, true)]));
     assert!(queue.answers.is_empty(), "workers are told first");
     queue.notified();
     let round = KeyedResponse::Stored(Enqueued { id: JobId(7), effect: Effect::Inserted });
@@ -76,7 +74,7 @@ fn a_first_enqueue_of_a_key_is_one_statement_and_the_notification() {
 fn a_call_that_needs_no_notification_is_answered_at_once() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
-    queue.reply(Reply::Keyed(vec![stored(7, false)]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(7, false)]));
     assert!(queue.answers[&1].is_ok() && queue.is_idle());
 }
 
@@ -90,7 +88,7 @@ fn keys_that_come_together_share_a_statement_and_one_key_is_in_it_once() {
     queue.store();
     queue.notified();
     assert_eq!(queue.keys(), ["k", "l", "m"]);
-    queue.reply(Reply::Keyed(vec![stored(1, false), stored(2, false), stored(3, false)]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false), stored(2, false), stored(3, false)]));
     assert_eq!(queue.keys(), ["k"]);
 }
 
@@ -101,8 +99,8 @@ fn calls_with_once_keys_share_a_statement_and_wait_for_no_turn() {
     for (id, key) in [(2, "k"), (3, "l"), (4, "k")] {
         queue.tell(QueueInput::Call(id, once(key)));
     }
-    queue.reply(Reply::Keyed(vec![KeyedAnswer::Busy]));
-    let Statement::EnqueueKeyed(sent) = queue.sent() else { panic!("{:?}", queue.sent()) };
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![KeyedAnswer::Busy]));
+    let sent = queue.sent().get::<EnqueueKeyed>().unwrap();
     assert_eq!(sent.rows.len(), 3);
     queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
     queue.pass(Duration::from_secs(10));
@@ -123,16 +121,16 @@ fn a_statement_takes_no_more_locks_than_the_server_can_spare() {
 fn calls_with_the_same_key_wait_while_one_of_them_decides_but_not_for_long() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
-    queue.reply(Reply::Keyed(vec![changed()]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![changed()]));
     assert!(matches!(queue.answers[&1], Ok(Response::Keyed(KeyedResponse::Changed { .. }))));
     queue.enqueue_keyed(2, "k");
     queue.enqueue_keyed(3, "l");
     assert_eq!(queue.keys(), ["l"], "another key is another matter");
-    queue.reply(Reply::Keyed(vec![stored(3, false)]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(3, false)]));
     assert!(queue.is_idle());
     queue.decide(4, "k");
     assert_eq!(queue.keys(), ["k", "k"], "who waits sees what it has left");
-    queue.reply(Reply::Keyed(vec![stored(1, false), changed()]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false), changed()]));
     assert!(queue.answers[&4].is_ok() && queue.answers[&2].is_ok());
     queue.enqueue_keyed(5, "k");
     queue.enqueue_keyed(6, "k");
@@ -141,7 +139,7 @@ fn calls_with_the_same_key_wait_while_one_of_them_decides_but_not_for_long() {
     assert!(turn <= Duration::from_millis(50), "{turn:?}");
     queue.pass(turn);
     assert_eq!(queue.keys(), ["k"], "one of them");
-    queue.reply(Reply::Keyed(vec![stored(1, false)]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false)]));
     assert!(queue.answers[&5].is_ok() && !queue.answers.contains_key(&6));
 }
 
@@ -149,7 +147,7 @@ fn calls_with_the_same_key_wait_while_one_of_them_decides_but_not_for_long() {
 fn a_call_that_waits_for_its_turn_until_the_timeout_reports_the_key() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
-    queue.reply(Reply::Keyed(vec![changed()]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![changed()]));
     queue.enqueue_keyed(2, "k");
     assert!(queue.is_idle());
     queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
@@ -162,9 +160,9 @@ fn a_key_that_another_transaction_holds_is_tried_again_while_other_calls_go_on()
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
     queue.enqueue_keyed(2, "l");
-    queue.reply(Reply::Keyed(vec![KeyedAnswer::Busy]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![KeyedAnswer::Busy]));
     assert_eq!(queue.keys(), ["l"]);
-    queue.reply(Reply::Keyed(vec![stored(2, false)]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(2, false)]));
     queue.enqueue(3, 0.0);
     queue.store();
     queue.notified();
@@ -176,7 +174,7 @@ fn a_key_that_another_transaction_holds_is_tried_again_while_other_calls_go_on()
         queue.pass(wait);
         if !queue.is_idle() {
             tries += 1;
-            queue.reply(Reply::Keyed(vec![KeyedAnswer::Busy]));
+            queue.reply(Reply::new::<EnqueueKeyed>(vec![KeyedAnswer::Busy]));
         }
     }
     assert_eq!(queue.failure(1), ErrorKind::Contended);
@@ -188,7 +186,7 @@ fn a_key_that_another_transaction_holds_is_tried_again_while_other_calls_go_on()
 fn a_later_round_has_no_more_time_than_the_first_has_left() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
-    queue.reply(Reply::Keyed(vec![changed()]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![changed()]));
     let Ok(Response::Keyed(KeyedResponse::Changed { until: Some(until), .. })) = queue.answers[&1] else { panic!() };
     queue.pass(Duration::from_secs(9));
     let Request::Keyed(call) = keyed("k", Some(Decision::Keep)) else { unreachable!() };
@@ -204,7 +202,7 @@ fn a_later_round_has_no_more_time_than_the_first_has_left() {
 fn a_merge_that_takes_longer_than_the_timeout_is_an_error() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
-    queue.reply(Reply::Keyed(vec![changed()]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![changed()]));
     let Ok(Response::Keyed(KeyedResponse::Changed { until: Some(until), .. })) = queue.answers[&1] else { panic!() };
     queue.pass(Duration::from_secs(11));
     let Request::Keyed(call) = keyed("k", Some(Decision::Keep)) else { unreachable!() };
@@ -229,7 +227,7 @@ fn one_job_that_is_refused_takes_no_other_with_it() {
         if id == 2 {
             queue.refuse(FaultKind::Statement);
         } else {
-            queue.reply(Reply::Keyed(vec![stored(id, false)]));
+            queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(id, false)]));
         }
     }
     assert_eq!(queue.failure(2), ErrorKind::Database);
@@ -247,7 +245,7 @@ fn a_lost_connection_leaves_a_keyed_job_in_doubt_only_if_it_was_sent() {
     queue.pass(Duration::from_secs(1));
     queue.tell(QueueInput::Connected(queue.epoch));
     assert_eq!(queue.keys(), ["k"]);
-    queue.reply(Reply::Keyed(vec![stored(1, false)]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false)]));
     assert!(queue.answers[&2].is_ok());
 }
 
@@ -263,7 +261,7 @@ fn jobs_with_and_without_a_key_take_turns() {
     queue.notified();
     assert_eq!(queue.keys().len(), 3);
     queue.enqueue_keyed(4, "k");
-    queue.reply(Reply::Keyed((1..=3).map(|id| stored(id, false)).collect()));
+    queue.reply(Reply::new::<EnqueueKeyed>((1..=3).map(|id| stored(id, false)).collect()));
     assert_eq!(queue.rows(), 3);
     queue.store();
     queue.notified();
@@ -274,11 +272,11 @@ fn jobs_with_and_without_a_key_take_turns() {
 fn a_closed_queue_first_answers_calls_that_wait_for_a_key() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
-    queue.reply(Reply::Keyed(vec![KeyedAnswer::Busy]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![KeyedAnswer::Busy]));
     queue.tell(QueueInput::Closed);
     assert!(!queue.stopped);
     queue.pass(Duration::from_millis(2));
-    queue.reply(Reply::Keyed(vec![stored(1, false)]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false)]));
     assert!(queue.stopped && queue.answers[&1].is_ok());
 }
 
@@ -288,7 +286,7 @@ fn calls_with_keys_count_towards_the_memory_limit() {
     queue.engine.settings.max_waiting = 1_000;
     (1..=4).for_each(|id| queue.enqueue_keyed(id, &id.to_string()));
     assert_eq!(queue.failure(4), ErrorKind::Overloaded, "one is on its way, two wait");
-    queue.reply(Reply::Keyed(vec![stored(1, false)]));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false)]));
     queue.enqueue_keyed(5, "5");
     assert!(!queue.answers.contains_key(&5));
 }

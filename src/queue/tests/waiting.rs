@@ -32,16 +32,14 @@ impl TestQueue {
     }
 
     fn looks_for(&self) -> Vec<i64> {
-        match self.sent() {
-            Statement::Ends(ReadEnds(jobs)) => jobs.iter().copied().collect(),
-            other => panic!("{other:?}"),
-        }
+        let ReadEnds(jobs) = self.sent().get().unwrap();
+        jobs.iter().copied().collect()
     }
 
     /// Replies to a look after this time.
     fn ended(&mut self, after: Duration, jobs: &[i64]) {
         self.now += after;
-        self.reply(Reply::Ends(jobs.iter().map(|job| (*job, JobEnd::Known(Ended::Dead(None)))).collect()));
+        self.reply(Reply::new::<ReadEnds>(jobs.iter().map(|job| (*job, JobEnd::Known(Ended::Dead(None)))).collect()));
     }
 
     fn assert_ended(&self, job: i64) {
@@ -141,7 +139,7 @@ fn a_slow_look_leaves_time_for_other_calls() {
     queue.ended(20 * MS, &[]);
     assert_eq!(queue.rows(), 1, "a call that came meanwhile goes first");
     queue.store();
-    queue.reply(Reply::Notified(true));
+    queue.reply(Reply::new::<Notify>(true));
     assert_eq!(queue.next_look(), 80 * MS);
 }
 
@@ -211,7 +209,7 @@ fn an_end_that_did_not_fit_into_the_answer_is_asked_for_again_at_once() {
     let mut queue = TestQueue::ready();
     let _caller = queue.wait(1, 60_000 * MS);
     queue.next_look();
-    queue.reply(Reply::Ends([(1, JobEnd::TooLarge)].into()));
+    queue.reply(Reply::new::<ReadEnds>([(1, JobEnd::TooLarge)].into()));
     assert_eq!(queue.looks_for(), [1]);
 }
 
@@ -244,6 +242,6 @@ fn a_job_that_a_standby_does_not_have_may_still_come() {
     let mut queue = TestQueue::ready_with(QueueSettings { reading: true, ..QueueSettings::default() });
     let _caller = queue.wait(1, 1_000 * MS);
     queue.next_look();
-    queue.reply(Reply::Ends([(1, JobEnd::Known(Ended::Gone))].into()));
+    queue.reply(Reply::new::<ReadEnds>([(1, JobEnd::Known(Ended::Gone))].into()));
     assert!(queue.answers.is_empty());
 }

@@ -24,7 +24,7 @@ fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {
 fn each_statement_returns_columns_that_have_a_type() {
     let mut db = Db::new();
     for text in texts() {
-        let prepared = db.client.prepare(db.texts.sql(text)).unwrap();
+        let prepared = db.client.prepare(&db.texts.sql(text)).unwrap();
         let odd = prepared.columns().iter().find(|it| ["void", "record"].contains(&it.type_().name()));
         assert!(odd.is_none() || FOR_COORDINATOR.contains(&text.name), "{text:?}: {odd:?}");
     }
@@ -36,7 +36,8 @@ fn each_view_in_a_statement_has_an_alias() {
     let db = Db::without_schema();
     let view = format!("{}.jobs", db.schema.quoted());
     for text in texts() {
-        let mut parts = db.texts.sql(text).split(&view);
+        let sql = db.texts.sql(text);
+        let mut parts = sql.split(&view);
         assert!(parts.all(|part| part.starts_with("-- ") || part.starts_with(" j")), "{text:?}");
     }
 }
@@ -58,7 +59,7 @@ fn each_function_that_reads_tables_has_a_copy_for_the_node() {
 fn a_statement_that_writes_is_passed_on_as_one() {
     let mut db = Db::new();
     let passed_on = |db: &mut Db, name| {
-        let prepared = db.client.prepare(db.texts.sql(named(name))).unwrap();
+        let prepared = db.client.prepare(&db.texts.sql(named(name))).unwrap();
         let sql = db.texts.for_node(named(name), &prepared).replace(db.schema.as_str(), "s");
         let (before, rest) = sql.split_once("$venturi_sql$").unwrap();
         (before.to_owned(), rest.split_once("$venturi_sql$").unwrap().1.to_owned())

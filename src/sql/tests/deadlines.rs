@@ -36,10 +36,10 @@ fn the_deadline_counts_from_the_due_time_in_all_ways_to_enqueue() {
     let jobs =
         || vec![urgent(100.0), NewJob { delay: 50.0, ..urgent(100.0) }, NewJob { due_at: Some(far), ..urgent(100.0) }];
     let mut ids = db.enqueue(jobs());
-    let Reply::Reserved(numbers) = db.ask(&Statement::Reserve(ReserveIds(3))) else { panic!() };
+    let numbers = db.ask(ReserveIds(3));
     let copy = CopyJobs { jobs: NewJobs::new(jobs()), numbers };
     ids.extend(copy.ids().iter().map(|it| it.id));
-    db.ask(&Statement::Copy(copy));
+    db.ask(copy);
     for time in ["", ", delay => 50", ", due_at => now() + interval '1000 s'"] {
         ids.push(db.value(&format!("SELECT {{schema}}.enqueue('a', start_within => 100{time})")));
     }
@@ -98,7 +98,7 @@ fn a_lost_claim_keeps_its_deadline_only_if_it_came_too_late() {
         let (run, _) = db.claim_late();
         db.expire();
         let row = ClaimRecovery { id: run, claimed_by: ME.into(), dead: false, delay: 0.0 };
-        db.ask(&Statement::Recover(Recover { rows: vec![row] }));
+        db.ask(Recover { rows: vec![row] });
         assert_eq!(db.claim_late().1, late);
         db.run("DELETE FROM {schema}.live");
     }
@@ -112,7 +112,7 @@ fn a_requeued_job_has_no_deadline() {
     let (run, _) = db.claim_late();
     db.settle_one(ME, bare(run, JournalEvent::Cancelled));
     let ended = vec![JobStatus::Cancelled];
-    db.inquire(Requeue(Touch { ids: vec![id], statuses: ended, patient: true, by: None }));
+    db.ask(Requeue(Touch { ids: vec![id], statuses: ended, patient: true, by: None }));
     assert_eq!((db.start_in(id), db.claim_late().1), (None, false));
 }
 

@@ -56,13 +56,10 @@ fn absurd_counts_do_not_keep_others_from_being_recovered() {
         // More failures than runs before this one, by hand.
         db.run("UPDATE {schema}.live SET failure_count = run_count");
         db.expire();
-        let stale = db.ask(&Statement::Stale(Stale { worker: OTHER.into(), look_back: ALWAYS, most: 10 }));
-        assert!(matches!(&stale, Reply::Stale(rows) if rows.len() == 5), "{stale:?}");
+        let stale = db.ask(Stale { worker: OTHER.into(), look_back: ALWAYS, most: 10 });
+        assert!(stale.len() == 5, "{stale:?}");
         let row = |id| ClaimRecovery { id, claimed_by: ME.into(), dead, delay: 0.0 };
-        let Reply::Recovered(rows) = db.ask(&Statement::Recover(Recover { rows: runs.into_iter().map(row).collect() }))
-        else {
-            panic!()
-        };
+        let rows = db.ask(Recover { rows: runs.into_iter().map(row).collect() });
         assert_eq!(rows.len(), 5, "{rows:?}");
         assert_eq!(db.job(good).status, if dead { "dead" } else { "pending" });
     }

@@ -12,7 +12,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 /// One who listens and is interested in nothing, and so hears what is told for others.
 fn listener(db: &Db) -> Client {
     let mut listener = session();
-    assert!(matches!(ask(&mut listener, &db.texts, &Listen.into()), Reply::Done));
+    ask(&mut listener, &db.texts, &Listen);
     listener
 }
 
@@ -26,36 +26,23 @@ fn interested(db: &Db, kinds: &[&str]) -> Client {
 
 /// Which of these interests the server refuses.
 fn refused(session: &mut Client, db: &Db, keys: Vec<i64>) -> Vec<i64> {
-    match ask(session, &db.texts, &Statement::Interest(ShowInterest { keys })) {
-        Reply::Refused(keys) => keys,
-        other => panic!("{other:?}"),
-    }
+    ask(session, &db.texts, &ShowInterest { keys })
 }
 
 /// Says that there is news of these kinds; whether anybody was told.
 fn tell(db: &mut Db, kinds: &[&str]) -> bool {
     let notify = news(db, kinds);
-    told(db.ask(&notify))
+    db.ask(notify)
 }
 
-fn news(db: &Db, kinds: &[&str]) -> Statement {
-    Statement::Notify(Notify::new(db.schema.as_str(), kinds, Duration::ZERO, &[]))
-}
-
-fn told(reply: Reply) -> bool {
-    let Reply::Notified(told) = reply else { panic!("{reply:?}") };
-    told
+fn news(db: &Db, kinds: &[&str]) -> Notify {
+    Notify::new(db.schema.as_str(), kinds, Duration::ZERO, &[])
 }
 
 /// Everything that was sent until now.
 fn heard(db: &mut Db, listener: &mut Client) -> Vec<String> {
     let (channel, payload) = (db.schema.as_str().to_owned(), "the end".to_owned());
-    assert!(told(db.ask(&Statement::Notify(Notify {
-        channel: channel.clone(),
-        payload,
-        keys: Vec::new(),
-        names_job: false
-    }))));
+    assert!(db.ask(Notify { channel: channel.clone(), payload, keys: Vec::new(), names_job: false }));
     let mut heard = Vec::new();
     loop {
         let next = listener.notifications().timeout_iter(PATIENCE).next().unwrap().expect("the end comes");
@@ -98,12 +85,9 @@ fn news_of_any_kind_and_of_cancellations_are_always_told() {
     let mut listener = listener(&db);
     assert!(tell(&mut db, &[]) && tell(&mut db, &["a"; 17]));
     let cancelled = Notify::new(db.schema.as_str(), &["a"], Duration::ZERO, &[7]);
-    assert!(told(db.ask(&Statement::Notify(cancelled))));
+    assert!(db.ask(cancelled));
     let (channel, text) = (db.schema.as_str().to_owned(), "by hand".to_owned());
-    assert!(matches!(
-        db.inquire(Notify { channel, payload: text, keys: Vec::new(), names_job: false }),
-        Reply::Notified(true)
-    ));
+    assert!(db.ask(Notify { channel, payload: text, keys: Vec::new(), names_job: false }));
     let all = heard(&mut db, &mut listener);
     assert_eq!((all.len(), &*all[0], &*all[2], &*all[3]), (4, "v1;*;0", "v1;a;0;cancel=7", "by hand"));
 }
@@ -133,9 +117,9 @@ fn nobody_is_told_of_what_only_the_teller_is_interested_in() {
     let mut db = Db::new();
     let mut worker = interested(&db, &["a"]);
     let (news, texts) = (news(&db, &["a"]), db.texts.clone());
-    assert!(!told(ask(&mut worker, &texts, &news)));
+    assert!(!ask(&mut worker, &texts, &news));
     let _other = interested(&db, &["a"]);
-    assert!(told(ask(&mut worker, &texts, &news)));
+    assert!(ask(&mut worker, &texts, &news));
     assert!(tell(&mut db, &["a"]), "its own interest is still there");
 }
 

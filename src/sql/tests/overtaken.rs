@@ -26,7 +26,7 @@ fn overtaken(db: &mut Db, (before, after): (&str, &str), statement: fn(RunId) ->
     let pid: i32 = client.query_one("SELECT pg_backend_pid()", &[]).unwrap().get(0);
     // It waits for this lock when it reads its ids.
     let wait = |sql: String, ids: &str| sql.replace(ids, &format!("(SELECT {ids} FROM pg_advisory_xact_lock({pid}))"));
-    let sql = db.texts.sql(statement.commands()[0].text).to_owned();
+    let sql = db.texts.sql(statement.commands()[0].text).to_string();
     let sql = ["$1::bigint[]", "$2::bigint[]"].into_iter().fold(sql, wait);
     db.run(&format!("BEGIN; SELECT pg_advisory_xact_lock({pid})"));
     let rows = thread::scope(|scope| {
@@ -49,7 +49,7 @@ fn a_cancel_reaches_a_job_that_changes_at_that_moment() {
     let mut db = Db::new();
     for change in changes() {
         let (job, reply) = overtaken(&mut db, change, |id| Cancel(touch(id)).into());
-        let Reply::Cancelled(answers) = reply else { panic!("{reply:?}") };
+        let answers = reply.take::<Cancel>().unwrap();
         let (answer, stored) = match change.1 {
             CLAIMED | CANCELLING => (CancelAnswer::Requested, "cancel_requested_at IS NOT NULL"),
             _ => (CancelAnswer::Cancelled(None), "status = 'cancelled'"),
@@ -65,7 +65,7 @@ fn no_statement_fails_or_drops_a_cancel_because_its_job_changes_at_that_moment()
         |id| RunNow(touch(id)).into(),
         |id| Renew { worker: ME.into(), rows: vec![(id, 60.0)] }.into(),
         |id| Recover { rows: vec![ClaimRecovery { id, claimed_by: ME.into(), dead: false, delay: 0.0 }] }.into(),
-        |id| settlement(ME, vec![bare(id, JournalEvent::Retried)]),
+        |id| settlement(ME, vec![bare(id, JournalEvent::Retried)]).into(),
     ];
     let mut db = Db::new();
     for (statement, change) in changes().flat_map(|change| statements.map(|it| (it, change))) {

@@ -1,6 +1,5 @@
 //! The roles of `docs/security.md`, made from that page: each can do its work with the rights it names.
 
-use super::scheduling::{firing, schedule};
 use super::*;
 use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::ClaimRecovery;
@@ -38,79 +37,67 @@ fn large() -> Json {
     json(&format!("\"{}\"", "x".repeat(2_000)))
 }
 
-fn keyed(payload: Json, stance: Option<Stance>) -> Statement {
+fn keyed(payload: Json, stance: Option<Stance>) -> EnqueueKeyed {
     let job = NewJob { dedup_key: Some("k".into()), payload, ..job("a") };
     let rows = vec![Arc::new(KeyedJob { job: Arc::new(job), stance, skip: Vec::new() })];
-    Statement::EnqueueKeyed(EnqueueKeyed { rows, wait: true, notify: true })
+    EnqueueKeyed { rows, wait: true, notify: true }
 }
 
 fn produce(db: &mut Db) -> i64 {
-    db.ask(&Statement::Check(CheckVersion));
+    db.ask(CheckVersion);
     let id = db.enqueue(vec![job("a"), NewJob { payload: large(), ..job("a") }])[0];
     let jobs = NewJobs::new(vec![NewJob { payload: large(), ..job("a") }]);
-    let Reply::Reserved(numbers) = db.ask(&Statement::Reserve(ReserveIds(1))) else { panic!() };
-    db.ask(&Statement::Copy(CopyJobs { jobs, numbers }));
-    db.ask(&keyed(json("1"), None));
+    let numbers = db.ask(ReserveIds(1));
+    db.ask(CopyJobs { jobs, numbers });
+    db.ask(keyed(json("1"), None));
     let once = Some(Once { key: "k".into(), period: 60.0 });
     let repeated = KeyedJob { job: Arc::new(NewJob { once, ..job("a") }), stance: None, skip: Vec::new() };
-    db.ask(&Statement::EnqueueKeyed(EnqueueKeyed { rows: vec![Arc::new(repeated)], wait: true, notify: true }));
+    db.ask(EnqueueKeyed { rows: vec![Arc::new(repeated)], wait: true, notify: true });
     for payload in [large(), large(), json("2")] {
         let replace = Stance { decision: Decision::Replace, expected: "*".into() };
-        db.ask(&keyed(payload, Some(replace)));
+        db.ask(keyed(payload, Some(replace)));
     }
-    db.ask(&Statement::Notify(Notify::new(db.schema.as_str(), &["a"], std::time::Duration::ZERO, &[])));
+    db.ask(Notify::new(db.schema.as_str(), &["a"], std::time::Duration::ZERO, &[]));
     id
 }
 
 fn control(db: &mut Db, id: i64) {
-    let found = db.inquire(Statement::Find(find(JobFilter::new(), &JobStatus::ALL)));
-    assert!(matches!(found, Reply::Jobs(jobs) if !jobs.jobs.is_empty()));
+    let found = db.ask(find(JobFilter::new(), &JobStatus::ALL));
+    assert!(!found.jobs.is_empty());
     let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], patient: true, by: None };
-    assert!(matches!(db.inquire(Statement::RunNow(RunNow(touch))), Reply::RunNow(_)));
+    db.ask(RunNow(touch));
     let both = vec![JobStatus::Pending, JobStatus::Claimed];
-    let cancelled =
-        db.inquire(Statement::Cancel(Cancel(Touch { ids: vec![id], statuses: both, patient: true, by: None })));
-    assert!(matches!(&cancelled, Reply::Cancelled(all) if all[0].1 == CancelAnswer::Cancelled(None)), "{cancelled:?}");
+    let cancelled = db.ask(Cancel(Touch { ids: vec![id], statuses: both, patient: true, by: None }));
+    assert!(cancelled[0].1 == CancelAnswer::Cancelled(None), "{cancelled:?}");
     let ended = vec![JobStatus::Cancelled];
-    let requeued =
-        db.inquire(Statement::Requeue(Requeue(Touch { ids: vec![id], statuses: ended, patient: true, by: None })));
-    assert!(
-        matches!(&requeued, Reply::Requeued(all) if matches!(all[0].1, RequeueAnswer::Requeued(_))),
-        "{requeued:?}"
-    );
+    let requeued = db.ask(Requeue(Touch { ids: vec![id], statuses: ended, patient: true, by: None }));
+    assert!(matches!(requeued[0].1, RequeueAnswer::Requeued(_)), "{requeued:?}");
 }
 
 fn read(db: &mut Db, id: i64) {
-    db.ask(&Statement::Check(CheckVersion));
-    for inquiry in [
-        Statement::Job(ReadJob(id)),
-        Statement::Ends(ReadEnds([id].into())),
-        Statement::Find(find(JobFilter::new(), &JobStatus::ALL)),
-        Statement::Journal(ReadJournal { job: id, after: 0, most: 10 }),
-        Statement::Stats(CountJobs),
-        Statement::StatsUpTo(CountJobsUpTo(10)),
-        Statement::Lanes(ListLanes),
-        Statement::Throughput(ReadThroughput),
-        Statement::PausedKinds(ListPausedKinds),
-        Statement::Schedules(ListSchedules),
-        Statement::Workers(ListWorkers),
-        Statement::Diagnose(Diagnose),
-        Statement::Inventory(TakeInventory),
-        Statement::CleanupCount(CleanupCount(vec![(JobStatus::Dead, 1.0)])),
-        Statement::CleanupKindCount(CleanupKindCount(old_of("a"))),
-    ] {
-        db.inquire(inquiry);
-    }
+    db.ask(CheckVersion);
+    db.ask(ReadJob(id));
+    db.ask(ReadEnds([id].into()));
+    db.ask(find(JobFilter::new(), &JobStatus::ALL));
+    db.ask(ReadJournal { job: id, after: 0, most: 10 });
+    db.ask(CountJobs);
+    db.ask(CountJobsUpTo(10));
+    db.ask(ListLanes);
+    db.ask(ReadThroughput);
+    db.ask(ListPausedKinds);
+    db.ask(ListSchedules);
+    db.ask(ListWorkers);
+    db.ask(Diagnose);
+    db.ask(TakeInventory);
+    db.ask(CleanupCount(vec![(JobStatus::Dead, 1.0)]));
+    db.ask(CleanupKindCount(old_of("a")));
     db.rows("SELECT * FROM {schema}.jobs");
     db.rows("SELECT * FROM {schema}.journal_entries");
 }
 
 fn clean(db: &mut Db, status: JobStatus) -> Deleted {
     let from = f64::NEG_INFINITY;
-    match db.inquire(Statement::Cleanup(CleanupBatch { status, age: 0.0, from, most: 100 })) {
-        Reply::Deleted(deleted) => deleted,
-        other => panic!("{other:?}"),
-    }
+    db.ask(CleanupBatch { status, age: 0.0, from, most: 100 })
 }
 
 #[test]
@@ -138,11 +125,9 @@ fn a_producer_needs_no_more_than_the_page_says() {
     become_role(&mut db, "producer", &["producer"]);
     let id = produce(&mut db);
     control(&mut db, id);
-    db.ask(&Statement::Stale(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 }));
+    db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 });
     let row = ClaimRecovery { id: run, claimed_by: OTHER.into(), dead: false, delay: 0.0 };
-    assert!(
-        matches!(db.ask(&Statement::Recover(Recover { rows: vec![row] })), Reply::Recovered(rows) if rows.len() == 1)
-    );
+    assert!(db.ask(Recover { rows: vec![row] }).len() == 1);
     end(&mut db, &["producer"]);
 }
 
@@ -154,39 +139,37 @@ fn a_worker_needs_no_more_than_the_page_says() {
     let ids = db.enqueue((0..7).map(|_| NewJob { payload: large(), ..job("a") }).collect());
     db.enqueue(vec![NewJob { delay: 1_000.0, ..job("b") }]);
     become_role(&mut db, "worker", &["worker"]);
-    db.ask(&Statement::Check(CheckVersion));
-    db.ask(&Statement::Interest(ShowInterest { keys: vec![1] }));
-    db.ask(&Statement::Listen(Listen));
-    db.ask(&Statement::NextWork(survey_of(&["a", "b"], ME)));
-    db.ask(&Statement::Promote(Promote { kinds: vec!["a", "b"], look_back: ALWAYS, most: 10 }));
+    db.ask(CheckVersion);
+    db.ask(ShowInterest { keys: vec![1] });
+    db.ask(Listen);
+    db.ask(survey_of(&["a", "b"], ME));
+    db.ask(Promote { kinds: vec!["a", "b"], look_back: ALWAYS, most: 10 });
     let runs: Vec<RunId> = db.claim(claim(ME)).jobs.iter().map(|job| job.id).collect();
     assert_eq!(runs.len(), ids.len());
-    db.ask(&Statement::OwnClaims(OwnClaims { worker: ME.into(), runs: runs.clone() }));
-    db.ask(&Statement::Renew(Renew { worker: ME.into(), rows: runs.iter().map(|run| (*run, 60.0)).collect() }));
-    db.inquire(Statement::Cancellations(Cancellations { worker: ME.into(), runs: runs.clone() }));
-    db.ask(&Statement::Checkpoint(Checkpoint { worker: ME.into(), id: runs[0], carry: json("1") }));
-    db.ask(&Statement::History(History { job: runs[0].job, most: 10 }));
+    db.ask(OwnClaims { worker: ME.into(), runs: runs.clone() });
+    db.ask(Renew { worker: ME.into(), rows: runs.iter().map(|run| (*run, 60.0)).collect() });
+    db.ask(Cancellations { worker: ME.into(), runs: runs.clone() });
+    db.ask(Checkpoint { worker: ME.into(), id: runs[0], carry: json("1") });
+    db.ask(History { job: runs[0].job, most: 10 });
     let endings = [JournalEvent::Retried, JournalEvent::Paused, JournalEvent::Released, JournalEvent::Dead];
     let rows = runs.iter().zip(endings).map(|(run, ending)| bare(*run, ending)).collect();
     assert!(db.settle(ME, rows).iter().all(|(_, answer)| *answer == Settled::Accepted));
-    db.ask(&brief(vec![bare(runs[4], JournalEvent::Completed)], false));
-    db.ask(&brief(vec![bare(runs[5], JournalEvent::Completed)], true));
+    db.ask(brief(vec![bare(runs[4], JournalEvent::Completed)], false));
+    db.ask(brief(vec![bare(runs[5], JournalEvent::Completed)], true));
     let complete = Complete { worker: ME.into(), id: runs[6], note: None, attachment: None };
-    ask_inside(&mut db.client, &db.texts, &complete.into()).unwrap();
-    db.ask(&Statement::Stale(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 }));
+    ask_inside(&mut db.client, &db.texts, &complete).unwrap();
+    db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 });
     let row = ClaimRecovery { id: lost, claimed_by: OTHER.into(), dead: true, delay: 0.0 };
-    assert!(
-        matches!(db.ask(&Statement::Recover(Recover { rows: vec![row] })), Reply::Recovered(rows) if rows.len() == 1)
-    );
+    assert!(db.ask(Recover { rows: vec![row] }).len() == 1);
     clean(&mut db, JobStatus::Completed);
     clean(&mut db, JobStatus::Dead);
     let store = true;
-    db.inquire(DeclareSchedules { schedules: [schedule("s")].into(), store });
-    db.inquire(FindDueSchedules { most: 1, skip: Vec::new() });
-    db.inquire(FireSchedules([firing("s")].into()));
-    db.ask(&AddThroughput(vec![ended("a")]).into());
-    db.ask(&AddThroughput(vec![ended("a")]).into());
-    db.ask(&Statement::CleanupOnce(CleanupOnce { from: f64::NEG_INFINITY, most: 100 }));
+    db.ask(DeclareSchedules { schedules: [schedule("s")].into(), store });
+    db.ask(FindDueSchedules { most: 1, skip: Vec::new() });
+    db.ask(FireSchedules([firing("s")].into()));
+    db.ask(AddThroughput(vec![ended("a")]));
+    db.ask(AddThroughput(vec![ended("a")]));
+    db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 100 });
     end(&mut db, &["worker"]);
     assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.finished"), 0, "the sweep has deleted them");
 }
@@ -214,17 +197,17 @@ fn an_operator_needs_no_more_than_the_page_says() {
     let id = produce(&mut db);
     control(&mut db, id);
     read(&mut db, id);
-    db.inquire(Statement::PauseKind(PauseKind("a".into())));
-    db.inquire(Statement::PauseKind(PauseKind("a".into())));
-    db.inquire(Statement::ResumeKind(ResumeKind("a".into())));
+    db.ask(PauseKind("a".into()));
+    db.ask(PauseKind("a".into()));
+    db.ask(ResumeKind("a".into()));
     let dead = Touch { ids: vec![run.job], statuses: vec![JobStatus::Dead], patient: true, by: None };
-    assert!(matches!(db.inquire(Delete(dead)), Reply::DeletedJobs(all) if all[0].1 == DeleteAnswer::Deleted(None)));
+    assert!(db.ask(Delete(dead))[0].1 == DeleteAnswer::Deleted(None));
     assert_eq!(clean(&mut db, JobStatus::Dead).jobs, 0);
-    db.inquire(Statement::CleanupKind(CleanupKind(old_of("a"))));
-    db.inquire(SetSchedule(NewSchedule { revision: None, ..schedule("s") }));
-    db.inquire(RunSchedule { name: "s".into(), at: None });
-    db.inquire(PauseSchedule { name: "s".into(), pause: true });
-    db.inquire(RemoveSchedule("s".into()));
+    db.ask(CleanupKind(old_of("a")));
+    db.ask(SetSchedule(NewSchedule { revision: None, ..schedule("s") }));
+    db.ask(RunSchedule { name: "s".into(), at: None });
+    db.ask(PauseSchedule { name: "s".into(), pause: true });
+    db.ask(RemoveSchedule("s".into()));
     end(&mut db, &parts);
 }
 

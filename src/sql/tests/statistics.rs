@@ -3,7 +3,6 @@
 //! A healthy queue is almost empty when autovacuum looks at it. The planner then takes a scan of a whole index for as cheap as one
 //! probe, however much the table has grown since.
 
-use super::texts::{samples, samples_inside};
 use super::*;
 
 /// Rows that the samples have no reason to read: 2,000 or more in each index.
@@ -118,22 +117,22 @@ fn own() -> Vec<Statement> {
     let settle = Some(Settle { worker: ME.into(), rows, discard: true, brief: false });
     all.push(SettleAndClaim { settle, claim: None }.into());
     for statement in &mut all {
-        match statement {
-            Statement::Exchange(SettleAndClaim { claim: Some(claim), .. }) => claim.want = claim.want.min(6),
-            Statement::Find(find) => find.look = 20,
-            Statement::CleanupKind(CleanupKind(batch)) | Statement::CleanupKindCount(CleanupKindCount(batch)) => {
-                batch.first = 0;
-            }
-            _ => {}
+        if let Some(SettleAndClaim { settle, claim: Some(claim) }) = statement.get().cloned() {
+            *statement = SettleAndClaim { settle, claim: Some(Claim { want: claim.want.min(6), ..claim }) }.into();
+        } else if let Some(find) = statement.get().cloned() {
+            *statement = Find { look: 20, ..find }.into();
+        } else if let Some(CleanupKind(batch)) = statement.get().cloned() {
+            *statement = CleanupKind(KindBatch { first: 0, ..batch }).into();
+        } else if let Some(CleanupKindCount(batch)) = statement.get().cloned() {
+            *statement = CleanupKindCount(KindBatch { first: 0, ..batch }).into();
         }
     }
     all
 }
 
 fn of_application() -> Vec<Statement> {
-    let shared = samples()
-        .into_iter()
-        .filter(|it| matches!(it, Statement::CheckClaims(_) | Statement::StoreSteps(_) | Statement::Job(_)));
+    let shared =
+        samples().into_iter().filter(|it| it.is::<CheckClaims>() || it.is::<StoreSteps>() || it.is::<ReadJob>());
     shared.chain(samples_inside()).collect()
 }
 
@@ -158,7 +157,7 @@ impl Session {
             client.batch_execute(&db.render(&format!("BEGIN; {common}\n{scene}\nSAVEPOINT scene"))).unwrap();
             for statement in &*statements {
                 for Command { text, params, .. } in statement.commands().into_iter().filter(|it| it.data.is_none()) {
-                    let sql = prepared.entry(text.name).or_insert_with(|| client.prepare(db.texts.sql(text)).unwrap());
+                    let sql = prepared.entry(text.name).or_insert_with(|| client.prepare(&db.texts.sql(text)).unwrap());
                     let params: Vec<_> = params.iter().map(|param| param.as_sql()).collect();
                     let before = client.query(&counters, &[]).unwrap();
                     client.execute(&*sql, &params).unwrap_or_else(|error| panic!("{text:?}: {error:?}"));

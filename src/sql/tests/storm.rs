@@ -78,7 +78,7 @@ impl<'a> Worker<'a> {
     fn work(mut self) -> Vec<(RunId, JournalEvent)> {
         while !self.is_over() {
             self.recover();
-            self.ask(&Statement::Promote(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 }));
+            self.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 });
             self.renew();
             self.exchange();
             self.settle_again();
@@ -86,36 +86,31 @@ impl<'a> Worker<'a> {
         self.accepted
     }
 
-    fn ask(&mut self, statement: &Statement) -> Reply {
-        ask(&mut self.client, self.texts, statement)
+    fn ask<O: Operation>(&mut self, statement: O) -> O::Output {
+        ask(&mut self.client, self.texts, &statement)
     }
 
     fn is_over(&mut self) -> bool {
         let survey = survey_of(&["a"], &self.name);
-        let Reply::NextWork(seen) = self.ask(&Statement::NextWork(survey)) else { panic!() };
-        seen.is_empty()
-            && matches!(self.ask(&Statement::OwnClaims(OwnClaims { worker: self.name.clone(), runs: Vec::new() })), Reply::OwnClaims(held) if held.is_empty())
+        let seen = self.ask(survey);
+        seen.is_empty() && self.ask(OwnClaims { worker: self.name.clone(), runs: Vec::new() }).is_empty()
     }
 
     /// As if by somebody else: our own claims run out like all others.
     fn recover(&mut self) {
-        let Reply::Stale(rows) =
-            self.ask(&Statement::Stale(Stale { worker: "nobody".into(), look_back: ALWAYS, most: 10 }))
-        else {
-            panic!()
-        };
+        let rows = self.ask(Stale { worker: "nobody".into(), look_back: ALWAYS, most: 10 });
         let rows = rows.into_iter().map(|row| ClaimRecovery {
             id: row.id,
             claimed_by: row.claimed_by,
             dead: row.failure_count >= 8,
             delay: 0.0,
         });
-        self.ask(&Statement::Recover(Recover { rows: rows.collect() }));
+        self.ask(Recover { rows: rows.collect() });
     }
 
     fn renew(&mut self) {
         let rows = self.open.iter().map(|row| (row.id, LEASE)).collect();
-        self.ask(&Statement::Renew(Renew { worker: self.name.clone(), rows }));
+        self.ask(Renew { worker: self.name.clone(), rows });
     }
 
     fn exchange(&mut self) {
@@ -124,17 +119,16 @@ impl<'a> Worker<'a> {
         let brief = !rows.is_empty() && rows.iter().all(|row| row.outcome == JournalEvent::Completed);
         let worker = self.name.clone();
         let settle = |rows, brief| Settle { worker: worker.clone(), rows, discard: false, brief };
-        let exchange =
-            Statement::Exchange(SettleAndClaim { settle: Some(settle(rows.clone(), brief)), claim: Some(claim) });
+        let exchange = SettleAndClaim { settle: Some(settle(rows.clone(), brief)), claim: Some(claim) };
         let rest = |answered: &[(RunId, Settled)]| {
             let told = |row: &&Settlement| !answered.iter().any(|(id, _)| *id == row.id);
             settle(rows.iter().filter(told).cloned().collect(), false)
         };
-        let Reply::Exchange { mut settled, claim: Some(claimed) } = self.ask(&exchange) else { panic!() };
+        let Exchanged { mut settled, claim: Some(claimed) } = self.ask(exchange) else { panic!() };
         if brief {
             // What became of the others is asked in full.
-            let rest = Statement::Exchange(SettleAndClaim { settle: Some(rest(&settled)), claim: None });
-            let Reply::Exchange { settled: others, .. } = self.ask(&rest) else { panic!() };
+            let rest = SettleAndClaim { settle: Some(rest(&settled)), claim: None };
+            let Exchanged { settled: others, .. } = self.ask(rest);
             settled.extend(others);
         }
         self.take_answers(rows, &settled);
@@ -163,9 +157,9 @@ impl<'a> Worker<'a> {
     /// Sends what was accepted once more, as after a lost reply.
     fn settle_again(&mut self) {
         let Some((id, ending)) = self.accepted.last().copied() else { return };
-        let reply = self.ask(&settlement(&self.name.clone(), vec![bare(id, ending)]));
+        let reply = self.ask(settlement(&self.name.clone(), vec![bare(id, ending)]));
         let expected = if ending == JournalEvent::Cancelled { Settled::Cancelled } else { Settled::Landed };
-        assert!(matches!(reply, Reply::Exchange { settled, .. } if settled == [(id, expected)]), "{id} {ending:?}");
+        assert!(matches!(reply, Exchanged { settled, .. } if settled == [(id, expected)]), "{id} {ending:?}");
     }
 
     fn ending(&mut self) -> JournalEvent {

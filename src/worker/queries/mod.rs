@@ -8,3 +8,6 @@ pub(crate) mod next_work;
 pub(crate) mod own_claims;
 pub(crate) mod renew;
 pub(crate) mod settle;
+
+#[cfg(test)]
+mod tests;

@@ -1,7 +1,8 @@
 use std::time::Duration;
 
+use crate::features::workflow::queries::Wake;
 use crate::handler::report::RunEnd;
-use crate::sql::statement::Statement;
+use crate::sql::notify::Listen;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 use crate::worker::shutdown_report::LeftReason::NotStored;
@@ -157,23 +158,20 @@ fn gives_up_in_time(end: fn() -> RunEnd, wrong: fn(&mut World)) -> World {
 
 #[test]
 fn a_worker_that_gives_up_does_not_repeat_an_unanswered_listen() {
-    let wrong = |world: &mut World| world.ignores = |it| matches!(it, Statement::Listen(_));
+    let wrong = |world: &mut World| world.ignores = |it| it.is::<Listen>();
     let world = gives_up_in_time(|| RunEnd::Completed { note: None }, wrong);
     assert_eq!(world.nodes[0].sent("listen"), 1);
 }
 
 #[test]
 fn a_worker_that_gives_up_does_not_wait_to_report_its_throughput() {
-    gives_up_in_time(
-        || RunEnd::Completed { note: None },
-        |world| world.refuses = |it| matches!(it, Statement::Listen(_)),
-    );
+    gives_up_in_time(|| RunEnd::Completed { note: None }, |world| world.refuses = |it| it.is::<Listen>());
 }
 
 #[test]
 fn a_worker_that_gives_up_does_not_wait_to_wake_a_job() {
     let waits = || RunEnd::Paused { resume_in: S(3_600), note: Some("waits for signal: approved".into()) };
-    gives_up_in_time(waits, |world| world.refuses = |it| matches!(it, Statement::Wake(_)));
+    gives_up_in_time(waits, |world| world.refuses = |it| it.is::<Wake>());
 }
 
 #[test]

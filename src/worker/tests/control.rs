@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::events::observer::Event;
+use crate::features::retention::queries::CleanupOnce;
 use crate::handler::cancellation::CancelReason;
 use crate::handler::report::RunEnd;
 use crate::job::filter::Cleanup;
@@ -10,7 +11,6 @@ use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;
 use crate::job::task::Priority;
 use crate::sql::notification;
-use crate::sql::statement::Statement;
 use crate::worker::Link;
 use crate::worker::kinds::KindRule;
 use crate::worker::tests::world::handlers::Behaviour;
@@ -308,7 +308,7 @@ fn each_worker_deletes_once_keys_that_have_expired_and_no_others() {
 #[test]
 fn a_worker_that_may_not_delete_once_keys_still_deletes_jobs() {
     let mut world = World::new(1);
-    world.refuses = |statement| matches!(statement, Statement::CleanupOnce(_));
+    world.refuses = |statement| statement.is::<CleanupOnce>();
     world.add(sweeper(Cleanup::new().completed(S(60))), vec![kind("a")]);
     world.run_until(S(600));
     let sweeps = world.server.sweeps.len();

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::handler::report::RunEnd;
 use crate::job::task::Priority;
 use crate::sql::notification;
-use crate::sql::statement::Statement;
+use crate::sql::notify::ShowInterest;
 use crate::worker::kinds::KindRule;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::Mishap;
@@ -99,7 +99,7 @@ fn a_worker_whose_interest_is_refused_listens_anyway_and_announces_it_again() {
 fn an_interest_that_is_always_refused_delays_no_other_statement() {
     let mut world = World::new(1);
     world.behave(|_, _| Behaviour { cooperative: true, ..Behaviour::takes(S(100_000)) });
-    world.refuses = |it| matches!(it, Statement::Interest(_));
+    world.refuses = |it| it.is::<ShowInterest>();
     let node = world.add(config(4), vec![KindRule { lease: S(3), ..kind("a") }]);
     let id = world.server.enqueue("a", Priority::Normal, Duration::ZERO);
     world.run_until(S(60));

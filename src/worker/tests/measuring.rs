@@ -11,15 +11,20 @@ use std::collections::BTreeMap;
 use std::hint::black_box;
 use std::time::{Duration, Instant, SystemTime};
 
+use crate::features::promotion::queries::{Promote, Promoted};
+use crate::features::recovery::queries::Stale;
 use crate::handler::report::{RunEnd, RunReport};
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
+use crate::schema::check::{CheckVersion, Version};
+use crate::sql::notify::{Listen, ShowInterest};
 use crate::sql::statement::{Reply, Statement};
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::claim::{Claim, ClaimReply};
-use crate::worker::queries::exchange::SettleAndClaim;
-use crate::worker::queries::next_work::WorkAhead;
+use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
+use crate::worker::queries::next_work::{NextWork, WorkAhead};
+use crate::worker::queries::renew::Renew;
 use crate::worker::queries::settle::Settled;
 use crate::worker::{Engine, Input, Output, Rules};
 
@@ -143,33 +148,37 @@ struct Server {
 
 impl Server {
     fn answer(&mut self, statement: &Statement) -> Reply {
-        match statement {
-            Statement::Exchange(SettleAndClaim { settle, claim }) => Reply::Exchange {
+        if let Some(SettleAndClaim { settle, claim }) = statement.get() {
+            Reply::new::<SettleAndClaim>(Exchanged {
                 settled: accepted(settle.iter().flat_map(|settle| settle.rows.iter().map(|row| row.id))),
                 claim: claim.as_ref().map(|claim| self.claim(claim)),
-            },
-            Statement::Stale(_) => Reply::Stale(Vec::new()),
-            Statement::Promote(_) => Reply::Promoted { promoted: 0, more_due: false, next_due: None },
-            Statement::NextWork(_) => {
-                let at = SystemTime::UNIX_EPOCH;
-                Reply::NextWork(WorkAhead {
-                    ready: true,
-                    due: false,
-                    stale: false,
-                    lanes: false,
-                    next_due: None,
-                    next_expiry: None,
-                    at,
-                })
-            }
-            Statement::Renew(renew) => Reply::Renewed(renew.rows.iter().map(|(id, _)| (*id, false)).collect(), None),
-            Statement::Check(_) => {
-                let (version, at) = (crate::schema::migration::latest(), SystemTime::UNIX_EPOCH);
-                Reply::Version { version, compatible_from: 1, at }
-            }
-            Statement::Cancellations(Cancellations { .. }) => Reply::Cancellations(Vec::new()),
-            Statement::Interest(_) => Reply::Refused(Vec::new()),
-            _ => Reply::Done,
+            })
+        } else if statement.is::<Stale>() {
+            Reply::new::<Stale>(Vec::new())
+        } else if statement.is::<Promote>() {
+            Reply::new::<Promote>(Promoted { promoted: 0, more_due: false, next_due: None })
+        } else if statement.is::<NextWork>() {
+            let at = SystemTime::UNIX_EPOCH;
+            Reply::new::<NextWork>(WorkAhead {
+                ready: true,
+                due: false,
+                stale: false,
+                lanes: false,
+                next_due: None,
+                next_expiry: None,
+                at,
+            })
+        } else if let Some(renew) = statement.get::<Renew>() {
+            Reply::new::<Renew>((renew.rows.iter().map(|(id, _)| (*id, false)).collect(), None))
+        } else if statement.is::<CheckVersion>() {
+            let (version, at) = (crate::schema::migration::latest(), SystemTime::UNIX_EPOCH);
+            Reply::new::<CheckVersion>(Version { version, compatible_from: 1, at })
+        } else if let Some(Cancellations { .. }) = statement.get() {
+            Reply::new::<Cancellations>(Vec::new())
+        } else if statement.is::<ShowInterest>() {
+            Reply::new::<ShowInterest>(Vec::new())
+        } else {
+            Reply::new::<Listen>(())
         }
     }
 

@@ -1,12 +1,16 @@
 use std::time::Duration;
 
 use crate::events::observer::Event;
+use crate::features::retention::queries::CleanupBatch;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
+use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::Statement;
 use crate::worker::Link;
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::next_ready::NextReady;
 use crate::worker::settings::Config;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::Mishap;
@@ -396,7 +400,7 @@ fn a_link_without_replies_is_connected_again_less_and_less_often() {
     let node = world.add(config(2), vec![kind("a")]);
     world.run_until(S(1));
     // The server still answers statements that only read.
-    world.ignores = |statement| matches!(statement, Statement::Exchange(SettleAndClaim { .. }));
+    world.ignores = |statement| matches!(statement.get::<SettleAndClaim>(), Some(SettleAndClaim { .. }));
     world.enqueue_many("a", 30);
     world.run_until(S(180));
     let waits = |world: &World| -> Vec<Duration> {
@@ -413,7 +417,7 @@ fn a_link_without_replies_is_connected_again_less_and_less_often() {
     );
     world.ignores = |_| false;
     assert!(world.run_while(S(200), |world| !world.all_finished()), "a connection that works is used at once");
-    world.ignores = |statement| matches!(statement, Statement::Exchange(SettleAndClaim { .. }));
+    world.ignores = |statement| matches!(statement.get::<SettleAndClaim>(), Some(SettleAndClaim { .. }));
     let before = waits(&world).len();
     world.enqueue_many("a", 1);
     assert!(world.run_while(S(220), |world| waits(world).len() == before));
@@ -556,18 +560,15 @@ fn a_claim_that_takes_effect_late_is_given_back_although_a_renewal_missed_a_row(
 #[test]
 fn statements_that_the_server_keeps_refusing_delay_no_renewal() {
     let refused: [fn(&Statement) -> bool; 3] = [
-        |it| matches!(it, Statement::Interest(_)),
-        |it| matches!(it, Statement::Listen(_)),
+        |it| it.is::<ShowInterest>(),
+        |it| it.is::<Listen>(),
         |it| {
-            matches!(
-                it,
-                Statement::Interest(_)
-                    | Statement::Listen(_)
-                    | Statement::Cancellations(_)
-                    | Statement::NextReady(_)
-                    | Statement::Cleanup(_)
-                    | Statement::Notify(_)
-            )
+            it.is::<ShowInterest>()
+                || it.is::<Listen>()
+                || it.is::<Cancellations>()
+                || it.is::<NextReady>()
+                || it.is::<CleanupBatch>()
+                || it.is::<Notify>()
         },
     ];
     for refuses in refused {

@@ -1,4 +1,4 @@
-//! A model of the database without SQL. It does what the heads of the files in `src/sql` say.
+//! A model of the database without SQL. It does what the heads of the SQL files say.
 
 mod claiming;
 mod control;
@@ -12,18 +12,22 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::value::RawValue;
 
+use crate::features::enqueue::queries::keyed::EnqueueKeyed;
 use crate::features::enqueue::queries::{CopyJobs, Enqueue, NewId, ReserveIds, ReservedIds};
-use crate::features::promotion::queries::Promote;
+use crate::features::promotion::queries::{Promote, Promoted};
+use crate::features::recovery::queries::{Recover, Stale};
 use crate::features::retention::queries::CleanupBatch;
 use crate::features::throughput::queries::EndedRuns;
 use crate::features::workflow::queries::Wake;
-use crate::handler::queries::Checkpoint;
+use crate::handler::queries::{Checkpoint, History};
 use crate::job::id::RunId;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
+use crate::schema::check::{CheckVersion, Version};
+use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{Reply, Statement};
 use crate::text::Json;
-use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::queries::renew::Renew;
@@ -236,42 +240,52 @@ impl Server {
     }
 
     pub(crate) fn execute(&mut self, statement: &Statement) -> Reply {
-        match statement {
-            Statement::Exchange(SettleAndClaim { settle, claim }) => Reply::Exchange {
+        if let Some(SettleAndClaim { settle, claim }) = statement.get() {
+            Reply::new::<SettleAndClaim>(Exchanged {
                 settled: settle.as_ref().map(|settle| self.settle(settle)).unwrap_or_default(),
                 claim: claim.as_ref().map(|claim| self.claim(claim)),
-            },
-            Statement::Stale(stale) => Reply::Stale(self.stale(stale)),
-            Statement::Recover(recover) => Reply::Recovered(self.recover(recover)),
-            Statement::Promote(promote) => self.promote(promote),
-            Statement::NextWork(asked) => Reply::NextWork(self.next_work(asked)),
-            Statement::Renew(renew) => {
-                let renewed = self.renew(renew);
-                let at = (!renewed.is_empty()).then(|| self.clock());
-                Reply::Renewed(renewed, at)
-            }
-            Statement::OwnClaims(held) => Reply::OwnClaims(self.held(held)),
-            Statement::Checkpoint(checkpoint) => Reply::Checkpointed(self.checkpoint(checkpoint)),
-            Statement::History(_) => Reply::History(Vec::new()),
-            Statement::Enqueue(enqueue) => Reply::Enqueued(self.enqueue_all(enqueue)),
-            Statement::EnqueueKeyed(keyed) => {
-                Reply::Keyed(keyed.rows.iter().map(|job| self.enqueue_keyed(job)).collect())
-            }
-            Statement::Check(_) => {
-                let version = crate::schema::migration::latest();
-                Reply::Version { version, compatible_from: 1, at: self.clock() }
-            }
-            Statement::Wake(Wake { jobs, look_back }) => {
-                let missed = self.signalled.iter().copied().filter(|_| *look_back > 0.0);
-                Reply::Woken(self.wake(&jobs.iter().copied().chain(missed).collect::<Vec<_>>()))
-            }
+            })
+        } else if let Some(stale) = statement.get::<Stale>() {
+            Reply::new::<Stale>(self.stale(stale))
+        } else if let Some(recover) = statement.get::<Recover>() {
+            Reply::new::<Recover>(self.recover(recover))
+        } else if let Some(promote) = statement.get::<Promote>() {
+            self.promote(promote)
+        } else if let Some(asked) = statement.get::<NextWork>() {
+            Reply::new::<NextWork>(self.next_work(asked))
+        } else if let Some(renew) = statement.get::<Renew>() {
+            let renewed = self.renew(renew);
+            let at = (!renewed.is_empty()).then(|| self.clock());
+            Reply::new::<Renew>((renewed, at))
+        } else if let Some(held) = statement.get::<OwnClaims>() {
+            Reply::new::<OwnClaims>(self.held(held))
+        } else if let Some(checkpoint) = statement.get::<Checkpoint>() {
+            Reply::new::<Checkpoint>(self.checkpoint(checkpoint))
+        } else if statement.is::<History>() {
+            Reply::new::<History>(Vec::new())
+        } else if let Some(enqueue) = statement.get::<Enqueue>() {
+            Reply::new::<Enqueue>(self.enqueue_all(enqueue))
+        } else if let Some(keyed) = statement.get::<EnqueueKeyed>() {
+            Reply::new::<EnqueueKeyed>(keyed.rows.iter().map(|job| self.enqueue_keyed(job)).collect())
+        } else if statement.is::<CheckVersion>() {
+            let version = crate::schema::migration::latest();
+            Reply::new::<CheckVersion>(Version { version, compatible_from: 1, at: self.clock() })
+        } else if let Some(Wake { jobs, look_back }) = statement.get() {
+            let missed = self.signalled.iter().copied().filter(|_| *look_back > 0.0);
+            Reply::new::<Wake>(self.wake(&jobs.iter().copied().chain(missed).collect::<Vec<_>>()))
+        } else if statement.is::<Notify>() {
             // The world decides who hears it.
-            Statement::Notify(_) => Reply::Notified(true),
-            Statement::Interest(_) => Reply::Refused(Vec::new()),
-            Statement::Listen(_) => Reply::Done,
-            Statement::Reserve(ReserveIds(count)) => Reply::Reserved(self.reserve(*count)),
-            Statement::Copy(copy) => Reply::Enqueued(self.copy(copy)),
-            inquiry => self.inquire(inquiry),
+            Reply::new::<Notify>(true)
+        } else if statement.is::<ShowInterest>() {
+            Reply::new::<ShowInterest>(Vec::new())
+        } else if statement.is::<Listen>() {
+            Reply::new::<Listen>(())
+        } else if let Some(ReserveIds(count)) = statement.get() {
+            Reply::new::<ReserveIds>(self.reserve(*count))
+        } else if let Some(copy) = statement.get::<CopyJobs>() {
+            Reply::new::<CopyJobs>(self.copy(copy))
+        } else {
+            self.inquire(statement)
         }
     }
 
@@ -341,7 +355,7 @@ impl Server {
             }
         }
         let more_due = promote.kinds.iter().any(|kind| self.due(kind, promote.look_back).next().is_some());
-        Reply::Promoted { promoted, more_due, next_due: self.next_due(&promote.kinds) }
+        Reply::new::<Promote>(Promoted { promoted, more_due, next_due: self.next_due(&promote.kinds) })
     }
 
     /// The due jobs of a kind that a search finds which looks back this many seconds.

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::events::observer::Event;
+use crate::features::throughput::queries::AddThroughput;
 use crate::job::task::Priority;
-use crate::sql::statement::Statement;
 
 use super::world::{World, config, kind, ms};
 
@@ -42,7 +42,7 @@ fn a_worker_that_stops_reports_its_last_runs() {
 #[test]
 fn a_refused_report_is_dropped_and_delays_no_job() {
     let mut world = World::new(1);
-    world.refuses = |statement| matches!(statement, Statement::AddThroughput(_));
+    world.refuses = |statement| statement.is::<AddThroughput>();
     let node = world.add(config(2), vec![kind("a")]);
     for second in 0..200 {
         world.run_until(S(second) + ms(500));

@@ -16,16 +16,28 @@ use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::connection::link::StatementId;
 use crate::error::Error;
 use crate::events::observer::Event;
+use crate::features::recovery::queries::Stale;
+use crate::features::retention::queries::{CleanupBatch, CleanupOnce};
+use crate::features::schedule::queries::FindDueSchedules;
+use crate::features::throughput::queries::AddThroughput;
+use crate::features::workflow::queries::{CheckClaims, Wake};
 use crate::handler::cancellation::CancelReason;
+use crate::handler::queries::History;
 use crate::handler::report::RunEnd;
 use crate::job::backoff::{Backoff, mix};
 use crate::job::id::RunId;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
+use crate::schema::check::CheckVersion;
+use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::Statement;
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::next_ready::NextReady;
+use crate::worker::queries::next_work::NextWork;
+use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
 use crate::worker::shutdown_report::{LeftClaimed, LeftReason, ShutdownReport};
@@ -108,7 +120,7 @@ struct Arrival {
     link: Link,
     epoch: u64,
     id: StatementId,
-    statement: Box<Statement>,
+    statement: Statement,
     /// Its reply gets lost.
     reply_lost: bool,
     /// How long it has waited for a lock.
@@ -495,7 +507,7 @@ impl World {
             Output::Disconnect(link) => {
                 self.nodes[node].connected.remove(&link);
             }
-            Output::Execute(link, id, statement) => self.send(node, link, id, *statement),
+            Output::Execute(link, id, statement) => self.send(node, link, id, statement),
             Output::Start(start) => self.start(node, *start),
             Output::Cancel(id, reason) => {
                 self.nodes[node].cancels.push((self.time, id, reason));
@@ -574,7 +586,6 @@ impl World {
             return;
         }
         let reply_lost = matches!(mishap, Some(Mishap::LostAfter)) || self.chance(self.faults.lost_after);
-        let statement = Box::new(statement);
         let waited = Duration::ZERO;
         let arrival = Arrival { node, link, epoch, id, statement, reply_lost, waited };
         self.schedule(TRIP / 2 + slow, Happening::Arrive(arrival));
@@ -587,7 +598,7 @@ impl World {
     /// How long the node's line needs for the statement and its reply.
     fn transfer(&self, node: usize, statement: &Statement) -> Duration {
         let Some(each) = self.lines.get(&node) else { return Duration::ZERO };
-        let Statement::Exchange(SettleAndClaim { settle, claim }) = statement else { return Duration::ZERO };
+        let Some(SettleAndClaim { settle, claim }) = statement.get::<SettleAndClaim>() else { return Duration::ZERO };
         let rows = settle.as_ref().map_or(0, |settle| settle.rows.len());
         let rows = rows + claim.as_ref().map_or(0, |claim| self.server.would_claim(claim));
         *each * u32::try_from(rows).unwrap()
@@ -751,25 +762,22 @@ impl World {
 }
 
 fn writes(statement: &Statement) -> bool {
-    !matches!(
-        statement,
-        Statement::Check(_)
-            | Statement::Stale(_)
-            | Statement::NextWork(_)
-            | Statement::OwnClaims(_)
-            | Statement::CheckClaims(_)
-            | Statement::History(_)
-            | Statement::Cancellations(_)
-            | Statement::NextReady(_)
-            | Statement::FindDueSchedules(_)
-            | Statement::Cleanup(_)
-            | Statement::CleanupOnce(_)
-            | Statement::AddThroughput(_)
-            | Statement::Wake(_)
-            | Statement::Interest(_)
-            | Statement::Listen(_)
-            | Statement::Notify(_)
-    )
+    !(statement.is::<CheckVersion>()
+        || statement.is::<Stale>()
+        || statement.is::<NextWork>()
+        || statement.is::<OwnClaims>()
+        || statement.is::<CheckClaims>()
+        || statement.is::<History>()
+        || statement.is::<Cancellations>()
+        || statement.is::<NextReady>()
+        || statement.is::<FindDueSchedules>()
+        || statement.is::<CleanupBatch>()
+        || statement.is::<CleanupOnce>()
+        || statement.is::<AddThroughput>()
+        || statement.is::<Wake>()
+        || statement.is::<ShowInterest>()
+        || statement.is::<Listen>()
+        || statement.is::<Notify>())
 }
 
 fn refused() -> Fault {

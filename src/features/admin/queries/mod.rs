@@ -8,3 +8,6 @@ pub(crate) mod kinds;
 pub(crate) mod requeue;
 pub(crate) mod run_now;
 pub(crate) mod stats;
+
+#[cfg(test)]
+mod tests;

@@ -1,5 +1,5 @@
 -- diagnose: read what the server shows of its own state and the queue's.
--- Rows: one, whose columns are the facts in src/sql/facts.rs.
+-- Rows: one, whose columns are the facts in src/features/doctor/queries/facts.rs.
 -- Locks: none.  Index: live_ready, live_scheduled, live_lease, finished_age, live_pkey, finished_pkey, journal_pkey,
 --   throughput_pkey.
 -- For an operator's call, not for a loop. Every role can read the views here. Without pg_read_all_stats the server hides what other

@@ -264,3 +264,6 @@ impl Encoder {
         self.0
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -197,3 +197,6 @@ fn lane_stats(row: &Row) -> Result<LaneStats, ReadError> {
         oldest_ready: get::<Option<f64>>(row, "waits")?.map(time::seconds),
     })
 }
+
+#[cfg(test)]
+mod tests;

@@ -112,3 +112,6 @@ impl Operation for Recover {
         each(rows, read)
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -412,3 +412,6 @@ impl Operation for RemoveSchedule {
         get(only(rows)?, "changed")
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, VecDeque};
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::Fault;
 use crate::connection::link::{Epoch, StatementId};
-use crate::features::enqueue::queries::keyed::KeyedAnswer;
+use crate::features::enqueue::queries::keyed::{EnqueueKeyed, KeyedAnswer};
 use crate::job::backoff::mix;
 use crate::queue::settings::QueueSettings;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
+use crate::schema::check::{CheckVersion, Version};
 use crate::schema::migration::latest;
 use crate::sql::statement::{Reply, Statement};
 
@@ -200,20 +201,23 @@ impl Story {
     /// The statement arrives; once in a while another transaction has one of its keys, or it is refused for now.
     fn execute(&mut self, queue: usize) {
         let Some((id, statement)) = self.queues[queue].there.take() else { return };
-        let reply = match statement {
-            Statement::Check(_) => {
-                Ok(Reply::Version { version: latest(), compatible_from: 1, at: SystemTime::UNIX_EPOCH })
+        let reply = if statement.is::<CheckVersion>() {
+            Ok(Reply::new::<CheckVersion>(Version {
+                version: latest(),
+                compatible_from: 1,
+                at: SystemTime::UNIX_EPOCH,
+            }))
+        } else if statement.is::<EnqueueKeyed>() && self.pick(10) == 0 {
+            Err(Fault::link("cut").not_sent())
+        } else if let Some(it) = statement.get::<EnqueueKeyed>() {
+            let mut answers = Vec::new();
+            for row in &it.rows {
+                let busy = self.pick(5) == 0;
+                answers.push(if busy { KeyedAnswer::Busy } else { self.table.enqueue(row) });
             }
-            Statement::EnqueueKeyed(_) if self.pick(10) == 0 => Err(Fault::link("cut").not_sent()),
-            Statement::EnqueueKeyed(it) => {
-                let mut answers = Vec::new();
-                for row in &it.rows {
-                    let busy = self.pick(5) == 0;
-                    answers.push(if busy { KeyedAnswer::Busy } else { self.table.enqueue(row) });
-                }
-                Ok(Reply::Keyed(answers))
-            }
-            other => panic!("{other:?}"),
+            Ok(Reply::new::<EnqueueKeyed>(answers))
+        } else {
+            panic!("{statement:?}")
         };
         self.queues[queue].back = Some((id, reply));
     }

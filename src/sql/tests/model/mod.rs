@@ -117,12 +117,12 @@ fn a_row_that_somebody_holds_is_left_alone_in_both() {
 fn jobs_that_are_copied_long_after_their_numbers_were_given_out_count_from_then() {
     let mut model = Server::default();
     model.now += Duration::from_secs(1_000);
-    let Reply::Reserved(numbers) = model.execute(&Statement::Reserve(ReserveIds(2))) else { panic!() };
+    let numbers = model.execute(&ReserveIds(2).into()).take::<ReserveIds>().unwrap();
     model.now += Duration::from_secs(60);
     let rows = vec![job("a"), NewJob { delay: 5.0, ..job("a") }];
     let copy = CopyJobs { jobs: NewJobs::new(rows), numbers };
     let told = copy.ids();
-    let Reply::Enqueued(answered) = model.execute(&Statement::Copy(copy)) else { panic!() };
+    let answered = model.execute(&copy.into()).take::<Enqueue>().unwrap();
     assert_eq!(answered, told);
     let stored = model.live.values().map(|row| (row.created.as_secs(), row.visible.as_secs()));
     assert_eq!(stored.collect::<Vec<_>>(), [(1_000, 1_000), (1_000, 1_005)]);

@@ -43,44 +43,47 @@ fn all(lines: &[Line]) -> String {
 
 /// What an answer says.
 pub(super) fn answer(reply: &Reply) -> Vec<Line> {
-    match reply {
-        Reply::Exchange { settled, claim } => {
-            let settled = settled.iter().map(|(id, answer)| plain(format!("settled {id} {answer:?}")));
-            settled.chain(claim.iter().flat_map(claimed)).collect()
-        }
-        Reply::Stale(rows) => {
-            let without_time = |row: &LostClaim| {
-                let LostClaim { id, kind, failure_count, claimed_by, .. } = row;
-                plain(format!("stale {id} {kind} failures {failure_count} by {claimed_by}"))
-            };
-            rows.iter().map(without_time).collect()
-        }
-        Reply::Recovered(rows) => rows.iter().map(|row| plain(format!("{row:?}"))).collect(),
-        Reply::Promoted { promoted, more_due, next_due } => {
-            vec![line(format!("promoted {promoted}, more due: {more_due}, next: {}", next_due.is_some()), *next_due)]
-        }
-        Reply::NextWork(seen) => vec![surveyed(*seen)],
-        Reply::Renewed(rows, _) => {
-            rows.iter().map(|(id, asked)| plain(format!("renewed {id}, asked: {asked}"))).collect()
-        }
-        Reply::OwnClaims(rows) => {
-            rows.iter().map(|(id, done)| plain(format!("held {id}, completed: {done}"))).collect()
-        }
-        Reply::Enqueued(ids) => {
-            let one =
-                |(nth, it): (usize, &NewId)| line(format!("new {nth}: {} {}", it.id, it.due_in.is_some()), it.due_in);
-            ids.iter().enumerate().map(one).collect()
-        }
-        Reply::Keyed(answers) => answers.iter().enumerate().map(|(nth, it)| keyed(nth, it)).collect(),
-        Reply::Reserved(numbers) => vec![plain(format!("reserved {:?}", numbers.ids))],
-        Reply::Cancelled(answers) => answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect(),
-        Reply::Requeued(answers) => answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect(),
-        Reply::Deleted(Deleted { jobs, reached }) => vec![line(format!("deleted {jobs}"), *reached)],
-        Reply::Cancellations(runs) => runs.iter().map(|id| plain(format!("asked to end: {id}"))).collect(),
-        Reply::Checkpointed(_) | Reply::Completed(_) | Reply::Changed(_) | Reply::Done => {
-            vec![plain(format!("{reply:?}"))]
-        }
-        other => panic!("not compared: {other:?}"),
+    if let Some(Exchanged { settled, claim }) = reply.get::<SettleAndClaim>() {
+        let settled = settled.iter().map(|(id, answer)| plain(format!("settled {id} {answer:?}")));
+        settled.chain(claim.iter().flat_map(claimed)).collect()
+    } else if let Some(rows) = reply.get::<Stale>() {
+        let without_time = |row: &LostClaim| {
+            let LostClaim { id, kind, failure_count, claimed_by, .. } = row;
+            plain(format!("stale {id} {kind} failures {failure_count} by {claimed_by}"))
+        };
+        rows.iter().map(without_time).collect()
+    } else if let Some(rows) = reply.get::<Recover>() {
+        rows.iter().map(|row| plain(format!("{row:?}"))).collect()
+    } else if let Some(Promoted { promoted, more_due, next_due }) = reply.get::<Promote>() {
+        vec![line(format!("promoted {promoted}, more due: {more_due}, next: {}", next_due.is_some()), *next_due)]
+    } else if let Some(seen) = reply.get::<NextWork>() {
+        vec![surveyed(*seen)]
+    } else if let Some((rows, _)) = reply.get::<Renew>() {
+        rows.iter().map(|(id, asked)| plain(format!("renewed {id}, asked: {asked}"))).collect()
+    } else if let Some(rows) = reply.get::<OwnClaims>() {
+        rows.iter().map(|(id, done)| plain(format!("held {id}, completed: {done}"))).collect()
+    } else if let Some(ids) = reply.get::<Enqueue>() {
+        let one = |(nth, it): (usize, &NewId)| line(format!("new {nth}: {} {}", it.id, it.due_in.is_some()), it.due_in);
+        ids.iter().enumerate().map(one).collect()
+    } else if let Some(answers) = reply.get::<EnqueueKeyed>() {
+        answers.iter().enumerate().map(|(nth, it)| keyed(nth, it)).collect()
+    } else if let Some(numbers) = reply.get::<ReserveIds>() {
+        vec![plain(format!("reserved {:?}", numbers.ids))]
+    } else if let Some(answers) = reply.get::<Cancel>() {
+        answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect()
+    } else if let Some(answers) = reply.get::<Requeue>() {
+        answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect()
+    } else if let Some(Deleted { jobs, reached }) = reply.get::<CleanupBatch>() {
+        vec![line(format!("deleted {jobs}"), *reached)]
+    } else if let Some(runs) = reply.get::<Cancellations>() {
+        runs.iter().map(|id| plain(format!("asked to end: {id}"))).collect()
+    } else if reply.get::<Checkpoint>().is_some()
+        || reply.get::<Complete>().is_some()
+        || reply.get::<Listen>().is_some()
+    {
+        vec![plain(format!("{reply:?}"))]
+    } else {
+        panic!("not compared: {reply:?}")
     }
 }
 
@@ -186,34 +189,41 @@ fn job(id: i64, row: &ModelRow, state: &str, asked: bool, times: [Option<Duratio
 }
 
 /// What an answer is an example of.
-pub(super) fn sorts(reply: &Reply) -> Vec<&'static str> {
-    match reply {
-        Reply::Exchange { settled, claim } => {
-            let jobs = claim.iter().flat_map(|claim| &claim.jobs);
-            let jobs = jobs.map(|job| if job.expired { "claimed too late" } else { "claimed" });
-            settled.iter().map(|(_, answer)| settled_sort(*answer)).chain(jobs).collect()
-        }
-        Reply::Completed(answer) => match answer {
+pub(super) fn sorts(statement: &Statement, reply: &Reply) -> Vec<&'static str> {
+    if let Some(Exchanged { settled, claim }) = reply.get::<SettleAndClaim>() {
+        let jobs = claim.iter().flat_map(|claim| &claim.jobs);
+        let jobs = jobs.map(|job| if job.expired { "claimed too late" } else { "claimed" });
+        settled.iter().map(|(_, answer)| settled_sort(*answer)).chain(jobs).collect()
+    } else if let Some(answer) = reply.get::<Complete>() {
+        match answer {
             Settled::Accepted => vec!["completed by the run"],
             Settled::Completed => vec!["completed by the run before"],
             _ => vec!["no completion by the run"],
-        },
-        Reply::Keyed(answers) => answers.iter().map(keyed_sort).collect(),
-        Reply::Cancelled(answers) => answers.iter().map(|(_, it)| cancel_sort(it)).collect(),
-        Reply::Requeued(answers) => answers.iter().map(|(_, it)| requeue_sort(it)).collect(),
-        Reply::Deleted(Deleted { jobs: 1.., .. }) => vec!["deleted"],
-        Reply::Cancellations(runs) => runs.iter().map(|_| "found asked to end").collect(),
-        Reply::Recovered(rows) => rows.iter().map(|row| recovered_sort(row.status)).collect(),
-        Reply::Renewed(rows, _) => {
-            rows.iter().map(|(_, asked)| if *asked { "renewed, asked to end" } else { "renewed" }).collect()
         }
-        Reply::OwnClaims(rows) => rows.iter().map(|(_, done)| if *done { "held, completed" } else { "held" }).collect(),
-        Reply::Promoted { promoted: 1.., more_due, .. } => {
-            vec![if *more_due { "promoted some" } else { "promoted all" }]
-        }
-        Reply::Checkpointed(stored) => vec![if *stored { "checkpoint" } else { "checkpoint refused" }],
-        Reply::NextWork(WorkAhead { stale: true, .. }) => vec!["stale in a survey"],
-        _ => Vec::new(),
+    } else if let Some(answers) = reply.get::<EnqueueKeyed>() {
+        answers.iter().map(keyed_sort).collect()
+    } else if let Some(answers) = reply.get::<Cancel>() {
+        answers.iter().map(|(_, it)| cancel_sort(it)).collect()
+    } else if let Some(answers) = reply.get::<Requeue>() {
+        answers.iter().map(|(_, it)| requeue_sort(it)).collect()
+    } else if let Some(Deleted { jobs: 1.., .. }) = reply.get::<CleanupBatch>() {
+        vec!["deleted"]
+    } else if let Some(runs) = reply.get::<Cancellations>() {
+        runs.iter().map(|_| "found asked to end").collect()
+    } else if let Some(rows) = reply.get::<Recover>() {
+        rows.iter().map(|row| recovered_sort(row.status)).collect()
+    } else if let Some((rows, _)) = reply.get::<Renew>() {
+        rows.iter().map(|(_, asked)| if *asked { "renewed, asked to end" } else { "renewed" }).collect()
+    } else if let Some(rows) = reply.get::<OwnClaims>() {
+        rows.iter().map(|(_, done)| if *done { "held, completed" } else { "held" }).collect()
+    } else if let Some(Promoted { promoted: 1.., more_due, .. }) = reply.get::<Promote>() {
+        vec![if *more_due { "promoted some" } else { "promoted all" }]
+    } else if let Some(stored) = reply.get::<Checkpoint>().filter(|_| statement.is::<Checkpoint>()) {
+        vec![if *stored { "checkpoint" } else { "checkpoint refused" }]
+    } else if let Some(WorkAhead { stale: true, .. }) = reply.get::<NextWork>() {
+        vec!["stale in a survey"]
+    } else {
+        Vec::new()
     }
 }
 

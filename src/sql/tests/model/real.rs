@@ -60,7 +60,7 @@ impl Real {
         if let Some(prepared) = self.prepared.get(&text) {
             return Ok(prepared.clone());
         }
-        let prepared = self.db.client.prepare(self.db.texts.sql(text)).map_err(told)?;
+        let prepared = self.db.client.prepare(&self.db.texts.sql(text)).map_err(told)?;
         self.prepared.insert(text, prepared.clone());
         Ok(prepared)
     }

@@ -88,21 +88,16 @@ impl Stage<'_> {
             Step::Merge(rows) => self.merge(rows),
             Step::Exchange(exchange) => self.exchange(exchange),
             Step::SettleAgain { worker } => match self.settled.get(worker).cloned() {
-                Some(settle) => self.both(&Statement::Exchange(SettleAndClaim { settle: Some(settle), claim: None })),
+                Some(settle) => self.both(&SettleAndClaim { settle: Some(settle), claim: None }.into()),
                 None => Ok(()),
             },
             Step::Complete { worker, run } => self.complete(*worker, *run),
             Step::Checkpoint { worker, run, carry } => self.checkpoint(*worker, *run, *carry),
-            Step::Promote { kinds: bits, look_back, most } => self.both(&Statement::Promote(Promote {
-                kinds: kinds(*bits),
-                look_back: seconds(*look_back),
-                most: (*most).into(),
-            })),
-            Step::Stale { worker: number, look_back, most } => self.both(&Statement::Stale(Stale {
-                worker: worker(*number),
-                look_back: seconds(*look_back),
-                most: (*most).into(),
-            })),
+            Step::Promote { kinds: bits, look_back, most } => {
+                self.both(&Promote { kinds: kinds(*bits), look_back: seconds(*look_back), most: (*most).into() }.into())
+            }
+            Step::Stale { worker: number, look_back, most } => self
+                .both(&Stale { worker: worker(*number), look_back: seconds(*look_back), most: (*most).into() }.into()),
             Step::Recover(rows) => self.recover(rows),
             Step::KindNeeds { kind, more } => {
                 let (kind, needs) = (KINDS[usize::from(*kind)], KNOWN_NEEDS + i32::from(*more));
@@ -126,8 +121,8 @@ impl Stage<'_> {
         self.set_clock();
         let model = self.model.execute(for_model);
         let server = self.real.execute(for_server).map_err(|error| format!("fails: {error}\n{for_server:?}"))?;
-        let partly = matches!(for_server, Statement::Stale(stale) if stale.most < ALL);
-        self.compare(&model, &server, partly).map_err(|why| format!("{why}\n{for_server:?}"))?;
+        let partly = matches!(for_server.get::<Stale>(), Some(stale) if stale.most < ALL);
+        self.compare(for_server, &model, &server, partly).map_err(|why| format!("{why}\n{for_server:?}"))?;
         Ok((model, server))
     }
 
@@ -138,7 +133,7 @@ impl Stage<'_> {
     }
 
     /// `partly`: which of several rows come is not said, only how many.
-    fn compare(&mut self, model: &Reply, server: &Reply, partly: bool) -> Outcome {
+    fn compare(&mut self, statement: &Statement, model: &Reply, server: &Reply, partly: bool) -> Outcome {
         let (tables, clock) = self.real.tables();
         self.slack = self.slack.max(clock - self.clock + ROUNDING);
         self.clock = clock;
@@ -152,7 +147,7 @@ impl Stage<'_> {
             return Err(format!("tables differ: {differ}"));
         }
         *self.figures.entry("answers").or_default() += 1;
-        for sort in picture::sorts(server) {
+        for sort in picture::sorts(statement, server) {
             *self.figures.entry(sort).or_default() += 1;
         }
         Ok(())
@@ -212,11 +207,12 @@ impl Stage<'_> {
         self.set_clock();
         let jobs = NewJobs::new(jobs.iter().map(|job| self.new_job(job)).collect());
         if !copied {
-            return self.both(&Statement::Enqueue(Enqueue { calls: vec![jobs], channel: None }));
+            return self.both(&Enqueue { calls: vec![jobs], channel: None }.into());
         }
-        let reserve = Statement::Reserve(ReserveIds(i32::try_from(jobs.len()).unwrap()));
-        let (Reply::Reserved(model), Reply::Reserved(server)) = self.ask(&reserve, &reserve)? else { panic!() };
-        let copy = |numbers| Statement::Copy(CopyJobs { jobs: jobs.clone(), numbers });
+        let reserve = ReserveIds(i32::try_from(jobs.len()).unwrap()).into();
+        let (model, server) = self.ask(&reserve, &reserve)?;
+        let [model, server] = [model, server].map(|reply| reply.take::<ReserveIds>().unwrap());
+        let copy = |numbers| CopyJobs { jobs: jobs.clone(), numbers }.into();
         self.ask(&copy(model), &copy(server)).map(drop)
     }
 
@@ -255,9 +251,10 @@ impl Stage<'_> {
         };
         let call = |of_model| {
             let rows = rows.iter().zip(&jobs).map(|it| row(it, of_model)).collect();
-            Statement::EnqueueKeyed(EnqueueKeyed { rows, wait: false, notify: false })
+            EnqueueKeyed { rows, wait: false, notify: false }.into()
         };
-        let (Reply::Keyed(model), Reply::Keyed(server)) = self.ask(&call(true), &call(false))? else { panic!() };
+        let (model, server) = self.ask(&call(true), &call(false))?;
+        let [model, server] = [model, server].map(|reply| reply.take::<EnqueueKeyed>().unwrap());
         for ((row, model), server) in rows.iter().zip(model).zip(server) {
             if let (KeyedAnswer::Changed(Some(model)), KeyedAnswer::Changed(Some(server))) = (model, server) {
                 self.seen.insert(place(row), (model.version, server.version));
@@ -282,7 +279,7 @@ impl Stage<'_> {
         let of_server = self.real.created(&places);
         let statement = |created: &HashMap<i64, SystemTime>| {
             let claim = it.claim.as_ref().map(|claim| self.claim(it.worker, claim, created));
-            Statement::Exchange(SettleAndClaim { settle: settle.clone(), claim })
+            SettleAndClaim { settle: settle.clone(), claim }.into()
         };
         self.ask(&statement(&of_model), &statement(&of_server)).map(drop)
     }
@@ -338,16 +335,15 @@ impl Stage<'_> {
             false if self.model.completed(id, &name) => Settled::Completed,
             false => Settled::Refused,
         };
-        let complete = Complete { worker: name, id, note: None, attachment: None };
-        let server =
-            self.real.execute_inside(&Statement::Complete(complete)).map_err(|error| format!("fails: {error}"))?;
-        self.compare(&Reply::Completed(model), &server, false).map_err(|why| format!("{why}\n{id}"))
+        let complete = Complete { worker: name, id, note: None, attachment: None }.into();
+        let server = self.real.execute_inside(&complete).map_err(|error| format!("fails: {error}"))?;
+        self.compare(&complete, &Reply::new::<Complete>(model), &server, false).map_err(|why| format!("{why}\n{id}"))
     }
 
     fn checkpoint(&mut self, number: u8, run: Run, carry: u8) -> Outcome {
         let (worker, id) = (worker(number), self.run(number, run));
         self.let_go();
-        self.both(&Statement::Checkpoint(Checkpoint { worker, id, carry: json(&carry.to_string()) }))
+        self.both(&Checkpoint { worker, id, carry: json(&carry.to_string()) }.into())
     }
 
     fn read(&self, step: &Step) -> Statement {
@@ -355,13 +351,13 @@ impl Stage<'_> {
             Step::Renew { worker, runs, lease } => {
                 let runs = self.runs(*worker, runs.iter().copied());
                 let rows = runs.into_iter().map(|id| (id, seconds(*lease))).collect();
-                Statement::Renew(Renew { worker: self::worker(*worker), rows })
+                Renew { worker: self::worker(*worker), rows }.into()
             }
             Step::OwnClaims { worker, runs } => {
                 let runs = self.runs(*worker, runs.iter().copied());
-                Statement::OwnClaims(OwnClaims { worker: self::worker(*worker), runs })
+                OwnClaims { worker: self::worker(*worker), runs }.into()
             }
-            Step::NextWork { worker, kinds: bits, open, look_back, horizon, skip } => Statement::NextWork(NextWork {
+            Step::NextWork { worker, kinds: bits, open, look_back, horizon, skip } => NextWork {
                 kinds: kinds(*bits),
                 worker: self::worker(*worker),
                 look_back: seconds(*look_back),
@@ -369,7 +365,8 @@ impl Stage<'_> {
                 open: kinds(*open),
                 skip: self.jobs(skip),
                 suspect: true,
-            }),
+            }
+            .into(),
             other => panic!("{other:?}"),
         }
     }
@@ -378,24 +375,24 @@ impl Stage<'_> {
         match step {
             Step::Cancellations { worker, runs } => {
                 let runs = self.runs(*worker, runs.iter().copied());
-                Statement::Cancellations(Cancellations { worker: self::worker(*worker), runs })
+                Cancellations { worker: self::worker(*worker), runs }.into()
             }
             Step::Cancel { jobs, pending, claimed } => {
                 let may = [(*pending, JobStatus::Pending), (*claimed, JobStatus::Claimed)];
-                Statement::Cancel(Cancel(touch(self.some_of(&self.model.live, jobs), &may)))
+                Cancel(touch(self.some_of(&self.model.live, jobs), &may)).into()
             }
             Step::Requeue { jobs, completed, dead, cancelled } => {
                 let may =
                     [(*completed, JobStatus::Completed), (*dead, JobStatus::Dead), (*cancelled, JobStatus::Cancelled)];
-                Statement::Requeue(Requeue(touch(self.some_of(&self.model.finished, jobs), &may)))
+                Requeue(touch(self.some_of(&self.model.finished, jobs), &may)).into()
             }
-            Step::PauseKind { kind } => Statement::PauseKind(PauseKind(KINDS[usize::from(*kind)].to_owned())),
-            Step::ResumeKind { kind } => Statement::ResumeKind(ResumeKind(KINDS[usize::from(*kind)].to_owned())),
+            Step::PauseKind { kind } => PauseKind(KINDS[usize::from(*kind)].to_owned()).into(),
+            Step::ResumeKind { kind } => ResumeKind(KINDS[usize::from(*kind)].to_owned()).into(),
             Step::Cleanup { status, age } => {
                 let status = JobStatus::from_code((*status).into()).unwrap();
-                Statement::Cleanup(CleanupBatch { status, age: seconds(*age), from: f64::NEG_INFINITY, most: ALL })
+                CleanupBatch { status, age: seconds(*age), from: f64::NEG_INFINITY, most: ALL }.into()
             }
-            Step::CleanupOnce => Statement::CleanupOnce(CleanupOnce { from: f64::NEG_INFINITY, most: ALL }),
+            Step::CleanupOnce => CleanupOnce { from: f64::NEG_INFINITY, most: ALL }.into(),
             other => panic!("{other:?}"),
         }
     }
@@ -409,7 +406,7 @@ impl Stage<'_> {
             Some(ClaimRecovery { id, claimed_by, dead: it.dead, delay: seconds(it.delay) })
         };
         let rows = rows.iter().filter_map(row).filter(|row| jobs.insert(row.id.job)).collect();
-        self.both(&Statement::Recover(Recover { rows }))
+        self.both(&Recover { rows }.into())
     }
 
     fn hold(&mut self, job: Option<u8>) -> Outcome {

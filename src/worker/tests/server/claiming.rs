@@ -55,16 +55,18 @@ impl Server {
 
     /// The server refuses this statement if it cannot return one of the rows.
     pub(crate) fn refuses(&self, statement: &Statement) -> bool {
-        match statement {
-            Statement::FireSchedules(FireSchedules(due)) => due.iter().any(|firing| {
+        if let Some(FireSchedules(due)) = statement.get() {
+            due.iter().any(|firing| {
                 !firing.times.is_empty() && self.schedules.get(&firing.name).is_some_and(|row| row.is_refused)
-            }),
-            _ if self.unreadable.is_empty() => false,
-            Statement::Exchange(SettleAndClaim { claim: Some(claim), .. }) => {
-                self.choose(claim).jobs.iter().any(|id| self.unreadable.contains(id))
-            }
-            Statement::Recover(recover) => recover.rows.iter().any(|row| self.unreadable.contains(&row.id.job)),
-            _ => false,
+            })
+        } else if self.unreadable.is_empty() {
+            false
+        } else if let Some(SettleAndClaim { claim: Some(claim), .. }) = statement.get() {
+            self.choose(claim).jobs.iter().any(|id| self.unreadable.contains(id))
+        } else if let Some(recover) = statement.get::<Recover>() {
+            recover.rows.iter().any(|row| self.unreadable.contains(&row.id.job))
+        } else {
+            false
         }
     }
 

@@ -8,53 +8,58 @@ use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::{Requeue, RequeueAnswer};
 use crate::features::lanes::queries::DeclareLimits;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
-use crate::features::schedule::queries::FireSchedules;
+use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
 use crate::features::workflow::queries::{CheckClaims, ClaimState};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::sql::statement::{Reply, Statement};
 use crate::worker::queries::cancellations::Cancellations;
+use crate::worker::queries::next_ready::NextReady;
 
 use super::{Row, Server, State, seconds_to};
 
 impl Server {
     pub(super) fn inquire(&mut self, inquiry: &Statement) -> Reply {
-        match inquiry {
-            Statement::Cancellations(Cancellations { worker, runs }) => {
-                let asked = |id: &&RunId| {
-                    let row = self.live.get(&id.job);
-                    row.is_some_and(|row| row.cancel_requested && row.is_of(id.run, worker))
-                };
-                Reply::Cancellations(runs.iter().filter(asked).copied().collect())
-            }
-            Statement::CheckClaims(CheckClaims { worker, runs }) => {
-                Reply::ClaimsChecked(runs.iter().map(|id| self.claim_state(*id, worker)).collect())
-            }
-            Statement::Cleanup(batch) => Reply::Deleted(self.cleanup(batch)),
-            Statement::CleanupOnce(batch) => Reply::Deleted(self.cleanup_once(batch)),
-            Statement::AddThroughput(AddThroughput(runs)) => {
-                self.throughput.extend(runs.iter().map(|runs| (self.now, *runs)));
-                Reply::Done
-            }
-            Statement::DeclareSchedules(declare) => self.declare(declare),
-            Statement::FindDueSchedules(find) => self.due_schedules(find),
-            Statement::FireSchedules(FireSchedules(firings)) => self.fire(firings),
-            Statement::Cancel(Cancel(cancel)) => {
-                let ids: BTreeSet<i64> = cancel.ids.iter().copied().collect();
-                Reply::Cancelled(ids.into_iter().map(|id| (id, self.cancel(id, cancel))).collect())
-            }
-            Statement::Requeue(Requeue(requeue)) => Reply::Requeued(self.requeue(requeue)),
-            Statement::PauseKind(PauseKind(kind)) => Reply::Changed(self.paused_kinds.insert(kind.clone())),
-            Statement::ResumeKind(ResumeKind(kind)) => Reply::Changed(self.paused_kinds.remove(kind)),
-            Statement::DeclareLimits(DeclareLimits { kinds: declared, .. }) => {
-                declared.iter().filter(|(_, limits)| !limits.is_none()).for_each(|(kind, limits)| {
-                    self.set_limits(kind, limits.clone());
-                });
-                Reply::Done
-            }
-            Statement::NextReady(search) => Reply::Ready(self.next_ready(search).into_iter().collect()),
-            other => panic!("not modelled: {other:?}"),
+        if let Some(Cancellations { worker, runs }) = inquiry.get() {
+            let asked = |id: &&RunId| {
+                let row = self.live.get(&id.job);
+                row.is_some_and(|row| row.cancel_requested && row.is_of(id.run, worker))
+            };
+            Reply::new::<Cancellations>(runs.iter().filter(asked).copied().collect())
+        } else if let Some(CheckClaims { worker, runs }) = inquiry.get() {
+            Reply::new::<CheckClaims>(runs.iter().map(|id| self.claim_state(*id, worker)).collect())
+        } else if let Some(batch) = inquiry.get::<CleanupBatch>() {
+            Reply::new::<CleanupBatch>(self.cleanup(batch))
+        } else if let Some(batch) = inquiry.get::<CleanupOnce>() {
+            Reply::new::<CleanupOnce>(self.cleanup_once(batch))
+        } else if let Some(AddThroughput(runs)) = inquiry.get() {
+            self.throughput.extend(runs.iter().map(|runs| (self.now, *runs)));
+            Reply::new::<AddThroughput>(())
+        } else if let Some(declare) = inquiry.get::<DeclareSchedules>() {
+            self.declare(declare)
+        } else if let Some(find) = inquiry.get::<FindDueSchedules>() {
+            self.due_schedules(find)
+        } else if let Some(FireSchedules(firings)) = inquiry.get() {
+            self.fire(firings)
+        } else if let Some(Cancel(cancel)) = inquiry.get() {
+            let ids: BTreeSet<i64> = cancel.ids.iter().copied().collect();
+            Reply::new::<Cancel>(ids.into_iter().map(|id| (id, self.cancel(id, cancel))).collect())
+        } else if let Some(Requeue(requeue)) = inquiry.get() {
+            Reply::new::<Requeue>(self.requeue(requeue))
+        } else if let Some(PauseKind(kind)) = inquiry.get() {
+            Reply::new::<PauseKind>(self.paused_kinds.insert(kind.clone()))
+        } else if let Some(ResumeKind(kind)) = inquiry.get() {
+            Reply::new::<ResumeKind>(self.paused_kinds.remove(kind))
+        } else if let Some(DeclareLimits { kinds: declared, .. }) = inquiry.get() {
+            declared.iter().filter(|(_, limits)| !limits.is_none()).for_each(|(kind, limits)| {
+                self.set_limits(kind, limits.clone());
+            });
+            Reply::new::<DeclareLimits>(())
+        } else if let Some(search) = inquiry.get::<NextReady>() {
+            Reply::new::<NextReady>(self.next_ready(search).into_iter().collect())
+        } else {
+            panic!("not modelled: {inquiry:?}")
         }
     }
 

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use crate::features::schedule::Overlap;
 use crate::features::schedule::queries::{
-    DeclareSchedules, DueSchedule, DueSchedules, FindDueSchedules, FiredJob, Firing, NewSchedule,
+    DeclareSchedules, DueSchedule, DueSchedules, FindDueSchedules, FireSchedules, FiredJob, Firing, NewSchedule,
 };
 use crate::job::id::JobId;
 use crate::sql::statement::Reply;
@@ -39,7 +39,7 @@ impl Server {
                 self.set_schedule(new.clone());
             }
         }
-        Reply::Declared(Vec::new())
+        Reply::new::<DeclareSchedules>(Vec::new())
     }
 
     pub(super) fn due_schedules(&self, find: &FindDueSchedules) -> Reply {
@@ -59,7 +59,7 @@ impl Server {
             });
         let ahead = self.schedules.values().filter_map(next).filter(|at| *at > self.now);
         let next_in = ahead.map(|at| seconds_to(at, self.now)).min_by(f64::total_cmp);
-        Reply::DueSchedules(DueSchedules { due: due.collect(), at: self.clock(), next_in })
+        Reply::new::<FindDueSchedules>(DueSchedules { due: due.collect(), at: self.clock(), next_in })
     }
 
     pub(super) fn fire(&mut self, firings: &Arc<[Firing]>) -> Reply {
@@ -84,6 +84,6 @@ impl Server {
             row.next_at = Some(firing.following.clone().map(since_1970));
             self.schedules.insert(firing.name.clone(), row);
         }
-        Reply::Fired(fired)
+        Reply::new::<FireSchedules>(fired)
     }
 }

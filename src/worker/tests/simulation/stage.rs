@@ -16,7 +16,6 @@ use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
-use crate::sql::statement::{Reply, Statement};
 use crate::worker::kinds::KindRule;
 use crate::worker::tests::seeds::Figures;
 use crate::worker::tests::server::{self, Flaw, json};
@@ -346,8 +345,8 @@ fn merge(world: &mut World, cast: &Rc<RefCell<Cast>>, keyed: Keyed, expected: Op
 
 fn cancel(world: &mut World, id: i64) {
     let statuses = vec![JobStatus::Pending, JobStatus::Claimed];
-    let cancel = Statement::Cancel(Cancel(Touch { ids: vec![id], statuses, patient: false, by: None }));
-    let Reply::Cancelled(answers) = world.server.execute(&cancel) else { return };
+    let cancel = Cancel(Touch { ids: vec![id], statuses, patient: false, by: None }).into();
+    let answers = world.server.execute(&cancel).take::<Cancel>().unwrap();
     match answers[..] {
         [(_, CancelAnswer::Requested)] => {
             world.count("running jobs asked to end");
@@ -360,8 +359,8 @@ fn cancel(world: &mut World, id: i64) {
 
 fn requeue(world: &mut World, id: i64) {
     let statuses = vec![JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
-    let requeue = Statement::Requeue(Requeue(Touch { ids: vec![id], statuses, patient: false, by: None }));
-    let Reply::Requeued(answers) = world.server.execute(&requeue) else { return };
+    let requeue = Requeue(Touch { ids: vec![id], statuses, patient: false, by: None }).into();
+    let answers = world.server.execute(&requeue).take::<Requeue>().unwrap();
     if let [(_, RequeueAnswer::Requeued(kind))] = &answers[..] {
         world.count("jobs requeued");
         world.announce(kind, Duration::ZERO);

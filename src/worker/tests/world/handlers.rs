@@ -179,7 +179,7 @@ impl World {
 
     /// Checks that no job is released while its handler runs.
     pub(super) fn assert_released_jobs_rest(&self, node: usize, statement: &Statement) {
-        let Statement::Exchange(SettleAndClaim { settle: Some(settle), .. }) = statement else { return };
+        let Some(SettleAndClaim { settle: Some(settle), .. }) = statement.get::<SettleAndClaim>() else { return };
         for row in settle.rows.iter().filter(|row| row.outcome == JournalEvent::Released) {
             assert!(!self.nodes[node].handlers.contains_key(&row.id), "run {} is released under its handler", row.id);
             let threads = &self.nodes[node].threads;

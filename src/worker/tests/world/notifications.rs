@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::sql::notification;
-use crate::sql::notify::{Notify, ShowInterest};
+use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{Reply, Statement};
 use crate::worker::{Input, Link};
 
@@ -24,18 +24,17 @@ pub(super) struct Session {
 impl World {
     /// Executes a statement about notifications.
     pub(super) fn execute_in_session(&mut self, node: usize, epoch: u64, statement: &Statement) -> Option<Reply> {
-        match statement {
-            Statement::Notify(notify) => Some(Reply::Notified(self.notify(notify, Some(node)))),
-            Statement::Interest(ShowInterest { keys }) => {
-                let (refused, taken): (Vec<i64>, Vec<i64>) = keys.iter().partition(|key| self.contested.contains(key));
-                self.in_session(node, epoch, |session| session.interest.extend(taken));
-                Some(Reply::Refused(refused))
-            }
-            Statement::Listen(_) => {
-                self.in_session(node, epoch, |session| session.listening = true);
-                Some(Reply::Done)
-            }
-            _ => None,
+        if let Some(notify) = statement.get::<Notify>() {
+            Some(Reply::new::<Notify>(self.notify(notify, Some(node))))
+        } else if let Some(ShowInterest { keys }) = statement.get() {
+            let (refused, taken): (Vec<i64>, Vec<i64>) = keys.iter().partition(|key| self.contested.contains(key));
+            self.in_session(node, epoch, |session| session.interest.extend(taken));
+            Some(Reply::new::<ShowInterest>(refused))
+        } else if statement.is::<Listen>() {
+            self.in_session(node, epoch, |session| session.listening = true);
+            Some(Reply::new::<Listen>(()))
+        } else {
+            None
         }
     }
 

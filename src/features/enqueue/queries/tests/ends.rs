@@ -1,13 +1,10 @@
 //! How jobs have ended, for callers that wait for them.
 
-use super::*;
 use crate::job::ended::Ended;
+use crate::sql::tests::*;
 
 fn ends(db: &mut Db, jobs: &[i64]) -> BTreeMap<i64, JobEnd> {
-    match db.inquire(Statement::Ends(ReadEnds(jobs.iter().copied().collect()))) {
-        Reply::Ends(ends) => ends,
-        other => panic!("{other:?}"),
-    }
+    db.ask(ReadEnds(jobs.iter().copied().collect()))
 }
 
 #[test]

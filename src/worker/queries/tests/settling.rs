@@ -1,9 +1,9 @@
 //! What each result does to its row, and which answer it gets.
 
-use super::*;
 use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::ClaimRecovery;
 use crate::job::submit::NewJob;
+use crate::sql::tests::*;
 
 #[test]
 fn a_completed_job_is_finished_and_its_row_is_the_journal_entry() {
@@ -112,7 +112,7 @@ fn a_job_that_was_asked_to_be_cancelled_completes_or_is_cancelled() {
         assert_eq!(db.history(run.job), [(1, expected.into(), Some("n".into()))], "{ending:?}");
         assert_eq!(db.settle_one(ME, row.clone()), answers[1], "{ending:?}: its reply was lost");
         let requeue = Touch { ids: vec![run.job], statuses: JobStatus::ALL.to_vec(), patient: false, by: None };
-        assert!(matches!(db.inquire(Statement::Requeue(Requeue(requeue))), Reply::Requeued(rows) if rows.len() == 1));
+        assert!(db.ask(Requeue(requeue)).len() == 1);
         assert_eq!(db.settle_one(ME, row), answers[1], "{ending:?}: whatever has been done to the job since");
         db.run("DELETE FROM {schema}.live");
     }
@@ -178,7 +178,7 @@ fn a_result_of_a_claim_that_was_recovered_is_refused_not_landed() {
         }
         db.expire();
         let rows = vec![ClaimRecovery { id: run, claimed_by: ME.into(), dead, delay: 50.0 }];
-        let Reply::Recovered(rows) = db.ask(&Statement::Recover(Recover { rows })) else { panic!() };
+        let rows = db.ask(Recover { rows });
         assert_eq!(rows.len(), 1);
         for ending in [JournalEvent::Completed, JournalEvent::Dead, JournalEvent::Cancelled, JournalEvent::Retried] {
             assert_eq!(db.settle_one(ME, bare(run, ending)), Settled::Refused, "{dead} {cancel} {ending:?}");
@@ -238,7 +238,7 @@ fn an_exchange_settles_and_claims_in_one_transaction() {
     let mut db = Db::new();
     let run = db.claimed_one(ME);
     let next = db.enqueue_one("b");
-    let exchange = Statement::Exchange(SettleAndClaim {
+    let exchange = SettleAndClaim {
         settle: Some(Settle {
             worker: ME.into(),
             rows: vec![bare(run, JournalEvent::Retried)],
@@ -246,9 +246,9 @@ fn an_exchange_settles_and_claims_in_one_transaction() {
             brief: false,
         }),
         claim: Some(claim(ME)),
-    });
+    };
     assert_eq!((exchange.name(), exchange.commands().len()), ("exchange", 2));
-    let Reply::Exchange { settled, claim: Some(claimed) } = db.ask(&exchange) else { panic!() };
+    let Exchanged { settled, claim: Some(claimed) } = db.ask(exchange) else { panic!() };
     assert_eq!(settled, [(run, Settled::Accepted)]);
     let claimed: Vec<RunId> = claimed.jobs.iter().map(|job| job.id).collect();
     assert_eq!(
@@ -267,7 +267,7 @@ fn a_result_that_was_sent_but_not_committed_did_not_land() {
     ask(&mut open, &texts, &settlement(ME, vec![bare(run, JournalEvent::Completed)]));
     let mut second = session();
     let during = ask(&mut second, &texts, &settlement(ME, vec![bare(run, JournalEvent::Completed)]));
-    assert!(matches!(during, Reply::Exchange { settled, .. } if settled == [(run, Settled::Busy)]));
+    assert!(matches!(during, Exchanged { settled, .. } if settled == [(run, Settled::Busy)]));
     open.rollback().unwrap();
     assert_eq!(db.settle_one(ME, bare(run, JournalEvent::Completed)), Settled::Accepted);
 }
@@ -303,7 +303,7 @@ fn a_brief_settlement_writes_the_same_rows_as_a_full_one() {
         let row =
             Settlement { note: Some("n".into()), attachment: Some(json("2")), ..bare(run, JournalEvent::Completed) };
         let statement = if is_brief { brief(vec![row], false) } else { settlement(ME, vec![row]) };
-        assert!(matches!(db.ask(&statement), Reply::Exchange { settled, .. } if settled == [(run, Settled::Accepted)]));
+        assert!(matches!(db.ask(statement), Exchanged { settled, .. } if settled == [(run, Settled::Accepted)]));
         let columns = "(to_jsonb(f) - ARRAY['id', 'created_at', 'visible_at', 'finished_at'])::text";
         stored.push(db.value::<String>(&format!("SELECT {columns} FROM {{schema}}.finished f WHERE id = {id}")));
     }
@@ -324,7 +324,7 @@ fn each_job_of_a_brief_settlement_keeps_its_own_note_and_attachment() {
     };
     // The order of the results says nothing.
     let rows: Vec<Settlement> = runs.iter().zip(left).rev().map(row).collect();
-    assert!(matches!(db.ask(&brief(rows, false)), Reply::Exchange { settled, .. } if settled.len() == 5));
+    assert!(matches!(db.ask(brief(rows, false)), Exchanged { settled, .. } if settled.len() == 5));
     for (run, (note, attachment)) in runs.iter().zip(left) {
         let shown = |column| format!("SELECT {column} FROM {{schema}}.finished WHERE id = {}", run.job);
         assert_eq!(db.value::<Option<String>>(&shown("note")).as_deref(), note);
@@ -342,7 +342,7 @@ fn a_brief_settlement_and_a_claim_are_one_statement_that_tells_them_apart() {
             let rows =
                 vec![bare(ours, JournalEvent::Completed), bare(RunId { run: 7, ..lost }, JournalEvent::Completed)];
             let bounds = first_key.map(|(at, id)| Bounds { created_at: vec![Some(at); 3], ids: vec![id; 3] });
-            let exchange = Statement::Exchange(SettleAndClaim {
+            let exchange = SettleAndClaim {
                 settle: Some(Settle { worker: ME.into(), rows, discard, brief: true }),
                 claim: Some(Claim {
                     want: 2,
@@ -352,9 +352,9 @@ fn a_brief_settlement_and_a_claim_are_one_statement_that_tells_them_apart() {
                     room: vec![9],
                     ..claim(ME)
                 }),
-            });
+            };
             assert_eq!(exchange.commands().len(), 1);
-            let Reply::Exchange { settled, claim: Some(claimed) } = db.ask(&exchange) else { panic!() };
+            let Exchanged { settled, claim: Some(claimed) } = db.ask(exchange) else { panic!() };
             assert_eq!(settled, [(ours, Settled::Accepted)]);
             assert_eq!((ids(&claimed), claimed.malformed.len()), (next[..2].to_vec(), 0));
             assert!(claimed.looked == 3 && claimed.looked_for.is_some_and(|took| (0.0..1.0).contains(&took)));
@@ -378,10 +378,7 @@ fn a_brief_settlement_tells_only_what_it_has_accepted() {
             bare(RunId { run: 7, ..lost }, JournalEvent::Completed),
             bare(held, JournalEvent::Completed),
         ];
-        match db.ask(&brief(rows, discard)) {
-            Reply::Exchange { settled, .. } => assert_eq!(settled, [(ours, Settled::Accepted)]),
-            reply => panic!("{reply:?}"),
-        }
+        db.ask(brief(rows, discard)).assert_eq!(settled, [(ours, Settled::Accepted)])
         lock.rollback().unwrap();
         assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.live WHERE state = 2"), 2);
     }

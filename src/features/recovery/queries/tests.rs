@@ -1,21 +1,16 @@
 //! What becomes of claims whose lease has run out.
+#![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
-use super::*;
 use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::{ClaimRecovery, LostClaim};
+use crate::sql::tests::*;
 
 fn stale(db: &mut Db, look_back: f64) -> Vec<LostClaim> {
-    match db.ask(&Statement::Stale(Stale { worker: ME.into(), look_back, most: 10 })) {
-        Reply::Stale(rows) => rows,
-        other => panic!("{other:?}"),
-    }
+    db.ask(Stale { worker: ME.into(), look_back, most: 10 })
 }
 
 fn recover(db: &mut Db, rows: Vec<ClaimRecovery>) -> Vec<Recovered> {
-    match db.ask(&Statement::Recover(Recover { rows })) {
-        Reply::Recovered(rows) => rows,
-        other => panic!("{other:?}"),
-    }
+    db.ask(Recover { rows })
 }
 
 fn decided(id: RunId) -> ClaimRecovery {
@@ -42,8 +37,8 @@ fn the_claims_that_ran_out_first_are_found_first() {
     db.run("UPDATE {schema}.live SET claim_expires_at = now() - make_interval(mins => id::int)");
     let found: Vec<RunId> = stale(&mut db, ALWAYS).into_iter().map(|row| row.id).collect();
     assert_eq!(found, [runs[2], runs[1], runs[0]]);
-    let one = db.ask(&Statement::Stale(Stale { worker: ME.into(), look_back: ALWAYS, most: 1 }));
-    assert!(matches!(one, Reply::Stale(rows) if rows.len() == 1 && rows[0].id == runs[2]));
+    let one = db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 1 });
+    assert!(matches!(one, rows if rows.len() == 1 && rows[0].id == runs[2]));
 }
 
 #[test]
@@ -109,7 +104,7 @@ fn a_claim_that_was_renewed_reclaimed_settled_or_locked_meanwhile_is_left_alone(
     let runs: Vec<RunId> = (0..5).map(|_| db.claimed_one(OTHER)).collect();
     let [renewed, reclaimed, released, locked, expired] = runs[..] else { unreachable!() };
     db.expire();
-    db.ask(&Statement::Renew(Renew { worker: OTHER.into(), rows: vec![(renewed, 60.0)] }));
+    db.ask(Renew { worker: OTHER.into(), rows: vec![(renewed, 60.0)] });
     db.settle_one(OTHER, bare(reclaimed, JournalEvent::Released));
     db.claim_one(OTHER, reclaimed.job);
     db.run(&format!(

@@ -1,13 +1,11 @@
 //! What is due, and when there will be something to do.
 
-use super::*;
 use crate::job::submit::NewJob;
+use crate::sql::tests::*;
 
 fn promote(db: &mut Db, look_back: f64, most: i32) -> (u64, bool, Option<f64>) {
-    match db.ask(&Statement::Promote(Promote { kinds: vec!["a", "b"], look_back, most })) {
-        Reply::Promoted { promoted, more_due, next_due } => (promoted, more_due, next_due),
-        other => panic!("{other:?}"),
-    }
+    let Promoted { promoted, more_due, next_due } = db.ask(Promote { kinds: vec!["a", "b"], look_back, most });
+    (promoted, more_due, next_due)
 }
 
 fn survey(db: &mut Db, look_back: f64) -> WorkAhead {
@@ -20,10 +18,7 @@ fn survey_to(db: &mut Db, look_back: f64, horizon: f64) -> WorkAhead {
 
 fn survey_but(db: &mut Db, look_back: f64, horizon: f64, skip: &[i64]) -> WorkAhead {
     let survey = NextWork { look_back, horizon, skip: skip.to_vec(), ..survey_of(&["a", "b"], ME) };
-    match db.ask(&Statement::NextWork(survey)) {
-        Reply::NextWork(reply) => reply,
-        other => panic!("{other:?}"),
-    }
+    db.ask(survey)
 }
 
 /// Scheduled jobs that have come due some seconds ago.
@@ -126,15 +121,15 @@ fn answers_tell_the_servers_time() {
     let (run, _) = (db.claimed_one(ME), db.claimed_one(OTHER));
     db.expire();
     let asked = [
-        Statement::Check(CheckVersion),
-        Statement::NextWork(survey_of(&["a"], ME)),
-        Statement::Stale(Stale { worker: ME.into(), look_back: ALWAYS, most: 1 }),
-        Statement::Renew(Renew { worker: ME.into(), rows: vec![(run, 60.0)] }),
+        CheckVersion.into(),
+        survey_of(&["a"], ME).into(),
+        Stale { worker: ME.into(), look_back: ALWAYS, most: 1 }.into(),
+        Renew { worker: ME.into(), rows: vec![(run, 60.0)] }.into(),
     ];
     for statement in asked {
         let clock = |db: &mut Db| db.value::<SystemTime>("SELECT clock_timestamp()");
         let before = clock(&mut db);
-        let told = db.ask(&statement).server_time().unwrap();
+        let told = db.ask(Statement::clone(&statement)).server_time().unwrap();
         assert!((before..=clock(&mut db)).contains(&told), "{statement:?}");
     }
 }

@@ -1,9 +1,11 @@
 //! Migrations against a server.
+#![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
+
+use std::hash::{BuildHasher, Hasher, RandomState};
 
 use crate::job::journal::JournalEvent;
 use crate::schema::inventory::tests::listed;
-
-use super::*;
+use crate::sql::tests::*;
 
 /// What an empty schema needs: each step, and the functions.
 const ALL: usize = migration::MIGRATIONS.len() + 1;
@@ -22,7 +24,7 @@ fn the_functions_can_be_applied_again_beside_others_of_the_same_names() {
     let mut db = Db::new();
     db.run("CREATE FUNCTION {schema}.enqueue(int) RETURNS int LANGUAGE sql RETURN $1");
     db.run("CREATE FUNCTION {schema}.enqueue_keyed(int) RETURNS int LANGUAGE sql RETURN $1");
-    db.run(include_str!("../../../migrations/functions.sql"));
+    db.run(include_str!("../../migrations/functions.sql"));
     assert_eq!(db.value::<i64>("SELECT {schema}.enqueue('a')"), 1);
 }
 
@@ -60,18 +62,18 @@ fn runners_at_the_same_time_run_each_migration_once() {
 #[test]
 fn the_version_of_a_migrated_schema_is_the_one_that_the_code_wants() {
     let mut db = Db::new();
-    let Reply::Version { version, compatible_from, .. } = db.ask(&Statement::Check(CheckVersion)) else { panic!() };
+    let Version { version, compatible_from, .. } = db.ask(CheckVersion);
     assert_eq!(version, migration::latest());
     assert!(migration::check_version(version, compatible_from).is_ok());
     db.run("DELETE FROM {schema}.migration");
-    let Reply::Version { version, compatible_from, .. } = db.ask(&Statement::Check(CheckVersion)) else { panic!() };
+    let Version { version, compatible_from, .. } = db.ask(CheckVersion);
     assert_eq!((version, compatible_from), (0, 0));
 }
 
 #[test]
 fn checking_where_nothing_was_migrated_fails_with_the_servers_own_code() {
     let mut db = Db::without_schema();
-    let check = |db: &mut Db| try_ask(&mut db.client, &db.texts, &Statement::Check(CheckVersion)).unwrap_err();
+    let check = |db: &mut Db| try_ask(&mut db.client, &db.texts, &CheckVersion).unwrap_err();
     assert_eq!(check(&mut db).code().unwrap().code(), "42P01");
     db.run("CREATE SCHEMA {schema}");
     assert_eq!(check(&mut db).code().unwrap().code(), "42P01");
@@ -170,7 +172,7 @@ fn a_schema_may_have_any_name() {
     assert_eq!(migrate(&mut db.client, &db.schema).unwrap(), 0);
     let run = db.claimed_one(ME);
     assert_eq!(db.settle_one(ME, bare(run, JournalEvent::Completed)), Settled::Accepted);
-    db.ask(&Statement::Listen(Listen));
+    db.ask(Listen);
     db.client.batch_execute("SET standard_conforming_strings = off").unwrap();
     db.enqueue_one("a");
 }
@@ -190,14 +192,14 @@ fn the_inventory_of_a_migrated_schema_is_the_one_that_is_listed() {
     let relations = names("pg_class", "relname", "relnamespace");
     let functions = names("pg_proc", "proname", "pronamespace");
     let params: Vec<Param<'_>> = vec![Box::new(relations), Box::new(functions)];
-    let found = db.client.query_typed(db.texts.sql(TakeInventory::TEXT), &typed(&params)).unwrap();
+    let found = db.client.query_typed(&db.texts.sql(TakeInventory::TEXT), &typed(&params)).unwrap();
     let listed = listed(&migration::pieces(found).unwrap());
     if std::env::var_os("VENTURI_INVENTORY").is_some() {
-        std::fs::write(concat!(env!("CARGO_MANIFEST_DIR"), "/src/sql/inventory.txt"), &listed).unwrap();
+        std::fs::write(concat!(env!("CARGO_MANIFEST_DIR"), "/src/schema/inventory.txt"), &listed).unwrap();
         return;
     }
     assert!(
-        listed == include_str!("../inventory.txt"),
+        listed == include_str!("inventory.txt"),
         "run VENTURI_INVENTORY=1 scripts/test --lib inventory, and look at the difference"
     );
 }

@@ -1,7 +1,7 @@
 //! Calls with a once key.
 
-use super::*;
 use crate::job::journal::JournalEvent;
+use crate::sql::tests::*;
 
 impl Db {
     fn repeat(&mut self, more: &str) -> i64 {
@@ -142,10 +142,7 @@ fn only_expired_once_keys_are_deleted_the_oldest_first_and_not_more_than_asked()
         "INSERT INTO {schema}.once (kind, key, job_id, expires_at) \
          SELECT 'a', n::text, n, now() + make_interval(secs => n * 10 - 55) FROM generate_series(1, 10) n",
     );
-    let mut clean = |from, most| match db.ask(&Statement::CleanupOnce(CleanupOnce { from, most })) {
-        Reply::Deleted(deleted) => deleted,
-        other => panic!("{other:?}"),
-    };
+    let mut clean = |from, most| db.ask(CleanupOnce { from, most });
     let first = clean(f64::NEG_INFINITY, 3);
     assert_eq!(first.jobs, 3);
     assert_eq!(clean(first.reached.unwrap(), 100).jobs, 2);

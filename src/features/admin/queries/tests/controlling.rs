@@ -1,56 +1,44 @@
 //! Cancelling, requeueing, pausing and deleting: what each does to the rows, beside others who do something else.
 
-use super::*;
 use crate::job::journal::JournalEvent;
 use crate::job::submit::NewJob;
+use crate::sql::tests::*;
 
 const BOTH: [JobStatus; 2] = [JobStatus::Pending, JobStatus::Claimed];
 const ENDS: [JobStatus; 3] = [JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
 
 fn cancel(db: &mut Db, ids: &[i64]) -> Vec<CancelAnswer> {
     let statuses = BOTH.to_vec();
-    match db.inquire(Statement::Cancel(Cancel(Touch { ids: ids.to_vec(), statuses, patient: true, by: None }))) {
-        Reply::Cancelled(answers) => answers.into_iter().map(|(_, answer)| answer).collect(),
-        other => panic!("{other:?}"),
-    }
+    db.ask(Cancel(Touch { ids: ids.to_vec(), statuses, patient: true, by: None }))
+        .into_iter()
+        .map(|(_, answer)| answer)
+        .collect()
 }
 
 fn requeue(db: &mut Db, ids: &[i64]) -> Vec<RequeueAnswer> {
     let statuses = ENDS.to_vec();
-    match db.inquire(Statement::Requeue(Requeue(Touch { ids: ids.to_vec(), statuses, patient: true, by: None }))) {
-        Reply::Requeued(answers) => answers.into_iter().map(|(_, answer)| answer).collect(),
-        other => panic!("{other:?}"),
-    }
+    db.ask(Requeue(Touch { ids: ids.to_vec(), statuses, patient: true, by: None }))
+        .into_iter()
+        .map(|(_, answer)| answer)
+        .collect()
 }
 
 fn run_now(db: &mut Db, ids: &[i64]) -> Vec<RunNowAnswer> {
     let touch = Touch { ids: ids.to_vec(), statuses: vec![JobStatus::Pending], patient: true, by: None };
-    match db.inquire(Statement::RunNow(RunNow(touch))) {
-        Reply::RunNow(answers) => answers.into_iter().map(|(_, answer)| answer).collect(),
-        other => panic!("{other:?}"),
-    }
+    db.ask(RunNow(touch)).into_iter().map(|(_, answer)| answer).collect()
 }
 
 fn delete(db: &mut Db, ids: &[i64]) -> Vec<DeleteAnswer> {
     let touch = Touch { ids: ids.to_vec(), statuses: vec![JobStatus::Cancelled], patient: true, by: None };
-    match db.inquire(Delete(touch)) {
-        Reply::DeletedJobs(answers) => answers.into_iter().map(|(_, answer)| answer).collect(),
-        other => panic!("{other:?}"),
-    }
+    db.ask(Delete(touch)).into_iter().map(|(_, answer)| answer).collect()
 }
 
 fn clean(db: &mut Db, status: JobStatus, age: f64, from: f64, most: i32) -> Deleted {
-    match db.inquire(Statement::Cleanup(CleanupBatch { status, age, from, most })) {
-        Reply::Deleted(deleted) => deleted,
-        other => panic!("{other:?}"),
-    }
+    db.ask(CleanupBatch { status, age, from, most })
 }
 
-fn switch(db: &mut Db, inquiry: Statement) -> bool {
-    match db.inquire(inquiry) {
-        Reply::Changed(changed) => changed,
-        other => panic!("{other:?}"),
-    }
+fn switch(db: &mut Db, inquiry: impl Operation<Output = bool>) -> bool {
+    db.ask(inquiry)
 }
 
 /// A second session in a transaction that holds what the statement locks.
@@ -91,10 +79,9 @@ fn a_running_job_is_asked_to_end_and_ends_as_its_run_says() {
         let run = db.claimed_one(ME);
         assert_eq!(cancel(&mut db, &[run.job]), [CancelAnswer::Requested]);
         assert_eq!(cancel(&mut db, &[run.job]), [CancelAnswer::Requested], "asking again is harmless");
-        let look =
-            |worker: &str, run| Statement::Cancellations(Cancellations { worker: worker.into(), runs: vec![run] });
-        assert!(matches!(db.inquire(look(ME, run)), Reply::Cancellations(runs) if runs == [run]));
-        assert!(matches!(db.inquire(look(OTHER, run)), Reply::Cancellations(runs) if runs.is_empty()));
+        let look = |worker: &str, run| Cancellations { worker: worker.into(), runs: vec![run] };
+        assert!(db.ask(look(ME, run)) == [run]);
+        assert!(db.ask(look(OTHER, run)).is_empty());
         assert_eq!(db.settle_one(ME, bare(run, ending)), answer);
         assert_eq!(db.job(run.job).status, status);
         assert_eq!(cancel(&mut db, &[run.job]), [CancelAnswer::Finished]);
@@ -109,8 +96,8 @@ fn jobs_that_do_not_exist_or_are_not_meant_are_left_alone() {
     let pending_two = db.enqueue_one("b");
     let statuses = vec![JobStatus::Pending];
     let ids = vec![pending_two, running, -7, i64::MIN, i64::MAX, pending_two];
-    let asked = Statement::Cancel(Cancel(Touch { ids, statuses, patient: false, by: None }));
-    let Reply::Cancelled(answers) = db.inquire(asked) else { panic!("another answer") };
+    let asked = Cancel(Touch { ids, statuses, patient: false, by: None });
+    let answers = db.ask(asked);
     let of =
         |id: i64| answers.iter().filter(|(job, _)| *job == id).map(|(_, answer)| answer.clone()).collect::<Vec<_>>();
     assert_eq!(of(pending_two), [CancelAnswer::Cancelled(None)], "named twice, answered once");
@@ -237,17 +224,17 @@ fn a_key_that_is_being_enqueued_is_busy() {
 fn jobs_of_a_paused_kind_are_not_claimed_and_not_told_of_as_ready() {
     let mut db = Db::new();
     let ids = db.enqueue(vec![job("a"), job("b")]);
-    assert!(switch(&mut db, Statement::PauseKind(PauseKind("a".into()))));
-    assert!(!switch(&mut db, Statement::PauseKind(PauseKind("a".into()))), "it is paused already");
+    assert!(switch(&mut db, PauseKind("a".into())));
+    assert!(!switch(&mut db, PauseKind("a".into())), "it is paused already");
     let reply = db.claim(claim(ME));
-    assert_eq!(super::ids(&reply), [ids[1]]);
-    let survey = Statement::NextWork(survey_of(&["a", "b"], ME));
-    assert!(matches!(db.ask(&survey), Reply::NextWork(reply) if !reply.ready), "or a worker would ask for ever");
-    assert!(matches!(db.inquire(ListPausedKinds), Reply::PausedKinds(kinds) if kinds.len() == 1));
-    assert!(switch(&mut db, Statement::ResumeKind(ResumeKind("a".into()))));
-    assert!(!switch(&mut db, Statement::ResumeKind(ResumeKind("a".into()))));
-    assert!(matches!(db.ask(&survey), Reply::NextWork(reply) if reply.ready));
-    assert_eq!(super::ids(&db.claim(claim(ME))), [ids[0]]);
+    assert_eq!(self::ids(&reply), [ids[1]]);
+    let survey = survey_of(&["a", "b"], ME);
+    assert!(!db.ask(survey.clone()).ready, "or a worker would ask for ever");
+    assert!(db.ask(ListPausedKinds).len() == 1);
+    assert!(switch(&mut db, ResumeKind("a".into())));
+    assert!(!switch(&mut db, ResumeKind("a".into())));
+    assert!(db.ask(survey).ready);
+    assert_eq!(self::ids(&db.claim(claim(ME))), [ids[0]]);
 }
 
 #[test]
@@ -301,17 +288,11 @@ fn a_deleted_job_takes_its_payload_and_journal_along_and_others_stay() {
 }
 
 fn clean_kind(db: &mut Db, batch: KindBatch) -> KindBatchReply {
-    match db.inquire(Statement::CleanupKind(CleanupKind(batch))) {
-        Reply::KindBatch(reply) => reply,
-        other => panic!("{other:?}"),
-    }
+    db.ask(CleanupKind(batch))
 }
 
 fn count_kind(db: &mut Db, batch: KindBatch) -> KindBatchReply {
-    match db.inquire(Statement::CleanupKindCount(CleanupKindCount(batch))) {
-        Reply::KindBatch(reply) => reply,
-        other => panic!("{other:?}"),
-    }
+    db.ask(CleanupKindCount(batch))
 }
 
 #[test]
@@ -364,12 +345,9 @@ fn the_journal_names_the_user_who_cancelled_and_requeued_a_job() {
     let mut db = Db::new();
     let id = db.enqueue(vec![job("a")])[0];
     let touch = |statuses: &[JobStatus]| Touch { ids: vec![id], statuses: statuses.to_vec(), patient: true, by: None };
-    for mut statement in
-        [Statement::Cancel(Cancel(touch(&BOTH))), Statement::Requeue(Requeue(touch(&[JobStatus::Cancelled])))]
-    {
-        statement.name_user("ada");
-        db.inquire(statement);
-    }
+    let by = Some("ada".to_owned());
+    db.ask(Cancel(Touch { by: by.clone(), ..touch(&BOTH) }));
+    db.ask(Requeue(Touch { by, ..touch(&[JobStatus::Cancelled]) }));
     let notes = db.rows("SELECT note FROM {schema}.journal ORDER BY id");
     let notes: Vec<Option<String>> = notes.iter().map(|row| row.get(0)).collect();
     assert_eq!(notes, vec![Some("by ada".to_owned()); 2]);
@@ -385,20 +363,14 @@ fn cancelling_beside_claims_and_settlements_loses_and_doubles_no_job() {
         let mut done = 0;
         loop {
             let take = Claim { want: 7, ..claim(OTHER) };
-            let Reply::Exchange { claim: Some(reply), .. } =
-                ask(&mut client, &texts, &Statement::Exchange(SettleAndClaim { settle: None, claim: Some(take) }))
-            else {
-                panic!("a claim's reply");
-            };
+            let reply = ask(&mut client, &texts, &SettleAndClaim { settle: None, claim: Some(take) }).claim.unwrap();
             let rows: Vec<_> = reply.jobs.iter().map(|job| bare(job.id, JournalEvent::Completed)).collect();
             if rows.is_empty() && reply.looked == 0 {
                 return done;
             }
             let mut left = rows;
             while !left.is_empty() {
-                let Reply::Exchange { settled, .. } = ask(&mut client, &texts, &settlement(OTHER, left.clone())) else {
-                    panic!("a settlement's reply");
-                };
+                let Exchanged { settled, .. } = ask(&mut client, &texts, &settlement(OTHER, left.clone()));
                 done += settled.iter().filter(|(_, answer)| *answer == Settled::Accepted).count();
                 left.retain(|row| settled.contains(&(row.id, Settled::Busy)));
             }

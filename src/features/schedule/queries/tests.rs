@@ -1,29 +1,13 @@
 //! Schedules on a server: what changes them, and who stores their jobs.
+#![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
 use std::thread;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
-use crate::features::schedule::{Missed, Overlap, Rule};
+use crate::features::schedule::Overlap;
 use crate::job::id::JobId;
-
-use super::*;
-
-pub(super) fn schedule(name: &str) -> NewSchedule {
-    let times = "0 7 * * *".to_owned();
-    let rule = Rule { times, zone: "UTC".to_owned(), missed: Missed::Once, overlap: Overlap::Allow };
-    NewSchedule { name: name.to_owned(), rule, job: job("a"), revision: Some(1) }
-}
-
-pub(super) fn firing(name: &str) -> Firing {
-    let times = vec![UNIX_EPOCH];
-    Firing {
-        name: name.to_owned(),
-        counts_from: UNIX_EPOCH,
-        next_at: Some(UNIX_EPOCH),
-        times,
-        following: Ok(UNIX_EPOCH),
-    }
-}
+use crate::sql::notification;
+use crate::sql::tests::*;
 
 fn at_times(times: &str) -> NewSchedule {
     let mut schedule = schedule("s");
@@ -33,18 +17,12 @@ fn at_times(times: &str) -> NewSchedule {
 
 impl Db {
     fn declare(&mut self, schedule: NewSchedule) -> Option<ScheduleAnswer> {
-        match self.inquire(DeclareSchedules { schedules: [schedule].into(), store: true }) {
-            Reply::Declared(answers) => answers.into_iter().next().map(|it| it.answer),
-            other => panic!("{other:?}"),
-        }
+        self.ask(DeclareSchedules { schedules: [schedule].into(), store: true }).into_iter().next().map(|it| it.answer)
     }
 
     /// As an operator does it.
     fn set(&mut self, schedule: NewSchedule) -> bool {
-        match self.inquire(SetSchedule(NewSchedule { revision: None, ..schedule })) {
-            Reply::Changed(stored) => stored,
-            other => panic!("{other:?}"),
-        }
+        self.ask(SetSchedule(NewSchedule { revision: None, ..schedule }))
     }
 
     fn times(&mut self) -> String {
@@ -52,19 +30,13 @@ impl Db {
     }
 
     fn due(&mut self) -> Vec<DueSchedule> {
-        match self.inquire(FindDueSchedules { most: 10, skip: Vec::new() }) {
-            Reply::DueSchedules(found) => found.due,
-            other => panic!("{other:?}"),
-        }
+        self.ask(FindDueSchedules { most: 10, skip: Vec::new() }).due
     }
 
     /// Stores the job of the only schedule for its time, as it was read.
     fn fire(&mut self, due: &DueSchedule) -> Vec<JobId> {
         let fire = FireSchedules([fired(due)].into());
-        match self.inquire(fire) {
-            Reply::Fired(jobs) => jobs.into_iter().map(|it| it.job).collect(),
-            other => panic!("{other:?}"),
-        }
+        self.ask(fire).into_iter().map(|it| it.job).collect()
     }
 
     /// Makes the next time of all schedules this one.
@@ -87,12 +59,9 @@ fn of_many_workers_that_read_the_same_time_one_stores_the_job() {
         db.next_at("date_trunc('second', now()) - interval '3 s'");
         let due = db.due();
         let (texts, firing) = (db.texts.clone(), fired(&due[0]));
-        let fire = Statement::from(FireSchedules([firing].into()));
+        let fire = FireSchedules([firing].into());
         let jobs: usize = thread::scope(|scope| {
-            let one = || match ask(&mut session(), &texts, &fire) {
-                Reply::Fired(jobs) => jobs.len(),
-                other => panic!("{other:?}"),
-            };
+            let one = || ask(&mut session(), &texts, &fire).len();
             let workers: Vec<_> = (0..8).map(|_| scope.spawn(one)).collect();
             workers.into_iter().map(|worker| worker.join().unwrap()).sum()
         });
@@ -169,7 +138,7 @@ fn what_an_operator_has_changed_or_paused_stays_until_the_code_changes() {
     let mut db = Db::new();
     assert_eq!(db.declare(at_times("1 * * * *")), None);
     assert!(db.set(at_times("2 * * * *")));
-    assert!(matches!(db.inquire(PauseSchedule { name: "s".into(), pause: true }), Reply::SchedulePaused(Some(true))));
+    assert!(matches!(db.ask(PauseSchedule { name: "s".into(), pause: true }), Some(true)));
     assert_eq!(db.declare(at_times("1 * * * *")), None, "a restart with the same code");
     assert_eq!(db.times(), "2 * * * *");
     assert_eq!(db.declare(NewSchedule { revision: Some(2), ..at_times("3 * * * *") }), None);
@@ -248,12 +217,12 @@ impl<I: postgres::fallible_iterator::FallibleIterator<Item = postgres::Notificat
 #[test]
 fn a_job_can_be_stored_at_once_even_if_the_schedule_is_paused() {
     let mut db = Db::new();
-    assert!(matches!(db.inquire(RunSchedule { name: "s".into(), at: None }), Reply::Enqueued(jobs) if jobs.is_empty()));
+    assert!(db.ask(RunSchedule { name: "s".into(), at: None }).is_empty());
     db.declare(schedule("s"));
-    db.inquire(PauseSchedule { name: "s".into(), pause: true });
-    let Reply::Enqueued(jobs) = db.inquire(RunSchedule { name: "s".into(), at: None }) else { panic!() };
+    db.ask(PauseSchedule { name: "s".into(), pause: true });
+    let jobs = db.ask(RunSchedule { name: "s".into(), at: None });
     assert_eq!(db.job(jobs[0].id).status, "pending");
-    assert!(matches!(db.inquire(RemoveSchedule("s".into())), Reply::Changed(true)));
-    assert!(matches!(db.inquire(RemoveSchedule("s".into())), Reply::Changed(false)));
+    assert!(db.ask(RemoveSchedule("s".into())));
+    assert!(!db.ask(RemoveSchedule("s".into())));
     assert_eq!(db.job(jobs[0].id).status, "pending", "jobs stay");
 }

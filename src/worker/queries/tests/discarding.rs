@@ -1,21 +1,15 @@
 //! Completed jobs that are deleted instead of kept.
 
-use super::*;
 use crate::job::journal::JournalEvent;
 use crate::job::submit::NewJob;
+use crate::sql::tests::*;
 
-fn discarding(rows: Vec<Settlement>) -> Statement {
-    Statement::Exchange(SettleAndClaim {
-        settle: Some(Settle { worker: ME.into(), rows, discard: true, brief: false }),
-        claim: None,
-    })
+fn discarding(rows: Vec<Settlement>) -> SettleAndClaim {
+    SettleAndClaim { settle: Some(Settle { worker: ME.into(), rows, discard: true, brief: false }), claim: None }
 }
 
 fn answers(db: &mut Db, rows: Vec<Settlement>) -> Vec<Settled> {
-    match db.ask(&discarding(rows)) {
-        Reply::Exchange { settled, .. } => settled.into_iter().map(|(_, answer)| answer).collect(),
-        other => panic!("{other:?}"),
-    }
+    db.ask(discarding(rows)).settled.into_iter().map(|(_, answer)| answer).collect()
 }
 
 fn left(db: &mut Db) -> [i64; 4] {
@@ -59,6 +53,6 @@ fn what_did_not_complete_is_kept() {
 #[test]
 fn a_brief_settlement_discards_payload_and_journal_too() {
     let (mut db, second) = second_run();
-    db.ask(&brief(vec![bare(second, JournalEvent::Completed)], true));
+    db.ask(brief(vec![bare(second, JournalEvent::Completed)], true));
     assert_eq!(left(&mut db), [0; 4]);
 }

@@ -3,15 +3,11 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::job::journal::JournalEvent;
-
-use super::*;
+use crate::sql::tests::*;
 
 fn renew(db: &mut Db, worker: &str, runs: &[RunId]) -> Vec<(RunId, bool)> {
     let rows = runs.iter().map(|run| (*run, 500.0)).collect();
-    match db.ask(&Statement::Renew(Renew { worker: worker.into(), rows })) {
-        Reply::Renewed(rows, _) => rows,
-        other => panic!("{other:?}"),
-    }
+    db.ask(Renew { worker: worker.into(), rows }).0
 }
 
 #[test]
@@ -55,10 +51,7 @@ fn a_renewal_never_waits_for_a_locked_row() {
 }
 
 fn held(db: &mut Db, known: &[RunId]) -> Vec<(RunId, bool)> {
-    match db.ask(&Statement::OwnClaims(OwnClaims { worker: ME.into(), runs: known.to_vec() })) {
-        Reply::OwnClaims(rows) => rows,
-        other => panic!("{other:?}"),
-    }
+    db.ask(OwnClaims { worker: ME.into(), runs: known.to_vec() })
 }
 
 #[test]
@@ -118,14 +111,10 @@ impl Drop for EndsWhenDropped<'_> {
 /// Renews whatever is held, backwards, so that two that wait for each other would meet head-on; counts the leases.
 fn renew_until(over: &AtomicBool, texts: &Texts) -> usize {
     let mut client = session();
-    let sql = client.prepare(texts.sql(Renew::TEXT)).unwrap();
+    let sql = client.prepare(&texts.sql(Renew::TEXT)).unwrap();
     let mut renewed = 0;
     while !over.load(Ordering::Relaxed) {
-        let Reply::OwnClaims(held) =
-            ask(&mut client, texts, &Statement::OwnClaims(OwnClaims { worker: ME.into(), runs: Vec::new() }))
-        else {
-            panic!()
-        };
+        let held = ask(&mut client, texts, &OwnClaims { worker: ME.into(), runs: Vec::new() });
         let mut held: Vec<RunId> = held.into_iter().map(|(id, _)| id).collect();
         held.sort_unstable_by(|one, other| other.cmp(one));
         let ids: Vec<i64> = held.iter().map(|run| run.job).collect();

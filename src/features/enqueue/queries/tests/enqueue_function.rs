@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
+use postgres::fallible_iterator::FallibleIterator;
+
 use crate::job::enqueued::Effect;
 use crate::job::journal::JournalEvent;
 use crate::job::submit::NewJob;
-
-use postgres::fallible_iterator::FallibleIterator;
-
-use super::*;
+use crate::sql::tests::*;
 
 /// One round; what is not named has its plainest value.
 #[derive(Clone, Copy)]
@@ -416,7 +415,7 @@ fn workers_hear_of_it_when_the_transaction_commits_and_never_of_what_is_rolled_b
     let mut db = Db::new();
     let mut listener = session();
     let texts = db.texts.clone();
-    ask(&mut listener, &texts, &Statement::Listen(Listen));
+    ask(&mut listener, &texts, &Listen);
     db.run("BEGIN; SELECT {schema}.enqueue('rolled back'); ROLLBACK");
     db.run("SELECT {schema}.enqueue('silent', notify => false)");
     db.run("SELECT {schema}.enqueue('later', delay => 1.5, dedup_key => 'k')");
@@ -464,10 +463,7 @@ fn many_rounds_go_in_one_statement_and_are_answered_in_their_order() {
     let (id, version) = db.first(Round { delay: 100.0, ..FIRST });
     let with = Stance { decision: Decision::With(Some(json("3"))), expected: version };
     let rows = vec![row("m", None), row("k", Some(with)), row("m", None), row("l", None)];
-    let Reply::Keyed(answers) = db.ask(&Statement::EnqueueKeyed(EnqueueKeyed { rows, wait: false, notify: false }))
-    else {
-        panic!()
-    };
+    let answers = db.ask(EnqueueKeyed { rows, wait: false, notify: false });
     let [inserted, merged, changed, KeyedAnswer::Stored { effect: Effect::Inserted, .. }] = &answers[..] else {
         panic!("{answers:?}")
     };

@@ -1,19 +1,17 @@
 //! Jobs that are completed in transactions of their handlers.
+#![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
-use super::*;
 use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::ClaimRecovery;
+use crate::sql::tests::*;
 
-fn completion(worker: &str, id: RunId) -> Statement {
+fn completion(worker: &str, id: RunId) -> Complete {
     let (note, attachment) = (Some("paid".into()), Some(json("[7]")));
-    Statement::Complete(Complete { worker: worker.into(), id, note, attachment })
+    Complete { worker: worker.into(), id, note, attachment }
 }
 
 fn complete(client: &mut impl GenericClient, texts: &Texts, worker: &str, id: RunId) -> Settled {
-    match ask_inside(client, texts, &completion(worker, id)).unwrap() {
-        Reply::Completed(answer) => answer,
-        other => panic!("{other:?}"),
-    }
+    ask_inside(client, texts, &completion(worker, id)).unwrap()
 }
 
 #[test]
@@ -92,13 +90,11 @@ fn an_open_completion_keeps_nobody_waiting() {
     let mut second = session();
     let mut transaction = second.transaction().unwrap();
     complete(&mut transaction, &texts, ME, open);
-    let renew = Statement::Renew(Renew { worker: ME.into(), rows: vec![(open, 60.0), (free, 60.0)] });
-    assert!(matches!(db.ask(&renew), Reply::Renewed(rows, _) if rows == [(free, false)]));
+    let renew = Renew { worker: ME.into(), rows: vec![(open, 60.0), (free, 60.0)] };
+    assert!(matches!(db.ask(renew), (rows, _) if rows == [(free, false)]));
     assert_eq!(db.settle_one(ME, bare(open, JournalEvent::Retried)), Settled::Busy);
     let recovery = ClaimRecovery { id: open, claimed_by: ME.into(), dead: false, delay: 0.0 };
-    assert!(
-        matches!(db.ask(&Statement::Recover(Recover { rows: vec![recovery] })), Reply::Recovered(rows) if rows.is_empty())
-    );
+    assert!(db.ask(Recover { rows: vec![recovery] }).is_empty());
     transaction.commit().unwrap();
     assert_eq!(db.job(open.job).status, "completed");
     assert_eq!(db.settle_one(ME, bare(open, JournalEvent::Retried)), Settled::Completed);
@@ -112,7 +108,7 @@ fn a_renewal_in_between_does_not_disturb_a_completion() {
     let mut second = session();
     let mut transaction = second.transaction().unwrap();
     transaction.query_one("SELECT 1", &[]).unwrap();
-    db.ask(&Statement::Renew(Renew { worker: ME.into(), rows: vec![(id, 60.0)] }));
+    db.ask(Renew { worker: ME.into(), rows: vec![(id, 60.0)] });
     assert_eq!(complete(&mut transaction, &texts, ME, id), Settled::Accepted);
     transaction.commit().unwrap();
 }

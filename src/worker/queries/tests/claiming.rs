@@ -1,7 +1,8 @@
 //! What a claim takes, and what it tells.
 
-use super::*;
 use crate::job::submit::NewJob;
+use crate::sql::tests::*;
+use crate::worker::queries::claim::{CLAIM, CLAIM_MANY};
 
 #[test]
 fn a_bounded_claim_begins_at_its_keys() {
@@ -80,25 +81,15 @@ fn a_worker_skips_kinds_that_need_more_than_it_knows() {
         "INSERT INTO {{schema}}.kind_state (kind, needs) VALUES ('a', {KNOWN_NEEDS}), ('b', {})",
         KNOWN_NEEDS + 1
     ));
-    let is_ready = |db: &mut Db, kind| match db.ask(&Statement::NextWork(survey_of(&[kind], ME))) {
-        Reply::NextWork(seen) => seen.ready,
-        other => panic!("{other:?}"),
-    };
+    let is_ready = |db: &mut Db, kind| db.ask(survey_of(&[kind], ME)).ready;
     assert!(is_ready(&mut db, "a") && !is_ready(&mut db, "b"), "a worker would look for it again and again");
-    let next = |kind: &str| {
-        Statement::NextReady(NextReady {
-            kinds: vec![kind.into()],
-            floor: 0,
-            skip: Vec::new(),
-            suspect: true,
-            in_lanes: false,
-        })
-    };
-    assert!(matches!(db.inquire(next("b")), Reply::Ready(jobs) if jobs.is_empty()));
+    let next =
+        |kind: &str| NextReady { kinds: vec![kind.into()], floor: 0, skip: Vec::new(), suspect: true, in_lanes: false };
+    assert!(db.ask(next("b")).is_empty());
     assert_eq!(ids(&db.claim(claim(ME))), [ours]);
     // Pausing a kind and resuming it forgets nothing.
-    db.inquire(Statement::PauseKind(PauseKind("b".into())));
-    db.inquire(Statement::ResumeKind(ResumeKind("b".into())));
+    db.ask(PauseKind("b".into()));
+    db.ask(ResumeKind("b".into()));
     assert_eq!(ids(&db.claim(claim(ME))), [0; 0]);
     db.run("UPDATE {schema}.kind_state SET needs = 0");
     assert_eq!(ids(&db.claim(claim(ME))), [later]);
@@ -232,12 +223,9 @@ fn claims_at_the_same_time_take_different_jobs_and_never_wait() {
     let all = db.enqueue(vec![job("a"); 6]);
     let mut second = session();
     let mut open = second.transaction().unwrap();
-    let first = ask(
-        &mut open,
-        &db.texts,
-        &Statement::Exchange(SettleAndClaim { settle: None, claim: Some(Claim { want: 2, ..claim(OTHER) }) }),
-    );
-    let Reply::Exchange { claim: Some(first), .. } = first else { panic!("{first:?}") };
+    let first =
+        ask(&mut open, &db.texts, &SettleAndClaim { settle: None, claim: Some(Claim { want: 2, ..claim(OTHER) }) });
+    let first = first.claim.unwrap();
     assert_eq!(ids(&first), all[..2]);
     let reply = db.claim(Claim { want: 2, spare: 4, ..claim(ME) });
     assert_eq!((ids(&reply), reply.looked), (all[2..4].to_vec(), 6));
@@ -331,13 +319,11 @@ fn drain(texts: &Texts, worker: usize) -> Vec<i64> {
     let mut taken = Vec::new();
     loop {
         let claim = Claim { want: 3, ..claim(&worker) };
-        let reply = ask(&mut client, texts, &Statement::Exchange(SettleAndClaim { settle: None, claim: Some(claim) }));
-        let Reply::Exchange { claim: Some(reply), .. } = reply else { panic!("{reply:?}") };
+        let reply = ask(&mut client, texts, &SettleAndClaim { settle: None, claim: Some(claim) });
+        let reply = reply.claim.unwrap();
         taken.extend(ids(&reply));
         let survey = NextWork { look_back: 1.0, ..survey_of(&["a"], &worker) };
-        if reply.jobs.is_empty()
-            && matches!(ask(&mut client, texts, &Statement::NextWork(survey)), Reply::NextWork(it) if !it.ready)
-        {
+        if reply.jobs.is_empty() && !ask(&mut client, texts, &survey).ready {
             return taken;
         }
     }

@@ -1,10 +1,11 @@
 //! Lanes and limits on a server.
+#![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::*;
 use crate::job::info::WaitsFor;
+use crate::sql::tests::*;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -14,7 +15,7 @@ fn in_lane(lane: &str) -> NewJob {
 
 impl Db {
     fn limit(&mut self, kind: &str, lane: &str, limits: Limits) {
-        self.inquire(SetLimits { kind: kind.to_owned(), lane: lane.to_owned(), limits });
+        self.ask(SetLimits { kind: kind.to_owned(), lane: lane.to_owned(), limits });
     }
 
     /// Claims this many jobs from lane to lane, and returns their lanes in the order of their turns.
@@ -33,10 +34,7 @@ impl Db {
     }
 
     fn waits_for(&mut self, id: i64) -> Option<WaitsFor> {
-        match self.inquire(ReadJob(id)) {
-            Reply::Job(Some(job)) => job.waits_for,
-            other => panic!("{other:?}"),
-        }
+        self.ask(ReadJob(id)).unwrap().waits_for
     }
 }
 
@@ -121,15 +119,15 @@ fn a_claim_without_lanes_leaves_limited_kinds_and_jobs_in_lanes_alone() {
     let mut db = Db::new();
     db.enqueue(vec![in_lane("x"), job("a"), job("b")]);
     db.limit("b", "", Limits::none().in_all(1));
-    let ahead = |db: &mut Db| match db.ask(&Statement::NextWork(survey_of(&["a", "b"], ME))) {
-        Reply::NextWork(ahead) => (ahead.ready, ahead.lanes),
-        other => panic!("{other:?}"),
+    let ahead = |db: &mut Db| {
+        let ahead = db.ask(survey_of(&["a", "b"], ME));
+        (ahead.ready, ahead.lanes)
     };
     assert_eq!(ahead(&mut db), (true, true));
     let kinds: Vec<String> = db.claim(claim(ME)).jobs.into_iter().map(|job| job.kind).collect();
     assert_eq!(kinds, ["a"]);
     assert_eq!(ahead(&mut db), (false, true));
-    db.inquire(ResetLimits { kind: "b".into(), lane: String::new() });
+    db.ask(ResetLimits { kind: "b".into(), lane: String::new() });
     assert_eq!(db.claim(claim(ME)).jobs.len(), 1, "without limits it is an ordinary kind again");
 }
 
@@ -162,11 +160,7 @@ fn no_period_sees_more_starts_than_its_rate_however_many_workers_there_are() {
             scope.spawn(move || {
                 let (mut client, worker) = (session(), format!("w{worker}"));
                 while Instant::now() < end {
-                    ask(
-                        &mut client,
-                        texts,
-                        &Statement::Exchange(SettleAndClaim { settle: None, claim: Some(in_lanes(&worker, "")) }),
-                    );
+                    ask(&mut client, texts, &SettleAndClaim { settle: None, claim: Some(in_lanes(&worker, "")) });
                 }
             });
         }
@@ -196,8 +190,8 @@ fn eight_sessions_that_race_never_run_more_jobs_of_a_lane_than_allowed() {
                 let (mut client, worker, mut after) = (session(), format!("w{worker}"), String::new());
                 while done.load(std::sync::atomic::Ordering::SeqCst) < all.len() {
                     let claim = Some(Claim { want: 4, ..in_lanes(&worker, &after) });
-                    let reply = ask(&mut client, texts, &Statement::Exchange(SettleAndClaim { settle: None, claim }));
-                    let Reply::Exchange { claim: Some(reply), .. } = reply else { panic!("{reply:?}") };
+                    let reply = ask(&mut client, texts, &SettleAndClaim { settle: None, claim });
+                    let reply = reply.claim.unwrap();
                     after = reply.lanes.unwrap().reached[0].clone().unwrap_or_default();
                     let rows: Vec<_> = reply.jobs.iter().map(|job| bare(job.id, JournalEvent::Completed)).collect();
                     if !rows.is_empty() {
@@ -230,7 +224,7 @@ fn an_ordered_lane_runs_its_jobs_by_age_and_a_retry_keeps_its_place() {
     assert!(db.start().is_empty(), "the first job waits for its next try");
     assert_eq!(db.waits_for(all[1]), Some(WaitsFor::EarlierJob));
     db.run("UPDATE {schema}.live SET visible_at = now() WHERE state = 1 AND run_count > 0");
-    db.ask(&Statement::Promote(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 }));
+    db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 });
     let again = db.start();
     assert_eq!(numbers(&again), [all[0]]);
     db.ended(again[0], JournalEvent::Completed, 0.0);
@@ -281,10 +275,7 @@ fn a_cancelled_retry_says_which_kind_it_held_up() {
     db.ended(first[0], JournalEvent::Retried, 1_000.0);
     let mut cancel = |id| {
         let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], patient: true, by: None };
-        match db.inquire(Cancel(touch)) {
-            Reply::Cancelled(answers) => answers[0].1.clone(),
-            other => panic!("{other:?}"),
-        }
+        db.ask(Cancel(touch))[0].1.clone()
     };
     assert_eq!(cancel(all[0]), CancelAnswer::Cancelled(Some("a".into())), "the next job may start");
     assert_eq!(cancel(all[1]), CancelAnswer::Cancelled(None));
@@ -299,16 +290,13 @@ fn a_dead_job_stops_its_lane_until_somebody_decides() {
     db.ended(first[0], JournalEvent::Dead, 0.0);
     assert!(db.start().is_empty());
     assert_eq!(db.waits_for(all[1]), Some(WaitsFor::DeadJob));
-    let resume = |db: &mut Db, lane: &str| match db.inquire(ResumeLane { kind: "a".into(), lane: lane.into() }) {
-        Reply::Changed(changed) => changed,
-        other => panic!("{other:?}"),
-    };
+    let resume = |db: &mut Db, lane: &str| db.ask(ResumeLane { kind: "a".into(), lane: lane.into() });
     assert!(!resume(&mut db, "y") && resume(&mut db, "x") && !resume(&mut db, "x"));
     let second = db.start();
     assert_eq!(numbers(&second), [all[1]]);
     db.ended(second[0], JournalEvent::Dead, 0.0);
     let dead = Touch { ids: all.clone(), statuses: vec![JobStatus::Dead], patient: true, by: None };
-    db.inquire(Requeue(dead));
+    db.ask(Requeue(dead));
     let mut order = Vec::new();
     while let [run] = db.start()[..] {
         order.push(run.job);
@@ -364,10 +352,10 @@ fn the_lane_is_kept_in_all_ways_to_enqueue_and_after_each_end() {
     db.enqueue(vec![in_lane("x")]);
     let keyed = Arc::new(NewJob { dedup_key: Some("k".into()), ..in_lane("x") });
     let rows = vec![Arc::new(KeyedJob { job: keyed, stance: None, skip: Vec::new() })];
-    db.ask(&Statement::EnqueueKeyed(EnqueueKeyed { rows, wait: true, notify: false }));
+    db.ask(EnqueueKeyed { rows, wait: true, notify: false });
     db.rows("SELECT {schema}.enqueue('a', lane => 'x')");
-    let Reply::Reserved(numbers) = db.ask(&Statement::Reserve(ReserveIds(1))) else { panic!() };
-    db.ask(&Statement::Copy(CopyJobs { jobs: NewJobs::new(vec![in_lane("x")]), numbers }));
+    let numbers = db.ask(ReserveIds(1));
+    db.ask(CopyJobs { jobs: NewJobs::new(vec![in_lane("x")]), numbers });
     assert_eq!(db.value::<Vec<String>>(state), ["-1x"]);
     let runs = db.start();
     assert_eq!(runs.len(), 4);
@@ -375,14 +363,14 @@ fn the_lane_is_kept_in_all_ways_to_enqueue_and_after_each_end() {
     runs.iter().zip(ends).for_each(|(run, end)| db.ended(*run, end, 0.0));
     assert_eq!(db.value::<Vec<String>>(state), ["-1x"]);
     let touch = Touch { ids: vec![runs[2].job], statuses: vec![JobStatus::Dead], patient: true, by: None };
-    db.inquire(Requeue(touch));
+    db.ask(Requeue(touch));
     assert_eq!(db.start().len(), 3);
     db.expire();
     let lost = db.rows("SELECT id, run_count FROM {schema}.live WHERE state = 2");
     let rows = lost.iter().map(|row| RunId { job: row.get(0), run: row.get(1) });
     let rows =
         rows.map(|id| crate::job::lost_claim::ClaimRecovery { id, claimed_by: ME.into(), dead: false, delay: 0.0 });
-    let Reply::Recovered(recovered) = db.ask(&Statement::Recover(Recover { rows: rows.collect() })) else { panic!() };
+    let recovered = db.ask(Recover { rows: rows.collect() });
     assert!(recovered.len() == 3 && recovered.iter().all(|row| row.counted));
     assert_eq!(db.value::<Vec<String>>(state), ["-1x"]);
 }
@@ -394,7 +382,7 @@ fn a_job_that_an_older_worker_made_ready_finds_its_lane_again() {
     db.enqueue(vec![in_lane("x")]);
     db.run("UPDATE {schema}.live SET state = 0");
     assert!(db.start().is_empty() && db.claim(claim(ME)).jobs.is_empty());
-    db.ask(&Statement::Promote(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 }));
+    db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 });
     assert_eq!(db.start().len(), 1);
 }
 
@@ -415,7 +403,7 @@ fn a_pending_job_says_what_it_waits_for() {
     assert_eq!(db.start().len(), 1);
     let waits = db.waits_for(all[2]).or(db.waits_for(all[1]));
     assert!(matches!(waits, Some(WaitsFor::RateOfLane(at)) if at > SystemTime::now() + 90 * SECOND), "{waits:?}");
-    db.inquire(PauseKind("a".into()));
+    db.ask(PauseKind("a".into()));
     assert_eq!(db.waits_for(all[2]).or(db.waits_for(all[1])), Some(WaitsFor::PausedKind));
 }
 
@@ -423,12 +411,10 @@ fn a_pending_job_says_what_it_waits_for() {
 fn what_an_operator_sets_counts_until_it_is_reset() {
     let mut db = Db::new();
     let declare = |db: &mut Db, limits: Limits| {
-        db.inquire(DeclareLimits { kinds: vec![("a", limits)], hold: Duration::ZERO, starting: true })
+        db.ask(DeclareLimits { kinds: vec![("a", limits)], hold: Duration::ZERO, starting: true })
     };
-    let stored = |db: &mut Db| match db.inquire(ListLimits) {
-        Reply::Limits(all) => all.into_iter().map(|it| (it.lane, it.limits, it.declared)).collect::<Vec<_>>(),
-        other => panic!("{other:?}"),
-    };
+    let stored =
+        |db: &mut Db| db.ask(ListLimits).into_iter().map(|it| (it.lane, it.limits, it.declared)).collect::<Vec<_>>();
     let (code, own) = (Limits::none().per_lane(3).rate_in_all(5, 2 * SECOND).burst(2), Limits::none().per_lane(9));
     declare(&mut db, code.clone());
     assert_eq!(stored(&mut db), [(None, code.clone(), true)]);
@@ -437,7 +423,7 @@ fn what_an_operator_sets_counts_until_it_is_reset() {
     declare(&mut db, code.clone());
     assert_eq!(stored(&mut db), [(None, own.clone(), false), (Some("x".into()), own, false)]);
     for lane in ["", "x"] {
-        db.inquire(ResetLimits { kind: "a".into(), lane: lane.into() });
+        db.ask(ResetLimits { kind: "a".into(), lane: lane.into() });
     }
     assert_eq!(stored(&mut db), [(None, code, true)]);
     declare(&mut db, Limits::none());
@@ -519,8 +505,8 @@ fn one_claim_counts_the_starts_of_two_kinds_in_a_shared_lane() {
 fn held_limits_are_never_removed_and_only_a_starting_worker_replaces_them() {
     let mut db = Db::new();
     let declare = |db: &mut Db, limits: &Limits, starting| {
-        db.inquire(DeclareLimits { kinds: vec![("a", limits.clone())], hold: 3_600 * SECOND, starting });
-        let Reply::Limits(mut all) = db.inquire(ListLimits) else { panic!() };
+        db.ask(DeclareLimits { kinds: vec![("a", limits.clone())], hold: 3_600 * SECOND, starting });
+        let mut all = db.ask(ListLimits);
         all.pop().map(|it| (it.limits, it.changed_at))
     };
     let expire = "UPDATE {schema}.limits SET held_until = now()";

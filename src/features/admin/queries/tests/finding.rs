@@ -4,14 +4,10 @@ use std::time::{Duration, SystemTime};
 
 use crate::job::journal::JournalEvent;
 use crate::job::submit::NewJob;
-
-use super::*;
+use crate::sql::tests::*;
 
 fn found(db: &mut Db, find: Find) -> FoundJobs {
-    match db.inquire(Statement::Find(find)) {
-        Reply::Jobs(found) => found,
-        other => panic!("{other:?}"),
-    }
+    db.ask(find)
 }
 
 fn numbers(found: &FoundJobs) -> Vec<i64> {
@@ -24,10 +20,7 @@ fn all(db: &mut Db, filter: JobFilter) -> Vec<i64> {
 }
 
 fn stats(db: &mut Db) -> crate::job::stats::Stats {
-    match db.inquire(Statement::Stats(CountJobs)) {
-        Reply::Stats(stats) => stats,
-        other => panic!("{other:?}"),
-    }
+    db.ask(CountJobs)
 }
 
 #[test]
@@ -124,9 +117,7 @@ fn a_journal_and_a_history_are_no_longer_than_a_slow_line_carries() {
     ));
     let (mut runs, mut after) = (Vec::new(), 0);
     loop {
-        let Reply::Journal(page) = db.inquire(Statement::Journal(ReadJournal { job: id, after, most: 1_000 })) else {
-            panic!()
-        };
+        let page = db.ask(ReadJournal { job: id, after, most: 1_000 });
         runs.extend(page.entries.iter().map(|entry| entry.run_count));
         assert!(page.entries.len() <= 16, "{}", page.entries.len());
         if !page.more {
@@ -135,7 +126,7 @@ fn a_journal_and_a_history_are_no_longer_than_a_slow_line_carries() {
         after = page.last.unwrap();
     }
     assert_eq!(runs, (1..=40).collect::<Vec<_>>());
-    let Reply::History(newest) = db.ask(&Statement::History(History { job: id, most: 100 })) else { panic!() };
+    let newest = db.ask(History { job: id, most: 100 });
     assert_eq!(newest.iter().map(|entry| entry.run_count).collect::<Vec<_>>(), (25..=40).collect::<Vec<_>>());
 }
 
@@ -172,7 +163,7 @@ fn a_window_that_ends_in_one_table_hides_nothing_of_the_other() {
     let mut db = Db::new();
     let ids = db.enqueue((0..20).map(|_| job("a")).collect());
     let statuses = vec![JobStatus::Pending];
-    db.inquire(Statement::Cancel(Cancel(Touch { ids: ids[..10].to_vec(), statuses, patient: false, by: None })));
+    db.ask(Cancel(Touch { ids: ids[..10].to_vec(), statuses, patient: false, by: None }));
     let mut seen = Vec::new();
     let mut below = i64::MAX;
     loop {
@@ -222,10 +213,7 @@ fn a_journal_is_read_in_the_order_in_which_it_was_written() {
     db.settle_one(ME, Settlement { note: Some("end".into()), ..bare(run, JournalEvent::Completed) });
     // A clock that was set back changes nothing.
     db.run("UPDATE {schema}.finished SET finished_at = now() - interval '1 day'");
-    let mut page = |after, most| match db.inquire(Statement::Journal(ReadJournal { job: run.job, after, most })) {
-        Reply::Journal(page) => page,
-        other => panic!("{other:?}"),
-    };
+    let mut page = |after, most| db.ask(ReadJournal { job: run.job, after, most });
     let whole = page(0, 10);
     let events: Vec<_> = whole.entries.iter().map(|entry| entry.event).collect();
     assert_eq!(events, [crate::job::journal::JournalEvent::Retried, crate::job::journal::JournalEvent::Completed]);
@@ -250,7 +238,7 @@ fn counts_are_of_one_instant_and_by_kind() {
     db.run(
         "INSERT INTO {schema}.live (kind, payload, state, visible_at) VALUES ('due', '1', 1, now() - interval '5 s')",
     );
-    db.inquire(Statement::PauseKind(PauseKind("c".into())));
+    db.ask(PauseKind("c".into()));
     let stats = stats(&mut db);
     let a = &stats.kinds["a"];
     assert_eq!((a.scheduled, a.dead, a.finished_last_minute, a.paused), (1, 1, 1, false));
@@ -299,38 +287,37 @@ fn inquiries() -> Vec<(&'static str, Statement, i64)> {
     let all = JobStatus::ALL;
     let page = |filter: JobFilter, look| {
         let statuses = filter.statuses_among(&all);
-        Statement::Find(Find { look, most: 101, ..find(filter, &statuses) })
+        Find { look, most: 101, ..find(filter, &statuses) }
     };
     let requeue = Touch { ids: vec![1_000, 2_000], statuses: vec![JobStatus::Dead], patient: true, by: None };
     let waiting = Touch { ids: vec![77, 1_000_005], statuses: vec![JobStatus::Pending], patient: true, by: None };
     let rare = KindBatch { first: 1, ..old_of("rare") };
-    let old = |status| Statement::Cleanup(CleanupBatch { status, age: 3_600.0, from: f64::NEG_INFINITY, most: 100 });
+    let old = |status| CleanupBatch { status, age: 3_600.0, from: f64::NEG_INFINITY, most: 100 };
     vec![
-        ("a job", Statement::Job(ReadJob(77)), 4),
-        ("a page of all", page(JobFilter::new(), 101), 900),
-        ("a page of the dead", page(JobFilter::new().status(JobStatus::Dead), 101), 900),
-        ("a look for the dead of a kind", page(JobFilter::new().status(JobStatus::Dead).kind("none"), 20_000), 2_100),
-        ("a look for a rare kind", page(JobFilter::new().kind("none"), 1_000), 2_100),
-        ("a journal", Statement::Journal(ReadJournal { job: 77, after: 0, most: 1_000 }), 10),
-        ("the counts", Statement::Stats(CountJobs), 3_200),
-        ("the paused kinds", Statement::PausedKinds(ListPausedKinds), 1),
+        ("a job", ReadJob(77).into(), 4),
+        ("a page of all", page(JobFilter::new(), 101).into(), 900),
+        ("a page of the dead", page(JobFilter::new().status(JobStatus::Dead), 101).into(), 900),
+        (
+            "a look for the dead of a kind",
+            page(JobFilter::new().status(JobStatus::Dead).kind("none"), 20_000).into(),
+            2_100,
+        ),
+        ("a look for a rare kind", page(JobFilter::new().kind("none"), 1_000).into(), 2_100),
+        ("a journal", ReadJournal { job: 77, after: 0, most: 1_000 }.into(), 10),
+        ("the counts", CountJobs.into(), 3_200),
+        ("the paused kinds", ListPausedKinds.into(), 1),
         (
             "cancelling",
-            Statement::Cancel(Cancel(Touch {
-                ids: vec![77, 1_000_005],
-                statuses: all.to_vec(),
-                patient: true,
-                by: None,
-            })),
+            Cancel(Touch { ids: vec![77, 1_000_005], statuses: all.to_vec(), patient: true, by: None }).into(),
             20,
         ),
-        ("requeueing", Statement::Requeue(Requeue(requeue.clone())), 40),
-        ("deleting", Statement::Delete(Delete(requeue)), 40),
-        ("deleting completed jobs", old(JobStatus::Completed), 700),
-        ("deleting dead jobs", old(JobStatus::Dead), 700),
-        ("deleting jobs of a rare kind", Statement::CleanupKind(CleanupKind(rare.clone())), 20_100),
-        ("counting old jobs of a rare kind", Statement::CleanupKindCount(CleanupKindCount(rare)), 20_100),
-        ("running jobs now", Statement::RunNow(RunNow(waiting)), 20),
+        ("requeueing", Requeue(requeue.clone()).into(), 40),
+        ("deleting", Delete(requeue).into(), 40),
+        ("deleting completed jobs", old(JobStatus::Completed).into(), 700),
+        ("deleting dead jobs", old(JobStatus::Dead).into(), 700),
+        ("deleting jobs of a rare kind", CleanupKind(rare.clone()).into(), 20_100),
+        ("counting old jobs of a rare kind", CleanupKindCount(rare).into(), 20_100),
+        ("running jobs now", RunNow(waiting).into(), 20),
     ]
 }
 
@@ -339,7 +326,7 @@ fn rows_read(db: &mut Db, what: &str, statement: &Statement) -> i64 {
     let mut client = session();
     let mut transaction = client.transaction().unwrap();
     for Command { text, params, .. } in statement.commands() {
-        let sql = transaction.prepare(db.texts.sql(text)).unwrap();
+        let sql = transaction.prepare(&db.texts.sql(text)).unwrap();
         let params: Vec<_> = params.iter().map(|param| param.as_sql()).collect();
         transaction.query(&sql, &params).unwrap();
     }
@@ -362,10 +349,7 @@ fn counts_that_stop_at_a_number_are_right_below_it() {
     db.enqueue((0..7).map(|nth| NewJob { lane: Some(nth.to_string()), ..job("c") }).collect());
     db.run("INSERT INTO {schema}.kind_state (kind, paused_at) VALUES ('d', now())");
     db.run("UPDATE {schema}.live SET visible_at = now() - interval '1 hour' WHERE kind = 'c'");
-    let mut up_to = |most| match db.inquire(Statement::StatsUpTo(CountJobsUpTo(most))) {
-        Reply::Stats(stats) => stats.kinds,
-        other => panic!("{other:?}"),
-    };
+    let mut up_to = |most| db.ask(CountJobsUpTo(most)).kinds;
     let kinds = up_to(8);
     let of = |kind: &str| (kinds[kind].ready, kinds[kind].scheduled, kinds[kind].claimed, kinds[kind].dead);
     assert_eq!((of("a"), of("b"), of("c")), ((0, 0, 1, 1), (8, 8, 0, 0), (7, 0, 0, 0)));
@@ -386,7 +370,7 @@ fn the_largest_lanes_come_first_also_when_only_a_sample_is_read() {
              SELECT 'a', -1, CASE WHEN i % 3 = 0 THEN 'small' ELSE 'large' END, to_json(repeat('x', 1000)) \
              FROM generate_series(1, {jobs}) i",
         ));
-        let Reply::Lanes(lanes) = db.inquire(Statement::Lanes(ListLanes)) else { panic!("another answer") };
+        let lanes = db.ask(ListLanes);
         lanes.into_iter().map(|it| (it.lane, it.ready)).collect::<Vec<_>>()
     };
     assert!(lanes(0).is_empty());
@@ -400,18 +384,16 @@ fn the_largest_lanes_come_first_also_when_only_a_sample_is_read() {
 fn the_ends_of_runs_add_up_in_their_minute() {
     let mut db = Db::new();
     for _ in 0..2 {
-        db.ask(&AddThroughput(vec![EndedRuns { kind: "b", retried: 3, ..ended("b") }, ended("a")]).into());
+        db.ask(AddThroughput(vec![EndedRuns { kind: "b", retried: 3, ..ended("b") }, ended("a")]));
     }
     db.run("INSERT INTO {schema}.throughput VALUES (now() - interval '2 hours', 'a', 1, 1, 1)");
-    let Reply::Throughput(minutes) = db.inquire(Statement::Throughput(ReadThroughput)) else {
-        panic!("another answer")
-    };
+    let minutes = db.ask(ReadThroughput);
     let sum = |kind: &str| {
         let of_kind = minutes.iter().filter(|it| it.kind == kind);
         of_kind.fold((0, 0, 0), |sum, it| (sum.0 + it.completed, sum.1 + it.retried, sum.2 + it.dead))
     };
     assert_eq!((sum("a"), sum("b")), ((2, 0, 0), (2, 6, 0)), "{minutes:?}");
-    db.ask(&Statement::CleanupOnce(CleanupOnce { from: f64::NEG_INFINITY, most: 100 }));
+    db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 100 });
     assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.throughput WHERE minute < now() - interval '1 hour'"), 0);
 }
 
@@ -422,7 +404,7 @@ fn the_journal_says_once_that_a_running_job_was_asked_to_end() {
     for user in ["ada", "bo"] {
         let touch =
             Touch { ids: vec![run.job], statuses: vec![JobStatus::Claimed], patient: true, by: Some(user.into()) };
-        db.ask(&Cancel(touch).into());
+        db.ask(Cancel(touch));
     }
     let rows = db.rows("SELECT run_no, event, note FROM {schema}.journal_entries");
     let [row] = &rows[..] else { panic!("{} rows", rows.len()) };

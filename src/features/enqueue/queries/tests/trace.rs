@@ -1,11 +1,11 @@
 //! The context of a job's trace: how it comes to its row, and that it stays there.
 
-use super::*;
 use crate::connection::database::Database;
 use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::ClaimRecovery;
 use crate::job::submit::{NewJob, Submit};
 use crate::job::task::Task;
+use crate::sql::tests::*;
 
 const TRACE: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
@@ -27,8 +27,8 @@ impl Db {
 
     fn complete_inside(&mut self, id: RunId) {
         let complete = Complete { worker: ME.into(), id, note: None, attachment: None };
-        let reply = ask_inside(&mut self.client, &self.texts, &complete.into());
-        assert!(matches!(reply, Ok(Reply::Completed(Settled::Accepted))));
+        let reply = ask_inside(&mut self.client, &self.texts, &complete);
+        assert!(matches!(reply, Ok(Settled::Accepted)));
     }
 
     fn end(&mut self, settlement: Settlement) {
@@ -38,12 +38,12 @@ impl Db {
     fn recover_one(&mut self, id: RunId, dead: bool) {
         self.expire();
         let row = ClaimRecovery { id, claimed_by: ME.into(), dead, delay: 0.0 };
-        let Reply::Recovered(rows) = self.ask(&Statement::Recover(Recover { rows: vec![row] })) else { panic!() };
+        let rows = self.ask(Recover { rows: vec![row] });
         assert_eq!(rows.len(), 1);
     }
 
     fn touch(&mut self, operation: fn(Touch) -> Statement, id: i64, status: JobStatus) {
-        self.inquire(operation(Touch { ids: vec![id], statuses: vec![status], patient: true, by: None }));
+        self.ask(operation(Touch { ids: vec![id], statuses: vec![status], patient: true, by: None }));
     }
 }
 
@@ -55,7 +55,7 @@ fn a_job_keeps_its_context_to_whatever_end_and_through_every_return() {
         ("released", |db, id| db.end(bare(id, JournalEvent::Released))),
         ("recovered", |db, id| db.recover_one(id, false)),
         ("completed", |db, id| db.end(bare(id, JournalEvent::Completed))),
-        ("completed briefly", |db, id| drop(db.ask(&brief(vec![bare(id, JournalEvent::Completed)], false)))),
+        ("completed briefly", |db, id| drop(db.ask(brief(vec![bare(id, JournalEvent::Completed)], false)))),
         ("completed by itself", |db, id| db.complete_inside(id)),
         ("dead", |db, id| db.end(bare(id, JournalEvent::Dead))),
         ("dead at the backstop", |db, id| db.recover_one(id, true)),

@@ -1,12 +1,12 @@
 //! That settlements and claims stay cheap with many results and with many dead rows.
 
-use super::*;
+use crate::sql::tests::*;
 
 #[test]
 fn accepted_results_are_looked_up_in_a_hash_table_not_in_a_list() {
     let mut db = Db::new();
     let mut client = session();
-    let sql = db.texts.sql(SETTLE).to_owned();
+    let sql = db.texts.sql(named("settle"));
     client.batch_execute(&format!("PREPARE explained AS {sql}")).unwrap();
     let explain =
         "EXPLAIN (COSTS OFF, VERBOSE) EXECUTE explained (NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL)";

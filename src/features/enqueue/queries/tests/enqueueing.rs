@@ -5,8 +5,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use crate::job::journal::JournalEvent;
 use crate::job::submit::{NewJob, NewJobs};
 use crate::limits::MAX_DUE;
-
-use super::*;
+use crate::sql::notification;
+use crate::sql::tests::*;
 
 #[test]
 fn new_jobs_get_ascending_numbers_in_the_order_of_the_request() {
@@ -35,12 +35,12 @@ fn a_delayed_job_is_scheduled_and_one_without_delay_is_ready() {
 /// The same rows by both ways: in one INSERT, and copied.
 fn both_ways(rows: impl Fn() -> Vec<NewJob>, look: impl Fn(&mut Db, Vec<NewId>)) {
     let mut db = Db::new();
-    let Reply::Enqueued(ids) = db.ask(&enqueue(rows())) else { panic!() };
+    let ids = db.ask(enqueue(rows()));
     look(&mut db, ids);
     let mut db = Db::new();
     let jobs = NewJobs::new(rows());
-    let Reply::Reserved(numbers) = db.ask(&Statement::Reserve(ReserveIds(jobs.len() as i32))) else { panic!() };
-    let Reply::Enqueued(ids) = db.ask(&Statement::Copy(CopyJobs { jobs, numbers })) else { panic!() };
+    let numbers = db.ask(ReserveIds(jobs.len() as i32));
+    let ids = db.ask(CopyJobs { jobs, numbers });
     look(&mut db, ids);
 }
 
@@ -54,10 +54,7 @@ fn all_ways(rows: impl Fn() -> Vec<NewJob>, look: impl Fn(&mut Db, Vec<NewId>)) 
         skip: Vec::new(),
     };
     let rows = rows().into_iter().enumerate().map(|it| Arc::new(keyed(it))).collect();
-    let Reply::Keyed(answers) = db.ask(&Statement::EnqueueKeyed(EnqueueKeyed { rows, wait: false, notify: false }))
-    else {
-        panic!()
-    };
+    let answers = db.ask(EnqueueKeyed { rows, wait: false, notify: false });
     let ids = answers.into_iter().map(|answer| match answer {
         KeyedAnswer::Stored { id, due_in, .. } => NewId { id, due_in: Some(due_in) },
         other => panic!("{other:?}"),
@@ -124,7 +121,7 @@ fn a_copy_that_fails_stores_nothing() {
     let mut db = Db::new();
     let large = json(&format!("\"{}\"", "x".repeat(2_000)));
     let jobs = NewJobs::new(vec![NewJob { payload: large, ..job("a") }, job(&"k".repeat(101))]);
-    let copy = Statement::Copy(CopyJobs { jobs, numbers: ReservedIds { ids: vec![1, 2], at: 0 } });
+    let copy = CopyJobs { jobs, numbers: ReservedIds { ids: vec![1, 2], at: 0 } };
     let texts = db.texts.clone();
     let error = try_ask(&mut db.client, &texts, &copy).unwrap_err();
     assert_eq!(error.code().unwrap().code(), "23514");
@@ -204,7 +201,7 @@ fn heard(db: &mut Db, rows: Vec<NewJob>) -> Vec<String> {
     let enqueue = Enqueue { calls: vec![NewJobs::new(rows)], channel: Some(db.schema.as_str().to_owned()) };
     db.run("LISTEN {schema}");
     let mut transaction = db.client.transaction().unwrap();
-    ask_inside(&mut transaction, &db.texts, &enqueue.into()).unwrap();
+    ask_inside(&mut transaction, &db.texts, &enqueue).unwrap();
     transaction.commit().unwrap();
     // What was sent by the session itself is there with the next answer.
     let mut heard = Vec::new();
@@ -246,10 +243,7 @@ fn pending_jobs_that_a_slow_line_would_not_carry_are_answered_as_busy() {
     };
     let mut ask = |payload: &str, count, wait| {
         let rows = (0..count).map(|nth| keyed(nth, payload)).collect();
-        let Reply::Keyed(answers) = db.ask(&Statement::EnqueueKeyed(EnqueueKeyed { rows, wait, notify: false })) else {
-            panic!()
-        };
-        answers
+        db.ask(EnqueueKeyed { rows, wait, notify: false })
     };
     ask(&format!("\"{text}\""), 4, false);
     // The last key is free.

@@ -1,0 +1,5 @@
+//! The statements on a server.
+#![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
+
+mod controlling;
+mod finding;

@@ -1,0 +1,328 @@
+//! A sample of each statement. The tests of snapshots, parameters, plans and Citus take them from here, and so does the fuzzer.
+//!
+//! Add a sample for each text of a new statement.
+#![allow(clippy::unwrap_used, reason = "a test may panic")]
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use serde_json::value::RawValue;
+
+use crate::features::schedule::{Missed, Overlap, Rule};
+use crate::job::filter::JobFilter;
+use crate::job::id::RunId;
+use crate::job::info::JobStatus;
+use crate::job::journal::JournalEvent;
+use crate::job::limits::Limits;
+use crate::job::lost_claim::ClaimRecovery;
+use crate::job::submit::{NewJob, NewJobs};
+use crate::job::task::Priority;
+use crate::sql::statement::Statement;
+use crate::text::Json;
+
+pub(crate) use crate::features::admin::queries::cancel::*;
+pub(crate) use crate::features::admin::queries::delete::*;
+pub(crate) use crate::features::admin::queries::find::*;
+pub(crate) use crate::features::admin::queries::journal::*;
+pub(crate) use crate::features::admin::queries::kinds::*;
+pub(crate) use crate::features::admin::queries::requeue::*;
+pub(crate) use crate::features::admin::queries::run_now::*;
+pub(crate) use crate::features::admin::queries::stats::*;
+pub(crate) use crate::features::doctor::queries::*;
+pub(crate) use crate::features::enqueue::queries::ends::*;
+pub(crate) use crate::features::enqueue::queries::keyed::*;
+pub(crate) use crate::features::enqueue::queries::*;
+pub(crate) use crate::features::lanes::queries::*;
+pub(crate) use crate::features::promotion::queries::*;
+pub(crate) use crate::features::recovery::queries::*;
+pub(crate) use crate::features::retention::queries::*;
+pub(crate) use crate::features::schedule::queries::*;
+pub(crate) use crate::features::throughput::queries::*;
+pub(crate) use crate::features::workflow::queries::*;
+pub(crate) use crate::handler::queries::*;
+pub(crate) use crate::schema::check::*;
+pub(crate) use crate::schema::inventory::TakeInventory;
+pub(crate) use crate::sql::notify::*;
+pub(crate) use crate::worker::queries::cancellations::*;
+pub(crate) use crate::worker::queries::claim::*;
+pub(crate) use crate::worker::queries::exchange::*;
+pub(crate) use crate::worker::queries::next_ready::*;
+pub(crate) use crate::worker::queries::next_work::*;
+pub(crate) use crate::worker::queries::own_claims::*;
+pub(crate) use crate::worker::queries::renew::*;
+pub(crate) use crate::worker::queries::settle::*;
+
+pub(crate) const ME: &str = "here:1:me";
+pub(crate) const OTHER: &str = "there:2:other";
+pub(crate) const ALWAYS: f64 = 1e9;
+
+/// One statement per text at least, with rows in it.
+pub(crate) fn samples() -> Vec<Statement> {
+    let id = RunId { job: 1, run: 1 };
+    let worker: Arc<str> = ME.into();
+    vec![
+        SettleAndClaim {
+            settle: Some(Settle {
+                worker: worker.clone(),
+                rows: vec![full_settlement(id), bare(id, JournalEvent::Completed)],
+                discard: false,
+                brief: false,
+            }),
+            claim: Some(Claim { skip: vec![1], ..claim(ME) }),
+        }
+        .into(),
+        SettleAndClaim { settle: None, claim: Some(claim(ME)) }.into(),
+        settlement(ME, vec![bare(id, JournalEvent::Completed)]).into(),
+        both(false, claim(ME)).into(),
+        both(true, claim(ME)).into(),
+        both(false, Claim { bounds: Some(bounds()), ..claim(ME) }).into(),
+        both(true, Claim { bounds: Some(bounds()), ..claim(ME) }).into(),
+        both(false, many()).into(),
+        both(true, many()).into(),
+        both(false, in_lanes(ME, "")).into(),
+        both(true, in_lanes(ME, "")).into(),
+        SettleAndClaim { settle: None, claim: Some(many()) }.into(),
+        SettleAndClaim { settle: None, claim: Some(in_lanes(ME, "")) }.into(),
+        SettleAndClaim { settle: None, claim: Some(Claim { past_locked: true, ..claim(ME) }) }.into(),
+        brief(vec![bare(id, JournalEvent::Completed)], false).into(),
+        brief(vec![bare(id, JournalEvent::Completed)], true).into(),
+        SettleAndClaim { settle: None, claim: Some(Claim { bounds: Some(bounds()), ..claim(ME) }) }.into(),
+        Stale { worker: worker.clone(), look_back: 1.0, most: 1 }.into(),
+        Recover { rows: vec![ClaimRecovery { id, claimed_by: OTHER.into(), dead: false, delay: 1.0 }] }.into(),
+        Promote { kinds: vec!["a"], look_back: 1.0, most: 1 }.into(),
+        survey_of(&["a"], ME).into(),
+        Renew { worker: worker.clone(), rows: vec![(id, 60.0)] }.into(),
+        OwnClaims { worker, runs: vec![id] }.into(),
+        enqueue(vec![NewJob { dedup_key: Some("k".into()), ..job("a") }, job("b")]).into(),
+        EnqueueKeyed {
+            rows: vec![keyed("k", Some(Decision::With(Some(json("1"))))), keyed("l", None)],
+            wait: false,
+            notify: false,
+        }
+        .into(),
+        ReserveIds(1).into(),
+        CopyJobs {
+            jobs: NewJobs::new(vec![NewJob { payload: json(&format!("\"{}\"", "x".repeat(2_000))), ..job("a") }]),
+            numbers: ReservedIds { ids: vec![1_000], at: 0 },
+        }
+        .into(),
+        Checkpoint { worker: ME.into(), id, carry: json("1") }.into(),
+        History { job: 1, most: 1 }.into(),
+        Notify::new("c", &["a"], Duration::ZERO, &[]).into(),
+        CheckVersion.into(),
+        ShowInterest { keys: vec![1, 2] }.into(),
+        Listen.into(),
+    ]
+    .into_iter()
+    .chain(inquiries())
+    .chain(samples_inside())
+    .collect()
+}
+
+/// Those for a transaction of the application's.
+pub(crate) fn samples_inside() -> Vec<Statement> {
+    let id = RunId { job: 1, run: 1 };
+    let (note, attachment) = (Some("note".into()), Some(json("[1]")));
+    vec![
+        Complete { worker: ME.into(), id, note, attachment }.into(),
+        Enqueue { calls: vec![NewJobs::new(vec![job("a")])], channel: Some("c".into()) }.into(),
+        EnqueueKeyed {
+            rows: vec![keyed("k", Some(Decision::With(Some(json("1"))))), keyed("l", None)],
+            wait: true,
+            notify: true,
+        }
+        .into(),
+    ]
+}
+
+fn inquiries() -> Vec<Statement> {
+    let id = RunId { job: 1, run: 1 };
+    vec![
+        ReadJob(1).into(),
+        ReadEnds([1].into()).into(),
+        find(JobFilter::new().kind("a").dedup_key("k"), &JobStatus::ALL).into(),
+        ReadJournal { job: 1, after: 0, most: 1 }.into(),
+        CountJobs.into(),
+        ListPausedKinds.into(),
+        ListWorkers.into(),
+        Diagnose.into(),
+        TakeInventory.into(),
+        NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: false }.into(),
+        NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: true }.into(),
+        FirstReady(1).into(),
+        Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
+        Requeue(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None }).into(),
+        RunNow(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
+        Delete(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None }).into(),
+        PauseKind("a".into()).into(),
+        DeclareLimits { kinds: vec![("a", Limits::none().in_all(1))], hold: Duration::ZERO, starting: true }.into(),
+        SetLimits { kind: "a".into(), lane: "x".into(), limits: Limits::none().per_lane(1) }.into(),
+        ResetLimits { kind: "a".into(), lane: String::new() }.into(),
+        ListLimits.into(),
+        ResumeLane { kind: "a".into(), lane: "x".into() }.into(),
+        ResumeKind("a".into()).into(),
+        CleanupBatch { status: JobStatus::Dead, age: 1.0, from: f64::NEG_INFINITY, most: 1 }.into(),
+        CleanupOnce { from: f64::NEG_INFINITY, most: 1 }.into(),
+        CleanupCount(vec![(JobStatus::Dead, 1.0)]).into(),
+        CleanupKind(old_of("a")).into(),
+        CleanupKindCount(old_of("a")).into(),
+        Cancellations { worker: ME.into(), runs: vec![id] }.into(),
+        ListSchedules.into(),
+        SetSchedule(schedule("s")).into(),
+        DeclareSchedules { schedules: [schedule("s")].into(), store: true }.into(),
+        PauseSchedule { name: "s".into(), pause: true }.into(),
+        RunSchedule { name: "s".into(), at: None }.into(),
+        RemoveSchedule("s".into()).into(),
+        FindDueSchedules { most: 1, skip: vec!["s".into()] }.into(),
+        FireSchedules([firing("s")].into()).into(),
+        AddThroughput(vec![ended("a")]).into(),
+        ReadThroughput.into(),
+        CountJobsUpTo(1).into(),
+        ListLanes.into(),
+        CheckClaims { worker: ME.into(), runs: vec![id] }.into(),
+        ReadSteps { job: 1, after: 0 }.into(),
+        StoreSteps { worker: ME.into(), steps: vec![StepResult { id, name: "s".into(), result: Some(json("1")) }] }
+            .into(),
+        SendSignal { job: 1, name: "s".into(), value: json("1") }.into(),
+        RefuseSignal { worker: ME.into(), id, name: "s".into() }.into(),
+        Wake { jobs: vec![1], look_back: 1.0 }.into(),
+        StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into() }.into(),
+        ReadChildren { parent: 1, first: 1, last: 2, after: 0, or_cancel: true }.into(),
+        ForgetChildren(vec![1]).into(),
+    ]
+}
+
+fn bounds() -> Bounds {
+    Bounds { created_at: vec![None, Some(SystemTime::UNIX_EPOCH), None], ids: vec![0, 1, 0] }
+}
+
+/// Of more kinds than rows that are looked at.
+fn many() -> Claim {
+    Claim { want: 1, spare: 0, ..claim(ME) }
+}
+
+/// A brief settlement with a claim.
+fn both(discard: bool, claim: Claim) -> SettleAndClaim {
+    let settle = Settle {
+        worker: ME.into(),
+        rows: vec![bare(RunId { job: 1, run: 1 }, JournalEvent::Completed)],
+        discard,
+        brief: true,
+    };
+    SettleAndClaim { settle: Some(settle), claim: Some(claim) }
+}
+
+fn keyed(key: &str, decision: Option<Decision>) -> Arc<KeyedJob> {
+    let stance = decision.map(|decision| Stance { decision, expected: "1".into() });
+    let job = Arc::new(NewJob { dedup_key: Some(key.to_owned()), ..job("a") });
+    Arc::new(KeyedJob { job, stance, skip: vec![1, 2] })
+}
+
+fn full_settlement(id: RunId) -> Settlement {
+    Settlement {
+        note: Some("note".into()),
+        attachment: Some(json("[1]")),
+        carry: Some(json("2")),
+        ..bare(id, JournalEvent::Retried)
+    }
+}
+
+pub(crate) fn json(text: &str) -> Json {
+    RawValue::from_string(text.to_owned()).unwrap()
+}
+
+/// One completed run.
+pub(crate) fn ended(kind: &'static str) -> EndedRuns {
+    EndedRuns { kind, completed: 1, ..EndedRuns::default() }
+}
+
+pub(crate) fn job(kind: &str) -> NewJob {
+    NewJob::new(kind.to_owned().into(), Priority::Normal, json("{}"))
+}
+
+pub(crate) fn enqueue(rows: Vec<NewJob>) -> Enqueue {
+    Enqueue { calls: vec![NewJobs::new(rows)], channel: None }
+}
+
+/// All that there is of the kinds "a" and "b".
+/// By a worker with room for all of its kinds.
+pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
+    let (kinds, open) = (kinds.to_vec(), kinds.to_vec());
+    NextWork {
+        kinds,
+        open,
+        worker: worker.into(),
+        look_back: ALWAYS,
+        horizon: 1_000.0,
+        skip: Vec::new(),
+        suspect: true,
+    }
+}
+
+pub(crate) fn claim(worker: &str) -> Claim {
+    Claim {
+        worker: worker.into(),
+        kinds: vec!["a", "b"],
+        leases: vec![60.0, 60.0],
+        room: vec![1_000, 1_000],
+        floor: 0,
+        want: 1_000,
+        spare: 4,
+        past: 0,
+        look_back: ALWAYS,
+        skip: Vec::new(),
+        bounds: None,
+        round: None,
+        past_locked: false,
+        suspect: true,
+    }
+}
+
+/// A claim of the kind "a" from lane to lane, behind this lane.
+pub(crate) fn in_lanes(worker: &str, after: &str) -> Claim {
+    let after = vec![Some(after.to_owned()).filter(|after| !after.is_empty())];
+    let round = Some(Round { after, hints: "{}".to_owned() });
+    Claim { kinds: vec!["a"], leases: vec![60.0], room: vec![1_000], round, ..claim(worker) }
+}
+
+/// As deep as any.
+pub(crate) fn find(filter: JobFilter, statuses: &[JobStatus]) -> Find {
+    let content = !filter.without_content;
+    Find { filter: filter.into(), statuses: statuses.to_vec(), below: i64::MAX, look: 20_000, most: 1_000, content }
+}
+
+/// All finished jobs of a kind, however old.
+pub(crate) fn old_of(kind: &str) -> KindBatch {
+    let ages = [JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled].map(|status| (status, 0.0));
+    KindBatch { kind: kind.into(), ages: ages.into(), first: i64::MIN, most: 500 }
+}
+
+/// As an engine settles a batch in which all completed.
+pub(crate) fn brief(rows: Vec<Settlement>, discard: bool) -> SettleAndClaim {
+    SettleAndClaim { settle: Some(Settle { worker: ME.into(), rows, discard, brief: true }), claim: None }
+}
+
+pub(crate) fn settlement(worker: &str, rows: Vec<Settlement>) -> SettleAndClaim {
+    SettleAndClaim { settle: Some(Settle { worker: worker.into(), rows, discard: false, brief: false }), claim: None }
+}
+
+pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
+    Settlement { id, outcome, delay: 0.0, note: None, attachment: None, carry: None, unstarted: false }
+}
+
+pub(crate) fn schedule(name: &str) -> NewSchedule {
+    let times = "0 7 * * *".to_owned();
+    let rule = Rule { times, zone: "UTC".to_owned(), missed: Missed::Once, overlap: Overlap::Allow };
+    NewSchedule { name: name.to_owned(), rule, job: job("a"), revision: Some(1) }
+}
+
+pub(crate) fn firing(name: &str) -> Firing {
+    let times = vec![UNIX_EPOCH];
+    Firing {
+        name: name.to_owned(),
+        counts_from: UNIX_EPOCH,
+        next_at: Some(UNIX_EPOCH),
+        times,
+        following: Ok(UNIX_EPOCH),
+    }
+}
