@@ -5,8 +5,9 @@ use std::task::{Context, Poll, Waker};
 
 use super::contract::S;
 use super::world::{Behaviour, World, config, kind, ms};
+use crate::connection::pooler::Route;
 use crate::handler::cancellation::CancelReason::{self, ClaimLost, Requested, Shutdown, TimedOut};
-use crate::handler::request::{Answer, HandlerRequest, answer_channel};
+use crate::handler::request::{Answer, HandlerRequest, Verdict, answer_channel};
 use crate::job::id::RunId;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
@@ -26,15 +27,19 @@ fn running(config: Config, rule: KindRule) -> World {
     world
 }
 
-fn ask(world: &mut World, job: i64) -> Answer<Option<CancelReason>> {
+fn ask(world: &mut World, job: i64) -> Answer<Verdict> {
     let (sender, answer) = answer_channel();
-    world.tell(0, Input::Asked(RunId { job, run: 1 }, HandlerRequest::CheckClaim(sender)));
+    world.tell(0, Input::Asked(RunId { job, run: 1 }, HandlerRequest::CheckClaim { in_transaction: false, sender }));
     answer
 }
 
-fn after(seconds: u64, world: &mut World, answer: &mut Answer<Option<CancelReason>>) -> Poll<Option<CancelReason>> {
+fn after(seconds: u64, world: &mut World, answer: &mut Answer<Verdict>) -> Poll<Option<CancelReason>> {
     world.run_until(world.time + S(seconds));
-    Pin::new(answer).poll(&mut Context::from_waker(Waker::noop())).map(Result::unwrap)
+    Pin::new(answer).poll(&mut Context::from_waker(Waker::noop())).map(|verdict| match verdict.unwrap() {
+        Verdict::Begin => None,
+        Verdict::End(reason) => Some(reason),
+        Verdict::Unconfirmed => panic!("only for a step in a transaction"),
+    })
 }
 
 #[test]
@@ -113,5 +118,20 @@ fn no_step_begins_after_a_timeout_that_is_not_stored_yet() {
         world.run_until(S(2));
         let mut answer = ask(&mut world, 1);
         assert_eq!(after(1, &mut world, &mut answer), Poll::Ready(Some(TimedOut)));
+    }
+}
+
+#[test]
+fn only_behind_a_pooler_a_step_in_a_transaction_begins_without_a_reply() {
+    for (route, verdict) in [(Route::Direct, Poll::Pending), (Route::Pooler, Poll::Ready(Verdict::Unconfirmed))] {
+        let mut world = running(config(1), kind("a"));
+        world.route = route;
+        world.cut_all();
+        world.run_until(S(2));
+        world.hung = true;
+        let ((sender, mut answer), mut plain) = (answer_channel(), ask(&mut world, 1));
+        world.tell(0, Input::Asked(RunId { job: 1, run: 1 }, HandlerRequest::CheckClaim { in_transaction: true, sender }));
+        assert_eq!(after(1, &mut world, &mut plain), Poll::Pending);
+        assert_eq!(Pin::new(&mut answer).poll(&mut Context::from_waker(Waker::noop())).map(Result::unwrap), verdict);
     }
 }

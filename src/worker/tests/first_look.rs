@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::world::{World, config, kind, ms};
 use crate::job::task::Priority;
-use crate::worker::first_look::LONGEST_WAIT;
+use crate::worker::notify::first_look::LONGEST_WAIT;
 use crate::worker::tests::world::handlers::Behaviour;
 
 const S: fn(u64) -> Duration = Duration::from_secs;

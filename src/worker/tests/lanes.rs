@@ -7,6 +7,7 @@ use super::world::{Behaviour, World, config, kind, ms};
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::worker::kinds::KindRule;
+use crate::worker::settings::Config;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
@@ -137,7 +138,7 @@ fn a_busy_worker_finds_out_that_there_are_lanes() {
     let mut world = World::new(1);
     world.deaf = true;
     world.behave(|_, _| Behaviour::takes(ms(100)));
-    world.enqueue_many("b", 20_000);
+    world.enqueue_many("b", 3_000);
     world.add(config(4), vec![kind("a"), kind("b")]);
     world.run_until(S(1));
     let job = NewJob { priority: crate::job::task::Priority::High, lane: Some("x".to_owned()), ..new_job("a") };
@@ -223,4 +224,21 @@ fn even_a_busy_worker_renews_its_limits_and_one_without_any_sends_nothing() {
     let plain = world.add(config(1), vec![kind("b")]);
     world.run_until(S(100));
     assert_eq!([busy, plain].map(|node| world.nodes[node].sent("declare_limits")), [4, 0]);
+}
+
+#[test]
+fn a_place_that_becomes_free_right_after_another_one_is_announced_too() {
+    let mut world = World::new(1);
+    // The first jobs of the two lanes end 30 ms apart.
+    world.behave(|_, id| Behaviour::takes(if id.job <= 2 { ms(2_500 + 30 * id.job.unsigned_abs()) } else { S(600) }));
+    let rule = || KindRule { lease: S(900), ..limited(Limits::none().per_lane(1)) };
+    ["x", "y", "x", "y"].into_iter().for_each(|lane| world.enqueue_in(lane, 1));
+    world.add(Config { priority_ratio: None, ..config(2) }, vec![rule(), kind("b")]);
+    world.run_until(S(1));
+    let idle = world.add(config(2), vec![rule()]);
+    for _ in 0..2 {
+        world.enqueue("b", crate::job::task::Priority::High, Duration::ZERO);
+    }
+    world.run_until(ms(2_700));
+    assert_eq!(world.claimed_by(idle), 2, "{:?}", world.server.claims);
 }

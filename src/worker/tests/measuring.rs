@@ -26,7 +26,9 @@ use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::renew::Renew;
 use crate::worker::queries::settle::Settled;
-use crate::worker::{Engine, Input, Output, Rules};
+use crate::connection::pooler::Route;
+use crate::worker::engine::Engine;
+use crate::worker::{Input, Output, Rules};
 
 use super::server::json;
 use super::world::{config, kind};
@@ -83,15 +85,15 @@ struct Run {
 fn drive(concurrency: usize, jobs: usize) -> Run {
     let began = Instant::now();
     let mut server = Server { next: 0 };
-    let mut engine = Engine::new(rules(concurrency), began, || {});
+    let mut engine = Engine::new(rules(concurrency), crate::features::duties, began, || {});
     let (mut steps, mut done, mut inputs) = (0, 0, Vec::new());
     while done < jobs {
         let now = Instant::now();
         while let Some(output) = engine.output(now) {
             steps += 1;
             match output {
-                Output::Connect(link, epoch) => inputs.push(Input::Connected(link, epoch)),
-                Output::Execute(_, id, statement) => inputs.push(Input::Reply(id, Ok(server.answer(&statement)))),
+                Output::Connect(link, epoch) => inputs.push(Input::Connected(link, epoch, Route::Direct)),
+                Output::Execute(_, id, statement, _) => inputs.push(Input::Reply(id, Ok(server.answer(&statement)))),
                 Output::Start(start) => {
                     done += 1;
                     black_box(start.job);

@@ -9,6 +9,8 @@ mod contract_threads;
 mod contract_trouble;
 mod control;
 pub(crate) mod dice;
+#[cfg(feature = "schedules")]
+mod duties;
 mod expiring;
 pub(crate) mod failure;
 mod first_look;

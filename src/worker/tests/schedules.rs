@@ -14,12 +14,12 @@ use super::world::{World, config, kind, ms};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
-fn schedule(name: &str, times: &str, missed: Missed) -> NewSchedule {
+pub(super) fn schedule(name: &str, times: &str, missed: Missed) -> NewSchedule {
     let rule = Rule { times: times.to_owned(), zone: "UTC".to_owned(), missed, overlap: Overlap::Allow };
     NewSchedule { name: name.to_owned(), rule, job: new_job("a"), revision: Some(1) }
 }
 
-fn fires(schedules: Vec<NewSchedule>) -> Config {
+pub(super) fn fires(schedules: Vec<NewSchedule>) -> Config {
     let mut config = config(4);
     config.fires_schedules = true;
     config.schedules = Arc::from(schedules);

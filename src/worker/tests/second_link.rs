@@ -37,7 +37,7 @@ fn no_more_jobs_run_at_once_than_there_are_slots() {
     world.enqueue_many("a", 1_000);
     let mut most = 0;
     world.run_while(S(20), |world| {
-        most = most.max(world.nodes[node].engine.as_ref().map_or(0, |engine| engine.runs.running().count()));
+        most = most.max(world.nodes[node].engine.as_ref().map_or(0, |engine| engine.context().runs.running().count()));
         !world.all_finished()
     });
     assert!(world.all_finished());

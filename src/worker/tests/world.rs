@@ -32,6 +32,7 @@ use crate::job::task::Priority;
 use crate::schema::check::CheckVersion;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::Statement;
+use crate::sql::session::LockWait;
 use crate::worker::kinds::KindRule;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::exchange::SettleAndClaim;
@@ -41,7 +42,11 @@ use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
 use crate::worker::shutdown_report::{LeftClaimed, LeftReason, ShutdownReport};
-use crate::worker::{Engine, Input, Link, Output, Rules};
+use crate::connection::pooler::Route;
+use crate::worker::engine::Engine;
+use crate::worker::{Input, Link, Output, Rules};
+
+use tokio_postgres::error::SqlState;
 
 use super::server::{Server, State, new_job};
 use audit::Audit;
@@ -103,6 +108,12 @@ pub(super) struct Faults {
     pub(super) slow: u64,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Obstacle {
+    Lock,
+    Error,
+}
+
 #[derive(Debug)]
 enum Happening {
     Wake(usize),
@@ -123,8 +134,8 @@ struct Arrival {
     statement: Statement,
     /// Its reply gets lost.
     reply_lost: bool,
-    /// How long it has waited for a lock.
-    waited: Duration,
+    /// How much longer it waits for a lock.
+    patience: Duration,
 }
 
 pub(super) struct Node {
@@ -183,6 +194,10 @@ pub(super) struct World {
     pub(super) hung: bool,
     /// The table is locked, so statements that write are refused after the lock's time-out.
     pub(super) locked: bool,
+    /// What the statements with this name run into.
+    pub(super) obstacle: Option<(&'static str, Obstacle)>,
+    /// The way of new connections.
+    pub(super) route: Route,
     /// Statements that the server always refuses.
     pub(super) refuses: fn(&Statement) -> bool,
     /// How long the line of a node needs for each claimed job and each result.
@@ -236,6 +251,8 @@ impl World {
             server_ahead: Duration::ZERO,
             hung: false,
             locked: false,
+            obstacle: None,
+            route: Route::Direct,
             refuses: |_| false,
             lines: BTreeMap::new(),
             contested: BTreeSet::new(),
@@ -315,7 +332,7 @@ impl World {
         self.nodes.push(node);
         let woken = Arc::clone(&self.woken);
         let wake = move || woken.lock().unwrap().push(index);
-        self.nodes[index].engine = Some(Engine::new(rules, self.now(index), wake));
+        self.nodes[index].engine = Some(Engine::new(rules, crate::features::duties, self.now(index), wake));
         self.drive(index);
         index
     }
@@ -486,7 +503,7 @@ impl World {
             self.obey(node, output);
         }
         if let Some(engine) = &self.nodes[node].engine {
-            assert_eq!(engine.runs.count_handlers(), engine.runs.running().count());
+            assert_eq!(engine.context().runs.handlers(), engine.context().runs.running().count());
         }
         self.wake_nodes();
         let deadline = self.nodes[node].engine.as_mut().and_then(Engine::deadline);
@@ -507,7 +524,7 @@ impl World {
             Output::Disconnect(link) => {
                 self.nodes[node].connected.remove(&link);
             }
-            Output::Execute(link, id, statement) => self.send(node, link, id, statement),
+            Output::Execute(link, id, statement, lock_wait) => self.send(node, link, id, statement, lock_wait),
             Output::Start(start) => self.start(node, *start),
             Output::Cancel(id, reason) => {
                 self.nodes[node].cancels.push((self.time, id, reason));
@@ -539,7 +556,7 @@ impl World {
             self.schedule(CONNECT_TIMEOUT, Happening::Tell(node, late));
         } else if self.server_up && !self.cut_off && !self.unreachable.contains(&node) {
             self.nodes[node].connected.insert(link, epoch);
-            self.schedule(ms(2) + self.silence(), Happening::Tell(node, Input::Connected(link, epoch)));
+            self.schedule(ms(2) + self.silence(), Happening::Tell(node, Input::Connected(link, epoch, self.route)));
         } else {
             self.schedule(ms(1), Happening::Tell(node, Input::Lost(link, epoch, Fault::link("connection refused"))));
         }
@@ -555,7 +572,7 @@ impl World {
         sent_again
     }
 
-    fn send(&mut self, node: usize, link: Link, id: StatementId, statement: Statement) {
+    fn send(&mut self, node: usize, link: Link, id: StatementId, statement: Statement, lock_wait: LockWait) {
         self.nodes[node].statements.push((self.time, statement.name()));
         self.audit_rate(node);
         let epoch = self.nodes[node].connected.get(&link).copied();
@@ -586,8 +603,8 @@ impl World {
             return;
         }
         let reply_lost = matches!(mishap, Some(Mishap::LostAfter)) || self.chance(self.faults.lost_after);
-        let waited = Duration::ZERO;
-        let arrival = Arrival { node, link, epoch, id, statement, reply_lost, waited };
+        let patience = if lock_wait == LockWait::Long { LOCK_TIMEOUT } else { ms(25) };
+        let arrival = Arrival { node, link, epoch, id, statement, reply_lost, patience };
         self.schedule(TRIP / 2 + slow, Happening::Arrive(arrival));
         if matches!(mishap, Some(Mishap::LostMeanwhile(_))) {
             self.nodes[node].connected.remove(&link);
@@ -605,7 +622,8 @@ impl World {
     }
 
     fn arrive(&mut self, arrival: Arrival) {
-        if self.locked && writes(&arrival.statement) {
+        let obstacle = self.obstacle.filter(|(name, _)| *name == arrival.statement.name()).map(|(_, it)| it);
+        if self.locked && writes(&arrival.statement) || obstacle == Some(Obstacle::Lock) {
             return self.wait_for_lock(arrival);
         }
         let Arrival { node, link, epoch, id, statement, reply_lost, .. } = arrival;
@@ -613,7 +631,7 @@ impl World {
             return;
         }
         self.assert_released_jobs_rest(node, &statement);
-        if self.server.refuses(&statement) && self.nodes[node].connected.get(&link) == Some(&epoch) {
+        if (obstacle.is_some() || self.server.refuses(&statement)) && self.nodes[node].connected.get(&link) == Some(&epoch) {
             let fault = Fault { kind: FaultKind::Statement, message: "invalid page".to_owned(), ..refused() };
             return self.schedule(TRIP / 2, Happening::Tell(node, Input::Reply(id, Err(fault))));
         }
@@ -632,11 +650,10 @@ impl World {
 
     fn wait_for_lock(&mut self, arrival: Arrival) {
         self.nodes[arrival.node].unsure = true;
-        if arrival.waited < LOCK_TIMEOUT {
-            let waited = arrival.waited + LOOK;
-            self.schedule(LOOK, Happening::Arrive(Arrival { waited, ..arrival }));
+        if let Some(patience) = arrival.patience.checked_sub(LOOK) {
+            self.schedule(LOOK, Happening::Arrive(Arrival { patience, ..arrival }));
         } else {
-            self.tell(arrival.node, Input::Reply(arrival.id, Err(refused())));
+            self.tell(arrival.node, Input::Reply(arrival.id, Err(Fault { code: Some(SqlState::LOCK_NOT_AVAILABLE), ..refused() })));
         }
     }
 

@@ -137,7 +137,7 @@ impl World {
 
     fn behaviour_of(&self, node: usize, id: RunId) -> Option<Behaviour> {
         let kind = self.nodes[node].handlers.get(&id)?.kind;
-        let rules = &self.nodes[node].engine.as_ref()?.rules;
+        let rules = &self.nodes[node].engine.as_ref()?.context().rules;
         Some((self.behaviour)(rules.kinds[kind].kind, id))
     }
 

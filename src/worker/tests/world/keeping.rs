@@ -40,12 +40,12 @@ impl World {
     /// This run was recovered.
     pub(super) fn audit_recovery(&self, id: RunId, worker: &str) {
         let Some(node) = self.nodes.iter().position(|node| node.name == worker) else { return };
-        let Some(engine) = self.nodes[node].engine.as_ref().filter(|engine| !engine.is_stopped()) else { return };
+        let Some(engine) = self.nodes[node].engine.as_ref().filter(|engine| !engine.context().shutdown.is_stopped()) else { return };
         let in_trouble = self.audit.as_ref().and_then(|audit| audit.troubles.get(&node));
         // A worker that sends nothing can't notice that the network is silent.
         let silent = !self.silent_until.is_zero() && self.silent_until + 2 * GRACE > self.time;
         let excused = silent || in_trouble.is_some_and(|until| *until + GRACE > self.time);
-        let renews = engine.runs.get(id).is_some_and(|run| run.is_renewed());
+        let renews = engine.context().runs.get(id).is_some_and(|run| run.is_renewed());
         assert!(excused || !renews, "a live worker keeps its claims: {id} was taken from {worker} at {:?}", self.time);
     }
 }
