@@ -378,7 +378,7 @@ fn a_brief_settlement_tells_only_what_it_has_accepted() {
             bare(RunId { run: 7, ..lost }, JournalEvent::Completed),
             bare(held, JournalEvent::Completed),
         ];
-        db.ask(brief(rows, discard)).assert_eq!(settled, [(ours, Settled::Accepted)])
+        assert_eq!(db.ask(brief(rows, discard)).settled, [(ours, Settled::Accepted)]);
         lock.rollback().unwrap();
         assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.live WHERE state = 2"), 2);
     }
