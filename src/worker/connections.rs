@@ -9,6 +9,7 @@ use super::{Link, Output, Rules};
 use crate::connection::fault::{Fault, FaultKind};
 use crate::connection::link::{Epoch, LinkState, Purpose, StatementId};
 use crate::connection::pooler::Route;
+use crate::error::ErrorKind;
 use crate::events::observer::Event;
 use crate::sql::session::LockWait;
 use crate::sql::statement::{Reply, Statement};
@@ -134,8 +135,10 @@ impl Connections {
 
     pub(super) fn lost(&mut self, now: Instant, link: Link, epoch: Epoch, fault: Fault) -> Option<Ended> {
         let state = Some(&self.get(link).state).filter(|state| state.is_current(epoch))?;
-        if link == Link::Work && !state.proven && matches!(fault.kind, FaultKind::Fatal(_)) {
-            self.out.effect(Effect::Fail(fault.to_error("connecting the worker")));
+        let is_fatal = matches!(fault.kind, FaultKind::Fatal(kind) if link.pick([true, false, kind == ErrorKind::Tls]));
+        if is_fatal && !state.proven {
+            let doing = if link == Link::Work { "connecting the worker" } else { "connecting the worker to listen" };
+            self.out.effect(Effect::Fail(fault.to_error(doing)));
             return None;
         }
         if link == Link::Work {

@@ -291,7 +291,10 @@ pub(crate) fn required_tls_holds_for_the_connection_that_listens(front: &dyn Fro
         with("prefer").listen_on(&without_tls).map(Database::require_tls),
         with("require").listen_on(&without_tls),
     ] {
-        let queue = front.connect(&database.expect("a proper DSN")).expect("connecting");
+        let database = database.expect("a proper DSN");
+        let queue = front.connect(&database).expect("connecting");
+        let worker = front.start(&WorkerSpec::default(), database, Arc::default()).expect("its settings are fine");
+        assert_eq!(worker.end_within(super::PATIENCE).expect_err("it can't listen").kind(), ErrorKind::Tls);
         let (_, evidence) = found_by(&*queue, "listener_unreachable").expect("plain text is refused");
         assert!(evidence.contains("does not support TLS"), "{evidence}");
     }

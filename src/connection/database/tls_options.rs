@@ -129,11 +129,16 @@ impl Database {
         self.config.get_ssl_mode() == SslMode::Require && !all_local(&self.config)
     }
 
-    /// Requires TLS of the connection that listens, if it is required of the others.
+    /// Requires TLS and channel binding of the connection that listens, if they are required of the others.
     pub(super) fn pass_on_tls(&self, direct: &mut Config) {
         let inherits = self.config.get_ssl_mode() == SslMode::Require && direct.get_ssl_mode() == SslMode::Prefer;
         if self.always_tls || inherits {
             direct.ssl_mode(SslMode::Require);
+        }
+        let can_bind = direct.get_ssl_mode() != SslMode::Disable && !all_local(direct);
+        let bindings = (self.config.get_channel_binding(), direct.get_channel_binding());
+        if can_bind && bindings == (ChannelBinding::Require, ChannelBinding::Prefer) {
+            direct.channel_binding(ChannelBinding::Require);
         }
     }
 

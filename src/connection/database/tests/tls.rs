@@ -95,3 +95,14 @@ mod with_settings {
         }
     }
 }
+
+#[test]
+#[cfg(feature = "tls")]
+fn required_channel_binding_holds_for_the_connection_that_listens() {
+    let is_bound = |direct| {
+        let main = database("host=pooler channel_binding=require").listen_on(direct).unwrap();
+        main.watched().config().get_channel_binding() == ChannelBinding::Require
+    };
+    let direct = ["host=db", "host=db sslmode=disable", "host=db channel_binding=disable", "host=/run/postgresql"];
+    assert_eq!(direct.map(is_bound), [true, false, false, false]);
+}
