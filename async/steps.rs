@@ -4,17 +4,20 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::time::Duration;
 
+use futures_lite::future::yield_now;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio_postgres::Transaction;
 
-use crate::features::workflow::steps::{Checked, Running, Step, Wait};
+use crate::features::workflow::queries::ReadSteps;
+use crate::features::workflow::steps::{Running, Step, Wait};
 use crate::handler::context::{Context, checked_in_transaction, stored_in_transaction};
 use crate::handler::outcome::TaskError;
-use crate::handler::request::Verdict;
+use crate::handler::request::{Answer, Verdict};
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
+use crate::sql::statement::Reply;
 
 use super::in_transaction::ask;
 
@@ -115,9 +118,9 @@ impl<C: Send + Sync> Steps for Context<C> {
         if let Some(result) = step.result()? {
             return Ok(result);
         }
-        let running = admit(&step, step.check_claim().await).await?;
+        let running = admit(&step, Step::check_claim).await?;
         let result = perform(&running, work).await?;
-        let answer = step.store(Some(step.encode(&result)?)).await?;
+        let answer = watch(&running, step.store(Some(step.encode(&result)?))).await?;
         Ok(step.settled(result, answer)?)
     }
 
@@ -131,20 +134,18 @@ impl<C: Send + Sync> Steps for Context<C> {
         T: Serialize + DeserializeOwned + Send + Sync,
         F: Future<Output = Result<T, TaskError>> + Send,
     {
-        let step = begin(self, name).await?;
+        let step = begin_in(self, transaction, name).await?;
         if let Some(result) = step.result()? {
             return Ok(result);
         }
-        let verdict = step.check_claim_beside_transaction().await;
-        let is_unconfirmed = matches!(verdict, Ok(Verdict::Unconfirmed));
-        let running = admit(&step, verdict).await?;
+        let running = admit(&step, Step::check_claim_beside_transaction).await?;
         let result = perform(&running, work).await?;
-        if is_unconfirmed {
+        if !running.is_confirmed {
             let (check, texts) = self.check_in_transaction();
-            checked_in_transaction(&step, ask(transaction, &texts, &check).await)?;
+            checked_in_transaction(&step, watch(&running, ask(transaction, &texts, &check)).await)?;
         }
         let (statement, texts) = self.step_in_transaction(&step, step.encode(&result)?);
-        stored_in_transaction(name, ask(transaction, &texts, &statement).await)?;
+        stored_in_transaction(name, watch(&running, ask(transaction, &texts, &statement)).await)?;
         Ok(result)
     }
 
@@ -191,19 +192,60 @@ async fn begin<C>(context: &Context<C>, name: &str) -> Result<Step, TaskError> {
     Ok(step)
 }
 
-async fn admit(step: &Step, checked: Checked) -> Result<Running<'_>, TaskError> {
-    match step.admit(checked)? {
-        Ok(running) => Ok(running),
-        Err(reason) => {
-            step.let_others_finish(reason).await?;
-            Err(step.refuse(reason))
+/// The same beside an open transaction, which may keep the worker from reaching the server.
+async fn begin_in<C>(context: &Context<C>, transaction: &Transaction<'_>, name: &str) -> Result<Step, TaskError> {
+    let step = context.begin_step(name)?;
+    let (mut entries, mut next) = step.read_beside_transaction().await.map_or((Vec::new(), Some(0)), |all| (all, None));
+    while let Some(after) = next {
+        let reply = ask(transaction, context.texts(), &ReadSteps { job: context.job_id().get(), after }.into()).await;
+        let page = reply
+            .and_then(Reply::take::<ReadSteps>)
+            .map_err(|fault| fault.to_callers_error("reading the steps of a job"))?;
+        entries.extend(page.entries);
+        next = page.next;
+    }
+    step.learn(entries);
+    Ok(step)
+}
+
+async fn admit(step: &Step, check: fn(&Step) -> Answer<Verdict>) -> Result<Running<'_>, TaskError> {
+    loop {
+        let reason = match step.admit(check(step).await)? {
+            Ok(running) => return Ok(running),
+            Err(reason) => reason,
+        };
+        if !step.wake_others(reason) || let_others_finish(step).await || !step.exempt() {
+            return Err(step.refuse(reason));
         }
     }
 }
 
+/// Returns false if the handler doesn't poll the running steps while this one waits.
+async fn let_others_finish(step: &Step) -> bool {
+    /// A combinator may poll only some of its futures at a time.
+    const POLLS: usize = 64;
+    for _ in 0..POLLS {
+        match step.others_finished() {
+            Some(finished) => return finished.await.is_ok(),
+            None => yield_now().await,
+        }
+    }
+    false
+}
+
 async fn perform<F: Future>(running: &Running<'_>, work: impl FnOnce() -> F) -> F::Output {
     let mut future = pin!(running.work(work));
-    poll_fn(|context| running.work(|| future.as_mut().poll(context))).await
+    watch(running, poll_fn(|context| running.work(|| future.as_mut().poll(context)))).await
+}
+
+/// Notes each poll of a running step.
+async fn watch<F: Future>(running: &Running<'_>, future: F) -> F::Output {
+    let mut future = pin!(future);
+    poll_fn(|context| {
+        running.polled(context.waker().clone());
+        future.as_mut().poll(context)
+    })
+    .await
 }
 
 async fn children<'a, C, T, I>(
@@ -220,8 +262,8 @@ where
     let stored = match step.enqueued() {
         Some(stored) => stored,
         None => {
-            let _running = admit(&step, step.check_claim().await).await?;
-            step.enqueue(tasks)?.await?
+            let running = admit(&step, Step::check_claim).await?;
+            watch(&running, step.enqueue(tasks)?).await?
         }
     };
     let (count, ends) = step.ends(stored, or_cancel)?;

@@ -6,13 +6,14 @@ use postgres::Transaction;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::features::workflow::queries::ReadSteps;
 use crate::features::workflow::steps::{Checked, Running, Step, Wait};
 use crate::handler::context::{Context, checked_in_transaction, stored_in_transaction};
 use crate::handler::outcome::TaskError;
-use crate::handler::request::Verdict;
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
+use crate::sql::statement::Reply;
 
 use super::in_transaction::ask;
 
@@ -110,15 +111,13 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        let step = begin(self, name)?;
+        let step = begin_in(self, transaction, name)?;
         if let Some(result) = step.result()? {
             return Ok(result);
         }
-        let verdict = step.check_claim_beside_transaction().wait();
-        let is_unconfirmed = matches!(verdict, Ok(Verdict::Unconfirmed));
-        let running = admit(&step, verdict)?;
+        let running = admit(&step, step.check_claim_beside_transaction().wait())?;
         let result = running.work(|| work(transaction))?;
-        if is_unconfirmed {
+        if !running.is_confirmed {
             let (check, texts) = self.check_in_transaction();
             checked_in_transaction(&step, ask(transaction, &texts, &check))?;
         }
@@ -167,6 +166,23 @@ impl<C> Steps for Context<C> {
 fn begin<C>(context: &Context<C>, name: &str) -> Result<Step, TaskError> {
     let step = context.begin_step(name)?;
     step.learn(step.read().wait()?);
+    Ok(step)
+}
+
+/// The same beside an open transaction, which may keep the worker from reaching the server.
+fn begin_in<C>(context: &Context<C>, transaction: &mut Transaction<'_>, name: &str) -> Result<Step, TaskError> {
+    let step = context.begin_step(name)?;
+    let (mut entries, mut next) =
+        step.read_beside_transaction().wait().map_or((Vec::new(), Some(0)), |all| (all, None));
+    while let Some(after) = next {
+        let reply = ask(transaction, context.texts(), &ReadSteps { job: context.job_id().get(), after }.into());
+        let page = reply
+            .and_then(Reply::take::<ReadSteps>)
+            .map_err(|fault| fault.to_callers_error("reading the steps of a job"))?;
+        entries.extend(page.entries);
+        next = page.next;
+    }
+    step.learn(entries);
     Ok(step)
 }
 

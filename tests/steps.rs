@@ -229,7 +229,10 @@ impl Place {
 
     /// Runs all jobs that are due. Priority is strict, because the turns of low priorities come at random and change the order.
     fn work(&self) -> Vec<JournalEvent> {
-        let (database, notes) = (self.schema.database(), self.notes);
+        self.work_with(self.schema.database(), self.notes)
+    }
+
+    fn work_with(&self, database: Database, notes: &'static Notes) -> Vec<JournalEvent> {
         let backoff = Backoff::new(DAY / 2, DAY / 2);
         let drained: Drained = match self.front {
             Front::Threads => {
@@ -518,5 +521,19 @@ fn a_dead_child_can_cancel_the_others() {
         // The next child starts before the parent is woken.
         assert_eq!(place.work(), [Paused, Completed, Dead, Completed, Paused, Completed]);
         assert_eq!(place.notes(), ["completed Some(1), dead None, completed Some(3), cancelled None"]);
+    });
+}
+
+#[test]
+fn a_step_in_a_transaction_that_holds_the_only_connection_of_a_pooler_is_done_once() {
+    both(|place| {
+        let Some(pooler) = crate::suite::pooling::Pooler::start("default_pool_size = 1") else { return };
+        let notes = Notes { notes: Mutex::default(), url: pooler.url(), schema: place.schema.name().to_owned() };
+        let database = Database::new(&notes.url).and_then(|it| it.schema(&notes.schema)).expect("a DSN").pooled(true);
+        // The second run has to read that the first step is stored.
+        let job = place.enqueue(&[StepIn("first".into(), true), StepIn("second".into(), false)]);
+        place.work_with(database, Box::leak(Box::new(notes)));
+        let effects = place.client().query(&format!("TABLE {}.effect", place.schema.name()), &[]).expect("rows");
+        assert_eq!((place.status(job).0, effects.len()), (JobStatus::Completed, 2));
     });
 }

@@ -21,6 +21,7 @@ pub(crate) fn duties(cx: &Context) -> Duties {
         Scheduled::new(lanes::duty::Declaration::new(cx)),
         Scheduled::new(workflow::duty::claim_checks::ClaimChecks::default()),
         Scheduled::new(workflow::duty::requests::Requests::default()),
+        Scheduled::new(workflow::duty::patience::Patience::default()),
         Scheduled::new(workflow::duty::wakes::Wakes::new(cx)),
         Scheduled::new(recovery::duty::Recovery::new()),
         Scheduled::new(promotion::duty::Promotion::default()),

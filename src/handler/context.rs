@@ -284,6 +284,11 @@ impl<C> Context<C> {
         (CheckClaims { worker: Arc::clone(name), runs: vec![self.facts.id] }.into(), texts.clone())
     }
 
+    /// The SQL of the worker's schema.
+    pub(crate) fn texts(&self) -> &Texts {
+        &self.worker.info.0.texts
+    }
+
     /// The statement that stores the result of a step in the handler's own transaction, and the SQL of the schema.
     pub(crate) fn step_in_transaction(&self, step: &Step, result: Json) -> (Statement, Texts) {
         let WorkerParts { name, texts, .. } = &*self.worker.info.0;

@@ -34,8 +34,30 @@ pub(crate) enum HandlerRequest {
     StoreChildren { name: Arc<str>, jobs: Arc<Vec<NewJob>>, sender: AnswerSender<StepAnswer> },
     /// Read how the children with these ids have ended.
     Children { first: i64, last: i64, or_cancel: bool, sender: AnswerSender<ChildrenPage> },
+    /// The handler waits for another request while it has an open transaction.
+    InTransaction(Fallback),
     /// Cancel these children.
     Cancel { jobs: Vec<i64>, sender: AnswerSender<()> },
+}
+
+/// An answer in case the true one takes too long.
+pub(crate) struct Fallback(Box<dyn FnOnce() + Send>);
+
+impl Fallback {
+    pub(crate) fn new<T: Send + 'static>(answer: &Answer<T>, instead: Result<T, Error>) -> Self {
+        let slot = Arc::clone(&answer.slot);
+        Self(Box::new(move || slot.put(instead)))
+    }
+
+    pub(crate) fn send(self) {
+        (self.0)();
+    }
+}
+
+impl fmt::Debug for Fallback {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Fallback")
+    }
 }
 
 /// Whether a step may begin.

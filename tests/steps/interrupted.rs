@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use futures_lite::future::try_zip;
+use futures_lite::future::{or, try_zip, zip};
 use tokio::task::{block_in_place, spawn_blocking};
 use venturi::{CancellationToken, Context};
 
@@ -110,7 +110,11 @@ impl venturi::r#async::Handler<&'static Notes> for Order {
 
 /// Wants to ship while it is still charging. The first error drops the other future.
 #[derive(Debug, Serialize, Deserialize)]
-struct Concurrent;
+enum Concurrent {
+    Joined,
+    /// The charge is not polled while it ships, as in a loop over a stream.
+    InTurns,
+}
 
 impl Task for Concurrent {
     const KIND: &'static str = "concurrent";
@@ -124,14 +128,22 @@ impl venturi::r#async::Handler<&'static Notes> for Concurrent {
         let charge = context.step("charge", || async {
             notes.note("charge");
             notes.note("held");
-            Ok(spawn_blocking(|| notes.wait_for("wants to ship")).await?)
+            Ok(spawn_blocking(|| notes.wait_for("may end")).await?)
         });
         let ship = async {
             spawn_blocking(|| notes.wait_for("go")).await?;
-            notes.note("wants to ship");
-            context.step("ship", async || Ok(notes.note("ship"))).await
+            let shipped = context.step("ship", async || Ok(notes.note("ship")));
+            // The worker answers this after the check of the step.
+            zip(shipped, async { (context.history(1).await, notes.note("may end")) }).await.0
         };
-        try_zip(charge, ship).await?;
+        if let Self::InTurns = self {
+            let mut charge = std::pin::pin!(charge);
+            or(&mut charge, async { Ok(spawn_blocking(|| notes.wait_for("held")).await?) }).await?;
+            ship.await?;
+            charge.await?;
+        } else {
+            try_zip(charge, ship).await.inspect_err(|_| _ = notes.note("end of run 1"))?;
+        }
         Ok(Outcome::completed())
     }
 }
@@ -282,8 +294,29 @@ fn at_shutdown_a_running_step_finishes_with_its_nested_steps() {
 #[test]
 fn the_pause_at_shutdown_drops_no_concurrent_step() {
     let place = Place::new(Front::Futures);
-    let job = place.interrupt(Concurrent, DAY, drop);
+    let job = place.interrupt(Concurrent::Joined, DAY, drop);
     assert_eq!(place.effects(), ["charge"]);
     place.complete_elsewhere(job.id);
     assert_eq!(place.effects(), ["charge", "ship"]);
+}
+
+#[test]
+fn a_cancel_drops_no_concurrent_step() {
+    let place = Place::new(Front::Futures);
+    let job = place.interrupt(Concurrent::Joined, DAY, |job| {
+        place.queue.cancel(job).expect("an answer");
+        place.end_first_run();
+    });
+    assert_eq!((place.effects(), job.status), (vec!["charge".to_owned()], JobStatus::Cancelled));
+    place.queue.requeue(job.id).expect("an answer");
+    place.complete_elsewhere(job.id);
+    assert_eq!(place.effects(), ["charge", "ship"]);
+}
+
+#[test]
+fn at_shutdown_a_step_begins_if_a_running_one_cannot_finish_without_it() {
+    let place = Place::new(Front::Futures);
+    let job = place.interrupt(Concurrent::InTurns, DAY, drop);
+    assert_eq!(place.effects(), ["charge", "ship"]);
+    assert_eq!(job.status, JobStatus::Completed);
 }

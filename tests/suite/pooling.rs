@@ -22,7 +22,7 @@ use super::stage::Stage;
 const SERVERS: usize = 3;
 
 /// PgBouncer before the shared server, by default in transaction mode. It ends when this is dropped or the process ends.
-struct Pooler {
+pub(crate) struct Pooler {
     port: u16,
     folder: PathBuf,
     guard: Child,
@@ -30,7 +30,7 @@ struct Pooler {
 
 impl Pooler {
     /// Returns `None` if PgBouncer is not installed. The test is skipped then, except in CI.
-    fn start(extra: &str) -> Option<Self> {
+    pub(crate) fn start(extra: &str) -> Option<Self> {
         let Some(program) = installed() else {
             static SAID: Once = Once::new();
             let why = "the tests behind a pooler need pgbouncer (Debian: apt-get install pgbouncer)";
@@ -78,7 +78,7 @@ impl Pooler {
         Database::from_config(self.config(&place.name)).and_then(|it| it.schema(&place.schema)).expect("a database")
     }
 
-    fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("postgres://anybody@127.0.0.1:{}/jobs", self.port)
     }
 

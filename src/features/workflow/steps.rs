@@ -16,7 +16,7 @@ use crate::error::{Error, ErrorKind};
 use crate::features::workflow::queries::{ChildrenPage, StepAnswer, StepEntry, StepResult};
 use crate::handler::cancellation::CancellationToken;
 use crate::handler::outcome::{Outcome, TaskError};
-use crate::handler::request::{Answer, AnswerSender, HandlerRequest, SendRequest, StoreStep, ask};
+use crate::handler::request::{Answer, AnswerSender, Fallback, HandlerRequest, SendRequest, StoreStep, ask};
 use crate::job::decode::decode_json;
 use crate::job::id::RunId;
 use crate::job::info::{JobInfo, WAITS_FOR_CHILDREN, WAITS_FOR_DEAD_CHILD, WAITS_FOR_SIGNAL};
@@ -29,6 +29,7 @@ use crate::text::{self, Json};
 
 use admission::Admission;
 
+#[cfg(feature = "blocking")]
 pub(crate) use admission::Checked;
 #[cfg(any(feature = "blocking", feature = "async"))]
 pub(crate) use admission::Running;
@@ -158,6 +159,19 @@ impl Step {
             return Answer::known(Ok(Vec::new()));
         }
         self.read_again()
+    }
+
+    /// As [`read`](Self::read). After an error, the handler has to read in its own transaction.
+    pub(crate) fn read_beside_transaction(&self) -> Answer<Vec<StepEntry>> {
+        self.beside_transaction(
+            self.read(),
+            Err(Error::new(ErrorKind::Unavailable, "the pooler has no free connection")),
+        )
+    }
+
+    fn beside_transaction<T: Send + 'static>(&self, answer: Answer<T>, instead: Result<T, Error>) -> Answer<T> {
+        (self.steps.0.send_request)(self.steps.0.id, HandlerRequest::InTransaction(Fallback::new(&answer, instead)));
+        answer
     }
 
     /// As [`read`](Self::read), but always. A signal can come at any time.

@@ -7,7 +7,7 @@ use super::contract::S;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::connection::pooler::Route;
 use crate::handler::cancellation::CancelReason::{self, ClaimLost, Requested, Shutdown, TimedOut};
-use crate::handler::request::{Answer, HandlerRequest, Verdict, answer_channel};
+use crate::handler::request::{Answer, Fallback, HandlerRequest, Verdict, answer_channel};
 use crate::job::id::RunId;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
@@ -130,7 +130,12 @@ fn only_behind_a_pooler_a_step_in_a_transaction_begins_without_a_reply() {
         world.run_until(S(2));
         world.hung = true;
         let ((sender, mut answer), mut plain) = (answer_channel(), ask(&mut world, 1));
-        world.tell(0, Input::Asked(RunId { job: 1, run: 1 }, HandlerRequest::CheckClaim { in_transaction: true, sender }));
+        world.tell(
+            0,
+            Input::Asked(RunId { job: 1, run: 1 }, HandlerRequest::CheckClaim { in_transaction: true, sender }),
+        );
+        let fallback = HandlerRequest::InTransaction(Fallback::new(&answer, Ok(Verdict::Unconfirmed)));
+        world.tell(0, Input::Asked(RunId { job: 1, run: 1 }, fallback));
         assert_eq!(after(1, &mut world, &mut plain), Poll::Pending);
         assert_eq!(Pin::new(&mut answer).poll(&mut Context::from_waker(Waker::noop())).map(Result::unwrap), verdict);
     }

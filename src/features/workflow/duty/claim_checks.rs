@@ -2,9 +2,6 @@
 //!
 //! A worker that was cut off or frozen doesn't know what has happened to its jobs. So the server is asked before each step, and
 //! no step begins without its reply. One statement asks for all runs that wait.
-//!
-//! Behind a pooler, the transaction of a step may hold the very connection that this statement waits for. Such a step begins after a
-//! short time, and checks its claim in its transaction before it is stored.
 
 use std::mem::take;
 use std::time::{Duration, Instant};
@@ -26,16 +23,11 @@ use crate::worker::timer::Timer;
 /// The time until a claim with an expired lease is checked again. It is renewed meanwhile.
 const CHECK_AGAIN: Duration = Duration::from_millis(300);
 
-/// How long a step in a transaction waits behind a pooler. With a free connection, the reply takes about a millisecond.
-const POOLER_PATIENCE: Duration = Duration::from_millis(50);
-
 /// A run that waits to begin a step.
 struct Check {
     id: RunId,
     in_transaction: bool,
-    /// `None` once it has its answer.
-    sender: Option<AnswerSender<Verdict>>,
-    patience: Timer,
+    sender: AnswerSender<Verdict>,
     not_before: Timer,
 }
 
@@ -50,8 +42,8 @@ impl Duty for ClaimChecks {
     const LOCK_WAIT: LockWait = LockWait::Long;
 
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
-        let open = take(&mut self.waiting).into_iter().filter(|it| it.sender.is_some());
-        (self.waiting, self.in_flight) = open.partition(|it| it.not_before.is_running(cx.now));
+        (self.waiting, self.in_flight) =
+            take(&mut self.waiting).into_iter().partition(|it| it.not_before.is_running(cx.now));
         (!self.in_flight.is_empty()).then(|| {
             let (runs, sent_at) = (self.in_flight.iter().map(|it| it.id).collect(), cx.now);
             let check = CheckClaims { worker: cx.rules.worker.clone(), runs };
@@ -60,20 +52,16 @@ impl Duty for ClaimChecks {
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
-        cx.soonest(self.waiting.iter().chain(&self.in_flight).flat_map(|it| [it.patience, it.not_before]))
+        cx.soonest(self.waiting.iter().map(|it| it.not_before))
     }
 
-    fn on_request(&mut self, cx: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+    fn on_request(&mut self, _: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let HandlerRequest::CheckClaim { in_transaction, sender } = request else { return Some(request) };
-        let may_block_us = in_transaction && cx.connections.is_pooled(Self::LINK);
-        let patience = Timer::at(may_block_us.then(|| cx.after(POOLER_PATIENCE)));
-        self.waiting.push(Check { id, in_transaction, sender: Some(sender), patience, not_before: Timer::default() });
+        self.waiting.push(Check { id, in_transaction, sender, not_before: Timer::default() });
         None
     }
 
     fn tick(&mut self, cx: &Context) {
-        let all = self.waiting.iter_mut().chain(&mut self.in_flight);
-        all.filter(|it| it.patience.has_expired(cx.now)).for_each(|it| it.answer(cx, Verdict::Unconfirmed));
         // As for other requests.
         if cx.shutdown.is_forced() && !cx.connections.is_up(Self::LINK) {
             self.waiting.clear();
@@ -89,10 +77,7 @@ impl ClaimChecks {
                 checks.into_iter().zip(states).for_each(|(check, state)| self.judge(cx, sent_at, check, state))
             }
             Err(fault) if is_final(cx, fault) => {
-                checks
-                    .into_iter()
-                    .filter_map(|it| it.sender)
-                    .for_each(|it| it.send(Err(fault.to_error(CheckClaims::DOING))));
+                checks.into_iter().for_each(|it| it.sender.send(Err(fault.to_error(CheckClaims::DOING))));
                 return Err(fault.into());
             }
             Err(fault) => {
@@ -103,8 +88,11 @@ impl ClaimChecks {
         Ok(())
     }
 
-    fn judge(&mut self, cx: &Context, sent_at: Instant, mut check: Check, state: ClaimState) {
+    fn judge(&mut self, cx: &Context, sent_at: Instant, check: Check, state: ClaimState) {
         let verdict = match state {
+            _ if cx.runs.get(check.id).is_some_and(|run| run.is_past_timeout(cx.now)) => {
+                Verdict::End(CancelReason::TimedOut)
+            }
             ClaimState::Lost => Verdict::End(CancelReason::ClaimLost),
             ClaimState::Cancelled => Verdict::End(CancelReason::Requested),
             // The reply may be old, so the lease counts from the question.
@@ -114,24 +102,12 @@ impl ClaimChecks {
             // A renewal may never succeed, and the worker waits for its threads.
             ClaimState::Held(_) if !cx.is_running() => Verdict::End(CancelReason::Shutdown),
             // Another worker may recover the job at any moment.
-            ClaimState::Held(_) if cx.rules.config.renew_leases && !check.is_timed_out(cx) => {
+            ClaimState::Held(_) if cx.rules.config.renew_leases => {
                 cx.out.notice(Notice::RenewalWanted);
                 return self.waiting.push(Check { not_before: Timer::at(cx.after(CHECK_AGAIN)), ..check });
             }
             ClaimState::Held(_) => Verdict::End(CancelReason::ClaimLost),
         };
-        check.answer(cx, verdict);
-    }
-}
-
-impl Check {
-    fn is_timed_out(&self, cx: &Context) -> bool {
-        cx.runs.get(self.id).is_some_and(|run| run.is_past_timeout(cx.now))
-    }
-
-    fn answer(&mut self, cx: &Context, verdict: Verdict) {
-        if let Some(sender) = self.sender.take() {
-            sender.send(Ok(if self.is_timed_out(cx) { Verdict::End(CancelReason::TimedOut) } else { verdict }));
-        }
+        check.sender.send(Ok(verdict));
     }
 }

@@ -54,7 +54,7 @@ impl Duty for Requests {
     fn on_request(&mut self, cx: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let worker = cx.rules.worker.clone();
         let waiting = match request {
-            HandlerRequest::CheckClaim { .. } => return Some(request),
+            HandlerRequest::CheckClaim { .. } | HandlerRequest::InTransaction(_) => return Some(request),
             HandlerRequest::StoreStep(step) => {
                 self.add_step(step);
                 return None;

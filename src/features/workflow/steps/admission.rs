@@ -1,9 +1,14 @@
 //! Decides whether the work of a step may begin, and how the run ends if not.
 //!
 //! After a timeout, a lost claim or a cancel, none begins. At shutdown none begins either, but those that run must be stored.
-//! Otherwise the next run repeats them. So a step within the work of another one still begins. And a refused future
-//! waits for the running steps, because its error may make the handler drop them.
+//! Otherwise the next run repeats them. So a step within the work of another one still begins.
+//!
+//! A refused future waits for the running steps, because its error may make the handler drop them. But the handler may not poll them
+//! meanwhile, as in the body of a loop over a stream. Then they would wait for each other, so at shutdown that step begins.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::task::Waker;
 use std::time::Duration;
 
 use super::{Step, Steps};
@@ -19,8 +24,10 @@ pub(crate) type Checked = Result<Verdict, Error>;
 pub(super) struct Admission {
     /// Why a step was refused. All later ones are refused, too.
     refused: Option<CancelReason>,
-    /// The steps that have begun and are not stored yet.
-    running: usize,
+    /// The steps that have begun and are not stored yet. A future has its waker here, if it was polled since it was last woken.
+    running: BTreeMap<Arc<str>, Option<Waker>>,
+    /// Steps that begin in spite of a shutdown.
+    exempt: BTreeSet<Arc<str>>,
     /// The steps whose work is being called or polled right now.
     working: usize,
     /// Refused steps that wait until none is running.
@@ -42,7 +49,7 @@ impl Step {
 
     /// The same for a step whose transaction is open. No query may run there before its work, which may set the isolation level.
     pub(crate) fn check_claim_beside_transaction(&self) -> Answer<Verdict> {
-        self.check(true)
+        self.beside_transaction(self.check(true), Ok(Verdict::Unconfirmed))
     }
 
     fn check(&self, in_transaction: bool) -> Answer<Verdict> {
@@ -55,23 +62,12 @@ impl Step {
     /// Lets the work begin, or returns the reason to [`refuse`](Self::refuse) it.
     pub(crate) fn admit(&self, checked: Checked) -> Result<Result<Running<'_>, CancelReason>, Error> {
         // The run may have been told to end during the check.
-        if let Verdict::End(reason) = self.reason_to_end().map_or(checked, |reason| Ok(Verdict::End(reason)))? {
+        let verdict = self.reason_to_end().map_or(checked, |reason| Ok(Verdict::End(reason)))?;
+        if let Verdict::End(reason) = verdict {
             return Ok(Err(reason));
         }
-        self.steps.state().admission.running += 1;
-        Ok(Ok(Running(&self.steps)))
-    }
-
-    /// At shutdown, answers when no step is running. The shutdown timeout limits this wait.
-    #[cfg(feature = "async")]
-    pub(crate) fn let_others_finish(&self, reason: CancelReason) -> Answer<()> {
-        let admission = &mut self.steps.state().admission;
-        if reason != CancelReason::Shutdown || admission.running == 0 || admission.working > 0 {
-            return Answer::known(Ok(()));
-        }
-        let (sender, answer) = crate::handler::request::answer_channel();
-        admission.waiting.push(sender);
-        answer
+        self.steps.state().admission.running.insert(Arc::clone(&self.name), None);
+        Ok(Ok(Running { steps: &self.steps, name: &self.name, is_confirmed: verdict == Verdict::Begin }))
     }
 
     /// Ends the run, whatever the handler makes of this error.
@@ -89,7 +85,42 @@ impl Step {
     fn reason_to_end(&self) -> Option<CancelReason> {
         let admission = &self.steps.state().admission;
         let told = self.steps.0.token.reason();
-        admission.refused.or(told.filter(|reason| *reason != CancelReason::Shutdown || admission.working == 0))
+        let is_exempt = admission.working > 0 || admission.exempt.contains(&self.name);
+        admission.refused.or(told.filter(|reason| *reason != CancelReason::Shutdown || !is_exempt))
+    }
+}
+
+#[cfg(feature = "async")]
+impl Step {
+    /// Wakes the running steps, if this one should wait for them before it is refused.
+    pub(crate) fn wake_others(&self, reason: CancelReason) -> bool {
+        let mut state = self.steps.state();
+        if !matches!(reason, CancelReason::Shutdown | CancelReason::Requested) || state.admission.working > 0 {
+            return false;
+        }
+        let wakers: Vec<Waker> = state.admission.running.values_mut().filter_map(Option::take).collect();
+        drop(state);
+        wakers.into_iter().for_each(Waker::wake);
+        true
+    }
+
+    /// Answers when no step is running. `None` if some were not polled since they were woken.
+    pub(crate) fn others_finished(&self) -> Option<Answer<()>> {
+        let admission = &mut self.steps.state().admission;
+        admission.running.values().all(Option::is_some).then(|| {
+            let (sender, answer) = crate::handler::request::answer_channel();
+            if admission.running.is_empty() {
+                sender.send(Ok(()))
+            } else {
+                admission.waiting.push(sender)
+            }
+            answer
+        })
+    }
+
+    /// Lets this step begin in spite of a shutdown. Returns false if that was tried before.
+    pub(crate) fn exempt(&self) -> bool {
+        self.steps.state().admission.exempt.insert(Arc::clone(&self.name))
     }
 }
 
@@ -98,22 +129,33 @@ fn refusal(reason: CancelReason) -> Error {
 }
 
 /// A step that has begun. Drop it when its result is stored.
-pub(crate) struct Running<'a>(&'a Steps);
+pub(crate) struct Running<'a> {
+    steps: &'a Steps,
+    name: &'a Arc<str>,
+    /// The server has said that the run has its job.
+    pub(crate) is_confirmed: bool,
+}
 
 impl Running<'_> {
+    #[cfg(feature = "async")]
+    pub(crate) fn polled(&self, waker: Waker) {
+        let earlier = self.steps.state().admission.running.insert(Arc::clone(self.name), Some(waker));
+        drop(earlier);
+    }
+
     /// Calls or polls the work of the step.
     pub(crate) fn work<T>(&self, work: impl FnOnce() -> T) -> T {
-        self.0.state().admission.working += 1;
-        let _working = Working(self.0);
+        self.steps.state().admission.working += 1;
+        let _working = Working(self.steps);
         work()
     }
 }
 
 impl Drop for Running<'_> {
     fn drop(&mut self) {
-        let mut state = self.0.state();
-        state.admission.running -= 1;
-        if state.admission.running == 0 {
+        let mut state = self.steps.state();
+        state.admission.running.remove(self.name);
+        if state.admission.running.is_empty() {
             let waiting = std::mem::take(&mut state.admission.waiting);
             // Wakers are the application's code, so they are called without the lock.
             drop(state);

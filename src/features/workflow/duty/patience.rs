@@ -1,0 +1,41 @@
+//! Limits how long a handler with an open transaction waits for its worker.
+//!
+//! Behind a pooler, that transaction may hold the very connection that the worker waits for. The handler then asks the server
+//! itself. That is only its second choice, because a transaction can't set its isolation level after a query.
+
+use std::collections::VecDeque;
+use std::time::{Duration, Instant};
+
+use crate::handler::request::{Fallback, HandlerRequest};
+use crate::job::id::RunId;
+use crate::worker::Link;
+use crate::worker::context::Context;
+use crate::worker::duty::{Call, Duty};
+
+/// With a free connection, a reply takes about a millisecond.
+const PATIENCE: Duration = Duration::from_millis(100);
+
+#[derive(Default)]
+pub(crate) struct Patience(VecDeque<(Instant, Fallback)>);
+
+impl Duty for Patience {
+    const LINK: Link = Link::Work;
+
+    fn next(&mut self, _: &Context, _: Link) -> Option<Call<Self>> {
+        None
+    }
+
+    fn deadline(&self, _: &Context) -> Option<Instant> {
+        self.0.front().map(|(at, _)| *at)
+    }
+
+    fn on_request(&mut self, cx: &Context, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+        let HandlerRequest::InTransaction(fallback) = request else { return Some(request) };
+        self.0.extend(cx.connections.is_pooled(Self::LINK).then(|| (cx.after(PATIENCE), fallback)));
+        None
+    }
+
+    fn tick(&mut self, cx: &Context) {
+        self.0.drain(..self.0.partition_point(|(at, _)| *at <= cx.now)).for_each(|(_, fallback)| fallback.send());
+    }
+}
