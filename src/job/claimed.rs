@@ -24,6 +24,7 @@ pub(crate) struct ClaimedJob {
     pub(crate) expired: bool,
     pub(crate) trace: Option<Arc<str>>,
     /// Empty means that it has no lane, and counts for the limits of its kind.
+    #[cfg(test)]
     pub(crate) lane: Option<Arc<str>>,
     /// The job that waits for the end of this one.
     pub(crate) parent: Option<i64>,

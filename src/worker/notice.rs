@@ -104,7 +104,6 @@ pub(crate) enum Announcement {
 #[derive(Debug)]
 pub(crate) struct Stopped {
     pub(super) started_at: Instant,
-    pub(super) in_lane: bool,
     pub(super) how: Stop,
 }
 

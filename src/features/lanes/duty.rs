@@ -38,7 +38,9 @@ impl Duty for Declaration {
     const LINK: Link = Link::Work;
 
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
-        if self.state == State::Nothing || self.interval.is_running(cx.now) || !cx.is_running() {
+        // The limits have to hold until the last run of a graceful shutdown has ended.
+        let is_needed = self.state == State::Holding || self.state != State::Nothing && cx.is_running();
+        if !is_needed || self.interval.is_running(cx.now) {
             return None;
         }
         let kinds =

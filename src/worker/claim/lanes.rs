@@ -83,11 +83,9 @@ impl Lanes {
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         match notice {
-            // It counted for a limit, so the exchange that stores its result also claims.
-            Notice::HandlerStopped(run) if self.limited && run.in_lane => cx.out.notice(Notice::Claimable),
-            Notice::Stored(result) if self.limited => {
-                self.vacated.extend(cx.runs.get(result.settlement.id).filter(|run| run.in_lane).map(|run| run.kind));
-            }
+            // A limit also counts runs that started before it. The exchange that stores the result claims the next job.
+            Notice::HandlerStopped(_) if self.limited => cx.out.notice(Notice::Claimable),
+            Notice::Stored(result) if self.limited => self.vacated.extend(result.kind),
             // That claim has taken all jobs that may start.
             Notice::Claimed { may_be_more: false, .. } => self.vacated.clear(),
             _ => {}

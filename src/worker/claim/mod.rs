@@ -17,6 +17,7 @@ use super::Link;
 use super::capacity::Capacity;
 use super::context::Context;
 use super::duty::{Handled, Replied};
+use super::kinds::KindRule;
 use super::notice::{Effect, Notice};
 use super::quarantine::Quarantine;
 use super::queries::claim::{Claim, ClaimReply};
@@ -148,6 +149,14 @@ impl Claimer {
                 self.limits_are_declared = true;
                 self.use_lanes();
             }
+            // Without claims it doesn't learn of new limits, for which the job may have counted.
+            Notice::Stored(result) if !cx.is_running() => {
+                cx.rules
+                    .kind(result.kind)
+                    .into_iter()
+                    .flat_map(KindRule::names)
+                    .for_each(|name| cx.announce(name, 0.0));
+            }
             Notice::HandlerStopped(run) => {
                 self.throttle.handler_stopped(cx, run.how);
                 self.sharing.iter_mut().for_each(Sharing::handler_stopped);
@@ -167,7 +176,7 @@ impl Claimer {
         }
         let stopped = settling.iter().filter_map(|it| cx.runs.get(it.id)).filter(|run| !run.is_running());
         let ending: Vec<usize> = stopped.map(|run| run.kind).collect();
-        let free = ending.len() + if link == Link::Work { cx.runs.free_slots() } else { 0 };
+        let free = if link == Link::Work { cx.runs.free_slots_after(ending.len()) } else { ending.len() };
         let mut capacity = self.capacity(cx, &ending, free.min(cx.shutdown.claims_left()));
         if let Some(shared) = self.sharing.as_mut().map(|sharing| sharing.take(cx, capacity.slots())) {
             capacity = self.capacity(cx, &ending, shared);

@@ -314,6 +314,7 @@ fn claimed_job(id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
         payload: payload(row, "payload")?,
         carry: json(row, "carry")?,
         trace: get::<Option<&str>>(row, "trace")?.map(Arc::from),
+        #[cfg(test)]
         lane: get::<Option<&str>>(row, "lane")?.map(Arc::from),
         parent: get(row, "parent")?,
     })

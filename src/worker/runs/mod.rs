@@ -61,7 +61,12 @@ impl Runs {
     }
 
     pub(super) fn free_slots(&self) -> usize {
-        self.rules.config.concurrency.saturating_sub(self.runs.len())
+        self.free_slots_after(0)
+    }
+
+    /// Once this many results are settled. There may be more runs than slots, if results were sent in vain.
+    pub(super) fn free_slots_after(&self, settled: usize) -> usize {
+        (self.rules.config.concurrency + settled).saturating_sub(self.runs.len())
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (RunId, &Run)> {
@@ -173,7 +178,7 @@ impl Runs {
             }
             _ => Stop::Failed,
         };
-        self.out.notice(Notice::HandlerStopped(Stopped { started_at: run.started_at, in_lane: run.in_lane, how }));
+        self.out.notice(Notice::HandlerStopped(Stopped { started_at: run.started_at, how }));
         self.conclude(id, report);
     }
 

@@ -13,8 +13,6 @@ pub(crate) struct Run {
     pub(super) failure_count: i32,
     /// The job was lost twice with its worker, so it may be what ends the process.
     pub(super) suspect: bool,
-    /// It was claimed from lane to lane, so it may count for a limit.
-    pub(crate) in_lane: bool,
     /// The job that waits for the end of this one.
     pub(crate) parent: Option<i64>,
     /// The job has children, which are deleted with it.
@@ -85,7 +83,6 @@ impl Run {
             blocking,
             failure_count: job.failure_count,
             suspect: job.suspect,
-            in_lane: job.lane.is_some(),
             parent: job.parent,
             has_children: false,
             handler: HandlerState::Running,

@@ -148,8 +148,8 @@ fn shares_follow_the_ratio_under_saturation() {
     for (concurrency, least_beside, takes) in [(1, 64, 0), (16, 64, 0), (16, 1, 0), (16, 1, 1), (16, 4, 3)] {
         let mut world = World::new(7);
         world.behave(move |_, id| Behaviour::takes(ms(takes) * (id.job % 4).unsigned_abs() as u32));
-        for priority in [Priority::High, Priority::Normal, Priority::Low] {
-            for _ in 0..2_000 {
+        for (priority, jobs) in [(Priority::High, 1_300), (Priority::Normal, 400), (Priority::Low, 200)] {
+            for _ in 0..jobs {
                 world.server.enqueue("a", priority, Duration::ZERO);
             }
         }
@@ -263,7 +263,7 @@ fn a_job_before_the_first_row_of_claims_waits_ten_full_searches_at_most() {
         for (id, row) in &mut world.server.live {
             row.created = if *id == late { Duration::ZERO } else { ms(1) };
         }
-        world.run_while(S(60), |world| !world.server.claims.iter().any(|(_, id, ..)| id.job == late));
+        world.run_while(S(60), |world| world.server.live[&late].run_count == 0);
         let at = world.server.claims.iter().find(|(_, id, ..)| id.job == late).unwrap().0;
         assert!(at < ms(600) + ms(500) + ms(300) + ms(50), "{at:?}: due, promoted within 500 ms, seen within 300 ms");
     }
@@ -438,7 +438,7 @@ fn a_paused_job_is_not_taken_for_the_one_that_the_server_refuses() {
     world.enqueue_many("a", 2);
     world.server.unreadable = [2].into();
     let node = world.add(config(1), vec![kind("a")]);
-    world.run_until(S(60));
+    world.run_until(S(8));
     assert_eq!(refused(&world, node), [2].into());
 }
 

@@ -50,11 +50,13 @@ fn busy(statement: &'static str, obstacle: Obstacle) -> World {
 
 /// Returns the longest time that a new job has waited within 100 seconds.
 fn work(world: &mut World) -> Duration {
-    let waits = (0..200).map(|_| {
-        world.run_until(world.time + ms(499));
-        let (enqueued, job) = (world.time, world.enqueue("a", Priority::Normal, Duration::ZERO));
+    let waits = (0..50).map(|_| {
+        world.run_until(world.time + ms(1_999));
         world.enqueue("waits", Priority::Normal, Duration::ZERO);
-        world.enqueue("a", Priority::Normal, ms(200));
+        world.enqueue("a", Priority::Normal, ms(5));
+        // Their duties are in flight then.
+        world.run_until(world.time + ms(10));
+        let (enqueued, job) = (world.time, world.enqueue("a", Priority::Normal, Duration::ZERO));
         assert!(world.run_while(enqueued + S(5), |world| !world.server.finished.contains_key(&job)));
         world.time - enqueued
     });

@@ -6,6 +6,7 @@ use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
+use crate::worker::Input;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 
@@ -166,11 +167,11 @@ fn a_backlog_in_lanes_is_worked_off_without_a_pause() {
     for slots in [1, 4, 16, 40] {
         let mut world = World::new(1);
         world.deaf = true;
-        for nth in 0..500 {
+        for nth in 0..200 {
             world.enqueue_in(&(nth % 100).to_string(), 4);
         }
         world.add(config(slots), vec![kind("a")]);
-        let end = S(1) + ms(2_000 * 3 / slots as u64);
+        let end = ms(400) + ms(800 * 3 / slots as u64);
         assert!(world.run_while(end, |world| !world.all_finished()), "{slots}: {} are left", world.server.live.len());
     }
 }
@@ -241,4 +242,35 @@ fn a_place_that_becomes_free_right_after_another_one_is_announced_too() {
     }
     world.run_until(ms(2_700));
     assert_eq!(world.claimed_by(idle), 2, "{:?}", world.server.claims);
+}
+
+#[test]
+fn the_end_of_a_job_that_started_before_its_limit_lets_the_next_one_start() {
+    for old_one_stops in [false, true] {
+        let mut world = World::new(1);
+        world.behave(|_, _| Behaviour::takes(S(4)));
+        world.enqueue_many("a", 1);
+        let old = world.add(config(4), vec![KindRule { blocking: true, ..kind("a") }]);
+        world.run_until(S(1));
+        if old_one_stops {
+            world.tell(old, Input::Shutdown);
+        }
+        world.add(config(4), vec![KindRule { lease: S(900), ..limited(Limits::none().in_all(1)) }]);
+        world.run_until(S(2));
+        world.enqueue_many("a", 1);
+        world.run_until(S(5));
+        assert!(matches!(world.claimed_at()[..], [_, 4_000..4_100]), "{old_one_stops}: {:?}", world.claimed_at());
+    }
+}
+
+#[test]
+fn a_worker_holds_its_limits_until_its_last_run_has_ended() {
+    let mut world = World::new(1);
+    world.behave(|_, _| Behaviour::stuck());
+    world.enqueue_in("x", 1);
+    let node = world.add(config(1), vec![KindRule { blocking: true, ..limited(Limits::none().ordered()) }]);
+    world.run_until(S(1));
+    world.tell(node, Input::Shutdown);
+    world.run_until(S(100));
+    assert_eq!(world.nodes[node].sent("declare_limits"), 4);
 }

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::hint::black_box;
 use std::time::{Duration, Instant, SystemTime};
 
+use crate::connection::pooler::Route;
 use crate::features::promotion::queries::{Promote, Promoted};
 use crate::features::recovery::queries::Stale;
 use crate::handler::report::{RunEnd, RunReport};
@@ -20,14 +21,13 @@ use crate::job::task::Priority;
 use crate::schema::check::{CheckVersion, Version};
 use crate::sql::notify::{Listen, ShowInterest};
 use crate::sql::statement::{Reply, Statement};
+use crate::worker::engine::Engine;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::claim::{Claim, ClaimReply};
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::renew::Renew;
 use crate::worker::queries::settle::Settled;
-use crate::connection::pooler::Route;
-use crate::worker::engine::Engine;
 use crate::worker::{Input, Output, Rules};
 
 use super::server::json;

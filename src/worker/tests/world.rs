@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::connection::link::StatementId;
+use crate::connection::pooler::Route;
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::features::recovery::queries::Stale;
@@ -31,8 +32,9 @@ use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::schema::check::CheckVersion;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
-use crate::sql::statement::Statement;
 use crate::sql::session::LockWait;
+use crate::sql::statement::Statement;
+use crate::worker::engine::Engine;
 use crate::worker::kinds::KindRule;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::exchange::SettleAndClaim;
@@ -42,8 +44,6 @@ use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
 use crate::worker::shutdown_report::{LeftClaimed, LeftReason, ShutdownReport};
-use crate::connection::pooler::Route;
-use crate::worker::engine::Engine;
 use crate::worker::{Input, Link, Output, Rules};
 
 use tokio_postgres::error::SqlState;
@@ -631,7 +631,9 @@ impl World {
             return;
         }
         self.assert_released_jobs_rest(node, &statement);
-        if (obstacle.is_some() || self.server.refuses(&statement)) && self.nodes[node].connected.get(&link) == Some(&epoch) {
+        if (obstacle.is_some() || self.server.refuses(&statement))
+            && self.nodes[node].connected.get(&link) == Some(&epoch)
+        {
             let fault = Fault { kind: FaultKind::Statement, message: "invalid page".to_owned(), ..refused() };
             return self.schedule(TRIP / 2, Happening::Tell(node, Input::Reply(id, Err(fault))));
         }
@@ -653,7 +655,10 @@ impl World {
         if let Some(patience) = arrival.patience.checked_sub(LOOK) {
             self.schedule(LOOK, Happening::Arrive(Arrival { patience, ..arrival }));
         } else {
-            self.tell(arrival.node, Input::Reply(arrival.id, Err(Fault { code: Some(SqlState::LOCK_NOT_AVAILABLE), ..refused() })));
+            self.tell(
+                arrival.node,
+                Input::Reply(arrival.id, Err(Fault { code: Some(SqlState::LOCK_NOT_AVAILABLE), ..refused() })),
+            );
         }
     }
 

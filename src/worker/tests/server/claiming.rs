@@ -115,7 +115,8 @@ impl Server {
         floor: i32,
         skip: &'a [i64],
     ) -> impl Iterator<Item = (i64, &'a Row)> {
-        let of_kind = self.live.iter().filter(move |(_, row)| row.kind == kind && self.is_open(kind));
+        let is_open = self.is_open(kind);
+        let of_kind = self.live.iter().filter(move |(_, row)| is_open && row.kind == kind);
         let ready = of_kind.filter(|(_, row)| row.state == State::Ready).map(|(id, row)| (*id, row));
         ready.filter(move |(id, row)| i32::from(row.priority.code()) >= floor && !skip.contains(id))
     }
@@ -178,7 +179,7 @@ impl Server {
     }
 
     pub(super) fn any_stale(&self, worker: &str, look_back: f64) -> bool {
-        self.live.values().filter_map(|row| self.expired(row, look_back)).any(|(_, by)| by != worker)
+        look_back > 0.0 && self.live.values().filter_map(|row| self.expired(row, look_back)).any(|(_, by)| by != worker)
     }
 
     pub(super) fn stale(&self, stale: &Stale) -> Vec<LostClaim> {

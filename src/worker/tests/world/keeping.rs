@@ -40,7 +40,10 @@ impl World {
     /// This run was recovered.
     pub(super) fn audit_recovery(&self, id: RunId, worker: &str) {
         let Some(node) = self.nodes.iter().position(|node| node.name == worker) else { return };
-        let Some(engine) = self.nodes[node].engine.as_ref().filter(|engine| !engine.context().shutdown.is_stopped()) else { return };
+        let Some(engine) = self.nodes[node].engine.as_ref().filter(|engine| !engine.context().shutdown.is_stopped())
+        else {
+            return;
+        };
         let in_trouble = self.audit.as_ref().and_then(|audit| audit.troubles.get(&node));
         // A worker that sends nothing can't notice that the network is silent.
         let silent = !self.silent_until.is_zero() && self.silent_until + 2 * GRACE > self.time;
