@@ -182,7 +182,8 @@ fn a_cluster_is_removed_when_its_owner_is_killed_while_making_it() -> Outcome {
     // files.
     for delay in [20, 100, 300, 500, 700, 900, 1100] {
         let temporary = Temporary::new(delay)?;
-        let mut owner = Owner::command("silent")?.env("TMPDIR", &temporary.0).spawn()?;
+        let mut owner =
+            Owner::command("silent")?.env_remove(cluster::FOLDER_VARIABLE).env("TMPDIR", &temporary.0).spawn()?;
         std::thread::sleep(Duration::from_millis(delay));
         owner.kill()?;
         owner.wait()?;

@@ -2,12 +2,12 @@ use std::io::{Read, Write};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use super::account::Account;
 use super::error::ClusterError;
 use super::psql::without_postgres_variables;
-use super::{PASSWORD, USER, port};
+use super::{FOLDER_VARIABLE, PASSWORD, USER, port};
 
 const SCRIPT: &str = include_str!("guardian.sh");
 
@@ -41,9 +41,18 @@ pub(super) struct Guardian {
 impl Guardian {
     /// Starts the guardian. Returns when the folder and its data exist.
     pub(super) fn start(binaries: &Path, account: Account) -> Result<Self, ClusterError> {
+        // A copy costs much less than `initdb`. No server runs on the template, and it goes with this process.
+        static TEMPLATE: OnceLock<Result<Guardian, ClusterError>> = OnceLock::new();
+        match TEMPLATE.get_or_init(|| Self::start_from(None, binaries, account)) {
+            Ok(template) => Self::start_from(Some(template.folder()), binaries, account),
+            Err(error) => Err(ClusterError::new(error.to_string())),
+        }
+    }
+
+    fn start_from(template: Option<&Path>, binaries: &Path, account: Account) -> Result<Self, ClusterError> {
         let folder = unused_folder(account)?;
-        let mut child =
-            spawn(&folder, binaries, account).map_err(ClusterError::io("cannot run `sh`, to guard a cluster"))?;
+        let mut child = spawn(&folder, template, binaries, account)
+            .map_err(ClusterError::io("cannot run `sh`, to guard a cluster"))?;
         let line = Mutex::new(child.stdin.take());
         let answers = child.stdout.take();
         let guardian = Self { folder, child, line };
@@ -93,10 +102,10 @@ impl Drop for Guardian {
     }
 }
 
-fn spawn(folder: &Path, binaries: &Path, account: Account) -> std::io::Result<Child> {
+fn spawn(folder: &Path, template: Option<&Path>, binaries: &Path, account: Account) -> std::io::Result<Child> {
     let mut command = Command::new("sh");
     command.args(["-c", SCRIPT, "venturi-guardian"]).arg(folder).arg(binaries);
-    command.args([USER, PASSWORD, SETTINGS]).current_dir("/");
+    command.args([USER, PASSWORD, SETTINGS]).arg(template.unwrap_or(Path::new(""))).current_dir("/");
     // Fix the language of messages. Fix the time zone, too, because `initdb` takes long to find it.
     command.env("LC_ALL", "C").env("TZ", "UTC");
     without_postgres_variables(&mut command);
@@ -106,10 +115,10 @@ fn spawn(folder: &Path, binaries: &Path, account: Account) -> std::io::Result<Ch
     command.spawn()
 }
 
-/// A new name in the folder for temporary files, or in `/tmp` if the server cannot use that folder.
+/// A new name in the first folder that the server can use: the chosen one, that for temporary files, or `/tmp`.
 fn unused_folder(account: Account) -> Result<PathBuf, ClusterError> {
     let name = format!("venturi-{}-{:08x}", std::process::id(), port::random() & 0xffff_ffff);
-    [std::env::temp_dir(), PathBuf::from("/tmp")]
+    [std::env::var_os(FOLDER_VARIABLE).unwrap_or_default().into(), std::env::temp_dir(), PathBuf::from("/tmp")]
         .iter()
         .filter(|parent| parent.is_absolute() && is_usable(parent, account))
         .map(|parent| parent.join(&name))

@@ -1,16 +1,18 @@
 # Makes a cluster's folder. When the owner has ended, it stops the server and removes the folder.
 #
-# It is passed to `sh -c` with these arguments: FOLDER BINARIES USER PASSWORD SETTINGS. Only the owner can write to
-# stdin, so its end is the end of the owner. The owner writes `running` before it starts a server and `stopped` after it
-# has reaped one. It writes `hold PID` for a process that may still need the cluster later. On stdout the guardian
-# writes `ready` or an error.
+# It is passed to `sh -c` with these arguments: FOLDER BINARIES USER PASSWORD SETTINGS TEMPLATE. The template is the
+# folder of another guardian, whose data are copied. If it is empty, `initdb` makes them.
+#
+# Only the owner can write to stdin, so its end is the end of the owner. The owner writes `running` before it starts a
+# server and `stopped` after it has reaped one. It writes `hold PID` for a process that may still need the cluster
+# later. On stdout the guardian writes `ready` or an error.
 
 # Only the owner may end the guardian. PIPE is ignored because the owner may end before it has read our answer.
 trap '' HUP INT QUIT PIPE TERM
 umask 077
 exec 2>&1
 
-folder=$1 binaries=$2 user=$3 password=$4 settings=$5
+folder=$1 binaries=$2 user=$3 password=$4 settings=$5 template=$6
 data=$folder/data
 
 # `mkdir` fails if the name is taken, so we only ever remove our own folder.
@@ -27,6 +29,10 @@ remove_folder() {
 }
 
 make_cluster() {
+    if [ -n "$template" ]; then
+        cp -Rp "$template/data" "$data" >"$folder/initdb"
+        return
+    fi
     printf '%s\n' "$password" >"$folder/password" &&
         "$binaries/initdb" --pgdata="$data" --username="$user" --pwfile="$folder/password" \
             --auth-local=trust --auth-host=scram-sha-256 --encoding=UTF8 --locale=C --no-sync \

@@ -40,6 +40,8 @@ pub(crate) const PASSWORD: &str = "not-a-secret";
 pub(crate) const DATABASE: &str = "venturi";
 /// If this variable is set, tests use its server instead of a private one.
 pub(crate) const URL_VARIABLE: &str = "DATABASE_URL";
+/// If this variable is set, clusters are made in its folder.
+pub(crate) const FOLDER_VARIABLE: &str = "VENTURI_PG_FOLDER";
 
 /// A restart may wait for the port of the last server, and for the shared memory of its orphaned backends.
 const RESTART_WITHIN: Duration = Duration::from_secs(30);
