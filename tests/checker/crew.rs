@@ -1,5 +1,7 @@
 //! The workers of a play, with their restarts and deployments.
 
+use venturi::Schedule;
+
 use super::Outcomes;
 use super::stage::Stage;
 use super::worker::{Code, Worker};
@@ -10,6 +12,8 @@ const BEATS_TO_DECLARE: u32 = 10;
 
 pub(super) struct Crew {
     code: Code,
+    /// The schedule that new workers declare.
+    schedule: Option<Schedule>,
     workers: Vec<Worker>,
     /// During a deployment: the kind whose limits change, and the workers with the old code.
     old: Option<(Kind, Vec<Worker>)>,
@@ -17,11 +21,11 @@ pub(super) struct Crew {
 
 impl Crew {
     pub(super) fn new(code: Code) -> Self {
-        Self { code, workers: Vec::new(), old: None }
+        Self { code, schedule: None, workers: Vec::new(), old: None }
     }
 
     pub(super) fn add(&mut self, stage: &Stage<'_>, spec: &WorkerSpec) -> Outcomes {
-        self.workers.push(Worker::start(stage, spec, self.code)?);
+        self.workers.push(Worker::start(stage, spec, self.code, self.schedule.as_ref())?);
         stage.await_workers()
     }
 
@@ -54,6 +58,21 @@ impl Crew {
         let Some((kind, old)) = self.old.take() else { return Ok(()) };
         old.into_iter().try_for_each(Worker::stop)?;
         self.trust_code(stage, kind)
+    }
+
+    pub(super) fn declare(&mut self, stage: &Stage<'_>, schedule: Schedule) -> Outcomes {
+        self.schedule = Some(schedule);
+        self.replace(stage, 0, Worker::stop)
+    }
+
+    /// Takes the schedule out of the code, so that no worker can store it again.
+    pub(super) fn undeclare(&mut self, stage: &Stage<'_>) -> Outcomes {
+        if self.schedule.take().is_some() {
+            self.retire(stage)?;
+            (0..self.workers.len()).try_for_each(|_| self.replace(stage, 0, Worker::stop))?;
+            stage.beat()?;
+        }
+        Ok(())
     }
 
     pub(super) fn stop(&mut self) -> Outcomes {

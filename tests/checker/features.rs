@@ -21,14 +21,18 @@ features! {
     SlowHandlers 65, Failures 30, Deaths 25, Timeouts 15, ManyWorkers 45, Shares 20, LargeBatches 8, Ballast 6;
     Kills 8, Cuts 10, Restarts 20, NoNotifications 15, RowLocks 20, Maintenance 20;
     Cancels 40, Requeues 25, RunNow 20, Deletes 15, Pauses 15, Retention 15, Inspections 15, Races 30;
+    Carries 40, Merges 50, MixedDelays 40, SharedSlots 25, DeclaredSchedules 50, HeldSnapshots 10;
 }
 
 pub(super) type Features = BTreeSet<Feature>;
 
 /// Most faults need several features of one group. So each seed favours some groups.
-pub(super) fn switch_on(dice: &mut Dice) -> Features {
+///
+/// The last group has the variations, which use their own dice.
+pub(super) fn switch_on(dice: &mut Dice, variations: &mut Dice) -> Features {
     let mut on = Features::new();
-    for group in GROUPS {
+    for (place, group) in GROUPS.iter().enumerate() {
+        let dice = if place + 1 < GROUPS.len() { &mut *dice } else { &mut *variations };
         let factor = dice.pick(&[1, 1, 3]);
         on.extend(group.iter().filter(|(_, percent)| dice.roll(100) < factor * percent).map(|(feature, _)| feature));
     }

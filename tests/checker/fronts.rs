@@ -10,7 +10,7 @@ use venturi::{Context, JobInfo, Outcome, Submit, Task, TaskError, r#async, block
 
 use super::handler::{State, handle};
 use super::server::connect;
-use super::task::Job;
+use super::task::{Carry, Job};
 
 /// A queue, and a client for the transactions of the application.
 pub(super) enum Queue {
@@ -41,7 +41,7 @@ impl<const KIND: usize> r#async::Handler<State> for Job<KIND> {
     }
 }
 
-type Run = Context<()>;
+type Run = Context<Carry>;
 type Tried<T> = Result<T, TaskError>;
 
 pub(super) trait Value: Serialize + DeserializeOwned + Send + Sync {}

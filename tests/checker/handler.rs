@@ -11,7 +11,7 @@ use super::fronts::Front;
 use super::history::{History, Line, Run, now};
 use super::lock;
 use super::oracle::Check;
-use super::task::{Origin, Payload, with_kind};
+use super::task::{Carry, Origin, Payload, with_kind};
 use super::views::{Claim, Views};
 use super::workload::{Kind, Op, ms};
 
@@ -35,10 +35,10 @@ pub(super) fn signal_name(line: usize) -> String {
 pub(super) async fn handle<F: Front>(
     kind: Kind,
     payload: &Payload,
-    context: &mut Context<()>,
+    context: &mut Context<Carry>,
     state: &State,
 ) -> Result<Outcome, TaskError> {
-    let recorder = Recorder::begin(kind, payload.origin, context, state).await?;
+    let recorder = Recorder::begin(kind, payload, context, state).await?;
     for (place, op) in payload.program.iter().enumerate() {
         // A merge may bring another program, whose steps need other names.
         let name = format!("line {place} of {:?}", payload.origin);
@@ -61,7 +61,7 @@ async fn follow<F: Front>(
     op: &Op,
     line: usize,
     name: &str,
-    context: &mut Context<()>,
+    context: &mut Context<Carry>,
     recorder: &Recorder<'_>,
 ) -> Result<String, TaskError> {
     let Recorder { state, id: (job, number), ref claim } = *recorder;
@@ -83,6 +83,11 @@ async fn follow<F: Front>(
         Op::Panic if context.failure_count() == 0 => std::panic::resume_unwind(Box::new("it panics")),
         Op::Die if claim.requeues == 0 => return Err(TaskError::permanent("it dies")),
         Op::Gate | Op::Fail(_) | Op::Panic | Op::Die => {}
+        Op::Carry => *context.carry_mut() = Some((number, line)),
+        Op::Checkpoint => {
+            *context.carry_mut() = Some((number, line));
+            context.checkpoint().await?;
+        }
         Op::Step(bytes) => {
             let (value, padding) = F::step(context, name, || (work(), "x".repeat(*bytes))).await?;
             return Ok(format!("{value}, {} bytes", padding.len()));
@@ -126,7 +131,12 @@ struct Recorder<'a> {
 }
 
 impl<'a> Recorder<'a> {
-    async fn begin(kind: Kind, origin: Origin, context: &Context<()>, state: &'a State) -> Result<Self, TaskError> {
+    async fn begin(
+        kind: Kind,
+        payload: &Payload,
+        context: &Context<Carry>,
+        state: &'a State,
+    ) -> Result<Self, TaskError> {
         let (job, number, began) = (context.job_id().get(), context.run_count(), now());
         let claim = state.views.claim(job, number).await?;
         let mut history = lock(&state.history);
@@ -142,7 +152,9 @@ impl<'a> Recorder<'a> {
             number,
             kind,
             priority: context.priority(),
-            origin,
+            origin: payload.origin,
+            absorbed: payload.absorbed.clone(),
+            carry: *context.carry(),
             created: context.scheduled_for(),
             worker: state.worker,
             claim: claim.clone(),
@@ -154,7 +166,7 @@ impl<'a> Recorder<'a> {
             ended: None,
             settled: None,
         };
-        history.advance(origin);
+        history.advance(payload.origin);
         if history.runs.insert((job, number), run).is_some() {
             history.breaches.push(Check::OneOwner.of(job, format!("run {number} began twice")));
         }

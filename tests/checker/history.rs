@@ -8,9 +8,9 @@ use venturi::{CancelReason, CancellationToken, JournalEvent, Priority};
 
 use super::oracle::Breach;
 use super::policy::Policies;
-use super::task::Origin;
+use super::task::{Carry, Origin};
 use super::views::{Claim, JobRow, Snapshot};
-use super::workload::{Action, Batch, Caps, Kind, Op, Setup, Status, Verb, WorkerSpec};
+use super::workload::{Action, Batch, Caps, Kind, Merging, Op, Setup, Status, Verb, WorkerSpec};
 
 /// The server runs on this machine, so this is its clock.
 pub(super) type Time = SystemTime;
@@ -66,6 +66,8 @@ pub(super) struct Enqueue {
     pub(super) job: Option<i64>,
     /// An earlier task had the same once key.
     pub(super) repeats: Option<usize>,
+    /// Its dedup key has led it to the job of an earlier task.
+    pub(super) has_met: bool,
     pub(super) began: Time,
     pub(super) ended: Time,
 }
@@ -95,6 +97,8 @@ pub(super) struct Signal {
 pub(super) struct ScheduleLog {
     /// By [`Origin::Schedule`]: may its jobs overlap?
     pub(super) overlaps: Vec<bool>,
+    /// By [`Origin::Schedule`]: it was certainly stored at this time.
+    pub(super) stored: Vec<Time>,
     pub(super) exists: bool,
     pub(super) paused: bool,
     /// When each call began and ended.
@@ -110,6 +114,9 @@ pub(super) struct Run {
     pub(super) kind: Kind,
     pub(super) priority: Priority,
     pub(super) origin: Origin,
+    pub(super) absorbed: Vec<Origin>,
+    /// The carry that it began with.
+    pub(super) carry: Carry,
     pub(super) created: Time,
     pub(super) worker: usize,
     pub(super) claim: Claim,
@@ -210,6 +217,17 @@ impl History {
     pub(super) fn visits(&self) -> BTreeMap<(i64, i64, &str), Vec<Visit<'_>>> {
         let all = self.runs.values().flat_map(|run| run.lines.iter().map(move |line| (run, line)));
         group(all, |&(run, line)| Some((run.job, run.claim.life, line.name.as_str())))
+    }
+}
+
+impl Enqueue {
+    /// True if an earlier task stands for this one, which must not run.
+    pub(super) fn is_dropped(&self) -> bool {
+        self.repeats.is_some() || self.was_merged(Merging::Keep)
+    }
+
+    pub(super) fn was_merged(&self, how: Merging) -> bool {
+        self.has_met && self.batch.merging == Some(how)
     }
 }
 

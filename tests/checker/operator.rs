@@ -4,11 +4,12 @@ use futures_lite::future::block_on;
 use venturi::{CancelOutcome, Cleanup, JobFilter, Missed, Overlap, Schedule, SignalOutcome};
 
 use super::Outcomes;
+use super::crew::Crew;
 use super::fronts::{Queue, ask};
 use super::handler::signal_name;
 use super::history::{Call, Signal, now};
 use super::oracle::Check;
-use super::stage::Stage;
+use super::stage::{Stage, until};
 use super::task::{Origin, with_kind};
 use super::workload::{Caps, KINDS, Kind, Op, ScheduleCall, Status, Verb, ms};
 
@@ -76,15 +77,25 @@ pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: 
     }
 }
 
-pub(super) fn schedule(stage: &Stage<'_>, call: &ScheduleCall) -> Outcomes {
+pub(super) fn schedule(stage: &Stage<'_>, crew: &mut Crew, call: &ScheduleCall) -> Outcomes {
     // Handlers must not wait for the history during the call.
     let (began, mut log) = (now(), stage.history().schedule.clone());
     match call {
-        ScheduleCall::Set { task, overlaps } => {
-            let times = Schedule::cron(SCHEDULE, "* * * * * *")?.missed(Missed::Each(100));
+        ScheduleCall::Set { task, overlaps } | ScheduleCall::Declare { task, overlaps } => {
+            // What an operator has stored counts as revision 1.
+            let revision = u32::try_from(log.overlaps.len())? + 2;
+            let times = Schedule::cron(SCHEDULE, "* * * * * *")?.missed(Missed::Each(100)).revision(revision);
             let times = if *overlaps { times } else { times.overlap(Overlap::Skip) };
             let schedule = with_kind!(K = task.kind, times.of(task.task::<K>(0, Origin::Schedule(log.overlaps.len()))));
-            ask!(stage.queue, set_schedule(&schedule))?;
+            if matches!(call, ScheduleCall::Set { .. }) {
+                ask!(stage.queue, set_schedule(&schedule))?;
+            } else {
+                crew.declare(stage, schedule)?;
+                until("the schedule is stored", || {
+                    Ok(ask!(stage.queue, schedules())?.iter().any(|it| it.revision == Some(revision)))
+                })?;
+            }
+            log.stored.push(now());
             log.overlaps.push(*overlaps);
             log.exists = true;
         }
@@ -93,6 +104,7 @@ pub(super) fn schedule(stage: &Stage<'_>, call: &ScheduleCall) -> Outcomes {
         ScheduleCall::Resume => log.paused = ask!(stage.queue, resume_schedule(SCHEDULE)).map(|_| false)?,
         ScheduleCall::RunNow => _ = log.by_hand.insert(ask!(stage.queue, run_schedule_now(SCHEDULE))?.get()),
         ScheduleCall::Remove => {
+            crew.undeclare(stage)?;
             ask!(stage.queue, remove_schedule(SCHEDULE))?;
             (log.exists, log.paused) = (false, false);
         }
@@ -146,6 +158,12 @@ pub(super) fn lock_rows(stage: &Stage<'_>, each: usize, time: u64) -> Outcomes {
         drop(client);
     });
     Ok(())
+}
+
+/// Beats do not wait for a session with this name.
+pub(super) fn hold_snapshot(stage: &mut Stage<'_>) -> Outcomes {
+    let client = stage.holder.insert(stage.site.connect()?);
+    Ok(block_on(client.batch_execute("SET application_name = holder; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT"))?)
 }
 
 /// Runs VACUUM or ANALYZE on each table of the queue.

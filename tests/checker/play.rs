@@ -104,7 +104,7 @@ impl Play<'_> {
             Action::Cleanup(status) => operator::clean_up(stage, status)?,
             Action::RecoverStale => _ = ask!(stage.queue, recover_stale())?,
             Action::Inspect => operator::inspect(stage)?,
-            Action::Schedule(ref call) => operator::schedule(stage, call)?,
+            Action::Schedule(ref call) => operator::schedule(stage, crew, call)?,
             Action::Deploy(kind, caps) => crew.deploy(stage, kind, caps)?,
             Action::Join(ref spec) => crew.add(stage, spec)?,
             Action::Retire => crew.retire(stage)?,
@@ -113,6 +113,7 @@ impl Play<'_> {
             Action::Cut(nth) => crew.nth(nth).proxy.cut(),
             Action::CutReply(nth) => crew.nth(nth).proxy.cut_next_reply(),
             Action::LockRows(each, time) => operator::lock_rows(stage, each, time)?,
+            Action::HoldSnapshot => operator::hold_snapshot(stage)?,
             Action::Vacuum => operator::maintain(stage, "VACUUM")?,
             Action::Analyze => operator::maintain(stage, "ANALYZE")?,
         }

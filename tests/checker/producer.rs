@@ -28,10 +28,11 @@ pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
                 |it: &Enqueue| it.batch.kind == batch.kind && it.batch.once_key(it.nth).as_ref() == Some(&key);
             history.tasks.iter().position(|it| it.job.is_some() && has_key(it))
         });
-        if batch.dedup_keys > 0 && repeats.is_none() && history.tasks.iter().any(|it| it.job == job) {
+        let has_met = batch.dedup_keys > 0 && repeats.is_none() && history.tasks.iter().any(|it| it.job == job);
+        if has_met {
             history.merged.extend(job);
         }
-        history.tasks.push(Enqueue { batch: Arc::clone(&batch), nth, job, repeats, began, ended });
+        history.tasks.push(Enqueue { batch: Arc::clone(&batch), nth, job, repeats, has_met, began, ended });
     }
     Ok(())
 }
@@ -84,12 +85,13 @@ fn by_sql(stage: &Stage<'_>, batch: &Batch, origin: impl Fn(usize) -> Origin) ->
     let client = stage.site.connect()?;
     let statement = block_on(client.prepare(sql))?;
     let seconds = |time| ms(time).as_secs_f64();
-    let (kind, delay, within) = (KINDS[batch.kind], seconds(batch.delay), batch.start_within.map(seconds));
+    let (kind, within) = (KINDS[batch.kind], batch.start_within.map(seconds));
     let (once_for, notify) = ((batch.once_keys > 0).then(|| seconds(NEVER)), !stage.history().setup.silent_queue);
     let enqueue = |nth| {
         let (payload, priority) =
             (serde_json::to_value(batch.payload(origin(nth)))?, i32::try_from(batch.priority(nth))?);
         let (lane, dedup, once) = (batch.lane(nth), batch.dedup_key(nth), batch.once_key(nth));
+        let delay = batch.delay(nth).as_secs_f64();
         let row = block_on(client.query_one(
             &statement,
             &[&kind, &payload, &priority, &delay, &within, &lane, &dedup, &once, &once_for, &notify],

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
-use venturi::{Database, r#async, blocking};
+use venturi::{Database, SharedSlots, r#async, blocking};
 
 use super::fronts::Queue;
 use super::history::{History, now};
@@ -23,6 +23,9 @@ pub(super) struct Stage<'a> {
     pub(super) history: Arc<Mutex<History>>,
     pub(super) views: Arc<Views>,
     pub(super) queue: Queue,
+    pub(super) slots: SharedSlots,
+    /// The session that holds a snapshot.
+    pub(super) holder: Option<tokio_postgres::Client>,
     // The database is dropped last.
     pub(super) site: Site<'a>,
 }
@@ -42,6 +45,8 @@ impl<'a> Stage<'a> {
             history: Arc::new(History::new(setup).into()),
             views: Views::new(site.connect()?)?.into(),
             queue,
+            slots: SharedSlots::new(setup.shared_slots),
+            holder: None,
             site,
         })
     }

@@ -3,16 +3,22 @@
 use std::cell::Cell;
 
 use serde::{Deserialize, Serialize};
-use venturi::{Lane, Limits, Priority, Submit, Task};
+use venturi::{Lane, Limits, Merge, Pending, Priority, Submit, Task};
 
-use super::workload::{Batch, Caps, KINDS, NEVER, Op, ms};
+use super::workload::{Batch, Caps, KINDS, Merging, NEVER, Op, ms};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Payload {
     pub(super) origin: Origin,
     pub(super) program: Vec<Op>,
+    /// The earlier tasks that were merged into this one.
+    pub(super) absorbed: Vec<Origin>,
+    merging: Option<Merging>,
     padding: String,
 }
+
+/// The run and the line that have written it.
+pub(super) type Carry = Option<(u32, usize)>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Origin {
@@ -41,7 +47,19 @@ thread_local! {
 
 impl<const KIND: usize> Task for Job<KIND> {
     const KIND: &'static str = KINDS[KIND];
-    type Carry = ();
+    type Carry = Carry;
+
+    fn merge(&self, pending: &Pending<Self>) -> Merge<Self> {
+        let Payload { origin, ref absorbed, .. } = pending.task.0;
+        match self.0.merging {
+            None => Merge::Replace,
+            Some(Merging::Keep) => Merge::Keep,
+            Some(Merging::Both) => {
+                Merge::with(Self(Payload { absorbed: [absorbed, &[origin][..]].concat(), ..self.0.clone() }))
+            }
+            Some(Merging::Independent) => Merge::Independent,
+        }
+    }
 
     fn limits() -> Limits {
         DECLARED.get()[KIND].limits()
@@ -78,7 +96,13 @@ impl Origin {
 
 impl Batch {
     pub(super) fn payload(&self, origin: Origin) -> Payload {
-        Payload { origin, program: self.program.clone(), padding: "x".repeat(self.padding) }
+        Payload {
+            origin,
+            program: self.program.clone(),
+            absorbed: Vec::new(),
+            merging: self.merging,
+            padding: "x".repeat(self.padding),
+        }
     }
 
     pub(super) fn tasks<const KIND: usize>(&self, origin: impl Fn(usize) -> Origin) -> Vec<Submit<'static, Job<KIND>>> {
@@ -88,8 +112,8 @@ impl Batch {
     pub(super) fn task<const KIND: usize>(&self, nth: usize, origin: Origin) -> Submit<'static, Job<KIND>> {
         let priority = [Priority::High, Priority::Normal, Priority::Low][self.priority(nth)];
         let mut task = Submit::new(Job(self.payload(origin))).priority(priority);
-        if self.delay > 0 {
-            task = task.delay(ms(self.delay));
+        if !self.delay(nth).is_zero() {
+            task = task.delay(self.delay(nth));
         }
         if let Some(lane) = self.lane(nth) {
             task =

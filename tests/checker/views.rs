@@ -83,7 +83,7 @@ const JOBS: &str = "
 const BUSY: &str = "
     SELECT FROM pg_stat_activity
     WHERE datname = current_database() AND backend_type = 'client backend' AND xact_start < $1
-      AND pid <> pg_backend_pid() AND ($2::text IS NULL OR usename = $2)";
+      AND pid <> pg_backend_pid() AND ($2::text IS NULL OR usename = $2) AND application_name <> 'holder'";
 
 const COST: &str = "
     SELECT coalesce(sum(calls), 0)::float8,

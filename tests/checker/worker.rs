@@ -5,7 +5,9 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use futures_lite::future::block_on;
-use venturi::{Backoff, CancellationToken, Database, Event, JournalEvent, Observed, ShutdownReport, r#async, blocking};
+use venturi::{
+    Backoff, CancellationToken, Database, Event, JournalEvent, Observed, Schedule, ShutdownReport, r#async, blocking,
+};
 
 use super::cluster::USER;
 use super::handler::State;
@@ -35,7 +37,12 @@ pub(super) struct Worker {
 }
 
 impl Worker {
-    pub(super) fn start(stage: &Stage<'_>, spec: &WorkerSpec, code: Code) -> Outcomes<Self> {
+    pub(super) fn start(
+        stage: &Stage<'_>,
+        spec: &WorkerSpec,
+        code: Code,
+        schedule: Option<&Schedule>,
+    ) -> Outcomes<Self> {
         let (site, history) = (&stage.site, Arc::clone(&stage.history));
         let setup = stage.history().setup.clone();
         let number = stage.history().workers.len();
@@ -63,6 +70,12 @@ impl Worker {
                     .backoff(Backoff::new(ms(20), ms(200)))
                     .backstop(None)
                     .observer(move |it: &Observed<'_>| observe(&mut lock(&history), number, it.event));
+                if spec.shares_slots {
+                    it = it.shared_slots(&stage.slots);
+                }
+                if let Some(schedule) = schedule {
+                    it = it.schedule(schedule.clone());
+                }
                 if spec.discards {
                     it = it.discard_completed();
                 }

@@ -38,6 +38,8 @@ pub(super) struct Setup {
     pub(super) short_leases: bool,
     /// Rests also wait for what workers only look for every 30 or 45 seconds.
     pub(super) patient: bool,
+    /// The slots that the workers with `shares_slots` have together.
+    pub(super) shared_slots: usize,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -48,6 +50,7 @@ pub(super) struct WorkerSpec {
     pub(super) futures: bool,
     /// The share of the slots that the first kind has.
     pub(super) share: Option<Share>,
+    pub(super) shares_slots: bool,
     pub(super) deaf: bool,
     pub(super) pooled: bool,
     pub(super) times_out: bool,
@@ -106,6 +109,8 @@ pub(super) enum Action {
     Cut(usize),
     /// Locks each nth unfinished job for a while.
     LockRows(usize, u64),
+    /// Keeps a snapshot until the play ends, so that no deleted row can be removed.
+    HoldSnapshot,
     Vacuum,
     Analyze,
 }
@@ -121,7 +126,15 @@ pub(super) enum Verb {
 /// There is one schedule. Its times are the full seconds.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum ScheduleCall {
-    Set { task: Batch, overlaps: bool },
+    Set {
+        task: Batch,
+        overlaps: bool,
+    },
+    /// Restarts a worker with this definition in its code. Later workers have it, too.
+    Declare {
+        task: Batch,
+        overlaps: bool,
+    },
     Pause,
     Resume,
     RunNow,
@@ -142,10 +155,13 @@ pub(super) struct Batch {
     /// The tasks go round these priorities, from 0 (high) to 2 (low).
     pub(super) priorities: Vec<usize>,
     pub(super) delay: u64,
+    /// The first so many tasks have no delay.
+    pub(super) undelayed: usize,
     pub(super) start_within: Option<u64>,
     /// The tasks go round so many keys.
     pub(super) dedup_keys: usize,
     pub(super) once_keys: usize,
+    pub(super) merging: Option<Merging>,
     pub(super) padding: usize,
     pub(super) program: Vec<Op>,
 }
@@ -159,6 +175,15 @@ pub(super) enum Via {
     Sql,
 }
 
+/// Other answers of `merge` than to replace the pending task.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Merging {
+    Keep,
+    /// The new task, with a list of those before it.
+    Both,
+    Independent,
+}
+
 /// One line of a handler.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum Op {
@@ -170,6 +195,10 @@ pub(super) enum Op {
     Panic,
     /// Fails for good, unless the job was requeued.
     Die,
+    /// Writes the run and this line into the carry.
+    Carry,
+    /// Does the same, and stores the carry.
+    Checkpoint,
     /// A step with a result of so many bytes.
     Step(usize),
     /// A step whose result is a list of floats.
@@ -261,6 +290,10 @@ impl Batch {
 
     pub(super) fn priority(&self, nth: usize) -> usize {
         nth.checked_rem(self.priorities.len()).map_or(1, |place| self.priorities[place])
+    }
+
+    pub(super) fn delay(&self, nth: usize) -> Duration {
+        ms(if nth < self.undelayed { 0 } else { self.delay })
     }
 
     pub(super) fn dedup_key(&self, nth: usize) -> Option<String> {

@@ -5,7 +5,7 @@ use venturi::JournalEvent;
 use super::history::{History, Time};
 use super::views::Cost;
 use super::worker::POLL;
-use super::workload::{Batch, Op, Via};
+use super::workload::{Action, Batch, Op, Via};
 use super::{Breach, Check};
 
 /// The budget for each piece of work, and for each look at the queue. It is a few times what the costliest seeds need.
@@ -41,10 +41,12 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     // Claims step over cancelled jobs, and retention deletes them.
     let passed = history.tasks.len() / 4;
     let units = work(history, since) + (news + passed + START * history.workers.len()) as f64 + looks(history, since);
+    // Claims must step over the index entries that a snapshot keeps.
+    let buffers = if history.has(|it| *it == Action::HoldSnapshot) { f64::INFINITY } else { EACH.buffers };
     let counts = [
         (Check::Statements, cost.statements, EACH.statements),
         (Check::Rows, cost.rows, EACH.rows),
-        (Check::Buffers, cost.buffers, EACH.buffers),
+        (Check::Buffers, cost.buffers, buffers),
     ];
     for (check, count, each) in counts.into_iter().filter(|(_, count, each)| *count > each * units) {
         found.push(check.broken(format!("the workers needed {count}, with a budget of {:.0}", each * units)));

@@ -1,11 +1,15 @@
-//! Nothing is early: no job starts before its due time, the end of its wait, or its place in an ordered lane.
+//! Nothing is early: no job starts before its due time, the end of its wait, or its place in the order.
 
 use venturi::JournalEvent;
 
 use super::handler::NO_SIGNAL;
 use super::history::{History, Line, Run, Time, group};
-use super::workload::{Action, Op, Verb, ms};
+use super::task::Origin;
+use super::workload::{Action, Caps, Kind, Op, Verb, ms};
 use super::{Breach, Check};
+
+/// With so many slots, a worker may have two claims on their way.
+const SLOTS_FOR_TWO_LINKS: usize = 128;
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     found.extend(history.runs.values().filter_map(|run| starts_in_time(history, run)));
@@ -15,6 +19,9 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         keeps_order(history, &lane, found);
         stops_at_dead_job(history, &lane, found);
     }
+    for (kind, runs) in group(history.runs.values(), |run| Some(run.kind)) {
+        found.extend(keeps_priorities(history, kind, runs));
+    }
 }
 
 fn starts_in_time(history: &History, run: &Run) -> Option<Breach> {
@@ -22,7 +29,7 @@ fn starts_in_time(history: &History, run: &Run) -> Option<Breach> {
         return Some(Check::DueTime.of(run.job, format!("run {} began before the time in its row", run.number)));
     }
     let task = history.enqueue_of(run)?;
-    let delay = ms(task.batch.delay);
+    let delay = task.batch.delay(task.nth);
     if run.began < task.began + delay
         && !history.calls_for(Verb::RunNow, run.kind, run.job).any(|it| it.began < run.began)
     {
@@ -58,11 +65,40 @@ fn keeps_order(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
             if run.began < until && history.caps_of(run).iter().all(|caps| caps.ordered) {
                 found.push(Check::LaneOrder.of(run.job, format!("run {} has overtaken job {earlier}", run.number)));
             }
-            if task.batch.delay == 0 {
+            if task.batch.delay(task.nth).is_zero() {
                 ahead = ahead.max((run.held_until, run.job));
             }
         }
     }
+}
+
+/// No plain job overtakes an older one of its priority. With strict priorities, it overtakes no older, more urgent one.
+fn keeps_priorities(history: &History, kind: Kind, mut runs: Vec<&Run>) -> Option<Breach> {
+    // A claim passes over rows that others have locked. It may also miss a job that was committed after a younger one.
+    let mut workers = history.workers.iter().filter(|it| it.spec.kinds.contains(&kind));
+    let (Some(worker), None) = (workers.next(), workers.next()) else { return None };
+    let is_undisturbed = worker.spec.slots < SLOTS_FOR_TWO_LINKS
+        && !history.has_outages()
+        && !history.has(|it| matches!(it, Action::LockRows(..)))
+        && history.policies[kind].ever(&None).iter().all(|caps| *caps == Caps::default())
+        && runs.iter().all(|run| matches!(run.origin, Origin::Producer(_)));
+    let calls = history.calls.iter().filter(|it| it.kind == kind).map(|it| it.began);
+    let first_call = calls.chain(history.signals.iter().map(|it| it.began)).min();
+    runs.retain(|run| is_undisturbed && run.number == 1 && run.claim.lane.is_none());
+    runs.sort_by_key(|run| run.origin);
+    // By priority: of the older jobs, the one that was claimed last.
+    let mut ahead = [(Time::UNIX_EPOCH, 0); 3];
+    runs.iter().find_map(|run| {
+        let task = history
+            .enqueue_of(run)
+            .filter(|it| it.batch.delay == 0 && it.batch.dedup_keys + it.batch.once_keys == 0)?;
+        let priority = task.batch.priority(task.nth);
+        let &(claimed, older) =
+            ahead[if worker.spec.strict_priority { 0 } else { priority }..=priority].iter().max()?;
+        ahead[priority] = ahead[priority].max((run.claim.at, run.job));
+        (run.began < claimed && first_call.is_none_or(|it| run.began < it))
+            .then(|| Check::PriorityOrder.of(run.job, format!("it has overtaken job {older}")))
+    })
 }
 
 fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {

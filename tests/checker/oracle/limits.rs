@@ -20,6 +20,7 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         found.extend(rate(history, lane, "lane", |caps| caps.lane_rate));
     }
     found.extend(group(runs(), |run| Some(run.worker)).values().filter_map(|runs| slots(history, runs)));
+    found.extend(shared_slots(history, runs()));
     for run in runs().filter(|run| history.policies[run.kind].between(run.claim.at, run.began).all(|it| it.paused)) {
         found.push(Check::Paused.of(run.job, "it began while its kind was paused"));
     }
@@ -67,12 +68,26 @@ fn slots(history: &History, runs: &[&Run]) -> Option<Breach> {
     let spec = &history.workers[runs.first()?.worker].spec;
     let mut together: Vec<&Run> = Vec::new();
     runs.iter().find_map(|run| {
-        together.retain(|other| other.held_until > run.began && other.ended.is_none_or(|end| end > run.began));
+        together.retain(|other| has_slot_beside(other, run));
         together.push(run);
         let of_first = together.iter().filter(|it| it.kind == spec.kinds[0]).count();
         (!spec.fits(of_first, together.len() - of_first))
             .then(|| Check::Slots.of(run.job, format!("worker {} ran {} jobs at once", run.worker, together.len())))
     })
+}
+
+fn shared_slots<'a>(history: &History, runs: impl Iterator<Item = &'a Run>) -> Option<Breach> {
+    let mut together: Vec<&Run> = Vec::new();
+    runs.filter(|run| history.workers[run.worker].spec.shares_slots).find_map(|run| {
+        together.retain(|other| has_slot_beside(other, run));
+        together.push(run);
+        (together.len() > history.setup.shared_slots)
+            .then(|| Check::Slots.of(run.job, format!("{} jobs ran in the shared slots", together.len())))
+    })
+}
+
+fn has_slot_beside(earlier: &Run, run: &Run) -> bool {
+    earlier.held_until > run.began && earlier.ended.is_none_or(|end| end > run.began)
 }
 
 pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut Vec<Breach>) {

@@ -1,10 +1,12 @@
 //! Nothing is lost: each committed job ends exactly once, or can still run.
 
+use venturi::JournalEvent;
+
 use super::handler::NO_SIGNAL;
 use super::history::{History, Run, group};
 use super::task::Origin;
 use super::views::{JobRow, Snapshot};
-use super::workload::{Batch, Kind, NEVER, Op, Status, Verb, ms};
+use super::workload::{Batch, Kind, Merging, NEVER, Op, Status, Verb, ms};
 use super::{Breach, Check, Debt, LONG_PATIENCE};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
@@ -18,7 +20,61 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
                 .push(Check::RunRecorded.of(job, format!("run {number} found {} in the journal", claim.recorded_runs)));
         }
         signals_arrive(history, run, found);
+        found.extend(carry_is_kept(history, run));
+        found.extend(merges_are_kept(history, run));
+        found.extend(schedule_is_kept(history, run));
     }
+}
+
+/// A run begins with the last carry that was certainly stored, or with a later one that may have been.
+fn carry_is_kept(history: &History, run: &Run) -> Option<Breach> {
+    // A completion clears the carry, and so does a task that replaces another.
+    let hands_on = |it: &&Run| {
+        it.number < run.number
+            && it.claim.life == run.claim.life
+            && (it.origin == run.origin || run.absorbed.contains(&it.origin))
+    };
+    let mut allowed = vec![None];
+    for earlier in history.runs_of(run.job).filter(hands_on) {
+        let has_failed = matches!(earlier.stopped_at(), Some(Op::Fail(_)))
+            && earlier.is_settled_as(JournalEvent::Retried)
+            && !history.workers[earlier.worker].spec.times_out;
+        let drops_changes = earlier.stopped_at() == Some(&Op::Panic) || earlier.is_settled_as(JournalEvent::Paused);
+        for (place, line) in earlier.lines.iter().enumerate() {
+            let carry = Some((earlier.number, place));
+            match line.op {
+                Op::Checkpoint if line.passed.is_some() => allowed = vec![carry],
+                Op::Carry if has_failed => allowed = vec![carry],
+                Op::Carry if drops_changes => {}
+                Op::Checkpoint | Op::Carry => allowed.push(carry),
+                _ => {}
+            }
+        }
+    }
+    let what = || format!("run {} began with the carry {:?}, not with one of {allowed:?}", run.number, run.carry);
+    (!allowed.contains(&run.carry)).then(|| Check::CarryKept.of(run.job, what()))
+}
+
+/// A task that is made of both has all tasks of its job since the last replacement.
+fn merges_are_kept(history: &History, run: &Run) -> Option<Breach> {
+    let Origin::Producer(mut task) = run.origin else { return None };
+    if history.tasks[task].was_merged(Merging::Independent) {
+        return Some(Check::MergeKept.of(run.job, format!("task {task} has no job of its own")));
+    }
+    let mut expected = Vec::new();
+    while history.tasks[task].was_merged(Merging::Both) {
+        task = history.tasks[..task].iter().rposition(|it| it.job == Some(run.job) && !it.is_dropped())?;
+        expected.insert(0, Origin::Producer(task));
+    }
+    (run.absorbed != expected)
+        .then(|| Check::MergeKept.of(run.job, format!("it has {:?}, not {expected:?}", run.absorbed)))
+}
+
+/// No worker brings an old definition back when it starts.
+fn schedule_is_kept(history: &History, run: &Run) -> Option<Breach> {
+    let Origin::Schedule(nth) = run.origin else { return None };
+    (run.created > *history.schedule.stored.get(nth + 1)?)
+        .then(|| Check::ScheduleKept.of(run.job, format!("definition {nth} was replaced before its time")))
 }
 
 /// A wait returns the signal that was accepted for it.
@@ -88,7 +144,7 @@ fn may_be_cancelled(history: &History, kind: Kind, job: i64, origin: Origin) -> 
 /// Each task has run to its end, or a later one that has replaced it. Its job stays until it is deleted.
 fn tasks_have_run(history: &History, last: &Snapshot, found: &mut Vec<Breach>) {
     let has_retention = history.has_retention();
-    for (number, task) in history.tasks.iter().enumerate().filter(|(_, task)| task.repeats.is_none()) {
+    for (number, task) in history.tasks.iter().enumerate().filter(|(_, task)| !task.is_dropped()) {
         let (Some(job), kind, origin) = (task.job, task.batch.kind, Origin::Producer(number)) else { continue };
         let stands_for_it = |run: &Run| run.origin == origin || run.origin > origin && task.batch.dedup_keys > 0;
         let ends =

@@ -38,9 +38,10 @@ macro_rules! rules {
 }
 
 rules! {
-    "Nothing is lost": TaskRuns EndsOnce EndHasCause ChildrenKept RunRecorded ClaimEnds ListedOnce SignalArrives TimeHasJob;
+    "Nothing is lost": TaskRuns EndsOnce EndHasCause ChildrenKept RunRecorded ClaimEnds ListedOnce SignalArrives TimeHasJob
+        CarryKept MergeKept ScheduleKept;
     "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
-    "Nothing is early": DueTime Deadline FullWait ChildrenEndFirst LaneOrder StoppedLane;
+    "Nothing is early": DueTime Deadline FullWait ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
     "Nothing exceeds a limit": Width Rate Slots Paused Overlap;
     "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn;
     "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family;

@@ -54,10 +54,15 @@ impl<'a> Obstacles<'a> {
 
     /// A worker that has a slot for this kind.
     pub(super) fn free_worker(&self, kind: Kind) -> Option<usize> {
+        let owners = self.claimed.iter().filter_map(|job| job.worker);
+        let shared = owners.filter(|it| self.history.workers[*it].spec.shares_slots).count();
         self.history.workers.iter().enumerate().position(|(number, worker)| {
             let kinds = self.claimed.iter().filter(|job| job.worker == Some(number)).map(|job| job.kind).chain([kind]);
             let (first, others): (Vec<_>, Vec<_>) = kinds.partition(|it| *it == worker.spec.kinds[0]);
-            !worker.gone && worker.spec.kinds.contains(&kind) && worker.spec.fits(first.len(), others.len())
+            !worker.gone
+                && worker.spec.kinds.contains(&kind)
+                && worker.spec.fits(first.len(), others.len())
+                && (!worker.spec.shares_slots || shared < self.history.setup.shared_slots)
         })
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::history::{History, Line, Run, group};
 use super::task::Origin;
 use super::views::Snapshot;
-use super::workload::{Op, Status};
+use super::workload::{Merging, Op, Status};
 use super::{Breach, Check};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
@@ -49,7 +49,7 @@ fn tasks_have_one_job(history: &History, found: &mut Vec<Breach>) {
     let mut jobs = BTreeMap::new();
     for run in history.runs.values() {
         let expected = match run.origin {
-            Origin::Producer(task) => history.tasks[task].job.filter(|_| history.tasks[task].repeats.is_none()),
+            Origin::Producer(task) => history.tasks[task].job.filter(|_| !history.tasks[task].is_dropped()),
             Origin::Child { .. } => Some(*jobs.entry((run.origin, None)).or_insert(run.job)),
             Origin::Schedule(_) => Some(*jobs.entry((run.origin, Some(run.created))).or_insert(run.job)),
         };
@@ -65,6 +65,9 @@ pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut
     }
     let new =
         snapshot.with(Status::Pending).filter(|job| job.runs == 0 && history.signals.iter().all(|it| it.job != job.id));
+    let independent = history.tasks.iter().filter(|it| it.batch.merging == Some(Merging::Independent));
+    let independent: Vec<_> = independent.filter_map(|it| it.job).collect();
+    let new = new.filter(|job| !independent.contains(&job.id));
     for jobs in group(new, |job| Some((job.kind, job.dedup_key.clone()?))).values().filter(|jobs| jobs.len() > 1) {
         found.push(Check::OneJob.of(jobs[1].id, format!("job {} is pending with the same dedup key", jobs[0].id)));
     }

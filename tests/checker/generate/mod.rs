@@ -1,5 +1,7 @@
 //! Makes the workload of a seed.
 
+mod variations;
+
 use super::dice::Dice;
 use super::features::{Feature as F, Features, switch_on};
 use super::workload::{
@@ -13,11 +15,14 @@ const LARGEST_BATCH: usize = 10_000;
 
 /// Returns the workload, and the features that it uses.
 pub(super) fn generate(seed: u64) -> (Workload, Features) {
-    let mut dice = Dice::new(seed);
-    let on = switch_on(&mut dice);
+    let (mut dice, mut variations) = (Dice::new(seed), Dice::new(!seed));
+    let on = switch_on(&mut dice, &mut variations);
     let kinds = dice.pick(&[1, 1, 2, KINDS.len()]);
     let mut generator = Generator { dice, on, used: Features::new(), kinds };
-    (generator.workload(), generator.used)
+    let mut workload = generator.workload();
+    generator.dice = variations;
+    generator.vary(&mut workload);
+    (workload, generator.used)
 }
 
 struct Generator {
@@ -84,6 +89,7 @@ impl Generator {
             async_queue: self.chance(50),
             patient: self.chance(10),
             short_leases: self.on.contains(&F::Kills),
+            shared_slots: 0,
         };
         let count = if self.uses(F::ManyWorkers, 100) { self.pick(&[2, 3]) } else { 1 };
         let workers = (0..count).map(|_| self.worker(count > 1)).collect();
@@ -110,6 +116,7 @@ impl Generator {
             slots,
             futures: self.chance(50),
             share: (slots > 1 && self.uses(F::Shares, 70)).then(|| self.pick(&[Share::AtMostOne, Share::AtLeastOne])),
+            shares_slots: false,
             deaf: self.uses(F::NoNotifications, 40),
             pooled: self.uses(F::NoNotifications, 30),
             times_out: self.uses(F::Timeouts, 70),

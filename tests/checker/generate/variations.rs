@@ -1,0 +1,47 @@
+//! Adds features to a finished workload. They have dice of their own, so one more changes nothing else in a seed.
+
+use super::super::workload::{Action, Batch, Merging, Op, ScheduleCall, Share, Via, Workload};
+use super::{F, Generator};
+
+impl Generator {
+    pub(super) fn vary(&mut self, workload: &mut Workload) {
+        workload.actions.iter_mut().for_each(|action| self.vary_action(action));
+        if self.uses(F::HeldSnapshots, 100) {
+            workload.actions.insert(self.below(workload.actions.len() / 2), Action::HoldSnapshot);
+        }
+        // A killed program would take all workers with it that share its slots.
+        if workload.workers.len() > 1 && !self.on.contains(&F::Kills) && self.uses(F::SharedSlots, 100) {
+            workload.setup.shared_slots = self.pick(&[1, 3, 8]);
+            workload.workers.iter_mut().for_each(|it| it.shares_slots = it.share != Some(Share::AtLeastOne));
+        }
+    }
+
+    fn vary_action(&mut self, action: &mut Action) {
+        match action {
+            Action::Repeat(_, actions) => actions.iter_mut().for_each(|it| self.vary_action(it)),
+            Action::Enqueue(batch) => self.vary_batch(batch),
+            Action::Schedule(ScheduleCall::Set { task, overlaps }) if self.uses(F::DeclaredSchedules, 60) => {
+                *action = Action::Schedule(ScheduleCall::Declare { task: task.clone(), overlaps: *overlaps });
+            }
+            _ => {}
+        }
+    }
+
+    fn vary_batch(&mut self, batch: &mut Batch) {
+        if batch.dedup_keys > 0 && batch.once_keys == 0 && batch.via != Some(Via::Sql) && self.uses(F::Merges, 80) {
+            batch.merging = Some(self.pick(&[Merging::Keep, Merging::Both, Merging::Both, Merging::Independent]));
+        }
+        if batch.delay > 0 && batch.count > 1 && self.uses(F::MixedDelays, 70) {
+            batch.undelayed = self.pick(&[1, batch.count / 2]);
+        }
+        // A carry only shows if the job runs again.
+        let may_end_run = |op: &Op| matches!(op, Op::Fail(_) | Op::Panic | Op::Die | Op::Sleep(_) | Op::Signal(_));
+        for op in std::mem::take(&mut batch.program) {
+            if may_end_run(&op) && self.uses(F::Carries, 80) {
+                let ways: [&[Op]; 3] = [&[Op::Carry], &[Op::Checkpoint], &[Op::Checkpoint, Op::Carry]];
+                batch.program.extend_from_slice(self.pick(&ways));
+            }
+            batch.program.push(op);
+        }
+    }
+}
