@@ -257,6 +257,7 @@
     reason = "these are tests: real servers are waited for by the real clock, and what goes wrong shall be loud"
 )]
 
+use std::collections::HashSet;
 use std::path::Path;
 use std::time::Duration;
 
@@ -317,10 +318,177 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Mounts tests in a module that has a function `front`.
 ///
-/// `all` mounts all of them, and `brief` a selection for another arrangement of the same executor. `slow` mounts tests
-/// that take long and do not depend on the executor, once for each front-end.
+/// * `brief` is for each executor. It has the ways in which calls wait and runs end.
+/// * `handlers` is for each place where handlers run. It adds the other tests of runs.
+/// * `all` is for each front-end. It adds what only depends on the core and the server.
+/// * `slow` is for each front-end, too. It has the tests that take long.
 macro_rules! bodies {
     (all) => {
+        $crate::suite::bodies!(handlers);
+        $crate::suite::bodies! { tests:
+            waiting: [
+                jobs_for_later_keep_nobody_waiting_and_come_in_their_time,
+                a_job_without_a_notification_is_found_by_the_next_poll,
+                a_listener_that_was_cut_off_listens_again_and_has_missed_nothing,
+                a_worker_that_may_not_listen_polls,
+                a_job_that_one_worker_puts_back_starts_on_another_at_once,
+                a_job_of_an_unregistered_kind_wakes_no_worker,
+                no_notification_is_sent_for_a_kind_that_no_worker_runs,
+            ]
+            priorities: [
+                without_a_ratio_lower_priorities_wait_for_all_higher_ones,
+                every_tier_gets_its_share_while_all_have_a_backlog,
+                a_slot_reserved_for_a_tier_without_jobs_is_not_wasted,
+            ]
+            leases: [
+                a_recovered_job_does_not_come_back_at_once,
+                expired_claims_can_be_recovered_through_the_queue,
+                the_report_of_a_recovered_job_matches_its_row,
+                a_job_at_its_backstop_dies_of_its_lost_lease,
+                a_claim_of_an_unregistered_kind_is_recovered_too,
+                a_malformed_row_keeps_no_other_from_running,
+                a_claim_that_has_not_run_out_is_left_alone,
+                a_job_whose_worker_died_is_run_again_as_a_failure,
+                a_worker_whose_interest_is_refused_again_and_again_keeps_its_claims,
+            ]
+            resilience: [
+                a_busy_worker_exchanges_over_two_connections_and_losing_them_costs_no_job,
+                connections_that_are_cut_while_idle_come_back,
+                connections_that_are_cut_all_the_time_lose_and_double_nothing,
+                a_connection_that_is_cut_while_it_settles_leaves_one_result,
+                a_claim_that_the_server_refuses_is_tried_again,
+                a_result_that_the_server_refuses_is_kept_until_it_is_taken,
+                results_wait_for_a_server_that_takes_none_for_a_while,
+                a_worker_that_cannot_listen_at_first_listens_when_it_can,
+            ]
+            lost_replies: [
+                a_claim_whose_reply_was_lost_is_no_failure_and_runs_soon,
+                a_result_whose_reply_was_lost_is_stored_once,
+                a_renewal_whose_reply_was_lost_costs_nothing,
+            ]
+            migrating: [
+                callers_who_migrate_at_once_take_turns,
+                a_migration_that_is_cut_half_way_leaves_nothing_behind,
+                functions_of_a_renamed_schema_use_its_tables_again,
+                a_newer_schema_that_allows_it_is_worked_with,
+                a_newer_schema_that_does_not_is_refused,
+                a_schema_of_a_version_that_was_never_released_is_refused,
+                a_schema_may_have_any_name_that_postgresql_takes,
+                a_role_that_may_not_create_gets_a_clear_error,
+                a_role_that_may_not_use_the_tables_gets_a_clear_error,
+                a_role_with_strange_defaults_is_served_all_the_same,
+                migrating_again_changes_nothing,
+                a_schema_that_lacks_recorded_parts_is_refused,
+                a_table_called_migration_of_another_program_is_reported_at_once,
+            ]
+            enqueueing: [
+                many_callers_share_one_queue,
+                jobs_that_are_stored_together_keep_their_order,
+                a_queue_whose_connection_was_cut_connects_again,
+                any_number_of_jobs_is_stored_while_it_is_pulled,
+                a_failed_call_says_how_many_of_its_jobs_are_stored,
+                a_batch_whose_answer_was_lost_is_in_doubt_and_no_later_one_is_stored,
+                a_call_that_the_server_takes_too_late_is_not_stored,
+                calls_beyond_what_may_wait_are_refused_at_once,
+                a_job_is_due_at_the_instant_it_was_given,
+                a_job_without_a_type_is_stored_and_run_like_any_other,
+                a_job_id_is_a_bigint_in_sql,
+                a_queue_can_enqueue_without_a_notification,
+            ]
+            repeating: [
+                a_repeated_call_returns_the_first_job_even_if_that_has_ended,
+                a_call_that_was_left_in_doubt_can_be_repeated,
+                callers_that_repeat_a_call_at_once_store_one_job,
+                many_calls_are_stored_together_and_each_once,
+                a_call_in_a_transaction_is_remembered_with_its_commit,
+                a_once_key_that_makes_no_sense_is_refused,
+            ]
+            deadlines: [
+                a_job_that_was_not_started_in_time_never_runs,
+                a_job_that_has_started_in_time_is_retried_after_its_deadline,
+            ]
+            merging: [
+                a_task_without_its_own_merge_replaces_the_pending_one,
+                jobs_that_are_stored_together_merge_in_their_order,
+                running_and_finished_jobs_are_never_merged_into,
+                the_oldest_pending_job_is_the_one_that_is_merged_into,
+                a_payload_that_merging_makes_large_comes_back_whole,
+                only_a_merge_that_can_wake_a_worker_notifies,
+                a_key_that_makes_no_sense_is_refused,
+                a_key_that_another_transaction_has_keeps_only_its_own_callers_waiting,
+                jobs_from_sql_are_merged_like_all_others,
+                merging_keeps_the_failures_of_a_job_and_replacing_forgives_them,
+                an_unreadable_pending_job_is_left_alone_and_blocks_no_caller,
+                an_immediate_job_that_is_merged_into_a_later_one_starts_at_once,
+                many_keys_in_opposite_orders_end_in_one_job_for_each,
+                sixteen_producers_and_four_workers_count_exactly,
+            ]
+            control: [
+                a_job_whose_row_is_held_is_cancelled_when_it_is_free,
+                a_requeued_job_whose_key_is_taken_stays_as_it_is,
+                a_paused_kind_keeps_an_idle_worker_idle,
+                many_jobs_are_cancelled_and_requeued_by_filter,
+                many_waiting_jobs_are_run_now_by_filter,
+                running_jobs_are_cancelled_by_filter,
+                finished_jobs_are_deleted_one_by_one_or_by_filter,
+                a_lane_goes_on_when_the_dead_job_that_stopped_it_is_deleted,
+                the_report_of_a_cancelled_job_matches_its_row,
+            ]
+            history: [
+                a_listing_has_the_jobs_that_fit_the_filter,
+                a_row_that_makes_no_sense_hides_no_other,
+                a_long_journal_comes_in_pages,
+                old_jobs_are_deleted_by_status_and_age,
+                old_jobs_of_one_kind_are_deleted,
+                a_worker_may_delete_old_jobs_by_itself,
+                a_job_that_waits_for_its_next_try_shows_its_last_error,
+                a_worker_may_keep_no_completed_jobs,
+            ]
+            hostile: [
+                row_level_security_is_refused_with_its_name_and_its_remedy,
+                rows_edited_into_nonsense_stall_no_worker,
+                an_id_in_both_tables_is_one_job_and_its_run_can_end,
+                names_full_of_metacharacters_are_only_names,
+                workers_and_queues_need_no_more_than_the_documented_rights,
+            ]
+            bad_input: [
+                without_a_server_a_call_says_so_and_a_worker_waits,
+                a_wrong_password_is_an_error_that_names_no_password,
+                an_unknown_user_is_an_error,
+                an_unknown_database_is_an_error_that_names_it,
+                a_malformed_dsn_is_an_error_that_repeats_no_secret,
+                a_worker_without_kinds_is_refused,
+                a_kind_that_is_registered_twice_is_refused_with_both_its_types,
+                no_slots_count_as_one,
+                values_without_a_meaning_are_refused_by_name,
+                a_payload_that_is_too_large_is_refused_and_the_queue_goes_on,
+                a_queue_takes_payloads_as_large_as_it_was_told,
+                absurd_due_times_are_brought_into_range,
+            ]
+            diagnosis: [
+                the_doctor_finds_indexes_that_are_missing_or_invalid,
+                the_doctor_finds_a_schema_that_is_not_as_it_was_made,
+                the_doctor_finds_what_others_have_put_on_our_tables,
+                the_doctor_finds_tables_whose_rows_are_taken_for_ours,
+                the_doctor_finds_that_ids_will_be_given_again,
+                the_doctor_reports_missing_tables_that_it_needs_itself,
+                the_doctor_reports_other_things_with_the_names_of_our_tables,
+                the_doctor_finds_that_autovacuum_is_off_for_live,
+                the_doctor_finds_leases_that_ran_out,
+                the_doctor_finds_kinds_without_a_worker,
+                the_doctor_finds_runs_that_take_unusually_long,
+                the_doctor_finds_workers_whose_slots_are_taken,
+                the_doctor_finds_kinds_whose_jobs_fail_again_and_again,
+                the_doctor_finds_schedules_that_need_a_look,
+                the_doctor_finds_lanes_that_start_no_jobs,
+                the_doctor_reports_paused_kinds_with_due_jobs,
+                the_doctor_finds_that_live_has_lost_its_own_settings,
+                the_doctor_reports_a_schema_that_is_newer_than_the_code,
+                the_doctor_finds_what_is_wrong_with_a_role,
+            ]
+        }
+    };
+    (handlers) => {
         $crate::suite::bodies!(brief);
         $crate::suite::bodies! { tests:
             claiming: [
@@ -335,20 +503,6 @@ macro_rules! bodies {
                 a_worker_may_have_a_name_of_its_own,
                 the_default_concurrency_leaves_half_the_cores_alone,
                 a_large_payload_comes_back_whole,
-            ]
-            waiting: [
-                jobs_for_later_keep_nobody_waiting_and_come_in_their_time,
-                a_job_without_a_notification_is_found_by_the_next_poll,
-                a_listener_that_was_cut_off_listens_again_and_has_missed_nothing,
-                a_worker_that_may_not_listen_polls,
-                a_job_that_one_worker_puts_back_starts_on_another_at_once,
-                a_job_of_an_unregistered_kind_wakes_no_worker,
-                no_notification_is_sent_for_a_kind_that_no_worker_runs,
-            ]
-            priorities: [
-                without_a_ratio_lower_priorities_wait_for_all_higher_ones,
-                every_tier_gets_its_share_while_all_have_a_backlog,
-                a_slot_reserved_for_a_tier_without_jobs_is_not_wasted,
             ]
             settling: [
                 a_waiting_retry_shows_when_it_is_due,
@@ -387,34 +541,6 @@ macro_rules! bodies {
                 a_checkpoint_is_refused_once_another_has_claimed_the_job,
                 a_checkpoint_that_cannot_be_written_is_an_error_of_its_own,
             ]
-            leases: [
-                a_recovered_job_does_not_come_back_at_once,
-                expired_claims_can_be_recovered_through_the_queue,
-                the_report_of_a_recovered_job_matches_its_row,
-                a_job_at_its_backstop_dies_of_its_lost_lease,
-                a_claim_of_an_unregistered_kind_is_recovered_too,
-                a_malformed_row_keeps_no_other_from_running,
-                a_claim_that_has_not_run_out_is_left_alone,
-                a_killed_workers_job_is_run_again_when_its_lease_is_over,
-                a_worker_that_slept_past_its_lease_learns_that_its_claim_is_lost,
-                where_a_panic_ends_the_process_the_lease_brings_the_job_back,
-                a_logger_that_panics_stops_no_worker,
-            ]
-            resilience: [
-                a_busy_worker_exchanges_over_two_connections_and_losing_them_costs_no_job,
-                connections_that_are_cut_while_idle_come_back,
-                connections_that_are_cut_all_the_time_lose_and_double_nothing,
-                a_connection_that_is_cut_while_it_settles_leaves_one_result,
-                a_claim_that_the_server_refuses_is_tried_again,
-                a_result_that_the_server_refuses_is_kept_until_it_is_taken,
-                results_wait_for_a_server_that_takes_none_for_a_while,
-                a_worker_that_cannot_listen_at_first_listens_when_it_can,
-            ]
-            lost_replies: [
-                a_claim_whose_reply_was_lost_is_no_failure_and_runs_soon,
-                a_result_whose_reply_was_lost_is_stored_once,
-                a_renewal_whose_reply_was_lost_costs_nothing,
-            ]
             transactions: [
                 a_completion_is_refused_once_another_has_claimed_the_job,
                 many_jobs_in_a_transaction_are_all_there_or_none,
@@ -440,90 +566,11 @@ macro_rules! bodies {
                 a_worker_without_a_server_stops_when_it_is_told_to,
                 a_stopping_worker_whose_connections_are_cut_still_stores_its_results,
             ]
-            migrating: [
-                callers_who_migrate_at_once_take_turns,
-                a_migration_that_is_cut_half_way_leaves_nothing_behind,
-                functions_of_a_renamed_schema_use_its_tables_again,
-                a_newer_schema_that_allows_it_is_worked_with,
-                a_newer_schema_that_does_not_is_refused,
-                a_schema_of_a_version_that_was_never_released_is_refused,
-                a_schema_may_have_any_name_that_postgresql_takes,
-                a_role_that_may_not_create_gets_a_clear_error,
-                a_role_that_may_not_use_the_tables_gets_a_clear_error,
-                a_role_with_strange_defaults_is_served_all_the_same,
-            ]
-            enqueueing: [
-                many_callers_share_one_queue,
-                jobs_that_are_stored_together_keep_their_order,
-                a_queue_whose_connection_was_cut_connects_again,
-                any_number_of_jobs_is_stored_while_it_is_pulled,
-                a_failed_call_says_how_many_of_its_jobs_are_stored,
-                a_batch_whose_answer_was_lost_is_in_doubt_and_no_later_one_is_stored,
-                a_call_that_the_server_takes_too_late_is_not_stored,
-                calls_beyond_what_may_wait_are_refused_at_once,
-                a_job_is_due_at_the_instant_it_was_given,
-                a_job_without_a_type_is_stored_and_run_like_any_other,
-                a_job_id_is_a_bigint_in_sql,
-                a_queue_can_enqueue_without_a_notification,
-            ]
-            repeating: [
-                a_repeated_call_returns_the_first_job_even_if_that_has_ended,
-                a_call_that_was_left_in_doubt_can_be_repeated,
-                callers_that_repeat_a_call_at_once_store_one_job,
-                many_calls_are_stored_together_and_each_once,
-                a_call_in_a_transaction_is_remembered_with_its_commit,
-                a_once_key_that_makes_no_sense_is_refused,
-            ]
-            deadlines: [
-                a_job_that_was_not_started_in_time_never_runs,
-                a_job_that_has_started_in_time_is_retried_after_its_deadline,
-            ]
-            merging: [
-                a_task_without_its_own_merge_replaces_the_pending_one,
-                jobs_that_are_stored_together_merge_in_their_order,
-                running_and_finished_jobs_are_never_merged_into,
-                the_oldest_pending_job_is_the_one_that_is_merged_into,
-                a_payload_that_merging_makes_large_comes_back_whole,
-                only_a_merge_that_can_wake_a_worker_notifies,
-                a_key_that_makes_no_sense_is_refused,
-                a_key_that_another_transaction_has_keeps_only_its_own_callers_waiting,
-                jobs_from_sql_are_merged_like_all_others,
-            ]
-            control: [
-                a_job_whose_row_is_held_is_cancelled_when_it_is_free,
-                a_requeued_job_whose_key_is_taken_stays_as_it_is,
-                a_paused_kind_keeps_an_idle_worker_idle,
-                many_jobs_are_cancelled_and_requeued_by_filter,
-                many_waiting_jobs_are_run_now_by_filter,
-                running_jobs_are_cancelled_by_filter,
-                finished_jobs_are_deleted_one_by_one_or_by_filter,
-                a_lane_goes_on_when_the_dead_job_that_stopped_it_is_deleted,
-                the_report_of_a_cancelled_job_matches_its_row,
-            ]
-            history: [
-                a_listing_has_the_jobs_that_fit_the_filter,
-                a_row_that_makes_no_sense_hides_no_other,
-                a_long_journal_comes_in_pages,
-                old_jobs_are_deleted_by_status_and_age,
-                old_jobs_of_one_kind_are_deleted,
-                a_worker_may_delete_old_jobs_by_itself,
-            ]
-            hostile: [
-                row_level_security_is_refused_with_its_name_and_its_remedy,
-            ]
-            bad_input: [
-                without_a_server_a_call_says_so_and_a_worker_waits,
-                a_wrong_password_is_an_error_that_names_no_password,
-                an_unknown_user_is_an_error,
-                an_unknown_database_is_an_error_that_names_it,
-                a_malformed_dsn_is_an_error_that_repeats_no_secret,
-                a_worker_without_kinds_is_refused,
-                a_kind_that_is_registered_twice_is_refused_with_both_its_types,
-                no_slots_count_as_one,
-                values_without_a_meaning_are_refused_by_name,
-                a_payload_that_is_too_large_is_refused_and_the_queue_goes_on,
-                a_queue_takes_payloads_as_large_as_it_was_told,
-                absurd_due_times_are_brought_into_range,
+            leases: [
+                a_killed_workers_job_is_run_again_when_its_lease_is_over,
+                a_worker_that_slept_past_its_lease_learns_that_its_claim_is_lost,
+                where_a_panic_ends_the_process_the_lease_brings_the_job_back,
+                a_logger_that_panics_stops_no_worker,
             ]
         }
     };
@@ -577,11 +624,9 @@ macro_rules! bodies {
                 a_job_in_a_transaction_has_its_own_trace_context_or_the_transactions,
             ]
             leases: [
-                a_job_whose_worker_died_is_run_again_as_a_failure,
                 a_handler_that_outlives_its_lease_runs_once_beside_a_live_peer,
                 a_handler_that_keeps_its_thread_busy_keeps_its_claim,
                 without_renewal_a_lease_ends_in_its_time,
-                a_worker_whose_interest_is_refused_again_and_again_keeps_its_claims,
                 a_handler_hears_that_its_claim_is_lost,
                 a_panic_on_top_of_a_panic_does_not_end_the_process,
             ]
@@ -605,21 +650,13 @@ macro_rules! bodies {
             ]
             migrating: [
                 pending_migrations_are_listed_before_they_are_applied,
-                migrating_again_changes_nothing,
                 a_schema_that_was_never_migrated_is_refused,
-                a_schema_that_lacks_recorded_parts_is_refused,
-                a_table_called_migration_of_another_program_is_reported_at_once,
             ]
             merging: [
                 twenty_first_enqueues_of_a_key_leave_one_job,
                 each_way_of_merging_leaves_what_it_says,
-                merging_keeps_the_failures_of_a_job_and_replacing_forgives_them,
                 a_panic_in_merge_fails_only_its_caller,
-                an_unreadable_pending_job_is_left_alone_and_blocks_no_caller,
-                an_immediate_job_that_is_merged_into_a_later_one_starts_at_once,
-                many_keys_in_opposite_orders_end_in_one_job_for_each,
                 a_merge_while_the_job_runs_and_pauses_loses_nothing,
-                sixteen_producers_and_four_workers_count_exactly,
             ]
             calling: [
                 a_caller_gets_what_its_job_has_attached,
@@ -640,39 +677,12 @@ macro_rules! bodies {
             ]
             diagnosis: [
                 workers_with_claims_are_listed,
-                the_doctor_finds_indexes_that_are_missing_or_invalid,
-                the_doctor_finds_a_schema_that_is_not_as_it_was_made,
-                the_doctor_finds_what_others_have_put_on_our_tables,
-                the_doctor_finds_tables_whose_rows_are_taken_for_ours,
-                the_doctor_finds_that_ids_will_be_given_again,
-                the_doctor_reports_missing_tables_that_it_needs_itself,
-                the_doctor_reports_other_things_with_the_names_of_our_tables,
-                the_doctor_finds_that_autovacuum_is_off_for_live,
-                the_doctor_finds_leases_that_ran_out,
-                the_doctor_finds_kinds_without_a_worker,
-                the_doctor_finds_runs_that_take_unusually_long,
-                the_doctor_finds_workers_whose_slots_are_taken,
-                the_doctor_finds_kinds_whose_jobs_fail_again_and_again,
-                the_doctor_finds_schedules_that_need_a_look,
-                the_doctor_finds_lanes_that_start_no_jobs,
-                the_doctor_reports_paused_kinds_with_due_jobs,
-                the_doctor_finds_that_live_has_lost_its_own_settings,
-                the_doctor_reports_a_schema_that_is_newer_than_the_code,
-                the_doctor_finds_what_is_wrong_with_a_role,
                 the_doctor_tries_whether_a_notification_is_heard,
             ]
             history: [
                 a_job_can_be_looked_at_in_every_state,
-                a_job_that_waits_for_its_next_try_shows_its_last_error,
                 changes_between_two_pages_neither_hide_nor_repeat_a_job,
                 counts_tell_what_there_is_of_each_kind,
-                a_worker_may_keep_no_completed_jobs,
-            ]
-            hostile: [
-                rows_edited_into_nonsense_stall_no_worker,
-                an_id_in_both_tables_is_one_job_and_its_run_can_end,
-                names_full_of_metacharacters_are_only_names,
-                workers_and_queues_need_no_more_than_the_documented_rights,
             ]
             bad_input: [
                 no_time_at_all_is_as_little_as_is_possible,
@@ -777,11 +787,12 @@ pub(crate) use mount;
 pub(crate) fn missing_tests() -> Vec<String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let sources = ["src", "tests"].map(|folder| text_of(&root.join(folder))).concat();
+    let functions: HashSet<_> = sources.split("fn ").filter_map(|rest| rest.split('(').next()).collect();
     let table = include_str!("mod.rs").lines().filter(|line| line.starts_with("//! |"));
     let promises = include_str!("../../docs/reliability.md").lines().filter(|line| line.starts_with('|'));
     let names = table.chain(promises).flat_map(|line| line.split('`').skip(1).step_by(2));
     let tests = names.map(|name| name.rsplit("::").next().unwrap_or(name)).filter(|name| name.matches('_').count() > 2);
-    tests.filter(|name| !sources.contains(&format!("fn {name}("))).map(str::to_owned).collect()
+    tests.filter(|name| !functions.contains(name)).map(str::to_owned).collect()
 }
 
 fn text_of(folder: &Path) -> String {
