@@ -22,9 +22,12 @@ use std::time::{Duration, Instant};
 use postgres::{Client, NoTls, Transaction};
 
 const FRONTS: [&str; 2] = ["blocking", "async"];
-const FILES: usize = 300;
+/// Each file costs two processes when it is verified.
+const FILES: usize = 60;
+/// More than the sample that is verified without `--verify-all`.
+const MANY_FILES: usize = 210;
 /// The file in the middle at which the run is held.
-const HELD: usize = 150;
+const HELD: usize = 30;
 /// Long enough for a busy machine. A run takes a second, and after a kill ten more until recovery.
 const WITHIN: Duration = Duration::from_secs(90);
 
@@ -33,7 +36,7 @@ type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 #[test]
 fn every_file_is_digested_once_and_left_out_while_it_does_not_change() -> Outcome {
     for front in FRONTS {
-        let mut place = Place::new(FILES)?;
+        let mut place = Place::new(MANY_FILES)?;
         place.add_awkward_files()?;
         let files = place.count_files()?;
 
