@@ -48,8 +48,8 @@ struct App {
 }
 
 impl App {
-    fn work(&self) {
-        std::thread::sleep(Duration::from_millis(50));
+    fn work(&self, millis: u64) {
+        std::thread::sleep(Duration::from_millis(millis));
         if self.left.fetch_sub(1, SeqCst) == 1 {
             self.done.cancel();
         }
@@ -59,7 +59,7 @@ impl App {
 impl Handler<Arc<App>> for Resize {
     fn handle(&self, _context: &mut Context<()>, app: &Arc<App>) -> Result<Outcome, TaskError> {
         app.most.fetch_max(app.resizing.fetch_add(1, SeqCst) + 1, SeqCst);
-        app.work();
+        app.work(500);
         app.resizing.fetch_sub(1, SeqCst);
         Ok(Outcome::completed_with(format!("picture {}", self.picture)))
     }
@@ -67,7 +67,7 @@ impl Handler<Arc<App>> for Resize {
 
 impl Handler<Arc<App>> for Mail {
     fn handle(&self, _context: &mut Context<()>, app: &Arc<App>) -> Result<Outcome, TaskError> {
-        app.work();
+        app.work(50);
         Ok(Outcome::completed_with(format!("to {}", self.to)))
     }
 }

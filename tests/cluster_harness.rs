@@ -16,7 +16,7 @@ use cluster::{Cluster, find_server_binaries, psql_at};
 /// Set for a copy of this program that owns clusters until it is ended. The value says what it does first.
 const OWNER: &str = "VENTURI_HARNESS_OWNER";
 /// Long enough for a busy machine. A cluster normally disappears in a fifth of a second.
-const GONE_WITHIN: Duration = Duration::from_secs(30);
+const GONE_WITHIN: Duration = Duration::from_secs(120);
 
 type Outcome = Result<(), Box<dyn std::error::Error>>;
 
@@ -228,7 +228,7 @@ fn own_two(task: &str) -> Outcome {
         eprintln!("owns {pid} {}", cluster.folder().display());
     }
     if task == "hold" {
-        let held = Command::new("sleep").arg("60").stderr(Stdio::null()).spawn()?;
+        let held = Command::new("sleep").arg("240").stderr(Stdio::null()).spawn()?;
         for cluster in &clusters {
             cluster.outlive_us_for(held.id())?;
         }

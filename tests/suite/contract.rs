@@ -180,6 +180,8 @@ pub(crate) fn a_worker_whose_server_hangs_ends_in_its_time_and_says_what_it_left
     let proxy = Proxy::start(&stage.place);
     let spec = WorkerSpec { abort_grace: Some(700 * MS), ..impatient() };
     let worker = stage.work_on(&spec, proxy.database(&stage.place));
+    // A job may start before the second connection is there.
+    eventually("the worker listens", || stage.listeners().pop());
     assert_left_behind(&stage, &worker, || {
         proxy.wire(0).mute();
         proxy.wire(1).mute();
