@@ -16,7 +16,7 @@ use cluster::{Cluster, find_server_binaries, psql_at};
 /// Set for a copy of this program that owns clusters until it is ended. The value says what it does first.
 const OWNER: &str = "VENTURI_HARNESS_OWNER";
 /// Long enough for a busy machine. A cluster normally disappears in a fifth of a second.
-const GONE_WITHIN: Duration = Duration::from_secs(30);
+const GONE_WITHIN: Duration = Duration::from_secs(120);
 
 type Outcome = Result<(), Box<dyn std::error::Error>>;
 
@@ -182,7 +182,8 @@ fn a_cluster_is_removed_when_its_owner_is_killed_while_making_it() -> Outcome {
     // files.
     for delay in [20, 100, 300, 500, 700, 900, 1100] {
         let temporary = Temporary::new(delay)?;
-        let mut owner = Owner::command("silent")?.env("TMPDIR", &temporary.0).spawn()?;
+        let mut owner =
+            Owner::command("silent")?.env_remove(cluster::FOLDER_VARIABLE).env("TMPDIR", &temporary.0).spawn()?;
         std::thread::sleep(Duration::from_millis(delay));
         owner.kill()?;
         owner.wait()?;
@@ -227,7 +228,7 @@ fn own_two(task: &str) -> Outcome {
         eprintln!("owns {pid} {}", cluster.folder().display());
     }
     if task == "hold" {
-        let held = Command::new("sleep").arg("60").stderr(Stdio::null()).spawn()?;
+        let held = Command::new("sleep").arg("240").stderr(Stdio::null()).spawn()?;
         for cluster in &clusters {
             cluster.outlive_us_for(held.id())?;
         }
