@@ -136,7 +136,7 @@ fn query(
     let mut results = Vec::new();
     for Command { text, params, .. } in statement.commands() {
         let sql = match texts.is_distributed() {
-            Some(true) => texts.for_node(text, &client.prepare(&texts.sql(text))?),
+            Some(true) => texts.for_node(text, statement.writes(), &client.prepare(&texts.sql(text))?),
             _ => texts.sql(text),
         };
         results.push(client.query_typed(&sql, &typed(&params))?);

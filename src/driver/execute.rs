@@ -42,14 +42,15 @@ impl StatementClient {
     ///
     /// `is_sent` becomes `true` when another statement may be sent behind this one. Some are in doubt until they have ended.
     pub(super) async fn execute(&self, statement: &Statement, is_sent: &Cell<bool>) -> Result<Reply, Fault> {
-        let commands = statement.commands();
-        let rows = if self.pooled { self.borrow(&commands).await } else { self.own(&commands, is_sent).await };
+        let (commands, writes) = (statement.commands(), statement.writes());
+        let rows =
+            if self.pooled { self.borrow(&commands, writes).await } else { self.own(&commands, writes, is_sent).await };
         Ok(statement.read(&rows?)?)
     }
 
     /// Without a pooler, statements stay prepared.
-    async fn own(&self, commands: &[Command<'_>], is_sent: &Cell<bool>) -> Result<Vec<Vec<Row>>, Fault> {
-        let prepared = try_join_all(commands.iter().map(|command| self.prepare(command.text)));
+    async fn own(&self, commands: &[Command<'_>], writes: bool, is_sent: &Cell<bool>) -> Result<Vec<Vec<Row>>, Fault> {
+        let prepared = try_join_all(commands.iter().map(|command| self.prepare(command.text, writes)));
         let prepared = prepared.await.map_err(|error| Fault::from_postgres(error).not_sent())?;
         let ready: Vec<_> = prepared.iter().zip(commands).collect();
         match ready.as_slice() {
@@ -66,13 +67,13 @@ impl StatementClient {
     }
 
     /// Over a pooler nothing may stay behind after the transaction, so nothing is prepared.
-    async fn borrow(&self, commands: &[Command<'_>]) -> Result<Vec<Vec<Row>>, Fault> {
+    async fn borrow(&self, commands: &[Command<'_>], writes: bool) -> Result<Vec<Vec<Row>>, Fault> {
         if commands.iter().any(|command| command.data.is_some()) {
             return self.borrow_to_copy(commands).await;
         }
         let mut texts = Vec::with_capacity(commands.len());
         for command in commands {
-            texts.push(self.sql(command.text).await.map_err(|error| Fault::from_postgres(error).not_sent())?);
+            texts.push(self.sql(command.text, writes).await.map_err(|error| Fault::from_postgres(error).not_sent())?);
         }
         self.transaction(texts.iter().zip(commands).map(|(sql, command)| self.query_once(sql, command))).await
     }
@@ -82,7 +83,7 @@ impl StatementClient {
     }
 
     /// The SQL to send for this text. It is another one if Citus has distributed the schema.
-    async fn sql(&self, text: Text) -> Result<Arc<str>, Error> {
+    async fn sql(&self, text: Text, writes: bool) -> Result<Arc<str>, Error> {
         if self.texts.is_distributed().is_none() {
             self.texts.learn_home(self.client.query_typed(&self.texts.find_home(), &[]).await?.first());
         }
@@ -91,7 +92,11 @@ impl StatementClient {
         }
         // Over a pooler, only a transaction makes sure that the statement is closed in the session that has prepared it.
         self.client.batch_execute(if self.pooled { "BEGIN" } else { SESSION_ON_CITUS }).await?;
-        let sql = self.client.prepare(&self.texts.sql(text)).await.map(|prepared| self.texts.for_node(text, &prepared));
+        let sql = self
+            .client
+            .prepare(&self.texts.sql(text))
+            .await
+            .map(|prepared| self.texts.for_node(text, writes, &prepared));
         if self.pooled {
             self.client.batch_execute("ROLLBACK").await?;
         }
@@ -118,12 +123,12 @@ impl StatementClient {
         Ok(vec![Vec::new(); commands.len()])
     }
 
-    async fn prepare(&self, text: Text) -> Result<Prepared, Error> {
+    async fn prepare(&self, text: Text, writes: bool) -> Result<Prepared, Error> {
         let known = self.prepared.borrow().get(&text).cloned();
         match known {
             Some(prepared) => Ok(prepared),
             None => {
-                let prepared = self.client.prepare(&self.sql(text).await?).await?;
+                let prepared = self.client.prepare(&self.sql(text, writes).await?).await?;
                 self.prepared.borrow_mut().insert(text, prepared.clone());
                 Ok(prepared)
             }

@@ -23,7 +23,7 @@ pub(crate) struct Version {
 
 impl Operation for CheckVersion {
     type Output = Version;
-    const TEXT: Text = sql!("check");
+    const TEXT: Text = sql!("check").on_coordinator();
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;

@@ -135,7 +135,7 @@ pub(crate) struct TakeInventory;
 
 impl Operation for TakeInventory {
     type Output = Vec<Piece>;
-    const TEXT: Text = sql!("inventory");
+    const TEXT: Text = sql!("inventory").on_coordinator();
     const DOING: &'static str = "diagnosing";
 
     fn params(&self) -> Vec<Param<'_>> {

@@ -9,16 +9,9 @@ use std::time::Duration;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Row, Statement as Prepared};
 
-use crate::sql::notify::Notify;
+use crate::sql::notification;
 use crate::sql::statement::Statement;
 use crate::sql::text::{Text, Texts, render};
-use crate::sql::{Operation, notification};
-
-/// Workers listen on the coordinator, and hold their locks there. The others of these only need the catalogues or a sequence.
-pub(super) const FOR_COORDINATOR: [&str; 6] = ["check", "interest", "inventory", "listen", "notify", "reserve"];
-
-/// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 5] = ["INSERT INTO ", "UPDATE \"", "DELETE FROM ", "enqueue_keyed(", "pg_try_advisory_xact_lock("];
 
 /// For a session that talks to such a schema. Citus decides where to send a statement when it knows the parameters, so it needs a plan
 /// for each execution.
@@ -49,20 +42,16 @@ impl Texts {
     }
 
     /// The text that is sent for this one, which the coordinator has prepared. That does not run its planner.
-    pub(crate) fn for_node(&self, text: Text, prepared: &Prepared) -> Arc<str> {
-        let sql = self.sql(text);
-        if text == Notify::TEXT {
-            // The node has numbered the job, so this session can't name it.
-            return sql.replace("WHEN $4::bool", "WHEN $4::bool AND false").into();
+    pub(crate) fn for_node(&self, text: Text, writes: bool, prepared: &Prepared) -> Arc<str> {
+        match text.for_coordinator() {
+            Some(text) => text.render(&self.schema).into(),
+            None => self.pass_on(&self.sql(text), writes, prepared).into(),
         }
-        // Citus can copy by itself.
-        let is_passed_on = !FOR_COORDINATOR.contains(&text.name) && !sql.contains("\nCOPY ");
-        if is_passed_on { self.pass_on(&sql, prepared).into() } else { sql }
     }
 
     /// The UPDATE changes nothing. It shows Citus that the statement may change something. Citus then commits it together with the
     /// other changes of the transaction, and lets it wait while the schema moves to another node.
-    fn pass_on(&self, sql: &str, prepared: &Prepared) -> String {
+    fn pass_on(&self, sql: &str, writes: bool, prepared: &Prepared) -> String {
         let params = prepared.params();
         let types: Vec<&str> = params.iter().map(Type::name).collect();
         let types = if types.is_empty() { String::new() } else { format!("({})", types.join(", ")) };
@@ -74,7 +63,7 @@ impl Texts {
         } else {
             ("r.*", "run_on_node", format!(" ({columns})"))
         };
-        let anchor = if WRITES.iter().any(|word| sql.contains(word)) {
+        let anchor = if writes {
             "UPDATE {schema}.live l SET carry = l.carry WHERE l.id = -1 RETURNING 1"
         } else {
             "SELECT FROM {schema}.live l WHERE l.id = -1"

@@ -33,7 +33,8 @@ impl Notify {
 impl Operation for Notify {
     /// `false` means that no worker listens for it.
     type Output = bool;
-    const TEXT: Text = sql!("notify");
+    /// On Citus the node has numbered the job, so this session can't name it.
+    const TEXT: Text = Text::new("notify", || template("")).on_coordinator_as(|| template(" AND false"));
     const DOING: &'static str = "sending a notification";
 
     fn params(&self) -> Vec<Param<'_>> {
@@ -45,6 +46,10 @@ impl Operation for Notify {
     }
 }
 
+fn template(knows_job: &str) -> String {
+    include_str!("notify.sql").replace("{knows_job}", knows_job)
+}
+
 /// Says which kinds this session listens for.
 #[derive(Clone, Debug)]
 pub(crate) struct ShowInterest {
@@ -54,7 +59,7 @@ pub(crate) struct ShowInterest {
 impl Operation for ShowInterest {
     /// The keys of the interests that the server did not lock.
     type Output = Vec<i64>;
-    const TEXT: Text = sql!("interest");
+    const TEXT: Text = sql!("interest").on_coordinator();
 
     fn params(&self) -> Vec<Param<'_>> {
         vec![param(&self.keys)]
@@ -70,7 +75,7 @@ pub(crate) struct Listen;
 
 impl Operation for Listen {
     type Output = ();
-    const TEXT: Text = sql!("listen");
+    const TEXT: Text = sql!("listen").on_coordinator();
 
     fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
         Ok(())

@@ -243,7 +243,7 @@ pub(crate) fn try_ask<Q: Question>(
         let mut sql = transaction.prepare(&texts.sql(text))?;
         if texts.is_distributed() == Some(true) {
             transaction.batch_execute("SET LOCAL plan_cache_mode = force_custom_plan")?;
-            sql = transaction.prepare(&texts.for_node(text, &sql))?;
+            sql = transaction.prepare(&texts.for_node(text, question.erased().writes(), &sql))?;
         }
         if let Some(data) = data {
             let mut writer = transaction.copy_in(&sql)?;
@@ -267,7 +267,7 @@ pub(crate) fn ask_inside<Q: Question>(
 ) -> Result<Q::Output, postgres::Error> {
     let query = |it: &Command<'_>| {
         let sql = match texts.is_distributed() {
-            Some(true) => texts.for_node(it.text, &client.prepare(&texts.sql(it.text))?),
+            Some(true) => texts.for_node(it.text, question.erased().writes(), &client.prepare(&texts.sql(it.text))?),
             _ => texts.sql(it.text),
         };
         client.query_typed(&sql, &typed(&it.params))

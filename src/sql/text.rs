@@ -31,6 +31,8 @@ const PARTS: [(&str, &str); 7] = [
 pub(crate) struct Text {
     pub(crate) name: &'static str,
     template: fn() -> String,
+    /// What the coordinator of Citus runs by itself. `None` means that it passes the text on to the node.
+    coordinator: Option<fn() -> String>,
 }
 
 /// The text of the file with this name, beside the file that names it.
@@ -43,7 +45,20 @@ pub(crate) use sql;
 
 impl Text {
     pub(crate) const fn new(name: &'static str, template: fn() -> String) -> Self {
-        Self { name, template }
+        Self { name, template, coordinator: None }
+    }
+
+    /// For a text about notifications, catalogues or sequences, and for COPY. The coordinator of Citus does not pass these on.
+    pub(crate) const fn on_coordinator(self) -> Self {
+        self.on_coordinator_as(self.template)
+    }
+
+    pub(super) const fn on_coordinator_as(self, template: fn() -> String) -> Self {
+        Self { coordinator: Some(template), ..self }
+    }
+
+    pub(super) fn for_coordinator(self) -> Option<Self> {
+        self.coordinator.map(|template| Self { template, ..self })
     }
 
     /// As it is sent to one schema.

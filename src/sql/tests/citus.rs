@@ -1,7 +1,12 @@
 //! Citus passes our statements on to the node of the schema, if they obey these rules. `scripts/test-citus` tries them out.
 
 use super::*;
-use crate::sql::citus::FOR_COORDINATOR;
+
+/// Workers listen on the coordinator, and hold their locks there. The others of these only need the catalogues or a sequence.
+const FOR_COORDINATOR: [&str; 6] = ["check", "interest", "inventory", "listen", "notify", "reserve"];
+
+/// A statement with one of these changes or locks something. The others also work with the rights of a reader.
+const WRITES: [&str; 5] = ["INSERT INTO ", "UPDATE \"", "DELETE FROM ", "enqueue_keyed(", "pg_try_advisory_xact_lock("];
 
 const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|throughput";
 
@@ -58,13 +63,13 @@ fn each_function_that_reads_tables_has_a_copy_for_the_node() {
 #[test]
 fn a_statement_that_writes_is_passed_on_as_one() {
     let mut db = Db::new();
-    let passed_on = |db: &mut Db, name| {
+    let passed_on = |db: &mut Db, name, writes| {
         let prepared = db.client.prepare(&db.texts.sql(named(name))).unwrap();
-        let sql = db.texts.for_node(named(name), &prepared).replace(db.schema.as_str(), "s");
+        let sql = db.texts.for_node(named(name), writes, &prepared).replace(db.schema.as_str(), "s");
         let (before, rest) = sql.split_once("$venturi_sql$").unwrap();
         (before.to_owned(), rest.split_once("$venturi_sql$").unwrap().1.to_owned())
     };
-    let (before, after) = passed_on(&mut db, "checkpoint");
+    let (before, after) = passed_on(&mut db, "checkpoint", Checkpoint::WRITES);
     assert_eq!(
         before,
         "WITH a AS (UPDATE \"s\".live l SET carry = l.carry WHERE l.id = -1 RETURNING 1) SELECT r.* FROM (SELECT count(*) FROM a) a, \
@@ -72,5 +77,32 @@ fn a_statement_that_writes_is_passed_on_as_one() {
     );
     let given = "VARIADIC ARRAY[$1::text::text, $2::int8::text, $3::int4::text, $4::json::text]::text[]";
     assert_eq!(after, format!(", '(text, int8, int4, json)', {given}) r (\"id\" int8)"));
-    assert!(passed_on(&mut db, "stale").0.starts_with("WITH a AS (SELECT FROM \"s\".live l WHERE l.id = -1) "));
+    assert!(
+        passed_on(&mut db, "stale", Stale::WRITES)
+            .0
+            .starts_with("WITH a AS (SELECT FROM \"s\".live l WHERE l.id = -1) ")
+    );
+}
+
+#[test]
+fn each_text_goes_where_its_sql_says_and_as_a_write_if_it_is_one() {
+    let mut db = Db::new();
+    let mut wrong = Vec::new();
+    for statement in samples() {
+        for Command { text, .. } in statement.commands() {
+            let sql = db.texts.sql(text);
+            let sent = db.texts.for_node(text, statement.writes(), &db.client.prepare(&sql).unwrap());
+            let is_right = if text == Notify::TEXT {
+                sent != sql && *sent == sql.replace("WHEN $4::bool", "WHEN $4::bool AND false")
+            } else if FOR_COORDINATOR.contains(&text.name) || sql.contains("\nCOPY ") {
+                sent == sql
+            } else if WRITES.iter().any(|word| sql.contains(word)) {
+                sent.starts_with("WITH a AS (UPDATE ")
+            } else {
+                sent.starts_with("WITH a AS (SELECT ")
+            };
+            wrong.extend((!is_right).then_some(text));
+        }
+    }
+    assert_eq!(wrong, []);
 }

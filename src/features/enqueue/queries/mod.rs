@@ -20,7 +20,7 @@ use crate::sql::text::{Text, sql};
 use crate::sql::{Command, Encoded, Operation, notification};
 use crate::time;
 
-const COPY_PAYLOAD: Text = sql!("copy_payload");
+const COPY_PAYLOAD: Text = sql!("copy_payload").on_coordinator();
 
 /// Larger payloads go to a table of their own, as in `enqueue.sql`.
 const INLINE: usize = 1_024;
@@ -116,7 +116,7 @@ pub(crate) struct ReservedIds {
 
 impl Operation for ReserveIds {
     type Output = ReservedIds;
-    const TEXT: Text = sql!("reserve");
+    const TEXT: Text = sql!("reserve").on_coordinator();
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
@@ -145,7 +145,8 @@ pub(crate) struct CopyJobs {
 impl Operation for CopyJobs {
     /// In the order of the request.
     type Output = Vec<NewId>;
-    const TEXT: Text = Text::new("copy_live", || include_str!("copy_live.sql").replace("{columns}", COPIED));
+    const TEXT: Text =
+        Text::new("copy_live", || include_str!("copy_live.sql").replace("{columns}", COPIED)).on_coordinator();
     const WRITES: bool = true;
 
     /// Payloads first, so that no job is there without its own.
