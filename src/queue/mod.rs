@@ -396,7 +396,7 @@ impl QueueEngine {
             QueuePurpose::Keyed(calls) => self.keyed_answered(now, calls, reply.take::<EnqueueKeyed>()?),
             QueuePurpose::Notify(answers, _) => {
                 self.is_heard = true;
-                self.answer_all(answers);
+                answers.into_iter().for_each(|(id, response)| self.finish(id, response));
             }
             QueuePurpose::Stale(id, done) => self.found_stale(id, done, reply.take::<Stale>()?),
             QueuePurpose::Recover(id, done) => self.recovered(id, done, reply.take::<Recover>()?),

@@ -43,7 +43,7 @@ impl QueueEngine {
                     news.add_job(&job.kind, 0.0);
                 }
                 let names_job = calls.iter().map(|call| call.request.len()).sum::<usize>() == 1;
-                let notify = Notify { names_job, ..news.into_notification(&self.channel) };
+                let notify = Notify { names_job, ..news.take_notification(&self.channel) };
                 let id = self.execute(notify.clone().into());
                 QueuePurpose::Enqueue(calls, Some((id, notify)))
             }
@@ -75,7 +75,7 @@ impl QueueEngine {
             self.answer_all(answers);
             return None;
         }
-        (!answers.is_empty()).then(|| (answers, std::mem::take(&mut self.news).into_notification(&self.channel)))
+        (!answers.is_empty()).then(|| (answers, self.news.take_notification(&self.channel)))
     }
 
     /// Sends the notification again, now without looking at the locks that show which workers listen. The role may lack

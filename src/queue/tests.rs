@@ -297,6 +297,20 @@ fn a_scheduled_job_is_announced_with_its_time() {
 }
 
 #[test]
+fn ready_and_scheduled_jobs_of_one_insert_are_announced_apart() {
+    let mut queue = TestQueue::ready();
+    let jobs = vec![job("a", 0.0), job("a", 2.0), job("b", 1.5)];
+    queue.tell(QueueInput::Call(1, Request::Enqueue(NewJobs::new(jobs))));
+    queue.store();
+    for payload in ["v1;a;0", "v1;a,b;1500"] {
+        assert!(queue.answers.is_empty(), "the program may end when it has its result");
+        assert_eq!(notified(&queue), payload);
+        queue.reply(Reply::new::<Notify>(true));
+    }
+    assert!(queue.answers[&1].is_ok() && queue.in_flight.is_empty());
+}
+
+#[test]
 fn a_job_whose_reply_was_lost_is_reported_as_unknown_and_not_stored_again() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);

@@ -1,6 +1,7 @@
 //! What workers have to hear of a change.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::take;
 use std::time::Duration;
 
 use crate::sql::notify::Notify;
@@ -36,14 +37,16 @@ impl News {
         }
     }
 
-    /// One notification for all of it. It says when the first of these jobs is due.
-    pub(crate) fn into_notification(self, channel: &str) -> Notify {
-        let soonest = self.due.values().copied().fold(f64::INFINITY, f64::min);
-        let due_in = if self.ready.is_empty() { seconds(soonest) } else { Duration::ZERO };
-        let mut kinds = self.ready;
-        kinds.extend(self.due.into_keys());
+    /// Takes what fits into one notification. That has one due time, so ready and scheduled jobs don't share it.
+    pub(crate) fn take_notification(&mut self, channel: &str) -> Notify {
+        let (kinds, due_in) = if self.ready.is_empty() {
+            let soonest = self.due.values().copied().fold(f64::INFINITY, f64::min);
+            (take(&mut self.due).into_keys().collect(), seconds(soonest))
+        } else {
+            (take(&mut self.ready), Duration::ZERO)
+        };
         let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
-        let cancelled: Vec<i64> = self.cancelled.into_iter().collect();
+        let cancelled: Vec<i64> = take(&mut self.cancelled).into_iter().collect();
         Notify::new(channel, &kinds, due_in, &cancelled)
     }
 }
