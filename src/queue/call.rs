@@ -1,7 +1,7 @@
 //! Requests to a queue, their responses, and the calls that wait for one.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Instant;
 
 use crate::connection::fault::{Fault, FaultKind};
@@ -10,12 +10,12 @@ use crate::features::enqueue::queries::CopyJobs;
 use crate::features::enqueue::queries::keyed::{Candidate, KeyedJob};
 use crate::job::ended::Ended;
 use crate::job::enqueued::Enqueued;
+use crate::job::id::JobId;
 use crate::job::submit::NewJobs;
 use crate::sql::statement::{Reply, Statement};
 use crate::text::Json;
 
 use super::admin_results::RecoveredStale;
-use super::waiting::WaitForEnd;
 
 /// Bytes that a job holds besides its payload, and a call besides its jobs. An estimate.
 const OVERHEAD: usize = 200;
@@ -70,6 +70,15 @@ impl PartialEq for Response {
     fn eq(&self, other: &Self) -> bool {
         format!("{self:?}") == format!("{other:?}")
     }
+}
+
+/// A request to answer when a job has ended.
+#[derive(Debug)]
+pub(crate) struct WaitForEnd {
+    pub(crate) job: JobId,
+    pub(crate) until: Instant,
+    /// The caller holds the other end while it waits.
+    pub(crate) caller: Weak<()>,
 }
 
 /// An attempt to store a job with a dedup key.

@@ -2,18 +2,16 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Weak;
 use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::Error;
 use crate::features::enqueue::queries::ends::{JobEnd, ReadEnds};
 use crate::job::ended::Ended;
-use crate::job::id::JobId;
 use crate::sql::statement::Statement;
 use crate::time::{later, sooner};
 
-use super::call::{CallId, Response};
+use super::call::{CallId, Response, WaitForEnd};
 use super::{QueueEngine, QueuePurpose};
 
 /// The first look for a caller comes after this time, because the quickest jobs have ended by then.
@@ -34,15 +32,6 @@ const MOST_JOBS: usize = 1_000;
 
 /// A caller without any time to wait still gets the answer of one look, if it comes within this time.
 const ONE_LOOK: Duration = Duration::from_secs(1);
-
-/// A request to answer when a job has ended.
-#[derive(Debug)]
-pub(crate) struct WaitForEnd {
-    pub(crate) job: JobId,
-    pub(crate) until: Instant,
-    /// The caller holds the other end while it waits.
-    pub(crate) caller: Weak<()>,
-}
 
 #[derive(Debug)]
 struct Waiter {

@@ -12,11 +12,12 @@ use venturi::{Cursor, Error, JobFilter};
 use crate::Site;
 use crate::access::Access;
 use crate::failure::Failure;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 use crate::pages::change::What;
-use crate::pages::jobs::Which;
 use crate::part::{Part, next_part};
 use crate::text::number;
+use crate::which::Which;
 
 /// Jobs that one call changes. The time of a request is looked at after each.
 const AT_ONCE: u32 = 500;

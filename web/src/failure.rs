@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use venturi::ErrorKind;
 
-use crate::frame::Page;
+use crate::page::Page;
 
 /// A page that could not be shown, or a change that was not made.
 #[derive(Clone, Debug)]

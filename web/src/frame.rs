@@ -12,6 +12,7 @@ use maud::{DOCTYPE, Markup, html};
 
 use crate::access::{Access, is_from_here};
 use crate::failure::Failure;
+use crate::page::Page;
 use crate::places::{self, Place};
 
 /// The pages in the navigation.
@@ -28,25 +29,6 @@ const PAGES: [(&str, &str); 7] = [
 /// Everything comes from this site, and nothing is written into the pages themselves.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; \
                       form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
-
-/// The part of a page that differs from the others.
-#[derive(Clone)]
-pub(crate) struct Page {
-    /// The name in the navigation, or one that is not there.
-    pub(crate) name: &'static str,
-    pub(crate) title: String,
-    /// The script reads the page again every two seconds.
-    pub(crate) refreshes: bool,
-    pub(crate) body: Markup,
-}
-
-impl IntoResponse for Page {
-    fn into_response(self) -> Response {
-        let mut response = StatusCode::OK.into_response();
-        response.extensions_mut().insert(self);
-        response
-    }
-}
 
 pub(crate) type Shown = Result<Page, Failure>;
 

@@ -41,10 +41,12 @@ mod bulk;
 mod chart;
 mod failure;
 mod frame;
+mod page;
 mod pages;
 mod part;
 mod places;
 mod text;
+mod which;
 
 use std::sync::Arc;
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use maud::{Markup, html};
 
-use crate::pages::jobs::Which;
+use crate::which::Which;
 
 /// A request begins nothing more after this time.
 const LENGTH: Duration = Duration::from_millis(300);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::features::enqueue::queries::ends::{JobEnd, ReadEnds};
 use crate::job::ended::Ended;
 use crate::job::id::JobId;
-use crate::queue::waiting::WaitForEnd;
+use crate::queue::call::WaitForEnd;
 
 use super::*;
 

@@ -8,13 +8,14 @@ use maud::{Markup, html};
 use venturi::r#async::Queue;
 use venturi::{Error, JobStatus, KindStats, Stats, Throughput};
 
-use super::jobs::Which;
 use super::overview::{MOST, sum, sums};
 use crate::chart::LastHour;
 use crate::failure::Failure;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 use crate::places::Place;
 use crate::text::{age, none, when};
+use crate::which::Which;
 
 /// The queues, in the order in which they are shown.
 pub(crate) type Queues = Vec<(Place, Queue)>;

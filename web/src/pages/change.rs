@@ -8,13 +8,14 @@ use maud::{Markup, html};
 use serde::Deserialize;
 use venturi::{JobFilter, JobId, JobStatus};
 
-use super::jobs::Which;
 use crate::Site;
 use crate::access::Access;
 use crate::failure::Failure;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 use crate::part::{Part, next_part};
 use crate::text::number;
+use crate::which::Which;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -9,7 +9,8 @@ use venturi::{OnDuplicate, RawJob};
 use super::{duration, priorities, priority};
 use crate::access::Access;
 use crate::failure::Failure;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 
 /// The fields, as the user typed them.
 #[derive(Default, Deserialize)]

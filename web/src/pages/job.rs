@@ -7,13 +7,15 @@ use axum::extract::{Query, State};
 use maud::{Markup, html};
 use venturi::{JobId, JobInfo, JobStatus, JournalEntry, WaitsFor};
 
-use super::jobs::{Which, badge};
+use super::jobs::badge;
 use super::{button, notice, question};
 use crate::Site;
 use crate::access::Access;
 use crate::failure::Failure;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 use crate::text::{none, pretty, when, when_known};
+use crate::which::Which;
 
 #[derive(serde::Deserialize)]
 pub(crate) struct Asked {

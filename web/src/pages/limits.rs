@@ -8,13 +8,14 @@ use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
 use venturi::{LaneStats, Limits, LimitsInfo, OnDead};
 
-use super::jobs::Which;
 use super::{button, notice};
 use crate::Site;
 use crate::access::Access;
 use crate::failure::Failure;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 use crate::text::{age, none, number, when};
+use crate::which::Which;
 
 /// The limits to change, and the result of the last change.
 #[derive(Deserialize)]

@@ -7,13 +7,14 @@ use axum::extract::{Query, State};
 use maud::{Markup, html};
 use venturi::{JobStatus, KindStats, Stats, Throughput};
 
-use super::jobs::Which;
 use super::{After, button, notice};
 use crate::Site;
 use crate::access::Access;
 use crate::chart::LastHour;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 use crate::text::{age, count, none, number, when};
+use crate::which::Which;
 
 /// Counting the jobs of a kind stops here, so that the page is quick and harmless.
 pub(crate) const MOST: u32 = 1_000;

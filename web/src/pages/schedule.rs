@@ -13,7 +13,8 @@ use super::{button, duration, priorities, priority, question};
 use crate::Site;
 use crate::access::Access;
 use crate::failure::Failure;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 use crate::text::when;
 
 /// The fields, as the user typed them.

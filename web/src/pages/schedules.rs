@@ -10,7 +10,8 @@ use venturi::ScheduleInfo;
 use super::{After, button, notice};
 use crate::Site;
 use crate::access::Access;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 use crate::text::{none, when, when_known};
 
 pub(crate) async fn show(

@@ -6,7 +6,8 @@ use axum::extract::State;
 use maud::html;
 
 use crate::Site;
-use crate::frame::{Page, Shown};
+use crate::frame::Shown;
+use crate::page::Page;
 use crate::text::{age, none, number};
 
 pub(crate) async fn show(State(site): State<Arc<Site>>) -> Shown {
