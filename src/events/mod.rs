@@ -1,6 +1,8 @@
 //! Events of workers and queues, for observers, logs, metrics and traces.
 #![deny(clippy::disallowed_methods)]
 
+mod event;
+pub(crate) mod logging;
 #[cfg(feature = "metrics")]
 pub(crate) mod metrics;
 pub(crate) mod observer;

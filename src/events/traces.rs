@@ -9,7 +9,8 @@ use log::kv::{self, Key, Source, Value, VisitSource};
 use tracing::Span;
 use tracing::field::Empty;
 
-use crate::events::observer::{EventFields, Observed, Observer};
+use crate::events::logging::EventFields;
+use crate::events::observer::{Observed, Observer};
 use crate::handler::middleware::RunInfo;
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::panic_boundary::{guarded, log_safely};
@@ -217,7 +218,7 @@ macro_rules! tell {
 
 impl Observer for Tracing {
     fn observe(&self, observed: &Observed<'_>) {
-        let fields = EventFields::new(observed);
+        let fields = EventFields { worker: observed.worker, event: observed.event };
         let mut pairs = FieldValues::default();
         if fields.visit(&mut pairs).is_err() {
             return; // `FieldValues` never fails.

@@ -5,8 +5,9 @@ use metrics::{
     with_local_recorder,
 };
 
+use crate::events::logging::tests::{one_of_each, stats};
+
 use super::*;
-use crate::events::observer::tests::{one_of_each, stats};
 
 /// A metric with its type and the names of its labels, as in a row of the document.
 type Row = (String, &'static str, Vec<String>);

@@ -4,8 +4,9 @@ use std::sync::Mutex;
 use tracing::field::{Field, Visit};
 use tracing::{Event as TracingEvent, Metadata, Subscriber, span};
 
+use crate::events::logging::tests::one_of_each;
+
 use super::*;
-use crate::events::observer::tests::one_of_each;
 
 /// A subscriber that keeps all events.
 #[derive(Clone, Default)]
