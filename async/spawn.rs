@@ -2,7 +2,7 @@
 
 use std::mem;
 use std::pin::Pin;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use crate::panic_boundary::Contained;
 use crate::sync::Mutex;
@@ -70,7 +70,7 @@ impl<R> Handle<R> {
 
     /// The caller drops the earlier state, because that may run code of the executor, which may drop the run.
     fn replace(&self, state: HandleState<R>) -> HandleState<R> {
-        mem::replace(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner), state)
+        mem::replace(&mut *self.0.lock(), state)
     }
 }
 

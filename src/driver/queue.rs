@@ -1,11 +1,12 @@
 //! A queue's own thread, and the handle through which both front-ends call it.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_channel::{Receiver, Sender};
 use futures_lite::future::yield_now;
+use parking_lot::Mutex;
 
 use crate::connection::batch_size::BatchSize;
 use crate::connection::database::Database;
@@ -84,7 +85,7 @@ impl QueueHandle {
 
     /// The channel to the thread. Starts the thread if there is none.
     fn calls(&self) -> Result<Sender<Message>, Error> {
-        let mut calls = self.calls.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut calls = self.calls.lock();
         if let Some(calls) = &*calls {
             return Ok(calls.clone());
         }
@@ -330,7 +331,7 @@ mod tests {
     fn a_lazy_queue_starts_its_thread_at_the_first_call_for_all_clones() {
         let database = Database::new("host=/nowhere user=nobody").unwrap();
         let queue = QueueHandle::lazy(database, QueueSettings::default(), Observers::default());
-        let has_thread = || queue.calls.lock().unwrap().is_some();
+        let has_thread = || queue.calls.lock().is_some();
         let clone = queue.clone();
         assert!(!has_thread());
         assert_eq!(block_on(clone.call(Request::Probe)).unwrap_err().kind(), ErrorKind::Unavailable);

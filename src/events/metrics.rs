@@ -1,10 +1,10 @@
 //! Turns events into metrics of the `metrics` crate.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram};
+use parking_lot::Mutex;
 
 use crate::events::observer::{Event, Observed, Observer};
 use crate::job::id::JobId;
@@ -93,6 +93,9 @@ pub struct Metrics {
     kinds: Mutex<BTreeSet<String>>,
 }
 
+// A panic leaves the locked data complete.
+impl std::panic::RefUnwindSafe for Metrics {}
+
 /// The runs of each worker, with their kinds.
 type RunsByWorker = BTreeMap<String, BTreeMap<(JobId, u32), &'static str>>;
 
@@ -106,38 +109,34 @@ impl Metrics {
         Self::default()
     }
 
-    fn runs(&self) -> MutexGuard<'_, RunsByWorker> {
-        self.runs.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn worker_started(&self, worker: &str) {
-        if self.runs().insert(worker.to_owned(), BTreeMap::new()).is_none() {
+        if self.runs.lock().insert(worker.to_owned(), BTreeMap::new()).is_none() {
             gauge!(WORKERS).increment(1.0);
         }
     }
 
     fn worker_stopped(&self, worker: &str) {
         self.forget_runs(worker);
-        if self.runs().remove(worker).is_some() {
+        if self.runs.lock().remove(worker).is_some() {
             gauge!(WORKERS).decrement(1.0);
         }
     }
 
     fn run_started(&self, worker: &str, run: (JobId, u32), kind: &'static str) {
         counter!(STARTED, "kind" => kind).increment(1);
-        if self.runs().get_mut(worker).is_some_and(|runs| runs.insert(run, kind).is_none()) {
+        if self.runs.lock().get_mut(worker).is_some_and(|runs| runs.insert(run, kind).is_none()) {
             gauge!(RUNS, "kind" => kind).increment(1.0);
         }
     }
 
     fn run_ended(&self, worker: &str, run: (JobId, u32)) {
-        if let Some(kind) = self.runs().get_mut(worker).and_then(|runs| runs.remove(&run)) {
+        if let Some(kind) = self.runs.lock().get_mut(worker).and_then(|runs| runs.remove(&run)) {
             gauge!(RUNS, "kind" => kind).decrement(1.0);
         }
     }
 
     fn forget_runs(&self, worker: &str) {
-        let runs = self.runs().get_mut(worker).map(std::mem::take).unwrap_or_default();
+        let runs = self.runs.lock().get_mut(worker).map(std::mem::take).unwrap_or_default();
         let kinds: BTreeSet<&str> = runs.values().copied().collect();
         for kind in kinds {
             let count = u32::try_from(runs.values().filter(|it| **it == kind).count()).unwrap_or(u32::MAX);
@@ -147,7 +146,7 @@ impl Metrics {
 
     /// Kinds without jobs are missing in `stats`, and their gauges become 0.
     fn counted(&self, stats: &Stats) {
-        let mut known = self.kinds.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.kinds.lock();
         for kind in stats.kinds.keys() {
             if known.len() < MOST_KINDS && !known.contains(kind) {
                 known.insert(kind.clone());

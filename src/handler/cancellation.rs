@@ -9,7 +9,7 @@ use std::future::Future;
 use std::mem;
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -89,6 +89,9 @@ struct TokenNode {
     waiting: Mutex<Waiters>,
     parent: Option<ParentLink>,
 }
+
+// A panic leaves the locked data complete.
+impl std::panic::RefUnwindSafe for TokenNode {}
 
 /// The link to the parent. It keeps the parent alive, because a token further up may still cancel it.
 struct ParentLink {
@@ -265,13 +268,8 @@ impl TokenNode {
     }
 
     fn lock_live(&self) -> Option<MutexGuard<'_, Waiters>> {
-        let waiting = self.lock();
+        let waiting = self.waiting.lock();
         (!self.is_cancelled()).then_some(waiting)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Waiters> {
-        // A poisoned lock is safe to use: no user code runs under it, so its data is complete.
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -287,7 +285,7 @@ impl Drop for TokenNode {
         // Use a loop. Recursion could overflow the stack, because a chain of children may be long.
         let mut parent = self.parent.take();
         while let Some(ParentLink { node, key }) = parent {
-            node.lock().children.remove(&key);
+            node.waiting.lock().children.remove(&key);
             parent = Arc::into_inner(node).and_then(|mut node| node.parent.take());
         }
     }
@@ -331,7 +329,7 @@ pub(crate) struct CancelHook {
 impl Drop for CancelHook {
     fn drop(&mut self) {
         let Some((node, key)) = self.place.take() else { return };
-        let callback = node.lock().hooks.remove(&key);
+        let callback = node.waiting.lock().hooks.remove(&key);
         // Drop the callback after the lock is released, because its captured values may use this token.
         drop(callback);
     }

@@ -2,7 +2,7 @@
 //! [`Hold`].
 
 use std::fmt;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::sync::Mutex;
@@ -75,7 +75,7 @@ impl ReportGuard {
 
     /// Sets the report. It is sent when the last clone is dropped.
     pub(crate) fn report(self, report: RunReport) {
-        let mut stored = self.inner.report.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stored = self.inner.report.lock();
         stored.get_or_insert(report);
     }
 
@@ -86,7 +86,7 @@ impl ReportGuard {
 
 impl<F: Fn(RunReport) + ?Sized> Drop for PendingReport<F> {
     fn drop(&mut self) {
-        let report = self.report.get_mut().unwrap_or_else(PoisonError::into_inner).take();
+        let report = self.report.get_mut().take();
         (self.send)(report.unwrap_or_else(|| RunReport::new(RunEnd::Discarded)));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::pin::Pin;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, Waker};
 
 use crate::error::{Error, ErrorKind};
@@ -80,6 +80,9 @@ struct AnswerSlot<T> {
     arrived: Condvar,
 }
 
+// A panic leaves the locked data complete.
+impl<T> std::panic::RefUnwindSafe for AnswerSlot<T> {}
+
 struct AnswerState<T> {
     answer: Option<Result<T, Error>>,
     waker: Option<Waker>,
@@ -108,7 +111,7 @@ impl<T> AnswerSlot<T> {
     /// Keeps the first answer, and ignores others.
     fn put(&self, answer: Result<T, Error>) {
         let waker = {
-            let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut state = self.state.lock();
             if state.answer.is_none() {
                 state.answer = Some(answer);
             }
@@ -135,12 +138,12 @@ impl<T> Answer<T> {
     /// # Errors
     /// The error of the request.
     pub fn wait(self) -> Result<T, Error> {
-        let mut state = self.slot.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.slot.state.lock();
         loop {
             if let Some(answer) = state.answer.take() {
                 return answer;
             }
-            state = self.slot.arrived.wait(state).unwrap_or_else(PoisonError::into_inner);
+            self.slot.arrived.wait(&mut state);
         }
     }
 }
@@ -149,7 +152,7 @@ impl<T> Future for Answer<T> {
     type Output = Result<T, Error>;
 
     fn poll(self: Pin<&mut Self>, context: &mut TaskContext<'_>) -> Poll<Self::Output> {
-        let mut state = self.slot.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.slot.state.lock();
         match state.answer.take() {
             Some(answer) => Poll::Ready(answer),
             None => {

@@ -5,7 +5,6 @@
 //! few threads do many short runs, and each of many long runs still gets a thread.
 
 use std::collections::VecDeque;
-use std::sync::PoisonError;
 
 use crate::sync::{Condvar, Mutex, MutexGuard};
 
@@ -34,14 +33,14 @@ impl<T> Backlog<T> {
 
     /// Never waits.
     pub(super) fn put(&self, item: T) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.items.push_back(item);
         self.wake_next(state);
     }
 
     /// Waits for an item. `None` means that the backlog is closed and empty.
     pub(super) fn take(&self) -> Option<T> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         loop {
             if let Some(item) = state.items.pop_front() {
                 self.wake_next(state);
@@ -50,25 +49,24 @@ impl<T> Backlog<T> {
             if state.closed {
                 return None;
             }
-            state = self.sleep(state);
+            self.sleep(&mut state);
         }
     }
 
     /// Ends the threads when they have taken all items.
     pub(super) fn close(&self) {
-        self.lock().closed = true;
+        self.state.lock().closed = true;
         self.wake.notify_all();
     }
 
-    fn sleep<'a>(&self, mut state: MutexGuard<'a, BacklogState<T>>) -> MutexGuard<'a, BacklogState<T>> {
+    fn sleep(&self, state: &mut MutexGuard<'_, BacklogState<T>>) {
         state.asleep += 1;
         // A thread may wake without a notification.
         while state.waking == 0 && !state.closed {
-            state = self.wake.wait(state).unwrap_or_else(PoisonError::into_inner);
+            self.wake.wait(state);
         }
         state.asleep -= 1;
         state.waking = state.waking.saturating_sub(1);
-        state
     }
 
     /// Wakes one more thread if there are more items than waking threads.
@@ -78,9 +76,5 @@ impl<T> Backlog<T> {
             drop(state);
             self.wake.notify_one();
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BacklogState<T>> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

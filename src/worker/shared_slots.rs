@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use crate::sync::{Mutex, MutexGuard};
 
@@ -53,6 +53,9 @@ struct Common {
     division: Mutex<Division>,
 }
 
+// A panic leaves the locked data complete.
+impl std::panic::RefUnwindSafe for Common {}
+
 impl SharedSlots {
     /// Slots for this many jobs at once. 0 counts as 1.
     #[must_use]
@@ -73,7 +76,7 @@ impl SharedSlots {
     }
 
     fn lock(&self) -> MutexGuard<'_, Division> {
-        self.0.division.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.division.lock()
     }
 }
 
@@ -278,7 +281,7 @@ mod tests {
         let (slots, woken) = (SharedSlots::new(slots), Arc::<Mutex<Vec<usize>>>::default());
         let worker = |(nth, jobs): (usize, &usize)| {
             let woken = Arc::clone(&woken);
-            let membership = slots.join(move || woken.lock().unwrap().push(nth));
+            let membership = slots.join(move || woken.lock().push(nth));
             Worker { membership, jobs: *jobs, running: 0, ended: 0 }
         };
         (jobs.iter().enumerate().map(worker).collect(), woken)
@@ -291,7 +294,7 @@ mod tests {
         for ended in 1..=4 {
             workers[0].end(1);
             assert_eq!(workers[0].claim(), 0, "the other one has fewer");
-            assert_eq!(std::mem::take(&mut *woken.lock().unwrap()), [1]);
+            assert_eq!(std::mem::take(&mut *woken.lock()), [1]);
             assert_eq!((workers[1].claim(), workers[1].running), (1, ended));
             assert_eq!(workers[1].claim(), 0);
         }
@@ -309,7 +312,7 @@ mod tests {
             order.push(busy);
             workers[busy].end(1);
             assert_eq!(workers[busy].claim(), 0);
-            let next = std::mem::take(&mut *woken.lock().unwrap());
+            let next = std::mem::take(&mut *woken.lock());
             assert_eq!((next.len(), workers[next[0]].claim()), (1, 1));
         }
         assert_eq!(order, [0, 1, 2, 0, 1, 2, 0, 1, 2]);
@@ -329,7 +332,7 @@ mod tests {
         let (mut workers, woken) = workers(4, &[10, 10]);
         assert_eq!((workers[0].claim(), workers[1].claim()), (4, 0));
         drop(workers.remove(0));
-        assert_eq!((&woken.lock().unwrap()[..], workers[0].claim()), (&[1][..], 4));
+        assert_eq!((&woken.lock()[..], workers[0].claim()), (&[1][..], 4));
     }
 
     #[test]
@@ -345,7 +348,7 @@ mod tests {
             let (mut workers, woken) = workers(slots, &jobs);
             let mut awake: Vec<usize> = (0..workers.len()).collect();
             loop {
-                awake.append(&mut woken.lock().unwrap());
+                awake.append(&mut woken.lock());
                 let running = (0..workers.len()).filter(|nth| workers[*nth].running > 0);
                 let able: Vec<usize> = awake.iter().copied().chain(running).collect();
                 if able.is_empty() {

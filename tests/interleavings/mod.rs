@@ -9,6 +9,7 @@ mod cancelling;
 pub(crate) mod channel;
 mod departing;
 pub(crate) mod event;
+pub(crate) mod mutex;
 mod observing;
 mod pooling;
 pub(crate) mod thread;

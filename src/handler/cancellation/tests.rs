@@ -10,11 +10,11 @@ use super::*;
 const PATIENCE: Duration = Duration::from_secs(20);
 
 fn children(token: &CancellationToken) -> usize {
-    token.node.lock().children.len()
+    token.node.waiting.lock().children.len()
 }
 
 fn hooks(token: &CancellationToken) -> usize {
-    token.node.lock().hooks.len()
+    token.node.waiting.lock().hooks.len()
 }
 
 /// A hook that counts its calls.
