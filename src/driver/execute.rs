@@ -48,9 +48,12 @@ impl StatementClient {
         wait: LockWait,
         is_sent: &Cell<bool>,
     ) -> Result<Reply, Fault> {
-        let commands = statement.commands();
-        let rows =
-            if self.pooled { self.borrow(&commands, wait).await } else { self.own(&commands, wait, is_sent).await };
+        let (commands, writes) = (statement.commands(), statement.writes());
+        let rows = if self.pooled {
+            self.borrow(&commands, writes, wait).await
+        } else {
+            self.own(&commands, writes, wait, is_sent).await
+        };
         Ok(statement.read(&rows?)?)
     }
 
@@ -58,10 +61,11 @@ impl StatementClient {
     async fn own(
         &self,
         commands: &[Command<'_>],
+        writes: bool,
         wait: LockWait,
         is_sent: &Cell<bool>,
     ) -> Result<Vec<Vec<Row>>, Fault> {
-        let prepared = try_join_all(commands.iter().map(|command| self.prepare(command.text, wait)));
+        let prepared = try_join_all(commands.iter().map(|command| self.prepare(command.text, writes, wait)));
         let prepared = prepared.await.map_err(Fault::not_sent)?;
         let ready: Vec<_> = prepared.iter().zip(commands).collect();
         match ready.as_slice() {
@@ -78,13 +82,13 @@ impl StatementClient {
     }
 
     /// Over a pooler nothing may stay behind after the transaction, so nothing is prepared.
-    async fn borrow(&self, commands: &[Command<'_>], wait: LockWait) -> Result<Vec<Vec<Row>>, Fault> {
+    async fn borrow(&self, commands: &[Command<'_>], writes: bool, wait: LockWait) -> Result<Vec<Vec<Row>>, Fault> {
         if commands.iter().any(|command| command.data.is_some()) {
             return self.borrow_to_copy(commands).await;
         }
         let mut texts = Vec::with_capacity(commands.len());
         for command in commands {
-            texts.push(self.sql(command.text).await.map_err(|error| Fault::from_postgres(error).not_sent())?);
+            texts.push(self.sql(command.text, writes).await.map_err(|error| Fault::from_postgres(error).not_sent())?);
         }
         self.transaction(wait, texts.iter().zip(commands).map(|(sql, command)| self.query_once(sql, command))).await
     }
@@ -94,7 +98,7 @@ impl StatementClient {
     }
 
     /// The SQL to send for this text. It is another one if Citus has distributed the schema.
-    async fn sql(&self, text: Text) -> Result<Arc<str>, Error> {
+    async fn sql(&self, text: Text, writes: bool) -> Result<Arc<str>, Error> {
         if self.texts.is_distributed().is_none() {
             self.texts.learn_home(self.client.query_typed(&self.texts.find_home(), &[]).await?.first());
         }
@@ -103,7 +107,11 @@ impl StatementClient {
         }
         // Over a pooler, only a transaction makes sure that the statement is closed in the session that has prepared it.
         self.client.batch_execute(if self.pooled { "BEGIN" } else { SESSION_ON_CITUS }).await?;
-        let sql = self.client.prepare(&self.texts.sql(text)).await.map(|prepared| self.texts.for_node(text, &prepared));
+        let sql = self
+            .client
+            .prepare(&self.texts.sql(text))
+            .await
+            .map(|prepared| self.texts.for_node(text, writes, &prepared));
         if self.pooled {
             self.client.batch_execute("ROLLBACK").await?;
         }
@@ -131,11 +139,11 @@ impl StatementClient {
     }
 
     /// Preparing a statement locks its tables, too.
-    async fn prepare(&self, text: Text, wait: LockWait) -> Result<Prepared, Fault> {
+    async fn prepare(&self, text: Text, writes: bool, wait: LockWait) -> Result<Prepared, Fault> {
         if let Some(prepared) = self.prepared.borrow().get(&text) {
             return Ok(prepared.clone());
         }
-        let sql = self.sql(text).await.map_err(Fault::from_postgres)?;
+        let sql = self.sql(text, writes).await.map_err(Fault::from_postgres)?;
         let preparing = self.client.prepare(&sql);
         let prepared = match wait {
             LockWait::Long => preparing.await.map_err(Fault::from_postgres)?,
