@@ -92,7 +92,7 @@ async fn complete<C>(context: &mut Context<C>, client: &Transaction<'_>, note: O
 }
 
 /// Enqueues in the transaction that the client is in, if it is in one.
-pub(super) async fn enqueue<'a, T: Task, I>(
+pub(crate) async fn enqueue<'a, T: Task, I>(
     client: &(impl GenericClient + Sync),
     texts: &Texts,
     tasks: &mut EnqueueInTransaction<'a, T, I>,
@@ -106,7 +106,7 @@ pub(super) async fn enqueue<'a, T: Task, I>(
 }
 
 /// As [`enqueue`], but stores all jobs or none. The caller's transaction can go on after an error.
-pub(super) async fn enqueue_whole<'a, T: Task, I>(
+pub(crate) async fn enqueue_whole<'a, T: Task, I>(
     client: &mut (impl GenericClient + Send + Sync),
     texts: &Texts,
     tasks: &mut EnqueueInTransaction<'a, T, I>,

@@ -47,7 +47,7 @@
 //! This module needs no runtime and starts none. Each worker and each queue has a thread of its own that talks to the
 //! server. So leases are renewed even while a handler keeps the executor busy.
 
-mod in_transaction;
+pub(crate) mod in_transaction;
 mod queue;
 mod runner;
 mod spawn;

@@ -1,7 +1,10 @@
 //! Enqueues and manages jobs. All tasks of a program can share one connection.
+//!
+//! Each feature adds its methods in `src/features/*/api.rs`.
 
+use crate::connection::database::Database;
 use crate::driver::queue::QueueHandle;
-use crate::driver::queue_methods::*;
+use crate::error::Error;
 use crate::events::observer::Observers;
 use crate::queue::settings::{QueueSettings, queue_knobs};
 
@@ -36,11 +39,26 @@ use crate::queue::settings::{QueueSettings, queue_knobs};
 ///   savepoint in your transaction. Roll it back.
 #[derive(Clone, Debug)]
 pub struct Queue {
-    handle: QueueHandle,
+    pub(crate) handle: QueueHandle,
 }
 
 impl Queue {
-    queue_methods!(futures);
+    #[doc = include_str!("../src/driver/connect_method.md")]
+    pub async fn connect(database: &Database) -> Result<Self, Error> {
+        Self::builder(database).connect().await
+    }
+
+    #[doc = include_str!("../src/driver/lazy_method.md")]
+    #[must_use]
+    pub fn lazy(database: &Database) -> Self {
+        Self::builder(database).lazy()
+    }
+
+    /// Sets up a queue whose settings differ from the defaults.
+    #[must_use]
+    pub fn builder(database: &Database) -> QueueBuilder {
+        QueueBuilder { database: database.clone(), settings: Default::default(), observers: Default::default() }
+    }
 }
 
 /// Sets up a [`Queue`].
@@ -80,6 +98,9 @@ mod tests {
 
     use super::*;
     use crate::error::ErrorKind;
+    use crate::job::ended::Attaches;
+    use crate::job::filter::{Cleanup, JobFilter};
+    use crate::job::id::JobId;
     use crate::job::task::Task;
 
     #[derive(Serialize, Deserialize)]
@@ -111,6 +132,11 @@ mod tests {
             spawnable(queue.call(&Noop, std::time::Duration::ZERO));
             spawnable(queue.wait::<Noop>(JobId(1), std::time::Duration::ZERO));
             spawnable(queue.doctor());
+            spawnable(queue.jobs(JobFilter::new()));
+            spawnable(queue.cancel(JobId(1)));
+            spawnable(queue.cancel_all(JobFilter::new()));
+            spawnable(queue.cleanup(Cleanup::new()));
+            spawnable(queue.signal(JobId(1), "paid", &1));
             spawnable(super::super::migrate(database));
         };
     }

@@ -80,7 +80,7 @@ fn complete<C>(context: &mut Context<C>, client: &mut Transaction<'_>, note: Opt
 }
 
 /// Enqueues in the transaction that the client is in, if it is in one.
-pub(super) fn enqueue<'a, T: Task, I>(
+pub(crate) fn enqueue<'a, T: Task, I>(
     client: &mut impl GenericClient,
     texts: &Texts,
     tasks: &mut EnqueueInTransaction<'a, T, I>,
@@ -94,7 +94,7 @@ pub(super) fn enqueue<'a, T: Task, I>(
 }
 
 /// As [`enqueue`], but stores all jobs or none. The caller's transaction can go on after an error.
-pub(super) fn enqueue_whole<'a, T: Task, I>(
+pub(crate) fn enqueue_whole<'a, T: Task, I>(
     client: &mut impl GenericClient,
     texts: &Texts,
     tasks: &mut EnqueueInTransaction<'a, T, I>,

@@ -44,7 +44,7 @@
 //!
 //! Call them from any thread. They also work inside an async task, but block it.
 
-mod in_transaction;
+pub(crate) mod in_transaction;
 mod queue;
 mod steps;
 mod worker;

@@ -1,8 +1,11 @@
 //! Enqueues and manages jobs. All threads of a program can share one connection.
+//!
+//! Each feature adds its methods in `src/features/*/api.rs`.
 
+use crate::connection::database::Database;
 use crate::driver::block_on;
 use crate::driver::queue::QueueHandle;
-use crate::driver::queue_methods::*;
+use crate::error::Error;
 use crate::events::observer::Observers;
 use crate::queue::settings::{QueueSettings, queue_knobs};
 
@@ -29,11 +32,26 @@ use crate::queue::settings::{QueueSettings, queue_knobs};
 /// ```
 #[derive(Clone, Debug)]
 pub struct Queue {
-    handle: QueueHandle,
+    pub(crate) handle: QueueHandle,
 }
 
 impl Queue {
-    queue_methods!(threads);
+    #[doc = include_str!("../src/driver/connect_method.md")]
+    pub fn connect(database: &Database) -> Result<Self, Error> {
+        Self::builder(database).connect()
+    }
+
+    #[doc = include_str!("../src/driver/lazy_method.md")]
+    #[must_use]
+    pub fn lazy(database: &Database) -> Self {
+        Self::builder(database).lazy()
+    }
+
+    /// Sets up a queue whose settings differ from the defaults.
+    #[must_use]
+    pub fn builder(database: &Database) -> QueueBuilder {
+        QueueBuilder { database: database.clone(), settings: Default::default(), observers: Default::default() }
+    }
 }
 
 /// Sets up a [`Queue`].

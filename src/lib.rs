@@ -99,7 +99,6 @@ mod connection;
 mod driver;
 mod error;
 mod events;
-mod features;
 mod handler;
 mod job;
 mod limits;
@@ -125,6 +124,9 @@ mod threads;
 #[path = "../blocking/mod.rs"]
 pub mod blocking;
 
+// After the front-ends, so that the page of a `Queue` begins with its constructors.
+mod features;
+
 #[cfg(all(feature = "testing", feature = "driver"))]
 #[cfg_attr(docsrs, doc(cfg(feature = "testing")))]
 pub mod testing;
@@ -138,10 +140,15 @@ pub use events::observer::{Event, Observed, Observer};
 #[cfg(feature = "tracing")]
 #[cfg_attr(docsrs, doc(cfg(feature = "tracing")))]
 pub use events::traces::Tracing;
+pub use features::admin::outcomes::{
+    CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
+};
 pub use features::doctor::{Finding, Severity};
+pub use features::retention::calls::Cleaned;
 #[cfg(feature = "schedules")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleInfo};
+pub use features::workflow::calls::SignalOutcome;
 pub use handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 pub use handler::context::Context;
 pub use handler::middleware::RunInfo;
@@ -162,10 +169,7 @@ pub use job::limits::{Limits, LimitsInfo, OnDead, Rate};
 pub use job::stats::{KindStats, LaneStats, OldestRun, PausedKind, Stats, Throughput, WorkerClaims};
 pub use job::submit::Submit;
 pub use job::task::{Merge, Pending, Priority, Task};
-pub use queue::admin_results::{
-    CancelOutcome, CancelledAll, Cleaned, DeleteOutcome, DeletedAll, RecoveredStale, RequeueOutcome, RequeuedAll,
-    RunNowAll, RunNowOutcome, SignalOutcome,
-};
+pub use queue::call::RecoveredStale;
 pub use queue::prepared::Prepared;
 pub use queue::raw_job::{OnDuplicate, RawJob};
 pub use queue::shards::Shards;

@@ -1,6 +1,6 @@
 //! The direction of imports, and what the core must not do.
 //!
-//! All of `src/` but `driver/`, `threads/` and `testing/` decides and never waits: it has no socket, thread, sleep, clock or future. A
+//! All of `src/` but `driver/`, `threads/` and `testing/` decides and never waits: it has no socket, thread, sleep or clock. A
 //! folder imports only from those below it. No front-end names the other. Only the dev-dependencies have an executor.
 #![expect(clippy::expect_used, reason = "a broken checkout fails the test")]
 
@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The folders of `src/`, from the top to the bottom.
+/// The levels of `src/`, from the top to the bottom. All but `api` are folders. [`level`] places the files of features.
 const FOLDERS: [&str; 11] =
-    ["testing", "driver", "threads", "doctor", "worker", "queue", "events", "handler", "sql", "connection", "job"];
+    ["testing", "api", "driver", "threads", "worker", "queue", "events", "handler", "sql", "connection", "job"];
 
 /// The single files below all folders.
 const TOOLS: [&str; 6] = ["error", "limits", "panic_boundary", "sync", "text", "time"];
@@ -30,7 +30,7 @@ const WAITING: [&str; 3] = ["src/driver/", "src/threads/", "src/testing/"];
 struct Rule {
     folders: &'static [&'static str],
     forbidden: &'static [&'static str],
-    /// Files, and folders that end with a slash. Each is exempt for a reason.
+    /// Files, folders that end with a slash, and roles in features. Each is exempt for a reason.
     exempt: &'static [&'static str],
 }
 
@@ -38,9 +38,6 @@ const RULES: &[Rule] = &[
     Rule {
         folders: &["src"],
         forbidden: &[
-            ".await",
-            "async fn",
-            "async move",
             "thread::",
             "Instant::now",
             "SystemTime::now",
@@ -48,7 +45,6 @@ const RULES: &[Rule] = &[
             "TcpStream",
             "UnixStream",
             "crossbeam",
-            "parking_lot",
             "async_io",
             "async_channel",
             "futures_lite",
@@ -58,14 +54,22 @@ const RULES: &[Rule] = &[
         ],
         exempt: &WAITING,
     },
+    // The calls of a feature await nothing but the replies of a `Runner`.
+    Rule {
+        folders: &["src"],
+        forbidden: &[".await", "async fn", "async move"],
+        exempt: &["src/driver/", "src/threads/", "src/testing/", "src/queue/runner.rs", "api", "calls"],
+    },
+    // A panic must not poison a lock.
+    Rule { folders: &["src", "blocking", "async"], forbidden: &["PoisonError", "std::sync::Mutex"], exempt: &[] },
     // A logger may panic, and these calls stand where that would end a worker.
     Rule {
         folders: &["src", "blocking", "async"],
         forbidden: &["log::error!", "log::warn!", "log::info!", "log::debug!", "log::log!"],
         exempt: &["src/panic_boundary.rs"],
     },
-    // The test kit works with the front-end that is there.
-    Rule { folders: &["src"], forbidden: &["crate::blocking", "crate::r#async"], exempt: &["src/testing/"] },
+    // The test kit works with the front-end that is there, and each feature adds methods to both.
+    Rule { folders: &["src"], forbidden: &["crate::blocking", "crate::r#async"], exempt: &["src/testing/", "api"] },
     // The core decides whether to encrypt. Only those who talk to the server do it.
     Rule {
         folders: &["src"],
@@ -139,7 +143,7 @@ fn is_test(file: &str) -> bool {
 fn violations(rule: &Rule) -> Vec<String> {
     let mut found = Vec::new();
     for file in rule.folders.iter().flat_map(|folder| files(folder)) {
-        let is_exempt = |exempt: &&str| file == **exempt || exempt.ends_with('/') && file.starts_with(*exempt);
+        let is_exempt = |exempt: &&str| file.starts_with(exempt) || role(&module(&file)) == Some(*exempt);
         if is_test(&file) || rule.exempt.iter().any(is_exempt) {
             continue;
         }
@@ -156,9 +160,49 @@ fn crate_paths(line: &str) -> impl Iterator<Item = &str> {
     line.split("crate::").skip(1)
 }
 
-/// The first name of a path.
-fn first(path: &str) -> &str {
-    path.split(|letter: char| !letter.is_alphanumeric() && letter != '_').next().unwrap_or("")
+/// The path of a file's module.
+fn module(file: &str) -> Vec<&str> {
+    file.trim_start_matches("src/").trim_end_matches(".rs").trim_end_matches("/mod").split('/').collect()
+}
+
+/// The paths that a line of this module names, from the root of the crate.
+fn imports<'a>(module: &[&'a str], line: &'a str) -> Vec<Vec<&'a str>> {
+    let paths = line.split(|letter: char| !letter.is_alphanumeric() && !"_:".contains(letter));
+    let resolve = |path: &'a str| {
+        let mut names = module.to_vec();
+        for name in path.split_terminator("::") {
+            match name {
+                "crate" => names.clear(),
+                "super" => _ = names.pop(),
+                name => names.push(name),
+            }
+        }
+        names
+    };
+    paths.filter(|path| path.starts_with("crate::") || path.starts_with("super::")).map(resolve).collect()
+}
+
+/// What a module does in its feature, such as `duty`.
+fn role<'a>(path: &[&'a str]) -> Option<&'a str> {
+    if let ["features", _, role, ..] = path { Some(role) } else { None }
+}
+
+/// 0 is the top. A file of a feature has the level of its role, so a new feature needs no entry here.
+fn level(path: &[&str]) -> Option<usize> {
+    let folder = match *path {
+        ["features", _, "api", ..] => "api",
+        ["features", _, "duty", ..] => "worker",
+        ["features", _, "calls", ..] => "queue",
+        ["features", _, "steps", ..] => "handler",
+        // Its queries, and the types that they read and write.
+        ["features", feature, ..] if root().join("src/features").join(feature).is_dir() => "sql",
+        // The list of duties.
+        ["features", ..] => "worker",
+        ["schema", ..] | [_, "queries", ..] => "sql",
+        [tool, ..] if TOOLS.contains(&tool) => return Some(FOLDERS.len()),
+        _ => path.first()?,
+    };
+    FOLDERS.iter().position(|it| *it == folder)
 }
 
 #[test]
@@ -169,23 +213,13 @@ fn imports_point_at_the_core_and_the_core_never_waits() {
 
 #[test]
 fn a_folder_imports_only_from_those_below_it() {
-    // The tools are the lowest level.
-    let level = |name: &str| match TOOLS.contains(&name) {
-        true => Some(FOLDERS.len()),
-        false => FOLDERS.iter().position(|folder| *folder == name),
-    };
     let mut found = BTreeSet::new();
     for file in files("src").into_iter().filter(|file| !is_test(file)) {
-        let place = file.strip_prefix("src/").expect("a file of src");
-        let Some(here) = level(first(place)) else { continue };
+        let own = module(&file);
+        let Some(here) = level(&own) else { continue };
         for (_, line) in code(without_tests(&text(&file))) {
-            for path in crate_paths(line) {
-                if level(first(path)).is_some_and(|there| there < here) {
-                    let end = path.find(|letter: char| !letter.is_alphanumeric() && letter != '_' && letter != ':');
-                    let path = path.get(..end.unwrap_or(path.len())).unwrap_or(path).trim_end_matches(':');
-                    found.insert((file.clone(), path.to_owned()));
-                }
-            }
+            let upwards = imports(&own, line).into_iter().filter(|path| level(path).is_some_and(|there| there < here));
+            found.extend(upwards.map(|path| (file.clone(), path.join("::"))));
         }
     }
     let known = UPWARDS.iter().map(|(file, path)| ((*file).to_owned(), (*path).to_owned())).collect();
@@ -197,7 +231,7 @@ fn every_folder_is_known() {
     for entry in fs::read_dir(root().join("src")).expect("the folder is there") {
         let path = entry.expect("its entries can be read").path();
         let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
-        let known = FOLDERS.contains(&&*name) || TOOLS.contains(&&*name) || name == "lib";
+        let known = level(&[&name]).is_some() || name == "lib";
         assert!(known, "{name}: add it to `FOLDERS` or `TOOLS`, where its imports put it");
     }
 }
@@ -251,4 +285,23 @@ fn nothing_outside_the_dev_dependencies_brings_an_executor() {
     for executor in ["smol =", "async-std =", "async-executor =", "async-global-executor ="] {
         assert!(!dependencies.contains(executor), "{executor}");
     }
+}
+
+#[test]
+fn both_queues_have_the_same_methods_with_the_same_documents() {
+    let methods = |front: &str| {
+        let own = text(&format!("{}/queue.rs", front.trim_start_matches("r#")));
+        let head = format!("impl crate::{front}::Queue {{");
+        let all = own + &files("src/features").iter().map(|file| text(file)).collect::<String>();
+        let all = all.replace(&head, "impl Queue {").replace("pub async fn", "pub fn");
+        let blocks = all.split("impl Queue {").skip(1).flat_map(|block| block.lines().take_while(|line| *line != "}"));
+        let named = |line: &str| match line.trim().strip_prefix("pub fn ") {
+            Some(method) => method.split(['(', '<']).next().map(str::to_owned),
+            None => line.contains("#[doc = ").then(|| line.to_owned()),
+        };
+        blocks.filter_map(named).collect::<Vec<_>>()
+    };
+    let blocking = methods("blocking");
+    assert!(["connect", "enqueue"].iter().all(|name| blocking.iter().any(|it| it == name)), "{blocking:?}");
+    assert_eq!(blocking, methods("r#async"));
 }

@@ -34,6 +34,22 @@ mod time;
 #[path = "../src/worker/mod.rs"]
 mod worker;
 
+// The features add methods to the queues of the front-ends.
+#[cfg(feature = "async")]
+#[path = "../async/mod.rs"]
+mod r#async;
+#[cfg(feature = "blocking")]
+#[path = "../blocking/mod.rs"]
+mod blocking;
+#[cfg(feature = "driver")]
+#[path = "../src/driver/mod.rs"]
+mod driver;
+#[cfg(feature = "driver")]
+#[path = "../src/threads/mod.rs"]
+mod threads;
+
+pub use handler::context::Context;
+
 fn main() {
     worker::tests::simulation::main();
 }

@@ -14,7 +14,6 @@ pub(crate) mod migrate;
 mod pool_mode;
 mod process_id;
 pub(crate) mod queue;
-pub(crate) mod queue_methods;
 #[cfg(feature = "testing")]
 pub(crate) mod testing;
 mod thread;

@@ -15,8 +15,6 @@ use crate::job::submit::NewJobs;
 use crate::sql::statement::{Reply, Statement};
 use crate::text::Json;
 
-use super::admin_results::RecoveredStale;
-
 /// Bytes that a job holds besides its payload, and a call besides its jobs. An estimate.
 const OVERHEAD: usize = 200;
 
@@ -79,6 +77,18 @@ pub(crate) struct WaitForEnd {
     pub(crate) until: Instant,
     /// The caller holds the other end while it waits.
     pub(crate) caller: Weak<()>,
+}
+
+/// The result of [`recover_stale`](crate::blocking::Queue::recover_stale).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RecoveredStale {
+    /// Jobs that are pending again.
+    pub repended: u64,
+    /// Jobs that are dead now, because this was the last failure that the backstop allows.
+    pub dead: u64,
+    /// Jobs that are cancelled now, because a caller had asked for it while they ran.
+    pub cancelled: u64,
 }
 
 /// An attempt to store a job with a dedup key.

@@ -5,7 +5,6 @@
 #![deny(clippy::disallowed_methods)]
 
 mod admin_calls;
-pub(crate) mod admin_results;
 pub(crate) mod call;
 pub(crate) mod enqueue_tasks;
 pub(crate) mod in_transaction;
@@ -47,8 +46,7 @@ use crate::sql::notify::Notify;
 use crate::sql::statement::{Reply, Statement};
 use crate::time::later;
 
-use admin_results::RecoveredStale;
-use call::{Call, CallId, Request, Response, WaitingCalls, overloaded, timed_out};
+use call::{Call, CallId, RecoveredStale, Request, Response, WaitingCalls, overloaded, timed_out};
 use keyed::{KeyedCall, KeyedCalls, merge_too_slow};
 use notifying::SentNews;
 use recovering::next_recovery;

@@ -7,8 +7,7 @@ use crate::job::info::JobStatus;
 use crate::job::lost_claim::{self, ClaimRecovery, DEFAULT_BACKSTOP, LostClaim};
 use crate::sql::statement::Statement;
 
-use super::admin_results::RecoveredStale;
-use super::call::{CallId, Response};
+use super::call::{CallId, RecoveredStale, Response};
 use super::{QueueEngine, QueuePurpose};
 
 impl QueueEngine {

@@ -3,6 +3,9 @@
 use std::sync::Arc;
 
 use crate::error::{Error, ErrorKind};
+use crate::features::admin::outcomes::{
+    CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
+};
 use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
 use crate::features::admin::queries::delete::{Delete, DeleteAnswer};
 use crate::features::admin::queries::find::{Find, FoundJobs, ReadJob};
@@ -17,9 +20,6 @@ use crate::job::info::{JobInfo, JobStatus};
 use crate::job::stats::Stats;
 use crate::job::task::check_kind;
 use crate::limits::MAX_PAGE;
-use crate::queue::admin_results::{
-    CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
-};
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done, unexpected_answer};
 use crate::sql::Operation;
 

@@ -1,4 +1,7 @@
 //! Administration: listing, counting, cancelling, requeueing and deleting jobs.
 
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod api;
 pub(crate) mod calls;
+pub(crate) mod outcomes;
 pub(crate) mod queries;

@@ -3,6 +3,8 @@
 //! The rules look at three things: the objects in the schema, the facts that one statement has gathered, and whether a
 //! notification arrived.
 
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod api;
 pub(crate) mod calls;
 pub(crate) mod listening;
 pub(crate) mod queries;

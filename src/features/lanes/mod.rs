@@ -1,4 +1,6 @@
 //! Lanes, and limits of concurrency and rate.
 
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod api;
 pub(crate) mod calls;
 pub(crate) mod queries;

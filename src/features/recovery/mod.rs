@@ -1,3 +1,5 @@
 //! Recovery of jobs whose leases have expired.
 
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod api;
 pub(crate) mod queries;

@@ -8,9 +8,37 @@ use crate::features::retention::queries::{
 };
 use crate::job::filter::Cleanup;
 use crate::job::info::JobStatus;
-use crate::queue::admin_results::Cleaned;
 use crate::queue::runner::{BATCH, Runner, or_shrink};
 use crate::sql::Operation;
+
+/// How many jobs [`cleanup`](crate::blocking::Queue::cleanup) has deleted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Cleaned {
+    /// Completed jobs.
+    pub completed: u64,
+    /// Cancelled jobs.
+    pub cancelled: u64,
+    /// Dead jobs.
+    pub dead: u64,
+}
+
+impl Cleaned {
+    /// All of them.
+    #[must_use]
+    pub fn total(self) -> u64 {
+        self.completed + self.cancelled + self.dead
+    }
+
+    pub(crate) fn count(&mut self, status: JobStatus, jobs: u64) {
+        match status {
+            JobStatus::Completed => self.completed += jobs,
+            JobStatus::Cancelled => self.cancelled += jobs,
+            JobStatus::Dead => self.dead += jobs,
+            JobStatus::Pending | JobStatus::Claimed => debug_assert!(false, "only finished jobs are deleted"),
+        }
+    }
+}
 
 pub(crate) async fn cleanup(queue: &impl Runner, criteria: Cleanup) -> Result<Cleaned, Error> {
     cleanup_with(queue, criteria, to_the_end).await

@@ -1,4 +1,6 @@
 //! Retention: deleting old finished jobs and expired once keys.
 
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod api;
 pub(crate) mod calls;
 pub(crate) mod queries;

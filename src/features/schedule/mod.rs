@@ -4,6 +4,8 @@
     allow(dead_code, unreachable_pub, unused_imports, reason = "only schedules need this")
 )]
 
+#[cfg(all(feature = "schedules", any(feature = "async", feature = "blocking")))]
+mod api;
 pub(crate) mod calls;
 pub(crate) mod queries;
 pub(crate) mod timetable;

@@ -1,3 +1,5 @@
 //! Throughput: how many runs end in each minute.
 
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod api;
 pub(crate) mod queries;

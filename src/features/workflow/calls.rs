@@ -6,11 +6,24 @@ use crate::error::Error;
 use crate::features::workflow::queries::{SendSignal, SignalAnswer};
 use crate::job::id::JobId;
 use crate::limits::MAX_RESULT;
-use crate::queue::admin_results::SignalOutcome;
 use crate::queue::runner::Runner;
 use crate::text;
 
 use super::steps::check_name;
+
+/// The result of [`signal`](crate::blocking::Queue::signal).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum SignalOutcome {
+    /// The signal is stored. If the job waits for it, the job goes on now.
+    Sent,
+    /// The job has this signal already, or it has stopped waiting. The first one counts.
+    NotNeeded,
+    /// The job had ended before. Nothing was changed.
+    AlreadyFinished,
+    /// There is no such job.
+    NotFound,
+}
 
 pub(crate) async fn signal(
     queue: &impl Runner,

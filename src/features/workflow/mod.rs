@@ -1,5 +1,7 @@
 //! Workflows: steps, signals and child jobs.
 
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod api;
 pub(crate) mod calls;
 pub(crate) mod queries;
 pub(crate) mod steps;

@@ -2,7 +2,6 @@
 
 use crate::job::filter::Cursor;
 use crate::job::id::JobId;
-use crate::job::info::JobStatus;
 
 /// The result of [`cancel`](crate::blocking::Queue::cancel).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -44,20 +43,6 @@ pub enum RunNowOutcome {
     /// The job is running. Nothing was changed.
     Running,
     /// The job had ended before. Requeue it to run it again.
-    AlreadyFinished,
-    /// There is no such job.
-    NotFound,
-}
-
-/// The result of [`signal`](crate::blocking::Queue::signal).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum SignalOutcome {
-    /// The signal is stored. If the job waits for it, the job goes on now.
-    Sent,
-    /// The job has this signal already, or it has stopped waiting. The first one counts.
-    NotNeeded,
-    /// The job had ended before. Nothing was changed.
     AlreadyFinished,
     /// There is no such job.
     NotFound,
@@ -129,45 +114,4 @@ pub struct DeletedAll {
     /// Where to go on, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
     /// [`after`](crate::JobFilter::after). `None` means that all jobs are done.
     pub next: Option<Cursor>,
-}
-
-/// How many jobs [`cleanup`](crate::blocking::Queue::cleanup) has deleted.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Cleaned {
-    /// Completed jobs.
-    pub completed: u64,
-    /// Cancelled jobs.
-    pub cancelled: u64,
-    /// Dead jobs.
-    pub dead: u64,
-}
-
-impl Cleaned {
-    /// All of them.
-    #[must_use]
-    pub fn total(self) -> u64 {
-        self.completed + self.cancelled + self.dead
-    }
-
-    pub(crate) fn count(&mut self, status: JobStatus, jobs: u64) {
-        match status {
-            JobStatus::Completed => self.completed += jobs,
-            JobStatus::Cancelled => self.cancelled += jobs,
-            JobStatus::Dead => self.dead += jobs,
-            JobStatus::Pending | JobStatus::Claimed => debug_assert!(false, "only finished jobs are deleted"),
-        }
-    }
-}
-
-/// The result of [`recover_stale`](crate::blocking::Queue::recover_stale).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct RecoveredStale {
-    /// Jobs that are pending again.
-    pub repended: u64,
-    /// Jobs that are dead now, because this was the last failure that the backstop allows.
-    pub dead: u64,
-    /// Jobs that are cancelled now, because a caller had asked for it while they ran.
-    pub cancelled: u64,
 }

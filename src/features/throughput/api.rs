@@ -1,0 +1,27 @@
+//! Throughput: the methods of both `Queue`s.
+
+use crate::error::Error;
+use crate::features::throughput::queries::ReadThroughput;
+use crate::job::stats::Throughput;
+use crate::queue::runner::Runner;
+
+#[cfg(feature = "blocking")]
+use crate::driver::block_on;
+
+/// Throughput.
+#[cfg(feature = "async")]
+impl crate::r#async::Queue {
+    #[doc = include_str!("docs/throughput.md")]
+    pub async fn throughput(&self) -> Result<Vec<Throughput>, Error> {
+        self.handle.run(ReadThroughput).await
+    }
+}
+
+/// Throughput.
+#[cfg(feature = "blocking")]
+impl crate::blocking::Queue {
+    #[doc = include_str!("docs/throughput.md")]
+    pub fn throughput(&self) -> Result<Vec<Throughput>, Error> {
+        block_on(self.handle.run(ReadThroughput))
+    }
+}
