@@ -70,6 +70,17 @@
 //! * [`Task`] describes work. [`Submit`] gives a job a delay, a priority and more.
 //! * [`blocking`] and [`async`](mod@async) have the queues and the workers, with the same names in both.
 //!
+//! | to | use |
+//! |---|---|
+//! | connect | [`Database`], [`PendingMigrations`], [`Shards`], [`Error`] |
+//! | define tasks | [`Task`], [`Priority`], [`Backoff`], [`DedupKey`], [`Merge`], [`Attaches`] |
+//! | enqueue | [`Submit`], [`Enqueued`], [`Ended`], [`RawJob`], [`Prepared`], [`Schedule`] |
+//! | write handlers | [`Context`], [`Outcome`], [`TaskError`], [`CancelReason`], [`RunInfo`] |
+//! | run workers | [`CancellationToken`], [`ShutdownReport`], [`SharedSlots`], [`PanicPolicy`], [`DecodePolicy`] |
+//! | limit jobs | [`Lane`], [`Limits`], [`Rate`], [`OnDead`] |
+//! | manage jobs | [`JobId`], [`JobInfo`], [`JobStatus`], [`JobFilter`], [`JournalEntry`], [`Cleanup`] |
+//! | monitor | [`Stats`], [`Throughput`], [`Event`], [`Observer`], [`Metrics`], [`Tracing`], [`Finding`] |
+//!
 //! # Features
 //!
 //! None is on by default.

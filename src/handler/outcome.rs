@@ -39,6 +39,7 @@ impl Outcome {
 
     /// The job runs again after `resume_in`, with its carry stored.
     #[must_use]
+    #[doc(alias = "snooze")]
     pub fn pause_in(resume_in: Duration) -> Self {
         Self::Pause { resume_in, note: None }
     }

@@ -36,6 +36,7 @@ use crate::text::Json;
 ///     }
 /// }
 /// ```
+#[doc(alias = "output")]
 pub trait Attaches: Task {
     /// The type of the attachment. A run that attaches nothing has the JSON value `null`, which fits `()` and `Option`.
     type Attachment: DeserializeOwned;

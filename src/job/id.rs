@@ -2,6 +2,8 @@
 
 use std::error::Error as StdError;
 use std::fmt;
+use std::num::ParseIntError;
+use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use tokio_postgres::types::private::BytesMut;
@@ -33,6 +35,14 @@ impl From<i64> for JobId {
 impl fmt::Display for JobId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
+    }
+}
+
+impl FromStr for JobId {
+    type Err = ParseIntError;
+
+    fn from_str(text: &str) -> Result<Self, ParseIntError> {
+        text.parse().map(Self)
     }
 }
 
@@ -99,6 +109,12 @@ mod tests {
     fn a_job_id_is_a_plain_number_in_json() {
         assert_eq!(serde_json::to_string(&JobId(7)).unwrap(), "7");
         assert_eq!(serde_json::from_str::<JobId>("7").unwrap(), JobId(7));
+    }
+
+    #[test]
+    fn a_job_id_is_parsed_from_its_text() {
+        assert_eq!("7".parse(), Ok(JobId(7)));
+        assert!("seven".parse::<JobId>().is_err());
     }
 
     #[test]

@@ -1,9 +1,11 @@
 //! A job with all columns of the view `jobs`.
 
 use std::fmt;
+use std::str::FromStr;
 use std::time::SystemTime;
 
 use serde::de::DeserializeOwned;
+use serde::ser::{Serialize, SerializeStruct, Serializer};
 
 use crate::error::{Error, ErrorKind};
 use crate::job::decode::decode_json;
@@ -72,6 +74,23 @@ impl JobStatus {
 impl fmt::Display for JobStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
+    }
+}
+
+/// Reads the word of [`as_str`](JobStatus::as_str).
+impl FromStr for JobStatus {
+    type Err = Error;
+
+    fn from_str(word: &str) -> Result<Self, Error> {
+        let known = || Self::ALL.map(Self::as_str).join(", ");
+        let unknown = || Error::new(ErrorKind::Config, format!("there is no status {word:?}; use one of {}", known()));
+        Self::from_word(word).ok_or_else(unknown)
+    }
+}
+
+impl Serialize for JobStatus {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.as_str())
     }
 }
 
@@ -208,6 +227,37 @@ pub struct JobInfo {
     pub(crate) payload: Option<Json>,
     pub(crate) carry: Option<Json>,
     pub(crate) attachment: Option<Json>,
+}
+
+/// Its fields, with the stored JSON as `payload`, `carry` and `attachment`. Enums are the words of their `as_str`.
+impl Serialize for JobInfo {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut fields = serializer.serialize_struct("JobInfo", 23)?;
+        fields.serialize_field("id", &self.id)?;
+        fields.serialize_field("kind", &self.kind)?;
+        fields.serialize_field("priority", self.priority.as_str())?;
+        fields.serialize_field("status", &self.status)?;
+        fields.serialize_field("created_at", &self.created_at)?;
+        fields.serialize_field("due_at", &self.due_at)?;
+        fields.serialize_field("claimed_at", &self.claimed_at)?;
+        fields.serialize_field("lease_expires_at", &self.lease_expires_at)?;
+        fields.serialize_field("cancel_requested_at", &self.cancel_requested_at)?;
+        fields.serialize_field("finished_at", &self.finished_at)?;
+        fields.serialize_field("claimed_by", &self.claimed_by)?;
+        fields.serialize_field("run_count", &self.run_count)?;
+        fields.serialize_field("failure_count", &self.failure_count)?;
+        fields.serialize_field("dedup_key", &self.dedup_key)?;
+        fields.serialize_field("outcome", &self.outcome.map(JournalEvent::as_str))?;
+        fields.serialize_field("note", &self.note)?;
+        fields.serialize_field("trace", &self.trace)?;
+        fields.serialize_field("start_by", &self.start_by)?;
+        fields.serialize_field("lane", &self.lane)?;
+        fields.serialize_field("waits_for", &self.waits_for.map(|it| it.as_str()))?;
+        fields.serialize_field("payload", &self.payload)?;
+        fields.serialize_field("carry", &self.carry)?;
+        fields.serialize_field("attachment", &self.attachment)?;
+        fields.end()
+    }
 }
 
 impl JobInfo {

@@ -98,6 +98,7 @@ impl Limits {
     }
 
     /// At most this many jobs of the kind run at the same time, with and without lanes. 0 stops the kind.
+    #[doc(alias = "global limit")]
     pub fn in_all(mut self, jobs: u32) -> Self {
         self.in_all = Some(jobs);
         self

@@ -279,6 +279,7 @@ impl<'a, T: Task> Submit<'a, T> {
     /// let job = Submit::from(Ship { order }).once(delivery, Duration::from_secs(86_400));
     /// ```
     #[must_use]
+    #[doc(alias = "idempotency key")]
     pub fn once(mut self, key: impl Into<DedupKey>, period: Duration) -> Self {
         self.once = Some((key.into(), period));
         self

@@ -114,6 +114,7 @@ impl RawJob {
     ///
     /// # Errors
     /// [`ErrorKind::DedupKey`] when the key is empty, longer than 200 bytes or has a control character.
+    #[doc(alias = "idempotency key")]
     pub fn once(mut self, key: impl Into<DedupKey>, period: Duration) -> Result<Self, Error> {
         self.job.once = Some(Once::new(key.into(), period, &self.job.kind)?);
         Ok(self)

@@ -410,3 +410,15 @@ fn the_journal_says_once_that_a_running_job_was_asked_to_end() {
     let [row] = &rows[..] else { panic!("{} rows", rows.len()) };
     assert_eq!((row.get(0), row.get(1), row.get(2)), (1, "cancel-requested", "by ada"));
 }
+
+#[test]
+fn jobs_and_stats_are_serialized_and_a_status_is_parsed_again() {
+    let mut db = Db::new();
+    let id = db.enqueue_one("a");
+    let job = serde_json::to_value(db.ask(ReadJob(id))).unwrap();
+    let fields = ["id", "status", "priority", "payload", "outcome"].map(|name| &job[name]);
+    assert_eq!(serde_json::json!(fields), serde_json::json!([id, "pending", "normal", {}, null]));
+    assert_eq!(serde_json::to_value(db.ask(CountJobs)).unwrap()["kinds"]["a"]["ready"], 1);
+    assert_eq!(JobStatus::ALL.map(|status| status.as_str().parse::<JobStatus>().unwrap()), JobStatus::ALL);
+    assert!("ready".parse::<JobStatus>().unwrap_err().to_string().contains("use one of pending, claimed"));
+}
