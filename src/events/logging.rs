@@ -201,8 +201,15 @@ impl fmt::Display for OneLine<'_> {
 
 /// The key-values of an event.
 pub(crate) struct EventFields<'a> {
-    pub(super) worker: Option<&'a str>,
-    pub(super) event: &'a Event,
+    worker: Option<&'a str>,
+    event: &'a Event,
+}
+
+#[cfg(feature = "tracing")]
+impl<'a> EventFields<'a> {
+    pub(crate) fn new(observed: &super::observer::Observed<'a>) -> Self {
+        Self { worker: observed.worker, event: observed.event }
+    }
 }
 
 impl Source for EventFields<'_> {

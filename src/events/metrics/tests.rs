@@ -25,7 +25,7 @@ struct KeptMetric(Arc<Mutex<BTreeMap<String, f64>>>, String);
 
 impl KeptMetric {
     fn change(&self, change: impl Fn(f64) -> f64) {
-        let mut values = self.0.lock().unwrap();
+        let mut values = self.0.lock();
         let value = values.entry(self.1.clone()).or_default();
         *value = change(*value);
     }
@@ -64,17 +64,17 @@ impl HistogramFn for KeptMetric {
 impl KeptMetrics {
     fn metric(&self, key: &Key, shape: &'static str) -> Arc<KeptMetric> {
         let labels = key.labels().map(|label| label.key().to_owned()).collect();
-        self.rows.lock().unwrap().insert((key.name().to_owned(), shape, labels));
+        self.rows.lock().insert((key.name().to_owned(), shape, labels));
         let values: Vec<_> = key.labels().map(|label| format!("{}={}", label.key(), label.value())).collect();
         Arc::new(KeptMetric(Arc::clone(&self.values), format!("{} {}", key.name(), values.join(" "))))
     }
 
     fn describe(&self, name: &KeyName, shape: &'static str) {
-        self.described.lock().unwrap().insert((name.as_str().to_owned(), shape));
+        self.described.lock().insert((name.as_str().to_owned(), shape));
     }
 
     fn value(&self, name: &str) -> f64 {
-        self.values.lock().unwrap().get(name).copied().unwrap_or_default()
+        self.values.lock().get(name).copied().unwrap_or_default()
     }
 }
 
@@ -133,9 +133,9 @@ fn the_page_lists_every_metric_with_its_labels_and_no_other() {
     let mut events = one_of_each();
     events.push(Event::ShutdownState { state: "stopped", asynchronous: 0, blocking: 0 });
     let kept = told(&events);
-    let emitted = kept.rows.into_inner().unwrap();
+    let emitted = kept.rows.into_inner();
     assert_eq!(documented(), emitted);
-    let described = kept.described.into_inner().unwrap();
+    let described = kept.described.into_inner();
     assert_eq!(described, emitted.into_iter().map(|(name, shape, _)| (name, shape)).collect());
 }
 
@@ -207,5 +207,5 @@ fn any_number_of_kinds_makes_a_limited_number_of_series() {
     let ready = |kind: &str| kept.value(&format!("venturi_jobs kind={kind} status=ready"));
     assert_eq!([ready("kind_000"), ready("kind_999"), ready("kind_500")], [1.0, 1.0, 0.0]);
     assert_eq!(ready(""), 800.0, "the others together");
-    assert_eq!(kept.values.lock().unwrap().len(), 201 * 5);
+    assert_eq!(kept.values.lock().len(), 201 * 5);
 }

@@ -244,7 +244,6 @@ pub(crate) fn enqueue(rows: Vec<NewJob>) -> Enqueue {
     Enqueue { calls: vec![NewJobs::new(rows)], channel: None }
 }
 
-/// All that there is of the kinds "a" and "b".
 /// By a worker with room for all of its kinds.
 pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
     let (kinds, open) = (kinds.to_vec(), kinds.to_vec());
@@ -259,6 +258,7 @@ pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
     }
 }
 
+/// All that there is of the kinds "a" and "b".
 pub(crate) fn claim(worker: &str) -> Claim {
     Claim {
         worker: worker.into(),
