@@ -131,6 +131,10 @@ impl<D: Duty> Scheduled<D> {
         Box::new(Self { duty, in_flight: BTreeMap::new(), retry: None, backoff: Timer::default(), lock_timeouts: 0 })
     }
 
+    pub(super) fn backs_off(&self, now: Instant) -> bool {
+        self.backoff.is_running(now)
+    }
+
     fn rejected(&mut self, cx: &Context, statement: &'static str, fault: &Fault, resend: Resend) {
         let retry_in = match resend {
             Resend::In(wait) => wait,
@@ -163,7 +167,7 @@ pub(crate) trait AnyDuty {
 
 impl<D: Duty> AnyDuty for Scheduled<D> {
     fn send(&mut self, cx: &Context, link: Link, nth: usize) -> Option<(Statement, Sent)> {
-        if self.backoff.is_running(cx.now) || !self.duty.uses(cx, link) {
+        if self.backs_off(cx.now) || !self.duty.uses(cx, link) {
             return None;
         }
         let call = self.duty.next(cx, link)?;

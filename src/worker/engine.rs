@@ -112,7 +112,8 @@ impl Engine {
             if !self.cx.shutdown.is_stopped() {
                 self.cx.now = now;
                 self.advance();
-                self.duties.exchanger.duty.report_shared_slots(&self.cx);
+                let exchanger = &mut *self.duties.exchanger;
+                exchanger.duty.report_shared_slots(&self.cx, exchanger.backs_off(now));
             }
             self.cx.out.next_output()
         })

@@ -106,8 +106,8 @@ impl Exchanger {
         self.settler.give_up(cx);
     }
 
-    pub(super) fn report_shared_slots(&mut self, cx: &Context) {
-        self.claimer.report_shared_slots(cx);
+    pub(super) fn report_shared_slots(&mut self, cx: &Context, backs_off: bool) {
+        self.claimer.report_shared_slots(cx, backs_off);
     }
 
     fn second_helps(&self, cx: &Context) -> bool {

@@ -9,7 +9,7 @@ use super::queries::{AddThroughput, EndedRuns};
 use crate::job::journal::JournalEvent;
 use crate::worker::Link;
 use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
+use crate::worker::duty::{Call, Duty, Resend};
 use crate::worker::notice::Notice;
 use crate::worker::timer::Timer;
 
@@ -20,7 +20,10 @@ const EVERY: Duration = Duration::from_secs(10);
 const REJECTED: Duration = Duration::from_secs(60);
 
 /// All workers write the same rows at the same moment. A report that meets their locks is sent again this often.
-const LOCK_RETRIES: u32 = 4;
+const LOCK_RETRIES: u32 = 5;
+
+/// The time between these attempts. Each worker adds another part of it.
+const LOCK_PAUSE_MS: u64 = 50;
 
 #[derive(Default)]
 pub(crate) struct Reporter {
@@ -28,6 +31,7 @@ pub(crate) struct Reporter {
     ended: BTreeMap<&'static str, EndedRuns>,
     due: Timer,
     again: Option<Call<Self>>,
+    pause: Timer,
 }
 
 impl Duty for Reporter {
@@ -35,6 +39,9 @@ impl Duty for Reporter {
 
     /// A worker that stops reports its last runs at once. A forced one doesn't wait for the others, which may never end.
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        if self.pause.is_running(cx.now) {
+            return None;
+        }
         let is_last = cx.shutdown.is_forced() || !cx.is_running() && cx.runs.is_empty();
         self.again.take().or_else(|| {
             let is_time = (self.due.take(cx.now) || is_last) && !self.ended.is_empty();
@@ -44,7 +51,7 @@ impl Duty for Reporter {
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
-        cx.soonest([self.due])
+        cx.soonest([self.due, self.pause])
     }
 
     fn on_notice(&mut self, cx: &Context, notice: &Notice) {
@@ -68,19 +75,17 @@ impl Duty for Reporter {
 }
 
 fn report(runs: AddThroughput, retries: u32) -> Call<Reporter> {
-    let then =
-        move |it: &mut Reporter, cx: &Context, sent: &AddThroughput, reply: Replied<'_, AddThroughput>| -> Handled {
-            match reply {
-                Err(fault) if fault.is_lock_timeout() && retries > 0 => {
-                    it.again = Some(report(sent.clone(), retries - 1));
-                    Err(Resend::WithBackoff)
-                }
-                Err(_) if cx.connections.is_up(Reporter::LINK) => {
-                    it.due.set(cx.after(REJECTED));
-                    Err(Resend::In(REJECTED))
-                }
-                _ => Ok(()),
-            }
-        };
-    Call::new(runs, then).delaying_stop()
+    Call::new(runs, move |it: &mut Reporter, cx, sent, reply| match reply {
+        Err(fault) if fault.is_lock_timeout() && retries > 0 => {
+            let pause = Duration::from_millis(LOCK_PAUSE_MS + cx.rules.seed % LOCK_PAUSE_MS);
+            (it.again, it.pause) = (Some(report(sent.clone(), retries - 1)), Timer::at(cx.after(pause)));
+            Err(Resend::In(pause))
+        }
+        Err(_) if cx.connections.is_up(Reporter::LINK) => {
+            it.due.set(cx.after(REJECTED));
+            Err(Resend::In(REJECTED))
+        }
+        _ => Ok(()),
+    })
+    .delaying_stop()
 }

@@ -18,7 +18,7 @@ use super::lane_cursor::LaneCursor;
 use crate::time::{seconds, sooner};
 use crate::worker::context::Context;
 use crate::worker::kinds::KindRule;
-use crate::worker::notice::Notice;
+use crate::worker::notice::{Announcement, Notice};
 use crate::worker::queries::claim::{Claim, LanesReply, Round};
 use crate::worker::timer::Timer;
 
@@ -69,16 +69,22 @@ impl Lanes {
         sooner(announce, self.retry.after(cx.now).filter(|_| cx.can_start_jobs()))
     }
 
-    pub(super) fn tick(&mut self, cx: &Context) {
+    /// Announces the kinds that have capacity again, and returns them.
+    pub(super) fn tick<'a>(&mut self, cx: &'a Context) -> Vec<&'a KindRule> {
         if self.retry.take(cx.now) {
             cx.out.notice(Notice::Claimable);
         }
-        let has_to_wait = self.announced.is_running(cx.now) && cx.is_running();
-        if !self.vacated.is_empty() && !has_to_wait {
-            self.announced.set(cx.after(ANNOUNCE_EVERY));
-            let kinds = std::mem::take(&mut self.vacated).into_iter().filter_map(|kind| cx.rules.kind(kind));
-            kinds.flat_map(KindRule::names).for_each(|name| cx.announce(name, 0.0));
+        if self.vacated.is_empty() || self.announced.is_running(cx.now) && cx.is_running() {
+            return Vec::new();
         }
+        self.announced.set(cx.after(ANNOUNCE_EVERY));
+        self.wake();
+        let kinds: Vec<_> =
+            std::mem::take(&mut self.vacated).into_iter().filter_map(|kind| cx.rules.kind(kind)).collect();
+        for name in kinds.iter().flat_map(|kind| kind.names()) {
+            cx.out.notice(Notice::Announce(Announcement::Ready(name.to_owned())));
+        }
+        kinds
     }
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {

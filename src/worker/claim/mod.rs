@@ -75,7 +75,6 @@ struct Scope {
 enum Last {
     Short,
     Full,
-    Failed,
     /// It was for a single job. With the query for that job, and the server's message.
     Rejected(NextReady, String),
 }
@@ -133,7 +132,9 @@ impl Claimer {
         if (self.poll.tick(cx) && self.lanes.is_some()) | self.quarantine.release(cx) {
             self.wake();
         }
-        self.lanes.iter_mut().for_each(|lanes| lanes.tick(cx));
+        for kind in self.lanes.as_mut().map(|lanes| lanes.tick(cx)).unwrap_or_default() {
+            if kind.reserved > 0 { self.claim_again() } else { self.plain.raise() }
+        }
     }
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
@@ -324,7 +325,7 @@ impl Claimer {
         self.size.failed(sent.size());
         self.wake();
         let rejection = rejection.filter(|_| sent.want == 1);
-        self.last = rejection.map_or(Last::Failed, |fault| Last::Rejected(NextReady::of(sent), fault.message.clone()));
+        self.last = rejection.map_or(Last::Short, |fault| Last::Rejected(NextReady::of(sent), fault.message.clone()));
     }
 
     /// The query for the job that a rejected claim was for.
@@ -334,7 +335,7 @@ impl Claimer {
     }
 
     pub(super) fn found_rejected(&mut self, cx: &Context, reply: Replied<'_, NextReady>) -> Handled {
-        if let (Last::Rejected(_, error), Some(job)) = (std::mem::replace(&mut self.last, Last::Failed), reply?.first())
+        if let (Last::Rejected(_, error), Some(job)) = (std::mem::replace(&mut self.last, Last::Short), reply?.first())
         {
             self.quarantine.add(cx, *job, error);
         }
@@ -374,9 +375,9 @@ impl Claimer {
         Ok(())
     }
 
-    pub(super) fn report_shared_slots(&mut self, cx: &Context) {
+    pub(super) fn report_shared_slots(&mut self, cx: &Context, backs_off: bool) {
         let Some(mut sharing) = self.sharing.take() else { return };
-        let claims_soon = self.wants_jobs(cx) && matches!(self.last, Last::Short | Last::Full);
+        let claims_soon = self.wants_jobs(cx) && !backs_off;
         sharing.report(cx, self.claiming(), claims_soon.then(|| self.capacity(cx, &[], cx.runs.free_slots()).slots()));
         self.sharing = Some(sharing);
     }

@@ -27,14 +27,14 @@ fn many_charges_do_not_hold_up_a_receipt() {
         world.behave(|kind, _| Behaviour::takes(if kind == "charge" { ms(500) } else { ms(5) }));
         let node = world.add(config(8), vec![KindRule { limits, ..kind("charge") }, receipts()]);
         world.run_until(S(1));
-        world.enqueue_many("charge", 7_000);
+        world.enqueue_many("charge", 700);
         world.run_until(S(3));
         assert_eq!(running(&world, "charge"), 6, "two slots are kept free");
         let before = world.nodes[node].sent_for_jobs();
         world.run_until(S(13));
         let sent = world.nodes[node].sent_for_jobs() - before;
         assert!(
-            sent < 120,
+            sent < 100,
             "free slots are no reason to ask again and again: {sent} statements for 20 rounds of charges"
         );
         for nth in 0..20 {
