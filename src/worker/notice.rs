@@ -104,6 +104,7 @@ pub(crate) enum Announcement {
 #[derive(Debug)]
 pub(crate) struct Stopped {
     pub(super) started_at: Instant,
+    pub(super) kind: usize,
     pub(super) how: Stop,
 }
 

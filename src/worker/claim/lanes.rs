@@ -38,7 +38,7 @@ const ANNOUNCE_EVERY: Duration = Duration::from_millis(100);
 pub(super) struct Lanes {
     pub(super) demand: Demand,
     /// The last claim has met limits.
-    limited: bool,
+    pub(super) limited: bool,
     /// One for each name of a kind.
     cursors: BTreeMap<&'static str, LaneCursor>,
     hints: Hints,
@@ -70,27 +70,22 @@ impl Lanes {
     }
 
     /// Announces the kinds that have capacity again, and returns them.
-    pub(super) fn tick<'a>(&mut self, cx: &'a Context) -> Vec<&'a KindRule> {
+    pub(super) fn tick(&mut self, cx: &Context) -> BTreeSet<usize> {
         if self.retry.take(cx.now) {
             cx.out.notice(Notice::Claimable);
         }
         if self.vacated.is_empty() || self.announced.is_running(cx.now) && cx.is_running() {
-            return Vec::new();
+            return BTreeSet::new();
         }
         self.announced.set(cx.after(ANNOUNCE_EVERY));
-        self.wake();
-        let kinds: Vec<_> =
-            std::mem::take(&mut self.vacated).into_iter().filter_map(|kind| cx.rules.kind(kind)).collect();
-        for name in kinds.iter().flat_map(|kind| kind.names()) {
+        for name in self.vacated.iter().filter_map(|kind| cx.rules.kind(*kind)).flat_map(KindRule::names) {
             cx.out.notice(Notice::Announce(Announcement::Ready(name.to_owned())));
         }
-        kinds
+        std::mem::take(&mut self.vacated)
     }
 
-    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    pub(super) fn on_notice(&mut self, notice: &Notice) {
         match notice {
-            // A limit also counts runs that started before it. The exchange that stores the result claims the next job.
-            Notice::HandlerStopped(_) if self.limited => cx.out.notice(Notice::Claimable),
             Notice::Stored(result) if self.limited => self.vacated.extend(result.kind),
             // That claim has taken all jobs that may start.
             Notice::Claimed { may_be_more: false, .. } => self.vacated.clear(),

@@ -133,13 +133,13 @@ impl Claimer {
             self.wake();
         }
         for kind in self.lanes.as_mut().map(|lanes| lanes.tick(cx)).unwrap_or_default() {
-            if kind.reserved > 0 { self.claim_again() } else { self.plain.raise() }
+            self.vacate(cx, kind);
         }
     }
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         self.poll.on_notice(cx, notice);
-        self.lanes.iter_mut().for_each(|lanes| lanes.on_notice(cx, notice));
+        self.lanes.iter_mut().for_each(|lanes| lanes.on_notice(notice));
         match notice {
             Notice::Claimable => self.wake(),
             Notice::Rescan => {
@@ -159,6 +159,8 @@ impl Claimer {
                     .for_each(|name| cx.announce(name, 0.0));
             }
             Notice::HandlerStopped(run) => {
+                // The exchange that stores its result claims the next job.
+                self.vacate(cx, run.kind);
                 self.throttle.handler_stopped(cx, run.how);
                 self.sharing.iter_mut().for_each(Sharing::handler_stopped);
             }
@@ -408,6 +410,13 @@ impl Claimer {
         if self.contention.short(cx, some_are_locked) {
             self.claim_again();
         }
+    }
+
+    /// A run of this kind has ended. It may have counted for a limit, even if it started before that was set.
+    fn vacate(&mut self, cx: &Context, kind: usize) {
+        let Some(lanes) = self.lanes.as_mut().filter(|lanes| lanes.limited) else { return };
+        lanes.wake();
+        if cx.rules.kind(kind).is_some_and(|rule| rule.reserved > 0) { self.claim_again() } else { self.plain.raise() }
     }
 
     fn use_lanes(&mut self) {

@@ -178,7 +178,7 @@ impl Runs {
             }
             _ => Stop::Failed,
         };
-        self.out.notice(Notice::HandlerStopped(Stopped { started_at: run.started_at, how }));
+        self.out.notice(Notice::HandlerStopped(Stopped { started_at: run.started_at, kind: run.kind, how }));
         self.conclude(id, report);
     }
 
