@@ -1,9 +1,11 @@
 //! One folder for each feature.
 #![deny(clippy::disallowed_methods)]
 
+// First, because rustdoc lists the methods of `Queue` in this order.
+pub(crate) mod enqueue;
+
 pub(crate) mod admin;
 pub(crate) mod doctor;
-pub(crate) mod enqueue;
 pub(crate) mod lanes;
 pub(crate) mod promotion;
 pub(crate) mod recovery;
