@@ -44,6 +44,9 @@ mod blocking;
 #[cfg(feature = "driver")]
 #[path = "../src/driver/mod.rs"]
 mod driver;
+#[cfg(all(feature = "testing", feature = "driver"))]
+#[path = "../src/testing/mod.rs"]
+mod testing;
 #[cfg(feature = "driver")]
 #[path = "../src/threads/mod.rs"]
 mod threads;
