@@ -1,6 +1,6 @@
 //! Enqueues and manages jobs. All tasks of a program can share one connection.
 //!
-//! Each feature adds its methods in `src/features/*/api.rs`.
+//! Each folder of `src/features/` adds methods in its `api.rs`.
 
 use crate::connection::database::Database;
 use crate::driver::queue::QueueHandle;
