@@ -48,33 +48,6 @@ pub(crate) fn a_limit_can_be_changed_while_workers_run(front: &dyn Front) {
     assert_eq!(refused.kind(), venturi::ErrorKind::Config);
 }
 
-pub(crate) fn a_rate_holds_for_all_workers_together(front: &dyn Front) {
-    let stage = Stage::new(front);
-    let rate = Limits::none().rate_per_lane(20, Duration::from_secs(1));
-    stage.queue().set_limits("plain", None, rate).expect("it makes sense");
-    let workers = [stage.work(&WorkerSpec::default()), stage.work(&WorkerSpec::default())];
-    stage.enqueue_many(Kind::Plain, (0..31).map(|_| job("call").in_lane("x")));
-    stage.assert_works("a job without a lane");
-    stage.place.wait_all_finished();
-    let took = "SELECT (extract(epoch FROM max(finished_at) - min(created_at)) * 1000)::bigint FROM finished";
-    let took = stage.place.number(took);
-    assert!(took >= 1_500, "one start each 50 ms, but all took {took} ms");
-    workers.iter().for_each(|worker| _ = worker.stop());
-}
-
-pub(crate) fn an_ordered_lane_waits_for_a_job_that_fails(front: &dyn Front) {
-    let stage = Stage::new(front);
-    let wait = Some((Duration::from_millis(50), Duration::from_millis(50)));
-    stage.work_idle(&WorkerSpec { backoff: wait, ..WorkerSpec::of(&[Kind::Orderly]) });
-    let of_x = |tag: &str| job(tag).of(Kind::Orderly).in_lane("x");
-    stage.enqueue_many(Kind::Orderly, [of_x("first"), of_x("second").failing(3), of_x("third")]);
-    stage.enqueue(job("other").of(Kind::Orderly).in_lane("y"));
-    stage.place.wait_all_finished();
-    let mut order = stage.order();
-    order.retain(|tag| tag != "other");
-    assert_eq!(order, ["first", "second", "second", "second", "second", "third"]);
-}
-
 pub(crate) fn the_place_of_a_killed_worker_comes_back_with_its_lease(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.queue().set_limits("plain", None, Limits::none().per_lane(1)).expect("it makes sense");
