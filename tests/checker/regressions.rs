@@ -1,4 +1,4 @@
-//! Reduced workloads of faults that are fixed, each with what must hold for it.
+//! Reduced workloads of faults that are fixed, and cases that few seeds reach. Each says what must hold for it.
 
 pub(super) const WORKLOADS: &[(&str, &str)] = &[
     (
@@ -44,5 +44,17 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
         r#"{"workers": [{"kinds": [0], "slots": 4, "share": "AtMostOne"},
                 {"kinds": [0], "slots": 4, "share": "AtMostOne"}],
             "actions": ["Rest", {"Enqueue": {"count": 2, "via": "Bulk", "delay": 50, "program": ["Gate"]}}, "Rest"]}"#,
+    ),
+    (
+        "jobs start by priority, then age, beside an old snapshot",
+        r#"{"workers": [{"kinds": [0], "slots": 1, "strict_priority": true}],
+            "actions": ["HoldSnapshot", {"Pause": 0}, {"Enqueue": {"count": 30, "via": "Bulk", "priorities": [0, 1, 2]}},
+                {"Resume": 0}, "Rest"]}"#,
+    ),
+    (
+        "an operator's change of a declared schedule survives a restart",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Schedule": {"Declare": {"task": {}, "overlaps": true}}}, "Rest",
+                {"Schedule": {"Set": {"task": {}, "overlaps": true}}}, {"Restart": 0}, "Idle", "Idle"]}"#,
     ),
 ];
