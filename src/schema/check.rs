@@ -2,12 +2,7 @@
 
 use std::time::SystemTime;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
-use crate::sql::Operation;
-use crate::sql::rows::{get, only};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct CheckVersion;

@@ -6,13 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
-use crate::sql::Operation;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{each, get};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 const EXPECTED: &str = include_str!("inventory.txt");
 

@@ -10,6 +10,7 @@ pub(crate) mod news;
 pub(crate) mod notification;
 pub(crate) mod notify;
 pub(crate) mod param;
+pub(crate) mod prelude;
 pub(crate) mod rows;
 #[cfg(any(test, fuzzing))]
 #[path = "tests/samples.rs"]

@@ -2,13 +2,8 @@
 
 use std::time::Duration;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{each, get, only};
-use crate::sql::text::{Text, sql};
-use crate::sql::{Operation, interest, notification};
+use crate::sql::prelude::*;
+use crate::sql::{interest, notification};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Notify {

@@ -31,7 +31,9 @@ pub(crate) trait Duty: Sized + 'static {
     const LOCK_WAIT: LockWait = LockWait::Short;
 
     /// The statement to send now over this connection, which is free.
-    fn next(&mut self, cx: &Context, link: Link) -> Option<Call<Self>>;
+    fn next(&mut self, _: &Context, _: Link) -> Option<Call<Self>> {
+        None
+    }
 
     /// When to come back even if nothing happens.
     fn deadline(&self, _: &Context) -> Option<Instant> {

@@ -15,19 +15,14 @@
 
 use std::time::{Duration, Instant};
 
-use super::Link;
 use super::claim::Claimer;
-use super::context::Context;
-use super::duty::{Call, Duty, Handled, Replied, Resend};
-use super::notice::Notice;
 use super::queries::exchange::SettleAndClaim;
 use super::runs::result::RunResult;
 use super::settle::Settler;
 use crate::connection::fault::{Fault, FaultKind};
-use crate::events::observer::Event;
 use crate::job::id::RunId;
-use crate::sql::session::LockWait;
 use crate::time::sooner;
+use crate::worker::prelude::*;
 
 pub(super) struct Exchanger {
     claimer: Claimer,

@@ -2,17 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use super::Link;
-use super::context::Context;
-use super::duty::{Call, Duty, Handled, Replied};
 use super::notice::Effect;
-use super::timer::Timer;
 use crate::connection::fault::FaultKind;
-use crate::events::observer::Event;
 use crate::schema::check::CheckVersion;
 use crate::schema::migration::check_version;
-use crate::sql::session::LockWait;
 use crate::time::later;
+use crate::worker::prelude::*;
 
 /// How long the watch connection may be silent.
 pub(crate) const SILENCE: Duration = Duration::from_secs(30);

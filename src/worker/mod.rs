@@ -18,6 +18,7 @@ mod lease;
 pub(crate) mod look_back;
 pub(crate) mod notice;
 mod notify;
+pub(crate) mod prelude;
 pub(crate) mod quarantine;
 pub(crate) mod queries;
 mod runs;

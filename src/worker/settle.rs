@@ -11,21 +11,18 @@ use std::time::{Duration, Instant};
 
 use tokio_postgres::error::SqlState;
 
-use super::Link;
-use super::context::Context;
-use super::notice::{Announcement, Effect, Notice};
+use super::notice::Effect;
 use super::queries::settle::{Settle, Settled, Settlement};
 use super::runs::result::{CountsAs, RunResult};
 use super::runs::run::RowState;
 use super::shutdown_report::LeftReason;
-use super::timer::Timer;
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::Fault;
-use crate::events::observer::Event;
 use crate::job::backoff::Retry;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
 use crate::text;
+use crate::worker::prelude::*;
 
 /// The most results of one statement. It limits the memory and the time of one exchange.
 const MAX_BATCH: usize = 1_000;

@@ -7,11 +7,7 @@
 use std::time::{Duration, Instant};
 
 use super::queries::DeclareLimits;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied};
-use crate::worker::notice::Notice;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 const RENEW_EVERY: Duration = Duration::from_secs(30);
 

@@ -9,14 +9,10 @@ use std::time::{Duration, Instant};
 use super::queries::Promote;
 use crate::job::lost_claim::PASS;
 use crate::time::seconds;
-use crate::worker::Link;
 use crate::worker::capacity::Capacity;
 use crate::worker::claim::contention::RETRY_LOCKED;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied};
 use crate::worker::look_back::LookBack;
-use crate::worker::notice::Notice;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// The shortest time between two scans of a busy worker.
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);

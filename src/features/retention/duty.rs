@@ -9,10 +9,7 @@ use std::time::{Duration, Instant};
 use super::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::job::backoff::mix;
 use crate::job::info::JobStatus;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// The average time between two rounds. The more workers there are, the sooner one of them starts the next round.
 const REST: Duration = Duration::from_secs(60);

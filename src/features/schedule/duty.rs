@@ -14,14 +14,9 @@ use super::queries::{
     ScheduleAnswer,
 };
 use crate::connection::fault::{Fault, FaultKind};
-use crate::events::observer::Event;
 use crate::panic_boundary::guarded;
 use crate::time::seconds;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
-use crate::worker::notice::Notice;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// Schedules of one statement, which takes about 10 ms.
 const BATCH: i32 = 100;

@@ -7,11 +7,7 @@ use std::time::{Duration, Instant};
 
 use super::queries::{AddThroughput, EndedRuns};
 use crate::job::journal::JournalEvent;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Resend};
-use crate::worker::notice::Notice;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// Workers report at multiples of this time by the server's clock. So each minute gets six reports of a busy worker.
 const EVERY: Duration = Duration::from_secs(10);

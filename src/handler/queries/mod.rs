@@ -2,18 +2,13 @@
 
 use std::sync::Arc;
 
-use tokio_postgres::Row;
 use tokio_postgres::types::Json as AsJson;
 
 use crate::connection::batch_size::PORTION;
-use crate::connection::fault::ReadError;
 use crate::features::admin::queries::journal::readable;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEntry;
-use crate::sql::Operation;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::only;
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 use crate::text::Json;
 use crate::worker::queries::settle::{Settled, answer};
 

@@ -16,11 +16,9 @@ use super::contention::RETRY_LOCKED;
 use super::demand::Demand;
 use super::lane_cursor::LaneCursor;
 use crate::time::{seconds, sooner};
-use crate::worker::context::Context;
 use crate::worker::kinds::KindRule;
-use crate::worker::notice::{Announcement, Notice};
+use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Claim, LanesReply, Round};
-use crate::worker::timer::Timer;
 
 /// The time until lanes are tried again that other transactions had locked. It doubles each time.
 const RETRY: Duration = Duration::from_millis(2);

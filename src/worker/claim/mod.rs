@@ -13,12 +13,9 @@ mod throttle;
 
 use std::time::Instant;
 
-use super::Link;
 use super::capacity::Capacity;
-use super::context::Context;
-use super::duty::{Handled, Replied};
 use super::kinds::KindRule;
-use super::notice::{Effect, Notice};
+use super::notice::Effect;
 use super::quarantine::Quarantine;
 use super::queries::claim::{Claim, ClaimReply};
 use super::queries::next_ready::NextReady;
@@ -27,7 +24,7 @@ use super::queries::settle::Settlement;
 use super::runs::result::RunResult;
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::Fault;
-use crate::events::observer::Event;
+use crate::worker::prelude::*;
 
 use contention::Contention;
 use demand::Demand;

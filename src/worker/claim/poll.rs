@@ -8,10 +8,8 @@
 use std::time::{Duration, Instant};
 
 use crate::time::later;
-use crate::worker::context::Context;
 use crate::worker::look_back::LookBack;
-use crate::worker::notice::Notice;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// The shortest time between two claims that also check for expired leases.
 const CHECK_LEASES_EVERY: Duration = Duration::from_secs(1);

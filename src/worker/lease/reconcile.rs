@@ -12,14 +12,10 @@ use std::time::{Duration, Instant};
 
 use crate::connection::link::STATEMENT_DEADLINE;
 use crate::job::id::RunId;
-use crate::sql::session::LockWait;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied};
-use crate::worker::notice::{Effect, Notice};
+use crate::worker::notice::Effect;
+use crate::worker::prelude::*;
 use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::runs::run::RowState;
-use crate::worker::timer::Timer;
 
 /// How long a statement without a reply may still take effect. The network may deliver it as late as it was silent, and then
 /// the server takes its time.

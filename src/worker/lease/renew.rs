@@ -8,15 +8,11 @@ use std::time::{Duration, Instant};
 
 use crate::handler::cancellation::CancelReason;
 use crate::job::id::RunId;
-use crate::sql::session::LockWait;
 use crate::time::later;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
-use crate::worker::notice::{Notice, Outage};
+use crate::worker::prelude::*;
 use crate::worker::queries::renew::Renew;
 use crate::worker::runs::run::RowState;
-use crate::worker::timer::Timer;
-use crate::worker::{Link, Output, RENEWALS_PER_LEASE};
+use crate::worker::{Output, RENEWALS_PER_LEASE};
 
 /// The shortest time between two renewals, even for a very short lease.
 const MIN_INTERVAL: Duration = Duration::from_millis(300);

@@ -14,10 +14,7 @@ use std::time::{Duration, Instant};
 use crate::job::backoff::mix;
 use crate::sql::notification::{self, Notification, Room};
 use crate::sql::notify::Notify;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::notice::Notice;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// The shortest time that a worker leaves a job to the first one, which needs some milliseconds to take it and say so.
 const SHORTEST_WAIT: Duration = Duration::from_millis(10);

@@ -9,13 +9,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::take;
 use std::time::{Duration, Instant};
 
-use super::Link;
-use super::context::Context;
-use super::duty::{Call, Duty, Handled, Replied};
-use super::notice::{Announcement, Notice};
 use crate::sql::notification::{self, Kinds};
 use crate::sql::notify::Notify;
-use crate::sql::session::LockWait;
+use crate::worker::prelude::*;
 
 use first_look::FirstLook;
 

@@ -12,12 +12,7 @@ use std::time::{Duration, Instant};
 
 use crate::sql::interest;
 use crate::sql::notify::{Listen, ShowInterest};
-use crate::sql::session::LockWait;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
-use crate::worker::notice::Notice;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// The first time until rejected kinds are announced again, and the longest. A queue holds the lock only for a moment.
 const FIRST_RETRY: Duration = Duration::from_millis(20);

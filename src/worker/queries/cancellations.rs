@@ -2,14 +2,8 @@
 
 use std::sync::Arc;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::job::id::RunId;
-use crate::sql::Operation;
-use crate::sql::param::{Param, param, runs};
-use crate::sql::rows::{each, run_id};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 /// Which of these runs of this worker were asked to end.
 #[derive(Clone, Debug)]

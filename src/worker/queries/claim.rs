@@ -4,15 +4,13 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use log::Level;
-use tokio_postgres::Row;
 
-use crate::connection::fault::ReadError;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::panic_boundary::log_safely;
-use crate::sql::param::{Param, Stamp, look_back, param, seconds};
-use crate::sql::rows::{count, get, json, payload, priority, run_id, wait};
-use crate::sql::text::{Text, with_part};
+use crate::sql::param::Stamp;
+use crate::sql::prelude::*;
+use crate::sql::text::with_part;
 
 pub(super) const CLAIM: Text = Text::new("claim", || claim(Look::Plain));
 pub(super) const CLAIM_FROM: Text = Text::new("claim_from", || claim(Look::From));

@@ -2,13 +2,9 @@
 
 use std::time::SystemTime;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::job::id::RunId;
-use crate::sql::rows::{each, only};
-use crate::sql::text::{Text, with_part};
-use crate::sql::{Command, Operation};
+use crate::sql::prelude::*;
+use crate::sql::text::with_part;
 use crate::worker::queries::claim::{CLAIM, Claim, ClaimReply, Look, in_lanes};
 use crate::worker::queries::settle::{COMPLETED, DISCARDED, Settle, Settled, accepted, brief, settled};
 

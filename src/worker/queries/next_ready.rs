@@ -1,13 +1,7 @@
 //! The job that a claim of one would take, for a claim that fails.
 
-use tokio_postgres::Row;
-
 use super::claim::Claim;
-use crate::connection::fault::ReadError;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{each, get};
-use crate::sql::text::{Text, sql};
-use crate::sql::{Command, Operation};
+use crate::sql::prelude::*;
 
 const IN_LANES: Text = sql!("next_ready_in_lanes");
 

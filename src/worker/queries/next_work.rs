@@ -3,13 +3,7 @@
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
-use crate::sql::Operation;
-use crate::sql::param::{Param, look_back, param, seconds};
-use crate::sql::rows::{get, only, wait};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct NextWork {

@@ -3,14 +3,8 @@
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::job::id::RunId;
-use crate::sql::Operation;
-use crate::sql::param::{Param, column, param, seconds};
-use crate::sql::rows::{each, get, run_id};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Renew {

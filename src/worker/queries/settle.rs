@@ -2,15 +2,12 @@
 
 use std::sync::Arc;
 
-use tokio_postgres::Row;
 use tokio_postgres::types::Json as AsJson;
 
-use crate::connection::fault::ReadError;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
-use crate::sql::param::{Param, column, param, seconds};
-use crate::sql::rows::get;
-use crate::sql::text::{Text, sql, with_part};
+use crate::sql::prelude::*;
+use crate::sql::text::with_part;
 use crate::text::{self, Json};
 
 pub(super) const SETTLE: Text = sql!("settle");

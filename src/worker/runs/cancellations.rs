@@ -10,13 +10,9 @@ use super::run::{RowState, Run};
 use crate::handler::cancellation::CancelReason;
 use crate::job::id::RunId;
 use crate::sql::notification::CancelledJobs;
-use crate::sql::session::LockWait;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied};
-use crate::worker::notice::Notice;
+use crate::worker::Output;
+use crate::worker::prelude::*;
 use crate::worker::queries::cancellations::Cancellations;
-use crate::worker::timer::Timer;
-use crate::worker::{Link, Output};
 
 /// The most jobs that are remembered in case a claim in flight brings them. The next renewal finds the others.
 const MAX_EARLY: usize = 1_000;

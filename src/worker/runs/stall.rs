@@ -2,13 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use crate::events::observer::Event;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty};
-use crate::worker::notice::{Notice, Stop};
+use crate::worker::notice::Stop;
+use crate::worker::prelude::*;
 use crate::worker::shared_slots::SharedSlots;
-use crate::worker::timer::Timer;
 
 /// How long no run ends before this is reported. Runs that are known to take longer get twice their time.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -24,10 +20,6 @@ pub(crate) struct StallDetector {
 
 impl Duty for StallDetector {
     const LINK: Link = Link::Watch;
-
-    fn next(&mut self, _: &Context, _: Link) -> Option<Call<Self>> {
-        None
-    }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
         cx.soonest([self.report])

@@ -1,14 +1,7 @@
 //! Cancelling jobs.
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::job::info::JobStatus;
-use crate::sql::Operation;
-use crate::sql::news::News;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{each, get};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 /// Jobs to change.
 #[derive(Clone, Debug)]
@@ -50,7 +43,19 @@ impl Operation for Cancel {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, cancelled)
+        each(rows, |row| {
+            let answer = match get::<i16>(row, "answer")? {
+                0 => CancelAnswer::Cancelled(get(row, "held_up")?),
+                1 => CancelAnswer::Requested,
+                2 => CancelAnswer::Finished,
+                3 => CancelAnswer::NotThere,
+                4 => CancelAnswer::Busy,
+                5 => CancelAnswer::NotTouched,
+                6 => CancelAnswer::MayGoOn,
+                other => return Err(ReadError::new(format!("answer {other} of cancelling"))),
+            };
+            Ok((get(row, "job")?, answer))
+        })
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {
@@ -71,18 +76,4 @@ impl Operation for Cancel {
             }
         }
     }
-}
-
-fn cancelled(row: &Row) -> Result<(i64, CancelAnswer), ReadError> {
-    let answer = match get::<i16>(row, "answer")? {
-        0 => CancelAnswer::Cancelled(get(row, "held_up")?),
-        1 => CancelAnswer::Requested,
-        2 => CancelAnswer::Finished,
-        3 => CancelAnswer::NotThere,
-        4 => CancelAnswer::Busy,
-        5 => CancelAnswer::NotTouched,
-        6 => CancelAnswer::MayGoOn,
-        other => return Err(ReadError::new(format!("answer {other} of cancelling"))),
-    };
-    Ok((get(row, "job")?, answer))
 }

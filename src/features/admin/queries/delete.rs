@@ -1,14 +1,7 @@
 //! Deleting finished jobs that an operator has chosen.
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::features::admin::queries::cancel::Touch;
-use crate::sql::Operation;
-use crate::sql::news::News;
-use crate::sql::param::{Param, codes, param};
-use crate::sql::rows::{each, get};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Delete(pub(crate) Touch);
@@ -34,7 +27,17 @@ impl Operation for Delete {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, deleted)
+        each(rows, |row| {
+            let answer = match get::<i16>(row, "answer")? {
+                0 => DeleteAnswer::Deleted(get(row, "held_up")?),
+                1 => DeleteAnswer::NotFinished,
+                2 => DeleteAnswer::NotThere,
+                3 => DeleteAnswer::Busy,
+                4 => DeleteAnswer::NotTouched,
+                other => return Err(ReadError::new(format!("answer {other} of deleting"))),
+            };
+            Ok((get(row, "job")?, answer))
+        })
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {
@@ -52,16 +55,4 @@ impl Operation for Delete {
             }
         }
     }
-}
-
-fn deleted(row: &Row) -> Result<(i64, DeleteAnswer), ReadError> {
-    let answer = match get::<i16>(row, "answer")? {
-        0 => DeleteAnswer::Deleted(get(row, "held_up")?),
-        1 => DeleteAnswer::NotFinished,
-        2 => DeleteAnswer::NotThere,
-        3 => DeleteAnswer::Busy,
-        4 => DeleteAnswer::NotTouched,
-        other => return Err(ReadError::new(format!("answer {other} of deleting"))),
-    };
-    Ok((get(row, "job")?, answer))
 }

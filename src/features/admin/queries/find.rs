@@ -4,19 +4,14 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use log::Level;
-use tokio_postgres::Row;
 
 use crate::connection::batch_size::PORTION;
-use crate::connection::fault::ReadError;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus, WaitsFor};
 use crate::job::journal::JournalEvent;
 use crate::panic_boundary::log_safely;
-use crate::sql::Operation;
-use crate::sql::param::{Param, codes, param};
-use crate::sql::rows::{get, json, priority, unsigned};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct ReadJob(pub(crate) i64);

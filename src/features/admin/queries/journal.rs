@@ -1,16 +1,11 @@
 //! The journal of a job.
 
 use log::Level;
-use tokio_postgres::Row;
 
 use crate::connection::batch_size::PORTION;
-use crate::connection::fault::ReadError;
 use crate::job::journal::{JournalEntry, JournalEvent};
 use crate::panic_boundary::log_safely;
-use crate::sql::Operation;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{get, json, unsigned};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 /// One page of the journal.
 #[derive(Clone, Debug)]

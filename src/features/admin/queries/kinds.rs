@@ -1,14 +1,7 @@
 //! Pausing and resuming a kind.
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::job::stats::PausedKind;
-use crate::sql::Operation;
-use crate::sql::news::News;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{each, get, only};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct PauseKind(pub(crate) String);
@@ -62,7 +55,6 @@ impl Operation for ListPausedKinds {
     const DOING: &'static str = "listing paused kinds";
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        let read = |row: &Row| Ok(PausedKind { kind: get(row, "kind")?, since: get(row, "paused_at")? });
-        each(rows, read)
+        each(rows, |row| Ok(PausedKind { kind: get(row, "kind")?, since: get(row, "paused_at")? }))
     }
 }

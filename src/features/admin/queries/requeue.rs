@@ -1,14 +1,7 @@
 //! Making finished jobs pending again.
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::features::admin::queries::cancel::Touch;
-use crate::sql::news::News;
-use crate::sql::param::{codes, param};
-use crate::sql::rows::{each, get};
-use crate::sql::text::{Text, sql};
-use crate::sql::{Command, Operation};
+use crate::sql::prelude::*;
 
 const LOCK_KEYS: Text = sql!("lock_keys");
 
@@ -39,7 +32,18 @@ impl Operation for Requeue {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, requeued)
+        each(rows, |row| {
+            let answer = match get::<i16>(row, "answer")? {
+                0 => RequeueAnswer::Requeued(get(row, "kind")?),
+                1 => RequeueAnswer::NotFinished,
+                2 => RequeueAnswer::NotThere,
+                3 => RequeueAnswer::Conflict(get(row, "other")?),
+                4 => RequeueAnswer::Busy,
+                5 => RequeueAnswer::NotTouched,
+                other => return Err(ReadError::new(format!("answer {other} of requeueing"))),
+            };
+            Ok((get(row, "job")?, answer))
+        })
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {
@@ -57,17 +61,4 @@ impl Operation for Requeue {
             }
         }
     }
-}
-
-fn requeued(row: &Row) -> Result<(i64, RequeueAnswer), ReadError> {
-    let answer = match get::<i16>(row, "answer")? {
-        0 => RequeueAnswer::Requeued(get(row, "kind")?),
-        1 => RequeueAnswer::NotFinished,
-        2 => RequeueAnswer::NotThere,
-        3 => RequeueAnswer::Conflict(get(row, "other")?),
-        4 => RequeueAnswer::Busy,
-        5 => RequeueAnswer::NotTouched,
-        other => return Err(ReadError::new(format!("answer {other} of requeueing"))),
-    };
-    Ok((get(row, "job")?, answer))
 }

@@ -1,14 +1,7 @@
 //! Making jobs ready before their time.
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::features::admin::queries::cancel::Touch;
-use crate::sql::Operation;
-use crate::sql::news::News;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{each, get};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct RunNow(pub(crate) Touch);
@@ -35,7 +28,18 @@ impl Operation for RunNow {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, answered)
+        each(rows, |row| {
+            let answer = match get::<i16>(row, "answer")? {
+                0 => RunNowAnswer::Ready(get(row, "kind")?),
+                1 => RunNowAnswer::WasReady,
+                2 => RunNowAnswer::Claimed,
+                3 => RunNowAnswer::Finished,
+                4 => RunNowAnswer::NotThere,
+                5 => RunNowAnswer::Busy,
+                other => return Err(ReadError::new(format!("answer {other} of making jobs ready"))),
+            };
+            Ok((get(row, "job")?, answer))
+        })
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {
@@ -53,17 +57,4 @@ impl Operation for RunNow {
             }
         }
     }
-}
-
-fn answered(row: &Row) -> Result<(i64, RunNowAnswer), ReadError> {
-    let answer = match get::<i16>(row, "answer")? {
-        0 => RunNowAnswer::Ready(get(row, "kind")?),
-        1 => RunNowAnswer::WasReady,
-        2 => RunNowAnswer::Claimed,
-        3 => RunNowAnswer::Finished,
-        4 => RunNowAnswer::NotThere,
-        5 => RunNowAnswer::Busy,
-        other => return Err(ReadError::new(format!("answer {other} of making jobs ready"))),
-    };
-    Ok((get(row, "job")?, answer))
 }

@@ -2,15 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::job::id::JobId;
 use crate::job::stats::{KindStats, OldestRun, Stats, WorkerClaims};
-use crate::sql::Operation;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{count, each, get};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 use crate::time;
 
 #[derive(Clone, Debug)]
@@ -78,20 +72,18 @@ impl Operation for ListWorkers {
     const DOING: &'static str = "listing workers";
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, worker_claims)
+        each(rows, |row| {
+            let lease_left: f64 = get(row, "lease_left")?;
+            Ok(WorkerClaims {
+                worker: get(row, "worker")?,
+                claims: count(row, "claims")?,
+                expired: count(row, "expired")?,
+                lease_left: (lease_left >= 0.0).then(|| time::seconds(lease_left)),
+                kinds: get(row, "kinds")?,
+                oldest_run: oldest_run(row)?,
+            })
+        })
     }
-}
-
-fn worker_claims(row: &Row) -> Result<WorkerClaims, ReadError> {
-    let lease_left: f64 = get(row, "lease_left")?;
-    Ok(WorkerClaims {
-        worker: get(row, "worker")?,
-        claims: count(row, "claims")?,
-        expired: count(row, "expired")?,
-        lease_left: (lease_left >= 0.0).then(|| time::seconds(lease_left)),
-        kinds: get(row, "kinds")?,
-        oldest_run: oldest_run(row)?,
-    })
 }
 
 fn oldest_run(row: &Row) -> Result<Option<OldestRun>, ReadError> {

@@ -2,14 +2,8 @@
 
 pub(crate) mod facts;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::features::doctor::queries::facts::{Facts, Numbers, Taken};
-use crate::sql::Operation;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{count, each, get, only};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 const DOING: &str = "diagnosing";
 

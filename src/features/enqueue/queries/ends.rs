@@ -2,16 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tokio_postgres::Row;
-
 use crate::connection::batch_size::PORTION;
-use crate::connection::fault::ReadError;
 use crate::job::ended::Ended;
 use crate::job::info::JobStatus;
-use crate::sql::Operation;
-use crate::sql::param::{Param, param};
-use crate::sql::rows::{get, json, status};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 use crate::text::Json;
 
 #[derive(Clone, Debug)]

@@ -4,19 +4,14 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use serde_json::value::RawValue;
-use tokio_postgres::Row;
 use tokio_postgres::types::Json as AsJson;
 
 use crate::connection::batch_size::PORTION;
-use crate::connection::fault::ReadError;
 use crate::features::enqueue::queries::columns;
 use crate::job::enqueued::Effect;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
-use crate::sql::Operation;
-use crate::sql::param::{Param, column, param, seconds};
-use crate::sql::rows::{each, get, json, payload, priority};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 use crate::text::Json;
 
 #[derive(Clone, Debug)]
@@ -142,7 +137,24 @@ impl Operation for EnqueueKeyed {
         if rows.len() != asked {
             return Err(ReadError::new(format!("{} answers for {asked} jobs with keys", rows.len())));
         }
-        each(rows, answer)
+        each(rows, |row| {
+            let effect = match get::<String>(row, "answer")?.as_str() {
+                "inserted" => Effect::Inserted,
+                "kept" => Effect::Kept,
+                "replaced" => Effect::Replaced,
+                "merged" => Effect::Merged,
+                "repeated" => Effect::Repeated,
+                "busy" => return Ok(KeyedAnswer::Busy),
+                "changed" => return Ok(KeyedAnswer::Changed(candidate(row)?)),
+                other => return Err(ReadError::new(format!("answer {other:?} to an enqueue"))),
+            };
+            Ok(KeyedAnswer::Stored {
+                id: get(row, "id")?,
+                effect,
+                due_in: get(row, "due_in")?,
+                wakes: get(row, "wakes")?,
+            })
+        })
     }
 
     fn notified_kinds(&self) -> Option<Vec<&str>> {
@@ -154,20 +166,6 @@ impl Operation for EnqueueKeyed {
 fn array_text(ids: &[i64]) -> String {
     let ids: Vec<String> = ids.iter().map(i64::to_string).collect();
     format!("{{{}}}", ids.join(","))
-}
-
-fn answer(row: &Row) -> Result<KeyedAnswer, ReadError> {
-    let effect = match get::<String>(row, "answer")?.as_str() {
-        "inserted" => Effect::Inserted,
-        "kept" => Effect::Kept,
-        "replaced" => Effect::Replaced,
-        "merged" => Effect::Merged,
-        "repeated" => Effect::Repeated,
-        "busy" => return Ok(KeyedAnswer::Busy),
-        "changed" => return Ok(KeyedAnswer::Changed(candidate(row)?)),
-        other => return Err(ReadError::new(format!("answer {other:?} to an enqueue"))),
-    };
-    Ok(KeyedAnswer::Stored { id: get(row, "id")?, effect, due_in: get(row, "due_in")?, wakes: get(row, "wakes")? })
 }
 
 fn candidate(row: &Row) -> Result<Option<Candidate>, ReadError> {

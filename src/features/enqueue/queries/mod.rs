@@ -9,15 +9,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-use tokio_postgres::Row;
 use tokio_postgres::types::Json as AsJson;
 
-use crate::connection::fault::ReadError;
 use crate::job::submit::{NewJob, NewJobs};
-use crate::sql::param::{Param, Stamp, column, param, seconds};
-use crate::sql::rows::{each, get, only, wait};
-use crate::sql::text::{Text, sql};
-use crate::sql::{Command, Encoded, Operation, notification};
+use crate::sql::param::Stamp;
+use crate::sql::prelude::*;
+use crate::sql::{Encoded, notification};
 use crate::time;
 
 const COPY_PAYLOAD: Text = sql!("copy_payload").on_coordinator();

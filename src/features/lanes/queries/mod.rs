@@ -2,16 +2,9 @@
 
 use std::time::Duration;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::job::limits::{Limits, LimitsInfo, OnDead, Rate};
 use crate::job::stats::LaneStats;
-use crate::sql::Operation;
-use crate::sql::news::News;
-use crate::sql::param::{Param, column, param};
-use crate::sql::rows::{count, each, get, only};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 use crate::time;
 
 /// Says which limits the code of a worker has.
@@ -184,18 +177,16 @@ impl Operation for ListLanes {
     const DOING: &'static str = "listing lanes";
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, lane_stats)
+        each(rows, |row| {
+            Ok(LaneStats {
+                kind: get(row, "kind")?,
+                lane: get(row, "lane")?,
+                ready: count(row, "ready")?,
+                claimed: count(row, "claimed")?,
+                oldest_ready: get::<Option<f64>>(row, "waits")?.map(time::seconds),
+            })
+        })
     }
-}
-
-fn lane_stats(row: &Row) -> Result<LaneStats, ReadError> {
-    Ok(LaneStats {
-        kind: get(row, "kind")?,
-        lane: get(row, "lane")?,
-        ready: count(row, "ready")?,
-        claimed: count(row, "claimed")?,
-        oldest_ready: get::<Option<f64>>(row, "waits")?.map(time::seconds),
-    })
 }
 
 #[cfg(test)]

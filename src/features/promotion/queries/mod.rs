@@ -1,12 +1,6 @@
 //! Making scheduled jobs ready when they are due.
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
-use crate::sql::Operation;
-use crate::sql::param::{Param, look_back, param};
-use crate::sql::rows::{count, get, only, wait};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Promote {

@@ -9,10 +9,8 @@
 
 use std::time::{Duration, Instant};
 
-use crate::worker::context::Context;
 use crate::worker::health::SILENCE;
-use crate::worker::notice::Outage;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// The shortest delay after the work connection came up.
 const DELAY: Duration = Duration::from_secs(10);

@@ -14,18 +14,12 @@ use std::time::{Duration, Instant};
 use super::queries::{Recover, Recovered, Stale};
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::{Fault, FaultKind};
-use crate::events::observer::Event;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{self, ClaimRecovery, PASS};
-use crate::sql::session::LockWait;
 use crate::time::seconds;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
 use crate::worker::look_back::LookBack;
-use crate::worker::notice::Notice;
+use crate::worker::prelude::*;
 use crate::worker::quarantine::Quarantine;
-use crate::worker::timer::Timer;
 
 use grace::Grace;
 

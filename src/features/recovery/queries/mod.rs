@@ -4,17 +4,12 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use log::Level;
-use tokio_postgres::Row;
 
-use crate::connection::fault::ReadError;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{ClaimRecovery, LostClaim};
 use crate::panic_boundary::log_safely;
-use crate::sql::Operation;
-use crate::sql::param::{Param, column, look_back, param, seconds};
-use crate::sql::rows::{each, get, run_id, status};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 /// Claims of other workers that have run out.
 #[derive(Clone, Debug)]
@@ -99,7 +94,7 @@ impl Operation for Recover {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        let read = |row: &Row| {
+        each(rows, |row| {
             Ok(Recovered {
                 id: run_id(row)?,
                 kind: get(row, "kind")?,
@@ -108,8 +103,7 @@ impl Operation for Recover {
                 counted: get(row, "counted")?,
                 parent: get(row, "parent")?,
             })
-        };
-        each(rows, read)
+        })
     }
 }
 

@@ -2,14 +2,8 @@
 
 use std::sync::Arc;
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::job::info::JobStatus;
-use crate::sql::Operation;
-use crate::sql::param::{Param, codes, param, seconds};
-use crate::sql::rows::{count, each, get, only, status};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 /// The oldest finished jobs of one status.
 #[derive(Clone, Debug, PartialEq)]

@@ -4,19 +4,15 @@
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use tokio_postgres::Row;
 use tokio_postgres::types::Json as AsJson;
 
-use crate::connection::fault::ReadError;
 use crate::error::Error;
 use crate::features::enqueue::queries::NewId;
 use crate::features::schedule::{Overlap, Rule, Schedule, ScheduleInfo};
 use crate::job::id::JobId;
 use crate::job::submit::NewJob;
-use crate::sql::param::{Param, Stamp, column, param, seconds};
-use crate::sql::rows::{each, get, only, payload, priority, wait};
-use crate::sql::text::{Text, sql};
-use crate::sql::{Command, Operation};
+use crate::sql::param::Stamp;
+use crate::sql::prelude::*;
 use crate::time;
 
 /// Asks which schedules are due.
@@ -138,10 +134,9 @@ impl Operation for FireSchedules {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        let read = |row: &Row| {
+        each(rows, |row| {
             Ok(FiredJob { schedule: get(row, "schedule")?, job: JobId(get(row, "id")?), kind: get(row, "kind")? })
-        };
-        each(rows, read)
+        })
     }
 }
 
@@ -283,7 +278,7 @@ impl Operation for DeclareSchedules {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        let read = |row: &Row| {
+        each(rows, |row| {
             let answer = match get::<i16>(row, "answer")? {
                 1 => ScheduleAnswer::Replaced,
                 2 => ScheduleAnswer::OtherKind(get(row, "kind")?),
@@ -291,8 +286,7 @@ impl Operation for DeclareSchedules {
                 other => return Err(ReadError::new(format!("answer {other} to a schedule"))),
             };
             Ok(Declared { schedule: get(row, "name")?, answer })
-        };
-        each(rows, read)
+        })
     }
 }
 

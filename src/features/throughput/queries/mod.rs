@@ -1,13 +1,7 @@
 //! How many runs end in each minute.
 
-use tokio_postgres::Row;
-
-use crate::connection::fault::ReadError;
 use crate::job::stats::Throughput;
-use crate::sql::Operation;
-use crate::sql::param::{Param, column};
-use crate::sql::rows::{count, each, get};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 
 /// The runs of one kind that a worker has not reported yet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -50,16 +44,14 @@ impl Operation for ReadThroughput {
     const DOING: &'static str = "reading the throughput";
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, throughput)
+        each(rows, |row| {
+            Ok(Throughput {
+                kind: get(row, "kind")?,
+                minute: get(row, "minute")?,
+                completed: count(row, "completed")?,
+                retried: count(row, "retried")?,
+                dead: count(row, "dead")?,
+            })
+        })
     }
-}
-
-fn throughput(row: &Row) -> Result<Throughput, ReadError> {
-    Ok(Throughput {
-        kind: get(row, "kind")?,
-        minute: get(row, "minute")?,
-        completed: count(row, "completed")?,
-        retried: count(row, "retried")?,
-        dead: count(row, "dead")?,
-    })
 }

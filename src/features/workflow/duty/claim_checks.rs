@@ -12,13 +12,8 @@ use crate::handler::cancellation::CancelReason;
 use crate::handler::request::{AnswerSender, HandlerRequest, Verdict};
 use crate::job::id::RunId;
 use crate::sql::Operation;
-use crate::sql::session::LockWait;
 use crate::time::{later, seconds};
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied};
-use crate::worker::notice::Notice;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// The time until a claim with an expired lease is checked again. It is renewed meanwhile.
 const CHECK_AGAIN: Duration = Duration::from_millis(300);

@@ -8,9 +8,7 @@ use std::time::{Duration, Instant};
 
 use crate::handler::request::{Fallback, HandlerRequest};
 use crate::job::id::RunId;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty};
+use crate::worker::prelude::*;
 
 /// With a free connection, a reply takes about a millisecond.
 const PATIENCE: Duration = Duration::from_millis(100);
@@ -20,10 +18,6 @@ pub(crate) struct Patience(VecDeque<(Instant, Fallback)>);
 
 impl Duty for Patience {
     const LINK: Link = Link::Work;
-
-    fn next(&mut self, _: &Context, _: Link) -> Option<Call<Self>> {
-        None
-    }
 
     fn deadline(&self, _: &Context) -> Option<Instant> {
         self.0.front().map(|(at, _)| *at)

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
-use crate::events::observer::Event;
 use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
 use crate::features::workflow::queries::{
     ChildrenPage, ReadChildren, ReadSteps, RefuseSignal, StepAnswer, StepEntry, StoreChildren, StoreSteps,
@@ -18,11 +17,7 @@ use crate::handler::request::{AnswerSender, HandlerRequest, StoreStep};
 use crate::job::id::RunId;
 use crate::job::info::{JobInfo, JobStatus};
 use crate::sql::Operation;
-use crate::sql::session::LockWait;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
-use crate::worker::notice::{Announcement, Notice};
+use crate::worker::prelude::*;
 
 /// The most steps that one statement stores, and the bytes after which it takes no more.
 const MAX_STEPS: usize = 500;

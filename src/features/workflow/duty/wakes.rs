@@ -14,11 +14,7 @@ use crate::features::workflow::queries::{ForgetChildren, Wake};
 use crate::job::backoff::Retry;
 use crate::job::info::WaitsFor;
 use crate::job::journal::JournalEvent;
-use crate::worker::Link;
-use crate::worker::context::Context;
-use crate::worker::duty::{Call, Duty, Handled, Replied, Resend};
-use crate::worker::notice::Notice;
-use crate::worker::timer::Timer;
+use crate::worker::prelude::*;
 
 /// The time between two sweeps for jobs that should have been woken.
 const SWEEP_EVERY: Duration = Duration::from_secs(45);

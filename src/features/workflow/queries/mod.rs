@@ -3,22 +3,16 @@
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use tokio_postgres::Row;
 use tokio_postgres::types::Json as AsJson;
 
 use crate::connection::batch_size::PORTION;
-use crate::connection::fault::ReadError;
 use crate::features::admin::queries::find::job_info;
 use crate::features::enqueue::queries::columns;
 use crate::job::id::RunId;
 use crate::job::info::JobInfo;
 use crate::job::journal::JournalEvent;
 use crate::job::submit::NewJob;
-use crate::sql::Operation;
-use crate::sql::news::News;
-use crate::sql::param::{Param, column, param, runs, seconds};
-use crate::sql::rows::{each, get, json, only};
-use crate::sql::text::{Text, sql};
+use crate::sql::prelude::*;
 use crate::text::Json;
 
 /// A part of the stored steps of a job.
@@ -100,16 +94,14 @@ impl Operation for CheckClaims {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, claim_state)
+        each(rows, |row| {
+            Ok(match (get(row, "lease")?, get(row, "cancelled")?) {
+                (None, _) => ClaimState::Lost,
+                (Some(_), true) => ClaimState::Cancelled,
+                (Some(lease), false) => ClaimState::Held(lease),
+            })
+        })
     }
-}
-
-fn claim_state(row: &Row) -> Result<ClaimState, ReadError> {
-    Ok(match (get(row, "lease")?, get(row, "cancelled")?) {
-        (None, _) => ClaimState::Lost,
-        (Some(_), true) => ClaimState::Cancelled,
-        (Some(lease), false) => ClaimState::Held(lease),
-    })
 }
 
 /// A result to store, or the end of a wait without one.
