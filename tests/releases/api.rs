@@ -25,6 +25,7 @@ macro_rules! frozen {
 frozen! {
     4: schema_4 = "schema_4/api.rs",
     10: schema_10 = "schema_10/api.rs",
+    11: schema_11 = "schema_11/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
