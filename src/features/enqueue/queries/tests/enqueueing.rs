@@ -223,7 +223,8 @@ fn workers_hear_of_a_callers_jobs_with_the_commit_and_when_the_first_is_due() {
     let first = "SELECT extract(epoch FROM min(visible_at))::float8 * 1000 FROM {schema}.live WHERE state = 1";
     let late = at.parse::<f64>().unwrap() - db.value::<f64>(first);
     assert!((0.0..=1.1).contains(&late), "in whole milliseconds, never too early: {late}");
-    assert_eq!(heard(&mut db, vec![later("a", 60.0), job("b")]), ["v1;a,b;0"]);
+    let told = heard(&mut db, vec![later("a", 60.0), job("b")]);
+    assert!(told.len() == 2 && told[0] == "v1;a,b;0" && told[1].starts_with("v1;a,b;60000;at="), "{told:?}");
     assert!(heard(&mut db, vec![later("a;b", 1e12)])[0].starts_with("v1;*;3153600000000;at="));
     let past = UNIX_EPOCH;
     assert_eq!(heard(&mut db, vec![NewJob { due_at: Some(past), ..job("a") }]), ["v1;a;0"]);
