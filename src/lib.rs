@@ -159,7 +159,7 @@ pub use features::retention::calls::Cleaned;
 #[cfg(feature = "schedules")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleInfo};
-pub use features::workflow::calls::SignalOutcome;
+pub use features::workflow::queries::SignalOutcome;
 pub use handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 pub use handler::context::Context;
 pub use handler::middleware::RunInfo;

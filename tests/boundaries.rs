@@ -305,3 +305,32 @@ fn both_queues_have_the_same_methods_with_the_same_documents() {
     assert!(["connect", "enqueue"].iter().all(|name| blocking.iter().any(|it| it == name)), "{blocking:?}");
     assert_eq!(blocking, methods("r#async"));
 }
+
+#[test]
+fn only_the_engine_knows_the_engine_and_changes_what_its_parts_share() {
+    const ENGINE: &str = "src/worker/engine.rs";
+    let found = violations(&Rule {
+        folders: &["src/worker", "src/features"],
+        forbidden: &["Engine", "&mut Context", "&mut Connections", "&mut Shutdown"],
+        exempt: &[ENGINE],
+    });
+    assert!(found.is_empty(), "{}", found.join("\n"));
+    let blocks: usize = files("src").iter().map(|file| text(file).matches("impl Engine ").count()).sum();
+    assert_eq!(blocks, 1);
+    assert!(text(ENGINE).lines().count() < 400, "it only routes");
+}
+
+#[test]
+fn the_state_of_each_part_of_the_worker_is_private() {
+    let sources = ["src/worker", "src/features"].into_iter().flat_map(files).filter(|file| !is_test(file));
+    let all: String = sources.map(|file| text(&file)).collect();
+    let duties = all.split("impl Duty for ").skip(1).filter_map(|rest| rest.split(' ').next());
+    let parts: Vec<_> = duties.chain(["Engine", "Claimer", "Settler", "Runs", "Connections", "Shutdown"]).collect();
+    assert!(parts.contains(&"Renewer") && parts.contains(&"Scheduler"), "{parts:?}");
+    for part in parts {
+        let definition = [(" {", "\n}"), ("(", "\n"), (";", "\n")]
+            .into_iter()
+            .find_map(|(open, close)| all.split_once(&format!("struct {part}{open}"))?.1.split(close).next());
+        assert!(!definition.expect("it is a struct").contains("pub"), "{part} has a public field");
+    }
+}

@@ -14,7 +14,7 @@
 //!
 //! `;schedules` says that someone has changed a schedule.
 //!
-//! `;job=17` names the only new job. Then one worker looks for it first (`src/worker/first_look.rs`). It tells the others
+//! `;job=17` names the only new job. Then one worker looks for it first (`src/worker/notify/first_look.rs`). It tells the others
 //! `v1;*;3153600000000;first=resize,send_email;taken=17`, or `full=` instead of `first=` if it has no more room.
 
 use std::time::{Duration, SystemTime};

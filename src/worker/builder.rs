@@ -63,6 +63,7 @@ macro_rules! builder_setters {
         ///
         /// Usually a notification starts a job. If it gets lost, the job waits for the next look.
         #[must_use]
+        #[doc(alias = "poll interval")]
         pub fn poll_max(mut self, poll_max: std::time::Duration) -> Self {
             self.config.set_poll_max(poll_max);
             self
@@ -155,6 +156,7 @@ macro_rules! builder_setters {
 
         /// After this many failures a job is dead. Default: 20. `None` means never.
         #[must_use]
+        #[doc(alias = "max attempts")]
         pub fn backstop(mut self, failures: Option<u32>) -> Self {
             self.config.backstop = failures;
             self

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use crate::error::Error;
-use crate::features::workflow::calls::SignalOutcome;
+use crate::features::workflow::queries::SignalOutcome;
 use crate::job::id::JobId;
 
 use super::calls;

@@ -170,16 +170,22 @@ pub(crate) struct SendSignal {
     pub(crate) value: Json,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SignalAnswer {
-    Stored,
+/// The result of [`signal`](crate::blocking::Queue::signal).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum SignalOutcome {
+    /// The signal is stored. If the job waits for it, the job goes on now.
+    Sent,
+    /// The job has this signal already, or it has stopped waiting. The first one counts.
     NotNeeded,
-    Finished,
-    NotThere,
+    /// The job had ended before. Nothing was changed.
+    AlreadyFinished,
+    /// There is no such job.
+    NotFound,
 }
 
 impl Operation for SendSignal {
-    type Output = SignalAnswer;
+    type Output = SignalOutcome;
     const TEXT: Text = sql!("signal");
     const DOING: &'static str = "sending a signal";
     const WRITES: bool = true;
@@ -190,16 +196,16 @@ impl Operation for SendSignal {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         Ok(match get::<i16>(only(rows)?, "answer")? {
-            0 => SignalAnswer::Stored,
-            1 => SignalAnswer::NotNeeded,
-            2 => SignalAnswer::Finished,
-            3 => SignalAnswer::NotThere,
+            0 => SignalOutcome::Sent,
+            1 => SignalOutcome::NotNeeded,
+            2 => SignalOutcome::AlreadyFinished,
+            3 => SignalOutcome::NotFound,
             other => return Err(ReadError::new(format!("answer {other} of a signal"))),
         })
     }
 
     fn announce(&self, answer: &Self::Output, news: &mut News) {
-        if let SignalAnswer::Stored | SignalAnswer::NotNeeded = answer {
+        if let SignalOutcome::Sent | SignalOutcome::NotNeeded = answer {
             news.may_go_on.insert(self.job);
         }
     }
