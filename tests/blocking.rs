@@ -26,6 +26,7 @@ mod slow {
     }
 
     crate::suite::bodies!(slow);
+    crate::suite::bodies!(large);
 }
 
 /// Calls inside tokio tasks, where the `postgres` client itself would panic.

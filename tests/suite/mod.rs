@@ -322,6 +322,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 /// * `handlers` is for each place where handlers run. It adds the other tests of runs.
 /// * `all` is for each front-end. It adds what only depends on the core and the server.
 /// * `slow` is for each front-end, too. It has the tests that take long.
+/// * `large` is mounted once. It puts much load on the core and the server. Smaller cases run on each front-end.
 macro_rules! bodies {
     (all) => {
         $crate::suite::bodies!(handlers);
@@ -709,15 +710,10 @@ macro_rules! bodies {
                 a_lane_has_its_limit_and_no_customer_waits_behind_another,
                 a_limit_can_be_changed_while_workers_run,
                 the_place_of_a_killed_worker_comes_back_with_its_lease,
-                many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_starts,
-                a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks,
                 a_worker_that_only_polls_finds_new_jobs_with_lanes_or_limits,
                 under_a_rate_the_next_job_starts_although_none_has_ended,
                 a_deployment_adds_a_limit_while_old_workers_run_and_restart,
                 reserved_slots_are_free_for_their_kind,
-            ]
-            merging: [
-                two_hundred_first_enqueues_of_a_key_leave_one_job,
             ]
             resilience: [
                 a_server_that_is_away_for_twenty_seconds_ends_no_worker,
@@ -760,6 +756,17 @@ macro_rules! bodies {
         #[test]
         fn child_process() {
             $crate::suite::serve(&front());
+        }
+    };
+    (large) => {
+        $crate::suite::bodies! { tests:
+            lanes: [
+                many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_starts,
+                a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks,
+            ]
+            merging: [
+                two_hundred_first_enqueues_of_a_key_leave_one_job,
+            ]
         }
     };
     (tests: $($group:ident: [$($body:ident,)*])*) => {
