@@ -12,7 +12,7 @@ use crate::features::admin::queries::run_now::{RunNow, RunNowAnswer};
 use crate::features::admin::queries::stats::CountJobs;
 use crate::features::enqueue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
 use crate::features::recovery::queries::{Recover, Recovered};
-use crate::features::workflow::queries::{SendSignal, SignalAnswer};
+use crate::features::workflow::queries::{SendSignal, SignalOutcome};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::LostClaim;
@@ -726,11 +726,11 @@ fn a_job_that_waits_is_woken_before_a_call_is_answered() {
     assert!(queue.answers[&1].is_ok());
     let signal = SendSignal { job: 5, name: "paid".into(), value: serde_json::value::to_raw_value(&1).unwrap() };
     inquire(&mut queue, 2, signal.clone().into());
-    queue.reply(Reply::new::<SendSignal>(SignalAnswer::Stored));
+    queue.reply(Reply::new::<SendSignal>(SignalOutcome::Sent));
     queue.reply(Reply::new::<Wake>(Vec::new()));
     assert!(queue.answers[&2].is_ok(), "the job does not wait for it yet");
     inquire(&mut queue, 3, signal.into());
-    queue.reply(Reply::new::<SendSignal>(SignalAnswer::Stored));
+    queue.reply(Reply::new::<SendSignal>(SignalOutcome::Sent));
     queue.refuse(FaultKind::Transient);
     assert!(queue.answers[&3].is_ok(), "a worker finds the job");
 }
