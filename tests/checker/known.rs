@@ -33,14 +33,6 @@ pub(super) const FAULTS: &[Fault] = &[
             "actions": [{"Enqueue": {"count": 12, "via": "Commit", "dedup_keys": 1, "once_keys": 12}}]}"#,
     },
     Fault {
-        name: "delayed jobs are not announced if they are enqueued together with ready ones",
-        checks: &[Check::Starts],
-        needs: |case| !case.history.setup.polls && case.bulks().any(|it| it.undelayed > 0),
-        workload: r#"{"workers": [{"kinds": [0], "slots": 4}],
-            "actions": ["Idle", {"Enqueue": {"count": 2, "via": "Bulk", "delay": 400, "undelayed": 1, "program": ["Gate"]}},
-                "Rest", {"Restart": 0}]}"#,
-    },
-    Fault {
         name: "a raised rate keeps the wait of the old one",
         checks: &[Check::Starts],
         needs: |case| {

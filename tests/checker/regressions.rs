@@ -57,4 +57,10 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Schedule": {"Declare": {"task": {}, "overlaps": true}}}, "Rest",
                 {"Schedule": {"Set": {"task": {}, "overlaps": true}}}, {"Restart": 0}, "Idle", "Idle"]}"#,
     ),
+    (
+        "delayed jobs that are enqueued together with ready ones start without a poll",
+        r#"{"workers": [{"kinds": [0], "slots": 4}],
+            "actions": ["Idle", {"Enqueue": {"count": 2, "via": "Bulk", "delay": 400, "undelayed": 1, "program": ["Gate"]}},
+                "Rest", {"Enqueue": {"count": 2, "via": "Commit", "delay": 400, "undelayed": 1, "program": ["Gate"]}}, "Rest"]}"#,
+    ),
 ];

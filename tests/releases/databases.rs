@@ -32,7 +32,9 @@ fn inventory(frozen: &mut Frozen) -> BTreeSet<String> {
     let inventory = inventory.replace("$1::", "ARRAY[c.relname]::").replace("$2::", "ARRAY[p.proname]::");
     let definitions = "WITH home AS (SELECT 'frozen_schema'::regnamespace::oid)
         SELECT relname, concat(reloptions, pg_get_viewdef(oid)) FROM pg_class WHERE relnamespace = (TABLE home)
-        UNION SELECT proname, pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = (TABLE home)
+        -- A dump and its restore drop parentheses of what the server has parsed.
+        UNION SELECT proname, translate(pg_get_functiondef(oid), CASE WHEN prosqlbody IS NULL THEN '' ELSE '()' END, '')
+          FROM pg_proc WHERE pronamespace = (TABLE home)
         UNION SELECT conname, translate(pg_get_constraintdef(oid), '()', '') FROM pg_constraint
           WHERE connamespace = (TABLE home)";
     &frozen.rows(&inventory) | &frozen.rows(definitions)

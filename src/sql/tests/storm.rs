@@ -65,6 +65,8 @@ struct Worker<'a> {
     texts: &'a Texts,
     name: Arc<str>,
     seed: u64,
+    /// As long as the last round. Otherwise a busy machine would lose almost every claim.
+    lease: f64,
     open: Vec<Settlement>,
     accepted: Vec<(RunId, JournalEvent)>,
 }
@@ -72,16 +74,27 @@ struct Worker<'a> {
 impl<'a> Worker<'a> {
     fn new(texts: &'a Texts, number: u64) -> Self {
         let name = format!("worker {number}").as_str().into();
-        Self { client: session(), texts, name, seed: number * 7 + 1, open: Vec::new(), accepted: Vec::new() }
+        Self {
+            client: session(),
+            texts,
+            name,
+            lease: LEASE,
+            seed: number * 7 + 1,
+            open: Vec::new(),
+            accepted: Vec::new(),
+        }
     }
 
     fn work(mut self) -> Vec<(RunId, JournalEvent)> {
         while !self.is_over() {
+            #[expect(clippy::disallowed_methods, reason = "the test runs in real time")]
+            let began = std::time::Instant::now();
             self.recover();
             self.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 });
             self.renew();
             self.exchange();
             self.settle_again();
+            self.lease = began.elapsed().as_secs_f64().max(LEASE);
         }
         self.accepted
     }
@@ -109,13 +122,13 @@ impl<'a> Worker<'a> {
     }
 
     fn renew(&mut self) {
-        let rows = self.open.iter().map(|row| (row.id, LEASE)).collect();
+        let rows = self.open.iter().map(|row| (row.id, self.lease)).collect();
         self.ask(Renew { worker: self.name.clone(), rows });
     }
 
     fn exchange(&mut self) {
         let rows = std::mem::take(&mut self.open);
-        let claim = Claim { kinds: vec!["a"], leases: vec![LEASE], room: vec![5], want: 5, ..claim(&self.name) };
+        let claim = Claim { kinds: vec!["a"], leases: vec![self.lease], room: vec![5], want: 5, ..claim(&self.name) };
         let brief = !rows.is_empty() && rows.iter().all(|row| row.outcome == JournalEvent::Completed);
         let worker = self.name.clone();
         let settle = |rows, brief| Settle { worker: worker.clone(), rows, discard: false, brief };
