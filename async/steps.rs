@@ -119,7 +119,7 @@ impl<C: Send + Sync> Steps for Context<C> {
             return Ok(result);
         }
         let running = admit(&step, Step::check_claim).await?;
-        let result = perform(&running, work).await?;
+        let (running, result) = perform(&step, running, work).await?;
         let answer = watch(&running, step.store(Some(step.encode(&result)?))).await?;
         Ok(step.settled(result, answer)?)
     }
@@ -139,7 +139,7 @@ impl<C: Send + Sync> Steps for Context<C> {
             return Ok(result);
         }
         let running = admit(&step, Step::check_claim_beside_transaction).await?;
-        let result = perform(&running, work).await?;
+        let (running, result) = perform(&step, running, work).await?;
         if !running.is_confirmed {
             let (check, texts) = self.check_in_transaction();
             checked_in_transaction(&step, watch(&running, ask(transaction, &texts, &check)).await)?;
@@ -233,9 +233,24 @@ async fn let_others_finish(step: &Step) -> bool {
     false
 }
 
-async fn perform<F: Future>(running: &Running<'_>, work: impl FnOnce() -> F) -> F::Output {
-    let mut future = pin!(running.work(work));
-    watch(running, poll_fn(|context| running.work(|| future.as_mut().poll(context)))).await
+async fn perform<'a, T, F: Future<Output = Result<T, TaskError>>>(
+    step: &Step,
+    running: Running<'a>,
+    work: impl FnOnce() -> F,
+) -> Result<(Running<'a>, T), TaskError> {
+    let error = {
+        let mut future = pin!(running.work(work));
+        match watch(&running, poll_fn(|context| running.work(|| future.as_mut().poll(context)))).await {
+            Ok(result) => return Ok((running, result)),
+            Err(error) => error,
+        }
+    };
+    drop(running);
+    // A nested step that was refused could not wait for the others, because this one is among them.
+    if step.refused().is_some_and(|reason| step.wake_others(reason)) {
+        let_others_finish(step).await;
+    }
+    Err(error)
 }
 
 /// Notes each poll of a running step.

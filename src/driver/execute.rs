@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use futures_util::future::{join_all, join4, try_join_all};
 use futures_util::{FutureExt, SinkExt};
+use tokio_postgres::error::{DbError, Severity};
 use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
 
 use crate::connection::database::Database;
@@ -76,7 +77,7 @@ impl StatementClient {
             }
             ready => {
                 let queries = ready.iter().map(|(prepared, command)| self.query(prepared, command));
-                self.transaction(wait, queries).await
+                self.transaction(wait, commands.last().map(|it| it.text), queries).await
             }
         }
     }
@@ -90,7 +91,8 @@ impl StatementClient {
         for command in commands {
             texts.push(self.sql(command.text, writes).await.map_err(|error| Fault::from_postgres(error).not_sent())?);
         }
-        self.transaction(wait, texts.iter().zip(commands).map(|(sql, command)| self.query_once(sql, command))).await
+        let queries = texts.iter().zip(commands).map(|(sql, command)| self.query_once(sql, command));
+        self.transaction(wait, commands.last().map(|it| it.text), queries).await
     }
 
     async fn query_once(&self, sql: &str, command: &Command<'_>) -> Result<Vec<Row>, Error> {
@@ -148,7 +150,7 @@ impl StatementClient {
         let prepared = match wait {
             LockWait::Long => preparing.await.map_err(Fault::from_postgres)?,
             LockWait::Short => {
-                let mut one = self.transaction(wait, [preparing].into_iter()).await?;
+                let mut one = self.transaction(wait, Some(text), [preparing].into_iter()).await?;
                 one.pop().ok_or_else(|| Fault::malformed("nothing was prepared"))?
             }
         };
@@ -181,7 +183,12 @@ impl StatementClient {
     ///
     /// The `COMMIT` of a failed transaction rolls back, but the client reports success. So errors of commands count
     /// first.
-    async fn transaction<F, T>(&self, wait: LockWait, commands: impl Iterator<Item = F>) -> Result<Vec<T>, Fault>
+    async fn transaction<F, T>(
+        &self,
+        wait: LockWait,
+        last: Option<Text>,
+        commands: impl Iterator<Item = F>,
+    ) -> Result<Vec<T>, Fault>
     where
         F: Future<Output = Result<T, Error>>,
     {
@@ -194,12 +201,16 @@ impl StatementClient {
         let restore = async { if short.is_some() { self.client.batch_execute(LONG_LOCK_WAIT).await } else { Ok(()) } };
         let end = async {
             let end = if failed.get() { "ROLLBACK" } else { "COMMIT" };
-            self.client.batch_execute(end).await
+            // People see the last statement of an idle connection on the server.
+            self.client.batch_execute(&format!("-- {}: its end\n{end}", last.map_or("", |text| text.name))).await
         };
         let (begun, results, restored, ended) = join4(begin, join_all(queries), restore, end).await;
         begun.map_err(unknown)?;
         let rows = results.into_iter().collect::<Result<Vec<_>, Error>>().map_err(Fault::from_postgres)?;
-        restored.and(ended).map_err(unknown)?;
+        restored.map_err(unknown)?;
+        // Such as the error of a deferred trigger. The server has rolled back, and the connection is fine.
+        let is_error = |error: &Error| error.as_db_error().and_then(DbError::parsed_severity) == Some(Severity::Error);
+        ended.map_err(|error| if is_error(&error) { Fault::from_postgres(error) } else { unknown(error) })?;
         Ok(rows)
     }
 }

@@ -20,7 +20,7 @@ use crate::worker::duty::{Duties, Scheduled};
 /// What a worker does for the features. On each connection, an earlier duty goes first.
 pub(crate) fn duties(cx: &Context) -> Duties {
     let mut duties: Duties = vec![
-        Scheduled::new(lanes::duty::Declaration::new(cx)),
+        Scheduled::new(lanes::duty::Declaration::default()),
         Scheduled::new(workflow::duty::claim_checks::ClaimChecks::default()),
         Scheduled::new(workflow::duty::requests::Requests::default()),
         Scheduled::new(workflow::duty::patience::Patience::default()),
@@ -31,7 +31,7 @@ pub(crate) fn duties(cx: &Context) -> Duties {
         Scheduled::new(retention::duty::Retention::new(cx)),
     ];
     if cx.rules.config.fires_schedules {
-        duties.insert(0, Scheduled::new(schedule::duty::Scheduler::default()));
+        duties.insert(0, Scheduled::new(schedule::duty::Scheduler::new(cx)));
     }
     duties
 }

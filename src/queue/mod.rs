@@ -408,7 +408,9 @@ impl QueueEngine {
             QueuePurpose::Recover(id, done) => self.recovered(id, done, reply.take::<Recover>()?),
             QueuePurpose::Inquire(call) => self.inquired(now, call, reply),
             QueuePurpose::Look(look) => self.looked(now, &look, reply.take::<ReadEnds>()?),
-            QueuePurpose::Wake => reply.take::<Wake>()?.iter().for_each(|(_, kind)| self.news.add_job(kind, 0.0)),
+            QueuePurpose::Wake => {
+                reply.take::<Wake>()?.iter().flat_map(|(_, kind)| kind).for_each(|kind| self.news.add_job(kind, 0.0))
+            }
         }
         Ok(())
     }

@@ -62,7 +62,7 @@ impl QueueEngine {
     /// Wakes the jobs that may go on. If this fails, a worker finds them within a minute.
     pub(super) fn next_wake(&mut self) -> Option<(Statement, QueuePurpose)> {
         let jobs: Vec<i64> = std::mem::take(&mut self.news.may_go_on).into_iter().collect();
-        (!jobs.is_empty()).then(|| (Wake { jobs, look_back: 0.0 }.into(), QueuePurpose::Wake))
+        (!jobs.is_empty()).then(|| (Wake { jobs, look_back: 0.0, waits: true }.into(), QueuePurpose::Wake))
     }
 
     /// The next notification, and the calls that are answered when it has been sent.

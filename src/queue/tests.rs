@@ -720,7 +720,7 @@ fn a_job_that_waits_is_woken_before_a_call_is_answered() {
     inquire(&mut queue, 1, cancel(true));
     queue.reply(Reply::new::<Cancel>(vec![(7, CancelAnswer::Cancelled(None)), (5, CancelAnswer::MayGoOn)]));
     assert!(matches!(queue.sent().get::<Wake>(), Some(wake) if wake.jobs == [5]), "{:?}", queue.sent());
-    queue.reply(Reply::new::<Wake>(vec![(5, "parent".into())]));
+    queue.reply(Reply::new::<Wake>(vec![(5, Some("parent".into()))]));
     assert_eq!(notified(&queue), "v1;parent;0");
     queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&1].is_ok());

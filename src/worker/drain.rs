@@ -95,6 +95,8 @@ impl DrainProgress {
         let is_over = self.left == 0 || is_quiet && self.confirmed;
         if is_quiet && !is_over {
             self.confirmed = true;
+            // Only a claim finds jobs in lanes.
+            out.notice(Notice::Claimable);
             out.notice(Notice::PollWanted);
         }
         is_over

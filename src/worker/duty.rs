@@ -84,6 +84,11 @@ impl From<&Fault> for Resend {
 
 pub(crate) type Handled = Result<(), Resend>;
 
+/// What to send again after a failure, whose cause may be a single row.
+pub(crate) fn halves<T: Clone>(batch: &[T]) -> impl Iterator<Item = Vec<T>> {
+    batch.chunks(batch.len().div_ceil(2).max(1)).map(<[T]>::to_vec)
+}
+
 type Then<D> = Box<dyn FnOnce(&mut D, &Context, Result<Reply, &Fault>) -> Handled>;
 
 /// A statement, and the function of its duty that takes the reply.
@@ -126,26 +131,28 @@ pub(crate) struct Scheduled<D> {
     retry: Option<Retry>,
     backoff: Timer,
     lock_timeouts: u32,
+    /// How often in a row its statement has lost the connection.
+    losses: u32,
 }
 
 impl<D: Duty> Scheduled<D> {
     pub(crate) fn new(duty: D) -> Box<Self> {
-        Box::new(Self { duty, in_flight: BTreeMap::new(), retry: None, backoff: Timer::default(), lock_timeouts: 0 })
+        let (in_flight, backoff) = Default::default();
+        Box::new(Self { duty, in_flight, retry: None, backoff, lock_timeouts: 0, losses: 0 })
     }
 
     pub(super) fn backs_off(&self, now: Instant) -> bool {
         self.backoff.is_running(now)
     }
 
+    fn back_off(&mut self, cx: &Context) -> Duration {
+        let wait = self.retry.get_or_insert_with(|| Retry::new(mix(cx.rules.seed))).next_delay();
+        self.backoff.set(cx.after(wait));
+        wait
+    }
+
     fn rejected(&mut self, cx: &Context, statement: &'static str, fault: &Fault, resend: Resend) {
-        let retry_in = match resend {
-            Resend::In(wait) => wait,
-            Resend::WithBackoff => {
-                let wait = self.retry.get_or_insert_with(|| Retry::new(mix(cx.rules.seed))).next_delay();
-                self.backoff.set(cx.after(wait));
-                wait
-            }
-        };
+        let retry_in = if let Resend::In(wait) = resend { wait } else { self.back_off(cx) };
         let is_short = D::LOCK_WAIT == LockWait::Short && fault.is_lock_timeout();
         self.lock_timeouts = self.lock_timeouts.saturating_add(is_short.into());
         if !is_short || self.lock_timeouts > SILENT_LOCK_TIMEOUTS {
@@ -182,13 +189,13 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
         let Some(Call { name, then, .. }) = self.in_flight.remove(&link) else { return };
         match reply {
             Ok(reply) => {
-                (self.retry, self.lock_timeouts) = (None, 0);
+                (self.retry, self.lock_timeouts, self.losses) = (None, 0, 0);
                 _ = then(&mut self.duty, cx, Ok(reply));
             }
             Err(fault) => match then(&mut self.duty, cx, Err(&fault)) {
                 // A lost connection has its own event and its own backoff.
                 Err(resend) if cx.connections.is_up(link) => self.rejected(cx, name, &fault, resend),
-                _ => {}
+                _ => self.losses = self.losses.saturating_add(1),
             },
         }
     }
@@ -196,6 +203,10 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
     fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         if matches!(notice, Notice::Connected(link) if *link == D::LINK) {
             self.backoff.stop();
+            // It may be the cause, so the others go first.
+            if self.losses > 1 && D::LOCK_WAIT == LockWait::Short {
+                self.back_off(cx);
+            }
         }
         self.duty.on_notice(cx, notice);
     }

@@ -51,7 +51,10 @@ impl Duty for Exchanger {
         if let Some(search) = self.claimer.find_rejected(cx) {
             return Some(Call::new(search, |it: &mut Self, cx, _, reply| it.claimer.found_rejected(cx, reply)));
         }
-        self.exchange(cx, link).or_else(|| {
+        // A busy worker always has results, so the poll can't wait for them.
+        let polls_first = !self.settler.is_empty() && self.claimer.poll_is_due(cx);
+        let exchange = if polls_first { None } else { self.exchange(cx, link) };
+        exchange.or_else(|| {
             Some(Call::new(self.claimer.poll(cx)?, |it: &mut Self, cx, _, reply| it.claimer.polled(cx, reply)))
         })
     }

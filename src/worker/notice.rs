@@ -42,8 +42,8 @@ pub(crate) enum Notice {
     DueAt(Instant),
     /// What this job waits for may have happened.
     MayResume(i64),
-    /// The limits in the code of this worker are stored.
-    LimitsDeclared,
+    /// The limits that this kind has in the code are stored.
+    LimitsDeclared(usize),
     /// A claim has found that some kinds have limits, or that none has.
     Limited(bool),
     ClaimSent,

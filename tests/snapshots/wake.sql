@@ -1,7 +1,8 @@
 -- wake: make jobs ready that have paused for something which is there: a signal, or the ends of all children.
 --   $1 ids bigint[]       these jobs
 --   $2 look_back float8   and those that got a signal, or whose child has ended, within so many seconds (0: no others)
--- Rows: those that are ready now: job, kind.
+--   $3 waits bool         wait for locked rows, instead of skipping them
+-- Rows: job, kind. The kind is NULL for a job that was skipped. The others are ready now.
 -- Locks: the jobs, in the order of their ids.
 -- Index: live_pkey, journal_run, journal_step, live_children, finished_children; journal_signals and finished_ends for $2.
 -- A process that has stored a pause, a signal or the end of a child sends this when that is committed. So the later one sees both.
@@ -37,10 +38,16 @@ due AS MATERIALIZED (
           AND d.status + 0 = 4
         ORDER BY d.parent, d.id LIMIT 1) IS NOT NULL
     END
-  ORDER BY l.id)
-UPDATE "venturi".live j SET state = CASE WHEN lane > '' THEN -1 ELSE 0 END, visible_at = now()
-WHERE j.id = ANY (ARRAY(
-  SELECT l.id FROM due d
-  CROSS JOIN LATERAL (
-    SELECT l.id FROM "venturi".live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = 1 FOR NO KEY UPDATE) l))
-RETURNING j.id AS job, j.kind
+  ORDER BY l.id),
+woken AS (
+  UPDATE "venturi".live j SET state = CASE WHEN lane > '' THEN -1 ELSE 0 END, visible_at = now()
+  WHERE j.id = ANY (ARRAY(
+    SELECT CASE WHEN $3::bool
+      THEN (SELECT l.id FROM "venturi".live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = 1 FOR NO KEY UPDATE)
+      ELSE (SELECT l.id FROM "venturi".live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = 1
+            FOR NO KEY UPDATE SKIP LOCKED) END
+    FROM due d))
+  RETURNING j.id, j.kind)
+SELECT w.id AS job, w.kind FROM woken w
+UNION ALL
+SELECT s.id, NULL FROM (SELECT d.id FROM due d EXCEPT SELECT w.id FROM woken w) s

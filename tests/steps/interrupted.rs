@@ -112,6 +112,8 @@ impl venturi::r#async::Handler<&'static Notes> for Order {
 #[derive(Debug, Serialize, Deserialize)]
 enum Concurrent {
     Joined,
+    /// It ships within another step.
+    Nested,
     /// The charge is not polled while it ships, as in a loop over a stream.
     InTurns,
 }
@@ -142,7 +144,9 @@ impl venturi::r#async::Handler<&'static Notes> for Concurrent {
             ship.await?;
             charge.await?;
         } else {
-            try_zip(charge, ship).await.inspect_err(|_| _ = notes.note("end of run 1"))?;
+            let ship = async { if let Self::Nested = self { context.step("pack", || ship).await } else { ship.await } };
+            // It goes first, so that both steps run when the job is held.
+            try_zip(ship, charge).await.inspect_err(|_| _ = notes.note("end of run 1"))?;
         }
         Ok(Outcome::completed())
     }
@@ -303,14 +307,16 @@ fn the_pause_at_shutdown_drops_no_concurrent_step() {
 #[test]
 fn a_cancel_drops_no_concurrent_step() {
     let place = Place::new(Front::Futures);
-    let job = place.interrupt(Concurrent::Joined, DAY, |job| {
-        place.queue.cancel(job).expect("an answer");
-        place.end_first_run();
-    });
-    assert_eq!((place.effects(), job.status), (vec!["charge".to_owned()], JobStatus::Cancelled));
-    place.queue.requeue(job.id).expect("an answer");
-    place.complete_elsewhere(job.id);
-    assert_eq!(place.effects(), ["charge", "ship"]);
+    for task in [Concurrent::Joined, Concurrent::Nested] {
+        let job = place.interrupt(task, DAY, |job| {
+            place.queue.cancel(job).expect("an answer");
+            place.end_first_run();
+        });
+        assert_eq!((place.effects(), job.status), (vec!["charge".to_owned()], JobStatus::Cancelled));
+        place.queue.requeue(job.id).expect("an answer");
+        place.complete_elsewhere(job.id);
+        assert_eq!(place.effects(), ["charge", "ship"]);
+    }
 }
 
 #[test]

@@ -87,3 +87,27 @@ fn locked_limits_and_schedules_hold_up_only_what_needs_them() {
         });
     });
 }
+
+#[test]
+fn limits_that_fail_at_their_commit_hold_up_no_other_kind() {
+    both(|place| {
+        let fail = "CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no'; END $$; \
+                    CREATE CONSTRAINT TRIGGER fail AFTER INSERT ON limits INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fail(); \
+                    COMMIT";
+        place.under_lock(fail, |_| place.wait_for_end(place.enqueue_parent()));
+    });
+}
+
+#[test]
+fn a_whole_page_of_locked_schedules_hides_no_other() {
+    both(|place| {
+        let every_second =
+            |name: String| Schedule::every(name, Duration::from_secs(1)).expect("an interval").of(Limited);
+        (0..=100).for_each(|nth| place.queue.set_schedule(&every_second(format!("{nth:03}"))).expect("stored"));
+        let lock = "UPDATE schedule SET next_at = now() - interval '1 minute' + name::int * interval '1 ms'; COMMIT; \
+                    BEGIN; SELECT FROM schedule WHERE name < '100' FOR UPDATE";
+        place.under_lock(lock, |_| {
+            until("a job", || !place.queue.jobs(JobFilter::new()).expect("a page").jobs.is_empty())
+        });
+    });
+}

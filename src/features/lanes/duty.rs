@@ -4,6 +4,7 @@
 //! its limits, like a lease. No worker removes held limits, and only one that starts replaces them. When one version has ended, its
 //! hold expires, and the next renewal stores the limits of the other.
 
+use std::collections::{BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use super::queries::DeclareLimits;
@@ -14,20 +15,15 @@ const RENEW_EVERY: Duration = Duration::from_secs(30);
 /// Long enough for a renewal that fails, and for a slow one after it.
 const HOLD: Duration = Duration::from_secs(90);
 
+#[derive(Default)]
 pub(crate) struct Declaration {
-    state: State,
+    /// The kinds that are left of this round, by statement.
+    batches: VecDeque<Vec<usize>>,
+    /// A kind with limits is not claimed before it is here.
+    declared: BTreeSet<usize>,
+    /// Claims meet limits. If the code has none, the worker removes those of earlier code.
+    meets_limits: bool,
     interval: Timer,
-}
-
-#[derive(PartialEq, Eq)]
-enum State {
-    /// The code has no limits, and claims meet none.
-    Nothing,
-    /// The code has no limits, but claims meet some. The worker removes those of earlier code.
-    Removing,
-    /// Kinds with limits are not claimed until these are stored.
-    Starting,
-    Holding,
 }
 
 impl Duty for Declaration {
@@ -35,13 +31,25 @@ impl Duty for Declaration {
 
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
         // The limits have to hold until the last run of a graceful shutdown has ended.
-        let is_needed = self.state == State::Holding || self.state != State::Nothing && cx.is_running();
-        if !is_needed || self.interval.is_running(cx.now) {
+        if !cx.is_running() && cx.runs.is_empty() {
             return None;
         }
-        let kinds =
-            cx.rules.kinds.iter().flat_map(|kind| kind.names().map(|name| (name, kind.limits.clone()))).collect();
-        Some(Call::new(DeclareLimits { kinds, hold: HOLD, starting: self.state == State::Starting }, Self::declared))
+        if !self.interval.is_running(cx.now) && (self.meets_limits || cx.rules.has_limits()) {
+            self.interval.set(cx.after(RENEW_EVERY));
+            let done = (0..cx.rules.kinds.len()).filter(|kind| !self.batches.iter().any(|batch| batch.contains(kind)));
+            let done: Vec<usize> = done.collect();
+            self.batches.extend((!done.is_empty()).then_some(done));
+        }
+        let batch = self.batches.pop_front()?;
+        let rules = batch.iter().filter_map(|kind| cx.rules.kind(*kind));
+        let kinds = rules.flat_map(|kind| kind.names().map(|name| (name, kind.limits.clone()))).collect();
+        let starting = batch.iter().any(|kind| !self.declared.contains(kind));
+        Some(Call::new(DeclareLimits { kinds, hold: HOLD, starting }, move |it: &mut Self, cx, _, reply| {
+            reply.inspect_err(|_| it.batches.extend(halves(&batch)))?;
+            let new = batch.into_iter().filter(|kind| it.declared.insert(*kind));
+            new.for_each(|kind| cx.out.notice(Notice::LimitsDeclared(kind)));
+            Ok(())
+        }))
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
@@ -49,24 +57,8 @@ impl Duty for Declaration {
     }
 
     fn on_notice(&mut self, _: &Context, notice: &Notice) {
-        if let (State::Nothing | State::Removing, Notice::Limited(limited)) = (&self.state, notice) {
-            self.state = if *limited { State::Removing } else { State::Nothing };
+        if let Notice::Limited(limited) = notice {
+            self.meets_limits = *limited;
         }
-    }
-}
-
-impl Declaration {
-    pub(crate) fn new(cx: &Context) -> Self {
-        Self { state: if cx.rules.has_limits() { State::Starting } else { State::Nothing }, interval: Timer::default() }
-    }
-
-    fn declared(&mut self, cx: &Context, sent: &DeclareLimits, reply: Replied<'_, DeclareLimits>) -> Handled {
-        reply?;
-        self.interval.set(cx.after(RENEW_EVERY));
-        if sent.starting {
-            self.state = State::Holding;
-            cx.out.notice(Notice::LimitsDeclared);
-        }
-        Ok(())
     }
 }

@@ -7,6 +7,7 @@
 use std::time::{Duration, Instant};
 
 use super::queries::{CleanupBatch, CleanupOnce, Deleted};
+use crate::connection::fault::{Fault, FaultKind};
 use crate::job::backoff::mix;
 use crate::job::info::JobStatus;
 use crate::worker::prelude::*;
@@ -75,7 +76,10 @@ impl Retention {
     }
 
     fn replied<O>(&mut self, cx: &Context, _: &O, reply: Replied<'_, CleanupBatch>) -> Handled {
-        let wait = if let Ok(deleted) = reply { self.deleted(deleted) } else { self.failed() };
+        let wait = match reply {
+            Ok(deleted) => self.deleted(deleted),
+            Err(fault) => self.failed(fault),
+        };
         self.due.set(cx.after(wait));
         reply.map(drop).map_err(|_| Resend::In(wait))
     }
@@ -105,11 +109,12 @@ impl Retention {
     }
 
     /// Returns the time until the next batch.
-    fn failed(&mut self) -> Duration {
+    fn failed(&mut self, fault: &Fault) -> Duration {
         self.most = (self.most / 2).max(1);
-        if matches!(self.parts.get(self.current), Some(Part::OnceKeys)) {
-            // A role that may not delete them continues with jobs.
-            (self.current, self.from) = (0, f64::NEG_INFINITY);
+        let may_pass = matches!(fault.kind, FaultKind::Link | FaultKind::Transient);
+        if !may_pass || matches!(self.parts.get(self.current), Some(Part::OnceKeys)) {
+            // The other parts must not wait for this one.
+            (self.current, self.from) = ((self.current + 1) % self.parts.len(), f64::NEG_INFINITY);
         }
         self.rest()
     }

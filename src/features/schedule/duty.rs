@@ -5,13 +5,14 @@
 //!
 //! All of this goes over the watch connection, which is free even in a busy worker.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use super::Overlap;
 use super::queries::{
     DeclareSchedules, Declared, DueSchedule, DueSchedules, FindDueSchedules, FireSchedules, FiredJob, Firing,
-    ScheduleAnswer,
+    NewSchedule, ScheduleAnswer,
 };
 use crate::connection::fault::{Fault, FaultKind};
 use crate::panic_boundary::guarded;
@@ -38,13 +39,15 @@ const DECLARE_AGAIN: Duration = Duration::from_secs(86_400);
 
 #[derive(Default)]
 pub(crate) struct Scheduler {
-    /// The schedules in the code of this worker are stored already.
-    are_stored: bool,
+    /// The schedules in the code of this worker that are not stored yet, by statement.
+    unstored: VecDeque<Vec<NewSchedule>>,
+    /// When the last statement is tried again that has failed for a reason that may pass.
+    retry: Timer,
     declare: Timer,
     check: Timer,
     /// Schedules whose jobs will be stored next.
     due: Vec<Arc<[Firing]>>,
-    /// Schedules whose jobs could not be stored, and how long they are skipped.
+    /// Schedules that the next checks leave out, and for how long.
     skipped: Vec<(String, Timer)>,
 }
 
@@ -55,8 +58,9 @@ impl Duty for Scheduler {
         if !cx.is_running() {
             None
         } else if self.declare.take(cx.now) {
-            let schedules = Arc::clone(&cx.rules.config.schedules);
-            Some(Call::new(DeclareSchedules { schedules, store: !self.are_stored }, Self::declared))
+            let store = !self.unstored.is_empty();
+            let schedules = self.unstored.pop_front().map_or_else(|| Arc::clone(&cx.rules.config.schedules), Arc::from);
+            Some(Call::new(DeclareSchedules { schedules, store }, Self::declared))
         } else if let Some(due) = self.due.pop() {
             Some(Call::new(FireSchedules(due), Self::fired))
         } else if self.check.take(cx.now) {
@@ -70,27 +74,37 @@ impl Duty for Scheduler {
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
-        cx.soonest([self.declare, self.check])
+        cx.soonest([self.declare, self.check, self.retry])
     }
 
     fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         if let Notice::Connected(Link::Watch) | Notice::SchedulesChanged | Notice::Rescan = notice {
             self.check.set(cx.now);
-            if !self.are_stored && !cx.rules.config.schedules.is_empty() {
+            if !self.unstored.is_empty() {
                 self.declare.set(cx.now);
             }
         }
     }
 
     fn may_find_jobs(&self, cx: &Context) -> bool {
-        let declares_soon = self.declare.has_expired(cx.after(SOON));
-        declares_soon || !self.due.is_empty() || !self.check.is_running(cx.now)
+        self.retry.is_running(cx.now)
+            || self.declare.has_expired(cx.now)
+            || !self.due.is_empty()
+            || !self.check.is_running(cx.now)
     }
 }
 
 impl Scheduler {
-    fn declared(&mut self, cx: &Context, _: &DeclareSchedules, reply: Replied<'_, DeclareSchedules>) -> Handled {
-        for Declared { schedule, answer } in reply.map_err(|fault| retry(cx, &mut self.declare, fault))? {
+    pub(crate) fn new(cx: &Context) -> Self {
+        let own = &cx.rules.config.schedules;
+        Self { unstored: (!own.is_empty()).then(|| own.to_vec()).into_iter().collect(), ..Self::default() }
+    }
+
+    fn declared(&mut self, cx: &Context, sent: &DeclareSchedules, reply: Replied<'_, DeclareSchedules>) -> Handled {
+        if reply.is_err() && sent.store {
+            self.unstored.extend(halves(&sent.schedules));
+        }
+        for Declared { schedule, answer } in reply.map_err(|fault| self.retry(cx, |it| &mut it.declare, fault))? {
             let problem = match answer {
                 ScheduleAnswer::Replaced => {
                     "this worker has replaced another definition with the same revision; raise `revision` when you \
@@ -107,16 +121,19 @@ impl Scheduler {
             };
             cx.out.observe(Event::ScheduleProblem { schedule, problem });
         }
-        self.are_stored = true;
-        self.declare.set(cx.after(DECLARE_AGAIN));
+        self.declare.set(if self.unstored.is_empty() { cx.after(DECLARE_AGAIN) } else { cx.now });
         self.check.set(cx.now);
         Ok(())
     }
 
     fn found(&mut self, cx: &Context, _: &FindDueSchedules, reply: Replied<'_, FindDueSchedules>) -> Handled {
-        let DueSchedules { due, at, next_in } = reply.map_err(|fault| retry(cx, &mut self.check, fault))?;
+        let DueSchedules { due, at, next_in } = reply.map_err(|fault| self.retry(cx, |it| &mut it.check, fault))?;
         let has_more = due.len() >= usize::try_from(BATCH).unwrap_or(usize::MAX);
         let firings: Vec<Firing> = due.into_iter().map(|schedule| fire(schedule, at)).collect();
+        if has_more {
+            // Locked ones would come back at once, and hide the others.
+            self.skipped.extend(firings.iter().map(|firing| (firing.name.clone(), Timer::at(cx.after(SOON / 2)))));
+        }
         let following = firings.iter().filter_map(|firing| firing.following.as_ref().ok()?.duration_since(at).ok());
         let next_in = following.chain(next_in.map(seconds)).min();
         let next_in = if has_more { Duration::ZERO } else { next_in.unwrap_or(Duration::MAX) };
@@ -164,15 +181,17 @@ impl Scheduler {
             let problem = format!("the server refuses its job: {}", fault.message);
             cx.out.observe(Event::ScheduleProblem { schedule: only.name.clone(), problem });
         }
-        retry(cx, &mut self.check, fault)
+        self.retry(cx, |it| &mut it.check, fault)
     }
-}
 
-/// A long wait after a fault that passes would miss a time, which `Missed::Skip` then drops.
-fn retry(cx: &Context, timer: &mut Timer, fault: &Fault) -> Resend {
-    let wait = if matches!(fault.kind, FaultKind::Link | FaultKind::Transient) { SOON } else { REJECTED };
-    timer.set_sooner(cx.after(wait));
-    Resend::In(wait)
+    /// A long wait after a fault that passes would miss a time, which `Missed::Skip` then drops.
+    fn retry(&mut self, cx: &Context, timer: fn(&mut Self) -> &mut Timer, fault: &Fault) -> Resend {
+        let may_pass = matches!(fault.kind, FaultKind::Link | FaultKind::Transient);
+        let wait = if may_pass { SOON } else { REJECTED };
+        timer(self).set_sooner(cx.after(wait));
+        self.retry.set(may_pass.then(|| cx.after(wait)));
+        Resend::In(wait)
+    }
 }
 
 /// Decides which times have a job, and which time is the next one.

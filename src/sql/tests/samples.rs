@@ -185,7 +185,7 @@ fn inquiries() -> Vec<Statement> {
             .into(),
         SendSignal { job: 1, name: "s".into(), value: json("1") }.into(),
         RefuseSignal { worker: ME.into(), id, name: "s".into() }.into(),
-        Wake { jobs: vec![1], look_back: 1.0 }.into(),
+        Wake { jobs: vec![1], look_back: 1.0, waits: false }.into(),
         StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into() }.into(),
         ReadChildren { parent: 1, first: 1, last: 2, after: 0, or_cancel: true }.into(),
         ForgetChildren(vec![1]).into(),

@@ -11,6 +11,7 @@ mod sharing;
 mod start;
 mod throttle;
 
+use std::collections::BTreeSet;
 use std::time::Instant;
 
 use super::capacity::Capacity;
@@ -44,8 +45,8 @@ pub(super) struct Claimer {
     /// The claim of the work connection.
     in_flight: Option<Scope>,
     last: Last,
-    /// Kinds with limits are not claimed before that.
-    limits_are_declared: bool,
+    /// Kinds whose limits are not stored yet. They are not claimed.
+    undeclared: BTreeSet<usize>,
     /// How many jobs one claim may take. It is halved after a failure.
     size: BatchSize,
     start: ClaimStart,
@@ -86,7 +87,11 @@ impl Claimer {
             poll: Poll::new(cx),
             in_flight: None,
             last: Last::Short,
-            limits_are_declared: !rules.has_limits(),
+            undeclared: (0..)
+                .zip(&rules.kinds)
+                .filter(|(_, kind)| !kind.limits.is_none())
+                .map(|(nth, _)| nth)
+                .collect(),
             size: BatchSize::of_jobs(rules.config.concurrency),
             start: ClaimStart::new(rules.kinds.len()),
             contention: Contention::default(),
@@ -111,7 +116,8 @@ impl Claimer {
     /// True if we know that there is nothing to claim now.
     pub(super) fn is_quiet(&self, cx: &Context) -> bool {
         let waits = cx.soonest([self.contention.timer(), self.throttle.timer()]).is_some();
-        self.plain == Demand::Idle && !self.poll.is_wanted() && !waits && self.limits_are_declared
+        let claims = self.claims(&self.capacity(cx, &[], cx.runs.free_slots()));
+        !claims && !self.poll.is_wanted() && !waits && self.undeclared.is_empty()
     }
 
     pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
@@ -143,10 +149,7 @@ impl Claimer {
                 self.start.search_fully();
                 self.wake();
             }
-            Notice::LimitsDeclared => {
-                self.limits_are_declared = true;
-                self.use_lanes();
-            }
+            Notice::LimitsDeclared(kind) if self.undeclared.remove(kind) => self.use_lanes(),
             // Without claims it doesn't learn of new limits, for which the job may have counted.
             Notice::Stored(result) if !cx.is_running() => {
                 cx.rules
@@ -341,14 +344,17 @@ impl Claimer {
         Ok(())
     }
 
-    /// The poll to send now. A claim goes first.
+    pub(super) fn poll_is_due(&self, cx: &Context) -> bool {
+        cx.is_running() && self.poll.is_due(cx)
+    }
+
+    /// The poll to send now.
     pub(super) fn poll(&mut self, cx: &Context) -> Option<NextWork> {
         if !cx.is_running() || !self.poll.is_wanted() {
             return None;
         }
         let capacity = self.capacity(cx, &[], cx.runs.free_slots());
-        let claims = self.plain.is_wanted() && (self.reserved.is_wanted() || !capacity.reserved);
-        let look_back = self.poll.start(cx, cx.can_start_jobs() && !claims)?;
+        let look_back = self.poll.start(cx, cx.can_start_jobs() && !self.claims(&capacity))?;
         if self.lanes.is_none() {
             self.poll.restart_interval(cx);
         }
@@ -364,6 +370,7 @@ impl Claimer {
     }
 
     pub(super) fn polled(&mut self, cx: &Context, reply: Replied<'_, NextWork>) -> Handled {
+        self.poll.ended(cx);
         let work = reply.inspect_err(|_| self.poll.want())?;
         // The last claim didn't get these jobs. They are locked, or no notification has told of them.
         self.note_locked(cx, work.ready);
@@ -381,6 +388,11 @@ impl Claimer {
         self.sharing = Some(sharing);
     }
 
+    /// True if there is demand for the class of claims that these slots allow.
+    fn claims(&self, capacity: &Capacity<'_>) -> bool {
+        self.plain.is_wanted() && (self.reserved.is_wanted() || !capacity.reserved)
+    }
+
     fn wants_jobs(&self, cx: &Context) -> bool {
         let expects_jobs = self.plain.is_wanted() || matches!(self.last, Last::Full);
         expects_jobs && cx.is_running() && !self.throttle.timer().is_running(cx.now)
@@ -393,7 +405,7 @@ impl Claimer {
 
     fn capacity<'a>(&self, cx: &'a Context, ending: &[usize], free: usize) -> Capacity<'a> {
         let mut capacity = Capacity::new(cx, ending, free);
-        capacity.kinds.retain(|kind| self.limits_are_declared || kind.rule.limits.is_none());
+        capacity.kinds.retain(|kind| !self.undeclared.contains(&kind.index));
         capacity
     }
 

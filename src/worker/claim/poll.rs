@@ -14,17 +14,21 @@ use crate::worker::prelude::*;
 /// The shortest time between two claims that also check for expired leases.
 const CHECK_LEASES_EVERY: Duration = Duration::from_secs(1);
 
+/// The shortest time between two polls of a busy worker. Otherwise a very short `poll_max` would leave no time for jobs.
+const BUSY_INTERVAL: Duration = Duration::from_millis(50);
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
     NotDue,
     WhenIdle,
-    /// The worker has been busy for a whole `poll_max`.
-    Overdue,
+    /// `poll_max` has passed.
+    Due,
 }
 
 pub(super) struct Poll {
     urgency: Urgency,
     interval: Timer,
+    busy_interval: Timer,
     leases: LookBack,
     leases_checked: Timer,
 }
@@ -32,7 +36,8 @@ pub(super) struct Poll {
 impl Poll {
     pub(super) fn new(cx: &Context) -> Self {
         let interval = Timer::at(cx.after(cx.rules.config.poll_max));
-        Self { urgency: Urgency::WhenIdle, interval, leases: LookBack::default(), leases_checked: Timer::default() }
+        let (busy_interval, leases, leases_checked) = Default::default();
+        Self { urgency: Urgency::WhenIdle, interval, busy_interval, leases, leases_checked }
     }
 
     pub(super) fn want(&mut self) {
@@ -41,6 +46,15 @@ impl Poll {
 
     pub(super) fn is_wanted(&self) -> bool {
         self.urgency != Urgency::NotDue
+    }
+
+    /// True if even a busy worker has to poll.
+    pub(super) fn is_due(&self, cx: &Context) -> bool {
+        self.urgency == Urgency::Due && !self.busy_interval.is_running(cx.now)
+    }
+
+    pub(super) fn ended(&mut self, cx: &Context) {
+        self.busy_interval.set(cx.after(BUSY_INTERVAL));
     }
 
     pub(super) fn timer(&self) -> Timer {
@@ -55,7 +69,7 @@ impl Poll {
     pub(super) fn tick(&mut self, cx: &Context) -> bool {
         let has_passed = self.interval.has_expired(cx.now);
         if has_passed {
-            self.urgency = if self.is_wanted() { Urgency::Overdue } else { Urgency::WhenIdle };
+            self.urgency = Urgency::Due;
             self.restart_interval(cx);
         }
         has_passed
@@ -75,7 +89,7 @@ impl Poll {
 
     /// If it is time to poll: how many seconds to look back.
     pub(super) fn start(&mut self, cx: &Context, is_idle: bool) -> Option<f64> {
-        (self.urgency >= if is_idle { Urgency::WhenIdle } else { Urgency::Overdue }).then(|| {
+        (is_idle && self.is_wanted() || self.is_due(cx)).then(|| {
             self.urgency = Urgency::NotDue;
             cx.out.notice(Notice::PollSent);
             self.leases.next(cx.now)

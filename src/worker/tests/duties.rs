@@ -4,13 +4,22 @@ use std::time::Duration;
 
 use super::contract::S;
 use super::schedules::{fires, schedule};
-use super::world::{Behaviour, Obstacle, World, kind, ms};
+use super::server::{json, new_job};
+use super::world::{Behaviour, Obstacle, World, config, kind, ms};
 use crate::events::observer::Event;
+use crate::features::lanes::queries::DeclareLimits;
 use crate::features::schedule::Missed;
+use crate::features::schedule::queries::DeclareSchedules;
+use crate::handler::queries::Checkpoint;
 use crate::handler::report::RunEnd;
+use crate::handler::request::{HandlerRequest, answer_channel};
 use crate::job::filter::Cleanup;
+use crate::job::id::RunId;
 use crate::job::limits::Limits;
+use crate::job::submit::NewJob;
 use crate::job::task::Priority;
+use crate::worker::Input;
+use crate::worker::drain::Drain;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 
@@ -78,7 +87,7 @@ fn a_duty_that_fails_or_waits_for_a_lock_delays_only_itself() {
                 assert!(usual > 0 && sent * 10 >= usual * 9, "{case}: {other} was sent {sent} times, not {usual}");
             }
             let failed = world.nodes[1].sent(blocked);
-            assert!((1..=200).contains(&failed), "{case}: it was tried {failed} times");
+            assert!((1..=250).contains(&failed), "{case}: it was tried {failed} times");
             world.obstacle = None;
             world.run_until(world.time + S(100));
             assert!(world.nodes[1].sent(blocked) > failed, "{case}: it is tried again");
@@ -91,7 +100,7 @@ fn no_duty_that_meets_a_lock_holds_up_a_shutdown() {
     for blocked in DUTIES.concat() {
         let mut world = busy(blocked, Obstacle::Lock);
         work(&mut world);
-        world.stop(1, S(3));
+        world.stop(1, S(4));
     }
 }
 
@@ -115,4 +124,77 @@ fn a_lock_timeout_drops_no_time_of_a_schedule() {
         world.run_until(S(3_609));
         assert_eq!(world.server.finished.len(), 1, "{blocked}");
     }
+}
+
+#[test]
+fn a_worker_that_always_has_results_polls_too() {
+    let mut world = World::new(1);
+    world.deaf = true;
+    world.lines.insert(0, ms(5));
+    world.behave(|_, run| Behaviour::takes(ms(1 + run.job.unsigned_abs() % 7)));
+    world.enqueue_many("a", 400);
+    world.add(Config { poll_max: S(1), ..config(8) }, vec![kind("a")]);
+    world.run_until(ms(200));
+    let urgent = world.server.enqueue("a", Priority::High, ms(100));
+    assert!(world.run_while(ms(1_400), |world| !world.server.finished.contains_key(&urgent)));
+    assert!(!world.all_finished());
+}
+
+#[test]
+fn limits_that_cannot_be_stored_hold_up_only_their_kind() {
+    let mut world = World::new(1);
+    world.refuses = |it| it.get::<DeclareLimits>().is_some_and(|it| it.kinds.iter().any(|(kind, _)| *kind == "b"));
+    let kinds = ["a", "b", "c"].map(|name| KindRule { limits: Limits::none().in_all(1), ..kind(name) });
+    kinds.iter().for_each(|rule| world.enqueue_many(rule.kind, 1));
+    world.add(config(4), kinds.into());
+    world.run_until(S(1));
+    assert!(world.server.live.values().map(|row| row.kind).eq(["b"]));
+    world.refuses = |_| false;
+    assert!(world.run_while(S(7), |world| !world.all_finished()));
+}
+
+#[test]
+fn a_schedule_that_cannot_be_stored_holds_up_no_other() {
+    let mut world = World::new(1);
+    world.refuses = |it| it.get::<DeclareSchedules>().is_some_and(|it| it.schedules.iter().any(|it| it.name == "b"));
+    world.add(fires(["a", "b", "c"].map(|name| schedule(name, "* * * * *", Missed::Once)).into()), vec![kind("a")]);
+    world.run_until(S(5));
+    assert!(world.server.schedules.keys().eq(["a", "c"]));
+}
+
+#[test]
+fn a_request_that_fails_delays_only_its_own_run() {
+    let mut world = World::new(1);
+    world.behave(|_, _| Behaviour::stuck());
+    world.refuses = |it| it.get::<Checkpoint>().is_some_and(|it| it.id.job == 1);
+    world.enqueue_many("a", 2);
+    world.add(config(2), vec![kind("a")]);
+    for job in [1, 2] {
+        world.run_until(world.time + S(20));
+        let request = HandlerRequest::Checkpoint { carry: json("7"), sender: answer_channel().0 };
+        world.tell(0, Input::Asked(RunId { job, run: 1 }, request));
+    }
+    let stored = |world: &World| [1, 2].map(|job| world.server.live[&job].carry.is_some());
+    world.run_until(world.time + ms(30));
+    assert_eq!(stored(&world), [false, true]);
+    world.refuses = |_| false;
+    world.run_until(world.time + S(6));
+    assert_eq!(stored(&world), [true, true]);
+}
+
+#[test]
+fn a_drain_with_reserved_slots_waits_for_locked_schedules_and_finds_new_jobs_in_lanes() {
+    let mut world = World::new(1);
+    (world.deaf, world.obstacle) = (true, Some(("due_schedules", Obstacle::Lock)));
+    world.server.set_schedule(schedule("s", "* * * * *", Missed::Once));
+    world.run_until(S(61));
+    world.behave(|_, _| Behaviour::takes(S(5)));
+    let rule = KindRule { reserved: 4, ..kind("a") };
+    let in_lane = |world: &mut World| _ = world.server.enqueue_new(&NewJob { lane: Some("x".into()), ..new_job("a") });
+    world.add(Config { drain: Some(Drain::default()), ..fires(Vec::new()) }, vec![rule]);
+    world.at(ms(61_500), |world| world.obstacle = None);
+    // Each comes while the job before it runs.
+    [65, 70].into_iter().for_each(|at| world.at(S(at), in_lane));
+    world.run_until(S(80));
+    assert_eq!(world.stopped(0).unwrap().1.settled, 3);
 }

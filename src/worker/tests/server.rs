@@ -270,7 +270,7 @@ impl Server {
         } else if statement.is::<CheckVersion>() {
             let version = crate::schema::migration::latest();
             Reply::new::<CheckVersion>(Version { version, compatible_from: 1, at: self.clock() })
-        } else if let Some(Wake { jobs, look_back }) = statement.get() {
+        } else if let Some(Wake { jobs, look_back, .. }) = statement.get() {
             let missed = self.signalled.iter().copied().filter(|_| *look_back > 0.0);
             Reply::new::<Wake>(self.wake(&jobs.iter().copied().chain(missed).collect::<Vec<_>>()))
         } else if statement.is::<Notify>() {
@@ -320,14 +320,16 @@ impl Server {
     }
 
     /// Makes jobs ready whose signals were sent.
-    pub(crate) fn wake(&mut self, jobs: &[i64]) -> Vec<(i64, String)> {
+    pub(crate) fn wake(&mut self, jobs: &[i64]) -> Vec<(i64, Option<String>)> {
         let (now, waiting, signalled) = (self.now, &self.waiting, &self.signalled);
         let mut woken = Vec::new();
         for (id, row) in &mut self.live {
             let can_go_on = jobs.contains(id) && waiting.contains(id) && signalled.contains(id);
-            if can_go_on && row.state == State::Scheduled {
+            if can_go_on && self.locked.contains(id) {
+                woken.push((*id, None));
+            } else if can_go_on && row.state == State::Scheduled {
                 (row.state, row.visible) = (State::Ready, now);
-                woken.push((*id, row.kind.to_owned()));
+                woken.push((*id, Some(row.kind.to_owned())));
             }
         }
         woken

@@ -53,3 +53,17 @@ fn a_job_goes_on_within_a_minute_if_the_worker_dies_that_should_wake_it() {
     world.run_until(S(60));
     assert!(world.server.finished.contains_key(&job));
 }
+
+#[test]
+fn a_worker_that_stops_wakes_a_job_whose_row_is_locked_for_a_moment() {
+    let mut world = World::new(1);
+    let node = world.add(config(1), vec![kind("a")]);
+    world.run_until(S(1));
+    let job = waiting(&mut world);
+    world.run_while(S(2), |world| world.server.waiting.is_empty());
+    world.server.signalled.insert(job);
+    world.hold_row(job);
+    world.at(world.time + ms(500), |world| world.server.locked.clear());
+    world.stop(node, S(2));
+    assert!(world.server.live[&job].state == super::server::State::Ready);
+}

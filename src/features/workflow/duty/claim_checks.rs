@@ -6,7 +6,7 @@
 use std::mem::take;
 use std::time::{Duration, Instant};
 
-use super::requests::is_final;
+use crate::connection::fault::FaultKind;
 use crate::features::workflow::queries::{CheckClaims, ClaimState};
 use crate::handler::cancellation::CancelReason;
 use crate::handler::request::{AnswerSender, HandlerRequest, Verdict};
@@ -71,7 +71,7 @@ impl ClaimChecks {
             Ok(states) => {
                 checks.into_iter().zip(states).for_each(|(check, state)| self.judge(cx, sent_at, check, state))
             }
-            Err(fault) if is_final(cx, fault) => {
+            Err(fault) if fault.kind == FaultKind::Statement || cx.shutdown.is_forced() => {
                 checks.into_iter().for_each(|it| it.sender.send(Err(fault.to_error(CheckClaims::DOING))));
                 return Err(fault.into());
             }

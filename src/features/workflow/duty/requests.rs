@@ -1,10 +1,10 @@
 //! Requests of running handlers, such as to store a carry or the result of a step.
 //!
 //! They are sent one at a time, in the order in which they came, between two exchanges. Only the results of steps go together,
-//! because most handlers that use steps have several.
+//! because most handlers that use steps have several. A request that fails or meets a lock delays only its own run.
 
-use std::collections::VecDeque;
-use std::time::Duration;
+use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
@@ -14,6 +14,7 @@ use crate::features::workflow::queries::{
 };
 use crate::handler::queries::{Checkpoint, History};
 use crate::handler::request::{AnswerSender, HandlerRequest, StoreStep};
+use crate::job::backoff::Retry;
 use crate::job::id::RunId;
 use crate::job::info::{JobInfo, JobStatus};
 use crate::sql::Operation;
@@ -26,29 +27,54 @@ const MAX_BYTES: usize = 1_000_000;
 /// Children for later are announced as due in so many seconds. Workers then scan for due jobs, and learn the true time.
 const DUE_SOON: f64 = 0.001;
 
+/// The pause of all requests after a failure. It leaves the connection to exchanges.
+const PAUSE: Duration = Duration::from_millis(25);
+
+/// How often a request meets a lock before it is given up, if there is no time left for it.
+const LAST_ATTEMPTS: u32 = 6;
+
 #[derive(Default)]
-pub(crate) struct Requests(VecDeque<Waiting>);
+pub(crate) struct Requests {
+    waiting: VecDeque<Waiting>,
+    /// Runs whose last request has failed: their backoff, and how often in a row.
+    failing: BTreeMap<RunId, (Timer, Retry, u32)>,
+    pause: Timer,
+}
 
 enum Waiting {
-    Single(Call<Requests>),
+    Single(RunId, Request),
     /// With the bytes of their results.
     Steps(Vec<StoreStep>, usize),
 }
 
+/// Makes the statement for a run.
+type Request = Box<dyn FnOnce(RunId) -> Call<Requests>>;
+
 impl Duty for Requests {
     const LINK: Link = Link::Work;
-    const LOCK_WAIT: LockWait = LockWait::Long;
 
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
-        Some(match self.0.pop_front()? {
-            Waiting::Single(call) => call,
+        let backs_off = |id| self.failing.get(&id).is_some_and(|(timer, ..)| timer.is_running(cx.now));
+        // The requests of a run that has ended must come before its result.
+        let can_go =
+            |id| has_ended(cx, id) || !self.pause.is_running(cx.now) && (cx.shutdown.is_forced() || !backs_off(id));
+        let first = self.waiting.iter().position(|waiting| match waiting {
+            Waiting::Single(id, _) => can_go(*id),
+            Waiting::Steps(steps, _) => steps.iter().any(|it| can_go(it.step.id)),
+        });
+        Some(match self.waiting.remove(first?)? {
+            Waiting::Single(id, request) => request(id),
             Waiting::Steps(steps, _) => store_steps(cx, steps),
         })
     }
 
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest(self.failing.values().map(|(timer, ..)| *timer).chain([self.pause]))
+    }
+
     fn on_request(&mut self, cx: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let worker = cx.rules.worker.clone();
-        let waiting = match request {
+        let request = match request {
             HandlerRequest::CheckClaim { .. } | HandlerRequest::InTransaction(_) => return Some(request),
             HandlerRequest::StoreStep(step) => {
                 self.add_step(step);
@@ -71,53 +97,54 @@ impl Duty for Requests {
             }
             HandlerRequest::Cancel { jobs, sender } => cancel(jobs, sender),
         };
-        self.0.push_back(waiting);
+        self.waiting.push_back(Waiting::Single(id, request));
         None
     }
 
     /// Dropping a request fails it. Otherwise a worker that stops without a server would wait for its handlers, and they for it.
     fn tick(&mut self, cx: &Context) {
         if cx.shutdown.is_forced() && !cx.connections.is_up(Self::LINK) {
-            self.0.clear();
+            self.waiting.clear();
         }
     }
 }
 
-/// A request is sent again, which does no harm. It fails only if the server rejects its content, or if the shutdown was forced.
-pub(super) fn is_final(cx: &Context, fault: &Fault) -> bool {
-    fault.kind == FaultKind::Statement || cx.shutdown.is_forced()
+fn has_ended(cx: &Context, id: RunId) -> bool {
+    !cx.runs.get(id).is_some_and(|run| run.is_running())
 }
 
-/// `then` answers the handler, or returns the next statement for it.
+/// `then` answers the handler, or returns the next request for it.
 fn ask<O: Operation + Clone, T: 'static>(
     operation: O,
     doing: &'static str,
     sender: AnswerSender<T>,
-    then: impl FnOnce(&Context, &O, O::Output, AnswerSender<T>) -> Option<Waiting> + 'static,
-) -> Waiting {
-    let call = Call::new(operation, move |requests: &mut Requests, cx, sent, reply| match reply {
-        Ok(output) => {
-            then(cx, sent, output, sender).into_iter().for_each(|next| requests.0.push_front(next));
-            Ok(())
-        }
-        Err(fault) if is_final(cx, fault) => {
-            sender.send(Err(fault.to_error(doing)));
-            Err(Resend::In(Duration::ZERO))
-        }
-        Err(_) => {
-            requests.0.push_front(ask(sent.clone(), doing, sender, then));
-            Err(Resend::WithBackoff)
-        }
-    });
-    Waiting::Single(call.named("ask"))
+    then: impl FnOnce(&Context, &O, O::Output, AnswerSender<T>) -> Option<Request> + 'static,
+) -> Request {
+    Box::new(move |id| {
+        let call = Call::new(operation, move |requests: &mut Requests, cx, sent, reply| {
+            let retry_in = requests.retry_in(cx, id, reply.as_ref().err().copied());
+            let handled = if reply.is_ok() { Ok(()) } else { Err(Resend::In(retry_in.unwrap_or_default())) };
+            let next = match reply {
+                Ok(output) => then(cx, sent, output, sender),
+                Err(_) if retry_in.is_some() => Some(ask(sent.clone(), doing, sender, then)),
+                Err(fault) => {
+                    sender.send(Err(fault.to_error(doing)));
+                    None
+                }
+            };
+            next.into_iter().for_each(|next| requests.waiting.push_front(Waiting::Single(id, next)));
+            handled
+        });
+        call.named("ask")
+    })
 }
 
-fn answer<O, T>(_: &Context, _: &O, output: T, sender: AnswerSender<T>) -> Option<Waiting> {
+fn answer<O, T>(_: &Context, _: &O, output: T, sender: AnswerSender<T>) -> Option<Request> {
     sender.send(Ok(output));
     None
 }
 
-fn checkpoint(checkpoint: Checkpoint, sender: AnswerSender<()>) -> Waiting {
+fn checkpoint(checkpoint: Checkpoint, sender: AnswerSender<()>) -> Request {
     ask(checkpoint, "storing a checkpoint", sender, |_, _, is_stored, sender| {
         let lost = "storing a checkpoint: the job is not this run's any more; stop working on it";
         sender.send(if is_stored { Ok(()) } else { Err(Error::new(ErrorKind::ClaimLost, lost)) });
@@ -125,7 +152,7 @@ fn checkpoint(checkpoint: Checkpoint, sender: AnswerSender<()>) -> Waiting {
     })
 }
 
-fn read_steps(read: ReadSteps, mut found: Vec<StepEntry>, sender: AnswerSender<Vec<StepEntry>>) -> Waiting {
+fn read_steps(read: ReadSteps, mut found: Vec<StepEntry>, sender: AnswerSender<Vec<StepEntry>>) -> Request {
     ask(read, "reading the steps of a job", sender, |cx, sent, page, sender| {
         found.extend(page.entries);
         let Some(after) = page.next else { return answer(cx, sent, found, sender) };
@@ -133,7 +160,7 @@ fn read_steps(read: ReadSteps, mut found: Vec<StepEntry>, sender: AnswerSender<V
     })
 }
 
-fn read_children(read: ReadChildren, mut jobs: Vec<JobInfo>, sender: AnswerSender<ChildrenPage>) -> Waiting {
+fn read_children(read: ReadChildren, mut jobs: Vec<JobInfo>, sender: AnswerSender<ChildrenPage>) -> Request {
     ask(read, "reading the ends of children", sender, |cx, sent, mut page, sender| {
         jobs.append(&mut page.jobs);
         let Some(after) = page.next else { return answer(cx, sent, ChildrenPage { jobs, ..page }, sender) };
@@ -141,7 +168,7 @@ fn read_children(read: ReadChildren, mut jobs: Vec<JobInfo>, sender: AnswerSende
     })
 }
 
-fn store_children(store: StoreChildren, sender: AnswerSender<StepAnswer>) -> Waiting {
+fn store_children(store: StoreChildren, sender: AnswerSender<StepAnswer>) -> Request {
     ask(store, StoreChildren::DOING, sender, |cx, sent, (stored, kinds), sender| {
         kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
         if sent.jobs.iter().any(|job| job.delay > 0.0 || job.due_at.is_some()) {
@@ -152,7 +179,7 @@ fn store_children(store: StoreChildren, sender: AnswerSender<StepAnswer>) -> Wai
     })
 }
 
-fn cancel(ids: Vec<i64>, sender: AnswerSender<()>) -> Waiting {
+fn cancel(ids: Vec<i64>, sender: AnswerSender<()>) -> Request {
     let touch = Touch { ids, statuses: vec![JobStatus::Pending, JobStatus::Claimed], patient: false, by: None };
     ask(Cancel(touch), "cancelling children", sender, |cx, sent, jobs, sender| {
         let running = jobs.into_iter().filter(|(_, answer)| *answer == CancelAnswer::Requested);
@@ -171,12 +198,12 @@ fn store_steps(cx: &Context, asked: Vec<StoreStep>) -> Call<Requests> {
 impl Requests {
     fn add_step(&mut self, it: StoreStep) {
         let size = it.step.result.as_ref().map_or(0, |result| result.get().len());
-        match self.0.iter_mut().rfind(|waiting| matches!(waiting, Waiting::Steps(..))) {
+        match self.waiting.iter_mut().rfind(|waiting| matches!(waiting, Waiting::Steps(..))) {
             Some(Waiting::Steps(steps, bytes)) if steps.len() < MAX_STEPS && *bytes < MAX_BYTES => {
                 steps.push(it);
                 *bytes += size;
             }
-            _ => self.0.push_back(Waiting::Steps(vec![it], size)),
+            _ => self.waiting.push_back(Waiting::Steps(vec![it], size)),
         }
     }
 
@@ -186,6 +213,7 @@ impl Requests {
             Err(fault) => return Err(self.steps_failed(cx, asked, fault)),
         };
         for (it, answer) in asked.into_iter().zip(answers) {
+            self.failing.remove(&it.step.id);
             // A step without a result is the end of a wait.
             if let (Some(_), StepAnswer::Stored, id) = (&it.step.result, &answer, it.step.id) {
                 let (kind, step) = (cx.rules.kind_name(cx.runs.get(id).map(|run| run.kind)), it.step.name.to_string());
@@ -196,13 +224,32 @@ impl Requests {
         Ok(())
     }
 
-    /// The server may reject only one of several steps, so each is then sent alone.
+    /// The cause may be only one of several steps, so each is then sent alone.
     fn steps_failed(&mut self, cx: &Context, asked: Vec<StoreStep>, fault: &Fault) -> Resend {
-        if is_final(cx, fault) && (asked.len() == 1 || cx.shutdown.is_forced()) {
-            asked.into_iter().for_each(|it| it.sender.send(Err(fault.to_error(StoreSteps::DOING))));
-        } else {
-            asked.into_iter().rev().for_each(|it| self.0.push_front(Waiting::Single(store_steps(cx, vec![it]))));
+        let retry_in =
+            if let [only] = &*asked { self.retry_in(cx, only.step.id, Some(fault)) } else { Some(Duration::ZERO) };
+        for it in asked.into_iter().rev() {
+            match retry_in {
+                Some(_) => self.waiting.push_front(Waiting::Steps(vec![it], MAX_BYTES)),
+                None => it.sender.send(Err(fault.to_error(StoreSteps::DOING))),
+            }
         }
-        if is_final(cx, fault) { Resend::In(Duration::ZERO) } else { Resend::WithBackoff }
+        Resend::In(retry_in.unwrap_or_default())
+    }
+
+    /// When a request of this run is sent again, which does no harm. It fails only if the server rejects its content, or if there is
+    /// no time left.
+    fn retry_in(&mut self, cx: &Context, id: RunId, fault: Option<&Fault>) -> Option<Duration> {
+        let (earlier, fault) = (self.failing.remove(&id), fault.filter(|fault| fault.kind != FaultKind::Statement)?);
+        let (mut retry, failures) =
+            earlier.map_or((Retry::new(cx.rules.seed), 0), |(_, retry, failures)| (retry, failures));
+        let is_late = cx.shutdown.is_forced() || has_ended(cx, id) && cx.connections.is_up(Self::LINK);
+        if is_late && (!fault.is_lock_timeout() || failures >= LAST_ATTEMPTS) {
+            return None;
+        }
+        let wait = retry.next_delay();
+        self.failing.insert(id, (Timer::at(cx.after(wait)), retry, failures.saturating_add(1)));
+        self.pause.set(cx.after(PAUSE));
+        Some(wait)
     }
 }

@@ -3,10 +3,8 @@
 //! A signal may come after the handler has checked for it, and before the pause is stored. So this worker asks for such jobs when it
 //! has stored the pause, and also when it has stored the end of a child. A queue does so when it has stored a signal. The later one
 //! sees both. If a process dies before it asks, the next sweep of any worker finds the job.
-//!
-//! One locked row fails the statement for all its jobs. They are then tried again in halves, apart from new ones.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::mem::take;
 use std::time::{Duration, Instant};
 
@@ -23,19 +21,21 @@ const FIRST_SWEEP: Duration = Duration::from_secs(10);
 /// A sweep finds what was missed within so many seconds. A job that was missed for longer checks by itself after an hour.
 const LOOK_BACK: f64 = 300.0;
 
-/// The first pause after a failure, and the longest. It leaves the connection to other duties.
-const FIRST_PAUSE: Duration = Duration::from_millis(100);
+/// The first pause before jobs are tried again, and the longest.
+const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
-/// Beyond this many batches, the cause is hardly a single row. They are joined again.
-const MAX_FAILED: usize = 32;
+/// How long a job is tried before the worker may stop. It is then left to the sweeps of others.
+const PATIENCE: Duration = Duration::from_secs(2);
 
 pub(crate) struct Wakes {
     /// The jobs to ask for.
     new: BTreeSet<i64>,
-    failed: VecDeque<Vec<i64>>,
+    /// Jobs that were locked, or whose statement has failed. They don't hold up new ones.
+    again: BTreeSet<i64>,
     pause: Timer,
     retry: Retry,
+    patience: Timer,
     sweep: Timer,
     /// Deleted jobs whose children are to be deleted.
     deleted: Vec<i64>,
@@ -45,19 +45,20 @@ impl Duty for Wakes {
     const LINK: Link = Link::Work;
 
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
-        let wake = |jobs, look_back| Call::new(Wake { jobs, look_back }, Self::woken).delaying_stop();
-        if self.pause.is_running(cx.now) && cx.is_running() {
-            None
-        } else if !self.new.is_empty() {
-            Some(wake(take(&mut self.new).into_iter().collect(), 0.0))
-        } else if !self.deleted.is_empty() {
-            Some(Call::new(ForgetChildren(take(&mut self.deleted)), Self::forgotten).delaying_stop())
+        let (jobs, look_back) = if !self.new.is_empty() {
+            self.patience.set(cx.after(PATIENCE));
+            (take(&mut self.new), 0.0)
+        } else if self.pause.is_running(cx.now) {
+            return None;
         } else if cx.is_running() && self.sweep.has_expired(cx.now) {
             self.sweep.set(cx.after(SWEEP_EVERY));
-            Some(wake(Vec::new(), LOOK_BACK))
+            (BTreeSet::new(), LOOK_BACK)
+        } else if !self.deleted.is_empty() {
+            return Some(Call::new(ForgetChildren(take(&mut self.deleted)), Self::forgotten).delaying_stop());
         } else {
-            Some(wake(self.failed.pop_front()?, 0.0))
-        }
+            (Some(take(&mut self.again)).filter(|jobs| !jobs.is_empty())?, 0.0)
+        };
+        Some(Call::new(Wake { jobs: jobs.into_iter().collect(), look_back, waits: false }, Self::woken).delaying_stop())
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
@@ -88,39 +89,36 @@ impl Duty for Wakes {
         cx.connections.is_up(Self::LINK) && (self.may_find_jobs(cx) || !self.deleted.is_empty())
     }
 
-    fn may_find_jobs(&self, _: &Context) -> bool {
-        !self.new.is_empty() || !self.failed.is_empty()
+    fn may_find_jobs(&self, cx: &Context) -> bool {
+        !self.new.is_empty() || !self.again.is_empty() && self.patience.is_running(cx.now)
     }
 }
 
 impl Wakes {
     pub(crate) fn new(cx: &Context) -> Self {
-        let (new, failed, pause, deleted) = Default::default();
+        let (new, again, pause, patience, deleted) = Default::default();
         let retry = Retry::between(cx.rules.seed, FIRST_PAUSE, MAX_PAUSE);
-        Self { new, failed, pause, retry, sweep: Timer::at(cx.after(FIRST_SWEEP)), deleted }
+        Self { new, again, pause, retry, patience, sweep: Timer::at(cx.after(FIRST_SWEEP)), deleted }
     }
 
     fn woken(&mut self, cx: &Context, sent: &Wake, reply: Replied<'_, Wake>) -> Handled {
-        let jobs = reply.map_err(|_| self.postpone(cx, &sent.jobs))?;
-        jobs.iter().for_each(|(_, kind)| cx.announce(kind, 0.0));
-        if self.failed.is_empty() {
+        if reply.is_err() && sent.look_back > 0.0 {
+            self.sweep.set(cx.after(FIRST_SWEEP));
+        }
+        for (job, kind) in reply.map_err(|_| self.postpone(cx, &sent.jobs))? {
+            if let Some(kind) = kind { cx.announce(&kind, 0.0) } else { _ = self.postpone(cx, &[job]) }
+        }
+        if self.again.is_empty() {
             self.retry.reset();
         }
         Ok(())
     }
 
-    /// A worker that stops leaves them to the sweeps of others.
     fn postpone(&mut self, cx: &Context, jobs: &[i64]) -> Resend {
-        if self.failed.len() >= MAX_FAILED {
-            let all: BTreeSet<i64> = self.failed.drain(..).flatten().collect();
-            self.failed.push_back(all.into_iter().collect());
-        }
-        if cx.is_running() {
-            self.failed.extend(jobs.chunks(jobs.len().div_ceil(2).max(1)).map(<[i64]>::to_vec));
-        }
-        let wait = self.retry.next_delay();
-        self.pause.set(cx.after(wait));
-        Resend::In(wait)
+        self.again.extend(jobs);
+        let until = self.pause.after(cx.now).unwrap_or_else(|| cx.after(self.retry.next_delay()));
+        self.pause.set(until);
+        Resend::In(until - cx.now)
     }
 
     /// After other faults than a lock, they stay until an operator deletes them.

@@ -239,17 +239,19 @@ pub(crate) struct Wake {
     pub(crate) jobs: Vec<i64>,
     /// Also those that were missed within so many seconds.
     pub(crate) look_back: f64,
+    /// Wait for locked rows, instead of skipping them.
+    pub(crate) waits: bool,
 }
 
 impl Operation for Wake {
-    /// Jobs that have become ready, with their kinds.
-    type Output = Vec<(i64, String)>;
+    /// Jobs that have become ready, with their kinds. Those that were skipped have none.
+    type Output = Vec<(i64, Option<String>)>;
     const TEXT: Text = sql!("wake");
     const DOING: &'static str = "waking a job";
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.jobs), param(seconds(self.look_back))]
+        vec![param(&self.jobs), param(seconds(self.look_back)), param(self.waits)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

@@ -92,6 +92,11 @@ impl Step {
 
 #[cfg(feature = "async")]
 impl Step {
+    /// Why a step of this run was refused, if one was.
+    pub(crate) fn refused(&self) -> Option<CancelReason> {
+        self.steps.state().admission.refused
+    }
+
     /// Wakes the running steps, if this one should wait for them before it is refused.
     pub(crate) fn wake_others(&self, reason: CancelReason) -> bool {
         let mut state = self.steps.state();
