@@ -182,7 +182,7 @@ fn imports<'a>(module: &[&'a str], line: &'a str) -> Vec<Vec<&'a str>> {
     paths.filter(|path| path.starts_with("crate::") || path.starts_with("super::")).map(resolve).collect()
 }
 
-/// What a module does in its feature, such as `duty`.
+/// The role of a module in its feature, such as `duty`.
 fn role<'a>(path: &[&'a str]) -> Option<&'a str> {
     if let ["features", _, role, ..] = path { Some(role) } else { None }
 }

@@ -22,7 +22,7 @@ pub(crate) type Epoch = u64;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct StatementId(pub(crate) u64);
 
-/// What a statement in flight is for.
+/// The purpose of a statement in flight.
 pub(crate) trait Purpose {
     type Class: Copy + Debug + PartialEq;
 

@@ -46,7 +46,7 @@ impl Route {
     }
 }
 
-/// What one visit has shown.
+/// The result of one visit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Visit {
     /// A session has changed hands between transactions, or keeps its state for the next client.

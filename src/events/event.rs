@@ -1,4 +1,4 @@
-//! What can happen in a worker or a queue.
+//! The events of workers and queues.
 
 use std::borrow::Cow;
 use std::time::Duration;

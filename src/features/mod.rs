@@ -17,7 +17,7 @@ pub(crate) mod workflow;
 use crate::worker::context::Context;
 use crate::worker::duty::{Duties, Scheduled};
 
-/// What a worker does for the features. On each connection, an earlier duty goes first.
+/// The duties of the features. On each connection, an earlier duty goes first.
 pub(crate) fn duties(cx: &Context) -> Duties {
     let mut duties: Duties = vec![
         Scheduled::new(lanes::duty::Declaration::default()),

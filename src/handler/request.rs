@@ -60,7 +60,7 @@ impl fmt::Debug for Fallback {
     }
 }
 
-/// Whether a step may begin.
+/// Says whether a step may begin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Begin,

@@ -1,4 +1,4 @@
-//! What the calls of features need of a queue.
+//! A queue, as the calls of features see it.
 
 use crate::error::{Error, ErrorKind};
 use crate::sql::Operation;

@@ -64,7 +64,7 @@ pub(crate) trait Operation: Debug + Send + Sync + 'static {
         None
     }
 
-    /// Whether a queue sends it again, because another transaction held a row.
+    /// True if a queue sends it again, because another transaction held a row.
     fn should_retry(&self, _: &Self::Output) -> bool {
         false
     }
@@ -77,7 +77,7 @@ pub(crate) trait Operation: Debug + Send + Sync + 'static {
         None
     }
 
-    /// Whether it writes many jobs. After a timeout, its caller tries again with fewer.
+    /// True if it writes many jobs. After a timeout, its caller tries again with fewer.
     fn is_batch(&self) -> bool {
         false
     }

@@ -1,4 +1,4 @@
-//! What workers have to hear of a change.
+//! Changes that workers have to hear of.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;

@@ -1,4 +1,4 @@
-//! What each statement needs.
+//! The usual imports of a statement.
 
 pub(crate) use crate::connection::fault::ReadError;
 pub(crate) use crate::sql::news::News;

@@ -31,7 +31,7 @@ const PARTS: [(&str, &str); 7] = [
 pub(crate) struct Text {
     pub(crate) name: &'static str,
     template: fn() -> String,
-    /// What the coordinator of Citus runs by itself. `None` means that it passes the text on to the node.
+    /// The SQL that the coordinator of Citus runs by itself. `None` means that it passes the text on to the node.
     coordinator: Option<fn() -> String>,
 }
 

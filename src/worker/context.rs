@@ -1,4 +1,4 @@
-//! What a duty may read of the worker.
+//! The parts of the worker that a duty may read.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};

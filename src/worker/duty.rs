@@ -84,7 +84,7 @@ impl From<&Fault> for Resend {
 
 pub(crate) type Handled = Result<(), Resend>;
 
-/// What to send again after a failure, whose cause may be a single row.
+/// Splits a batch after a failure, because the cause may be a single row.
 pub(crate) fn halves<T: Clone>(batch: &[T]) -> impl Iterator<Item = Vec<T>> {
     batch.chunks(batch.len().div_ceil(2).max(1)).map(<[T]>::to_vec)
 }

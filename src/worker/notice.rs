@@ -1,4 +1,4 @@
-//! What the parts of a worker tell each other. None calls another one: the engine delivers these messages, in order.
+//! The messages between the parts of a worker. The engine delivers them, in order.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -40,7 +40,7 @@ pub(crate) enum Notice {
     Claimable,
     /// A job for this worker will be due at this time.
     DueAt(Instant),
-    /// What this job waits for may have happened.
+    /// The wait of this job may be over.
     MayResume(i64),
     /// The limits that this kind has in the code are stored.
     LimitsDeclared(usize),

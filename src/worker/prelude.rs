@@ -1,4 +1,4 @@
-//! What each duty needs.
+//! The usual imports of a duty.
 
 pub(crate) use crate::events::observer::Event;
 pub(crate) use crate::sql::session::LockWait;

@@ -18,7 +18,7 @@ use super::workload::{Kind, Op, ms};
 /// The value of a wait whose signal has not come.
 pub(super) const NO_SIGNAL: &str = "no signal";
 
-/// What the handlers of one worker share.
+/// The state that the handlers of one worker share.
 pub(super) struct State {
     pub(super) worker: usize,
     pub(super) history: Arc<Mutex<History>>,

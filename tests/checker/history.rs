@@ -1,4 +1,4 @@
-//! What has happened in a play, as its handlers, its producer and its operator have recorded it.
+//! The history of a play, as its handlers, its producer and its operator have recorded it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -46,7 +46,7 @@ pub(super) struct History {
     pub(super) seen: BTreeMap<i64, JobRow>,
     /// Handlers wait for this token.
     pub(super) gate: CancellationToken,
-    /// What was seen to be wrong on the spot.
+    /// Faults that were seen at once.
     pub(super) breaches: Vec<Breach>,
 }
 

@@ -82,7 +82,7 @@ pub(super) fn schedule(stage: &Stage<'_>, crew: &mut Crew, call: &ScheduleCall) 
     let (began, mut log) = (now(), stage.history().schedule.clone());
     match call {
         ScheduleCall::Set { task, overlaps } | ScheduleCall::Declare { task, overlaps } => {
-            // What an operator has stored counts as revision 1.
+            // An operator's definition counts as revision 1.
             let revision = u32::try_from(log.overlaps.len())? + 2;
             let times = Schedule::cron(SCHEDULE, "* * * * * *")?.missed(Missed::Each(100)).revision(revision);
             let times = if *overlaps { times } else { times.overlap(Overlap::Skip) };

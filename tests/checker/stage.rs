@@ -1,4 +1,4 @@
-//! What all parts of a play share, and its measure of patience.
+//! The shared state of a play, and its measure of patience.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;

@@ -40,7 +40,7 @@ pub(super) struct JobRow {
     pub(super) note: String,
 }
 
-/// What a run reads about itself when it begins.
+/// The facts that a run reads about itself when it begins.
 #[derive(Clone, Debug)]
 pub(super) struct Claim {
     /// The claim was not committed before this time.
@@ -55,7 +55,7 @@ pub(super) struct Claim {
     pub(super) stored_steps: Vec<String>,
 }
 
-/// What all workers have cost the server so far.
+/// The server's work for all workers so far.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cost {
     pub(super) statements: f64,

@@ -1,4 +1,4 @@
-//! What a seed plays. It is plain data, so it can be printed, reduced and read back. Times are in milliseconds.
+//! The workload of a seed. It is plain data, so it can be printed, reduced and read back. Times are in milliseconds.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What `scripts/freeze-release` has recorded, and its databases on a server.
+//! The records of `scripts/freeze-release`, and their databases on a server.
 
 use std::collections::BTreeSet;
 use std::fs;

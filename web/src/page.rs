@@ -1,4 +1,4 @@
-//! What a handler shows inside the frame.
+//! The content that a handler shows inside the frame.
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};

@@ -8,7 +8,7 @@ use super::*;
 /// Rows that the samples have no reason to read: 2,000 or more in each index.
 const CROWD: &str = include_str!("statistics/crowd.sql");
 
-/// What the samples work on, in several variants.
+/// The rows for the samples, in several variants.
 const SCENES: &str = include_str!("statistics/scenes.sql");
 
 const TABLES: [&str; 9] =
@@ -29,7 +29,7 @@ const SURVEYS: [&str; 11] = [
     "workers",
 ];
 
-/// What a statement has read of the schema's tables and indexes, also inside functions.
+/// The reads of a statement in the schema's tables and indexes, also inside functions.
 #[derive(Debug, Default)]
 struct Cost {
     buffers: i64,

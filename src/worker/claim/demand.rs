@@ -1,4 +1,4 @@
-//! Whether a claim is worth sending.
+//! Says whether a claim is worth sending.
 
 /// Each class of claims has one: plain claims, claims from lane to lane, and claims for reserved slots.
 ///

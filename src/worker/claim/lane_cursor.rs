@@ -27,7 +27,7 @@ impl LaneCursor {
     pub(super) fn advance(&mut self, reached: Option<String>, served: bool) -> bool {
         let before = std::mem::replace(&mut self.reached, reached).unwrap_or_default();
         let lane = self.reached.as_deref().unwrap_or_default();
-        // A claim that has checked all lanes in vain leaves the cursor where it was.
+        // A claim that has found no job in any lane leaves the cursor where it was.
         if served || lane == before {
             self.forget_blocked();
             return false;

@@ -372,7 +372,7 @@ impl Claimer {
     pub(super) fn polled(&mut self, cx: &Context, reply: Replied<'_, NextWork>) -> Handled {
         self.poll.ended(cx);
         let work = reply.inspect_err(|_| self.poll.want())?;
-        // The last claim didn't get these jobs. They are locked, or no notification has told of them.
+        // The last claim didn't get these jobs. They are locked, or no notification has announced them.
         self.note_locked(cx, work.ready);
         if work.lanes && self.lanes.is_none() {
             self.use_lanes();

@@ -37,7 +37,7 @@ pub(crate) struct Runs {
     out: Outbox,
 }
 
-/// What the shutdown has told the handlers.
+/// The last instruction of the shutdown to the handlers.
 #[derive(PartialEq, Eq)]
 enum Told {
     Nothing,
@@ -64,7 +64,7 @@ impl Runs {
         self.free_slots_after(0)
     }
 
-    /// Once this many results are settled. There may be more runs than slots, if results were sent in vain.
+    /// Once this many results are settled. There may be more runs than slots, if an exchange has claimed but could not settle.
     pub(super) fn free_slots_after(&self, settled: usize) -> usize {
         (self.rules.config.concurrency + settled).saturating_sub(self.runs.len())
     }

@@ -16,7 +16,7 @@ use crate::worker::settings::{DecodePolicy, PanicPolicy};
 const NOT_COMMITTED: &str = "the handler called complete_in and returned Completed, \
     but the transaction was not committed";
 
-/// What is to be stored for a claim.
+/// The end of a claim, as it is to be stored.
 #[derive(Debug)]
 pub(crate) struct RunResult {
     pub(crate) settlement: Settlement,

@@ -194,7 +194,7 @@ pub(super) struct World {
     pub(super) hung: bool,
     /// The table is locked, so statements that write are refused after the lock's time-out.
     pub(super) locked: bool,
-    /// What the statements with this name run into.
+    /// The statements with this name run into the obstacle.
     pub(super) obstacle: Option<(&'static str, Obstacle)>,
     /// The way of new connections.
     pub(super) route: Route,

@@ -95,7 +95,7 @@ pub(super) fn judge_end(
     found
 }
 
-/// What the workers owe in a rest that began at `since`. `said` is the column `waits_for` of some jobs.
+/// The debts of the workers in a rest that began at `since`. `said` is the column `waits_for` of some jobs.
 pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[(i64, Option<String>)], since: Time) -> Vec<Debt> {
     let mut debts = Vec::new();
     lost::debts(history, snapshot, &mut debts);

@@ -1,4 +1,4 @@
-//! What a worker does for jobs with steps and waits.
+//! The duties for jobs with steps and waits.
 
 pub(crate) mod claim_checks;
 pub(crate) mod patience;

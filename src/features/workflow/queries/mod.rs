@@ -67,14 +67,14 @@ fn step_entry(row: &Row) -> Result<StepEntry, ReadError> {
     })
 }
 
-/// Whether these runs still have their jobs.
+/// Asks whether these runs still have their jobs.
 #[derive(Clone, Debug)]
 pub(crate) struct CheckClaims {
     pub(crate) worker: Arc<str>,
     pub(crate) runs: Vec<RunId>,
 }
 
-/// What the server knows of a run's claim.
+/// A run's claim, as the server sees it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ClaimState {
     /// With the seconds that are left of the lease. They are negative if it has expired.
