@@ -10,11 +10,11 @@ use crate::job::task::Task;
 use crate::queue::in_transaction::{
     EnqueueInTransaction, RELEASE, ROLL_BACK, SAVEPOINT, is_not_in_transaction, savepoint_failed,
 };
-use crate::sql::Command;
 use crate::sql::citus::TELL;
 use crate::sql::param::typed;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::AnyOperation;
 use crate::sql::text::Texts;
+use crate::sql::{Command, Operation};
 
 /// Completes a job in the transaction that holds its effects, so that both are stored or neither.
 ///
@@ -87,8 +87,8 @@ impl<C: Send> CompleteIn for Context<C> {
 }
 
 async fn complete<C>(context: &mut Context<C>, client: &Transaction<'_>, note: Option<String>) -> Result<(), Error> {
-    let (statement, texts) = context.completion(note)?;
-    completed(ask(client, &texts, &statement).await)
+    let statement = context.completion(note)?;
+    completed(ask(client, context.texts(), &statement).await)
 }
 
 /// Enqueues in the transaction that the client is in, if it is in one.
@@ -100,8 +100,8 @@ pub(crate) async fn enqueue<'a, T: Task, I>(
     I: Iterator<Item: Into<Submit<'a, T>>>,
 {
     while let Some(statement) = tasks.next() {
-        let reply = ask(client, texts, &statement).await;
-        tasks.answered(reply);
+        let results = query(client, texts, &*statement).await.map_err(Fault::from_postgres);
+        tasks.answered(results.and_then(|results| Ok(statement.read(&results)?)));
     }
 }
 
@@ -133,18 +133,18 @@ where
     if tasks.has_failed() { Ok(()) } else { end.map_err(savepoint_failed) }
 }
 
-pub(super) async fn ask(
+pub(super) async fn ask<O: Operation>(
     client: &(impl GenericClient + Sync),
     texts: &Texts,
-    statement: &Statement,
-) -> Result<Reply, Fault> {
-    Ok(statement.read(&query(client, texts, statement).await.map_err(Fault::from_postgres)?)?)
+    statement: &O,
+) -> Result<O::Output, Fault> {
+    Ok(statement.read_all(&query(client, texts, statement).await.map_err(Fault::from_postgres)?)?)
 }
 
 async fn query(
     client: &(impl GenericClient + Sync),
     texts: &Texts,
-    statement: &Statement,
+    statement: &dyn AnyOperation,
 ) -> Result<Vec<Vec<Row>>, tokio_postgres::Error> {
     if texts.is_distributed().is_none() {
         texts.learn_home(client.query_typed(&texts.find_home(), &[]).await?.first());

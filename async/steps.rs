@@ -17,7 +17,6 @@ use crate::handler::request::{Answer, Verdict};
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
-use crate::sql::statement::Reply;
 
 use super::in_transaction::ask;
 
@@ -141,11 +140,11 @@ impl<C: Send + Sync> Steps for Context<C> {
         let running = admit(&step, Step::check_claim_beside_transaction).await?;
         let (running, result) = perform(&step, running, work).await?;
         if !running.is_confirmed {
-            let (check, texts) = self.check_in_transaction();
-            checked_in_transaction(&step, watch(&running, ask(transaction, &texts, &check)).await)?;
+            let check = self.check_in_transaction();
+            checked_in_transaction(&step, watch(&running, ask(transaction, self.texts(), &check)).await)?;
         }
-        let (statement, texts) = self.step_in_transaction(&step, step.encode(&result)?);
-        stored_in_transaction(name, watch(&running, ask(transaction, &texts, &statement)).await)?;
+        let statement = self.step_in_transaction(&step, step.encode(&result)?);
+        stored_in_transaction(name, watch(&running, ask(transaction, self.texts(), &statement)).await)?;
         Ok(result)
     }
 
@@ -197,10 +196,8 @@ async fn begin_in<C>(context: &Context<C>, transaction: &Transaction<'_>, name: 
     let step = context.begin_step(name)?;
     let (mut entries, mut next) = step.read_beside_transaction().await.map_or((Vec::new(), Some(0)), |all| (all, None));
     while let Some(after) = next {
-        let reply = ask(transaction, context.texts(), &ReadSteps { job: context.job_id().get(), after }.into()).await;
-        let page = reply
-            .and_then(Reply::take::<ReadSteps>)
-            .map_err(|fault| fault.to_callers_error("reading the steps of a job"))?;
+        let reply = ask(transaction, context.texts(), &ReadSteps { job: context.job_id().get(), after }).await;
+        let page = reply.map_err(|fault| fault.to_callers_error("reading the steps of a job"))?;
         entries.extend(page.entries);
         next = page.next;
     }

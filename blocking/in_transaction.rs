@@ -10,11 +10,11 @@ use crate::job::task::Task;
 use crate::queue::in_transaction::{
     EnqueueInTransaction, RELEASE, ROLL_BACK, SAVEPOINT, is_not_in_transaction, savepoint_failed,
 };
-use crate::sql::Command;
 use crate::sql::citus::TELL;
 use crate::sql::param::typed;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::AnyOperation;
 use crate::sql::text::Texts;
+use crate::sql::{Command, Operation};
 
 /// Completes a job in the transaction that holds its effects, so that both are stored or neither.
 ///
@@ -75,8 +75,8 @@ impl<C> CompleteIn for Context<C> {
 }
 
 fn complete<C>(context: &mut Context<C>, client: &mut Transaction<'_>, note: Option<String>) -> Result<(), Error> {
-    let (statement, texts) = context.completion(note)?;
-    completed(ask(client, &texts, &statement))
+    let statement = context.completion(note)?;
+    completed(ask(client, context.texts(), &statement))
 }
 
 /// Enqueues in the transaction that the client is in, if it is in one.
@@ -88,8 +88,8 @@ pub(crate) fn enqueue<'a, T: Task, I>(
     I: Iterator<Item: Into<Submit<'a, T>>>,
 {
     while let Some(statement) = tasks.next() {
-        let reply = ask(client, texts, &statement);
-        tasks.answered(reply);
+        let results = query(client, texts, &*statement).map_err(Fault::from_postgres);
+        tasks.answered(results.and_then(|results| Ok(statement.read(&results)?)));
     }
 }
 
@@ -121,14 +121,18 @@ where
     if tasks.has_failed() { Ok(()) } else { end.map_err(savepoint_failed) }
 }
 
-pub(super) fn ask(client: &mut impl GenericClient, texts: &Texts, statement: &Statement) -> Result<Reply, Fault> {
-    Ok(statement.read(&query(client, texts, statement).map_err(Fault::from_postgres)?)?)
+pub(super) fn ask<O: Operation>(
+    client: &mut impl GenericClient,
+    texts: &Texts,
+    statement: &O,
+) -> Result<O::Output, Fault> {
+    Ok(statement.read_all(&query(client, texts, statement).map_err(Fault::from_postgres)?)?)
 }
 
 fn query(
     client: &mut impl GenericClient,
     texts: &Texts,
-    statement: &Statement,
+    statement: &dyn AnyOperation,
 ) -> Result<Vec<Vec<Row>>, postgres::Error> {
     if texts.is_distributed().is_none() {
         texts.learn_home(client.query_typed(&texts.find_home(), &[])?.first());

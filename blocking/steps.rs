@@ -13,7 +13,6 @@ use crate::handler::outcome::TaskError;
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
-use crate::sql::statement::Reply;
 
 use super::in_transaction::ask;
 
@@ -118,11 +117,11 @@ impl<C> Steps for Context<C> {
         let running = admit(&step, step.check_claim_beside_transaction().wait())?;
         let result = running.work(|| work(transaction))?;
         if !running.is_confirmed {
-            let (check, texts) = self.check_in_transaction();
-            checked_in_transaction(&step, ask(transaction, &texts, &check))?;
+            let check = self.check_in_transaction();
+            checked_in_transaction(&step, ask(transaction, self.texts(), &check))?;
         }
-        let (statement, texts) = self.step_in_transaction(&step, step.encode(&result)?);
-        stored_in_transaction(name, ask(transaction, &texts, &statement))?;
+        let statement = self.step_in_transaction(&step, step.encode(&result)?);
+        stored_in_transaction(name, ask(transaction, self.texts(), &statement))?;
         Ok(result)
     }
 
@@ -175,10 +174,8 @@ fn begin_in<C>(context: &Context<C>, transaction: &mut Transaction<'_>, name: &s
     let (mut entries, mut next) =
         step.read_beside_transaction().wait().map_or((Vec::new(), Some(0)), |all| (all, None));
     while let Some(after) = next {
-        let reply = ask(transaction, context.texts(), &ReadSteps { job: context.job_id().get(), after }.into());
-        let page = reply
-            .and_then(Reply::take::<ReadSteps>)
-            .map_err(|fault| fault.to_callers_error("reading the steps of a job"))?;
+        let reply = ask(transaction, context.texts(), &ReadSteps { job: context.job_id().get(), after });
+        let page = reply.map_err(|fault| fault.to_callers_error("reading the steps of a job"))?;
         entries.extend(page.entries);
         next = page.next;
     }

@@ -24,7 +24,6 @@ use crate::job::journal::JournalEntry;
 use crate::job::task::Priority;
 use crate::limits::{MAX_ATTACHMENT, MAX_HISTORY};
 use crate::sql::Operation;
-use crate::sql::statement::{Reply, Statement};
 use crate::sql::text::Texts;
 use crate::text::{self, Json};
 use crate::worker::queries::settle::Settled;
@@ -241,10 +240,10 @@ impl<C> Context<C> {
         self.worker.report_guard.hold()
     }
 
-    /// Returns the statement that completes the job in the handler's own transaction, and the SQL of the schema.
+    /// Returns the statement that completes the job in the handler's own transaction.
     ///
     /// From now on, that transaction may hold the lock of the job's row, or may have deleted it.
-    pub(crate) fn completion(&mut self, note: Option<String>) -> Result<(Statement, Texts), Error> {
+    pub(crate) fn completion(&mut self, note: Option<String>) -> Result<Complete, Error> {
         if let Some(refusal) = self.refusal() {
             return Err(refusal);
         }
@@ -253,9 +252,8 @@ impl<C> Context<C> {
             return Err(Error::new(ErrorKind::ClaimLost, what));
         }
         self.completes_itself = true;
-        let (worker, texts) = (Arc::clone(&self.worker.info.0.name), self.worker.info.0.texts.clone());
         let (note, attachment) = (note.map(|note| text::note(&note)), self.attachment.clone());
-        Ok((Complete { worker, id: self.facts.id, note, attachment }.into(), texts))
+        Ok(Complete { worker: Arc::clone(&self.worker.info.0.name), id: self.facts.id, note, attachment })
     }
 
     /// `true` when the handler has asked to complete the job in its own transaction.
@@ -278,10 +276,9 @@ impl<C> Context<C> {
         self.steps.get_or_init(steps).begin(name)
     }
 
-    /// The statement that checks the claim in the handler's own transaction, and the SQL of the schema.
-    pub(crate) fn check_in_transaction(&self) -> (Statement, Texts) {
-        let WorkerParts { name, texts, .. } = &*self.worker.info.0;
-        (CheckClaims { worker: Arc::clone(name), runs: vec![self.facts.id] }.into(), texts.clone())
+    /// The statement that checks the claim in the handler's own transaction.
+    pub(crate) fn check_in_transaction(&self) -> CheckClaims {
+        CheckClaims { worker: Arc::clone(&self.worker.info.0.name), runs: vec![self.facts.id] }
     }
 
     /// The SQL of the worker's schema.
@@ -289,11 +286,9 @@ impl<C> Context<C> {
         &self.worker.info.0.texts
     }
 
-    /// The statement that stores the result of a step in the handler's own transaction, and the SQL of the schema.
-    pub(crate) fn step_in_transaction(&self, step: &Step, result: Json) -> (Statement, Texts) {
-        let WorkerParts { name, texts, .. } = &*self.worker.info.0;
-        let steps = vec![step.with(Some(result))];
-        (StoreSteps { worker: Arc::clone(name), steps }.into(), texts.clone())
+    /// The statement that stores the result of a step in the handler's own transaction.
+    pub(crate) fn step_in_transaction(&self, step: &Step, result: Json) -> StoreSteps {
+        StoreSteps { worker: Arc::clone(&self.worker.info.0.name), steps: vec![step.with(Some(result))] }
     }
 
     /// The pause with which the run has to end, because it waits for something.
@@ -363,8 +358,8 @@ impl<C: Serialize> Context<C> {
 }
 
 /// Turns the reply to a completion into the handler's result.
-pub(crate) fn completed(answer: Result<Reply, Fault>) -> Result<(), Error> {
-    match answer.and_then(Reply::take::<Complete>).map_err(|fault| fault.to_callers_error(COMPLETING))? {
+pub(crate) fn completed(answer: Result<Settled, Fault>) -> Result<(), Error> {
+    match answer.map_err(|fault| fault.to_callers_error(COMPLETING))? {
         Settled::Accepted => Ok(()),
         Settled::Completed => Err(Error::new(
             ErrorKind::AlreadyCompleted,
@@ -381,9 +376,8 @@ pub(crate) fn completed(answer: Result<Reply, Fault>) -> Result<(), Error> {
 }
 
 /// Reads the reply to a check of the claim in the handler's own transaction.
-pub(crate) fn checked_in_transaction(step: &Step, answer: Result<Reply, Fault>) -> Result<(), TaskError> {
-    let doing = CheckClaims::DOING;
-    let states = answer.and_then(Reply::take::<CheckClaims>).map_err(|fault| fault.to_callers_error(doing))?;
+pub(crate) fn checked_in_transaction(step: &Step, answer: Result<Vec<ClaimState>, Fault>) -> Result<(), TaskError> {
+    let states = answer.map_err(|fault| fault.to_callers_error(CheckClaims::DOING))?;
     match states.first() {
         // An expired lease does no harm. If the job is recovered meanwhile, the work is rolled back.
         Some(ClaimState::Held(_)) => Ok(()),
@@ -393,9 +387,9 @@ pub(crate) fn checked_in_transaction(step: &Step, answer: Result<Reply, Fault>) 
 }
 
 /// Turns the reply to a step in the handler's own transaction into the handler's result.
-pub(crate) fn stored_in_transaction(name: &str, answer: Result<Reply, Fault>) -> Result<(), Error> {
+pub(crate) fn stored_in_transaction(name: &str, answer: Result<Vec<StepAnswer>, Fault>) -> Result<(), Error> {
     let doing = format!("storing the step {name:?} in its handler's transaction");
-    let answers = answer.and_then(Reply::take::<StoreSteps>).map_err(|fault| fault.to_callers_error(&doing))?;
+    let answers = answer.map_err(|fault| fault.to_callers_error(&doing))?;
     match answers.first() {
         Some(StepAnswer::Stored) => Ok(()),
         Some(StepAnswer::Lost) | None => {

@@ -10,7 +10,7 @@ use tokio_postgres::types::Type;
 use tokio_postgres::{Row, Statement as Prepared};
 
 use crate::sql::notification;
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyOperation;
 use crate::sql::text::{Text, Texts, render};
 
 /// For a session that talks to such a schema. Citus decides where to send a statement when it knows the parameters, so it needs a plan
@@ -75,7 +75,7 @@ impl Texts {
     }
 
     /// The channel and the text with which the application's transaction has to notify workers, because the node can't.
-    pub(crate) fn news_of(&self, statement: &Statement) -> Option<(&str, String)> {
+    pub(crate) fn news_of(&self, statement: &dyn AnyOperation) -> Option<(&str, String)> {
         let kinds = if self.is_distributed()? { statement.notified_kinds()? } else { return None };
         Some((self.schema.as_str(), notification::encode(&kinds, Duration::ZERO)))
     }
