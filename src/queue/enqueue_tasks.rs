@@ -1,7 +1,6 @@
 //! Stores any number of tasks from an iterator, batch by batch.
 
 use std::iter::Fuse;
-use std::mem;
 
 use crate::error::{Error, ErrorKind, Partial};
 use crate::job::enqueued::Enqueued;
@@ -103,10 +102,7 @@ where
     pub(crate) fn answered(&mut self, answers: impl IntoIterator<Item = Result<Response, Error>>) {
         let Some(current) = &mut self.current else { return };
         current.answered(answers);
-        if !current.is_over() {
-            return;
-        }
-        let Some(mut current) = self.current.take() else { return };
+        let Some(mut current) = self.current.take_if(|current| current.is_over()) else { return };
         let (mut stored, in_doubt) = current.stored();
         self.stored.append(&mut stored);
         if let Some(error) = current.take_failure() {
@@ -117,12 +113,16 @@ where
     }
 
     /// The jobs, in the order of the tasks. An error says which of them are stored.
-    pub(crate) fn finish(mut self) -> Result<Vec<Enqueued>, Error> {
-        let stored = mem::take(&mut self.stored);
-        match self.failure.take() {
-            None => Ok(stored),
-            Some((error, in_doubt)) => Err(error.after(Partial { enqueued: stored, in_doubt })),
+    pub(crate) fn finish(self) -> Result<Vec<Enqueued>, Error> {
+        match self.failure {
+            None => Ok(self.stored),
+            Some((error, in_doubt)) => Err(error.after(Partial { enqueued: self.stored, in_doubt })),
         }
+    }
+
+    /// Ends the call with this error, in a transaction that is rolled back then.
+    pub(super) fn fail(&mut self, error: Error) {
+        self.failure = Some((error, 0));
     }
 
     pub(crate) fn has_failed(&self) -> bool {
@@ -130,19 +130,16 @@ where
     }
 
     /// As `finish`, for a transaction that is rolled back after an error.
-    pub(crate) fn finish_whole(mut self) -> Result<Vec<Enqueued>, Error> {
-        match self.failure.take() {
-            None => Ok(mem::take(&mut self.stored)),
+    pub(crate) fn finish_whole(self) -> Result<Vec<Enqueued>, Error> {
+        match self.failure {
+            None => Ok(self.stored),
             Some((error, _)) => Err(error),
         }
     }
 
     /// The job of a call with one task.
-    pub(crate) fn finish_one(mut self) -> Result<Enqueued, Error> {
-        if let Some((error, _)) = self.failure.take() {
-            return Err(error);
-        }
-        self.stored
+    pub(crate) fn finish_one(self) -> Result<Enqueued, Error> {
+        self.finish_whole()?
             .pop()
             .ok_or_else(|| Error::new(ErrorKind::Internal, "enqueueing: there was no task; please report this defect"))
     }

@@ -6,6 +6,7 @@
 
 use std::collections::VecDeque;
 use std::mem;
+use std::sync::Arc;
 
 use tokio_postgres::error::SqlState;
 
@@ -22,7 +23,7 @@ use crate::queue::call::{Request, Response};
 use crate::queue::keyed::MAX_KEYED;
 use crate::sql::statement::{Reply, Statement};
 
-use super::call::{KeyedRequest, KeyedResponse};
+use super::call::KeyedResponse;
 use super::enqueue_tasks::EnqueueTasks;
 
 const DOING: &str = "enqueueing in the caller's transaction";
@@ -41,7 +42,6 @@ pub(crate) struct EnqueueInTransaction<'a, T: Task, I> {
     requests: VecDeque<Request>,
     /// The answers to the requests that were sent.
     answers: Vec<Result<Response, Error>>,
-    failure: Option<Error>,
 }
 
 impl<'a, T: Task, I> EnqueueInTransaction<'a, T, I>
@@ -54,8 +54,7 @@ where
         channel: Option<String>,
     ) -> Self {
         let enqueue = EnqueueTasks::new(tasks, max_payload, BatchSize::full());
-        let (requests, answers) = (VecDeque::new(), Vec::new());
-        Self { enqueue, channel, requests, answers, failure: None }
+        Self { enqueue, channel, requests: VecDeque::new(), answers: Vec::new() }
     }
 
     /// `true` when there is nothing to send, because the call is done or has failed.
@@ -66,17 +65,24 @@ where
 
     /// The next statement. `None` means that the call is over.
     pub(crate) fn next(&mut self) -> Option<Statement> {
-        self.refill();
-        match self.requests.front() {
-            _ if self.has_failed() => None,
-            Some(Request::Keyed(_)) => Some(self.keyed()),
-            _ => self.rows(),
+        if self.is_over() {
+            return None;
         }
+        let mut rows = Vec::new();
+        while let Some(Request::Keyed(request)) = self.requests.front().filter(|_| rows.len() < MAX_KEYED) {
+            rows.push(Arc::clone(&request.keyed));
+            self.requests.pop_front();
+        }
+        if !rows.is_empty() {
+            return Some(EnqueueKeyed { rows, wait: true, notify: self.channel.is_some() }.into());
+        }
+        let Some(Request::Enqueue(jobs)) = self.requests.pop_front() else { return None };
+        Some(Enqueue { calls: vec![jobs], channel: self.channel.clone() }.into())
     }
 
     /// Gets the next requests when all are answered. Calls `merge` for each task that has met a pending job.
     fn refill(&mut self) {
-        while self.requests.is_empty() && self.failure.is_none() {
+        while self.requests.is_empty() && !self.has_failed() {
             if !self.answers.is_empty() {
                 self.enqueue.answered(mem::take(&mut self.answers));
             }
@@ -85,53 +91,27 @@ where
         }
     }
 
-    fn rows(&mut self) -> Option<Statement> {
-        let Some(Request::Enqueue(rows)) = self.requests.pop_front() else { return None };
-        Some(Enqueue { calls: vec![rows], channel: self.channel.clone() }.into())
-    }
-
-    fn keyed(&mut self) -> Statement {
-        let mut rows = Vec::new();
-        while rows.len() < MAX_KEYED {
-            match self.requests.pop_front() {
-                Some(Request::Keyed(KeyedRequest { keyed, .. })) => rows.push(keyed),
-                Some(other) => {
-                    self.requests.push_front(other);
-                    break;
-                }
-                None => break,
-            }
-        }
-        EnqueueKeyed { rows, wait: true, notify: self.channel.is_some() }.into()
-    }
-
     /// Takes the reply to the last statement.
     pub(crate) fn answered(&mut self, reply: Result<Reply, Fault>) {
         match reply.and_then(responses) {
             Ok(responses) => self.answers.extend(responses.into_iter().map(Ok)),
-            Err(fault) => self.failure = Some(failed(&fault)),
+            Err(fault) => self.enqueue.fail(failed(&fault)),
         }
     }
 
     /// Whether the caller has to roll back.
     pub(crate) fn has_failed(&self) -> bool {
-        self.failure.is_some() || self.enqueue.has_failed()
+        self.enqueue.has_failed()
     }
 
     /// The jobs, in the order of the tasks.
     pub(crate) fn finish(self) -> Result<Vec<Enqueued>, Error> {
-        match self.failure {
-            Some(error) => Err(error),
-            None => self.enqueue.finish_whole(),
-        }
+        self.enqueue.finish_whole()
     }
 
     /// The job of a call with one task.
     pub(crate) fn finish_one(self) -> Result<Enqueued, Error> {
-        match self.failure {
-            Some(error) => Err(error),
-            None => self.enqueue.finish_one(),
-        }
+        self.enqueue.finish_one()
     }
 }
 
