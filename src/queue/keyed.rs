@@ -41,25 +41,14 @@ pub(super) struct KeyedCall {
     id: CallId,
     keyed: Arc<KeyedJob>,
     deadline: Instant,
-    /// Set once another transaction held the key.
-    busy: Option<Busy>,
+    /// The waits while another transaction holds the key.
+    retry: Retry,
+    /// When to try again. `None` means now.
+    retry_at: Option<Instant>,
     /// An earlier request for this task found a pending job.
     has_met: bool,
     /// It has waited while the server was there, as a rule for other calls with its key.
     held_up: bool,
-}
-
-#[derive(Debug)]
-struct Busy {
-    retry: Retry,
-    /// When to try again. `None` means now.
-    retry_at: Option<Instant>,
-}
-
-impl Busy {
-    fn new(seed: u64) -> Self {
-        Self { retry: Retry::between(seed, BUSY.0, BUSY.1), retry_at: None }
-    }
 }
 
 impl KeyedCall {
@@ -69,10 +58,6 @@ impl KeyedCall {
 
     fn has_decided(&self) -> bool {
         self.keyed.stance.is_some()
-    }
-
-    fn retry_at(&self) -> Option<Instant> {
-        self.busy.as_ref().and_then(|busy| busy.retry_at)
     }
 
     fn key(&self) -> Key {
@@ -111,7 +96,8 @@ impl KeyedCalls {
     pub(super) fn push(&mut self, id: CallId, request: KeyedRequest, deadline: Instant) {
         let KeyedRequest { keyed, until } = request;
         let deadline = until.unwrap_or(deadline);
-        let call = KeyedCall { id, keyed, deadline, busy: None, has_met: until.is_some(), held_up: false };
+        let retry = Retry::between(self.seed ^ id, BUSY.0, BUSY.1);
+        let call = KeyedCall { id, keyed, deadline, retry, retry_at: None, has_met: until.is_some(), held_up: false };
         self.bytes += call.weight();
         self.waiting.push_back(call);
     }
@@ -121,15 +107,15 @@ impl KeyedCalls {
     }
 
     pub(super) fn deadline(&self) -> Option<Instant> {
-        let calls = self.waiting.iter().filter_map(|call| sooner(Some(call.deadline), call.retry_at())).min();
+        let calls = self.waiting.iter().filter_map(|call| sooner(Some(call.deadline), call.retry_at)).min();
         let turns = if self.waiting.is_empty() { None } else { self.turns.values().min().copied() };
         sooner(calls, turns)
     }
 
     pub(super) fn pass_time(&mut self, now: Instant) {
         self.turns.retain(|_, until| *until > now);
-        for busy in self.waiting.iter_mut().filter_map(|call| call.busy.as_mut()) {
-            busy.retry_at = busy.retry_at.filter(|at| *at > now);
+        for call in &mut self.waiting {
+            call.retry_at.take_if(|at| *at <= now);
         }
     }
 
@@ -154,12 +140,13 @@ impl KeyedCalls {
     /// second sees what the first has stored.
     fn gather(&mut self, max_bytes: usize) -> Vec<KeyedCall> {
         let max_calls = if self.one_by_one > 0 { 1 } else { MAX_KEYED };
-        let mut batch = Batch { max_calls, max_bytes, ..Batch::default() };
+        let (mut calls, mut bytes) = (Vec::new(), 0);
         let (decided, others): (Vec<_>, Vec<_>) =
             mem::take(&mut self.waiting).into_iter().partition(KeyedCall::has_decided);
         let (mut deciders, mut askers) = (BTreeSet::new(), BTreeSet::new());
         for call in decided.into_iter().chain(others) {
-            let goes = call.retry_at().is_none() && batch.has_room_for(&call) && {
+            let fits = calls.len() < max_calls && (calls.is_empty() || bytes + call.weight() <= max_bytes);
+            let goes = call.retry_at.is_none() && fits && {
                 let key = call.key();
                 if !call.takes_turns() {
                     true
@@ -170,34 +157,15 @@ impl KeyedCalls {
                 }
             };
             if goes {
-                batch.add(call);
+                bytes += call.weight();
+                calls.push(call);
             } else {
                 self.waiting.push_back(KeyedCall { held_up: true, ..call });
             }
         }
-        self.bytes -= batch.bytes;
-        self.one_by_one = self.one_by_one.saturating_sub(batch.calls.len());
-        batch.calls
-    }
-}
-
-/// The calls of one statement, while they are picked.
-#[derive(Default)]
-struct Batch {
-    max_calls: usize,
-    max_bytes: usize,
-    bytes: usize,
-    calls: Vec<KeyedCall>,
-}
-
-impl Batch {
-    fn has_room_for(&self, call: &KeyedCall) -> bool {
-        self.calls.len() < self.max_calls && (self.calls.is_empty() || self.bytes + call.weight() <= self.max_bytes)
-    }
-
-    fn add(&mut self, call: KeyedCall) {
-        self.bytes += call.weight();
-        self.calls.push(call);
+        self.bytes -= bytes;
+        self.one_by_one = self.one_by_one.saturating_sub(calls.len());
+        calls
     }
 }
 
@@ -229,9 +197,7 @@ impl QueueEngine {
                 }
                 KeyedAnswer::Busy => {
                     call.held_up = true;
-                    let seed = self.keyed.seed ^ call.id;
-                    let state = call.busy.get_or_insert_with(|| Busy::new(seed));
-                    state.retry_at = Some(later(now, state.retry.next_delay()));
+                    call.retry_at = Some(later(now, call.retry.next_delay()));
                     busy.push(call);
                 }
             }
