@@ -106,13 +106,6 @@ impl<P: Purpose> LinkState<P> {
         }
     }
 
-    /// Stops waiting for the statement in flight.
-    pub(crate) fn forget(&mut self) {
-        if let LinkStatus::Up { in_flight, .. } = &mut self.status {
-            *in_flight = None;
-        }
-    }
-
     pub(crate) fn up(&mut self) {
         self.status = LinkStatus::Up { in_flight: None, paused_until: None };
     }
@@ -191,14 +184,6 @@ impl<P: Purpose> LinkState<P> {
     pub(crate) fn sent_at(&self) -> Option<Instant> {
         match &self.status {
             LinkStatus::Up { in_flight: Some(it), .. } => Some(it.sent),
-            _ => None,
-        }
-    }
-
-    /// The purpose of the statement in flight.
-    pub(crate) fn purpose(&self) -> Option<&P> {
-        match &self.status {
-            LinkStatus::Up { in_flight: Some(it), .. } => Some(&it.purpose),
             _ => None,
         }
     }

@@ -9,18 +9,14 @@ use crate::error::{Error, ErrorKind};
 use crate::sql::statement::{Reply, Statement};
 use crate::time::later;
 
+use super::QueueEngine;
 use super::call::{Call, Request, Response};
-use super::{QueueEngine, QueuePurpose};
 
 /// How soon to try again when another session holds the job's row. Mostly that is a renewal, which takes a few
 /// milliseconds.
 const BUSY_RETRY: Duration = Duration::from_millis(50);
 
 impl QueueEngine {
-    pub(super) fn inquire(call: Call<Statement>) -> (Statement, QueuePurpose) {
-        (Statement::clone(&call.request), QueuePurpose::Inquire(call))
-    }
-
     pub(super) fn inquired(&mut self, now: Instant, call: Call<Statement>, found: Reply) {
         if call.request.should_retry(&found) {
             self.busy.push((later(now, BUSY_RETRY), call.map(Request::Inquire)));

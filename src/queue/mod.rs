@@ -37,7 +37,6 @@ use crate::features::enqueue::queries::keyed::EnqueueKeyed;
 use crate::features::enqueue::queries::{Enqueue, ReserveIds};
 use crate::features::recovery::queries::{Recover, Stale};
 use crate::features::workflow::queries::Wake;
-use crate::job::lost_claim::ClaimRecovery;
 use crate::job::submit::NewJobs;
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::migration::check_version;
@@ -49,7 +48,7 @@ use crate::time::later;
 use call::{Call, CallId, RecoveredStale, Request, Response, WaitingCalls, overloaded, timed_out};
 use keyed::{KeyedCall, KeyedCalls, merge_too_slow};
 use notifying::SentNews;
-use recovering::next_recovery;
+use recovering::find_stale;
 use settings::QueueSettings;
 use waiting::{Look, Waiters};
 
@@ -149,13 +148,13 @@ pub(crate) struct QueueEngine {
     keyed_is_next: bool,
     /// Calls whose row another session held, and when to try them again.
     busy: Vec<(Instant, Call)>,
-    /// The recovery in progress: what it has done, and the jobs that it found.
-    recovery: Option<(CallId, RecoveredStale, Vec<ClaimRecovery>)>,
+    /// The next statement of the recovery in progress.
+    recovery: Option<(Statement, QueuePurpose)>,
     news: News,
     /// Calls that are done, and are answered when `news` has been sent.
     done: Vec<(CallId, Response)>,
     /// A refused notification, in the form in which it is sent again, and its calls.
-    refused_news: Option<(Vec<(CallId, Response)>, Notify)>,
+    refused_news: Option<(Statement, QueuePurpose)>,
     /// The server has accepted a notification.
     is_heard: bool,
     /// The latest fault since the last successful statement. Calls that time out report it.
@@ -209,6 +208,9 @@ impl QueueEngine {
             }
             QueueInput::Connected(_) => {}
             QueueInput::Lost(epoch, fault) => self.lost(now, epoch, &fault),
+            QueueInput::Reply(id, Err(fault)) if fault.kind == FaultKind::Link && self.link.is_in_flight(id) => {
+                self.drop_link(now, &fault);
+            }
             QueueInput::Reply(id, reply) => self.replied(now, id, reply),
             QueueInput::Closed if self.state == QueueState::Open => self.state = QueueState::Closing,
             QueueInput::Closed => {}
@@ -274,7 +276,7 @@ impl QueueEngine {
                 self.link.sent(id, purpose, now);
             }
         }
-        if self.state == QueueState::Closing && !self.has_work() && self.link.purpose().is_none() {
+        if self.state == QueueState::Closing && !self.has_work() && self.link.sent_at().is_none() {
             self.state = QueueState::Stopped;
             self.outbox.push_back(QueueOutput::Stopped);
         }
@@ -307,18 +309,14 @@ impl QueueEngine {
             // Only for a waiting call. Otherwise an unusable schema would be checked forever.
             return self.has_callers().then_some((CheckVersion.into(), QueuePurpose::Check));
         }
-        if let Some(wake) = self.next_wake() {
-            return Some(wake);
-        }
-        if let Some((answers, notify)) = self.next_notification() {
-            return Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)));
-        }
-        if let Some((id, done, rows)) = self.recovery.take() {
-            return Some(next_recovery(id, done, rows));
-        }
-        if let Some(look) = self.next_look(now) {
-            return Some(look);
-        }
+        self.next_wake()
+            .or_else(|| self.next_notification())
+            .or_else(|| self.recovery.take())
+            .or_else(|| self.next_look(now))
+            .or_else(|| self.next_calls())
+    }
+
+    fn next_calls(&mut self) -> Option<(Statement, QueuePurpose)> {
         if self.waiting.is_empty() || self.keyed_is_next {
             self.keyed_is_next = false;
             if let Some(next) = self.next_keyed() {
@@ -340,23 +338,15 @@ impl QueueEngine {
         Some(match request {
             Request::Enqueue(request) => Self::reserve(Call { id, request, deadline }),
             Request::Copy(request) => Self::copy(Call { id, request, deadline }),
-            Request::Inquire(request) => Self::inquire(Call { id, request, deadline }),
+            Request::Inquire(request) => (request.clone(), QueuePurpose::Inquire(Call { id, request, deadline })),
             // The first three never get here: `gather` answers probes, and the others wait elsewhere.
             Request::Probe | Request::Keyed(_) | Request::Wait(_) | Request::RecoverStale => {
-                next_recovery(id, RecoveredStale::default(), Vec::new())
+                find_stale(id, RecoveredStale::default())
             }
         })
     }
 
     fn replied(&mut self, now: Instant, id: StatementId, reply: Result<Reply, Fault>) {
-        if !self.link.is_in_flight(id) {
-            return;
-        }
-        if let Err(fault) = &reply {
-            if matches!(fault.kind, FaultKind::Link) {
-                return self.drop_link(now, fault);
-            }
-        }
         let sent = self.link.sent_at().unwrap_or(now);
         let Some(purpose) = self.link.take(id) else { return };
         match reply {
@@ -489,7 +479,8 @@ impl QueueEngine {
         for (id, error) in self.keyed.take_late(now, self.trouble.as_ref()) {
             self.answer(id, Err(error));
         }
-        self.answer_late_waiters(now);
+        let late = self.waiters.take_late(now);
+        self.answer_all(late);
     }
 
     fn refuse_all(&mut self, error: &Error) {

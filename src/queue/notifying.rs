@@ -66,7 +66,7 @@ impl QueueEngine {
     }
 
     /// The next notification, and the calls that are answered when it has been sent.
-    pub(super) fn next_notification(&mut self) -> Option<(Vec<(CallId, Response)>, Notify)> {
+    pub(super) fn next_notification(&mut self) -> Option<(Statement, QueuePurpose)> {
         if self.refused_news.is_some() {
             return self.refused_news.take();
         }
@@ -75,14 +75,16 @@ impl QueueEngine {
             self.answer_all(answers);
             return None;
         }
-        (!answers.is_empty()).then(|| (answers, self.news.take_notification(&self.channel)))
+        let notify = (!answers.is_empty()).then(|| self.news.take_notification(&self.channel))?;
+        Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)))
     }
 
     /// Sends the notification again, now without looking at the locks that show which workers listen. The role may lack
     /// the right to take locks, or the server the memory. If that fails too, workers find the jobs when they poll.
     pub(super) fn notification_failed(&mut self, answers: Vec<(CallId, Response)>, notify: Notify) {
         if self.link.is_up() && !notify.keys.is_empty() {
-            self.refused_news = Some((answers, Notify { keys: Vec::new(), names_job: false, ..notify }));
+            let notify = Notify { keys: Vec::new(), names_job: false, ..notify };
+            self.refused_news = Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)));
         } else {
             self.answer_all(answers);
         }

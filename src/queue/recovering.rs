@@ -4,7 +4,7 @@ use crate::events::observer::Event;
 use crate::features::recovery::queries::{Recover, Recovered, Stale};
 use crate::job::backoff::{Backoff, DEFAULT_JITTER};
 use crate::job::info::JobStatus;
-use crate::job::lost_claim::{self, ClaimRecovery, DEFAULT_BACKSTOP, LostClaim};
+use crate::job::lost_claim::{self, DEFAULT_BACKSTOP, LostClaim};
 use crate::sql::statement::Statement;
 
 use super::call::{CallId, RecoveredStale, Response};
@@ -17,13 +17,16 @@ impl QueueEngine {
         if rows.is_empty() {
             self.finish(id, Response::Recovered(done));
         } else {
-            self.recovery = Some((id, done, rows.into_iter().map(recovery).collect()));
+            let rows = rows.into_iter().map(recovery).collect();
+            self.recovery = Some((Recover { rows }.into(), QueuePurpose::Recover(id, done)));
         }
     }
 
     /// Counts what a pass has recovered. Passes go on until one recovers nothing.
     pub(super) fn recovered(&mut self, id: CallId, mut done: RecoveredStale, rows: Vec<Recovered>) {
-        let nothing = rows.is_empty();
+        if rows.is_empty() {
+            return self.finish(id, Response::Recovered(done));
+        }
         for row in rows {
             let (job, run) = (row.id.job_id(), row.id.run_count());
             self.observe(Event::Recovered { job, run, kind: row.kind.clone().into(), status: row.status });
@@ -40,21 +43,13 @@ impl QueueEngine {
                 }
             }
         }
-        if nothing {
-            self.finish(id, Response::Recovered(done));
-        } else {
-            self.recovery = Some((id, done, Vec::new()));
-        }
+        self.recovery = Some(find_stale(id, done));
     }
 }
 
-/// Recovers the jobs in `rows`. Looks for more if there are none.
-pub(super) fn next_recovery(id: CallId, done: RecoveredStale, rows: Vec<ClaimRecovery>) -> (Statement, QueuePurpose) {
-    if rows.is_empty() {
-        // No worker has an empty name, so this finds the claims of all workers.
-        let stale = Stale { worker: "".into(), look_back: lost_claim::UNBOUNDED, most: lost_claim::PASS };
-        (stale.into(), QueuePurpose::Stale(id, done))
-    } else {
-        (Recover { rows }.into(), QueuePurpose::Recover(id, done))
-    }
+/// Begins a pass.
+pub(super) fn find_stale(id: CallId, done: RecoveredStale) -> (Statement, QueuePurpose) {
+    // No worker has an empty name, so this finds the claims of all workers.
+    let stale = Stale { worker: "".into(), look_back: lost_claim::UNBOUNDED, most: lost_claim::PASS };
+    (stale.into(), QueuePurpose::Stale(id, done))
 }

@@ -115,7 +115,7 @@ impl Waiters {
     }
 
     /// Also takes callers that have stopped waiting, before the next look.
-    fn take_late(&mut self, now: Instant) -> Vec<(CallId, Response)> {
+    pub(super) fn take_late(&mut self, now: Instant) -> Vec<(CallId, Response)> {
         if sooner(self.late_at, self.look_at()).is_none_or(|at| at > now) {
             return Vec::new();
         }
@@ -180,11 +180,6 @@ impl QueueEngine {
             return None;
         }
         Some((ReadEnds(jobs.clone()).into(), QueuePurpose::Look(Look { jobs, sent: now })))
-    }
-
-    pub(super) fn answer_late_waiters(&mut self, now: Instant) {
-        let late = self.waiters.take_late(now);
-        self.answer_all(late);
     }
 
     pub(super) fn looked(&mut self, now: Instant, look: &Look, mut ends: BTreeMap<i64, JobEnd>) {

@@ -41,7 +41,7 @@ impl Watcher {
                 self.observe(Event::LinkUp { link: "stats" });
             }
             QueueInput::Lost(epoch, fault) if self.link.is_current(epoch) => self.lost(now, &fault),
-            QueueInput::Reply(id, reply) if self.link.is_in_flight(id) => self.replied(now, reply),
+            QueueInput::Reply(id, reply) if self.link.is_in_flight(id) => self.replied(now, id, reply),
             _ => {}
         }
     }
@@ -76,7 +76,7 @@ impl Watcher {
         }
     }
 
-    fn replied(&mut self, now: Instant, reply: Result<Reply, Fault>) {
+    fn replied(&mut self, now: Instant, id: StatementId, reply: Result<Reply, Fault>) {
         let took = self.took(now);
         match reply {
             Ok(reply) => {
@@ -93,7 +93,7 @@ impl Watcher {
                 self.observe(Event::StatementFailed { statement: "stats", error: fault.message, retry_in });
             }
         }
-        self.link.forget();
+        self.link.take(id);
     }
 
     /// Gives the connection up, even while a count is in flight.
