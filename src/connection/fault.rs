@@ -163,17 +163,17 @@ impl Fault {
     pub(crate) fn to_error(&self, doing: &str) -> Error {
         let kind = self.error_kind();
         let advice = if self.message.ends_with(SHOW_ROWS) { "" } else { advice(kind) };
-        let error = Error::new(kind, format!("{doing}: {}{advice}", self.message));
-        match &self.source {
-            Some(source) => error.with_postgres(Arc::clone(source)),
-            None => error,
-        }
+        self.cause_of(Error::new(kind, format!("{doing}: {}{advice}", self.message)))
     }
 
     /// The error for a statement in the caller's own transaction.
     pub(crate) fn to_callers_error(&self, doing: &str) -> Error {
         let Some((kind, advice)) = self.code.as_ref().and_then(callers_kind) else { return self.to_error(doing) };
-        let error = Error::new(kind, format!("{doing}: {}; {advice}", self.message));
+        self.cause_of(Error::new(kind, format!("{doing}: {}; {advice}", self.message)))
+    }
+
+    /// Gives the error the source of this fault, if it has one.
+    pub(crate) fn cause_of(&self, error: Error) -> Error {
         match &self.source {
             Some(source) => error.with_postgres(Arc::clone(source)),
             None => error,

@@ -201,16 +201,10 @@ pub(super) fn timed_out(request: &Request, trouble: Option<&Fault>) -> Error {
 
 /// Says that the server could not be reached, or refused the request, and adds its last message.
 pub(super) fn unreachable_server(kind: ErrorKind, what: &str, when: &str, trouble: Option<&Fault>) -> Error {
-    let why = match trouble {
-        Some(Fault { kind: FaultKind::Link, message, .. }) => format!("could not be reached {when} ({message})"),
-        Some(Fault { message, .. }) => format!("did not accept it {when} ({message})"),
-        None => format!("could not be reached {when}"),
-    };
-    let error = Error::new(kind, format!("{what}the server {why}; try again later"));
-    match trouble.and_then(|fault| fault.source.clone()) {
-        Some(source) => error.with_postgres(source),
-        None => error,
-    }
+    let error = |why| Error::new(kind, format!("{what}the server {why}; try again later"));
+    let Some(fault) = trouble else { return error(format!("could not be reached {when}")) };
+    let failed = if fault.kind == FaultKind::Link { "could not be reached" } else { "did not accept it" };
+    fault.cause_of(error(format!("{failed} {when} ({})", fault.message)))
 }
 
 /// The error of a call that would exceed `max_waiting`.

@@ -80,8 +80,7 @@ impl Attempts {
             "migrating the schema: its tables were in use at each of {ATTEMPTS} attempts, by {by}; nothing was changed; \
              migrate again when that has ended"
         );
-        let error = Error::new(ErrorKind::Unavailable, what);
-        Err(fault.source.iter().cloned().fold(error, Error::with_postgres))
+        Err(fault.cause_of(Error::new(ErrorKind::Unavailable, what)))
     }
 }
 
