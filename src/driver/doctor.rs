@@ -29,7 +29,8 @@ impl QueueHandle {
 
     async fn test_listening(&self) -> ListenResult {
         let Some(test) = ListenTest::new(&self.database, random_seed()) else { return ListenResult::Off };
-        self.carry_out(&test, &self.database.watched()).await.unwrap_or_else(|error| ListenResult::failed(&error))
+        let result = self.carry_out(&test, &self.database.watched()).await;
+        result.unwrap_or_else(|error| ListenResult::Failed(error.to_string()))
     }
 
     async fn carry_out(&self, test: &ListenTest, watched: &Database) -> Result<ListenResult, Error> {

@@ -20,7 +20,7 @@ pub(crate) async fn doctor(
     wall: SystemTime,
 ) -> Result<Vec<Finding>, Error> {
     let pieces = queue.run(TakeInventory).await?;
-    let facts = queue.run(Diagnose).await.map(|facts| *facts);
+    let facts = queue.run(Diagnose).await;
     let may_read = facts.is_ok();
     let mut findings = doctor::findings(&pieces, facts, &listening, wall)?;
     if may_read {

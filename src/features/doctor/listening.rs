@@ -8,7 +8,6 @@
 use std::time::Duration;
 
 use crate::connection::database::Database;
-use crate::error::Error;
 use crate::sql::notification;
 use crate::sql::notify::Notify;
 
@@ -64,10 +63,6 @@ impl ListenTest {
 }
 
 impl ListenResult {
-    pub(crate) fn failed(error: &Error) -> Self {
-        Self::Failed(error.to_string())
-    }
-
     pub(super) fn findings(&self) -> Vec<Finding> {
         match self {
             Self::Off => {

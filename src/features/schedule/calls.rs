@@ -27,8 +27,7 @@ pub(crate) async fn pause(queue: &impl Runner, name: &str, pause: bool) -> Resul
 
 /// Stores a job for this time, or for now.
 pub(crate) async fn run_now(queue: &impl Runner, name: &str, at: Option<SystemTime>) -> Result<JobId, Error> {
-    let jobs = queue.run(RunSchedule { name: name.to_owned(), at }).await?;
-    jobs.first().map(|job| JobId(job.id)).ok_or_else(|| unknown(name))
+    queue.run(RunSchedule { name: name.to_owned(), at }).await?.ok_or_else(|| unknown(name))
 }
 
 fn unknown(name: &str) -> Error {

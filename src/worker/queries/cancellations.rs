@@ -16,7 +16,6 @@ impl Operation for Cancellations {
     /// The runs that were asked to end.
     type Output = Vec<RunId>;
     const TEXT: Text = sql!("cancellations");
-    const DOING: &'static str = "looking for cancellations";
 
     fn params(&self) -> Vec<Param<'_>> {
         [param(&*self.worker)].into_iter().chain(runs(&self.runs)).collect()

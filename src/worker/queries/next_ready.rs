@@ -26,7 +26,6 @@ impl Operation for NextReady {
     /// Ids of ready jobs.
     type Output = Vec<i64>;
     const TEXT: Text = sql!("next_ready");
-    const DOING: &'static str = "looking for a job that cannot be claimed";
 
     fn commands(&self) -> Vec<Command<'_>> {
         vec![Command::new(if self.in_lanes { IN_LANES } else { Self::TEXT }, self.params())]

@@ -49,13 +49,9 @@ impl Operation for ReadJournal {
 
 /// Leaves out an entry that cannot be read, because its reader can do nothing about it.
 pub(crate) fn readable(row: &Row) -> Option<JournalEntry> {
-    match entry(row) {
-        Ok(entry) => Some(entry),
-        Err(error) => {
-            log_safely(Level::Warn, format_args!("a journal entry cannot be read: {error}"));
-            None
-        }
-    }
+    entry(row)
+        .inspect_err(|error| log_safely(Level::Warn, format_args!("a journal entry cannot be read: {error}")))
+        .ok()
 }
 
 fn entry(row: &Row) -> Result<JournalEntry, ReadError> {

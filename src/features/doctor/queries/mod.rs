@@ -11,12 +11,12 @@ const DOING: &str = "diagnosing";
 pub(crate) struct Diagnose;
 
 impl Operation for Diagnose {
-    type Output = Box<Facts>;
+    type Output = Facts;
     const TEXT: Text = sql!("diagnose");
     const DOING: &'static str = DOING;
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(Box::new(facts(only(rows)?)?))
+        facts(only(rows)?)
     }
 }
 

@@ -23,7 +23,6 @@ impl Operation for ReadEnds {
     /// The jobs that have ended, or that don't exist.
     type Output = BTreeMap<i64, JobEnd>;
     const TEXT: Text = sql!("ends");
-    const DOING: &'static str = "looking whether the job has ended";
 
     fn params(&self) -> Vec<Param<'_>> {
         vec![param(self.0.iter().copied().collect::<Vec<i64>>()), param(i64::from(PORTION))]

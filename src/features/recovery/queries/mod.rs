@@ -30,14 +30,10 @@ impl Operation for Stale {
 
     /// Leaves out a row that cannot be read, so that the others are recovered.
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        let found = rows.iter().map(stale_row).filter_map(|row| match row {
-            Ok(row) => Some(row),
-            Err(error) => {
-                log_safely(Level::Warn, format_args!("a claim whose lease has run out cannot be read: {error}"));
-                None
-            }
-        });
-        Ok(found.collect())
+        let warn = |error: &ReadError| {
+            log_safely(Level::Warn, format_args!("a claim whose lease has run out cannot be read: {error}"));
+        };
+        Ok(rows.iter().filter_map(|row| stale_row(row).inspect_err(warn).ok()).collect())
     }
 
     fn server_time(claims: &Self::Output) -> Option<SystemTime> {

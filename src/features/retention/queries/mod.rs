@@ -68,10 +68,6 @@ impl Operation for CleanupOnce {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         deleted(rows)
     }
-
-    fn is_batch(&self) -> bool {
-        true
-    }
 }
 
 /// How many jobs of these statuses have ended at least this many seconds ago.

@@ -7,7 +7,6 @@ use std::time::SystemTime;
 use tokio_postgres::types::Json as AsJson;
 
 use crate::error::Error;
-use crate::features::enqueue::queries::NewId;
 use crate::features::schedule::{Overlap, Rule, Schedule, ScheduleInfo};
 use crate::job::id::JobId;
 use crate::job::submit::NewJob;
@@ -102,9 +101,6 @@ pub(crate) struct Firing {
 #[derive(Clone, Debug)]
 pub(crate) struct FireSchedules(pub(crate) Arc<[Firing]>);
 
-/// A time that never comes.
-const INFINITY: Stamp = Stamp::INFINITY;
-
 /// The job of a schedule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FiredJob {
@@ -126,7 +122,7 @@ impl Operation for FireSchedules {
             column(&rows, |row| &*row.name),
             column(&rows, |row| Stamp::from(row.counts_from)),
             column(&rows, |row| row.next_at.map(Stamp::from)),
-            column(&rows, |row| row.following.as_ref().map_or(INFINITY, |at| Stamp::from(*at))),
+            column(&rows, |row| row.following.as_ref().map_or(Stamp::INFINITY, |at| Stamp::from(*at))),
             column(&rows, |row| row.following.as_ref().err().map(|problem| &**problem)),
             param(jobs.iter().map(|(name, _)| *name).collect::<Vec<&str>>()),
             param(jobs.iter().map(|(_, time)| Stamp::from(*time)).collect::<Vec<_>>()),
@@ -373,8 +369,8 @@ pub(crate) struct RunSchedule {
 }
 
 impl Operation for RunSchedule {
-    /// In the order of the request.
-    type Output = Vec<NewId>;
+    /// `None` means that there is no such schedule.
+    type Output = Option<JobId>;
     const TEXT: Text = sql!("run_schedule");
     const DOING: &'static str = "storing a job of a schedule";
     const WRITES: bool = true;
@@ -384,7 +380,7 @@ impl Operation for RunSchedule {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, |row| Ok(NewId { id: get(row, "id")?, due_in: None }))
+        rows.first().map(|row| get(row, "id").map(JobId)).transpose()
     }
 }
 

@@ -217,12 +217,12 @@ impl<I: postgres::fallible_iterator::FallibleIterator<Item = postgres::Notificat
 #[test]
 fn a_job_can_be_stored_at_once_even_if_the_schedule_is_paused() {
     let mut db = Db::new();
-    assert!(db.ask(RunSchedule { name: "s".into(), at: None }).is_empty());
+    assert!(db.ask(RunSchedule { name: "s".into(), at: None }).is_none());
     db.declare(schedule("s"));
     db.ask(PauseSchedule { name: "s".into(), pause: true });
-    let jobs = db.ask(RunSchedule { name: "s".into(), at: None });
-    assert_eq!(db.job(jobs[0].id).status, "pending");
+    let job = db.ask(RunSchedule { name: "s".into(), at: None }).unwrap();
+    assert_eq!(db.job(job.get()).status, "pending");
     assert!(db.ask(RemoveSchedule("s".into())));
     assert!(!db.ask(RemoveSchedule("s".into())));
-    assert_eq!(db.job(jobs[0].id).status, "pending", "jobs stay");
+    assert_eq!(db.job(job.get()).status, "pending", "jobs stay");
 }

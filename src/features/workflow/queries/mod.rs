@@ -247,7 +247,6 @@ impl Operation for Wake {
     /// Jobs that have become ready, with their kinds. Those that were skipped have none.
     type Output = Vec<(i64, Option<String>)>;
     const TEXT: Text = sql!("wake");
-    const DOING: &'static str = "waking a job";
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
