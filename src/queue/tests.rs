@@ -5,11 +5,13 @@ use std::time::{Duration, SystemTime};
 
 use crate::connection::fault::OutcomeKnown;
 use crate::error::ErrorKind;
-use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
+use crate::features::admin::outcomes::{CancelOutcome, RunNowOutcome};
+use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::find::ReadJob;
 use crate::features::admin::queries::kinds::{ListPausedKinds, ResumeKind};
-use crate::features::admin::queries::run_now::{RunNow, RunNowAnswer};
+use crate::features::admin::queries::run_now::RunNow;
 use crate::features::admin::queries::stats::CountJobs;
+use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::enqueue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
 use crate::features::recovery::queries::{Recover, Recovered};
 use crate::features::workflow::queries::{SendSignal, SignalOutcome};
@@ -665,7 +667,7 @@ fn cancel(patient: bool) -> Statement {
     Cancel(Touch { ids: vec![7], statuses: vec![JobStatus::Pending, JobStatus::Claimed], patient, by: None }).into()
 }
 
-fn cancelled(answer: CancelAnswer) -> Reply {
+fn cancelled(answer: Touched<CancelOutcome>) -> Reply {
     Reply::new::<Cancel>(vec![(7, answer)])
 }
 
@@ -692,7 +694,7 @@ fn an_admin_statement_is_sent_between_the_inserts() {
 fn workers_are_notified_before_an_admin_call_is_answered() {
     let mut queue = TestQueue::ready();
     inquire(&mut queue, 1, cancel(true));
-    queue.reply(cancelled(CancelAnswer::Requested));
+    queue.reply(cancelled(Touched::Outcome(CancelOutcome::Requested, None)));
     assert!(queue.answers.is_empty());
     assert_eq!(notified(&queue), "v1;*;3153600000000;cancel=7");
     queue.reply(Reply::new::<Notify>(true));
@@ -703,14 +705,17 @@ fn workers_are_notified_before_an_admin_call_is_answered() {
     queue.reply(Reply::new::<Notify>(true));
     let touch = Touch { ids: vec![7, 8], statuses: vec![JobStatus::Pending], patient: false, by: None };
     inquire(&mut queue, 4, RunNow(touch).into());
-    queue.reply(Reply::new::<RunNow>(vec![(7, RunNowAnswer::Ready("b".into())), (8, RunNowAnswer::Claimed)]));
+    queue.reply(Reply::new::<RunNow>(vec![
+        (7, Touched::Outcome(RunNowOutcome::Ready, Some("b".into()))),
+        (8, Touched::Outcome(RunNowOutcome::Running, None)),
+    ]));
     assert_eq!(notified(&queue), "v1;b;0");
     queue.reply(Reply::new::<Notify>(true));
     inquire(&mut queue, 3, cancel(true));
-    queue.reply(cancelled(CancelAnswer::Cancelled(None)));
+    queue.reply(cancelled(Touched::Outcome(CancelOutcome::Cancelled, None)));
     assert!(queue.answers[&3].is_ok(), "no worker needs to know of a job that was only pending");
     inquire(&mut queue, 5, cancel(true));
-    queue.reply(cancelled(CancelAnswer::Cancelled(Some("b".into()))));
+    queue.reply(cancelled(Touched::Outcome(CancelOutcome::Cancelled, Some("b".into()))));
     assert_eq!(notified(&queue), "v1;b;0", "the next job of its lane may start");
 }
 
@@ -718,7 +723,10 @@ fn workers_are_notified_before_an_admin_call_is_answered() {
 fn a_job_that_waits_is_woken_before_a_call_is_answered() {
     let mut queue = TestQueue::ready();
     inquire(&mut queue, 1, cancel(true));
-    queue.reply(Reply::new::<Cancel>(vec![(7, CancelAnswer::Cancelled(None)), (5, CancelAnswer::MayGoOn)]));
+    queue.reply(Reply::new::<Cancel>(vec![
+        (7, Touched::Outcome(CancelOutcome::Cancelled, None)),
+        (5, Touched::MayGoOn),
+    ]));
     assert!(matches!(queue.sent().get::<Wake>(), Some(wake) if wake.jobs == [5]), "{:?}", queue.sent());
     queue.reply(Reply::new::<Wake>(vec![(5, Some("parent".into()))]));
     assert_eq!(notified(&queue), "v1;parent;0");
@@ -739,17 +747,17 @@ fn a_job_that_waits_is_woken_before_a_call_is_answered() {
 fn a_busy_row_is_tried_again_and_other_calls_go_first() {
     let mut queue = TestQueue::ready();
     inquire(&mut queue, 1, cancel(true));
-    queue.reply(cancelled(CancelAnswer::Busy));
+    queue.reply(cancelled(Touched::Busy));
     assert!(queue.in_flight.is_empty());
     queue.enqueue(2, 0.0);
     queue.store();
     queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&2].is_ok());
     queue.pass(Duration::from_millis(60));
-    queue.reply(cancelled(CancelAnswer::Finished));
+    queue.reply(cancelled(Touched::Outcome(CancelOutcome::AlreadyFinished, None)));
     assert!(queue.answers[&1].is_ok());
     inquire(&mut queue, 3, cancel(false));
-    queue.reply(cancelled(CancelAnswer::Busy));
+    queue.reply(cancelled(Touched::Busy));
     assert!(queue.answers[&3].is_ok(), "for many at once busy is an answer");
 }
 
@@ -759,7 +767,7 @@ fn a_row_that_stays_busy_is_given_up_at_the_deadline() {
     inquire(&mut queue, 1, cancel(true));
     for _ in 0..300 {
         if !queue.in_flight.is_empty() {
-            queue.reply(cancelled(CancelAnswer::Busy));
+            queue.reply(cancelled(Touched::Busy));
         }
         queue.pass(Duration::from_millis(50));
     }

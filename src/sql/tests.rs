@@ -35,6 +35,7 @@ pub(crate) use postgres::types::FromSql;
 pub(crate) use postgres::{Client, GenericClient, NoTls, Row};
 
 pub(crate) use crate::connection::database::SchemaName;
+pub(crate) use crate::features::admin::outcomes::{CancelOutcome, DeleteOutcome, RequeueOutcome, RunNowOutcome};
 pub(crate) use crate::job::claimed::ClaimedJob;
 pub(crate) use crate::job::filter::JobFilter;
 pub(crate) use crate::job::id::RunId;

@@ -4,6 +4,7 @@ use crate::error::Error;
 use crate::features::admin::outcomes::{
     CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
 };
+use crate::features::admin::queries::find::ReadJob;
 use crate::features::admin::queries::kinds::ListPausedKinds;
 use crate::features::admin::queries::stats::{CountJobs, ListWorkers};
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
@@ -173,7 +174,7 @@ impl crate::r#async::Queue {
     /// # }
     /// ```
     pub async fn job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
-        calls::job(&self.handle, id).await
+        self.handle.run(ReadJob(id.get())).await
     }
 
     #[doc = include_str!("docs/jobs.md")]
@@ -374,7 +375,7 @@ impl crate::blocking::Queue {
     /// # }
     /// ```
     pub fn job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
-        block_on(calls::job(&self.handle, id))
+        block_on(self.handle.run(ReadJob(id.get())))
     }
 
     #[doc = include_str!("docs/jobs.md")]

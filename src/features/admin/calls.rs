@@ -6,17 +6,18 @@ use crate::error::{Error, ErrorKind};
 use crate::features::admin::outcomes::{
     CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
 };
-use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
-use crate::features::admin::queries::delete::{Delete, DeleteAnswer};
-use crate::features::admin::queries::find::{Find, FoundJobs, ReadJob};
+use crate::features::admin::queries::cancel::Cancel;
+use crate::features::admin::queries::delete::Delete;
+use crate::features::admin::queries::find::{Find, FoundJobs};
 use crate::features::admin::queries::journal::ReadJournal;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
-use crate::features::admin::queries::requeue::{Requeue, RequeueAnswer};
-use crate::features::admin::queries::run_now::{RunNow, RunNowAnswer};
+use crate::features::admin::queries::requeue::Requeue;
+use crate::features::admin::queries::run_now::RunNow;
 use crate::features::admin::queries::stats::CountJobsUpTo;
+use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
 use crate::job::id::JobId;
-use crate::job::info::{JobInfo, JobStatus};
+use crate::job::info::JobStatus;
 use crate::job::stats::Stats;
 use crate::job::task::check_kind;
 use crate::limits::MAX_PAGE;
@@ -37,10 +38,6 @@ const EMPTY_SEARCH: u32 = 3;
 /// The statuses of finished jobs.
 const ENDS: [JobStatus; 3] = [JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
 const LIVE: [JobStatus; 2] = [JobStatus::Pending, JobStatus::Claimed];
-
-pub(crate) async fn job(queue: &impl Runner, id: JobId) -> Result<Option<JobInfo>, Error> {
-    Ok(queue.run(ReadJob(id.get())).await?.map(|job| *job))
-}
 
 pub(crate) async fn jobs(queue: &impl Runner, filter: JobFilter) -> Result<JobPage, Error> {
     let (mut want, content) = (usize::try_from(filter.page()).unwrap_or(usize::MAX), !filter.without_content);
@@ -91,41 +88,26 @@ pub(crate) async fn resume_kind(queue: &impl Runner, kind: &str) -> Result<bool,
 }
 
 pub(crate) async fn cancel(queue: &impl Runner, id: JobId) -> Result<CancelOutcome, Error> {
-    match change_one(queue, id, &LIVE, Cancel).await? {
-        CancelAnswer::Cancelled(_) => Ok(CancelOutcome::Cancelled),
-        CancelAnswer::Requested => Ok(CancelOutcome::Requested),
-        CancelAnswer::Finished => Ok(CancelOutcome::AlreadyFinished),
-        CancelAnswer::NotThere => Ok(CancelOutcome::NotFound),
-        CancelAnswer::Busy | CancelAnswer::NotTouched | CancelAnswer::MayGoOn => Err(unexpected_answer()),
-    }
+    change_one(queue, id, &LIVE, Cancel).await
 }
 
 pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result<CancelledAll, Error> {
     let mut done = CancelledAll::default();
-    let tally = |answer| {
-        match answer {
-            CancelAnswer::Cancelled(_) => done.cancelled += 1,
-            CancelAnswer::Requested => done.requested += 1,
-            CancelAnswer::Busy => done.skipped += 1,
-            // The job has changed since it was found, and no longer matches. Or it is only the parent of one.
-            CancelAnswer::Finished | CancelAnswer::NotThere | CancelAnswer::NotTouched | CancelAnswer::MayGoOn => {
-                return false;
-            }
+    let tally = |outcome| {
+        match outcome {
+            CancelOutcome::Cancelled => done.cancelled += 1,
+            CancelOutcome::Requested => done.requested += 1,
+            // The job has changed since it was found, and no longer matches.
+            CancelOutcome::AlreadyFinished | CancelOutcome::NotFound => return false,
         }
         true
     };
-    done.next = change_all(queue, Scan::new(filter, &LIVE)?, Cancel, tally).await?;
+    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &LIVE)?, Cancel, tally).await?;
     Ok(done)
 }
 
 pub(crate) async fn requeue(queue: &impl Runner, id: JobId) -> Result<RequeueOutcome, Error> {
-    match change_one(queue, id, &ENDS, Requeue).await? {
-        RequeueAnswer::Requeued(_) => Ok(RequeueOutcome::Requeued),
-        RequeueAnswer::NotFinished => Ok(RequeueOutcome::NotFinished),
-        RequeueAnswer::NotThere => Ok(RequeueOutcome::NotFound),
-        RequeueAnswer::Conflict(other) => Ok(RequeueOutcome::Conflict(JobId(other))),
-        RequeueAnswer::Busy | RequeueAnswer::NotTouched => Err(unexpected_answer()),
-    }
+    change_one(queue, id, &ENDS, Requeue).await
 }
 
 /// Without a status in the filter only dead jobs, so that a forgotten status does not run the whole history again.
@@ -134,54 +116,41 @@ pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> R
         filter.statuses.push(JobStatus::Dead);
     }
     let mut done = RequeuedAll::default();
-    let tally = |answer| {
-        match answer {
-            RequeueAnswer::Requeued(_) => done.requeued += 1,
-            RequeueAnswer::Conflict(_) => done.conflicts += 1,
-            RequeueAnswer::Busy => done.skipped += 1,
-            RequeueAnswer::NotFinished | RequeueAnswer::NotThere | RequeueAnswer::NotTouched => return false,
+    let tally = |outcome| {
+        match outcome {
+            RequeueOutcome::Requeued => done.requeued += 1,
+            RequeueOutcome::Conflict(_) => done.conflicts += 1,
+            RequeueOutcome::NotFinished | RequeueOutcome::NotFound => return false,
         }
         true
     };
-    done.next = change_all(queue, Scan::new(filter, &ENDS)?, Requeue, tally).await?;
+    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &ENDS)?, Requeue, tally).await?;
     Ok(done)
 }
 
 pub(crate) async fn run_now(queue: &impl Runner, id: JobId) -> Result<RunNowOutcome, Error> {
-    match change_one(queue, id, &[JobStatus::Pending], RunNow).await? {
-        RunNowAnswer::Ready(_) => Ok(RunNowOutcome::Ready),
-        RunNowAnswer::WasReady => Ok(RunNowOutcome::AlreadyReady),
-        RunNowAnswer::Claimed => Ok(RunNowOutcome::Running),
-        RunNowAnswer::Finished => Ok(RunNowOutcome::AlreadyFinished),
-        RunNowAnswer::NotThere => Ok(RunNowOutcome::NotFound),
-        RunNowAnswer::Busy => Err(unexpected_answer()),
-    }
+    change_one(queue, id, &[JobStatus::Pending], RunNow).await
 }
 
 pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Result<RunNowAll, Error> {
     let mut done = RunNowAll::default();
-    let tally = |answer| {
-        match answer {
-            RunNowAnswer::Ready(_) => done.ready += 1,
-            RunNowAnswer::Busy => done.skipped += 1,
+    let tally = |outcome| {
+        match outcome {
+            RunNowOutcome::Ready => done.ready += 1,
             // It waits for nothing but a worker, or it has changed since it was found.
-            RunNowAnswer::WasReady | RunNowAnswer::Claimed | RunNowAnswer::Finished | RunNowAnswer::NotThere => {
-                return false;
-            }
+            RunNowOutcome::AlreadyReady
+            | RunNowOutcome::Running
+            | RunNowOutcome::AlreadyFinished
+            | RunNowOutcome::NotFound => return false,
         }
         true
     };
-    done.next = change_all(queue, Scan::new(filter, &[JobStatus::Pending])?, RunNow, tally).await?;
+    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &[JobStatus::Pending])?, RunNow, tally).await?;
     Ok(done)
 }
 
 pub(crate) async fn delete(queue: &impl Runner, id: JobId) -> Result<DeleteOutcome, Error> {
-    match change_one(queue, id, &ENDS, Delete).await? {
-        DeleteAnswer::Deleted(_) => Ok(DeleteOutcome::Deleted),
-        DeleteAnswer::NotFinished => Ok(DeleteOutcome::NotFinished),
-        DeleteAnswer::NotThere => Ok(DeleteOutcome::NotFound),
-        DeleteAnswer::Busy | DeleteAnswer::NotTouched => Err(unexpected_answer()),
-    }
+    change_one(queue, id, &ENDS, Delete).await
 }
 
 /// The filter has to name the statuses, so that a forgotten one does not delete the whole history.
@@ -192,60 +161,69 @@ pub(crate) async fn delete_all(queue: &impl Runner, filter: JobFilter) -> Result
         return Err(Error::new(ErrorKind::Config, what));
     }
     let mut done = DeletedAll::default();
-    let tally = |answer| {
-        match answer {
-            DeleteAnswer::Deleted(_) => done.deleted += 1,
-            DeleteAnswer::Busy => done.skipped += 1,
-            DeleteAnswer::NotFinished | DeleteAnswer::NotThere | DeleteAnswer::NotTouched => return false,
+    let tally = |outcome| {
+        match outcome {
+            DeleteOutcome::Deleted => done.deleted += 1,
+            DeleteOutcome::NotFinished | DeleteOutcome::NotFound => return false,
         }
         true
     };
-    done.next = change_all(queue, Scan::new(filter, &ENDS)?, Delete, tally).await?;
+    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &ENDS)?, Delete, tally).await?;
     Ok(done)
 }
 
 /// Changes a job if it has one of these statuses. Waits while its row is locked.
-async fn change_one<A, O: Operation<Output = Vec<(i64, A)>>>(
+async fn change_one<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
     queue: &impl Runner,
     id: JobId,
     statuses: &[JobStatus],
     change: fn(Touch) -> O,
-) -> Result<A, Error> {
+) -> Result<T, Error> {
     let touch = Touch { ids: vec![id.get()], statuses: statuses.to_vec(), patient: true, by: queue.user() };
     // Its parent and its children may have rows, too.
-    let own = queue.run(change(touch)).await?.into_iter().find(|(job, _)| *job == id.get());
-    own.map(|(_, answer)| answer).ok_or_else(unexpected_answer)
+    match queue.run(change(touch)).await?.into_iter().find(|(job, _)| *job == id.get()) {
+        Some((_, Touched::Outcome(outcome, _))) => Ok(outcome),
+        _ => Err(unexpected_answer()),
+    }
 }
 
-/// Changes the jobs that match, batch by batch. `tally` counts a result, and returns whether its job still matched.
+/// Changes the jobs that match, batch by batch. `tally` counts an outcome, and returns whether its job still matched.
 ///
-/// Returns where the next call resumes, if the filter's limit has ended this one.
-async fn change_all<A, O: Operation<Output = Vec<(i64, A)>>>(
+/// Returns how many rows were busy, and where the next call resumes if the filter's limit has ended this one.
+async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
     queue: &impl Runner,
     mut scan: Scan,
     change: fn(Touch) -> O,
-    mut tally: impl FnMut(A) -> bool,
-) -> Result<Option<Cursor>, Error> {
+    mut tally: impl FnMut(T) -> bool,
+) -> Result<(u64, Option<Cursor>), Error> {
     let mut left = scan.filter.limit.map(|jobs| rows(jobs.max(1)));
-    let (mut batch, mut searches, mut done) = (BATCH, 0, 0);
+    let (mut batch, mut searches, mut matched, mut busy) = (BATCH, 0, 0, 0);
     while let Some(find) = scan.find(batch.min(left.unwrap_or(batch)), false) {
         searches += 1;
-        let found = queue.run(find).await.map_err(|error| partly_done(done, &error))?;
+        let found = queue.run(find).await.map_err(|error| partly_done(matched + busy, &error))?;
         let ids: Vec<i64> = found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable).collect();
         let count = rows(ids.len());
         if count > 0 {
             let touch = Touch { ids, statuses: scan.statuses.clone(), patient: false, by: queue.user() };
-            let Some(answers) = or_shrink(queue.run(change(touch)).await, &mut batch, done)? else { continue };
-            done += answers.into_iter().map(|(_, answer)| u64::from(tally(answer))).sum::<u64>();
+            let output = queue.run(change(touch)).await;
+            let Some(answers) = or_shrink(output, &mut batch, matched + busy)? else { continue };
+            for (_, answer) in answers {
+                match answer {
+                    Touched::Outcome(outcome, _) => matched += u64::from(tally(outcome)),
+                    Touched::Busy => busy += 1,
+                    // The job has changed since it was found, or it is only the parent of one.
+                    Touched::OtherStatus | Touched::MayGoOn => {}
+                }
+            }
             left = left.map(|left| left - count);
         }
         let Some(floor) = found.floor else { break };
         if left.is_some_and(|left| left <= 0 || searches >= MAX_SEARCHES) {
-            return Ok(Some(Cursor::below(floor)));
+            return Ok((busy, Some(Cursor::below(floor))));
         }
         scan.below = floor;
     }
-    Ok(None)
+    Ok((busy, None))
 }
 
 /// Goes through the jobs that match, newest first.

@@ -51,8 +51,10 @@ fn a_cancel_reaches_a_job_that_changes_at_that_moment() {
         let (job, reply) = overtaken(&mut db, change, |id| Cancel(touch(id)).into());
         let answers = reply.take::<Cancel>().unwrap();
         let (answer, stored) = match change.1 {
-            CLAIMED | CANCELLING => (CancelAnswer::Requested, "cancel_requested_at IS NOT NULL"),
-            _ => (CancelAnswer::Cancelled(None), "status = 'cancelled'"),
+            CLAIMED | CANCELLING => {
+                (Touched::Outcome(CancelOutcome::Requested, None), "cancel_requested_at IS NOT NULL")
+            }
+            _ => (Touched::Outcome(CancelOutcome::Cancelled, None), "status = 'cancelled'"),
         };
         assert_eq!(answers, [(job, answer)], "{change:?}");
         assert!(db.value::<bool>(&format!("SELECT {stored} FROM {{schema}}.jobs WHERE id = {job}")), "{change:?}");

@@ -68,10 +68,10 @@ fn control(db: &mut Db, id: i64) {
     db.ask(RunNow(touch));
     let both = vec![JobStatus::Pending, JobStatus::Claimed];
     let cancelled = db.ask(Cancel(Touch { ids: vec![id], statuses: both, patient: true, by: None }));
-    assert!(cancelled[0].1 == CancelAnswer::Cancelled(None), "{cancelled:?}");
+    assert!(cancelled[0].1 == Touched::Outcome(CancelOutcome::Cancelled, None), "{cancelled:?}");
     let ended = vec![JobStatus::Cancelled];
     let requeued = db.ask(Requeue(Touch { ids: vec![id], statuses: ended, patient: true, by: None }));
-    assert!(matches!(requeued[0].1, RequeueAnswer::Requeued(_)), "{requeued:?}");
+    assert!(matches!(requeued[0].1, Touched::Outcome(RequeueOutcome::Requeued, Some(_))), "{requeued:?}");
 }
 
 fn read(db: &mut Db, id: i64) {
@@ -201,7 +201,7 @@ fn an_operator_needs_no_more_than_the_page_says() {
     db.ask(PauseKind("a".into()));
     db.ask(ResumeKind("a".into()));
     let dead = Touch { ids: vec![run.job], statuses: vec![JobStatus::Dead], patient: true, by: None };
-    assert!(db.ask(Delete(dead))[0].1 == DeleteAnswer::Deleted(None));
+    assert!(db.ask(Delete(dead))[0].1 == Touched::Outcome(DeleteOutcome::Deleted, None));
     assert_eq!(clean(&mut db, JobStatus::Dead).jobs, 0);
     db.ask(CleanupKind(old_of("a")));
     db.ask(SetSchedule(NewSchedule { revision: None, ..schedule("s") }));

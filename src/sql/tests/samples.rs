@@ -28,6 +28,7 @@ pub(crate) use crate::features::admin::queries::kinds::*;
 pub(crate) use crate::features::admin::queries::requeue::*;
 pub(crate) use crate::features::admin::queries::run_now::*;
 pub(crate) use crate::features::admin::queries::stats::*;
+pub(crate) use crate::features::admin::queries::touch::*;
 pub(crate) use crate::features::doctor::queries::*;
 pub(crate) use crate::features::enqueue::queries::ends::*;
 pub(crate) use crate::features::enqueue::queries::keyed::*;

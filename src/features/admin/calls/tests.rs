@@ -2,6 +2,8 @@
 
 use std::time::SystemTime;
 
+use crate::features::admin::queries::find::ReadJob;
+use crate::job::info::JobInfo;
 use crate::job::task::Priority;
 use crate::queue::runner::tests::{rejection, run, took_too_long};
 use crate::sql::statement::Reply;
@@ -133,8 +135,13 @@ fn bulk_calls_work_in_batches_and_add_up_the_results() {
                 Ok(Reply::new::<Find>(table(12_345, find)))
             } else if let Some(Cancel(cancel)) = inquiry.get() {
                 batches.push(cancel.ids.len());
-                let answer =
-                    |id: i64| if id % 20 == 0 { CancelAnswer::Cancelled(None) } else { CancelAnswer::Requested };
+                let answer = |id: i64| {
+                    if id % 20 == 0 {
+                        Touched::Outcome(CancelOutcome::Cancelled, None)
+                    } else {
+                        Touched::Outcome(CancelOutcome::Requested, None)
+                    }
+                };
                 Ok(Reply::new::<Cancel>(cancel.ids.iter().map(|id| (*id, answer(*id))).collect()))
             } else {
                 panic!("{inquiry:?}")
@@ -157,7 +164,9 @@ fn a_bulk_call_with_a_limit_ends_after_that_many_jobs_and_the_next_one_goes_on()
                     Ok(Reply::new::<Find>(table(1_500, find)))
                 } else if let Some(Delete(delete)) = inquiry.get() {
                     touched.extend(&delete.ids);
-                    Ok(Reply::new::<Delete>(delete.ids.iter().map(|id| (*id, DeleteAnswer::Deleted(None))).collect()))
+                    Ok(Reply::new::<Delete>(
+                        delete.ids.iter().map(|id| (*id, Touched::Outcome(DeleteOutcome::Deleted, None))).collect(),
+                    ))
                 } else {
                     panic!("{inquiry:?}")
                 }
@@ -200,7 +209,7 @@ fn a_bulk_call_that_fails_half_way_says_how_many_jobs_are_done() {
                 Ok(Reply::new::<Find>(table(2_000, find)))
             } else if let Some(Requeue(requeue)) = inquiry.get() {
                 acts += 1;
-                let answer = |id: &i64| (*id, RequeueAnswer::Requeued("a".into()));
+                let answer = |id: &i64| (*id, Touched::Outcome(RequeueOutcome::Requeued, Some("a".into())));
                 if acts == 3 {
                     return Err(Error::new(ErrorKind::Unknown, "cut"));
                 }
@@ -234,10 +243,10 @@ fn only_waiting_jobs_count_as_run_now() {
                 Ok(Reply::new::<Find>(table(1_200, find)))
             } else if let Some(RunNow(touch)) = inquiry.get() {
                 let answer = |id: i64| match id % 4 {
-                    0 => RunNowAnswer::Ready("a".into()),
-                    1 => RunNowAnswer::WasReady,
-                    2 => RunNowAnswer::Busy,
-                    _ => RunNowAnswer::Claimed,
+                    0 => Touched::Outcome(RunNowOutcome::Ready, Some("a".into())),
+                    1 => Touched::Outcome(RunNowOutcome::AlreadyReady, None),
+                    2 => Touched::Busy,
+                    _ => Touched::Outcome(RunNowOutcome::Running, None),
                 };
                 Ok(Reply::new::<RunNow>(touch.ids.iter().map(|id| (*id, answer(*id))).collect()))
             } else {
@@ -278,7 +287,7 @@ fn invalid_input_is_refused_before_a_statement_is_sent() {
 
 #[test]
 fn an_unexpected_answer_is_an_internal_error_and_no_panic() {
-    let (answer, _) = run(async |queue| job(queue, JobId(1)).await, |_| Ok(Reply::new::<PauseKind>(true)));
+    let (answer, _) = run(async |queue| queue.run(ReadJob(1)).await, |_| Ok(Reply::new::<PauseKind>(true)));
     assert_eq!(answer.unwrap_err().kind(), ErrorKind::Internal);
 }
 
@@ -311,7 +320,7 @@ fn a_batch_that_takes_the_server_too_long_is_tried_again_with_fewer_jobs() {
                 Ok(Reply::new::<Find>(table(700, find)))
             } else if let Some(Requeue(requeue)) = inquiry.get() {
                 tried.push(requeue.ids.len());
-                let answer = |id: &i64| (*id, RequeueAnswer::Requeued("a".into()));
+                let answer = |id: &i64| (*id, Touched::Outcome(RequeueOutcome::Requeued, Some("a".into())));
                 let requeued = requeue.ids.iter().map(answer).collect();
                 if requeue.ids.len() > 200 { Err(took_too_long()) } else { Ok(Reply::new::<Requeue>(requeued)) }
             } else {

@@ -1,38 +1,15 @@
 //! Cancelling jobs.
 
+use crate::features::admin::outcomes::CancelOutcome;
+use crate::features::admin::queries::touch::{self, Touch, Touched};
 use crate::job::info::JobStatus;
 use crate::sql::prelude::*;
-
-/// Jobs to change.
-#[derive(Clone, Debug)]
-pub(crate) struct Touch {
-    pub(crate) ids: Vec<i64>,
-    /// Jobs of other statuses stay as they are.
-    pub(crate) statuses: Vec<JobStatus>,
-    /// The caller wants an answer about one job, so ask again while its row is busy.
-    pub(crate) patient: bool,
-    /// The user who does it, for the journal.
-    pub(crate) by: Option<String>,
-}
 
 #[derive(Clone, Debug)]
 pub(crate) struct Cancel(pub(crate) Touch);
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum CancelAnswer {
-    /// With its kind if it may have held up others of its lane, to notify those who wait for them.
-    Cancelled(Option<String>),
-    Requested,
-    Finished,
-    NotThere,
-    Busy,
-    NotTouched,
-    /// It waits for a job that was cancelled.
-    MayGoOn,
-}
-
 impl Operation for Cancel {
-    type Output = Vec<(i64, CancelAnswer)>;
+    type Output = Vec<(i64, Touched<CancelOutcome>)>;
     const TEXT: Text = sql!("cancel");
     const DOING: &'static str = "cancelling";
     const WRITES: bool = true;
@@ -45,13 +22,13 @@ impl Operation for Cancel {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| {
             let answer = match get::<i16>(row, "answer")? {
-                0 => CancelAnswer::Cancelled(get(row, "held_up")?),
-                1 => CancelAnswer::Requested,
-                2 => CancelAnswer::Finished,
-                3 => CancelAnswer::NotThere,
-                4 => CancelAnswer::Busy,
-                5 => CancelAnswer::NotTouched,
-                6 => CancelAnswer::MayGoOn,
+                0 => Touched::Outcome(CancelOutcome::Cancelled, get(row, "held_up")?),
+                1 => Touched::Outcome(CancelOutcome::Requested, None),
+                2 => Touched::Outcome(CancelOutcome::AlreadyFinished, None),
+                3 => Touched::Outcome(CancelOutcome::NotFound, None),
+                4 => Touched::Busy,
+                5 => Touched::OtherStatus,
+                6 => Touched::MayGoOn,
                 other => return Err(ReadError::new(format!("answer {other} of cancelling"))),
             };
             Ok((get(row, "job")?, answer))
@@ -59,7 +36,7 @@ impl Operation for Cancel {
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {
-        self.0.patient && answers.iter().any(|(_, answer)| *answer == CancelAnswer::Busy)
+        self.0.should_retry(answers)
     }
 
     fn is_batch(&self) -> bool {
@@ -67,13 +44,8 @@ impl Operation for Cancel {
     }
 
     fn announce(&self, answers: &Self::Output, news: &mut News) {
-        for (id, answer) in answers {
-            match answer {
-                CancelAnswer::Requested => _ = news.cancelled.insert(*id),
-                CancelAnswer::Cancelled(Some(kind)) => news.add_job(kind, 0.0),
-                CancelAnswer::MayGoOn => _ = news.may_go_on.insert(*id),
-                _ => {}
-            }
-        }
+        touch::announce(answers, news);
+        let running = answers.iter().filter(|(_, answer)| *answer == Touched::Outcome(CancelOutcome::Requested, None));
+        news.cancelled.extend(running.map(|(id, _)| id));
     }
 }

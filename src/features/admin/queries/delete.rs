@@ -1,23 +1,14 @@
 //! Deleting finished jobs that an operator has chosen.
 
-use crate::features::admin::queries::cancel::Touch;
+use crate::features::admin::outcomes::DeleteOutcome;
+use crate::features::admin::queries::touch::{self, Touch, Touched};
 use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Delete(pub(crate) Touch);
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum DeleteAnswer {
-    /// With its kind if it may have stopped its lane, to notify those who wait for it.
-    Deleted(Option<String>),
-    NotFinished,
-    NotThere,
-    Busy,
-    NotTouched,
-}
-
 impl Operation for Delete {
-    type Output = Vec<(i64, DeleteAnswer)>;
+    type Output = Vec<(i64, Touched<DeleteOutcome>)>;
     const TEXT: Text = sql!("delete");
     const DOING: &'static str = "deleting jobs";
     const WRITES: bool = true;
@@ -29,11 +20,11 @@ impl Operation for Delete {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| {
             let answer = match get::<i16>(row, "answer")? {
-                0 => DeleteAnswer::Deleted(get(row, "held_up")?),
-                1 => DeleteAnswer::NotFinished,
-                2 => DeleteAnswer::NotThere,
-                3 => DeleteAnswer::Busy,
-                4 => DeleteAnswer::NotTouched,
+                0 => Touched::Outcome(DeleteOutcome::Deleted, get(row, "held_up")?),
+                1 => Touched::Outcome(DeleteOutcome::NotFinished, None),
+                2 => Touched::Outcome(DeleteOutcome::NotFound, None),
+                3 => Touched::Busy,
+                4 => Touched::OtherStatus,
                 other => return Err(ReadError::new(format!("answer {other} of deleting"))),
             };
             Ok((get(row, "job")?, answer))
@@ -41,7 +32,7 @@ impl Operation for Delete {
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {
-        self.0.patient && answers.iter().any(|(_, answer)| *answer == DeleteAnswer::Busy)
+        self.0.should_retry(answers)
     }
 
     fn is_batch(&self) -> bool {
@@ -49,10 +40,6 @@ impl Operation for Delete {
     }
 
     fn announce(&self, answers: &Self::Output, news: &mut News) {
-        for (_, answer) in answers {
-            if let DeleteAnswer::Deleted(Some(kind)) = answer {
-                news.add_job(kind, 0.0);
-            }
-        }
+        touch::announce(answers, news);
     }
 }

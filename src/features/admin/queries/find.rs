@@ -17,7 +17,7 @@ use crate::sql::prelude::*;
 pub(crate) struct ReadJob(pub(crate) i64);
 
 impl Operation for ReadJob {
-    type Output = Option<Box<JobInfo>>;
+    type Output = Option<JobInfo>;
     const TEXT: Text = sql!("job");
     const DOING: &'static str = "reading a job";
 
@@ -26,7 +26,7 @@ impl Operation for ReadJob {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(rows.first().map(job_info).transpose()?.map(Box::new))
+        rows.first().map(job_info).transpose()
     }
 }
 

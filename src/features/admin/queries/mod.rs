@@ -8,6 +8,7 @@ pub(crate) mod kinds;
 pub(crate) mod requeue;
 pub(crate) mod run_now;
 pub(crate) mod stats;
+pub(crate) mod touch;
 
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,8 @@
 //! Making finished jobs pending again.
 
-use crate::features::admin::queries::cancel::Touch;
+use crate::features::admin::outcomes::RequeueOutcome;
+use crate::features::admin::queries::touch::{self, Touch, Touched};
+use crate::job::id::JobId;
 use crate::sql::prelude::*;
 
 const LOCK_KEYS: Text = sql!("lock_keys");
@@ -8,19 +10,8 @@ const LOCK_KEYS: Text = sql!("lock_keys");
 #[derive(Clone, Debug)]
 pub(crate) struct Requeue(pub(crate) Touch);
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum RequeueAnswer {
-    /// With its kind, to notify those who wait for it.
-    Requeued(String),
-    NotFinished,
-    NotThere,
-    Conflict(i64),
-    Busy,
-    NotTouched,
-}
-
 impl Operation for Requeue {
-    type Output = Vec<(i64, RequeueAnswer)>;
+    type Output = Vec<(i64, Touched<RequeueOutcome>)>;
     const TEXT: Text = sql!("requeue");
     const DOING: &'static str = "requeueing";
     const WRITES: bool = true;
@@ -34,12 +25,12 @@ impl Operation for Requeue {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| {
             let answer = match get::<i16>(row, "answer")? {
-                0 => RequeueAnswer::Requeued(get(row, "kind")?),
-                1 => RequeueAnswer::NotFinished,
-                2 => RequeueAnswer::NotThere,
-                3 => RequeueAnswer::Conflict(get(row, "other")?),
-                4 => RequeueAnswer::Busy,
-                5 => RequeueAnswer::NotTouched,
+                0 => Touched::Outcome(RequeueOutcome::Requeued, Some(get(row, "kind")?)),
+                1 => Touched::Outcome(RequeueOutcome::NotFinished, None),
+                2 => Touched::Outcome(RequeueOutcome::NotFound, None),
+                3 => Touched::Outcome(RequeueOutcome::Conflict(JobId(get(row, "other")?)), None),
+                4 => Touched::Busy,
+                5 => Touched::OtherStatus,
                 other => return Err(ReadError::new(format!("answer {other} of requeueing"))),
             };
             Ok((get(row, "job")?, answer))
@@ -47,7 +38,7 @@ impl Operation for Requeue {
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {
-        self.0.patient && answers.iter().any(|(_, answer)| *answer == RequeueAnswer::Busy)
+        self.0.should_retry(answers)
     }
 
     fn is_batch(&self) -> bool {
@@ -55,10 +46,6 @@ impl Operation for Requeue {
     }
 
     fn announce(&self, answers: &Self::Output, news: &mut News) {
-        for (_, answer) in answers {
-            if let RequeueAnswer::Requeued(kind) = answer {
-                news.add_job(kind, 0.0);
-            }
-        }
+        touch::announce(answers, news);
     }
 }

@@ -1,24 +1,14 @@
 //! Making jobs ready before their time.
 
-use crate::features::admin::queries::cancel::Touch;
+use crate::features::admin::outcomes::RunNowOutcome;
+use crate::features::admin::queries::touch::{self, Touch, Touched};
 use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct RunNow(pub(crate) Touch);
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum RunNowAnswer {
-    /// With its kind, to notify those who wait for it.
-    Ready(String),
-    WasReady,
-    Claimed,
-    Finished,
-    NotThere,
-    Busy,
-}
-
 impl Operation for RunNow {
-    type Output = Vec<(i64, RunNowAnswer)>;
+    type Output = Vec<(i64, Touched<RunNowOutcome>)>;
     const TEXT: Text = sql!("run_now");
     const DOING: &'static str = "making jobs ready";
     const WRITES: bool = true;
@@ -30,12 +20,12 @@ impl Operation for RunNow {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| {
             let answer = match get::<i16>(row, "answer")? {
-                0 => RunNowAnswer::Ready(get(row, "kind")?),
-                1 => RunNowAnswer::WasReady,
-                2 => RunNowAnswer::Claimed,
-                3 => RunNowAnswer::Finished,
-                4 => RunNowAnswer::NotThere,
-                5 => RunNowAnswer::Busy,
+                0 => Touched::Outcome(RunNowOutcome::Ready, Some(get(row, "kind")?)),
+                1 => Touched::Outcome(RunNowOutcome::AlreadyReady, None),
+                2 => Touched::Outcome(RunNowOutcome::Running, None),
+                3 => Touched::Outcome(RunNowOutcome::AlreadyFinished, None),
+                4 => Touched::Outcome(RunNowOutcome::NotFound, None),
+                5 => Touched::Busy,
                 other => return Err(ReadError::new(format!("answer {other} of making jobs ready"))),
             };
             Ok((get(row, "job")?, answer))
@@ -43,7 +33,7 @@ impl Operation for RunNow {
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {
-        self.0.patient && answers.iter().any(|(_, answer)| *answer == RunNowAnswer::Busy)
+        self.0.should_retry(answers)
     }
 
     fn is_batch(&self) -> bool {
@@ -51,10 +41,6 @@ impl Operation for RunNow {
     }
 
     fn announce(&self, answers: &Self::Output, news: &mut News) {
-        for (_, answer) in answers {
-            if let RunNowAnswer::Ready(kind) = answer {
-                news.add_job(kind, 0.0);
-            }
-        }
+        touch::announce(answers, news);
     }
 }

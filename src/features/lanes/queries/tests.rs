@@ -277,8 +277,8 @@ fn a_cancelled_retry_says_which_kind_it_held_up() {
         let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], patient: true, by: None };
         db.ask(Cancel(touch))[0].1.clone()
     };
-    assert_eq!(cancel(all[0]), CancelAnswer::Cancelled(Some("a".into())), "the next job may start");
-    assert_eq!(cancel(all[1]), CancelAnswer::Cancelled(None));
+    assert_eq!(cancel(all[0]), Touched::Outcome(CancelOutcome::Cancelled, Some("a".into())), "the next job may start");
+    assert_eq!(cancel(all[1]), Touched::Outcome(CancelOutcome::Cancelled, None));
 }
 
 #[test]

@@ -8,7 +8,9 @@ use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
-use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
+use crate::features::admin::outcomes::CancelOutcome;
+use crate::features::admin::queries::cancel::Cancel;
+use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::workflow::queries::{
     ChildrenPage, ReadChildren, ReadSteps, RefuseSignal, StepAnswer, StepEntry, StoreChildren, StoreSteps,
 };
@@ -182,7 +184,8 @@ fn store_children(store: StoreChildren, sender: AnswerSender<StepAnswer>) -> Req
 fn cancel(ids: Vec<i64>, sender: AnswerSender<()>) -> Request {
     let touch = Touch { ids, statuses: vec![JobStatus::Pending, JobStatus::Claimed], patient: false, by: None };
     ask(Cancel(touch), "cancelling children", sender, |cx, sent, jobs, sender| {
-        let running = jobs.into_iter().filter(|(_, answer)| *answer == CancelAnswer::Requested);
+        let running =
+            jobs.into_iter().filter(|(_, answer)| *answer == Touched::Outcome(CancelOutcome::Requested, None));
         running.for_each(|(job, _)| cx.out.notice(Notice::Announce(Announcement::Cancelled(job))));
         answer(cx, sent, (), sender)
     })

@@ -259,25 +259,26 @@ fn keyed_sort(answer: &KeyedAnswer) -> &'static str {
     }
 }
 
-fn cancel_sort(answer: &CancelAnswer) -> &'static str {
+fn cancel_sort(answer: &Touched<CancelOutcome>) -> &'static str {
     match answer {
-        CancelAnswer::Cancelled(_) => "cancelled",
-        CancelAnswer::Requested => "asked to end",
-        CancelAnswer::Finished => "finished before it was cancelled",
-        CancelAnswer::NotThere => "cancelled, not there",
-        CancelAnswer::Busy => "cancelled, busy",
-        CancelAnswer::NotTouched => "cancelled, not touched",
-        CancelAnswer::MayGoOn => "its child was cancelled",
+        Touched::Outcome(CancelOutcome::Cancelled, _) => "cancelled",
+        Touched::Outcome(CancelOutcome::Requested, _) => "asked to end",
+        Touched::Outcome(CancelOutcome::AlreadyFinished, _) => "finished before it was cancelled",
+        Touched::Outcome(CancelOutcome::NotFound, _) => "cancelled, not there",
+        Touched::Busy => "cancelled, busy",
+        Touched::OtherStatus => "cancelled, not touched",
+        Touched::MayGoOn => "its child was cancelled",
     }
 }
 
-fn requeue_sort(answer: &RequeueAnswer) -> &'static str {
+fn requeue_sort(answer: &Touched<RequeueOutcome>) -> &'static str {
     match answer {
-        RequeueAnswer::Requeued(_) => "requeued",
-        RequeueAnswer::NotFinished => "requeued, not finished",
-        RequeueAnswer::NotThere => "requeued, not there",
-        RequeueAnswer::Conflict(_) => "requeued, conflict",
-        RequeueAnswer::Busy => "requeued, busy",
-        RequeueAnswer::NotTouched => "requeued, not touched",
+        Touched::Outcome(RequeueOutcome::Requeued, _) => "requeued",
+        Touched::Outcome(RequeueOutcome::NotFinished, _) => "requeued, not finished",
+        Touched::Outcome(RequeueOutcome::NotFound, _) => "requeued, not there",
+        Touched::Outcome(RequeueOutcome::Conflict(_), _) => "requeued, conflict",
+        Touched::Busy => "requeued, busy",
+        Touched::OtherStatus => "requeued, not touched",
+        Touched::MayGoOn => panic!("only a cancellation lets a parent go on"),
     }
 }

@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
+use crate::features::admin::outcomes::{CancelOutcome, RequeueOutcome};
+use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
-use crate::features::admin::queries::requeue::{Requeue, RequeueAnswer};
+use crate::features::admin::queries::requeue::Requeue;
+use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::lanes::queries::DeclareLimits;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
@@ -107,32 +109,36 @@ impl Server {
         running.map(|row| row.cancel_requested = true).is_some()
     }
 
-    fn cancel(&mut self, id: i64, cancel: &Touch) -> CancelAnswer {
+    fn cancel(&mut self, id: i64, cancel: &Touch) -> Touched<CancelOutcome> {
         let Some(row) = self.live.get_mut(&id) else {
             let known = self.finished.contains_key(&id);
-            return if known { CancelAnswer::Finished } else { CancelAnswer::NotThere };
+            return if known {
+                Touched::Outcome(CancelOutcome::AlreadyFinished, None)
+            } else {
+                Touched::Outcome(CancelOutcome::NotFound, None)
+            };
         };
         let status = if row.is_claimed() { JobStatus::Claimed } else { JobStatus::Pending };
         if !cancel.statuses.contains(&status) {
-            return CancelAnswer::NotTouched;
+            return Touched::OtherStatus;
         }
         if self.locked.contains(&id) {
-            return CancelAnswer::Busy;
+            return Touched::Busy;
         }
         if status == JobStatus::Claimed {
             if !std::mem::replace(&mut row.cancel_requested, true) {
                 let run = row.run_count;
                 self.events.push((id, run, "cancel-requested"));
             }
-            return CancelAnswer::Requested;
+            return Touched::Outcome(CancelOutcome::Requested, None);
         }
         let row = self.live.remove(&id).unwrap();
         self.events.push((id, row.run_count, "cancelled"));
         self.finish_as(id, row, "cancelled");
-        CancelAnswer::Cancelled(None)
+        Touched::Outcome(CancelOutcome::Cancelled, None)
     }
 
-    fn requeue(&mut self, requeue: &Touch) -> Vec<(i64, RequeueAnswer)> {
+    fn requeue(&mut self, requeue: &Touch) -> Vec<(i64, Touched<RequeueOutcome>)> {
         let ids: BTreeSet<i64> = requeue.ids.iter().copied().collect();
         let may = |status: &str| requeue.statuses.iter().any(|it| it.to_string() == status);
         let heirs: BTreeMap<i64, i64> = ids
@@ -159,12 +165,12 @@ impl Server {
             .unwrap()
     }
 
-    fn requeue_one(&mut self, id: i64, heir: Option<i64>) -> RequeueAnswer {
+    fn requeue_one(&mut self, id: i64, heir: Option<i64>) -> Touched<RequeueOutcome> {
         match heir {
-            Some(heir) if heir != id => return RequeueAnswer::Conflict(heir),
-            None if self.finished.contains_key(&id) => return RequeueAnswer::NotTouched,
-            None if self.live.contains_key(&id) => return RequeueAnswer::NotFinished,
-            None => return RequeueAnswer::NotThere,
+            Some(heir) if heir != id => return Touched::Outcome(RequeueOutcome::Conflict(heir.into()), None),
+            None if self.finished.contains_key(&id) => return Touched::OtherStatus,
+            None if self.live.contains_key(&id) => return Touched::Outcome(RequeueOutcome::NotFinished, None),
+            None => return Touched::Outcome(RequeueOutcome::NotFound, None),
             Some(_) => {}
         }
         let (row, how) = self.finished.remove(&id).unwrap();
@@ -182,6 +188,6 @@ impl Server {
             ..row
         };
         self.live.insert(id, row);
-        RequeueAnswer::Requeued(kind)
+        Touched::Outcome(RequeueOutcome::Requeued, Some(kind))
     }
 }

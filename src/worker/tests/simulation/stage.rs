@@ -7,8 +7,10 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use crate::connection::link::STATEMENT_DEADLINE;
-use crate::features::admin::queries::cancel::{Cancel, CancelAnswer, Touch};
-use crate::features::admin::queries::requeue::{Requeue, RequeueAnswer};
+use crate::features::admin::outcomes::{CancelOutcome, RequeueOutcome};
+use crate::features::admin::queries::cancel::Cancel;
+use crate::features::admin::queries::requeue::Requeue;
+use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::enqueue::queries::keyed::{Decision, KeyedAnswer, KeyedJob, Stance};
 use crate::handler::report::RunEnd;
 use crate::job::backoff::Backoff;
@@ -348,11 +350,11 @@ fn cancel(world: &mut World, id: i64) {
     let cancel = Cancel(Touch { ids: vec![id], statuses, patient: false, by: None }).into();
     let answers = world.server.execute(&cancel).take::<Cancel>().unwrap();
     match answers[..] {
-        [(_, CancelAnswer::Requested)] => {
+        [(_, Touched::Outcome(CancelOutcome::Requested, None))] => {
             world.count("running jobs asked to end");
             world.broadcast(&crate::sql::notification::encode_cancelled(&[id]));
         }
-        [(_, CancelAnswer::Cancelled(_))] => world.count("pending jobs cancelled"),
+        [(_, Touched::Outcome(CancelOutcome::Cancelled, _))] => world.count("pending jobs cancelled"),
         _ => {}
     }
 }
@@ -361,7 +363,7 @@ fn requeue(world: &mut World, id: i64) {
     let statuses = vec![JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
     let requeue = Requeue(Touch { ids: vec![id], statuses, patient: false, by: None }).into();
     let answers = world.server.execute(&requeue).take::<Requeue>().unwrap();
-    if let [(_, RequeueAnswer::Requeued(kind))] = &answers[..] {
+    if let [(_, Touched::Outcome(RequeueOutcome::Requeued, Some(kind)))] = &answers[..] {
         world.count("jobs requeued");
         world.announce(kind, Duration::ZERO);
     }

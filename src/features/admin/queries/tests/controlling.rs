@@ -7,7 +7,7 @@ use crate::sql::tests::*;
 const BOTH: [JobStatus; 2] = [JobStatus::Pending, JobStatus::Claimed];
 const ENDS: [JobStatus; 3] = [JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
 
-fn cancel(db: &mut Db, ids: &[i64]) -> Vec<CancelAnswer> {
+fn cancel(db: &mut Db, ids: &[i64]) -> Vec<Touched<CancelOutcome>> {
     let statuses = BOTH.to_vec();
     db.ask(Cancel(Touch { ids: ids.to_vec(), statuses, patient: true, by: None }))
         .into_iter()
@@ -15,7 +15,7 @@ fn cancel(db: &mut Db, ids: &[i64]) -> Vec<CancelAnswer> {
         .collect()
 }
 
-fn requeue(db: &mut Db, ids: &[i64]) -> Vec<RequeueAnswer> {
+fn requeue(db: &mut Db, ids: &[i64]) -> Vec<Touched<RequeueOutcome>> {
     let statuses = ENDS.to_vec();
     db.ask(Requeue(Touch { ids: ids.to_vec(), statuses, patient: true, by: None }))
         .into_iter()
@@ -23,12 +23,12 @@ fn requeue(db: &mut Db, ids: &[i64]) -> Vec<RequeueAnswer> {
         .collect()
 }
 
-fn run_now(db: &mut Db, ids: &[i64]) -> Vec<RunNowAnswer> {
+fn run_now(db: &mut Db, ids: &[i64]) -> Vec<Touched<RunNowOutcome>> {
     let touch = Touch { ids: ids.to_vec(), statuses: vec![JobStatus::Pending], patient: true, by: None };
     db.ask(RunNow(touch)).into_iter().map(|(_, answer)| answer).collect()
 }
 
-fn delete(db: &mut Db, ids: &[i64]) -> Vec<DeleteAnswer> {
+fn delete(db: &mut Db, ids: &[i64]) -> Vec<Touched<DeleteOutcome>> {
     let touch = Touch { ids: ids.to_vec(), statuses: vec![JobStatus::Cancelled], patient: true, by: None };
     db.ask(Delete(touch)).into_iter().map(|(_, answer)| answer).collect()
 }
@@ -56,7 +56,7 @@ fn keyed(kind: &str, key: &str) -> NewJob {
 fn a_pending_job_is_cancelled_at_once_ready_or_not() {
     let mut db = Db::new();
     let ids = db.enqueue(vec![job("a"), NewJob { delay: 100.0, ..job("a") }]);
-    assert_eq!(cancel(&mut db, &ids), vec![CancelAnswer::Cancelled(None); 2]);
+    assert_eq!(cancel(&mut db, &ids), vec![Touched::Outcome(CancelOutcome::Cancelled, None); 2]);
     for id in ids {
         let row = db.job(id);
         assert_eq!(
@@ -77,14 +77,18 @@ fn a_running_job_is_asked_to_end_and_ends_as_its_run_says() {
     ];
     for (ending, answer, status) in ends {
         let run = db.claimed_one(ME);
-        assert_eq!(cancel(&mut db, &[run.job]), [CancelAnswer::Requested]);
-        assert_eq!(cancel(&mut db, &[run.job]), [CancelAnswer::Requested], "asking again is harmless");
+        assert_eq!(cancel(&mut db, &[run.job]), [Touched::Outcome(CancelOutcome::Requested, None)]);
+        assert_eq!(
+            cancel(&mut db, &[run.job]),
+            [Touched::Outcome(CancelOutcome::Requested, None)],
+            "asking again is harmless"
+        );
         let look = |worker: &str, run| Cancellations { worker: worker.into(), runs: vec![run] };
         assert!(db.ask(look(ME, run)) == [run]);
         assert!(db.ask(look(OTHER, run)).is_empty());
         assert_eq!(db.settle_one(ME, bare(run, ending)), answer);
         assert_eq!(db.job(run.job).status, status);
-        assert_eq!(cancel(&mut db, &[run.job]), [CancelAnswer::Finished]);
+        assert_eq!(cancel(&mut db, &[run.job]), [Touched::Outcome(CancelOutcome::AlreadyFinished, None)]);
     }
 }
 
@@ -100,11 +104,14 @@ fn jobs_that_do_not_exist_or_are_not_meant_are_left_alone() {
     let answers = db.ask(asked);
     let of =
         |id: i64| answers.iter().filter(|(job, _)| *job == id).map(|(_, answer)| answer.clone()).collect::<Vec<_>>();
-    assert_eq!(of(pending_two), [CancelAnswer::Cancelled(None)], "named twice, answered once");
-    assert_eq!(of(running), [CancelAnswer::NotTouched]);
-    assert_eq!([of(-7), of(i64::MIN), of(i64::MAX)].concat(), vec![CancelAnswer::NotThere; 3]);
+    assert_eq!(of(pending_two), [Touched::Outcome(CancelOutcome::Cancelled, None)], "named twice, answered once");
+    assert_eq!(of(running), [Touched::OtherStatus]);
+    assert_eq!([of(-7), of(i64::MIN), of(i64::MAX)].concat(), vec![Touched::Outcome(CancelOutcome::NotFound, None); 3]);
     assert_ne!(db.job(pending).status, "cancelled");
-    assert_eq!(requeue(&mut db, &[-7, i64::MAX]), [RequeueAnswer::NotThere, RequeueAnswer::NotThere]);
+    assert_eq!(
+        requeue(&mut db, &[-7, i64::MAX]),
+        [Touched::Outcome(RequeueOutcome::NotFound, None), Touched::Outcome(RequeueOutcome::NotFound, None)]
+    );
 }
 
 #[test]
@@ -112,14 +119,14 @@ fn a_row_that_somebody_holds_is_busy_and_keeps_nobody_waiting() {
     let mut db = Db::new();
     let (held, free) = (db.enqueue_one("a"), db.enqueue_one("a"));
     let mut other = holding(&db, &format!("SELECT 1 FROM {{schema}}.live WHERE id = {held} FOR NO KEY UPDATE"));
-    assert_eq!(cancel(&mut db, &[held, free]), [CancelAnswer::Busy, CancelAnswer::Cancelled(None)]);
+    assert_eq!(cancel(&mut db, &[held, free]), [Touched::Busy, Touched::Outcome(CancelOutcome::Cancelled, None)]);
     other.batch_execute("COMMIT").unwrap();
-    assert_eq!(cancel(&mut db, &[held]), [CancelAnswer::Cancelled(None)]);
+    assert_eq!(cancel(&mut db, &[held]), [Touched::Outcome(CancelOutcome::Cancelled, None)]);
     let mut other = holding(&db, &format!("SELECT 1 FROM {{schema}}.finished WHERE id = {held} FOR UPDATE"));
-    assert_eq!(requeue(&mut db, &[held]), [RequeueAnswer::Busy]);
+    assert_eq!(requeue(&mut db, &[held]), [Touched::Busy]);
     assert_eq!(clean(&mut db, JobStatus::Cancelled, 0.0, f64::NEG_INFINITY, 10).jobs, 1, "only the free one");
     other.batch_execute("COMMIT").unwrap();
-    assert!(matches!(requeue(&mut db, &[held])[..], [RequeueAnswer::Requeued(_)]));
+    assert!(matches!(requeue(&mut db, &[held])[..], [Touched::Outcome(RequeueOutcome::Requeued, Some(_))]));
 }
 
 #[test]
@@ -131,17 +138,23 @@ fn a_waiting_job_is_made_ready_and_keeps_what_it_has() {
     let (retried, before) = (run.job, created(&mut db));
     let later = db.enqueue(vec![NewJob { delay: 900.0, ..job("b") }, job("b")]);
     db.run(&format!("UPDATE {{schema}}.live SET visible_at = 'infinity' WHERE id = {}", later[0]));
-    let ready = |kind: &str| RunNowAnswer::Ready(kind.into());
-    assert_eq!(run_now(&mut db, &[retried, later[0], later[1]]), [ready("a"), ready("b"), RunNowAnswer::WasReady]);
+    let ready = |kind: &str| Touched::Outcome(RunNowOutcome::Ready, Some(kind.into()));
+    assert_eq!(
+        run_now(&mut db, &[retried, later[0], later[1]]),
+        [ready("a"), ready("b"), Touched::Outcome(RunNowOutcome::AlreadyReady, None)]
+    );
     let row = db.job(retried);
     assert_eq!((row.status.as_str(), row.runs, row.failures, row.carry.as_deref()), ("pending", 1, 1, Some("7")));
     assert!(row.is_due_in(0.0) && db.job(later[0]).is_due_in(0.0));
     assert_eq!(created(&mut db), before);
-    assert_eq!(run_now(&mut db, &[retried]), [RunNowAnswer::WasReady]);
+    assert_eq!(run_now(&mut db, &[retried]), [Touched::Outcome(RunNowOutcome::AlreadyReady, None)]);
     assert_eq!(ids(&db.claim(claim(ME))), [retried, later[0], later[1]], "each in the place of its age");
-    assert_eq!(run_now(&mut db, &[retried]), [RunNowAnswer::Claimed]);
+    assert_eq!(run_now(&mut db, &[retried]), [Touched::Outcome(RunNowOutcome::Running, None)]);
     db.settle_one(ME, bare(RunId { job: retried, run: 2 }, JournalEvent::Dead));
-    assert_eq!(run_now(&mut db, &[-7, retried]), [RunNowAnswer::NotThere, RunNowAnswer::Finished]);
+    assert_eq!(
+        run_now(&mut db, &[-7, retried]),
+        [Touched::Outcome(RunNowOutcome::NotFound, None), Touched::Outcome(RunNowOutcome::AlreadyFinished, None)]
+    );
 }
 
 #[test]
@@ -149,9 +162,12 @@ fn a_waiting_job_whose_row_is_held_or_has_just_changed_is_busy() {
     let mut db = Db::new();
     let ids = db.enqueue(vec![NewJob { delay: 900.0, ..job("a") }; 2]);
     let mut other = holding(&db, &format!("SELECT 1 FROM {{schema}}.live WHERE id = {} FOR NO KEY UPDATE", ids[0]));
-    assert_eq!(run_now(&mut db, &ids), [RunNowAnswer::Busy, RunNowAnswer::Ready("a".into())]);
+    assert_eq!(run_now(&mut db, &ids), [Touched::Busy, Touched::Outcome(RunNowOutcome::Ready, Some("a".into()))]);
     other.batch_execute("COMMIT").unwrap();
-    assert_eq!(run_now(&mut db, &ids), [RunNowAnswer::Ready("a".into()), RunNowAnswer::WasReady]);
+    assert_eq!(
+        run_now(&mut db, &ids),
+        [Touched::Outcome(RunNowOutcome::Ready, Some("a".into())), Touched::Outcome(RunNowOutcome::AlreadyReady, None)]
+    );
 }
 
 #[test]
@@ -165,12 +181,12 @@ fn a_requeued_job_keeps_its_runs_and_forgets_its_failures() {
         ..bare(run, JournalEvent::Dead)
     };
     db.settle_one(ME, settled);
-    assert_eq!(requeue(&mut db, &[run.job]), [RequeueAnswer::Requeued("a".into())]);
+    assert_eq!(requeue(&mut db, &[run.job]), [Touched::Outcome(RequeueOutcome::Requeued, Some("a".into()))]);
     let row = db.job(run.job);
     assert_eq!((row.status.as_str(), row.runs, row.failures, row.carry.as_deref()), ("pending", 1, 0, Some("7")));
     let wanted = [(1, "dead".to_owned(), Some("broken".to_owned())), (1, "requeued".to_owned(), None)];
     assert_eq!(db.history(run.job), wanted);
-    assert_eq!(requeue(&mut db, &[run.job]), [RequeueAnswer::NotFinished]);
+    assert_eq!(requeue(&mut db, &[run.job]), [Touched::Outcome(RequeueOutcome::NotFinished, None)]);
     let again = db.claim_one(ME, run.job);
     assert_eq!(again.run, 2, "the fence goes on");
     db.settle_one(ME, bare(again, JournalEvent::Completed));
@@ -186,7 +202,7 @@ fn a_completed_job_starts_afresh_and_its_large_payload_is_still_there() {
     db.settle_one(ME, Settlement { carry: Some(json("7")), ..bare(first, JournalEvent::Paused) });
     let second = db.claim_one(ME, id);
     db.settle_one(ME, bare(second, JournalEvent::Completed));
-    assert!(matches!(requeue(&mut db, &[id])[..], [RequeueAnswer::Requeued(_)]));
+    assert!(matches!(requeue(&mut db, &[id])[..], [Touched::Outcome(RequeueOutcome::Requeued, Some(_))]));
     let reply = db.claim(claim(ME));
     assert_eq!(reply.jobs[0].payload.get(), large);
     assert!(reply.jobs[0].carry.is_none());
@@ -198,11 +214,21 @@ fn a_job_whose_key_is_taken_stays_finished() {
     let ids = db.enqueue(vec![keyed("a", "k"), keyed("a", "k"), keyed("b", "k")]);
     cancel(&mut db, &ids);
     let answers = requeue(&mut db, &ids);
-    assert_eq!(answers[1], RequeueAnswer::Conflict(ids[0]), "of two that come together the older one comes back");
-    assert!(matches!(answers[..], [RequeueAnswer::Requeued(_), _, RequeueAnswer::Requeued(_)]));
-    assert_eq!(requeue(&mut db, &[ids[1]]), [RequeueAnswer::Conflict(ids[0])]);
+    assert_eq!(
+        answers[1],
+        Touched::Outcome(RequeueOutcome::Conflict(ids[0].into()), None),
+        "of two that come together the older one comes back"
+    );
+    assert!(matches!(
+        answers[..],
+        [Touched::Outcome(RequeueOutcome::Requeued, Some(_)), _, Touched::Outcome(RequeueOutcome::Requeued, Some(_))]
+    ));
+    assert_eq!(requeue(&mut db, &[ids[1]]), [Touched::Outcome(RequeueOutcome::Conflict(ids[0].into()), None)]);
     let run = db.claim_one(ME, ids[0]);
-    assert!(matches!(requeue(&mut db, &[ids[1]])[..], [RequeueAnswer::Requeued(_)]), "a running one is no conflict");
+    assert!(
+        matches!(requeue(&mut db, &[ids[1]])[..], [Touched::Outcome(RequeueOutcome::Requeued, Some(_))]),
+        "a running one is no conflict"
+    );
     db.settle_one(ME, bare(run, JournalEvent::Completed));
 }
 
@@ -215,9 +241,9 @@ fn a_key_that_is_being_enqueued_is_busy() {
     let lock = format!("SELECT pg_advisory_xact_lock(hashtextextended('venturi {schema} a k', 0))");
     let mut other = holding(&db, &lock);
     let answers = requeue(&mut db, &ids);
-    assert!(matches!(answers[..], [RequeueAnswer::Busy, RequeueAnswer::Requeued(_)]), "{answers:?}");
+    assert!(matches!(answers[..], [Touched::Busy, Touched::Outcome(RequeueOutcome::Requeued, Some(_))]), "{answers:?}");
     other.batch_execute("COMMIT").unwrap();
-    assert!(matches!(requeue(&mut db, &ids[..1])[..], [RequeueAnswer::Requeued(_)]));
+    assert!(matches!(requeue(&mut db, &ids[..1])[..], [Touched::Outcome(RequeueOutcome::Requeued, Some(_))]));
 }
 
 #[test]
@@ -278,10 +304,25 @@ fn a_deleted_job_takes_its_payload_and_journal_along_and_others_stay() {
     let mut other = holding(&db, &format!("SELECT 1 FROM {{schema}}.finished WHERE id = {} FOR UPDATE", ids[2]));
     let in_both = format!("INSERT INTO {{schema}}.live (id, kind, payload) VALUES ({}, 'a', '1')", ids[3]);
     db.run(&in_both);
-    use DeleteAnswer::{Busy, Deleted, NotFinished, NotThere, NotTouched};
-    assert_eq!(delete(&mut db, &ids), [Deleted(None), NotTouched, Busy, NotFinished, NotFinished]);
+    assert_eq!(
+        delete(&mut db, &ids),
+        [
+            Touched::Outcome(DeleteOutcome::Deleted, None),
+            Touched::OtherStatus,
+            Touched::Busy,
+            Touched::Outcome(DeleteOutcome::NotFinished, None),
+            Touched::Outcome(DeleteOutcome::NotFinished, None)
+        ]
+    );
     other.batch_execute("COMMIT").unwrap();
-    assert_eq!(delete(&mut db, &ids[..3]), [NotThere, NotTouched, Deleted(None)]);
+    assert_eq!(
+        delete(&mut db, &ids[..3]),
+        [
+            Touched::Outcome(DeleteOutcome::NotFound, None),
+            Touched::OtherStatus,
+            Touched::Outcome(DeleteOutcome::Deleted, None)
+        ]
+    );
     for (table, left) in [("finished", 2), ("payload", 3), ("journal", 2)] {
         assert_eq!(db.value::<i64>(&format!("SELECT count(*) FROM {{schema}}.{table}")), left, "{table}");
     }
@@ -380,9 +421,10 @@ fn cancelling_beside_claims_and_settlements_loses_and_doubles_no_job() {
     for id in wanted.iter().rev() {
         loop {
             match &cancel(&mut db, &[*id])[0] {
-                CancelAnswer::Busy => {}
-                CancelAnswer::Cancelled(_) => break cancelled += 1,
-                CancelAnswer::Requested | CancelAnswer::Finished => break,
+                Touched::Busy => {}
+                Touched::Outcome(CancelOutcome::Cancelled, _) => break cancelled += 1,
+                Touched::Outcome(CancelOutcome::Requested, None)
+                | Touched::Outcome(CancelOutcome::AlreadyFinished, None) => break,
                 other => panic!("job {id}: {other:?}"),
             }
         }
@@ -399,6 +441,6 @@ fn a_row_in_both_tables_fails_no_other() {
     cancel(&mut db, &ids);
     db.run(&format!("INSERT INTO {{schema}}.live (id, kind, payload) VALUES ({}, 'a', '1')", ids[0]));
     let answers = requeue(&mut db, &ids);
-    assert!(matches!(answers[..], [RequeueAnswer::Busy, RequeueAnswer::Requeued(_)]), "{answers:?}");
-    assert_eq!(cancel(&mut db, &ids), vec![CancelAnswer::Cancelled(None); 2]);
+    assert!(matches!(answers[..], [Touched::Busy, Touched::Outcome(RequeueOutcome::Requeued, Some(_))]), "{answers:?}");
+    assert_eq!(cancel(&mut db, &ids), vec![Touched::Outcome(CancelOutcome::Cancelled, None); 2]);
 }

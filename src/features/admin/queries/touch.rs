@@ -1,0 +1,45 @@
+//! The common parts of the statements that change chosen jobs.
+
+use crate::job::info::JobStatus;
+use crate::sql::prelude::*;
+
+/// Jobs to change.
+#[derive(Clone, Debug)]
+pub(crate) struct Touch {
+    pub(crate) ids: Vec<i64>,
+    /// Jobs of other statuses stay as they are.
+    pub(crate) statuses: Vec<JobStatus>,
+    /// The caller wants an answer about one job, so ask again while its row is busy.
+    pub(crate) patient: bool,
+    /// The user who does it, for the journal.
+    pub(crate) by: Option<String>,
+}
+
+impl Touch {
+    pub(super) fn should_retry<T>(&self, answers: &[(i64, Touched<T>)]) -> bool {
+        self.patient && answers.iter().any(|(_, answer)| matches!(answer, Touched::Busy))
+    }
+}
+
+/// The answer about one job.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Touched<T> {
+    /// With its kind if it is ready now or may have held up its lane, to notify the workers that wait.
+    Outcome(T, Option<String>),
+    /// Another session holds its row.
+    Busy,
+    /// It has none of the statuses.
+    OtherStatus,
+    /// It waits for a job that was cancelled.
+    MayGoOn,
+}
+
+pub(super) fn announce<T>(answers: &[(i64, Touched<T>)], news: &mut News) {
+    for (id, answer) in answers {
+        match answer {
+            Touched::Outcome(_, Some(kind)) => news.add_job(kind, 0.0),
+            Touched::MayGoOn => _ = news.may_go_on.insert(*id),
+            _ => {}
+        }
+    }
+}
