@@ -424,9 +424,14 @@ pub(crate) fn a_timed_out_job_is_retried_only_when_its_hold_is_gone(front: &dyn 
 
 /// C-31: the server has released the job, but the worker did not get the reply.
 pub(crate) fn a_release_whose_reply_was_lost_is_stored_once(front: &dyn Front) {
+    assert!((0..4).any(|_| loses_the_reply_to_a_release(front)));
+}
+
+/// Returns false if a background statement has lost its reply instead. The release then goes over a new connection.
+fn loses_the_reply_to_a_release(front: &dyn Front) -> bool {
     let stage = Stage::new(front);
     let proxy = Proxy::start(&stage.place);
-    // With one slot, the worker sends no other statement in between.
+    // With one slot, the worker sends no claim in between.
     let spec = WorkerSpec { concurrency: Some(1), abort_grace: Some(Duration::from_secs(60)), ..impatient() };
     let worker = stage.work_on(&spec, proxy.database(&stage.place));
     // After the worker has settled such a run once, the next one takes one message and no reply.
@@ -437,9 +442,11 @@ pub(crate) fn a_release_whose_reply_was_lost_is_stored_once(front: &dyn Front) {
     proxy.wire(0).mute();
     worker.tell_to_stop();
     eventually("it is released", || (!stage.place.events(id).is_empty()).then_some(()));
-    assert!(!worker.has_ended());
+    let (has_ended, is_lost) = (worker.has_ended(), proxy.connections() <= 2);
+    assert!(!is_lost || !has_ended, "it waits for the reply");
     proxy.wire(0).cut();
     let report = worker.end_within(super::PATIENCE).expect("a report");
     assert_eq!((report.released, stage.place.events(id)), (1, vec!["released".to_owned()]));
     assert_owns_nothing(&stage, &report);
+    is_lost
 }

@@ -32,14 +32,14 @@ const DUE_SOON: f64 = 0.001;
 /// The pause of all requests after a failure. It leaves the connection to exchanges.
 const PAUSE: Duration = Duration::from_millis(25);
 
-/// How often a request meets a lock before it is given up, if there is no time left for it.
-const LAST_ATTEMPTS: u32 = 6;
+/// How long a request is tried against a lock, even if there is no time left for it.
+const LAST_CHANCE: Duration = Duration::from_millis(300);
 
 #[derive(Default)]
 pub(crate) struct Requests {
     waiting: VecDeque<Waiting>,
-    /// Runs whose last request has failed: their backoff, and how often in a row.
-    failing: BTreeMap<RunId, (Timer, Retry, u32)>,
+    /// Runs whose last request has failed: their backoff, and since when.
+    failing: BTreeMap<RunId, (Timer, Retry, Instant)>,
     pause: Timer,
 }
 
@@ -244,14 +244,14 @@ impl Requests {
     /// no time left.
     fn retry_in(&mut self, cx: &Context, id: RunId, fault: Option<&Fault>) -> Option<Duration> {
         let (earlier, fault) = (self.failing.remove(&id), fault.filter(|fault| fault.kind != FaultKind::Statement)?);
-        let (mut retry, failures) =
-            earlier.map_or((Retry::new(cx.rules.seed), 0), |(_, retry, failures)| (retry, failures));
+        let (mut retry, since) =
+            earlier.map_or((Retry::new(cx.rules.seed), cx.now), |(_, retry, since)| (retry, since));
         let is_late = cx.shutdown.is_forced() || has_ended(cx, id) && cx.connections.is_up(Self::LINK);
-        if is_late && (!fault.is_lock_timeout() || failures >= LAST_ATTEMPTS) {
+        if is_late && (!fault.is_lock_timeout() || cx.since(since) >= LAST_CHANCE) {
             return None;
         }
         let wait = retry.next_delay();
-        self.failing.insert(id, (Timer::at(cx.after(wait)), retry, failures.saturating_add(1)));
+        self.failing.insert(id, (Timer::at(cx.after(wait)), retry, since));
         self.pause.set(cx.after(PAUSE));
         Some(wait)
     }
