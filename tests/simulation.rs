@@ -1,7 +1,7 @@
 //! The program of `scripts/simulate`.
 //!
 //! It compiles the core without the test harness. So only what the simulation calls is optimised, and not all unit tests.
-#![allow(unused, unreachable_pub, reason = "the simulation calls only a part of the core")]
+#![allow(unused, unreachable_pub, unnameable_types, reason = "the simulation calls only a part of the core")]
 
 #[path = "../src/connection/mod.rs"]
 mod connection;

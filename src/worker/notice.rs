@@ -86,7 +86,7 @@ pub(crate) enum Outage {
     Ended,
     /// The work connection stayed up, but other workers may have been cut off since then.
     Suspected(Instant),
-    /// The server's clock was set ahead, so all leases have expired.
+    /// The server's clock was set, so all leases may have expired.
     ClockJumped,
 }
 

@@ -1,5 +1,6 @@
-//! Notices when the server's clock is set ahead.
+//! Notices when the server's clock is set.
 //!
+//! A clock that is behind may have been further behind, and so was set ahead, too.
 //! Then the leases of live workers run out at once, until each worker has renewed its own. So this worker compares the
 //! time in each reply with the time that has passed here. A delay, such as a slow reply or a process that was stopped,
 //! only makes the comparison less strict.
@@ -34,10 +35,11 @@ struct Heard {
 }
 
 impl ServerClock {
-    /// Compares the time in a reply. Returns true if the clock was set ahead.
+    /// Compares the time in a reply. Returns true if the clock was set.
     pub(super) fn hear(&mut self, sent: Instant, now: Instant, at: SystemTime) -> bool {
         let ahead = self.latest_at(now).and_then(|latest| at.duration_since(latest).ok());
-        let jumped = ahead.is_some_and(|ahead| ahead > MARGIN);
+        let behind = self.earliest_at(sent).and_then(|earliest| earliest.duration_since(at).ok());
+        let jumped = ahead.or(behind).is_some_and(|step| step > MARGIN);
         // A slow reply says less than an earlier quick one.
         if jumped || self.latest_at(sent).is_none_or(|latest| at <= latest) {
             self.heard = Some(Heard { sent, at, answered: now });
@@ -50,6 +52,13 @@ impl ServerClock {
         let Heard { sent, at, .. } = self.heard.as_ref()?;
         let passed = now.saturating_duration_since(*sent);
         at.checked_add(passed + passed / DRIFT)
+    }
+
+    /// The earliest such time. `None` for a statement that was sent before the last reply came.
+    fn earliest_at(&self, sent: Instant) -> Option<SystemTime> {
+        let Heard { at, answered, .. } = self.heard.as_ref()?;
+        let passed = sent.checked_duration_since(*answered)?;
+        at.checked_add(passed - passed / DRIFT)
     }
 
     /// The time until the server's clock shows a multiple of this period. It is too long rather than too short.
@@ -104,8 +113,8 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_is_set_back_and_later_right_has_jumped_then() {
-        assert_eq!(jumps(&[(0, 1, 50_000), (5, 6, 6), (10, 11, 11), (20, 21, 50_020)]), [false, false, false, true]);
+    fn a_clock_that_is_set_back_and_later_right_has_jumped_twice() {
+        assert_eq!(jumps(&[(0, 1, 50_000), (5, 6, 6), (10, 11, 11), (20, 21, 50_020)]), [false, true, false, true]);
     }
 
     #[test]

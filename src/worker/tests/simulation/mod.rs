@@ -134,3 +134,8 @@ pub(crate) fn main() {
         seeds::try_many("all rules held in the stories", |first, seeds| try_seeds(first, seeds, true));
     }
 }
+
+#[test]
+fn a_clock_that_is_set_back_and_partly_forward_costs_no_claim() {
+    try_seeds(1_225_121_608, 1, false).unwrap_or_else(|failed| panic!("{failed}"));
+}
