@@ -111,6 +111,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0011_repair_lanes_and_plans.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 12,
+        name: "repair_schedules",
+        sql: include_str!("../../migrations/0012_repair_schedules.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
