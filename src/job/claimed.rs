@@ -26,6 +26,8 @@ pub(crate) struct ClaimedJob {
     /// Empty means that it has no lane, and counts for the limits of its kind.
     #[cfg(test)]
     pub(crate) lane: Option<Arc<str>>,
+    /// Jobs of other kinds may wait in its lane.
+    pub(crate) shares_lane: bool,
     /// The job that waits for the end of this one.
     pub(crate) parent: Option<i64>,
     pub(crate) payload: Json,

@@ -30,8 +30,8 @@ impl QueueEngine {
         for row in rows {
             let (job, run) = (row.id.job_id(), row.id.run_count());
             self.observe(Event::Recovered { job, run, kind: row.kind.clone().into(), status: row.status });
-            if row.counted {
-                self.news.add_job(&row.kind, 0.0);
+            if let Some(kind) = &row.vacated {
+                self.news.add_job(kind, 0.0);
             }
             self.news.may_go_on.extend(row.parent);
             match row.status {

@@ -45,7 +45,7 @@ const FIRST: &str = "first=";
 const FULL: &str = "full=";
 
 /// Instead of kinds that are too many or cannot be written.
-const ALL: &str = "*";
+pub(crate) const ALL: &str = "*";
 
 /// The delay in a notification that is about no jobs. No worker looks for jobs that become claimable so late.
 pub(crate) const NEVER: Duration = MAX_DELAY;

@@ -9,6 +9,7 @@ use super::notice::{Announcement, Notice, Outbox};
 use super::runs::Runs;
 use super::shutdown::Shutdown;
 use super::timer::Timer;
+use crate::sql::notification::ALL;
 use crate::time::{later, seconds};
 
 /// Only the engine has it mutably.
@@ -66,7 +67,7 @@ impl Context {
             (Notice::Claimable, Announcement::Ready(kind.to_owned()))
         };
         self.out.notice(Notice::Announce(theirs));
-        if self.rules.kind_index(kind).is_some() {
+        if kind == ALL || self.rules.kind_index(kind).is_some() {
             self.out.notice(ours);
         }
     }

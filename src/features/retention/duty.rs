@@ -95,8 +95,8 @@ impl Retention {
     fn deleted(&mut self, deleted: Deleted) -> Duration {
         let was_full = deleted.jobs >= u64::from(self.most.unsigned_abs());
         self.most = self.most.saturating_mul(2).min(BATCH);
-        if let Some(reached) = deleted.reached.filter(|_| was_full) {
-            self.from = reached;
+        if was_full {
+            self.from = deleted.reached.unwrap_or(self.from);
             return PAUSE;
         }
         self.from = f64::NEG_INFINITY;

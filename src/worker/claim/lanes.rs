@@ -1,154 +1,101 @@
-//! Decides when claims go from lane to lane, and tells others when a lane has capacity again.
+//! Decides when claims go through lanes.
 //!
 //! Such a claim also obeys the limits of kinds. It costs the server more than others, so a worker only makes one if there may be
 //! something to take. That is after a notification, when a rate allows the next start, and when a job has ended that counted for a
-//! limit. It makes more as long as they bring jobs out of lanes, and one in each `poll_max`.
-//!
-//! A worker that ends a job of a full lane mostly takes the next one itself. If all its slots are taken before it comes to that
-//! lane, it tells the others.
+//! limit. It makes more as long as they meet work in lanes, and one in each `poll_max`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
-
-use serde_json::{Map, Value};
 
 use super::contention::RETRY_LOCKED;
 use super::demand::Demand;
-use super::lane_cursor::LaneCursor;
+use super::start::FULL_SEARCH_EVERY;
+use super::vacancies::Vacancies;
 use crate::time::{seconds, sooner};
-use crate::worker::kinds::KindRule;
 use crate::worker::prelude::*;
-use crate::worker::queries::claim::{Claim, LanesReply, Round};
+use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply, Round};
 
 /// The time until lanes are tried again that other transactions had locked. It doubles each time.
 const RETRY: Duration = Duration::from_millis(2);
 
-/// The time until a slow search is made again, as a multiple of the time that it took.
-const FULL_SEARCH_EVERY: u32 = 10;
-
-/// The most places where a claim steps over deleted rows.
-const MOST_HINTS: usize = 100;
-
-/// The least time between two notifications about capacity in lanes.
-const ANNOUNCE_EVERY: Duration = Duration::from_millis(100);
+/// The least and the most by which a search is widened.
+const SPARE: (i32, i32) = (4, 4_096);
 
 /// Only a worker has this whose kinds have lanes or limits.
 pub(super) struct Lanes {
     pub(super) demand: Demand,
-    /// The last claim has met limits.
-    pub(super) limited: bool,
-    /// One for each name of a kind.
-    cursors: BTreeMap<&'static str, LaneCursor>,
-    hints: Hints,
-    /// How often in a row lanes were locked.
-    fruitless: u32,
+    pub(super) vacancies: Vacancies,
+    /// Where the last claim has ended.
+    cursor: Option<String>,
+    /// Claims begin at the cursor until then, because a full search was slow.
+    bounded: Timer,
+    /// The last claim began there, so a full search has to follow.
+    may_have_missed: bool,
+    /// It grows while claims only meet blocked lanes or late jobs.
+    spare: i32,
+    backoff: Duration,
     /// A rate allows the next start, or locks may be gone.
     retry: Timer,
-    /// Kinds of which jobs have ended that counted for a limit.
-    vacated: BTreeSet<usize>,
-    announced: Timer,
 }
 
 impl Lanes {
     pub(super) fn new() -> Self {
-        let (cursors, hints, retry, vacated, announced) = Default::default();
-        Self { demand: Demand::Wanted, limited: false, cursors, hints, fruitless: 0, retry, vacated, announced }
+        let (vacancies, cursor, bounded, may_have_missed, spare, retry) = Default::default();
+        Self { demand: Demand::Wanted, vacancies, cursor, bounded, may_have_missed, spare, backoff: RETRY, retry }
     }
 
-    /// There may be a job in any lane.
-    pub(super) fn wake(&mut self) {
-        self.demand.raise();
-        self.hints.are_stale = true;
-        self.cursors.values_mut().for_each(LaneCursor::forget_blocked);
+    pub(super) fn search_fully(&mut self) {
+        self.bounded.stop();
+    }
+
+    pub(super) fn may_have_missed(&self) -> bool {
+        self.may_have_missed
     }
 
     pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
-        let announce = self.announced.after(cx.now).filter(|_| !self.vacated.is_empty());
-        sooner(announce, self.retry.after(cx.now).filter(|_| cx.can_start_jobs()))
+        let timers = [self.retry].into_iter().chain(self.may_have_missed.then_some(self.bounded));
+        sooner(self.vacancies.deadline(cx), cx.soonest(timers).filter(|_| cx.can_start_jobs()))
     }
 
-    /// Announces the kinds that have capacity again, and returns them.
+    /// Returns the kinds that have capacity again.
     pub(super) fn tick(&mut self, cx: &Context) -> BTreeSet<usize> {
-        if self.retry.take(cx.now) {
+        let searches = !self.bounded.is_running(cx.now) && std::mem::take(&mut self.may_have_missed);
+        if self.retry.take(cx.now) || searches {
             cx.out.notice(Notice::Claimable);
         }
-        if self.vacated.is_empty() || self.announced.is_running(cx.now) && cx.is_running() {
-            return BTreeSet::new();
-        }
-        self.announced.set(cx.after(ANNOUNCE_EVERY));
-        for name in self.vacated.iter().filter_map(|kind| cx.rules.kind(*kind)).flat_map(KindRule::names) {
-            cx.out.notice(Notice::Announce(Announcement::Ready(name.to_owned())));
-        }
-        std::mem::take(&mut self.vacated)
+        self.vacancies.tick(cx)
     }
 
-    pub(super) fn on_notice(&mut self, notice: &Notice) {
-        match notice {
-            Notice::Stored(result) if self.limited => self.vacated.extend(result.kind),
-            // That claim has taken all jobs that may start.
-            Notice::Claimed { may_be_more: false, .. } => self.vacated.clear(),
-            _ => {}
+    /// Lets this claim go through lanes, if that is worth it.
+    pub(super) fn send(&mut self, cx: &Context, claim: &mut Claim) {
+        if !self.demand.is_wanted() {
+            return;
         }
+        self.demand = Demand::InFlight;
+        // The cursor has a place for each name, so each claim has all of them.
+        let mut asked = std::mem::take(&mut claim.kinds).into_iter().zip(std::mem::take(&mut claim.room)).peekable();
+        claim.leases.clear();
+        for (name, rule) in cx.rules.kinds.iter().flat_map(|rule| rule.names().map(move |name| (name, rule))) {
+            claim.kinds.push(name);
+            claim.leases.push(rule.lease.as_secs_f64());
+            claim.room.push(asked.next_if(|(kind, _)| *kind == name).map_or(0, |(_, room)| room));
+        }
+        claim.spare = self.spare;
+        claim.round = Some(Round { cursor: self.cursor.clone(), bounded: self.bounded.is_running(cx.now) });
     }
 
-    /// Where the claim that is sent now begins its round. `None` if it needs no lanes.
-    pub(super) fn send(&mut self, cx: &Context, kinds: &[&'static str]) -> Option<Round> {
-        self.demand.is_wanted().then(|| {
-            self.demand = Demand::InFlight;
-            let after = kinds.iter().map(|kind| self.cursors.get(kind).and_then(LaneCursor::reached)).collect();
-            Round { after, hints: self.hints.send(cx.now) }
-        })
-    }
-
-    /// `got` is the number of jobs. Returns `true` if another claim has to follow at once.
-    pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, got: usize, reply: LanesReply) -> bool {
-        let mut again = reply.more && got > 0;
-        for (kind, reached) in sent.kinds.iter().zip(reply.reached) {
-            again |= self.cursors.entry(kind).or_default().advance(reached, reply.served);
+    pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
+        self.demand.ended(seen.served || seen.more);
+        self.vacancies.claimed(cx, &reply.jobs, &seen);
+        self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
+        if !self.may_have_missed {
+            self.bounded.set(seen.took.map(|took| cx.after(seconds(took).saturating_mul(FULL_SEARCH_EVERY))));
         }
-        self.demand.ended(reply.served || again);
-        self.limited = reply.limited;
-        cx.out.notice(Notice::Limited(reply.limited));
-        self.hints.remember(cx, &reply.slow);
-        self.fruitless = if reply.more && got == 0 { self.fruitless + 1 } else { 0 };
-        let locked = (self.fruitless > 0).then(|| RETRY.saturating_mul(1 << self.fruitless.min(8)));
-        // Only an empty claim tells if it has passed over locked jobs.
-        let unknown = (1..sent.size()).contains(&got).then_some(RETRY_LOCKED);
-        let waits = locked.into_iter().chain(reply.free_in.map(seconds).or(unknown));
-        self.retry.set_sooner(waits.map(|wait| cx.after(wait)).chain(self.hints.dropped_at).min());
-        again
-    }
-}
-
-/// Where the index is full of deleted rows. Jobs that come back there are found later.
-#[derive(Default)]
-struct Hints {
-    /// With the time until which each is believed.
-    places: Vec<(Instant, String, Value)>,
-    /// Jobs may have come since they were made.
-    are_stale: bool,
-    /// When to claim without them, because stale ones may have hidden a job.
-    dropped_at: Option<Instant>,
-}
-
-impl Hints {
-    fn send(&mut self, now: Instant) -> String {
-        let are_dropped = self.dropped_at.take_if(|at| *at <= now).is_some();
-        self.places.retain(|(until, ..)| *until > now && !are_dropped);
-        if std::mem::take(&mut self.are_stale) && self.dropped_at.is_none() {
-            self.dropped_at = self.places.iter().map(|(until, ..)| *until).max();
-        }
-        let hints: Map<_, _> = self.places.iter().map(|(_, place, hint)| (place.clone(), hint.clone())).collect();
-        Value::Object(hints).to_string()
-    }
-
-    fn remember(&mut self, cx: &Context, slow: &str) {
-        let Ok(Value::Object(slow)) = serde_json::from_str(slow) else { return };
-        for (place, hint) in slow {
-            let took = hint.get("took").and_then(Value::as_f64).unwrap_or_default();
-            self.places.retain(|(_, known, _)| *known != place);
-            self.places.push((cx.after(seconds(took).saturating_mul(FULL_SEARCH_EVERY)), place, hint));
-        }
-        self.places.truncate(MOST_HINTS);
+        let is_fruitless = reply.jobs.iter().all(|job| job.expired) && (seen.more || seen.busy || reply.size() > 0);
+        self.spare = if is_fruitless { (2 * self.spare).clamp(SPARE.0, SPARE.1) } else { 0 };
+        let waits = seen.busy.then_some(self.backoff).into_iter().chain(seen.free_in.map(seconds));
+        self.retry.set_sooner(waits.min().map(|wait| cx.after(wait)));
+        self.backoff = if seen.busy { (2 * self.backoff).min(RETRY_LOCKED) } else { RETRY };
+        self.cursor = seen.cursor;
     }
 }

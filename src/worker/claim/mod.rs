@@ -3,13 +3,13 @@
 pub(crate) mod contention;
 mod demand;
 mod fairness;
-mod lane_cursor;
 mod lanes;
 mod poll;
 mod priority_turns;
 mod sharing;
 mod start;
 mod throttle;
+mod vacancies;
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -116,6 +116,7 @@ impl Claimer {
     /// True if we know that there is nothing to claim now.
     pub(super) fn is_quiet(&self, cx: &Context) -> bool {
         let waits = cx.soonest([self.contention.timer(), self.throttle.timer()]).is_some();
+        let waits = waits || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
         let claims = self.claims(&self.capacity(cx, &[], cx.runs.free_slots()));
         !claims && !self.poll.is_wanted() && !waits && self.undeclared.is_empty()
     }
@@ -142,11 +143,12 @@ impl Claimer {
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         self.poll.on_notice(cx, notice);
-        self.lanes.iter_mut().for_each(|lanes| lanes.on_notice(notice));
+        self.lanes.iter_mut().for_each(|lanes| lanes.vacancies.on_notice(notice));
         match notice {
             Notice::Claimable => self.wake(),
             Notice::Rescan => {
                 self.start.search_fully();
+                self.lanes.iter_mut().for_each(Lanes::search_fully);
                 self.wake();
             }
             Notice::LimitsDeclared(kind) if self.undeclared.remove(kind) => self.use_lanes(),
@@ -212,6 +214,7 @@ impl Claimer {
             bounds: self.start.bounds(cx.now, named().map(|(_, kind)| kind.index)),
             past_locked: false,
             round: None,
+            finds_lanes: self.lanes.is_none(),
         }
     }
 
@@ -221,7 +224,7 @@ impl Claimer {
         claim.want = claim.want.min(i32::try_from(turn.slots).unwrap_or(i32::MAX));
         claim.floor = turn.floor.code();
         claim.suspect = !cx.runs.have_suspect();
-        claim.round = self.lanes.as_mut().and_then(|lanes| lanes.send(cx, &claim.kinds));
+        self.lanes.iter_mut().for_each(|lanes| lanes.send(cx, &mut claim));
         claim.past_locked = claim.round.is_none() && self.contention.steps_over_locks();
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
         *(if reserved { &mut self.reserved } else { &mut self.plain }) = Demand::InFlight;
@@ -241,6 +244,9 @@ impl Claimer {
             // The work connection finds out why.
             None if got < sent.size() => (self.last, self.plain) = (Last::Short, Demand::Wanted),
             None => self.plain.raise(),
+        }
+        if reply.has_lanes {
+            self.use_lanes();
         }
         let may_be_more = self.plain.is_wanted();
         self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
@@ -278,11 +284,14 @@ impl Claimer {
         if left_some_out {
             lanes.demand.raise();
         }
-        if seen.more && !scope.reserved {
-            self.reserved.raise();
-        }
-        if lanes.claimed(cx, sent, reply.size(), seen) {
+        let (more, served) = (seen.more, seen.served);
+        lanes.claimed(cx, sent, reply, seen);
+        if more || served && is_full {
             self.claim_again();
+        }
+        if more && reply.size() > 0 && !scope.reserved {
+            // Jobs were left waiting, so less urgent ones need their turns.
+            self.last = Last::Full;
         }
     }
 
@@ -309,8 +318,7 @@ impl Claimer {
             if got == 0 {
                 self.poll.want();
             }
-            // A job that has changed during the claim was chosen, but not taken.
-            return saw_more || got == 0 && lanes.served;
+            return lanes.more;
         }
         if got > 0 && (saw_more || !sent.past_locked && !self.names.are_several()) {
             self.note_locked(cx, saw_more);
@@ -366,6 +374,7 @@ impl Claimer {
             open: capacity.kinds.iter().flat_map(|kind| kind.rule.names()).collect(),
             skip: self.skipped(cx).collect(),
             suspect: !cx.runs.have_suspect(),
+            finds_lanes: self.lanes.is_none(),
         })
     }
 
@@ -423,8 +432,8 @@ impl Claimer {
 
     /// A run of this kind has ended. It may have counted for a limit, even if it started before that was set.
     fn vacate(&mut self, cx: &Context, kind: usize) {
-        let Some(lanes) = self.lanes.as_mut().filter(|lanes| lanes.limited) else { return };
-        lanes.wake();
+        let Some(lanes) = self.lanes.as_mut().filter(|lanes| lanes.vacancies.counts(kind)) else { return };
+        lanes.demand.raise();
         if cx.rules.kind(kind).is_some_and(|rule| rule.reserved > 0) { self.claim_again() } else { self.plain.raise() }
     }
 
@@ -436,7 +445,7 @@ impl Claimer {
     /// There may be a job of any class.
     fn wake(&mut self) {
         self.claim_again();
-        self.lanes.iter_mut().for_each(Lanes::wake);
+        self.lanes.iter_mut().for_each(|lanes| lanes.demand.raise());
     }
 
     fn claim_again(&mut self) {

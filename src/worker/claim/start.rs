@@ -19,7 +19,7 @@ use crate::worker::queries::claim::{Bounds, Claim, ClaimReply};
 const SLOW: Duration = Duration::from_micros(200);
 
 /// The time until the next full search, as a multiple of the last one. So full searches take at most a tenth of the time.
-const FULL_SEARCH_EVERY: u32 = 10;
+pub(super) const FULL_SEARCH_EVERY: u32 = 10;
 
 /// A job's place in the index, within its kind and priority: its `created_at` and its id.
 type IndexKey = (SystemTime, i64);

@@ -17,13 +17,7 @@ pub(super) const CLAIM_FROM: Text = Text::new("claim_from", || claim(Look::From)
 pub(super) const CLAIM_MANY: Text = Text::new("claim_many", || claim(Look::Many));
 pub(super) const CLAIM_UNLOCKED: Text = Text::new("claim_unlocked", || claim(Look::Unlocked));
 pub(super) const CLAIM_IN_LANES: Text =
-    Text::new("claim_in_lanes", || in_lanes(include_str!("claim_in_lanes.sql"), "$6::int"));
-
-/// Fills a template for claims from lane to lane. `want` is the number of jobs to claim.
-pub(super) fn in_lanes(template: &str, want: &str) -> String {
-    let chosen = with_part(include_str!("parts/chosen.sql"), "{want}", want);
-    Look::InLanes.fill(&with_part(template, "{chosen}", &chosen))
-}
+    Text::new("claim_in_lanes", || Look::InLanes.fill(include_str!("claim_in_lanes.sql")));
 
 fn claim(look: Look) -> String {
     look.fill(include_str!("claim.sql"))
@@ -39,41 +33,22 @@ pub(super) enum Look {
     Many,
     /// Past rows that other transactions have locked.
     Unlocked,
-    /// From lane to lane, as far as their limits allow.
+    /// Through lanes, as far as their limits allow.
     InLanes,
 }
-
-/// The texts for the places in `parts/take.sql`.
-const TAKE: [(&str, &str); 4] = [
-    ("{locked}", include_str!("parts/locked.sql")),
-    ("{start}", "clock_timestamp()"),
-    ("{mark}", ""),
-    ("{looked_for}", "(SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates)"),
-];
-const TAKE_IN_LANES: [(&str, &str); 4] = [
-    // The function has locked them. The claim takes one suspect at most.
-    (
-        "{locked}",
-        "SELECT tid FROM candidates WHERE NOT is_suspect OR tid = (SELECT min(tid) FROM candidates WHERE is_suspect)",
-    ),
-    ("{start}", "(SELECT min(at) FROM candidates)"),
-    ("{mark}", ", lane = coalesce(j.lane, '')"),
-    ("{looked_for}", "NULL::float8"),
-];
 
 impl Look {
     pub(super) fn params(self) -> usize {
         match self {
-            Self::From => 13,
-            _ => 11,
+            Self::From => 14,
+            _ => 12,
         }
     }
 
     /// Puts the parts of this look into a template.
     pub(super) fn fill(self, template: &str) -> String {
-        let take = if self == Self::InLanes { TAKE_IN_LANES } else { TAKE };
         let filled = with_part(&self.fill_candidates(template), "{take}", include_str!("parts/take.sql"));
-        take.iter().fold(filled, |sql, (place, part)| with_part(&sql, place, part))
+        with_part(&filled, "{stale}", include_str!("parts/stale.sql"))
     }
 
     fn fill_candidates(self, template: &str) -> String {
@@ -121,17 +96,19 @@ pub(crate) struct Claim {
     pub(crate) bounds: Option<Bounds>,
     /// Look past all rows that other transactions have locked. Not together with `bounds`.
     pub(crate) past_locked: bool,
-    /// Go from lane to lane.
+    /// Go through lanes.
     pub(crate) round: Option<Round>,
+    /// Find out if claims have to go through lanes.
+    pub(crate) finds_lanes: bool,
 }
 
 /// Where a round through the lanes begins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Round {
-    /// For each kind, the lane where the last claim ended. `None` means that no lanes are known.
-    pub(crate) after: Vec<Option<String>>,
-    /// Where the index is full of deleted rows, as JSON.
-    pub(crate) hints: String,
+    /// From the reply to the last claim of the same kinds.
+    pub(crate) cursor: Option<String>,
+    /// Begin to read at the cursor. The claim may then miss jobs.
+    pub(crate) bounded: bool,
 }
 
 /// The first keys that a claim reads: one for each of its kinds and, within it, each priority.
@@ -193,17 +170,14 @@ impl Claim {
             param(&self.room),
             param(self.floor),
             param(self.want),
-            match &self.round {
-                Some(round) => param(&round.after),
-                None => param(self.spare),
-            },
+            param(self.spare),
             param(look_back(self.look_back)),
             param(&self.skip),
             param(self.suspect),
         ];
-        params.push(match &self.round {
-            Some(round) => param(&*round.hints),
-            None => param(self.past),
+        params.extend(match &self.round {
+            Some(round) => [param(round.cursor.as_deref()), param(round.bounded)],
+            None => [param(self.past), param(self.finds_lanes)],
         });
         if let Some(Bounds { created_at, ids }) = &self.bounds {
             params.push(param(created_at.iter().map(|at| at.map(Stamp::from)).collect::<Vec<_>>()));
@@ -225,25 +199,30 @@ pub(crate) struct ClaimReply {
     pub(crate) stale: bool,
     /// How many seconds the server needed to find the rows. `None` when nothing was claimed.
     pub(crate) looked_for: Option<f64>,
-    /// Only a claim that went from lane to lane has this.
+    /// The answer to `finds_lanes`. `false` when nothing was claimed.
+    pub(crate) has_lanes: bool,
+    /// Only a claim through lanes has this.
     pub(crate) lanes: Option<LanesReply>,
 }
 
 /// The lanes and limits that a claim has seen.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct LanesReply {
-    /// Seconds until a lane that was left out may start its next job by its rate.
+    /// Seconds until a claim may find more, if this one is short.
     pub(crate) free_in: Option<f64>,
-    /// There may be more jobs to start at once.
+    /// It is short, and another one should follow at once.
     pub(crate) more: bool,
+    /// It is short, because other transactions hold lanes or jobs.
+    pub(crate) busy: bool,
     /// Some of the kinds have limits.
     pub(crate) limited: bool,
-    /// Some of the jobs are of kinds with lanes or limits.
+    /// It has met work in kinds with lanes or limits.
     pub(crate) served: bool,
-    /// For each kind, the lane where the claim ended.
-    pub(crate) reached: Vec<Option<String>>,
-    /// New hints for later claims, as JSON.
-    pub(crate) slow: String,
+    /// Kinds whose workers should hear of new turns.
+    pub(crate) wakes: Vec<String>,
+    /// Seconds of the search, if deleted rows have made it slow.
+    pub(crate) took: Option<f64>,
+    pub(crate) cursor: Option<String>,
 }
 
 /// A claimed row that no handler can take.
@@ -259,18 +238,17 @@ impl ClaimReply {
     /// Never fails, because the rows are claimed whether they can be read or not.
     pub(super) fn read(claim: &Claim, rows: &[Row]) -> Self {
         let mut reply = Self::default();
-        // Each row repeats what the claim has seen.
+        // It has what the claim has seen. In a claim through lanes, it has no job.
         let Some(first) = rows.first() else { return reply };
+        reply.stale = get(first, "stale").unwrap_or(false);
         if claim.round.is_some() {
             reply.lanes = lanes(first).ok();
-            if let Ok(None) = get::<Option<i64>>(first, "id") {
-                return reply;
-            }
+        } else {
+            reply.looked_for = get(first, "looked_for").ok();
+            reply.looked = count(first, "looked").unwrap_or(0);
+            reply.has_lanes = get(first, "has_lanes").unwrap_or(false);
         }
-        reply.looked_for = get(first, "looked_for").ok();
-        reply.looked = count(first, "looked").unwrap_or(0);
-        reply.stale = get(first, "stale").unwrap_or(false);
-        rows.iter().for_each(|row| reply.add(row));
+        rows.iter().skip(claim.round.is_some().into()).for_each(|row| reply.add(row));
         reply.jobs.sort_by_key(|job| (job.priority, job.created_at, job.id));
         reply
     }
@@ -293,8 +271,10 @@ fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
         more: get(row, "more")?,
         limited: get(row, "limited")?,
         served: get(row, "served")?,
-        reached: get(row, "reached")?,
-        slow: get(row, "slow")?,
+        busy: get(row, "busy")?,
+        wakes: get::<Option<_>>(row, "wakes")?.unwrap_or_default(),
+        took: get(row, "took")?,
+        cursor: get(row, "reached")?,
     })
 }
 
@@ -314,6 +294,7 @@ fn claimed_job(id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
         trace: get::<Option<&str>>(row, "trace")?.map(Arc::from),
         #[cfg(test)]
         lane: get::<Option<&str>>(row, "lane")?.map(Arc::from),
+        shares_lane: get::<Option<&str>>(row, "lane")?.is_some_and(|lane| lane.starts_with('/')),
         parent: get(row, "parent")?,
     })
 }

@@ -6,6 +6,7 @@
 --                       rows, and then with claim_unlocked.
 --   stale bool          the lease of another worker has run out, so stale.sql will find something
 --   looked_for float8   seconds until the rows were found and locked
+--   has_lanes bool      some of the kinds have limits or ready jobs in lanes, which this claim leaves alone
 --   suspect bool        this job is one
 --   too_late bool       this job should have started earlier, so it must not start any more
 -- claim_from, claim_many and claim_unlocked differ in how they look for candidates: parts/head_from.sql, parts/kinds_many.sql and

@@ -1,19 +1,11 @@
--- claim_in_lanes: take up to `want` ready jobs, where some kinds have lanes or limits. migrations/lane_functions.sql chooses them.
--- Rows: those of claim, or one without a job. Each has
---   free_in float8    seconds until a rate that is used up allows the next start (NULL: none is used up)
---   more bool         there may be more jobs to start at once
---   limited bool      some of the kinds have limits
---   served bool       some of the jobs are of kinds with lanes or limits
---   reached text[]    for each kind, the lane where this claim ended
---   slow text         new hints
--- The jobs start when their lanes were counted, because rates hold for these times.
--- Jobs without a lane get an empty one, which counts them while they run.
--- Locks: as choose_jobs. It waits for other claims of a kind that has a limit or a rate in all.  Index: as choose_jobs, then TIDs.
-WITH
-{chosen},
-taken AS (
-  {take})
-SELECT f.free_in, f.more, f.limited, f.served, f.reached, f.slow::text AS slow, t.*
-FROM chosen f
-LEFT JOIN taken t ON true
-WHERE f.tid IS NULL
+-- claim_in_lanes: take up to `want` ready jobs, where some kinds have lanes or limits. migrations/lanes/claim.sql does it.
+--   $7 spare int  $11 start text  $12 bounded bool   as in claim_request and claim_jobs
+--   $1 worker text  $2 leases float8[]  $3 kinds text[]  $4 room int[]  $5 floor int  $6 want int  $8 look_back float8
+--   $9 skip bigint[]  $10 suspect bool   as claim.sql
+-- Rows: those of claim_jobs, with `stale` as in claim.sql.
+-- Locks: as choose_by_turns. It waits for other claims of a kind that has a limit or a rate in all.
+-- Index: turn_due, turn_pkey, lane_change_pkey, live_lanes, live_ready, live_begun, live_shared, finished_stops, and the keys of limits.
+SELECT c.*,
+  {stale}
+FROM {schema}.claim_jobs($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
+                         $11::text, $12::bool, NULL, NULL) c

@@ -5,7 +5,7 @@ use std::time::SystemTime;
 use crate::job::id::RunId;
 use crate::sql::prelude::*;
 use crate::sql::text::with_part;
-use crate::worker::queries::claim::{CLAIM, Claim, ClaimReply, Look, in_lanes};
+use crate::worker::queries::claim::{CLAIM, Claim, ClaimReply, Look};
 use crate::worker::queries::settle::{COMPLETED, DISCARDED, Settle, Settled, accepted, brief, settled};
 
 const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Look::Plain));
@@ -14,18 +14,12 @@ const EXCHANGE_COMPLETED_MANY: Text = Text::new("exchange_completed_many", || ex
 const EXCHANGE_DISCARDED: Text = Text::new("exchange_discarded", || exchange(DISCARDED, Look::Plain));
 const EXCHANGE_DISCARDED_FROM: Text = Text::new("exchange_discarded_from", || exchange(DISCARDED, Look::From));
 const EXCHANGE_DISCARDED_MANY: Text = Text::new("exchange_discarded_many", || exchange(DISCARDED, Look::Many));
-const EXCHANGE_IN_LANES: Text = Text::new("exchange_in_lanes", || exchange_in_lanes(COMPLETED));
-const EXCHANGE_IN_LANES_DISCARDED: Text = Text::new("exchange_in_lanes_discarded", || exchange_in_lanes(DISCARDED));
+const EXCHANGE_IN_LANES: Text = Text::new("exchange_in_lanes", || exchange(COMPLETED, Look::InLanes));
+const EXCHANGE_IN_LANES_DISCARDED: Text = Text::new("exchange_in_lanes_discarded", || exchange(DISCARDED, Look::InLanes));
 
 fn exchange(settle: &str, look: Look) -> String {
-    let settled = behind(&brief(settle), look.params());
-    with_part(&look.fill(include_str!("exchange.sql")), "{settled}", &settled)
-}
-
-fn exchange_in_lanes(settle: &str) -> String {
-    let settled = behind(&brief(settle), Look::InLanes.params());
-    let claim = in_lanes(include_str!("exchange_in_lanes.sql"), "$6::int + 0 * (SELECT count(*)::int FROM done)");
-    with_part(&claim, "{settled}", &settled)
+    let template = if look == Look::InLanes { include_str!("exchange_in_lanes.sql") } else { include_str!("exchange.sql") };
+    with_part(&look.fill(template), "{settled}", &behind(&brief(settle), look.params()))
 }
 
 /// The text with its parameters from the second on behind this many others. The first one, the worker, is the same.
@@ -89,6 +83,7 @@ impl Operation for SettleAndClaim {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let (settled, claimed) = match (&self.settle, &self.claim) {
+            (Some(_), Some(claim)) if claim.round.is_some() => (rows.get(..1).unwrap_or_default(), rows),
             (Some(_), Some(_)) => rows.split_at(rows.len().min(1)),
             (Some(_), None) => (rows, [].as_slice()),
             (None, _) => ([].as_slice(), rows),

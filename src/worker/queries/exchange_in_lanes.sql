@@ -1,20 +1,16 @@
--- exchange_in_lanes: settle runs that all completed, and claim from lane to lane, in one statement.
+-- exchange_in_lanes: settle runs that all completed, and claim through lanes, in one statement.
 --   The parameters are those of the claim, and behind them those of the settlement without the worker, which both have.
--- Rows: the first has ids and runs as settle_completed; the others are those of claim_in_lanes.
+-- Rows: those of claim_in_lanes. The first also has ids and runs as settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.  Index: as these.
--- Trap: the places of the runs that end here are free for the claim. So choose_jobs has to be called after them, and asks for their
---   number. Its own statements see what this one has written by then.
+-- Trap: the setting keeps the trigger job_removed from storing changes, because the claim gets the lanes. It has to be made before
+--   `done` is read. The statements of the function see what this one has written by then.
 WITH
-{settled},
-{chosen},
-taken AS (
-  {take})
-SELECT d.ids, d.runs, f.free_in, f.more, f.limited, f.served, f.reached, f.slow::text AS slow, t.*
-FROM (SELECT array_agg(id) AS ids, array_agg(run_count) AS runs FROM done) d
-LEFT JOIN chosen f ON false
-LEFT JOIN taken t ON false
-UNION ALL
-SELECT NULL, NULL, f.free_in, f.more, f.limited, f.served, f.reached, f.slow::text, t.*
-FROM chosen f
-LEFT JOIN taken t ON true
-WHERE f.tid IS NULL
+{settled}
+SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
+  {stale}
+FROM (
+  SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
+    array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes
+  FROM done WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') d,
+  {schema}.claim_jobs($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
+                      $11::text, $12::bool, d.kinds, d.lanes) c

@@ -11,13 +11,14 @@ pub(crate) struct NextReady {
     pub(crate) floor: i32,
     pub(crate) skip: Vec<i64>,
     pub(crate) suspect: bool,
-    /// A claim from lane to lane would take it.
+    /// A claim through lanes would take it.
     pub(crate) in_lanes: bool,
 }
 
 impl NextReady {
     pub(crate) fn of(claim: &Claim) -> Self {
-        let (kinds, skip) = (claim.kinds.iter().map(ToString::to_string).collect(), claim.skip.clone());
+        let open = claim.kinds.iter().zip(&claim.room).filter(|(_, room)| **room > 0);
+        let (kinds, skip) = (open.map(|(kind, _)| (*kind).to_owned()).collect(), claim.skip.clone());
         Self { kinds, floor: claim.floor, skip, suspect: claim.suspect, in_lanes: claim.round.is_some() }
     }
 }

@@ -19,6 +19,8 @@ pub(crate) struct NextWork {
     pub(crate) skip: Vec<i64>,
     /// Count suspects as ready.
     pub(crate) suspect: bool,
+    /// Find out if claims have to go through lanes.
+    pub(crate) finds_lanes: bool,
 }
 
 /// What there is to do now, and when there will be more.
@@ -50,6 +52,7 @@ impl Operation for NextWork {
             param(&self.open),
             param(&self.skip),
             param(self.suspect),
+param(self.finds_lanes),
         ]
     }
 

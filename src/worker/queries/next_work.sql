@@ -6,6 +6,7 @@
 --   $5 open text[]         those of the kinds of which more may run, for ready
 --   $6 skip bigint[]       jobs that a claim leaves alone (as claim.sql)
 --   $7 suspect bool        count suspects as ready (as claim.sql)
+--   $8 finds_lanes bool    answer `lanes`
 -- Rows: one: ready bool   a claim of the open kinds would find a job now
 --   due bool              a scheduled one is due already: promote
 --   stale bool            a claim of another worker has run out: recover
@@ -27,7 +28,7 @@ SELECT EXISTS (
            ORDER BY r.kind, r.priority, r.created_at, r.id LIMIT 1) r
          WHERE k.kind <> ALL (
            {closed_kinds})) AS ready,
-       EXISTS (
+       $8::bool AND EXISTS (
          SELECT 1 FROM unnest($1::text[]) k (kind)
          WHERE EXISTS (SELECT 1 FROM {schema}.live w WHERE w.state = -1 AND w.kind = k.kind OFFSET 0)
            OR EXISTS (SELECT 1 FROM {schema}.kind_state p WHERE p.kind = k.kind AND p.needs = 1 OFFSET 0)) AS lanes,

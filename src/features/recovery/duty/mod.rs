@@ -152,11 +152,11 @@ impl Recovery {
     }
 }
 
-fn recovered(cx: &Context, Recovered { id, kind, status, delay, counted, parent }: Recovered) {
+fn recovered(cx: &Context, Recovered { id, kind, status, delay, vacated, parent }: Recovered) {
     if status == JobStatus::Pending {
         cx.announce(&kind, delay);
     }
-    if counted {
+    if let Some(kind) = vacated {
         cx.announce(&kind, 0.0);
     }
     parent.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job)));

@@ -66,8 +66,8 @@ pub(crate) struct Recovered {
     pub(crate) status: JobStatus,
     /// Seconds.
     pub(crate) delay: f64,
-    /// It counted for a limit, so another job may start now.
-    pub(crate) counted: bool,
+    /// It counted for a limit, so another job of this kind may start now. `*` means of any kind.
+    pub(crate) vacated: Option<String>,
     /// The job that may go on, because this one has ended.
     pub(crate) parent: Option<i64>,
 }
@@ -96,7 +96,7 @@ impl Operation for Recover {
                 kind: get(row, "kind")?,
                 status: status(get(row, "status")?)?,
                 delay: get(row, "delay")?,
-                counted: get(row, "counted")?,
+                vacated: get(row, "vacated")?,
                 parent: get(row, "parent")?,
             })
         })

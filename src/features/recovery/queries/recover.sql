@@ -3,7 +3,7 @@
 --   $4 dead bool[]         end it: the backstop is reached
 --   $5 delay float8[]      seconds until it may run again (0: ready at once)
 -- Rows: the jobs that were still as found, still expired and not locked: id, run_count, kind, delay;
---   counted bool    it counted for a limit
+--   vacated text    the kind for whose limits it counted; '*' in a shared lane
 --   parent bigint   the job that may go on, because this one has ended. wake.sql has to follow when this is committed.
 --   status smallint  its status now:
 --   0 pending   4 dead   5 cancelled, because someone had asked for that, whatever the caller decided
@@ -47,5 +47,5 @@ noted AS (
   UNION ALL
   SELECT id, greatest(run_count, 0), 9, claimed_by, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
-SELECT id, run_count, kind, status::smallint AS status, delay, lane IS NOT NULL AS counted, parent FROM gone
-UNION ALL SELECT id, run_count, kind, 0::smallint, delay, lane IS NOT NULL, NULL FROM back
+SELECT id, run_count, kind, status::smallint AS status, delay, CASE WHEN lane ^@ '/' THEN '*' WHEN lane IS NOT NULL THEN kind END AS vacated, parent
+FROM (SELECT id, run_count, kind, status, delay, lane, parent FROM gone UNION ALL SELECT id, run_count, kind, 0, delay, lane, NULL FROM back) r

@@ -10,8 +10,7 @@ WITH old AS MATERIALIZED (
   FROM {schema}.finished f
   WHERE f.status = $1::smallint AND f.finished_at >= to_timestamp($3::float8)
     AND f.finished_at < now() - make_interval(secs => $2::float8)
-    -- A parent may still read the results of its children.
-    AND (f.parent IS NULL OR NOT EXISTS (SELECT 1 FROM {schema}.live p WHERE p.id = f.parent OFFSET 0))
+    {deletable}
   ORDER BY f.status, f.finished_at
   LIMIT $4::int
   FOR UPDATE SKIP LOCKED),

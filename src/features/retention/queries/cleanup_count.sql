@@ -4,5 +4,6 @@
 -- Locks: none.  Index: finished_age, all of it that is old enough: some 0.1 ms per 1,000 jobs.
 SELECT a.status, (
     SELECT count(*) FROM {schema}.finished f
-    WHERE f.status = a.status AND f.finished_at < now() - make_interval(secs => a.age)) AS jobs
+    WHERE f.status = a.status AND f.finished_at < now() - make_interval(secs => a.age)
+      {deletable}) AS jobs
 FROM unnest($1::smallint[], $2::float8[]) a (status, age)

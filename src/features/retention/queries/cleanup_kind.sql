@@ -11,8 +11,7 @@ WITH old AS MATERIALIZED (
   FROM {schema}.finished f
   WHERE f.id BETWEEN $4::bigint AND $5::bigint AND f.kind = $1::text
     AND f.finished_at < now() - make_interval(secs => ($3::float8[])[array_position($2::smallint[], f.status)])
-    -- A parent may still read the results of its children.
-    AND (f.parent IS NULL OR NOT EXISTS (SELECT 1 FROM {schema}.live p WHERE p.id = f.parent OFFSET 0))
+    {deletable}
   ORDER BY f.id
   LIMIT $6::int
   FOR UPDATE SKIP LOCKED),

@@ -5,7 +5,8 @@ WITH old AS MATERIALIZED (
   SELECT f.status
   FROM {schema}.finished f
   WHERE f.id BETWEEN $4::bigint AND $5::bigint AND f.kind = $1::text
-    AND f.finished_at < now() - make_interval(secs => ($3::float8[])[array_position($2::smallint[], f.status)]))
+    AND f.finished_at < now() - make_interval(secs => ($3::float8[])[array_position($2::smallint[], f.status)])
+    {deletable})
 SELECT s.status, (SELECT count(*) FROM old o WHERE o.status = s.status) AS jobs,
   (SELECT n.id FROM {schema}.finished n WHERE n.id > $5::bigint ORDER BY n.id LIMIT 1) AS next
 FROM unnest($2::smallint[]) s (status)

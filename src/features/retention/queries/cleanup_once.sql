@@ -1,8 +1,8 @@
--- cleanup_once: delete once keys whose time is over, the oldest first, lanes whose next job may start at once, and the throughput
+-- cleanup_once: delete once keys whose time is over, the oldest first. Also delete what no lane needs any more, and the throughput
 --   of more than an hour ago.
---   $1 from float8   as cleanup  $2 most int  rows
--- Rows: one: deleted bigint, reached float8, as cleanup.
--- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: once_age and throughput_pkey, then TIDs; lane_pkey, all of it.
+--   $1 from float8   as cleanup  $2 most int  rows of each table
+-- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup.
+-- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: once_age, lane_age, turn_idle and throughput_pkey, then TIDs.
 WITH gone AS (
   DELETE FROM {schema}.once o
   WHERE o.ctid = ANY (ARRAY(
@@ -16,16 +16,24 @@ idle AS (
   DELETE FROM {schema}.lane l
   WHERE l.ctid = ANY (ARRAY(
     SELECT e.ctid FROM {schema}.lane e
-    WHERE coalesce(e.next_start, '-infinity') < now() - interval '1 minute' AND (e.released_at IS NULL OR (
-      SELECT f.finished_at FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
-      WHERE f.kind = e.kind AND f.lane BETWEEN e.lane AND e.lane AND f.status = 4 AND f.lane > ''
-      ORDER BY f.lane DESC, f.finished_at DESC LIMIT 1) IS NULL)
-    ORDER BY e.kind, e.lane
+    WHERE coalesce(e.next_start, e.released_at, '-infinity') < now() - interval '1 minute'
+      AND (e.released_at IS NULL OR ({schema}.deaths_in_lane(e.kind, e.lane)).last IS NULL)
+    ORDER BY coalesce(e.next_start, e.released_at, '-infinity')
     LIMIT $2::int
-    FOR UPDATE SKIP LOCKED))),
+    FOR UPDATE SKIP LOCKED))
+  RETURNING 1),
+empty AS (
+  DELETE FROM {schema}.turn t
+  WHERE t.ctid = ANY (ARRAY(
+    SELECT e.ctid FROM {schema}.turn e
+    WHERE e.since IS NULL AND e.checked_at < now() - interval '1 minute' ORDER BY e.checked_at LIMIT $2::int FOR UPDATE SKIP LOCKED))
+  RETURNING 1),
 old AS (
   DELETE FROM {schema}.throughput t
   WHERE t.ctid = ANY (ARRAY(
     SELECT e.ctid FROM {schema}.throughput e
-    WHERE e.minute < now() - interval '70 minutes' ORDER BY e.minute, e.kind LIMIT $2::int FOR UPDATE SKIP LOCKED)))
-SELECT count(*) AS deleted, extract(epoch FROM max(g.expires_at))::float8 AS reached FROM gone g
+    WHERE e.minute < now() - interval '70 minutes' ORDER BY e.minute, e.kind LIMIT $2::int FOR UPDATE SKIP LOCKED))
+  RETURNING 1)
+SELECT greatest(count(*), (SELECT count(*) FROM idle), (SELECT count(*) FROM empty), (SELECT count(*) FROM old)) AS deleted,
+  extract(epoch FROM max(g.expires_at))::float8 AS reached
+FROM gone g

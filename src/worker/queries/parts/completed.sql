@@ -14,4 +14,4 @@ done AS (
   SELECT id, created_at, visible_at, run_count, failure_count, priority, 3, 3,
     claimed_by, carry, ($5::text[])[noted], ($6::json[])[noted], {kept_columns}
   FROM gone
-  RETURNING id, run_count)
+  RETURNING id, run_count, kind, lane)

@@ -2,6 +2,7 @@
 --   $1 worker text          unique for each start of a worker
 --   $2 leases float8[]      seconds, one per kind
 --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
+--   $12 finds_lanes bool    answer `has_lanes`
 -- Traps:
 --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
 --   A ctid is only used inside the statement that read it.
@@ -10,19 +11,25 @@
 UPDATE {schema}.live j SET
   state            = 2,
   claimed_by       = $1::text,
-  claimed_at       = {start},
-  claim_expires_at = {start} + make_interval(secs => ($2::float8[])[array_position($3::text[], j.kind)]),
-  run_count        = least(j.run_count, 2147483646) + 1{mark}
+  claimed_at       = clock_timestamp(),
+  claim_expires_at = clock_timestamp() + make_interval(secs => ($2::float8[])[array_position($3::text[], j.kind)]),
+  run_count        = least(j.run_count, 2147483646) + 1
 WHERE j.ctid = ANY (ARRAY(
-    {locked}))
+    -- "state + 0" keeps the planner off live_ready. It also checks again if another worker was faster. The LIMIT is above the lock.
+    SELECT l.ctid
+    FROM {schema}.live l
+    WHERE l.ctid = ANY (ARRAY(
+        SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)))
+      AND l.state + 0 = 0
+    ORDER BY l.priority, l.created_at, l.id
+    LIMIT $6::int
+    FOR NO KEY UPDATE OF l SKIP LOCKED))
 RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
   j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late,
   j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
   coalesce(j.payload, (SELECT p.body FROM {schema}.payload p WHERE p.job_id = j.id)) AS payload,
   (SELECT count(*) FROM candidates) AS looked,
-  {looked_for} AS looked_for,
-  (SELECT EXISTS (
-    SELECT 1 FROM {schema}.live s
-    WHERE s.state = 2 AND s.claim_expires_at < now()
-      AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
-      AND s.claimed_by <> $1::text)) AS stale
+  (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
+  $12::bool AND (EXISTS (SELECT FROM {schema}.live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+                 OR EXISTS (SELECT FROM {schema}.kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS has_lanes,
+  {stale}

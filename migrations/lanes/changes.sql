@@ -1,0 +1,179 @@
+-- Each write that may unblock a lane stores a change in its own transaction. Triggers do it, so that it also holds for older code and
+-- for rows that are written by hand. They run with the rights of their owner, so writers need none on `lane_change`.
+
+-- One transaction has one change for each lane and priority, however many jobs it writes.
+CREATE OR REPLACE FUNCTION {schema}.note_change(
+  kind text, priority int, lane text, since timestamptz, at timestamptz DEFAULT clock_timestamp(), sweeps boolean DEFAULT false)
+RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_note_change$
+#variable_conflict use_variable
+BEGIN
+  INSERT INTO lane_change AS c (xid, at, since, priority, sweeps, kind, lane) VALUES (txid_current(), at, since, priority, sweeps, kind, lane)
+    ON CONFLICT ON CONSTRAINT lane_change_pkey DO UPDATE SET since = excluded.since WHERE excluded.since < coalesce(c.since, 'infinity');
+END
+$venturi_note_change$;
+
+-- The lane may have more room, for any priority and for each kind that shares it.
+CREATE OR REPLACE FUNCTION {schema}.note_room(kind text, lane text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_note_room$
+BEGIN
+  PERFORM note_change(unnest(CASE WHEN lane ^@ '/' THEN '{""}' ELSE names_of(kind) END), 0, lane, NULL);
+END
+$venturi_note_room$;
+
+CREATE OR REPLACE FUNCTION {schema}.job_changed() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_job_changed$
+BEGIN
+  IF NEW.state = -1 THEN
+    PERFORM note_change(NEW.kind, NEW.priority, NEW.lane, NEW.created_at);
+  END IF;
+  IF OLD.state = -1 THEN
+    PERFORM note_change(OLD.kind, OLD.priority, OLD.lane, OLD.created_at);
+  ELSIF OLD.lane > '' AND OLD.run_count > 0 THEN
+    PERFORM note_room(OLD.kind, OLD.lane);
+  END IF;
+  RETURN NULL;
+END
+$venturi_job_changed$;
+
+-- A dead job is gone, or its lane was resumed.
+CREATE OR REPLACE FUNCTION {schema}.lane_freed() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_lane_freed$
+BEGIN
+  PERFORM note_room(coalesce(NEW.kind, OLD.kind), coalesce(NEW.lane, OLD.lane));
+  RETURN NULL;
+END
+$venturi_lane_freed$;
+
+-- Limits or names have changed. A kind may have millions of lanes, so claims sweep through them, a few at a time.
+CREATE OR REPLACE FUNCTION {schema}.rules_changed() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+AS $venturi_rules_changed$
+DECLARE
+  of_kind CONSTANT text[] := '{in_all,kind_starts,kind_period,kind_burst,changed_at,held_until}';
+BEGIN
+  IF TG_NAME ^@ 'names_changed' THEN
+    IF OLD.names IS DISTINCT FROM NEW.names THEN
+      PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))), recheck_lanes(coalesce(NEW.kind, OLD.kind));
+    END IF;
+  ELSIF to_jsonb(OLD) - of_kind IS DISTINCT FROM to_jsonb(NEW) - of_kind THEN
+    PERFORM recheck_lanes(r.kind, r.lane) FROM (SELECT OLD.kind, OLD.lane UNION SELECT NEW.kind, NEW.lane) r (kind, lane);
+  END IF;
+  RETURN NULL;
+END
+$venturi_rules_changed$;
+
+-- Otherwise any role could attach them to a table of its own.
+REVOKE EXECUTE ON FUNCTION {schema}.job_changed, {schema}.lane_freed, {schema}.rules_changed FROM PUBLIC;
+
+CREATE OR REPLACE FUNCTION {schema}.recheck_lanes(kind text, lane text DEFAULT '') RETURNS void
+LANGUAGE plpgsql VOLATILE STRICT
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_recheck_lanes$
+#variable_conflict use_variable
+BEGIN
+  PERFORM note_change(n.kind, p.priority, lane, '-infinity', sweeps => lane = ''), wake_workers(n.kind)
+  FROM unnest(names_of(kind)) n (kind), generate_series(0, 2) p (priority);
+END
+$venturi_recheck_lanes$;
+
+COMMENT ON FUNCTION {schema}.recheck_lanes(text, text) IS
+  'Lets workers check all lanes of a kind again, or one of them. Call it after you have changed jobs without triggers.';
+
+-- One step of a sweep: stores changes for the next lanes that have jobs, and one for the rest.
+CREATE OR REPLACE FUNCTION {schema}.sweep_lanes(sweep {schema}.held_lane, most int) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_sweep_lanes$
+BEGIN
+  FOR nth IN 1 .. most LOOP
+    SELECT j.lane, j.created_at INTO sweep.lane, sweep.since FROM live j
+    WHERE j.state = -1 AND j.kind = sweep.kind AND j.priority = sweep.priority AND j.lane > sweep.lane
+    ORDER BY j.lane, j.created_at, j.id LIMIT 1;
+    IF NOT FOUND THEN
+      RETURN;
+    END IF;
+    PERFORM note_change(sweep.kind, sweep.priority, sweep.lane, sweep.since, sweep.at);
+  END LOOP;
+  PERFORM note_change(sweep.kind, sweep.priority, sweep.lane, NULL, sweep.at, true);
+END
+$venturi_sweep_lanes$;
+
+-- Locks the lanes of some changes, and deletes those. The newest come first, so that a flood of changes hides no new job. The oldest
+-- follow, so that lanes join the round in order.
+--   repeats   many changes of a few lanes are left. They may hide a lane whose turn it is
+CREATE OR REPLACE FUNCTION {schema}.take_changes(queue {schema}.claim_queue, most int, OUT lanes {schema}.held_lane[], OUT repeats boolean)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_take_changes$
+DECLARE
+  batch  record;
+  swept  boolean := false;
+BEGIN
+  FOR pass IN 1 .. 100 LOOP
+    WITH taken AS (
+      DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(
+        SELECT c.ctid FROM (
+          (SELECT c.ctid, c.lane, c.sweeps FROM lane_change c
+           WHERE pass = 1 AND c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+           ORDER BY c.xid DESC OFFSET 0)
+          UNION ALL
+          (SELECT c.ctid, c.lane, c.sweeps FROM lane_change c
+           WHERE pass > 1 AND c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+           ORDER BY c.xid OFFSET 0)
+          -- The changes of a locked lane may be many.
+          LIMIT 10000) c
+        WHERE NOT (swept AND c.sweeps) AND lock_lane(queue.kind, queue.names, c.lane) LIMIT most))
+      RETURNING c.xid, c.sweeps, (c.kind, queue.names, c.lane, c.priority, c.since, c.at)::held_lane AS held)
+    SELECT count(*) AS size, max(t.xid) AS last,
+      array_agg(t.held) FILTER (WHERE NOT t.sweeps) AS lanes, array_agg(t.held) FILTER (WHERE t.sweeps) AS sweeps
+    INTO batch FROM taken t;
+    lanes   := lanes || batch.lanes;
+    repeats := batch.size = most OR batch.sweeps IS NOT NULL;
+    EXIT WHEN NOT repeats;
+    IF batch.sweeps IS NOT NULL THEN
+      PERFORM sweep_lanes(unnest(batch.sweeps), most / cardinality(batch.sweeps));
+      swept := true;
+    END IF;
+    queue.first_change := least(CASE WHEN pass > 1 THEN batch.last ELSE queue.first_change END, txid_current());
+    lanes := ARRAY(
+      SELECT (queue.kind, queue.names, l.lane, queue.priority, min(l.since), min(l.at))::held_lane FROM unnest(lanes) l GROUP BY l.lane);
+    repeats := cardinality(lanes) < 2 * most;
+    EXIT WHEN NOT repeats;
+  END LOOP;
+END
+$venturi_take_changes$;
+
+-- The lanes of these kinds that have changes which no claim has taken. NULL: there are too many to tell.
+CREATE OR REPLACE FUNCTION {schema}.changed_lanes(kinds text[], reached {schema}.claim_cursor) RETURNS text[]
+LANGUAGE plpgsql STABLE
+AS $venturi_changed_lanes$
+BEGIN
+  RETURN (
+    SELECT coalesce(array_agg(c.lane), '{}') FROM (
+      SELECT c.* FROM generate_series(1, 3 * cardinality(kinds)) q (place),
+        changes_behind(kinds[(q.place + 2) / 3], ((q.place - 1) % 3)::smallint, reached.changes[q.place], reached.open) c
+      LIMIT 500) c
+    HAVING count(*) < 500 AND bool_or(c.sweeps) IS NOT TRUE);
+END
+$venturi_changed_lanes$;
+
+-- The changes of a queue that a cursor has not passed, the oldest first.
+CREATE OR REPLACE FUNCTION {schema}.changes_behind(of_kind text, of_priority smallint, first bigint, open bigint[])
+RETURNS TABLE (xid bigint, lane text, sweeps boolean)
+LANGUAGE sql STABLE
+AS $venturi_changes_behind$
+  SELECT c.* FROM (SELECT unnest(open || NULL::bigint)) o (xid)
+  CROSS JOIN LATERAL (
+    SELECT c.xid, c.lane, c.sweeps FROM lane_change c
+    WHERE c.kind = of_kind AND c.priority = of_priority
+      AND c.xid BETWEEN coalesce(o.xid, first, 0) AND coalesce(o.xid, 9223372036854775807)
+    ORDER BY c.xid OFFSET 0) c
+  WHERE o.xid IS NULL OR o.xid < first
+$venturi_changes_behind$;

@@ -1,0 +1,235 @@
+-- Which jobs a claim takes. Priority and age decide how many each kind gets. Within a kind and priority, lanes take turns: each gives
+-- its oldest job, and a second one only if slots are left. Jobs without a lane are a lane of their own.
+
+-- The queues that have anything, the most urgent first. Changes in shared lanes have one of their own, behind those of the kinds.
+--   room      for each queue, how many jobs the worker may take
+--   limited   some of the kinds have limits
+--   in_lanes  there is work that a claim without lanes would not do
+CREATE OR REPLACE FUNCTION {schema}.survey_queues(
+  claim {schema}.claim_request, start {schema}.claim_cursor, at timestamptz,
+  OUT queues {schema}.claim_queue[], OUT room int[], OUT limited boolean, OUT in_lanes boolean)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_survey_queues$
+BEGIN
+  SELECT coalesce(array_agg(q.queue ORDER BY (q.queue).priority, (q.queue).age) FILTER (WHERE q.has_any), '{}'),
+    array_agg(q.room), bool_or(q.limited), bool_or(q.in_lanes) IS TRUE
+  INTO queues, room, limited, in_lanes
+  FROM (
+    SELECT q.room, q.limited, num_nonnulls(c.xid, t.due, j.created_at) > 0 AS has_any,
+      c.xid IS NOT NULL OR q.room > 0 AND (t.due <= at OR q.limited AND j.created_at IS NOT NULL) AS in_lanes,
+      (q.place, q.kind, q.priority, q.names, q.limited, c.xid, t.due, j.created_at,
+       CASE WHEN q.room > 0 THEN least(j.created_at, CASE WHEN t.due <= at THEN t.since END) END)::claim_queue AS queue
+    FROM (
+      SELECT 3 * k.nth::int - 2 + p.priority AS place, k.kind, p.priority, s.names, coalesce(s.needs = 1, false) AS limited,
+        CASE WHEN s.paused_at IS NOT NULL OR s.needs > 1 OR p.priority < claim.floor THEN 0 ELSE least(claim.room[k.nth], claim.want) END AS room
+      FROM unnest(claim.kinds || ''::text) WITH ORDINALITY k (kind, nth)
+      LEFT JOIN LATERAL (SELECT * FROM kind_state s WHERE s.kind = k.kind OFFSET 0) s ON true
+      CROSS JOIN LATERAL (SELECT unnest(CASE k.kind WHEN '' THEN '{0}'::smallint[] ELSE '{0,1,2}' END)) p (priority)
+      OFFSET 0) q
+    LEFT JOIN LATERAL (SELECT c.xid FROM changes_behind(q.kind, q.priority, start.changes[q.place], start.open) c LIMIT 1) c ON true
+    LEFT JOIN LATERAL (
+      SELECT t.due, t.since FROM turn t
+      WHERE t.kind = q.kind AND t.priority = q.priority AND t.due >= coalesce(to_timestamp(start.turns[q.place]), '-infinity')
+      ORDER BY t.due LIMIT 1) t ON true
+    LEFT JOIN LATERAL (
+      SELECT j.created_at FROM live j
+      WHERE j.state = 0 AND j.kind = q.kind AND j.priority = q.priority
+        AND j.created_at >= coalesce(to_timestamp(start.jobs[q.place]), '-infinity')
+        AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
+      ORDER BY j.created_at, j.id LIMIT 1) j ON true
+    OFFSET 0) q;
+END
+$venturi_survey_queues$;
+
+-- Locks a kind that has a limit or a rate in all, and then counts. A claim waits only for its first such lock, so that no two claims
+-- wait for each other. `key` is NULL if there is nothing to lock.
+CREATE OR REPLACE FUNCTION {schema}.hold_kind(names text[], limited boolean, since timestamptz, waits boolean, OUT held {schema}.held_kind)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_hold_kind$
+DECLARE
+  rule limits;
+BEGIN
+  held.names := names;
+  IF limited THEN
+    SELECT * INTO rule FROM limits_of(names, '');
+  END IF;
+  IF coalesce(rule.in_all, rule.kind_starts) IS NULL THEN
+    RETURN;
+  END IF;
+  held.key := hashtextextended(format('venturi limits %s %s', (current_schemas(false))[2], names[1]), 0);
+  IF waits THEN
+    PERFORM pg_advisory_xact_lock(held.key);
+  ELSIF NOT pg_try_advisory_xact_lock(held.key) THEN
+    held.places  := 0;
+    held.free_at := clock_timestamp() + interval '5 ms';
+    RETURN;
+  END IF;
+  held.rate := (rule.kind_starts, rule.kind_period, rule.kind_burst);
+  SELECT * INTO held.places, held.starts, held.free_at FROM room_under_names(names, rule, since, clock_timestamp());
+END
+$venturi_hold_kind$;
+
+-- Locks the lanes whose turn it is in the most urgent queues, and the kinds of these.
+--   quotas   for each queue, how many jobs to offer. The nth queue is asked for the nth part, so that many queues cost little more than one
+--   visits   those that need no lock
+--   crowded  the queues that may have more lanes than are locked
+CREATE OR REPLACE FUNCTION {schema}.open_queues(
+  claim {schema}.claim_request, queues {schema}.claim_queue[], laneless double precision[], at timestamptz,
+  INOUT quotas int[], INOUT lanes {schema}.held_lane[],
+  OUT kinds {schema}.held_kind[], OUT holds_kind boolean, OUT visits {schema}.lane_visit[], OUT crowded int[])
+LANGUAGE plpgsql VOLATILE
+AS $venturi_open_queues$
+DECLARE
+  queue  claim_queue;
+  kind   held_kind;
+  front  held_lane[];
+  opened int := 0;
+  quota  int;
+  most   int;
+BEGIN
+  holds_kind := false;
+  FOREACH queue IN ARRAY queues LOOP
+    CONTINUE WHEN queue.age IS NULL;
+    IF opened >= claim.want + claim.spare THEN
+      quotas[queue.place] := 0;
+      CONTINUE;
+    END IF;
+    kind := kinds[(queue.place + 2) / 3];
+    IF kind.names IS NULL THEN
+      kind := hold_kind(coalesce(queue.names, ARRAY[queue.kind]), queue.limited, queue.age, NOT holds_kind);
+      kinds[(queue.place + 2) / 3] := kind;
+      holds_kind := holds_kind OR kind.key IS NOT NULL;
+    END IF;
+    -- Late jobs need no start, so a claim may take more of them.
+    quota := least(quotas[queue.place], claim.want / (opened + 1) + 1, kind.places, kind.starts + sign(kind.starts) * claim.spare);
+    quotas[queue.place] := quota;
+    CONTINUE WHEN quota <= 0;
+    opened := opened + 1;
+    IF queue.first_turn <= at THEN
+      -- The server has room for some thousand locks of all sessions.
+      most  := least(quota + claim.spare / opened, 99 / opened + 1);
+      front := take_turns(queue, most, at);
+      lanes := lanes || front;
+      IF cardinality(front) = most THEN
+        crowded := crowded || queue.place;
+      ELSIF NOT queue.limited THEN
+        visits := visits || join_turns(queue, front, most - cardinality(front), at);
+      END IF;
+    END IF;
+    IF queue.first_job IS NOT NULL THEN
+      visits := visits || unlocked_visit(queue, '', coalesce(to_timestamp(laneless[queue.place]), '-infinity'), queue.first_job);
+    END IF;
+  END LOOP;
+END
+$venturi_open_queues$;
+
+-- Locks the jobs that the visited lanes can give, and returns them in the order in which they should start.
+--   quotas   for each queue, how many jobs to offer. Some lanes may have few jobs, so the others offer more than their share
+--   crowded  the queues that have more lanes than were visited, so that none of them gets a second turn
+--   missed   the visits that had room, and offered no job
+CREATE OR REPLACE FUNCTION {schema}.offer_jobs(
+  claim {schema}.claim_request, visits {schema}.lane_visit[], quotas int[], crowded int[], at timestamptz,
+  OUT offers {schema}.claim_offer[], OUT missed int[])
+LANGUAGE plpgsql VOLATILE
+AS $venturi_offer_jobs$
+BEGIN
+  SELECT array_agg(o.offer ORDER BY o.priority, o.age, o.behind DESC) FILTER (WHERE o.is_job), array_agg(o.visit) FILTER (WHERE NOT o.is_job)
+  INTO offers, missed
+  FROM (
+    -- A job counts as old as the oldest one behind it, so each queue keeps the order of its turns.
+    SELECT v.priority, v.visit, j.id IS NOT NULL AS is_job, min(j.created_at) OVER rest AS age, count(j.id) OVER rest AS behind,
+      (j.id, j.created_at, v.scope, v.visit, v.place, v.places, v.starts, j.ctid, j.losses > 1, (j.start_by < at) IS TRUE,
+       j.round = v.depth, count(j.id) OVER rest = 1)::claim_offer AS offer
+    FROM (
+      SELECT v.*, v.ordinality::int AS visit, CASE WHEN v.place = ANY (crowded) THEN 1 ELSE
+        greatest(least(quotas[v.place] - count(*) OVER queue + 1, 2 * quotas[v.place] / count(*) OVER queue), 1) END AS depth
+      FROM unnest(visits) WITH ORDINALITY v
+      WHERE least(v.places, v.starts) > 0 AND quotas[v.place] > 0 AND v.since IS NOT NULL
+      WINDOW queue AS (PARTITION BY v.place)) v
+    LEFT JOIN LATERAL (
+      SELECT j.*, row_number() OVER (ROWS CURRENT ROW) AS round FROM (
+        SELECT * FROM (
+          SELECT j.ctid, j.id, j.created_at, j.losses, j.start_by FROM live j
+          WHERE v.lane > '' AND j.state = -1 AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane
+            AND j.created_at BETWEEN v.since AND coalesce(v.first_at, 'infinity') AND j.id = coalesce(v.first_id, j.id)
+            AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
+          ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_lane
+        UNION ALL
+        SELECT * FROM (
+          SELECT j.ctid, j.id, j.created_at, j.losses, j.start_by FROM live j
+          WHERE v.lane = '' AND j.state = 0 AND j.kind = v.kind AND j.priority = v.priority AND j.created_at >= v.since
+            AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
+          ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_none
+        LIMIT least(v.depth, v.places, v.starts::bigint + claim.spare)) j) j ON true
+    WINDOW rest AS (PARTITION BY v.place ORDER BY j.round DESC, v.due DESC, j.id DESC ROWS UNBOUNDED PRECEDING)) o;
+END
+$venturi_offer_jobs$;
+
+-- Takes offers in their order, as far as the worker, their kinds and their lanes have room. The last one that is taken comes first.
+-- It stops where a queue has run out of offers but not of jobs, because less urgent ones would overtake those.
+CREATE OR REPLACE FUNCTION {schema}.accept_offers(
+  claim {schema}.claim_request, offers {schema}.claim_offer[], holds_kind boolean, INOUT kinds {schema}.held_kind[],
+  OUT taken {schema}.claim_offer[])
+LANGUAGE plpgsql VOLATILE
+AS $venturi_accept_offers$
+DECLARE
+  offer   claim_offer;
+  kind    held_kind;
+  nth     int;
+  room    int[]    := claim.room;
+  suspect boolean  := claim.suspect;
+  cut     boolean[];
+  -- The scopes of lanes and the keys of kinds, once for each job.
+  runs    bigint[] := '{}';
+  starts  bigint[] := '{}';
+BEGIN
+  FOREACH offer IN ARRAY offers LOOP
+    IF nth IS DISTINCT FROM (offer.place + 2) / 3 THEN
+      nth  := (offer.place + 2) / 3;
+      kind := kinds[nth];
+      IF kind.names IS NULL THEN
+        kind       := hold_kind(names_of(claim.kinds[nth]), true, offer.created_at, NOT holds_kind);
+        kinds[nth] := kind;
+        holds_kind := holds_kind OR kind.key IS NOT NULL;
+      END IF;
+    END IF;
+    IF room[nth] > 0 AND (suspect OR NOT offer.is_suspect) AND fits(offer.places, runs, offer.scope) AND fits(kind.places, runs, kind.key)
+        AND (offer.is_late OR fits(offer.starts, starts, offer.scope) AND fits(kind.starts, starts, kind.key)) THEN
+      taken := array_prepend(offer, taken);
+      EXIT WHEN cardinality(taken) = claim.want;
+      room[nth] := room[nth] - 1;
+      suspect   := suspect AND NOT offer.is_suspect;
+      runs      := runs || ARRAY[offer.scope, kind.key];
+      IF NOT offer.is_late AND coalesce(offer.starts, kind.starts) IS NOT NULL THEN
+        starts := starts || ARRAY[offer.scope, kind.key];
+      END IF;
+      cut[offer.place] := cut[offer.place] OR offer.is_cut;
+    END IF;
+    IF offer.is_last AND cut[offer.place] THEN
+      EXIT WHEN room[nth] > 0 AND fits(kind.places, runs, kind.key) AND fits(kind.starts, starts, kind.key);
+    END IF;
+  END LOOP;
+END
+$venturi_accept_offers$;
+
+CREATE OR REPLACE FUNCTION {schema}.fits(room int, used bigint[], key bigint) RETURNS boolean
+LANGUAGE sql IMMUTABLE
+AS $venturi_fits$
+  SELECT room IS NULL OR room > cardinality(used) OR room > cardinality(array_positions(used, key))
+$venturi_fits$;
+
+-- Counts the starts of these jobs for the rates of their lanes and kinds.
+CREATE OR REPLACE FUNCTION {schema}.pay_rates(
+  taken {schema}.claim_offer[], visits {schema}.lane_visit[], kinds {schema}.held_kind[], at timestamptz) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_pay_rates$
+BEGIN
+  PERFORM count_starts(s.names, s.lane, s.rate, count(*)::int, min(t.created_at), at)
+  FROM unnest(taken) t, LATERAL (
+    SELECT (visits[t.visit]).names, (visits[t.visit]).lane, (visits[t.visit]).rate
+    UNION ALL
+    SELECT (kinds[(t.place + 2) / 3]).names, '', (kinds[(t.place + 2) / 3]).rate) s
+  WHERE NOT t.is_late AND (s.rate).starts IS NOT NULL
+  GROUP BY s.names, s.lane, s.rate;
+END
+$venturi_pay_rates$;

@@ -1,0 +1,264 @@
+-- A claim for kinds with and without lanes. Its cost depends on the jobs that it takes and on the changes since the last one.
+
+-- Where the next claim can begin to read. The indexes begin with deleted rows, for as long as an old snapshot may need them.
+-- No change can hide behind the cursor, because `before` has the transactions that the survey may have missed. A turn or a job
+-- can. So the worker makes a claim without the cursor from time to time.
+CREATE OR REPLACE FUNCTION {schema}.advance_cursor(
+  INOUT reached {schema}.claim_cursor, places int, queues {schema}.claim_queue[], before txid_snapshot, at timestamptz)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_advance_cursor$
+DECLARE
+  open    CONSTANT bigint[] := ARRAY(SELECT txid_snapshot_xip(before) LIMIT 4);
+  horizon CONSTANT bigint := least(open[4], txid_snapshot_xmax(before), txid_current_if_assigned());
+  -- Most transactions commit within this time.
+  recent  CONSTANT double precision := date_part('epoch', at) - 0.05;
+  changes bigint[]           := array_fill(horizon, ARRAY[places]);
+  turns   double precision[] := array_fill(recent, ARRAY[places]);
+  jobs    double precision[] := turns;
+  queue   claim_queue;
+BEGIN
+  FOREACH queue IN ARRAY queues LOOP
+    changes[queue.place] := least(horizon, queue.first_change);
+    turns[queue.place]   := least(recent, date_part('epoch', queue.first_turn));
+    jobs[queue.place]    := least(recent, date_part('epoch', queue.first_job));
+  END LOOP;
+  reached := (changes, open[:3], turns, jobs, reached.laneless);
+END
+$venturi_advance_cursor$;
+
+-- Locks the lanes that have changed, in all queues. A queue whose changes may hide a lane gets no quota.
+CREATE OR REPLACE FUNCTION {schema}.take_all_changes(
+  queues {schema}.claim_queue[], INOUT quotas int[], INOUT lanes {schema}.held_lane[], OUT has_taken boolean, OUT wakes text[])
+LANGUAGE plpgsql VOLATILE
+AS $venturi_take_all_changes$
+DECLARE
+  queue   claim_queue;
+  changes record;
+BEGIN
+  has_taken := false;
+  FOREACH queue IN ARRAY queues LOOP
+    CONTINUE WHEN queue.first_change IS NULL;
+    -- Each queue gets a few, and the locks stay limited.
+    changes   := take_changes(queue, greatest(100 - cardinality(lanes) / 3, 2));
+    lanes     := lanes || changes.lanes;
+    has_taken := has_taken OR changes.lanes IS NOT NULL;
+    IF changes.repeats THEN
+      quotas[queue.place] := 0;
+    END IF;
+    IF queue.kind = '' THEN
+      -- Any kind may wait in a shared lane that this claim did not get.
+      wakes := ARRAY(SELECT '*' FROM changes_behind('', queue.priority, queue.first_change, NULL) LIMIT 1);
+    END IF;
+  END LOOP;
+END
+$venturi_take_all_changes$;
+
+-- What a short claim has left behind.
+--   has_rest   there are changes, or jobs that may start
+--   free_at    when a rate allows the next start, or a lane is tried again
+CREATE OR REPLACE FUNCTION {schema}.look_ahead(
+  queues {schema}.claim_queue[], room int[], kinds {schema}.held_kind[], taken {schema}.claim_offer[], at timestamptz,
+  OUT has_rest boolean, OUT free_at timestamptz)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_look_ahead$
+DECLARE
+  queue claim_queue;
+  kind  held_kind;
+  jobs  int;
+  opens timestamptz;
+BEGIN
+  has_rest := false;
+  FOREACH queue IN ARRAY queues LOOP
+    has_rest := has_rest OR queue.first_change IS NOT NULL;
+    CONTINUE WHEN coalesce(queue.first_turn, queue.first_job) IS NULL;
+    kind := kinds[(queue.place + 2) / 3];
+    jobs := (SELECT count(*) FROM unnest(taken) t WHERE (t.place + 2) / 3 = (queue.place + 2) / 3);
+    IF least(room[queue.place], kind.places) <= jobs THEN
+      free_at := least(free_at, kind.free_at);
+    ELSE
+      opens    := CASE WHEN kind.starts IS NOT NULL THEN (room_in_rate(kind.names, '', kind.rate, at, at)).free_at END;
+      has_rest := has_rest OR opens IS NULL AND queue.age IS NOT NULL;
+      free_at  := least(free_at, greatest(opens, CASE WHEN queue.first_turn > at AND (opens IS NULL OR queue.age IS NULL) THEN queue.first_turn END));
+    END IF;
+  END LOOP;
+END
+$venturi_look_ahead$;
+
+-- Chooses and locks the jobs that a worker may start now, and moves the turns of their lanes. The caller has to claim them.
+--   vacated   the lanes of take_vacated
+-- Returns
+--   at        when the jobs start
+--   more      another claim should follow at once
+--   busy      other transactions hold what this claim has left
+--   free_in   seconds until a claim may find more, if this one is short
+--   limited   some of the kinds have limits
+--   served    it has met work in kinds with lanes or limits
+--   wakes     kinds whose workers should hear of new turns
+--   took      seconds of the search, if deleted rows have made it slow
+-- Locks: advisory, on the kinds and lanes that it checks, and the rows of the offered jobs, to the end of the transaction.
+CREATE OR REPLACE FUNCTION {schema}.choose_by_turns(
+  claim {schema}.claim_request, vacated {schema}.held_lane[], INOUT reached {schema}.claim_cursor,
+  OUT tids tid[], OUT at timestamptz, OUT more boolean, OUT busy boolean, OUT free_in double precision, OUT limited boolean,
+  OUT served boolean, OUT wakes text[], OUT took double precision)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_choose_by_turns$
+DECLARE
+  before  CONSTANT txid_snapshot := txid_current_snapshot();
+  began   CONSTANT timestamptz := clock_timestamp();
+  survey  record := survey_queues(claim, reached, began);
+  changed record;
+  opened  record;
+  result  record;
+  visits  lane_visit[];
+BEGIN
+  took := date_part('epoch', clock_timestamp() - began);
+  IF reached.changes IS NOT NULL OR took > 0.0004 + 0.00005 * cardinality(claim.kinds) THEN
+    reached := advance_cursor(reached, cardinality(survey.room), survey.queues, before, began);
+  ELSE
+    took := NULL;
+  END IF;
+  changed := take_all_changes(survey.queues, survey.room, vacated);
+  opened  := open_queues(claim, survey.queues, reached.laneless, began, changed.quotas, changed.lanes);
+  visits  := CASE WHEN opened.lanes <> '{}' THEN visit_lanes(opened.lanes, claim.kinds, reached, clock_timestamp()) END || opened.visits;
+  result  := serve_lanes(claim, visits, opened.quotas, opened.crowded, opened.holds_kind, opened.kinds, reached);
+
+  reached := result.reached;
+  tids    := result.tids;
+  at      := result.at;
+  wakes   := result.wakes || changed.wakes;
+  limited := survey.limited;
+  served  := survey.in_lanes OR result.moved;
+  more    := false;
+  busy    := false;
+  IF cardinality(tids) < claim.want THEN
+    more := result.moved OR tids <> '{}' OR changed.has_taken;
+    IF more THEN
+      claim.skip := claim.skip || result.ids;
+      survey     := survey_queues(claim, reached, at);
+    END IF;
+    SELECT a.has_rest AND more, a.has_rest AND NOT more, date_part('epoch', a.free_at) - date_part('epoch', clock_timestamp())
+    INTO more, busy, free_in
+    FROM look_ahead(survey.queues, survey.room, result.kinds, result.taken, at) a;
+  END IF;
+END
+$venturi_choose_by_turns$;
+
+-- Takes jobs from the visited lanes, and stores what follows from that: starts, turns and the cursor.
+CREATE OR REPLACE FUNCTION {schema}.serve_lanes(
+  claim {schema}.claim_request, visits {schema}.lane_visit[], quotas int[], crowded int[], holds_kind boolean,
+  INOUT kinds {schema}.held_kind[], INOUT reached {schema}.claim_cursor,
+  OUT taken {schema}.claim_offer[], OUT ids bigint[], OUT tids tid[], OUT at timestamptz, OUT moved boolean, OUT wakes text[])
+LANGUAGE plpgsql VOLATILE
+AS $venturi_serve_lanes$
+DECLARE
+  offered   record;
+  accepted  record;
+  stored    record;
+  job       claim_offer;
+  scopes    bigint[] := '{}';
+  served    int[];
+  has_rates boolean;
+BEGIN
+  ids   := '{}';
+  tids  := '{}';
+  moved := false;
+  at    := clock_timestamp();
+  IF visits[1] IS NULL THEN
+    RETURN;
+  END IF;
+  offered  := offer_jobs(claim, visits, quotas, crowded, at);
+  accepted := accept_offers(claim, coalesce(offered.offers, '{}'), holds_kind, kinds);
+  kinds    := accepted.kinds;
+  taken    := coalesce(accepted.taken, '{}');
+  -- After the last lock, so that starts are counted in the order of their times.
+  at := clock_timestamp();
+  FOREACH job IN ARRAY taken LOOP
+    ids       := array_append(ids, job.id);
+    tids      := array_append(tids, job.tid);
+    scopes    := array_append(scopes, job.scope);
+    served    := array_append(served, job.visit);
+    has_rates := has_rates OR coalesce(job.starts, (kinds[(job.place + 2) / 3]).starts) IS NOT NULL;
+    IF job.scope IS NULL AND (visits[job.visit]).lane = '' THEN
+      reached.laneless[job.place] := date_part('epoch', at);
+    END IF;
+  END LOOP;
+  IF has_rates THEN
+    PERFORM pay_rates(taken, visits, kinds, at);
+  END IF;
+  -- The visits with locks come first.
+  IF (visits[1]).scope IS NOT NULL THEN
+    stored := store_turns(visits, ids, scopes, served, offered.missed, at);
+    moved  := stored.moved;
+    wakes  := stored.wakes;
+    IF reached.turns IS NOT NULL AND stored.earliest IS NOT NULL THEN
+      reached.turns := ARRAY(SELECT least(unnest(reached.turns), date_part('epoch', stored.earliest)));
+    END IF;
+  END IF;
+END
+$venturi_serve_lanes$;
+
+-- Claims jobs for a worker. The first row has what choose_by_turns returns, and each other one has a job.
+--   leases     seconds, one for each kind
+--   start      `reached` of the last claim
+--   bounded    begin to read there
+--   vacated_*  the kinds and lanes of jobs that this statement has ended without a change
+-- The function writes the claims itself, because the snapshot of its caller may be too old for a job. Jobs without a lane get an empty
+-- one, which counts them while they run.
+CREATE OR REPLACE FUNCTION {schema}.claim_jobs(
+  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[])
+RETURNS TABLE (more boolean, busy boolean, free_in double precision, limited boolean, served boolean, wakes text[], took double precision,
+               reached text, id bigint, run_count int, kind text, priority smallint, created_at timestamptz, visible_at timestamptz,
+               claimed_at timestamptz, too_late boolean, failure_count int, carry json, trace text, lane text, parent bigint,
+               suspect boolean, payload json)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_claim_jobs$
+#variable_conflict use_variable
+DECLARE
+  known  claim_cursor := start::claim_cursor;
+  choice record;
+BEGIN
+  IF NOT bounded THEN
+    known := (NULL, NULL, NULL, NULL, known.laneless);
+  END IF;
+  choice := choose_by_turns(
+    claim, CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated(vacated_kinds, vacated_lanes, 100, clock_timestamp()) END, known);
+  more    := choice.more;
+  busy    := choice.busy;
+  free_in := choice.free_in;
+  limited := choice.limited;
+  served  := choice.served;
+  wakes   := choice.wakes;
+  took    := choice.took;
+  reached := choice.reached;
+  RETURN NEXT;
+  IF choice.tids <> '{}' THEN
+    RETURN QUERY
+    UPDATE live j SET state = 2, claimed_by = worker, claimed_at = choice.at, lane = coalesce(j.lane, ''),
+      claim_expires_at = choice.at + make_interval(secs => leases[array_position(claim.kinds, j.kind)]),
+      run_count = least(j.run_count, 2147483646) + 1
+    WHERE j.ctid = ANY (choice.tids)
+    RETURNING more, busy, free_in, limited, served, NULL::text[], took, NULL::text, j.id, j.run_count, j.kind, j.priority, j.created_at,
+      j.visible_at, j.claimed_at, (j.start_by < j.claimed_at) IS TRUE, j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1,
+      coalesce(j.payload, (SELECT p.body FROM payload p WHERE p.job_id = j.id));
+  END IF;
+END
+$venturi_claim_jobs$;
+
+-- The same choice, for a caller that may not claim the jobs. So their lanes are checked again.
+CREATE OR REPLACE FUNCTION {schema}.propose_jobs(claim {schema}.claim_request, start {schema}.claim_cursor)
+RETURNS TABLE (tid tid, id bigint, at timestamptz, more boolean, free_in double precision, limited boolean, served boolean)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_propose_jobs$
+DECLARE
+  choice CONSTANT record := choose_by_turns(claim, '{}', start);
+BEGIN
+  PERFORM note_change(j.kind, j.priority, j.lane, j.created_at) FROM live j WHERE j.ctid = ANY (choice.tids) AND j.lane > '';
+  PERFORM wake_workers(w.kind) FROM unnest(choice.wakes) w (kind) WHERE w.kind <> ALL (claim.kinds);
+  RETURN QUERY
+  SELECT t.tid, (SELECT j.id FROM live j WHERE j.ctid = t.tid), choice.at, choice.more OR choice.busy,
+    CASE WHEN choice.more THEN 0 ELSE choice.free_in END, choice.limited, choice.served AND choice.tids <> '{}'
+  FROM unnest(NULL::tid || choice.tids) t (tid);
+END
+$venturi_propose_jobs$;

@@ -1,0 +1,39 @@
+-- The functions of versions 10 and 11. Their workers claim through choose_jobs, so limits hold among old and new ones.
+
+-- Returns a row without a tid, and then one for each job that is chosen and locked. `after` and `hints` have no effect.
+CREATE OR REPLACE FUNCTION {schema}.choose_jobs(
+  kinds text[], room int[], after text[], floor int, want int, skip bigint[], suspect boolean, hints jsonb)
+RETURNS TABLE (tid tid, is_suspect boolean, at timestamptz, free_in double precision, more boolean, limited boolean, served boolean,
+               reached text[], slow jsonb)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_choose_jobs$
+DECLARE
+  start claim_cursor;
+BEGIN
+  PERFORM older_worker_claims(kinds);
+  -- These workers don't remember when jobs without a lane had their turn.
+  IF random() < 0.5 THEN
+    start.laneless := array_fill('infinity'::double precision, ARRAY[3 * cardinality(kinds)]);
+  END IF;
+  RETURN QUERY
+  SELECT p.tid, false, p.at, p.free_in, p.more OR p.served, p.limited, p.served, after, '{}'::jsonb
+  FROM propose_jobs((kinds, room, floor, want, 4, skip, suspect), start) p;
+END
+$venturi_choose_jobs$;
+
+-- The stored limits of `rule.kind` count.
+CREATE OR REPLACE FUNCTION {schema}.room_in_lanes(
+  rule {schema}.limits, has_own boolean, lanes text[], at timestamptz, OUT rooms int[], OUT reasons text[], OUT free_at timestamptz)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_room_in_lanes$
+BEGIN
+  SELECT array_agg(coalesce(r.room, 2147483647) ORDER BY u.nth), array_agg(r.reason ORDER BY u.nth), min(r.free_at)
+  INTO rooms, reasons, free_at
+  FROM unnest(lanes) WITH ORDINALITY u (lane, nth), room_in_lane(names_of(rule.kind), nullif(u.lane, ''), at) r;
+END
+$venturi_room_in_lanes$;
+
+CREATE OR REPLACE FUNCTION {schema}.gap_of_starts(starts int, period double precision, burst int) RETURNS double precision
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+RETURN ceil(1000000 * period / (starts - burst + 1)) / 1000000;

@@ -1,0 +1,227 @@
+-- Which limits count, and how much room they leave. Running jobs are counted, never stored. So no count can be wrong, and the places of a
+-- dead worker come back with its leases.
+
+-- All names of a kind, the current one first. They share its limits and its order.
+CREATE OR REPLACE FUNCTION {schema}.names_of(kind text) RETURNS text[]
+LANGUAGE plpgsql STABLE
+AS $venturi_names_of$
+#variable_conflict use_variable
+BEGIN
+  RETURN coalesce((SELECT s.names FROM kind_state s WHERE s.kind = kind), ARRAY[kind]);
+END
+$venturi_names_of$;
+
+-- The name under which the limits that count are stored.
+CREATE OR REPLACE FUNCTION {schema}.ruling_name(names text[], lane text) RETURNS text
+LANGUAGE plpgsql STABLE
+AS $venturi_ruling_name$
+#variable_conflict use_variable
+BEGIN
+  RETURN (
+    SELECT n.kind FROM unnest(names) WITH ORDINALITY n (kind, nth)
+    CROSS JOIN LATERAL (SELECT l.declared FROM limits l WHERE l.kind = n.kind AND l.lane = lane OFFSET 0) l
+    ORDER BY l.declared, n.nth LIMIT 1);
+END
+$venturi_ruling_name$;
+
+-- The limits of one lane, or of the kind if the lane is empty. Those of an operator count before those in the code.
+CREATE OR REPLACE FUNCTION {schema}.limits_of(names text[], of_lane text) RETURNS SETOF {schema}.limits
+LANGUAGE sql STABLE
+AS $venturi_limits_of$
+  SELECT l.* FROM limits l
+  WHERE l.kind = CASE WHEN names[2] IS NULL THEN names[1] ELSE ruling_name(names, of_lane) END AND l.lane = of_lane
+  ORDER BY l.declared LIMIT 1
+$venturi_limits_of$;
+
+-- The limits of a lane: its own, or else those that its kind gives each lane.
+CREATE OR REPLACE FUNCTION {schema}.rules_of_lane(names text[], of_lane text)
+RETURNS TABLE (most int, rate {schema}.rate, ordered boolean, stops boolean)
+LANGUAGE sql STABLE
+AS $venturi_rules_of_lane$
+  SELECT least(CASE WHEN o.declared IS NULL THEN k.per_lane ELSE o.per_lane END, CASE WHEN k.ordered THEN 1 END),
+    CASE WHEN o.lane_starts IS NOT NULL THEN (o.lane_starts, o.lane_period, o.lane_burst)::rate
+         WHEN o.declared IS NULL AND k.lane_starts IS NOT NULL THEN (k.lane_starts, k.lane_period, k.lane_burst)::rate END,
+    k.ordered, k.stops
+  FROM (SELECT) one
+  LEFT JOIN limits_of(names, '') k ON true
+  LEFT JOIN limits_of(names, of_lane) o ON true
+  OFFSET 0
+$venturi_rules_of_lane$;
+
+-- When the running jobs of a shared lane were claimed.
+CREATE OR REPLACE FUNCTION {schema}.runs_in_shared_lane(lane text, since timestamptz) RETURNS timestamptz[]
+LANGUAGE plpgsql STABLE
+AS $venturi_runs_in_shared_lane$
+#variable_conflict use_variable
+BEGIN
+  RETURN ARRAY(
+    SELECT j.claimed_at FROM live j, generate_series(1, (SELECT 1)) in_order
+    WHERE j.lane = lane AND j.state = 2 AND j.lane >= '/' AND j.lane < '0' AND j.claimed_at >= since
+    ORDER BY j.claimed_at LIMIT (SELECT NULL::int));
+END
+$venturi_runs_in_shared_lane$;
+
+-- The same under several names.
+CREATE OR REPLACE FUNCTION {schema}.runs_under_names(names text[], lane text, since timestamptz) RETURNS timestamptz[]
+LANGUAGE plpgsql STABLE
+AS $venturi_runs_under_names$
+#variable_conflict use_variable
+BEGIN
+  RETURN ARRAY(SELECT unnest(r.claims) FROM unnest(names) n (kind), runs_in_lane(ARRAY[n.kind], lane, since) r ORDER BY 1);
+END
+$venturi_runs_under_names$;
+
+-- When the running jobs of any lane were claimed, the earliest first.
+CREATE OR REPLACE FUNCTION {schema}.runs_in_lane(names text[], of_lane text, since timestamptz) RETURNS TABLE (claims timestamptz[])
+LANGUAGE sql STABLE
+AS $venturi_runs_in_lane$
+  SELECT CASE
+    WHEN of_lane ^@ '/' THEN runs_in_shared_lane(of_lane, since)
+    WHEN names[2] IS NOT NULL THEN runs_under_names(names, of_lane, since)
+    ELSE ARRAY(
+      SELECT j.claimed_at FROM live j
+      WHERE j.kind = names[1] AND j.state > 0 AND j.state = (SELECT 2::smallint) AND j.lane = of_lane AND j.run_count > 0
+        AND j.claimed_at >= since
+      ORDER BY j.claimed_at) END
+$venturi_runs_in_lane$;
+
+-- How many more jobs of a kind may run, and how many may start under its rate. NULL means any number.
+CREATE OR REPLACE FUNCTION {schema}.room_under_names(
+  names text[], rule {schema}.limits, since timestamptz, at timestamptz, OUT places int, OUT starts int, OUT free_at timestamptz)
+LANGUAGE plpgsql STABLE
+AS $venturi_room_under_names$
+BEGIN
+  IF rule.in_all IS NOT NULL THEN
+    places := rule.in_all - (
+      SELECT count(*) FROM live j
+      WHERE j.kind = ANY (names) AND j.state > 0 AND j.state = (SELECT 2) AND j.lane IS NOT NULL AND j.run_count > 0);
+  END IF;
+  IF rule.kind_starts IS NOT NULL AND coalesce(places > 0, true) THEN
+    SELECT * INTO starts, free_at FROM room_in_rate(names, '', (rule.kind_starts, rule.kind_period, rule.kind_burst), since, at);
+  END IF;
+END
+$venturi_room_under_names$;
+
+-- Dead jobs of a lane stop it if they have ended after this time.
+CREATE OR REPLACE FUNCTION {schema}.resumed_at(names text[], lane text) RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+AS $venturi_resumed_at$
+#variable_conflict use_variable
+BEGIN
+  RETURN (
+    SELECT coalesce(max(s.released_at), '-infinity') FROM unnest(names) n (kind)
+    CROSS JOIN LATERAL (SELECT s.released_at FROM lane s WHERE s.kind = n.kind AND s.lane = lane OFFSET 0) s);
+END
+$venturi_resumed_at$;
+
+-- When the last dead job of a lane has ended.
+CREATE OR REPLACE FUNCTION {schema}.last_death(names text[], lane text) RETURNS timestamptz
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_last_death$
+#variable_conflict use_variable
+BEGIN
+  RETURN (
+    SELECT max(f.finished_at) FROM unnest(names) n (kind)
+    CROSS JOIN LATERAL (
+      SELECT f.finished_at FROM finished f, generate_series(1, (SELECT 1)) in_order
+      WHERE f.kind = n.kind AND f.lane BETWEEN lane AND lane AND f.status = 4 AND f.lane > ''
+      ORDER BY f.lane DESC, f.finished_at DESC LIMIT 1) f);
+END
+$venturi_last_death$;
+
+-- The same two times, for statements.
+CREATE OR REPLACE FUNCTION {schema}.deaths_in_lane(kind text, lane text, OUT last timestamptz, OUT resumed timestamptz)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_deaths_in_lane$
+BEGIN
+  last    := last_death(names_of(kind), lane);
+  resumed := resumed_at(names_of(kind), lane);
+END
+$venturi_deaths_in_lane$;
+
+-- True if a dead job that has ended at this time stops its lane.
+CREATE OR REPLACE FUNCTION {schema}.stops_lane(kind text, lane text, finished_at timestamptz) RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_stops_lane$
+#variable_conflict use_variable
+DECLARE
+  names CONSTANT text[] := names_of(kind);
+BEGIN
+  RETURN EXISTS (SELECT FROM limits_of(names, '') l WHERE l.stops) AND finished_at > resumed_at(names, lane);
+END
+$venturi_stops_lane$;
+
+-- The job of an ordered lane that is next, or the reason why none is. No ready job of the lane may be older than `since`.
+CREATE OR REPLACE FUNCTION {schema}.next_in_order(
+  names text[], lane text, stops boolean, since timestamptz,
+  OUT reason text, OUT kind text, OUT priority smallint, OUT created_at timestamptz, OUT id bigint)
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_next_in_order$
+#variable_conflict use_variable
+DECLARE
+  name text;
+BEGIN
+  FOREACH name IN ARRAY names LOOP
+    PERFORM FROM live j WHERE j.kind = name AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = lane AND j.run_count > 0;
+    IF FOUND THEN
+      reason := 'earlier job';
+      RETURN;
+    END IF;
+  END LOOP;
+  IF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
+    reason := 'dead job';
+    RETURN;
+  END IF;
+  SELECT j.* INTO kind, priority, created_at, id
+  FROM (SELECT unnest(names)) n (kind), (VALUES (0::smallint), (1::smallint), (2::smallint)) p (priority)
+  CROSS JOIN LATERAL (
+    SELECT j.kind, j.priority, j.created_at, j.id FROM live j
+    WHERE j.state = -1 AND j.kind = n.kind AND j.priority = p.priority AND j.lane = lane AND j.created_at >= since
+    ORDER BY j.created_at, j.id LIMIT 1) j
+  ORDER BY j.created_at, j.id LIMIT 1;
+END
+$venturi_next_in_order$;
+
+-- Marks kinds with limits, so that claims without lanes leave them alone. Then wakes workers, because there may be more room now.
+-- Runs that have begun go on, and are counted.
+CREATE OR REPLACE FUNCTION {schema}.mark_limited(names text[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_mark_limited$
+DECLARE
+  name text;
+BEGIN
+  FOREACH name IN ARRAY names LOOP
+    IF EXISTS (SELECT FROM limits l WHERE l.kind = ANY (names)) THEN
+      INSERT INTO kind_state AS s (kind, needs) VALUES (name, 1)
+        ON CONFLICT ON CONSTRAINT kind_state_pkey DO UPDATE SET needs = 1 WHERE s.needs < 1;
+      IF FOUND THEN
+        UPDATE live j SET lane = '' WHERE j.id = ANY (ARRAY(
+          SELECT r.id FROM live r WHERE r.state = 2 AND r.kind = name AND r.lane IS NULL FOR NO KEY UPDATE SKIP LOCKED));
+      END IF;
+    ELSE
+      UPDATE kind_state s SET needs = 0 WHERE s.kind = name AND s.needs = 1;
+    END IF;
+    PERFORM wake_workers(name);
+  END LOOP;
+END
+$venturi_mark_limited$;
+
+-- Notifies the workers of a kind when the transaction commits.
+CREATE OR REPLACE FUNCTION {schema}.wake_workers(kind text) RETURNS void
+LANGUAGE sql VOLATILE
+AS $venturi_wake_workers$
+  SELECT pg_notify((current_schemas(false))[2], format('v1;%s;0', CASE WHEN kind COLLATE "C" ~ '[,;]' THEN '*' ELSE kind END))
+$venturi_wake_workers$;
+
+CREATE OR REPLACE FUNCTION {schema}.limits_changed() RETURNS trigger
+LANGUAGE plpgsql
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+AS $venturi_limits_changed$
+BEGIN
+  PERFORM mark_limited(names_of(k.kind)) FROM (SELECT OLD.kind UNION SELECT NEW.kind) k (kind) WHERE k.kind IS NOT NULL;
+  RETURN NULL;
+END
+$venturi_limits_changed$;

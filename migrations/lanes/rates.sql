@@ -1,0 +1,81 @@
+-- Rates. `migrate` runs the files of this folder after functions.sql, under the same rules.
+--
+-- Only functions that are called from outside set a search_path. A path of their own would cost the others more than their work, and
+-- would keep the server from inlining those in SQL. So their bodies can't be checked here.
+SET LOCAL check_function_bodies = off;
+
+-- Two things decide about a start. The pace spreads the starts evenly, apart from a burst. The count of the starts in the last period
+-- keeps the limit. Neither stores a value that comes from the rate, so a new rate holds at once.
+
+-- The starts of a lane, or of a whole kind if the lane is empty. They may have been counted under any name of the kind.
+CREATE OR REPLACE FUNCTION {schema}.starts_of(names text[], lane text, OUT state {schema}.lane)
+LANGUAGE plpgsql STABLE
+AS $venturi_starts_of$
+#variable_conflict use_variable
+BEGIN
+  SELECT s.* INTO state
+  FROM unnest(CASE WHEN lane ^@ '/' THEN '{""}' ELSE names END) n (kind)
+  CROSS JOIN LATERAL (SELECT * FROM lane s WHERE s.kind = n.kind AND s.lane = lane OFFSET 0) s
+  ORDER BY s.times[1] DESC NULLS LAST LIMIT 1;
+END
+$venturi_starts_of$;
+
+-- By how many starts it is ahead of its pace. Claims always come a little late. So while a job has waited, up to 0.1 s are made up for.
+CREATE OR REPLACE FUNCTION {schema}.debt_of(state {schema}.lane, rate {schema}.rate, since timestamptz, at timestamptz)
+RETURNS double precision
+LANGUAGE sql STABLE
+AS $venturi_debt_of$
+  SELECT greatest(
+    coalesce(least(state.debt, rate.burst) - date_part('epoch', at - state.times[1]) * rate.starts / rate.period, 0),
+    least(0, rate.burst - 1 - date_part('epoch', at - least(at, greatest(since, at - interval '0.1 s'))) * rate.starts / rate.period))
+$venturi_debt_of$;
+
+-- How many jobs may start now, or else when the next one may. `since` is the age of the first of them.
+CREATE OR REPLACE FUNCTION {schema}.room_in_rate(
+  names text[], lane text, rate {schema}.rate, since timestamptz, at timestamptz, OUT room int, OUT free_at timestamptz)
+LANGUAGE plpgsql STABLE
+AS $venturi_room_in_rate$
+DECLARE
+  state  CONSTANT record := starts_of(names, lane);
+  period CONSTANT interval := make_interval(secs => rate.period);
+  paced  CONSTANT double precision := rate.burst - debt_of(state, rate, since, at);
+  unused bigint := rate.starts;
+BEGIN
+  FOR slice IN 1 .. coalesce(cardinality(state.times), 0) LOOP
+    EXIT WHEN unused <= 0 OR state.times[slice] <= at - period;
+    unused  := unused - state.starts[slice];
+    free_at := CASE WHEN unused <= 0 THEN state.times[slice] + period END;
+  END LOOP;
+  IF paced < 1 THEN
+    free_at := greatest(free_at, at + make_interval(secs => (1 - paced) * rate.period / rate.starts + 0.000001));
+  END IF;
+  room := greatest(least(unused, floor(paced)), 0);
+END
+$venturi_room_in_rate$;
+
+-- Counts starts, in 50 slices of the period. A slice counts until its last start is a period old, which costs 2 % of the rate at most.
+-- The kinds of a shared lane may have different periods, so older starts stay in the slices of the longest one.
+CREATE OR REPLACE FUNCTION {schema}.count_starts(names text[], lane text, rate {schema}.rate, jobs int, since timestamptz, at timestamptz)
+RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_count_starts$
+#variable_conflict use_variable
+DECLARE
+  state  CONSTANT record := starts_of(names, lane);
+  period CONSTANT interval := make_interval(secs => rate.period);
+  memory CONSTANT double precision := greatest(state.memory, rate.period);
+BEGIN
+  INSERT INTO lane AS s (kind, lane, debt, memory, times, starts, next_start)
+    SELECT CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END, lane, debt_of(state, rate, since, at) + jobs, memory,
+      array_agg(c.last ORDER BY c.last DESC), array_agg(c.jobs ORDER BY c.last DESC),
+      -- Whole minutes, so that most updates touch no index.
+      date_bin('1 min', at + make_interval(secs => memory + 60), 'epoch')
+    FROM (
+      SELECT max(u.last) AS last, least(sum(u.jobs), 2147483647)::int AS jobs
+      FROM unnest(at || state.times, jobs || state.starts) u (last, jobs)
+      WHERE u.last >= at - make_interval(secs => memory)
+      GROUP BY floor(date_part('epoch', u.last) * 50 / CASE WHEN u.last > at - period THEN rate.period ELSE memory END)) c
+  ON CONFLICT ON CONSTRAINT lane_pkey DO UPDATE
+    SET debt = excluded.debt, memory = excluded.memory, times = excluded.times, starts = excluded.starts, next_start = excluded.next_start;
+END
+$venturi_count_starts$;

@@ -1,0 +1,199 @@
+-- The turns of lanes. A lane that may start a job has a place in the round. One that waits for its rate has it in the future. A blocked
+-- lane has none, so no claim reads it until it changes.
+--
+-- Two claims that count at the same time would both find the last free place. So a claim locks a lane, takes its changes, and then
+-- counts in a later statement. That sees what the last holder of the lock has committed, and each write whose change is taken.
+-- A claim never waits for a lane, but takes another one.
+
+CREATE OR REPLACE FUNCTION {schema}.lane_key(kind text, lane text) RETURNS bigint
+LANGUAGE sql STABLE
+AS $venturi_lane_key$
+  SELECT hashtextextended(lane, hashtextextended(CASE WHEN lane ^@ '/' THEN '' ELSE kind END, 'turn'::regclass::oid::bigint))
+$venturi_lane_key$;
+
+CREATE OR REPLACE FUNCTION {schema}.lock_under_names(names text[], lane text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_lock_under_names$
+BEGIN
+  RETURN NOT EXISTS (SELECT FROM unnest(names) n (kind) WHERE NOT pg_try_advisory_xact_lock(lane_key(n.kind, lane)));
+END
+$venturi_lock_under_names$;
+
+CREATE OR REPLACE FUNCTION {schema}.lock_lane(kind text, names text[], lane text) RETURNS boolean
+LANGUAGE sql VOLATILE
+AS $venturi_lock_lane$
+  SELECT CASE WHEN names IS NULL THEN pg_try_advisory_xact_lock(lane_key(kind, lane)) ELSE lock_under_names(names, lane) END
+$venturi_lock_lane$;
+
+CREATE OR REPLACE FUNCTION {schema}.turn_of(of_kind text, of_lane text, of_priority smallint)
+RETURNS TABLE (tid tid, due timestamptz, since timestamptz, running_since timestamptz, misses smallint)
+LANGUAGE sql STABLE
+AS $venturi_turn_of$
+  SELECT t.ctid, t.due, t.since, t.running_since, t.misses FROM turn t
+  WHERE t.lane = of_lane AND t.kind = of_kind AND t.priority = of_priority ORDER BY t.checked_at DESC LIMIT 1
+$venturi_turn_of$;
+
+-- The kinds that have turns in a shared lane.
+CREATE OR REPLACE FUNCTION {schema}.kinds_in_lane(lane text) RETURNS text[]
+LANGUAGE plpgsql STABLE
+AS $venturi_kinds_in_lane$
+#variable_conflict use_variable
+BEGIN
+  RETURN ARRAY(
+    WITH RECURSIVE found (kind) AS (
+      (SELECT t.kind FROM turn t WHERE t.lane = lane ORDER BY t.kind DESC LIMIT 1)
+      UNION ALL
+      SELECT t.kind FROM found f, LATERAL (SELECT t.kind FROM turn t WHERE t.lane = lane AND t.kind < f.kind ORDER BY t.kind DESC LIMIT 1) t)
+    SELECT f.kind FROM found f);
+END
+$venturi_kinds_in_lane$;
+
+-- Locks the lanes of a queue whose turn it is.
+CREATE OR REPLACE FUNCTION {schema}.take_turns(queue {schema}.claim_queue, most int, at timestamptz) RETURNS {schema}.held_lane[]
+LANGUAGE plpgsql VOLATILE
+AS $venturi_take_turns$
+BEGIN
+  RETURN ARRAY(
+    SELECT (queue.kind, queue.names, t.lane, queue.priority, NULL, NULL)::held_lane
+    FROM (SELECT t.lane FROM turn t WHERE t.kind = queue.kind AND t.priority = queue.priority AND t.due BETWEEN queue.first_turn AND at
+          ORDER BY t.due OFFSET 0) t
+    WHERE lock_lane(queue.kind, queue.names, t.lane) LIMIT most);
+END
+$venturi_take_turns$;
+
+-- A visit that counts nothing, and stores no turn.
+CREATE OR REPLACE FUNCTION {schema}.unlocked_visit(queue {schema}.claim_queue, lane text, due timestamptz, since timestamptz)
+RETURNS {schema}.lane_visit
+LANGUAGE sql IMMUTABLE
+AS $venturi_unlocked_visit$
+  SELECT (NULL, NULL, due, since, NULL, NULL, NULL, queue.place, 2147483647, NULL, NULL, queue.priority, 0, queue.kind, lane, NULL, NULL)::lane_visit
+$venturi_unlocked_visit$;
+
+-- The turns that other claims hold. Without limits there is nothing to count, so any number of workers can serve one large lane.
+CREATE OR REPLACE FUNCTION {schema}.join_turns(queue {schema}.claim_queue, held {schema}.held_lane[], most int, at timestamptz)
+RETURNS {schema}.lane_visit[]
+LANGUAGE plpgsql STABLE
+AS $venturi_join_turns$
+#variable_conflict use_variable
+BEGIN
+  RETURN ARRAY(
+    SELECT unlocked_visit(queue, t.lane, at, t.since) FROM turn t
+    WHERE t.kind = queue.kind AND t.priority = queue.priority AND t.due BETWEEN queue.first_turn AND at
+      AND t.lane <> ALL (ARRAY(SELECT h.lane FROM unnest(held) h))
+    ORDER BY t.due LIMIT most);
+END
+$venturi_join_turns$;
+
+-- Locks the lanes of jobs that this transaction has ended without a change. It stores one for the lanes that it does not get.
+CREATE OR REPLACE FUNCTION {schema}.take_vacated(kinds text[], lanes text[], most int, at timestamptz) RETURNS {schema}.held_lane[]
+LANGUAGE plpgsql VOLATILE
+AS $venturi_take_vacated$
+BEGIN
+  RETURN ARRAY(
+    SELECT (v.kind, v.names, v.lane, 0, NULL, at)::held_lane
+    FROM (SELECT v.*, (SELECT s.names FROM kind_state s WHERE s.kind = v.kind) FROM (SELECT unnest(kinds), unnest(lanes)) v (kind, lane) OFFSET 0) v
+    WHERE CASE WHEN array_position(lanes, v.lane) <= most AND lock_lane(v.kind, v.names, v.lane) THEN true
+               ELSE note_room(v.kind, v.lane) IS NULL END);
+END
+$venturi_take_vacated$;
+
+-- The turns of locked lanes, for all priorities and for all kinds that share them, with their changes.
+CREATE OR REPLACE FUNCTION {schema}.turns_of_lanes(held {schema}.held_lane[])
+RETURNS TABLE (kind text, names text[], lane text, priority smallint, tid tid, was_due timestamptz, changed_at timestamptz,
+               since timestamptz, running_since timestamptz, misses smallint, matters boolean)
+LANGUAGE sql STABLE
+AS $venturi_turns_of_lanes$
+  SELECT l.kind, CASE WHEN l.lane ^@ '/' OR l.is_renamed THEN names_of(l.kind) ELSE ARRAY[l.kind] END, l.lane, p.priority, t.tid, t.due, l.at,
+    CASE WHEN t.tid IS NULL THEN '-infinity' ELSE least(t.since, p.since) END, coalesce(t.running_since, '-infinity'),
+    CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END,
+    -- More room means nothing to a lane that was not blocked.
+    l.has_turn OR p.since IS NOT NULL OR t.due IS NULL AND t.since IS NOT NULL
+  FROM (
+    SELECT h.name AS kind, h.lane, min(h.at) AS at, bool_or(h.at IS NULL) AS has_turn, bool_or(h.names IS NOT NULL) AS is_renamed,
+      min(h.since) FILTER (WHERE h.priority = 0 AND h.kind = h.name) AS high,
+      min(h.since) FILTER (WHERE h.priority = 1 AND h.kind = h.name) AS normal,
+      min(h.since) FILTER (WHERE h.priority = 2 AND h.kind = h.name) AS low
+    FROM (
+      SELECT h.*, unnest(CASE WHEN h.lane ^@ '/' THEN kinds_in_lane(h.lane) || h.kind ELSE coalesce(h.names, ARRAY[h.kind]) END) AS name
+      FROM unnest(held) h) h
+    GROUP BY h.lane, h.name) l
+  CROSS JOIN LATERAL (SELECT unnest('{0,1,2}'::smallint[]), unnest(ARRAY[l.high, l.normal, l.low])) p (priority, since)
+  LEFT JOIN LATERAL turn_of(l.kind, l.lane, p.priority) t ON true
+  WHERE t.tid IS NOT NULL OR p.since IS NOT NULL
+$venturi_turns_of_lanes$;
+
+-- Finds out how much room the locked lanes have.
+CREATE OR REPLACE FUNCTION {schema}.visit_lanes(held {schema}.held_lane[], kinds text[], reached {schema}.claim_cursor, at timestamptz)
+RETURNS {schema}.lane_visit[]
+LANGUAGE plpgsql VOLATILE
+AS $venturi_visit_lanes$
+BEGIN
+  RETURN ARRAY(
+    SELECT (lane_key(t.names[1], t.lane), t.was_due, least(coalesce(t.was_due, t.changed_at), at), t.since,
+      CASE WHEN c.claims IS NULL THEN t.running_since ELSE least(c.claims[1], at) END, o.created_at, o.id,
+      3 * array_position(kinds, t.kind) - 2 + t.priority,
+      CASE WHEN r.ordered AND (o.kind = t.kind AND o.priority = t.priority) IS NOT TRUE THEN 0
+           ELSE coalesce(r.most - cardinality(c.claims), 2147483647) END,
+      CASE WHEN r.rate IS NOT NULL THEN (room_in_rate(t.names, t.lane, r.rate, t.since, at)).room END,
+      t.tid, t.priority, t.misses, t.kind, t.lane, t.names, r.rate)::lane_visit
+    FROM (
+      SELECT t.*, bool_or(t.matters) OVER lane AS any_matters, min(t.since) OVER lane AS oldest
+      FROM turns_of_lanes(held) t WINDOW lane AS (PARTITION BY t.lane)) t
+    CROSS JOIN LATERAL rules_of_lane(t.names, t.lane) r
+    CROSS JOIN LATERAL (
+      SELECT CASE WHEN r.most IS NOT NULL THEN c.claims END AS claims FROM runs_in_lane(t.names, t.lane, t.running_since) c OFFSET 0) c
+    -- A change that is not taken yet may stand for an older job.
+    CROSS JOIN LATERAL next_in_order(t.names, t.lane, r.stops, CASE WHEN r.ordered AND c.claims = '{}' AND t.since IS NOT NULL THEN
+      CASE WHEN reached.changes IS NOT NULL AND t.names <@ kinds AND t.lane <> ALL ((SELECT changed_lanes(kinds, reached))::text[])
+           THEN t.oldest ELSE '-infinity' END END) o
+    WHERE t.any_matters);
+END
+$venturi_visit_lanes$;
+
+-- When to try a lane again whose jobs could not be taken. The end of a row lock is no change, so nothing else would bring it back.
+-- The wait grows to a second. The times are rounded, so that one claim tries many lanes.
+CREATE OR REPLACE FUNCTION {schema}.retry_at(misses int, at timestamptz) RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+AS $venturi_retry_at$
+DECLARE
+  wait CONSTANT interval := interval '4 ms' * 4 ^ least(misses, 4);
+BEGIN
+  RETURN CASE WHEN misses = 0 THEN at ELSE date_bin(wait, at + wait, 'epoch') END;
+END
+$venturi_retry_at$;
+
+-- Stores the next turns of the visited lanes. Those that were served go to the end of the round.
+--   ids, scopes, served   for each job that starts: its id, the scope of its lane and its visit. The last job comes first
+--   missed                the visits that had room, and offered no job
+-- Returns
+--   moved     some turn has another place now
+--   earliest  the first turn of the lanes that have joined the round
+--   wakes     their kinds
+CREATE OR REPLACE FUNCTION {schema}.store_turns(
+  visits {schema}.lane_visit[], ids bigint[], scopes bigint[], served int[], missed int[], at timestamptz,
+  OUT moved boolean, OUT earliest timestamptz, OUT wakes text[])
+LANGUAGE plpgsql VOLATILE
+AS $venturi_store_turns$
+BEGIN
+  WITH next AS MATERIALIZED (
+    SELECT v.tid, v.was_due, v.kind, v.lane, v.priority, j.created_at AS since, least(v.running_since, at) AS running_since,
+      CASE WHEN v.ordinality = ANY (missed) THEN least(v.misses + 1, 9) ELSE 0 END AS misses,
+      CASE WHEN j.created_at IS NOT NULL AND v.places > cardinality(array_positions(scopes, v.scope)) THEN coalesce(
+        CASE WHEN v.starts IS NOT NULL THEN (room_in_rate(v.names, v.lane, v.rate, at, at)).free_at END,
+        at - interval '1 us' * array_position(served, v.ordinality::int),
+        CASE WHEN v.ordinality = ANY (missed) THEN retry_at(v.misses, at) ELSE v.due END) END AS due
+    FROM unnest(visits) WITH ORDINALITY v
+    LEFT JOIN LATERAL (
+      SELECT j.created_at FROM live j
+      WHERE j.state = -1 AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane AND j.created_at >= v.since AND j.id <> ALL (ids)
+      ORDER BY j.created_at, j.id LIMIT 1) j ON true
+    WHERE v.scope IS NOT NULL),
+  removed AS (DELETE FROM turn t WHERE t.ctid = ANY (ARRAY(SELECT n.tid FROM next n))),
+  added AS (
+    INSERT INTO turn (due, since, running_since, checked_at, priority, misses, kind, lane)
+    SELECT n.due, n.since, n.running_since, at, n.priority, n.misses, n.kind, n.lane FROM next n)
+  SELECT bool_or(n.due IS DISTINCT FROM n.was_due), min(n.due) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity')),
+    array_agg(n.kind) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity'))
+  INTO moved, earliest, wakes FROM next n;
+END
+$venturi_store_turns$;

@@ -1,0 +1,82 @@
+-- Why a job waits. These functions only read, and need no rights on the turns.
+
+-- How many more jobs of a kind may start now, whatever their lanes are. `free_at` says when its rate allows the next one.
+CREATE OR REPLACE FUNCTION {schema}.room_in_kind(rule {schema}.limits, at timestamptz, OUT room int, OUT free_at timestamptz)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_room_in_kind$
+BEGIN
+  SELECT least(r.places, r.starts, 2147483647), r.free_at INTO room, free_at FROM room_under_names(names_of(rule.kind), rule, at, at) r;
+END
+$venturi_room_in_kind$;
+
+-- How many more jobs may start now in a lane. If none may, the reason. In an ordered lane, `next` is the job that may.
+CREATE OR REPLACE FUNCTION {schema}.room_in_lane(
+  names text[], lane text, at timestamptz, OUT room int, OUT reason text, OUT free_at timestamptz, OUT next_at timestamptz, OUT next_id bigint)
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_room_in_lane$
+DECLARE
+  rules record;
+BEGIN
+  SELECT * INTO rules FROM rules_of_lane(names, lane);
+  IF rules.ordered THEN
+    SELECT o.reason, o.created_at, o.id INTO reason, next_at, next_id FROM next_in_order(names, lane, rules.stops, '-infinity') o;
+  END IF;
+  IF reason IS NULL AND rules.most IS NOT NULL THEN
+    room   := rules.most - (SELECT cardinality(r.claims) FROM runs_in_lane(names, lane, '-infinity') r);
+    reason := CASE WHEN room <= 0 THEN 'full lane' END;
+  END IF;
+  IF reason IS NULL AND rules.rate IS NOT NULL THEN
+    SELECT least(room, r.starts), r.opens INTO room, free_at FROM room_in_rate(names, lane, rules.rate, at, at) r (starts, opens);
+    reason := CASE WHEN room <= 0 THEN 'rate of lane' END;
+  END IF;
+  room := CASE WHEN reason IS NULL THEN room ELSE 0 END;
+END
+$venturi_room_in_lane$;
+
+-- Why a pending job does not run yet, and until when if that is known. NULL: it is not pending.
+--
+--   due time, paused kind, newer worker, full kind, rate of kind, full lane, rate of lane, earlier job, dead job, free worker
+CREATE OR REPLACE FUNCTION {schema}.waits_for(job_id bigint, OUT reason text, OUT until timestamptz)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_waits_for$
+#variable_conflict use_variable
+DECLARE
+  at    CONSTANT timestamptz := clock_timestamp();
+  job   live;
+  state record;
+  names text[];
+  rule  limits;
+  kind  record;
+  free  record;
+BEGIN
+  SELECT * INTO job FROM live l WHERE l.id = job_id;
+  IF coalesce(job.state, 2) = 2 THEN
+    RETURN;
+  ELSIF job.state = 1 AND job.visible_at > at THEN
+    reason := 'due time';
+    until  := job.visible_at;
+    RETURN;
+  END IF;
+  SELECT * INTO state FROM kind_state s WHERE s.kind = job.kind;
+  names := coalesce(state.names, ARRAY[job.kind]);
+  SELECT * INTO rule FROM limits_of(names, '');
+  kind := room_under_names(names, rule, at, at);
+  IF state.paused_at IS NOT NULL THEN
+    reason := 'paused kind';
+  ELSIF state.needs > 1 THEN
+    reason := 'newer worker';
+  ELSIF least(kind.places, kind.starts) <= 0 THEN
+    reason := CASE WHEN kind.free_at IS NULL THEN 'full kind' ELSE 'rate of kind' END;
+    until  := kind.free_at;
+  ELSIF job.lane > '' THEN
+    free   := room_in_lane(names, job.lane, at);
+    reason := coalesce(free.reason, CASE WHEN (free.next_at, free.next_id) < (job.created_at, job.id) THEN 'earlier job' END);
+    until  := free.free_at;
+  END IF;
+  reason := coalesce(reason, 'free worker');
+END
+$venturi_waits_for$;

@@ -1,0 +1,89 @@
+//! Tells other workers when a kind or a lane has capacity again.
+//!
+//! A worker that ends a job of a full lane mostly takes the next one itself. If all its slots are taken before it comes to that
+//! lane, it tells the others. A claim also returns the other kinds that wait in a shared lane. If no claim follows the end of such a
+//! job, all workers are told.
+
+use std::collections::BTreeSet;
+use std::mem::take;
+use std::time::{Duration, Instant};
+
+use crate::job::claimed::ClaimedJob;
+use crate::sql::notification::ALL;
+use crate::worker::kinds::KindRule;
+use crate::worker::prelude::*;
+use crate::worker::queries::claim::LanesReply;
+
+/// The least time between two notifications.
+const ANNOUNCE_EVERY: Duration = Duration::from_millis(100);
+
+#[derive(Default)]
+pub(super) struct Vacancies {
+    /// The last claim has met limits.
+    limited: bool,
+    /// Kinds that have had jobs in shared lanes, where other kinds may have limits.
+    sharing: BTreeSet<usize>,
+    /// Kinds of which jobs have ended that counted for a limit.
+    vacated: BTreeSet<usize>,
+    /// The claim of the exchange whose notices are being delivered.
+    claim: Option<Followed>,
+    unsent: BTreeSet<String>,
+    announced: Timer,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Followed {
+    Freely,
+    /// Other transactions have held some lanes.
+    PastLocks,
+}
+
+impl Vacancies {
+    /// True if the end of a job of this kind may let another one start.
+    pub(super) fn counts(&self, kind: usize) -> bool {
+        self.limited || self.sharing.contains(&kind)
+    }
+
+    pub(super) fn claimed(&mut self, cx: &Context, jobs: &[ClaimedJob], seen: &LanesReply) {
+        self.limited = seen.limited;
+        self.sharing.extend(jobs.iter().filter(|job| job.shares_lane).filter_map(|job| cx.rules.kind_index(&job.kind)));
+        self.unsent.extend(seen.wakes.iter().cloned());
+        self.claim = Some(if seen.busy { Followed::PastLocks } else { Followed::Freely });
+    }
+
+    pub(super) fn on_notice(&mut self, notice: &Notice) {
+        match notice {
+            Notice::Stored(result) => {
+                let Some(kind) = result.kind.filter(|kind| self.counts(*kind)) else { return };
+                self.vacated.insert(kind);
+                self.unsent.extend((self.claim.is_none() && self.sharing.contains(&kind)).then(|| ALL.to_owned()));
+            }
+            Notice::Claimed { may_be_more, .. } => {
+                let has_taken_all = self.claim.take() == Some(Followed::Freely) && !may_be_more;
+                self.vacated.retain(|_| !has_taken_all);
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+        self.announced.after(cx.now).filter(|_| !self.is_empty())
+    }
+
+    /// Announces the kinds that have capacity again, and returns those of this worker.
+    pub(super) fn tick(&mut self, cx: &Context) -> BTreeSet<usize> {
+        if self.is_empty() || self.announced.is_running(cx.now) && cx.is_running() {
+            return BTreeSet::new();
+        }
+        self.announced.set(cx.after(ANNOUNCE_EVERY));
+        let own = self.vacated.iter().filter_map(|kind| cx.rules.kind(*kind)).flat_map(KindRule::names);
+        for name in own.map(str::to_owned).chain(take(&mut self.unsent)) {
+            cx.out.notice(Notice::Announce(Announcement::Ready(name)));
+        }
+        take(&mut self.vacated)
+    }
+
+    fn is_empty(&self) -> bool {
+        self.vacated.is_empty() && self.unsent.is_empty()
+    }
+}

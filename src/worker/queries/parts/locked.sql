@@ -1,9 +1,0 @@
--- "state + 0" keeps the planner off live_ready. It also checks again if another worker was faster. The LIMIT is above the lock.
-SELECT l.ctid
-FROM {schema}.live l
-WHERE l.ctid = ANY (ARRAY(
-    SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)))
-  AND l.state + 0 = 0
-ORDER BY l.priority, l.created_at, l.id
-LIMIT $6::int
-FOR NO KEY UPDATE OF l SKIP LOCKED
