@@ -13,7 +13,7 @@ use crate::failure::Failure;
 use crate::plain::plain;
 use crate::show::{age, instant, optional};
 
-/// How many next times `status` and `doctor` show.
+/// How many next times `set`, `status` and `doctor` show.
 const NEXT: usize = 3;
 
 pub(crate) fn run(queue: &Queue, command: &Schedules, as_json: bool) -> Result<Answer, Failure> {
@@ -29,12 +29,7 @@ pub(crate) fn run(queue: &Queue, command: &Schedules, as_json: bool) -> Result<A
             let all = queue.schedules()?;
             answer(as_json, || Value::from_iter(all.iter().map(to_json)), || list(&all))
         }
-        Schedules::Set(new) => {
-            let all = queue.schedules()?;
-            let before = all.iter().find(|it| it.name == new.name);
-            queue.set_schedule(&schedule(new, before)?)?;
-            changed(&new.name, true, if before.is_some() { "changed" } else { "stored" }, "")
-        }
+        Schedules::Set(new) => set(queue, new, as_json),
         Schedules::Pause { name } => changed(name, queue.pause_schedule(name)?, "paused", "it was already paused"),
         Schedules::Resume { name } => changed(name, queue.resume_schedule(name)?, "resumed", "it was not paused"),
         Schedules::Run { name } => {
@@ -44,6 +39,22 @@ pub(crate) fn run(queue: &Queue, command: &Schedules, as_json: bool) -> Result<A
         Schedules::Remove { name } if queue.remove_schedule(name)? => changed(name, true, "removed", ""),
         Schedules::Remove { name } => Err(Failure::Usage(format!("there is no schedule {name:?}"))),
     }
+}
+
+fn set(queue: &Queue, new: &NewSchedule, as_json: bool) -> Result<Answer, Failure> {
+    let find = || queue.schedules().map(|all| all.into_iter().find(|it| it.name == new.name));
+    let before = find()?;
+    queue.set_schedule(&schedule(new, before.as_ref())?)?;
+    let stored = find()?;
+    let next: Vec<String> = stored.iter().flat_map(ScheduleInfo::next_times).take(NEXT).map(instant).collect();
+    let warnings: Vec<String> = stored.iter().flat_map(ScheduleInfo::warnings).collect();
+    let text = || {
+        let done = if before.is_some() { "changed" } else { "stored" };
+        let none = if stored.is_some_and(|it| it.paused_at.is_some()) { "none while it is paused" } else { "none" };
+        let next = if next.is_empty() { none.to_owned() } else { next.join(", ") };
+        warnings.iter().fold(format!("{done}\nnext: {next}"), |text, it| format!("{text}\nwarning: {}", plain(it)))
+    };
+    answer(as_json, || json!({ "name": new.name, "changed": true, "next": next, "warnings": warnings }), text)
 }
 
 /// The schedule with the given changes, or a new one.
@@ -57,7 +68,9 @@ fn schedule(new: &NewSchedule, before: Option<&ScheduleInfo>) -> Result<Schedule
         (None, None, Some(before)) => Schedule::cron(&new.name, &before.times)?,
         (None, None, None) => return Err(missing("--cron or --every")),
     };
-    let zone = new.zone.as_deref().or(before.map(|it| &*it.zone)).unwrap_or("UTC");
+    // The zone of an expression replaces the stored one.
+    let has_zone = new.cron.as_ref().or(before.map(|it| &it.times)).is_some_and(|it| it.contains("TZ="));
+    let zone = new.zone.as_deref().or(before.filter(|_| !has_zone).map(|it| &*it.zone)).unwrap_or("UTC");
     let missed = new.missed.or(before.map(|it| it.missed)).unwrap_or_default();
     let overlap = match new.overlap {
         Some(Overlapping::Allow) => Overlap::Allow,
@@ -97,10 +110,12 @@ fn list(schedules: &[ScheduleInfo]) -> Answer {
         let last = it.last_at.map_or("-".to_owned(), instant);
         vec![it.name.clone(), it.kind.clone(), it.times.clone(), it.zone.clone(), next, last]
     };
-    let problem = |it: &ScheduleInfo| Some(format!("\n\n{}: {}", plain(&it.name), plain(it.problem.as_ref()?)));
-    let problems: String = schedules.iter().filter_map(problem).collect();
+    let notes = schedules.iter().flat_map(|it| {
+        let warnings = it.warnings().into_iter().map(|warning| format!("warning: {warning}"));
+        it.problem.clone().into_iter().chain(warnings).map(|note| format!("\n\n{}: {}", plain(&it.name), plain(&note)))
+    });
     let head = ["NAME", "KIND", "TIMES", "ZONE", "NEXT", "LAST"];
-    Answer::Table(Table::new(&head, schedules.iter().map(row)), problems)
+    Answer::Table(Table::new(&head, schedules.iter().map(row)), notes.collect())
 }
 
 fn to_json(it: &ScheduleInfo) -> Value {
@@ -110,7 +125,7 @@ fn to_json(it: &ScheduleInfo) -> Value {
         "payload": serde_json::from_str::<Value>(&it.payload).unwrap_or_default(),
         "paused_at": it.paused_at.map(instant), "next_at": it.next_at.map(instant), "last_at": it.last_at.map(instant),
         "last_job": it.last_job.map(venturi::JobId::get), "problem": it.problem, "revision": it.revision,
-        "declared_at": it.declared_at.map(instant),
+        "declared_at": it.declared_at.map(instant), "warnings": it.warnings(),
     })
 }
 

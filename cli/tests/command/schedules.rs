@@ -7,7 +7,7 @@ fn a_schedule_is_stored_listed_paused_and_removed() {
     let place = Place::new("schedules");
     let run = |arguments: &[&str]| place.venturi(&[&["schedules"], arguments].concat());
     let set = ["set", "nightly", "report", "--cron", "30 2 * * *", "--zone", "Europe/Berlin", "--missed", "each 4"];
-    assert_eq!(run(&set).out, "stored\n");
+    assert!(run(&set).out.starts_with("stored\n"));
     let listed = &run(&["list", "--json"]).json()[0];
     assert_eq!(
         (&listed["name"], &listed["times"], &listed["missed"]),
@@ -17,9 +17,9 @@ fn a_schedule_is_stored_listed_paused_and_removed() {
         let shown = place.venturi(&[command]).out;
         assert!(shown.contains("next schedules: nightly in "), "{shown}");
     }
-    assert_eq!(run(&["set", "nightly", "--lane", "acme"]).out, "changed\n");
+    assert!(run(&["set", "nightly", "--lane", "acme"]).out.starts_with("changed\n"));
     let payload = ["set", "nightly", "--payload", "7", "--overlap", "skip"];
-    assert_eq!(run(&payload).out, "changed\n");
+    assert!(run(&payload).out.starts_with("changed\n"));
     let changed = &run(&["list", "--json"]).json()[0];
     assert_eq!((&changed["payload"], &changed["zone"]), (&7.into(), &"Europe/Berlin".into()), "the rest stays");
     assert_eq!((&changed["times"], &changed["missed"]), (&"30 2 * * *".into(), &"each 4".into()));
@@ -52,4 +52,19 @@ fn a_schedule_that_makes_no_sense_is_refused_with_the_reason() {
         let failed = place.venturi(&[&["schedules"], arguments].concat());
         assert!(failed.code == 2 && failed.err.contains(missing), "{}", failed.err);
     }
+}
+
+#[test]
+fn set_prints_the_next_three_times_and_warnings() {
+    let place = Place::new("next_times");
+    let run = |arguments: &[&str]| place.venturi(&[&["schedules"], arguments].concat());
+    let said = run(&["set", "s", "report", "--cron", "0 */90 * * * * 2100", "--zone", "Europe/Berlin"]).out;
+    assert!(said.contains("next: 2099-12-31T23:00:00Z, 2100-01-01T00:00:00Z, 2100-01-01T01:00:00Z\n"), "{said}");
+    for said in [said, run(&["list"]).out] {
+        assert!(said.contains("warning: its minute \"*/90\" is read as \"0\""), "{said}");
+    }
+    let said = run(&["set", "s", "--cron", "CRON_TZ=Asia/Tokyo 0 5/15 9 * * * 2100", "--json"]).json();
+    assert_eq!((&said["next"][2], &said["warnings"]), (&"2100-01-01T00:35:00Z".into(), &serde_json::json!([])));
+    run(&["pause", "s"]);
+    assert_eq!(run(&["set", "s", "--cron", "@every 1d"]).out, "changed\nnext: none while it is paused\n");
 }

@@ -274,7 +274,7 @@ fn waiting_lanes(facts: &Facts) -> Option<Finding> {
     })
 }
 
-fn schedules(facts: &Facts) -> [Option<Finding>; 2] {
+fn schedules(facts: &Facts) -> [Option<Finding>; 3] {
     let stopped = (!facts.stopped_schedules.is_empty()).then(|| {
         let evidence = format!("these schedules store no jobs: {}", facts.stopped_schedules.join("; "));
         let remedy = "Correct them with `venturi schedules set`, or start a worker that was built with the feature \
@@ -287,7 +287,13 @@ fn schedules(facts: &Facts) -> [Option<Finding>; 2] {
                       `venturi schedules remove`.";
         found(Severity::Warning, "schedule_odd", evidence, remedy)
     });
-    [stopped, odd]
+    let misleading = (!facts.misleading_schedules.is_empty()).then(|| {
+        let evidence =
+            format!("these schedules may run at other times than meant: {}", facts.misleading_schedules.join("; "));
+        let remedy = "Rewrite them in your code, or with `venturi schedules set`, which prints the next times.";
+        found(Severity::Warning, "schedule_misleading", evidence, remedy)
+    });
+    [stopped, odd, misleading]
 }
 
 fn slots_taken(facts: &Facts) -> Option<Finding> {
@@ -341,6 +347,7 @@ mod tests {
             failing: Vec::new(),
             stopped_schedules: Vec::new(),
             odd_schedules: Vec::new(),
+            misleading_schedules: Vec::new(),
             waiting_lanes: Vec::new(),
             numbers: Some(Numbers { last: Some(7), highest: 7 }),
             entries: Some(Numbers { last: Some(9), highest: 9 }),

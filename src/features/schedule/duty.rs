@@ -5,15 +5,16 @@
 //!
 //! All of this goes over the watch connection, which is free even in a busy worker.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-use super::Overlap;
 use super::queries::{
     DeclareSchedules, Declared, DueSchedule, DueSchedules, FindDueSchedules, FireSchedules, FiredJob, Firing,
     NewSchedule, ScheduleAnswer,
 };
+use super::warnings::warnings;
+use super::{Overlap, Rule};
 use crate::connection::fault::{Fault, FaultKind};
 use crate::panic_boundary::guarded;
 use crate::time::seconds;
@@ -37,6 +38,9 @@ const REJECTED: Duration = Duration::from_secs(60);
 /// How often a worker says that its code still has its schedules. The doctor lists those that no worker has named for a week.
 const DECLARE_AGAIN: Duration = Duration::from_secs(86_400);
 
+/// Warnings that a worker remembers, so that it logs each only once. They take about 3 MB.
+const WARNINGS: usize = 10_000;
+
 #[derive(Default)]
 pub(crate) struct Scheduler {
     /// The schedules in the code of this worker that are not stored yet, by statement.
@@ -49,6 +53,8 @@ pub(crate) struct Scheduler {
     due: Vec<Arc<[Firing]>>,
     /// Schedules that the next checks leave out, and for how long.
     skipped: Vec<(String, Timer)>,
+    /// The schedule and the text of each warning that was logged.
+    warned: BTreeSet<(String, String)>,
 }
 
 impl Duty for Scheduler {
@@ -121,6 +127,7 @@ impl Scheduler {
             };
             cx.out.observe(Event::ScheduleProblem { schedule, problem });
         }
+        sent.schedules.iter().for_each(|it| self.warn(cx, &it.name, &it.rule));
         self.declare.set(if self.unstored.is_empty() { cx.after(DECLARE_AGAIN) } else { cx.now });
         self.check.set(cx.now);
         Ok(())
@@ -128,6 +135,9 @@ impl Scheduler {
 
     fn found(&mut self, cx: &Context, _: &FindDueSchedules, reply: Replied<'_, FindDueSchedules>) -> Handled {
         let DueSchedules { due, at, next_in } = reply.map_err(|fault| self.retry(cx, |it| &mut it.check, fault))?;
+        for (name, rule) in due.iter().filter_map(|it| Some((&it.name, it.rule.as_ref().ok()?))) {
+            self.warn(cx, name, rule);
+        }
         let has_more = due.len() >= usize::try_from(BATCH).unwrap_or(usize::MAX);
         let firings: Vec<Firing> = due.into_iter().map(|schedule| fire(schedule, at)).collect();
         if has_more {
@@ -182,6 +192,17 @@ impl Scheduler {
             cx.out.observe(Event::ScheduleProblem { schedule: only.name.clone(), problem });
         }
         self.retry(cx, |it| &mut it.check, fault)
+    }
+
+    fn warn(&mut self, cx: &Context, name: &str, rule: &Rule) {
+        if self.warned.len() > WARNINGS {
+            self.warned.clear();
+        }
+        for problem in warnings(&rule.times, &rule.zone) {
+            if self.warned.insert((name.to_owned(), problem.clone())) {
+                cx.out.observe(Event::ScheduleProblem { schedule: name.to_owned(), problem });
+            }
+        }
     }
 
     /// A long wait after a fault that passes would miss a time, which `Missed::Skip` then drops.

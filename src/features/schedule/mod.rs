@@ -8,8 +8,10 @@
 mod api;
 pub(crate) mod calls;
 pub(super) mod duty;
+mod expression;
 pub(crate) mod queries;
 pub(crate) mod timetable;
+pub(crate) mod warnings;
 
 use std::fmt;
 use std::str::FromStr;
@@ -142,6 +144,20 @@ pub struct ScheduleInfo {
     pub declared_at: Option<SystemTime>,
 }
 
+impl ScheduleInfo {
+    /// The times of its next jobs, from [`next_at`](Self::next_at) on. Most schedules never end, so use `take`.
+    pub fn next_times(&self) -> impl Iterator<Item = SystemTime> + use<> {
+        let timetable = Timetable::parse(&self.times, &self.zone).ok();
+        std::iter::successors(self.next_at, move |at| timetable.as_ref()?.next(*at))
+    }
+
+    /// Says how the expression is read where it probably means something else, such as `*/90` for the minute.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<String> {
+        warnings::warnings(&self.times, &self.zone)
+    }
+}
+
 #[cfg(feature = "schedules")]
 impl Schedule {
     /// A schedule with the times of a cron expression: minute, hour, day of the month, month and weekday.
@@ -155,6 +171,9 @@ impl Schedule {
     /// | `0 0 L * *` | at the beginning of the last day of the month |
     /// | `30 0 9 * * mon#1` | 30 seconds after 9:00 on the first Monday of the month; seconds come first |
     /// | `@daily` | at midnight; also `@hourly`, `@weekly`, `@monthly` and `@yearly` |
+    /// | `5/15 * * * fri-mon` | at the minutes 5, 20, 35 and 50, from Friday to Monday |
+    /// | `CRON_TZ=Asia/Tokyo 0 7 * * *` | at 7:00 in this [zone](ScheduleBuilder::zone) |
+    /// | `@every 5m`, `every 1d` | as [`every`](Self::every); a day has 24 hours |
     ///
     /// If both the day of the month and the weekday are given, one of them is enough.
     ///
@@ -189,6 +208,10 @@ impl ScheduleBuilder {
     }
 
     fn checked(self) -> Result<Self, Error> {
+        let Rule { times, zone, .. } = &self.rule;
+        if let Some(own) = expression::split_zone(times).0.filter(|own| warnings::conflicts(own, zone)) {
+            return Err(refused(&self.name, &format!("it has the zones {own:?} and {zone:?}; give only one of them")));
+        }
         match self.rule.timetable() {
             Ok(_) => Ok(self),
             Err(problem) => Err(refused(&self.name, &problem)),
@@ -201,7 +224,8 @@ impl ScheduleBuilder {
     /// that comes twice counts once. Expressions with `*` or `/` in their hours or minutes run through both.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] when there is no such zone.
+    /// [`ErrorKind::Config`] when there is no such zone, or when the expression names another one. `UTC` yields to
+    /// the zone of the expression.
     pub fn zone(mut self, name: impl Into<String>) -> Result<Self, Error> {
         self.rule.zone = name.into();
         self.checked()
@@ -239,6 +263,8 @@ impl ScheduleBuilder {
 
     pub(crate) fn with(self, job: Result<NewJob, Error>) -> Schedule {
         let Self { name, rule, revision } = self;
+        let (zone, times) = expression::split_zone(&rule.times);
+        let rule = Rule { times: timetable::portable(times), zone: zone.unwrap_or(&rule.zone).to_owned(), ..rule };
         let job = job.and_then(|job| match job {
             NewJob { once: Some(_), .. } => Err(refused(&name, "its job has a once key; leave that out")),
             job if job.delay > 0.0 || job.due_at.is_some() => {

@@ -51,3 +51,32 @@ fn what_happens_to_missed_times_is_stored_as_a_word() {
     }
     assert!("each".parse::<Missed>().unwrap_err().contains("each 4"));
 }
+
+fn stored(times: &str) -> Option<Rule> {
+    Some(Schedule::cron("s", times).ok()?.of(Report).rule)
+}
+
+#[test]
+fn times_are_stored_as_older_workers_read_them() {
+    for (given, times, zone) in [
+        ("0/5 1/6 * * fri-mon", "*/5 1-23/6 * * fri,sat,sun,mon", "UTC"),
+        ("CRON_TZ=Asia/Tokyo @daily", "@daily", "Asia/Tokyo"),
+        ("@every 5m", "every 5m", "UTC"),
+        ("every 1d", "every 24h", "UTC"),
+        ("every 90 minutes", "every 90 minutes", "UTC"),
+    ] {
+        let rule = stored(given).unwrap();
+        assert_eq!((&*rule.times, &*rule.zone), (times, zone));
+    }
+    assert!(Schedule::cron("s", "TZ=Asia/Tokyo @daily").unwrap().zone("Europe/Berlin").is_err());
+}
+
+#[test]
+fn each_range_of_weekdays_is_valid_and_those_that_older_workers_read_keep_their_text() {
+    let days = ["0", "1", "5", "6", "7", "07", "sun", "MON", "sat"];
+    let ranges = days.iter().flat_map(|from| days.map(|to| format!("0  7 * * {from}-{to}")));
+    for times in ranges.flat_map(|it| [format!("{it}/2"), it]) {
+        let is_old = croner::parser::CronParser::new().parse(&times).is_ok();
+        assert_eq!(stored(&times).map(|it| it.times == times), Some(is_old), "{times}");
+    }
+}

@@ -13,7 +13,7 @@ pub(crate) const IS_KNOWN: bool = cfg!(feature = "schedules");
 pub(crate) const MOST: u32 = 1_000;
 
 #[cfg(feature = "schedules")]
-pub(crate) use known::{Timetable, interval};
+pub(crate) use known::{Timetable, interval, portable};
 
 #[cfg(not(feature = "schedules"))]
 pub(crate) use unknown::Timetable;
@@ -25,9 +25,10 @@ mod known {
     use croner::parser::{CronParser, FixedTimeRule};
     use croner::{Cron, CronError};
     use jiff::tz::TimeZone;
-    use jiff::{SignedDuration, Timestamp, ZonedDateTime};
+    use jiff::{SignedDuration, Span, SpanRelativeTo, Timestamp, ZonedDateTime};
 
     use super::*;
+    use crate::features::schedule::expression::{self, Field};
 
     /// Begins the text of an interval.
     const EVERY: &str = "every ";
@@ -56,18 +57,37 @@ mod known {
         Ok(format!("{EVERY}{length:#}"))
     }
 
+    /// The same times, as workers of all releases read them. The text has no zone.
+    pub(crate) fn portable(times: &str) -> String {
+        if times.strip_prefix(EVERY).is_some_and(|period| period.parse::<SignedDuration>().is_ok()) {
+            return times.to_owned();
+        }
+        let every = expression::period(times).and_then(length).and_then(|length| interval(length).ok());
+        every.unwrap_or_else(|| expression::portable(times))
+    }
+
+    fn length(period: &str) -> Option<Duration> {
+        let with_days = |_| period.parse::<Span>()?.to_duration(SpanRelativeTo::days_are_24_hours());
+        period.parse::<SignedDuration>().or_else(with_days).ok()?.try_into().ok()
+    }
+
     impl Timetable {
         /// The error says what is wrong with the texts, and quotes them.
         pub(crate) fn parse(times: &str, zone: &str) -> Result<Self, String> {
+            let (own_zone, rest) = expression::split_zone(times);
+            let zone = own_zone.unwrap_or(zone);
             let zone = TimeZone::get(zone)
                 .map_err(|_| format!("there is no time zone {zone:?}; give a name such as Europe/Berlin or UTC"))?;
-            if let Some(period) = times.strip_prefix(EVERY) {
-                let length = period.parse::<SignedDuration>().ok().and_then(|it| Duration::try_from(it).ok());
-                let length = length.ok_or_else(|| format!("{times:?} is no interval; write one like \"every 15m\""))?;
+            if let Some(period) = expression::period(rest) {
+                let length = length(period).ok_or_else(|| {
+                    format!("{times:?} is no interval; write one like \"every 15m\", in s, m, h, d or w")
+                })?;
                 return interval(length).map(|_| Self::Every(length));
             }
             let parser = CronParser::builder().fixed_time_rule(FixedTimeRule::NoWildcard).build();
-            let cron = parser.parse(times).map_err(|error| problem(&parser, times, &error))?;
+            let cron = parser.parse(&expression::portable(rest)).map_err(|error| {
+                format!("the cron expression {times:?} is not valid: {}; {EXAMPLE}", problem(&parser, rest, &error))
+            })?;
             let this = Self::Cron(Box::new(cron), zone);
             match this.next(SystemTime::UNIX_EPOCH + NO_LATER) {
                 Some(_) => Ok(this),
@@ -134,20 +154,24 @@ mod known {
 
     /// Names the field that is wrong, by reading each of them alone.
     fn problem(parser: &CronParser, times: &str, error: &CronError) -> String {
-        const NAMES: [&str; 6] = ["second", "minute", "hour", "day of the month", "month", "weekday"];
-        let fields: Vec<&str> = times.split_whitespace().collect();
-        let names = NAMES.iter().skip(6_usize.saturating_sub(fields.len()));
-        if fields.len() < 5 && !times.starts_with('@') && !fields.is_empty() {
-            return format!("the cron expression {times:?} has {} fields instead of 5; {EXAMPLE}", fields.len());
+        if times.starts_with('@') {
+            return "this name is not supported, only @hourly, @daily, @weekly, @monthly, @yearly and @every"
+                .to_owned();
         }
-        let alone = fields.iter().zip(names).enumerate().find_map(|(nth, (field, name))| {
-            let mut others = vec!["*"; fields.len()];
-            *others.get_mut(nth)? = *field;
-            let error = parser.parse(&others.join(" ")).err()?;
-            Some(format!("its {name} {field:?} is not valid: {}", reason(&error)))
+        let (fields, count) = (expression::fields(times), times.split_whitespace().count());
+        if fields.len() != count {
+            return format!("it has {count} fields instead of 5");
+        }
+        let alone = fields.iter().find_map(|(field, text)| {
+            let alone: Vec<&str> = fields.iter().map(|(other, _)| if other == field { text } else { "*" }).collect();
+            let error = parser.parse(&expression::portable(&alone.join(" "))).err()?;
+            let Field { name, min, max, .. } = field;
+            let mut values = text.split(',').filter_map(|item| item.split('/').next()).flat_map(|it| it.split('-'));
+            let is_outside = values.any(|it| it.parse::<u64>().is_ok() && field.value(it).is_none());
+            let why = if is_outside { &format!("its values go from {min} to {max}") } else { reason(&error) };
+            Some(format!("its {name} {text:?} is not valid: {why}"))
         });
-        let what = alone.unwrap_or_else(|| reason(error).to_owned());
-        format!("the cron expression {times:?} is not valid: {what}; {EXAMPLE}")
+        alone.unwrap_or_else(|| reason(error).to_owned())
     }
 
     fn reason(error: &CronError) -> &str {

@@ -41,6 +41,8 @@ pub(crate) struct Facts {
     pub(crate) stopped_schedules: Vec<String>,
     /// Schedules whose definition needs a look, each with the reason.
     pub(crate) odd_schedules: Vec<String>,
+    /// Schedules whose expression probably means something else, each with how it is read.
+    pub(crate) misleading_schedules: Vec<String>,
     /// Lanes that have not started a job for 10 minutes although some are ready, each with the reason.
     pub(crate) waiting_lanes: Vec<String>,
     /// The sequence of ids, if this role may see it and there are jobs.

@@ -3,6 +3,7 @@
 pub(crate) mod facts;
 
 use crate::features::doctor::queries::facts::{Facts, Numbers, Taken};
+use crate::features::schedule::warnings::warnings;
 use crate::sql::prelude::*;
 
 const DOING: &str = "diagnosing";
@@ -48,6 +49,7 @@ fn facts(row: &Row) -> Result<Facts, ReadError> {
         failing: get(row, "failing")?,
         stopped_schedules: get(row, "stopped_schedules")?,
         odd_schedules: get(row, "odd_schedules")?,
+        misleading_schedules: misleading(&get::<Vec<String>>(row, "schedule_times")?),
         waiting_lanes: get(row, "waiting_lanes")?,
         numbers: numbers(row, ["sequence_readable", "sequence_last", "highest"])?,
         entries: numbers(row, ["journal_readable", "journal_last", "journal_highest"])?,
@@ -62,6 +64,14 @@ fn numbers(row: &Row, [readable, last, highest]: [&str; 3]) -> Result<Option<Num
     let (readable, last, highest): (bool, Option<i64>, Option<i64>) =
         (get(row, readable)?, get(row, last)?, get(row, highest)?);
     Ok(highest.filter(|_| readable).map(|highest| Numbers { last, highest }))
+}
+
+fn misleading(schedule_times: &[String]) -> Vec<String> {
+    /// As many as the statement's other lists have.
+    const LISTED: usize = 20;
+    let schedules = schedule_times.chunks(3).filter_map(<[String]>::first_chunk);
+    let said = |[name, times, zone]: &[String; 3]| Some(format!("{name}: {}", warnings(times, zone).first()?));
+    schedules.filter_map(said).take(LISTED).collect()
 }
 
 fn connections(row: &Row) -> Result<Vec<Taken>, ReadError> {

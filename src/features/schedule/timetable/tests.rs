@@ -65,6 +65,30 @@ fn expressions_mean_what_their_manuals_say() {
 }
 
 #[test]
+fn the_forms_of_other_schedulers_are_understood() {
+    for (times, same) in [
+        ("5/15 * * * *", "5,20,35,50 * * * *"),
+        ("0/5 * * * * ?", "*/5 * * * * *"),
+        ("0 0 2/10 feb/6 *", "0 0 2,12,22 2,8 *"),
+        ("0 0 * * 1/2", "0 0 * * 1,3,5"),
+        ("0 0 * * 7/3", "0 0 * * 0,3,6"),
+        ("0 0 * * FRI-mon,wed", "0 0 * * 0,1,3,5,6"),
+        ("0 0 * * 5-0", "0 0 * * 5-7"),
+        ("0 0 * * 7-2", "0 0 * * 0-2"),
+        ("0 0 13 * +fri-tue/2", "0 0 13 * +0,2,5"),
+        ("0 22-2 1 nov-feb *", "0 0-2,22,23 1 1,2,11,12 *"),
+        ("0 0 0 1 1 * 2027/2", "0 0 0 1 1 * 2027-2199/2"),
+        ("CRON_TZ=Asia/Tokyo 0 10 * * *", "0 1 * * *"),
+        ("TZ=Asia/Tokyo  @daily", "0 15 * * *"),
+        ("@every 1h30m", "every 90m"),
+        ("every 1d", "every 24h"),
+        ("@EVERY 1w 2d", "every 216h"),
+    ] {
+        assert_eq!(next(times, "UTC", "2026-01-01", 30), next(same, "UTC", "2026-01-01", 30), "{times}");
+    }
+}
+
+#[test]
 fn a_fixed_time_in_the_gap_comes_right_after_it_and_one_in_the_repeated_hour_comes_once() {
     assert_eq!(
         next("30 2 * * *", "Europe/Berlin", "2026-03-28T12:00:00", 2),
@@ -130,6 +154,16 @@ fn what_makes_no_sense_is_refused_with_the_reason() {
         ("0 0 30 2 *", "\"0 0 30 2 *\" never comes"),
         ("0 0 0 1 1 * 2025", "never comes"),
         ("@reboot", "not supported"),
+        ("@often", "@hourly"),
+        ("@daily 5", "@hourly"),
+        ("@every", "every 15m"),
+        ("every 1 month", "every 15m"),
+        ("CRON_TZ=UTC", "it is empty"),
+        ("CRON_TZ=UTC 5/15 25 * * *", "its hour \"25\""),
+        ("60/5 * * * *", "from 0 to 59"),
+        ("5/0 * * * *", "its minute \"5/0\""),
+        ("0 0 0 1 1 * 2030-2028", "its year"),
+        ("0 0 0 1 1 * * *", "has 8 fields"),
         ("every soon", "every 15m"),
         ("every 10ms", "1 second"),
         ("every 0s", "1 second"),
