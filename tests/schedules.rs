@@ -57,6 +57,14 @@ impl Drop for StopAtEnd {
     }
 }
 
+fn problems(sender: Sender<String>) -> impl venturi::Observer {
+    move |observed: &venturi::Observed<'_>| {
+        if let venturi::Event::ScheduleProblem { problem, .. } = &observed.event {
+            sender.send(problem.clone()).expect("the test listens");
+        }
+    }
+}
+
 fn schema() -> TestSchema {
     let url = cluster::shared_url().expect("a server");
     TestSchema::within(&Database::new(&url).expect("a DSN")).expect("a schema")
@@ -89,6 +97,14 @@ fn only(schedules: Vec<ScheduleInfo>) -> ScheduleInfo {
     <[_; 1]>::try_from(schedules).expect("one schedule").into_iter().next().expect("one")
 }
 
+/// Runs this in a new session, and returns the session.
+fn sql(schema: &TestSchema, sql: &str) -> postgres::Client {
+    let url = cluster::shared_url().expect("a server");
+    let mut client = postgres::Client::connect(&url, postgres::NoTls).expect("a session");
+    client.batch_execute(&format!("SET search_path = {:?}; {sql}", schema.name())).expect("valid SQL");
+    client
+}
+
 macro_rules! front {
     ($front:ident, $wait:path) => {
         mod $front {
@@ -119,6 +135,61 @@ macro_rules! front {
                 for pair in times.windows(2) {
                     assert_eq!(pair[1].duration_since(pair[0]).expect("in order"), Duration::from_secs(1));
                 }
+            }
+
+            /// Runs a worker until a job has run.
+            fn await_job(schema: &TestSchema) {
+                let ((sender, ran), stop) = (channel(), CancellationToken::new());
+                thread::scope(|scope| {
+                    let _stop = StopAtEnd(stop.clone());
+                    let worker = worker(schema, sender, nightly());
+                    scope.spawn(move || $wait(worker.run(stop)).expect("a report"));
+                    ran.recv_timeout(PATIENCE).expect("a run in time");
+                });
+            }
+
+            #[test]
+            fn a_repaired_schedule_goes_on() {
+                let schema = schema();
+                sql(&schema, "INSERT INTO schedule (name, kind, times, missed) VALUES ('s', 'report', 'every 1s', 'skipp')");
+                $wait(worker(&schema, channel().0, nightly()).drain()).expect("it has stopped the schedule");
+                sql(&schema, "UPDATE schedule SET missed = 'skip' WHERE problem IS NOT NULL");
+                await_job(&schema);
+            }
+
+            #[test]
+            fn a_schedule_that_an_older_worker_cannot_read_goes_on() {
+                let schema = schema();
+                sql(&schema, "INSERT INTO schedule (name, kind, times) VALUES ('s', 'report', '@every 1s')");
+                sql(&schema, "UPDATE schedule SET next_at = 'infinity', problem = 'not valid'");
+                await_job(&schema);
+            }
+
+            #[test]
+            fn locked_schedules_hide_no_other() {
+                let schema = schema();
+                sql(
+                    &schema,
+                    "INSERT INTO schedule (name, kind, times) SELECT n, 'a', '@daily' FROM generate_series(1, 10000) n; \
+                     INSERT INTO schedule (name, kind, times) VALUES ('s', 'report', 'every 1s'); \
+                     UPDATE schedule SET next_at = now() WHERE name = 's'",
+                );
+                let _holder = sql(&schema, "BEGIN; UPDATE schedule SET payload = '1' WHERE kind = 'a'");
+                await_job(&schema);
+            }
+
+            #[test]
+            fn a_misleading_expression_is_reported_once_in_the_log_and_by_the_doctor() {
+                let schema = schema();
+                let (sender, said) = channel();
+                let schedule = Schedule::cron("s", "*/90 * * * *").expect("an expression").of(Report);
+                let worker = Worker::builder(channel::<Ran>().0).database(schema.database()).register::<Report>();
+                let worker = worker.schedule(schedule).observer(problems(sender)).build().expect("a worker");
+                $wait(worker.drain()).expect("a report");
+                assert_eq!(said.try_iter().filter(|it| it.contains("\"*/90\" is read as \"0\"")).count(), 1);
+                let queue = $wait(Queue::connect(&schema.database())).expect("a queue");
+                let findings = $wait(queue.doctor()).expect("findings");
+                assert!(findings.iter().any(|it| it.code == "schedule_misleading"), "{findings:?}");
             }
 
             #[test]

@@ -53,6 +53,8 @@ pub(crate) struct Scheduler {
     due: Vec<Arc<[Firing]>>,
     /// Schedules that the next checks leave out, and for how long.
     skipped: Vec<(String, Timer)>,
+    /// The schedules of full batches, until a batch is not full. Locked ones would come back at once, and hide the others.
+    passed: Vec<String>,
     /// The schedule and the text of each warning that was logged.
     warned: BTreeSet<(String, String)>,
 }
@@ -72,7 +74,7 @@ impl Duty for Scheduler {
         } else if self.check.take(cx.now) {
             self.skipped.retain(|(_, timer)| timer.is_running(cx.now));
             self.check.set(cx.soonest(self.skipped.iter().map(|(_, timer)| *timer)));
-            let skip = self.skipped.iter().map(|(name, _)| name.clone()).collect();
+            let skip = self.skipped.iter().map(|(name, _)| name).chain(&self.passed).cloned().collect();
             Some(Call::new(FindDueSchedules { most: BATCH, skip }, Self::found))
         } else {
             None
@@ -141,8 +143,9 @@ impl Scheduler {
         let has_more = due.len() >= usize::try_from(BATCH).unwrap_or(usize::MAX);
         let firings: Vec<Firing> = due.into_iter().map(|schedule| fire(schedule, at)).collect();
         if has_more {
-            // Locked ones would come back at once, and hide the others.
-            self.skipped.extend(firings.iter().map(|firing| (firing.name.clone(), Timer::at(cx.after(SOON / 2)))));
+            self.passed.extend(firings.iter().map(|firing| firing.name.clone()));
+        } else if !std::mem::take(&mut self.passed).is_empty() {
+            self.check.set_sooner(cx.after(SOON / 2));
         }
         let following = firings.iter().filter_map(|firing| firing.following.as_ref().ok()?.duration_since(at).ok());
         let next_in = following.chain(next_in.map(seconds)).min();

@@ -8,20 +8,24 @@
 -- A schedule is left for later if another transaction holds its row or its dedup key.
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.  Index: schedule_pkey; as enqueue_keyed.
 WITH held AS MATERIALIZED (
-  SELECT s.*, g.following, g.trouble
+  SELECT s.*, g.following, g.trouble,
+    ARRAY(SELECT j.id FROM unnest(s.earlier_jobs || s.last_job) j (id)
+          WHERE EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = j.id OFFSET 0)) AS unfinished
   FROM unnest($1::text[], $2::timestamptz[], $3::timestamptz[], $4::timestamptz[], $5::text[])
     g (name, counts_from, next_at, following, trouble)
   CROSS JOIN LATERAL (
     SELECT s.* FROM {schema}.schedule s
-    WHERE s.name = g.name AND s.counts_from = g.counts_from AND s.next_at IS NOT DISTINCT FROM g.next_at
-      AND num_nulls(s.paused_at) = 1
+    WHERE s.name = g.name AND s.counts_from = g.counts_from AND num_nulls(s.paused_at) = 1
+      AND coalesce(s.resume_at, s.next_at, '-infinity') = coalesce(g.next_at, '-infinity')
+      -- A job that was stored after this statement's snapshot would seem to have ended.
+      AND s.last_job IS NOT DISTINCT FROM (SELECT o.last_job FROM {schema}.schedule o WHERE o.name = g.name)
     FOR NO KEY UPDATE SKIP LOCKED) s),
 -- A part of its own, so that the function is called only for jobs that are wanted.
 wanted AS MATERIALIZED (
   SELECT h.*, t.at
   FROM held h
   JOIN unnest($6::text[], $7::timestamptz[]) t (name, at) ON t.name = h.name
-  WHERE h.overlap OR NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = h.last_job OFFSET 0)
+  WHERE h.overlap OR h.unfinished = '{}'
   ORDER BY t.at),
 stored AS MATERIALIZED (
   SELECT w.name, w.kind, w.at, e.id, e.answer
@@ -31,7 +35,8 @@ stored AS MATERIALIZED (
     NULL, NULL, w.at, w.lane) e),
 moved AS (
   UPDATE {schema}.schedule s
-  SET next_at = h.following, problem = h.trouble,
+  SET next_at = h.following, problem = h.trouble, resume_at = CASE WHEN h.trouble IS NOT NULL THEN h.following END,
+      earlier_jobs = array_remove(h.unfinished, h.last_job),
       last_at = coalesce(n.at, s.last_at), last_job = coalesce(n.id, s.last_job)
   FROM held h
   LEFT JOIN LATERAL (SELECT j.at, j.id FROM stored j WHERE j.name = h.name ORDER BY j.at DESC LIMIT 1) n ON true

@@ -111,6 +111,56 @@ fn without_overlap_a_time_has_no_job_until_the_last_one_has_ended() {
 }
 
 #[test]
+fn without_overlap_jobs_stored_by_hand_hide_no_unfinished_one() {
+    for unfinished in 0..3 {
+        let mut db = Db::new();
+        db.declare(schedule("s"));
+        db.run("UPDATE {schema}.schedule SET overlap = false");
+        let jobs = [(); 3].map(|()| db.ask(RunSchedule { name: "s".into(), at: None }).unwrap().get());
+        for (left, stored) in [(jobs[unfinished], 0), (jobs[unfinished], 0), (0, 1)] {
+            db.run(&format!("DELETE FROM {{schema}}.live WHERE id <> {left}"));
+            db.next_at("now()");
+            let due = db.due();
+            assert_eq!(db.fire(&due[0]).len(), stored);
+        }
+    }
+}
+
+fn stopped(due: &DueSchedule) -> FireSchedules {
+    FireSchedules([Firing { times: Vec::new(), following: Err("not valid".into()), ..fired(due) }].into())
+}
+
+#[test]
+fn a_worker_does_not_stop_a_schedule_that_was_repaired_since_it_read_it() {
+    let mut db = Db::new();
+    db.declare(schedule("s"));
+    db.run("UPDATE {schema}.schedule SET missed = 'skipp', next_at = now()");
+    let due = db.due();
+    db.run("UPDATE {schema}.schedule SET missed = 'skip'");
+    db.ask(stopped(&due[0]));
+    assert_eq!(db.due().len(), 1);
+}
+
+#[test]
+fn a_schedule_that_an_older_worker_has_stopped_keeps_its_time_until_a_newer_one_decides() {
+    let mut db = Db::new();
+    db.declare(schedule("s"));
+    for is_valid in [true, false] {
+        db.next_at("now()");
+        let time = db.due()[0].next_at;
+        db.next_at("'infinity', problem = 'not valid'");
+        let due = db.due();
+        assert_eq!(due[0].next_at, time);
+        let jobs = if is_valid { db.fire(&due[0]).len() } else { db.ask(stopped(&due[0])).len() };
+        assert_eq!((jobs, db.due().len()), (usize::from(is_valid), 0));
+        assert_eq!(db.value::<bool>("SELECT problem IS NULL FROM {schema}.schedule"), is_valid);
+    }
+    db.next_at("now()");
+    db.next_at("'infinity', problem = 'it has no more times', last_at = next_at");
+    assert!(db.due().is_empty(), "the older worker has stored the last job");
+}
+
+#[test]
 fn a_pending_job_with_the_same_dedup_key_stands_for_the_new_one() {
     let mut db = Db::new();
     let keyed = || NewJob { dedup_key: Some("k".into()), ..job("a") };
