@@ -55,7 +55,8 @@ COMMENT ON FUNCTION {schema}.current_trace() IS
 --                      'independent'  leave it as it is, and insert this job beside it
 --                    'replace' and 'with' keep the earlier due time.
 --   expected         the candidate that the decision is about: the `version` from an earlier answer. NULL means that there is
---                    none. '*' means any or none, and does not go with 'with'.
+--                    none. '*' means any or none, and does not go with 'with'. 'look' fits nothing, even without a dedup
+--                    key. So the call takes the keys and describes the candidate, but never writes.
 --   carry            for 'with'. NULL keeps the stored one.
 --   skip             ids of candidates to ignore, because the caller cannot read them. NULL means none.
 --   wait             false: answer 'busy' instead of waiting for another transaction. true: wait for up to 5 seconds, or for
@@ -250,6 +251,11 @@ BEGIN
     IF answer IS NOT NULL THEN
       RETURN;
     END IF;
+  END IF;
+
+  IF enqueue_keyed.expected = 'look' THEN
+    answer := 'changed';
+    RETURN;
   END IF;
 
   -- Not now(), which is when the transaction began.

@@ -7,7 +7,7 @@ use std::time::Instant;
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
 use crate::features::enqueue::queries::CopyJobs;
-use crate::features::enqueue::queries::keyed::{Candidate, KeyedJob};
+use crate::features::enqueue::queries::keyed::{Candidate, KeyedAnswer, KeyedJob};
 use crate::job::ended::Ended;
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
@@ -45,7 +45,9 @@ impl Request {
     pub(super) fn weight(&self) -> usize {
         match self {
             Self::Enqueue(jobs) | Self::Copy(CopyJobs { jobs, .. }) => OVERHEAD + jobs.bytes() + OVERHEAD * jobs.len(),
-            Self::Keyed(request) => request.keyed.weight(),
+            Self::Keyed(request) => {
+                request.keyed.weight() + request.followers.iter().map(|it| it.weight()).sum::<usize>()
+            }
             Self::Probe | Self::RecoverStale | Self::Inquire(_) | Self::Wait(_) => OVERHEAD,
         }
     }
@@ -57,6 +59,8 @@ pub(crate) enum Response {
     /// The ids, in the order of the rows.
     Enqueued(Vec<i64>),
     Keyed(KeyedResponse),
+    /// For a request with followers: one for each of its jobs.
+    Chain(Vec<KeyedResponse>),
     Recovered(RecoveredStale),
     Found(Reply),
     Ended(Ended<Option<Json>>),
@@ -95,6 +99,8 @@ pub struct RecoveredStale {
 #[derive(Debug)]
 pub(crate) struct KeyedRequest {
     pub(crate) keyed: Arc<KeyedJob>,
+    /// The rest of a chain. Each of these jobs is stored only if all before it are.
+    pub(crate) followers: Vec<Arc<KeyedJob>>,
     /// The task's deadline, from the first response. `None` means that this is the first attempt.
     pub(crate) until: Option<Instant>,
 }
@@ -109,6 +115,17 @@ pub(crate) enum KeyedResponse {
         /// The task's deadline. `None` means that it has none.
         until: Option<Instant>,
     },
+}
+
+impl KeyedResponse {
+    /// After `Busy` the caller knows nothing about the pending job, and asks again.
+    pub(super) fn new(answer: KeyedAnswer, until: Option<Instant>) -> Self {
+        match answer {
+            KeyedAnswer::Stored { id, effect, .. } => Self::Stored(Enqueued { id: JobId(id), effect }),
+            KeyedAnswer::Changed(candidate) => Self::Changed { candidate, until },
+            KeyedAnswer::Busy => Self::Changed { candidate: None, until },
+        }
+    }
 }
 
 /// A request that waits for its response.

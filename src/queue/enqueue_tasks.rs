@@ -31,6 +31,8 @@ pub(crate) struct EnqueueTasks<'a, T: Task, I> {
     tasks: Contained<Fuse<I>>,
     max_payload: usize,
     batch_size: BatchSize,
+    /// Its statements wait for keys, and keep them until the transaction ends.
+    pub(super) waits_for_keys: bool,
     /// The task that was too large for the last batch.
     left_over: Option<EncodedTask<'a, T>>,
     current: Option<TaskBatch<'a, T>>,
@@ -50,7 +52,17 @@ where
         batch_size: BatchSize,
     ) -> Self {
         let (tasks, stored) = (Contained::new(tasks.into_iter().fuse()), Vec::new());
-        Self { tasks, max_payload, batch_size, left_over: None, current: None, next: None, stored, failure: None }
+        Self {
+            tasks,
+            max_payload,
+            batch_size,
+            waits_for_keys: false,
+            left_over: None,
+            current: None,
+            next: None,
+            stored,
+            failure: None,
+        }
     }
 
     /// `None` means that the call is over.
@@ -69,7 +81,10 @@ where
         }
         match self.pull_batch() {
             Ok(batch) if batch.is_empty() => {}
-            Ok(batch) => self.next = Some(TaskBatch::new(batch, self.max_payload)),
+            Ok(batch) => {
+                let batch = TaskBatch::new(batch, self.max_payload);
+                self.next = Some(if self.waits_for_keys { batch.lock_keys_first() } else { batch });
+            }
             Err(error) => self.failure = Some((error, 0)),
         }
     }

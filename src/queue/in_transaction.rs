@@ -14,9 +14,8 @@ use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::error::{Error, ErrorKind};
 use crate::features::enqueue::queries::Enqueue;
-use crate::features::enqueue::queries::keyed::{EnqueueKeyed, KeyedAnswer};
+use crate::features::enqueue::queries::keyed::{EnqueueChain, EnqueueKeyed};
 use crate::job::enqueued::Enqueued;
-use crate::job::id::JobId;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::call::{Request, Response};
@@ -42,6 +41,8 @@ pub(crate) struct EnqueueInTransaction<'a, T: Task, I> {
     requests: VecDeque<Request>,
     /// The answers to the requests that were sent.
     answers: Vec<Result<Response, Error>>,
+    /// The last statement with keys was a chain.
+    is_chain: bool,
 }
 
 impl<'a, T: Task, I> EnqueueInTransaction<'a, T, I>
@@ -53,8 +54,9 @@ where
         max_payload: usize,
         channel: Option<String>,
     ) -> Self {
-        let enqueue = EnqueueTasks::new(tasks, max_payload, BatchSize::full());
-        Self { enqueue, channel, requests: VecDeque::new(), answers: Vec::new() }
+        let mut enqueue = EnqueueTasks::new(tasks, max_payload, BatchSize::full());
+        enqueue.waits_for_keys = true;
+        Self { enqueue, channel, requests: VecDeque::new(), answers: Vec::new(), is_chain: false }
     }
 
     /// `true` when there is nothing to send, because the call is done or has failed.
@@ -71,10 +73,14 @@ where
         let mut rows = Vec::new();
         while let Some(Request::Keyed(request)) = self.requests.front().filter(|_| rows.len() < MAX_KEYED) {
             rows.push(Arc::clone(&request.keyed));
+            // A chain comes without other keyed requests.
+            rows.extend_from_slice(&request.followers);
+            self.is_chain = !request.followers.is_empty();
             self.requests.pop_front();
         }
         if !rows.is_empty() {
-            return Some(EnqueueKeyed { rows, wait: true, notify: self.channel.is_some() }.into());
+            let keyed = EnqueueKeyed { rows, wait: true, notify: self.channel.is_some() };
+            return Some(if self.is_chain { EnqueueChain(keyed).into() } else { keyed.into() });
         }
         let Some(Request::Enqueue(jobs)) = self.requests.pop_front() else { return None };
         Some(Enqueue { calls: vec![jobs], channel: self.channel.clone() }.into())
@@ -93,7 +99,7 @@ where
 
     /// Takes the reply to the last statement.
     pub(crate) fn answered(&mut self, reply: Result<Reply, Fault>) {
-        match reply.and_then(responses) {
+        match reply.and_then(|reply| responses(reply, self.is_chain)) {
             Ok(responses) => self.answers.extend(responses.into_iter().map(Ok)),
             Err(fault) => self.enqueue.fail(failed(&fault)),
         }
@@ -136,21 +142,13 @@ fn failed(fault: &Fault) -> Error {
     Error::new(ErrorKind::Unknown, what)
 }
 
-/// An insert serves one request. A statement with keys serves one for each row.
-fn responses(reply: Reply) -> Result<Vec<Response>, Fault> {
-    Ok(match reply.get::<Enqueue>() {
-        Some(ids) => vec![Response::Enqueued(ids.iter().map(|new| new.id).collect())],
-        None => reply.take::<EnqueueKeyed>()?.into_iter().map(round).map(Response::Keyed).collect(),
-    })
-}
-
-/// The statement waits for the key's lock, so the answer is never `Busy`.
-fn round(answer: KeyedAnswer) -> KeyedResponse {
-    match answer {
-        KeyedAnswer::Stored { id, effect, .. } => KeyedResponse::Stored(Enqueued { id: JobId(id), effect }),
-        KeyedAnswer::Changed(candidate) => KeyedResponse::Changed { candidate, until: None },
-        KeyedAnswer::Busy => KeyedResponse::Changed { candidate: None, until: None },
+/// An insert or a chain serves one request. Any other statement serves one for each row.
+fn responses(reply: Reply, is_chain: bool) -> Result<Vec<Response>, Fault> {
+    if let Some(ids) = reply.get::<Enqueue>() {
+        return Ok(vec![Response::Enqueued(ids.iter().map(|new| new.id).collect())]);
     }
+    let rounds = reply.take::<EnqueueKeyed>()?.into_iter().map(|answer| KeyedResponse::new(answer, None));
+    Ok(if is_chain { vec![Response::Chain(rounds.collect())] } else { rounds.map(Response::Keyed).collect() })
 }
 
 #[cfg(test)]

@@ -12,9 +12,9 @@ use std::time::{Duration, Instant};
 use crate::connection::fault::Fault;
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
-use crate::features::enqueue::queries::keyed::{EnqueueKeyed, KeyedAnswer, KeyedJob};
+use crate::features::enqueue::queries::keyed::{EnqueueChain, EnqueueKeyed, KeyedAnswer, KeyedJob};
 use crate::job::backoff::Retry;
-use crate::job::enqueued::{Effect, Enqueued};
+use crate::job::enqueued::Effect;
 use crate::job::id::JobId;
 use crate::job::submit::NewJob;
 use crate::sql::statement::Statement;
@@ -40,6 +40,7 @@ type Key = (Cow<'static, str>, Option<String>);
 pub(super) struct KeyedCall {
     id: CallId,
     keyed: Arc<KeyedJob>,
+    followers: Vec<Arc<KeyedJob>>,
     deadline: Instant,
     /// The waits while another transaction holds the key.
     retry: Retry,
@@ -53,7 +54,15 @@ pub(super) struct KeyedCall {
 
 impl KeyedCall {
     pub(super) fn weight(&self) -> usize {
-        self.keyed.weight()
+        self.jobs().map(|it| it.weight()).sum()
+    }
+
+    fn jobs(&self) -> impl Iterator<Item = &Arc<KeyedJob>> {
+        std::iter::once(&self.keyed).chain(&self.followers)
+    }
+
+    fn is_chain(&self) -> bool {
+        !self.followers.is_empty()
     }
 
     fn has_decided(&self) -> bool {
@@ -94,10 +103,19 @@ impl KeyedCalls {
     }
 
     pub(super) fn push(&mut self, id: CallId, request: KeyedRequest, deadline: Instant) {
-        let KeyedRequest { keyed, until } = request;
+        let KeyedRequest { keyed, followers, until } = request;
         let deadline = until.unwrap_or(deadline);
         let retry = Retry::between(self.seed ^ id, BUSY.0, BUSY.1);
-        let call = KeyedCall { id, keyed, deadline, retry, retry_at: None, has_met: until.is_some(), held_up: false };
+        let call = KeyedCall {
+            id,
+            keyed,
+            followers,
+            deadline,
+            retry,
+            retry_at: None,
+            has_met: until.is_some(),
+            held_up: false,
+        };
         self.bytes += call.weight();
         self.waiting.push_back(call);
     }
@@ -137,14 +155,18 @@ impl KeyedCalls {
     }
 
     /// Takes the calls of the next statement, at most two for each key: one that has decided, and one that has not. The
-    /// second sees what the first has stored.
+    /// second sees what the first has stored. A chain has a statement of its own.
     fn gather(&mut self, max_bytes: usize) -> Vec<KeyedCall> {
-        let max_calls = if self.one_by_one > 0 { 1 } else { MAX_KEYED };
+        let mut max_calls = if self.one_by_one > 0 { 1 } else { MAX_KEYED };
         let (mut calls, mut bytes) = (Vec::new(), 0);
         let (decided, others): (Vec<_>, Vec<_>) =
             mem::take(&mut self.waiting).into_iter().partition(KeyedCall::has_decided);
         let (mut deciders, mut askers) = (BTreeSet::new(), BTreeSet::new());
         for call in decided.into_iter().chain(others) {
+            if call.is_chain() && call.retry_at.is_none() && !calls.is_empty() {
+                // Later calls wait, or the chain might never be first.
+                max_calls = 0;
+            }
             let fits = calls.len() < max_calls && (calls.is_empty() || bytes + call.weight() <= max_bytes);
             let goes = call.retry_at.is_none() && fits && {
                 let key = call.key();
@@ -157,6 +179,7 @@ impl KeyedCalls {
                 }
             };
             if goes {
+                max_calls = if call.is_chain() { 1 } else { max_calls };
                 bytes += call.weight();
                 calls.push(call);
             } else {
@@ -175,54 +198,67 @@ impl QueueEngine {
         if calls.is_empty() {
             return None;
         }
-        let rows = calls.iter().map(|call| Arc::clone(&call.keyed)).collect();
-        Some((EnqueueKeyed { rows, wait: false, notify: false }.into(), QueuePurpose::Keyed(calls)))
+        let rows = calls.iter().flat_map(KeyedCall::jobs).cloned().collect();
+        let keyed = EnqueueKeyed { rows, wait: false, notify: false };
+        let statement = if calls.iter().any(KeyedCall::is_chain) { EnqueueChain(keyed).into() } else { keyed.into() };
+        Some((statement, QueuePurpose::Keyed(calls)))
     }
 
     pub(super) fn keyed_answered(&mut self, now: Instant, calls: Vec<KeyedCall>, answers: Vec<KeyedAnswer>) {
-        let mut busy = Vec::new();
-        for (mut call, answer) in calls.into_iter().zip(answers) {
+        let (mut answers, mut busy) = (answers.into_iter(), Vec::new());
+        for mut call in calls {
+            let Some(first) = answers.next() else { break };
+            let others = answers.by_ref().take(call.followers.len()).collect();
             self.keyed.turns.remove(&call.key());
-            match answer {
-                KeyedAnswer::Stored { id, effect, due_in, wakes } => {
-                    let stored = Enqueued { id: JobId(id), effect };
-                    self.keyed_stored(&call, stored, wakes.then_some(due_in));
-                }
-                KeyedAnswer::Changed(candidate) => {
-                    if candidate.is_some() {
-                        self.keyed.turns.insert(call.key(), later(now, TURN));
-                    }
-                    let changed = KeyedResponse::Changed { candidate, until: Some(call.deadline) };
-                    self.answer(call.id, Ok(Response::Keyed(changed)));
-                }
-                KeyedAnswer::Busy => {
-                    call.held_up = true;
-                    call.retry_at = Some(later(now, call.retry.next_delay()));
-                    busy.push(call);
-                }
+            if let KeyedAnswer::Changed(Some(_)) = first {
+                self.keyed.turns.insert(call.key(), later(now, TURN));
+            }
+            if let KeyedAnswer::Busy = first {
+                call.held_up = true;
+                call.retry_at = Some(later(now, call.retry.next_delay()));
+                busy.push(call);
+            } else {
+                self.keyed_respond(&call, first, others);
             }
         }
         self.keyed_wait_again(busy);
     }
 
-    /// `due_in` is `None` if workers need no notification.
-    fn keyed_stored(&mut self, call: &KeyedCall, stored: Enqueued, due_in: Option<f64>) {
-        let kind = &call.keyed.job.kind;
+    fn keyed_respond(&mut self, call: &KeyedCall, first: KeyedAnswer, others: Vec<KeyedAnswer>) {
+        let mut has_news = false;
+        for (keyed, answer) in call.jobs().zip([&first].into_iter().chain(&others)) {
+            has_news |= self.announce_keyed(&keyed.job, answer);
+        }
+        let first = KeyedResponse::new(first, Some(call.deadline));
+        // The time of a follower begins when it leads a chain.
+        let others = others.into_iter().map(|answer| KeyedResponse::new(answer, None));
+        let response = if call.is_chain() {
+            Response::Chain([first].into_iter().chain(others).collect())
+        } else {
+            Response::Keyed(first)
+        };
+        if has_news {
+            self.done.push((call.id, response));
+        } else {
+            self.answer(call.id, Ok(response));
+        }
+    }
+
+    /// Returns whether workers will be notified.
+    fn announce_keyed(&mut self, job: &NewJob, answer: &KeyedAnswer) -> bool {
+        let KeyedAnswer::Stored { id, effect, due_in, wakes } = *answer else { return false };
         if self.is_observed() {
-            let (job, kind, effect) = (stored.id, kind.clone(), stored.effect);
+            let (job, kind) = (JobId(id), job.kind.clone());
             self.observe(match effect {
                 Effect::Inserted => Event::Enqueued { job, kind },
                 _ => Event::Merged { job, kind, effect },
             });
         }
-        let response = Response::Keyed(KeyedResponse::Stored(stored));
-        match due_in {
-            Some(due_in) if self.settings.notify => {
-                self.news.add_job(kind, due_in);
-                self.done.push((call.id, response));
-            }
-            _ => self.answer(call.id, Ok(response)),
+        let notifies = wakes && self.settings.notify;
+        if notifies {
+            self.news.add_job(&job.kind, due_in);
         }
+        notifies
     }
 
     pub(super) fn keyed_failed(&mut self, now: Instant, calls: Vec<KeyedCall>, fault: &Fault) {
@@ -262,7 +298,7 @@ pub(super) fn merge_too_slow(request: &KeyedRequest) -> Error {
 }
 
 fn timed_out(call: &KeyedCall, trouble: Option<&Fault>) -> Error {
-    if !call.held_up {
+    if !call.held_up || !call.keyed.job.has_key() {
         let when = if call.has_met { "in the time that `merge` had left" } else { "in time" };
         return unreachable_server(ErrorKind::NotEnqueued, "the job was not enqueued: ", when, trouble);
     }

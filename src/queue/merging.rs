@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use log::Level;
-use serde_json::value::to_raw_value;
+use serde_json::value::{RawValue, to_raw_value};
 
 use crate::error::{Error, ErrorKind};
 use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found, KeyedJob, Stance};
@@ -30,11 +30,12 @@ const MAX_ROUNDS: u32 = 100;
 /// How many unreadable pending jobs to skip before the task gets a job of its own.
 const MAX_SKIPPED: usize = 16;
 
-/// A task with a dedup key or a once key.
+/// A task with a dedup key or a once key, or in the same lane as one.
 pub(super) struct KeyedTask<'a, T> {
     /// In its batch.
     pub(super) position: usize,
-    task: MaybeOwned<'a, T>,
+    /// `None` without a key.
+    task: Option<MaybeOwned<'a, T>>,
     /// The task's own job, before any merge.
     own: Arc<NewJob>,
     max_payload: usize,
@@ -46,7 +47,7 @@ pub(super) struct KeyedTask<'a, T> {
 }
 
 impl<'a, T: Task> KeyedTask<'a, T> {
-    pub(super) fn new(position: usize, task: MaybeOwned<'a, T>, own: NewJob, max_payload: usize) -> Self {
+    pub(super) fn new(position: usize, task: Option<MaybeOwned<'a, T>>, own: NewJob, max_payload: usize) -> Self {
         let own = Arc::new(own);
         let next = KeyedJob { job: Arc::clone(&own), stance: None, skip: Vec::new() };
         Self { position, task, own, max_payload, next, rounds: 0, until: None, done: false }
@@ -61,9 +62,25 @@ impl<'a, T: Task> KeyedTask<'a, T> {
         self.done
     }
 
+    pub(super) fn lane(&self) -> Option<&str> {
+        self.own.lane.as_deref()
+    }
+
     pub(super) fn next_request(&mut self) -> KeyedRequest {
         self.rounds += 1;
-        KeyedRequest { keyed: Arc::new(self.next.clone()), until: self.until }
+        KeyedRequest { keyed: self.next_job(), followers: Vec::new(), until: self.until }
+    }
+
+    /// For a follower in a chain. It counts as no round, because any task in front may hold it up.
+    pub(super) fn next_job(&self) -> Arc<KeyedJob> {
+        Arc::new(self.next.clone())
+    }
+
+    /// A request that only takes the keys.
+    pub(super) fn lock_request(&self) -> KeyedRequest {
+        let job = Arc::new(self.own.with(self.own.priority, RawValue::NULL.to_owned().into()));
+        let stance = Some(Stance { decision: Decision::Keep, expected: "look".to_owned() });
+        KeyedRequest { keyed: Arc::new(KeyedJob { job, stance, skip: Vec::new() }), followers: Vec::new(), until: None }
     }
 
     /// Returns the job if it is stored. `None` means that another request follows.
@@ -74,6 +91,12 @@ impl<'a, T: Task> KeyedTask<'a, T> {
                 Ok(Some(stored))
             }
             KeyedResponse::Changed { .. } if self.rounds >= MAX_ROUNDS => Err(self.contended()),
+            // A task in front has held it up, and its decision still stands.
+            KeyedResponse::Changed { candidate: Some(candidate), .. }
+                if self.next.stance.as_ref().is_some_and(|it| it.expected == candidate.version) =>
+            {
+                Ok(None)
+            }
             KeyedResponse::Changed { candidate, until } => {
                 self.until = until;
                 self.next.job = Arc::clone(&self.own);
@@ -131,7 +154,7 @@ impl<'a, T: Task> KeyedTask<'a, T> {
     /// Each step has a guard of its own, and the user's values stay outside of the guards. Otherwise a panic would
     /// unwind through them, and a second one in their `Drop` would end the process.
     fn merge(&self, pending: Pending<T>) -> Result<Result<(Decision, Arc<NewJob>), Error>, String> {
-        let merge = self.task.borrow().ok_or_else(|| "found no task".to_owned());
+        let merge = self.task.as_ref().and_then(MaybeOwned::borrow).ok_or_else(|| "found no task".to_owned());
         let merge = merge.and_then(|task| guarded(|| task.merge(&pending)));
         let Pending { task, carry, .. } = pending;
         let ended = [Contained::new(task).end(), Contained::new(carry).end()];

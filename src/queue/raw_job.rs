@@ -163,7 +163,7 @@ impl RawJob {
         // The star means any pending job, or none.
         let stance = Some(Stance { decision, expected: "*".to_owned() });
         let keyed = Arc::new(KeyedJob { job: Arc::new(job), stance, skip: Vec::new() });
-        Ok(Request::Keyed(KeyedRequest { keyed, until: None }))
+        Ok(Request::Keyed(KeyedRequest { keyed, followers: Vec::new(), until: None }))
     }
 
     pub(crate) fn stored(response: Response) -> Result<Enqueued, Error> {

@@ -1,6 +1,9 @@
 //! Tasks that are stored together: one request for all that have no key, and one for each that has a dedup key or a once key.
+//!
+//! Such requests may overtake each other. So where the order matters, tasks go as a chain: one request whose jobs are stored in
+//! their order. It also takes the tasks without a key that share a lane with a keyed one.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use crate::error::{Error, ErrorKind};
@@ -9,7 +12,8 @@ use crate::job::id::JobId;
 use crate::job::submit::{EncodedTask, NewJobs};
 use crate::job::task::Task;
 
-use super::call::{Request, Response};
+use super::call::{KeyedRequest, Request, Response};
+use super::keyed::MAX_KEYED;
 use super::merging::KeyedTask;
 
 /// The most keyed tasks whose requests are sent at once. They fill two statements, so one is ready when the other is
@@ -22,6 +26,10 @@ pub(crate) struct TaskBatch<'a, T: Task> {
     /// The position of each row's task in the batch.
     row_positions: Vec<usize>,
     keyed: Vec<KeyedTask<'a, T>>,
+    /// The tasks of `keyed` go in chains. Otherwise they are sorted by their keys.
+    is_chained: bool,
+    /// The indexes in `keyed` whose keys are still to be locked, in this order.
+    unlocked: Vec<usize>,
     /// One for each task, by position.
     states: Vec<TaskState>,
     /// The requests that wait for responses.
@@ -41,47 +49,84 @@ enum SentPart {
     Rows,
     /// The index in `keyed`.
     Keyed(usize),
+    Chain(Vec<usize>),
+    Lock,
 }
 
 impl<'a, T: Task> TaskBatch<'a, T> {
     pub(crate) fn new(tasks: Vec<EncodedTask<'a, T>>, max_payload: usize) -> Self {
         let states = vec![TaskState::Open; tasks.len()];
         let (mut rows, mut row_positions, mut keyed) = (Vec::new(), Vec::new(), Vec::new());
+        let lanes: BTreeSet<String> =
+            tasks.iter().filter(|(job, _)| job.has_key()).filter_map(|(job, _)| job.lane.clone()).collect();
         for (position, (job, task)) in tasks.into_iter().enumerate() {
-            if let Some(task) = task {
+            if job.has_key() || job.lane.as_ref().is_some_and(|lane| lanes.contains(lane)) {
                 keyed.push(KeyedTask::new(position, task, job, max_payload));
             } else {
                 rows.push(job);
                 row_positions.push(position);
             }
         }
-        // The server locks keys in this order. The sort is stable, so tasks with the same key keep theirs.
-        keyed.sort_by(|one, other| one.keys().cmp(&other.keys()));
+        let is_chained = order_matters(&keyed);
+        if !is_chained {
+            // The server locks keys in this order. The sort is stable, so tasks with the same keys keep theirs.
+            keyed.sort_by(|one, other| one.keys().cmp(&other.keys()));
+        }
         let rows = (!rows.is_empty()).then(|| NewJobs::new(rows));
-        Self { rows, row_positions, keyed, states, sent: Vec::new(), failure: None }
+        Self { rows, row_positions, keyed, is_chained, unlocked: Vec::new(), states, sent: Vec::new(), failure: None }
+    }
+
+    /// For a caller that waits for keys. Chains would take them in any order, so two such callers could deadlock.
+    pub(super) fn lock_keys_first(mut self) -> Self {
+        if self.is_chained {
+            let keys = self.keyed.iter().map(KeyedTask::keys).zip(0..);
+            let sorted: BTreeMap<_, usize> = keys.filter(|(keys, _)| *keys != [None; 2]).collect();
+            self.unlocked = sorted.into_values().collect();
+        }
+        self
     }
 
     /// The next requests. Send all of them at once.
     pub(crate) fn next_requests(&mut self) -> Vec<Request> {
-        self.sent.clear();
-        let mut requests = Vec::new();
-        if let Some(rows) = self.rows.take() {
-            self.sent.push(SentPart::Rows);
-            requests.push(Request::Enqueue(rows));
-        }
-        // Tasks with the same key go one after another, so that each is merged with the result of the one before.
-        let mut taken = [BTreeSet::new(), BTreeSet::new()];
-        for (index, task) in self.keyed.iter_mut().enumerate().filter(|(_, task)| !task.is_done()) {
-            let mut is_first = true;
-            for (key, taken) in task.keys().into_iter().zip(&mut taken) {
-                is_first &= key.is_none_or(|key| taken.insert(key.to_owned()));
-            }
-            if is_first && requests.len() < MAX_KEYED_REQUESTS {
-                self.sent.push(SentPart::Keyed(index));
-                requests.push(Request::Keyed(task.next_request()));
-            }
-        }
+        let rows = self.rows.take().map(|rows| (SentPart::Rows, Request::Enqueue(rows)));
+        let keyed = self.next_keyed().into_iter().map(|(part, request)| (part, Request::Keyed(request)));
+        let requests;
+        (self.sent, requests) = rows.into_iter().chain(keyed).unzip();
         requests
+    }
+
+    fn next_keyed(&mut self) -> Vec<(SentPart, KeyedRequest)> {
+        if !self.unlocked.is_empty() {
+            let next = self.unlocked.drain(..self.unlocked.len().min(MAX_KEYED));
+            return next.filter_map(|index| Some((SentPart::Lock, self.keyed.get(index)?.lock_request()))).collect();
+        }
+        let free = self.free_tasks();
+        if let (true, &[first, _, ..]) = (self.is_chained, free.as_slice()) {
+            let followers = free.iter().skip(1).filter_map(|it| self.keyed.get(*it)).map(KeyedTask::next_job).collect();
+            let chain = self.keyed.get_mut(first).map(|task| KeyedRequest { followers, ..task.next_request() });
+            return Vec::from_iter(chain.map(|chain| (SentPart::Chain(free), chain)));
+        }
+        free.into_iter().filter_map(|it| Some((SentPart::Keyed(it), self.keyed.get_mut(it)?.next_request()))).collect()
+    }
+
+    /// The indexes of the tasks that may go now. Tasks with the same key go one after another, so that each is merged
+    /// with the result of the one before. A task that waits holds up its lane.
+    fn free_tasks(&self) -> Vec<usize> {
+        let [mut once_keys, mut dedup_keys, mut lanes] = [const { BTreeSet::<&str>::new() }; 3];
+        let open = self.keyed.iter().enumerate().filter(|(_, task)| !task.is_done());
+        let free = open.filter_map(|(index, task)| {
+            let [once, dedup] = task.keys();
+            let is_free = dedup.is_none_or(|key| dedup_keys.insert(key))
+                && once.is_none_or(|key| !once_keys.contains(key))
+                && task.lane().is_none_or(|lane| !lanes.contains(lane));
+            // Within a chain, the server keeps the order.
+            if !(is_free && self.is_chained) {
+                once_keys.extend(once);
+                lanes.extend(task.lane());
+            }
+            is_free.then_some(index)
+        });
+        free.take(if self.is_chained { MAX_KEYED } else { MAX_KEYED_REQUESTS }).collect()
     }
 
     /// Takes the responses to the last requests, in their order. Calls `merge`, which is user code, for each task that
@@ -91,6 +136,8 @@ impl<'a, T: Task> TaskBatch<'a, T> {
             let result = match sent {
                 SentPart::Rows => self.rows_answered(answer),
                 SentPart::Keyed(index) => self.keyed_answered(index, answer),
+                SentPart::Chain(indexes) => self.chain_answered(&indexes, answer),
+                SentPart::Lock => answer.map(drop),
             };
             if let Err(error) = result {
                 self.failure.get_or_insert(error);
@@ -124,6 +171,17 @@ impl<'a, T: Task> TaskBatch<'a, T> {
         Ok(())
     }
 
+    fn chain_answered(&mut self, indexes: &[usize], answer: Result<Response, Error>) -> Result<(), Error> {
+        let responses = answer.and_then(|response| match response {
+            Response::Chain(responses) if responses.len() == indexes.len() => Ok(responses),
+            _ => Err(wrong_answer()),
+        });
+        let positions: Vec<usize> = indexes.iter().filter_map(|it| Some(self.keyed.get(*it)?.position)).collect();
+        let responses = responses.inspect_err(|error| positions.iter().for_each(|it| self.failed(*it, error)))?;
+        // Only a task that is not stored can fail here, and nothing behind it was written.
+        indexes.iter().zip(responses).try_for_each(|(index, it)| self.keyed_answered(*index, Ok(Response::Keyed(it))))
+    }
+
     fn failed(&mut self, position: usize, error: &Error) {
         if matches!(error.kind(), ErrorKind::Unknown | ErrorKind::Internal) {
             self.set(position, TaskState::InDoubt);
@@ -155,6 +213,17 @@ impl<'a, T: Task> TaskBatch<'a, T> {
         let in_doubt = touched.saturating_sub(first.len());
         (first, in_doubt)
     }
+}
+
+/// Two tasks share a lane, or only one of their keys. A sort by both keys could swap them.
+fn order_matters<T: Task>(tasks: &[KeyedTask<'_, T>]) -> bool {
+    let (mut lanes, mut by_once, mut by_dedup) = (BTreeSet::new(), BTreeMap::new(), BTreeMap::new());
+    tasks.iter().any(|task| {
+        let [once, dedup] = task.keys();
+        task.lane().is_some_and(|lane| !lanes.insert(lane))
+            || once.is_some_and(|key| *by_once.entry(key).or_insert(dedup) != dedup)
+            || dedup.is_some_and(|key| *by_dedup.entry(key).or_insert(once) != once)
+    })
 }
 
 fn wrong_answer() -> Error {

@@ -7,7 +7,7 @@ use venturi::JournalEvent;
 use super::history::{History, Run, group};
 use super::oracle::{Breach, Check};
 use super::views::JobRow;
-use super::workload::{Action, Batch, Caps, Kind, NEVER, Status, Verb, Via, is_shared};
+use super::workload::{Action, Caps, Kind, NEVER, Status, Verb, is_shared};
 
 pub(super) struct Fault {
     pub(super) name: &'static str,
@@ -18,20 +18,6 @@ pub(super) struct Fault {
 }
 
 pub(super) const FAULTS: &[Fault] = &[
-    Fault {
-        name: "enqueue_many stores tasks in the order of their keys",
-        checks: &[Check::LaneOrder],
-        needs: |case| case.bulks().any(|it| it.dedup_keys + it.once_keys > 0),
-        workload: r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 1}],
-            "actions": [{"Enqueue": {"count": 12, "via": "Commit", "lanes": 1, "once_keys": 12}}]}"#,
-    },
-    Fault {
-        name: "enqueue_many lets an earlier task replace a later one, if they have both kinds of key",
-        checks: &[Check::TaskRuns, Check::OneJob, Check::MergeKept],
-        needs: |case| case.bulks().any(|it| it.dedup_keys > 0 && it.once_keys > 0),
-        workload: r#"{"workers": [{"kinds": [0], "slots": 1}],
-            "actions": [{"Enqueue": {"count": 12, "via": "Commit", "dedup_keys": 1, "once_keys": 12}}]}"#,
-    },
     Fault {
         name: "a raised rate keeps the wait of the old one",
         checks: &[Check::Starts],
@@ -139,14 +125,6 @@ pub(super) const FAULTS: &[Fault] = &[
                 {"Enqueue": {"count": 1, "lanes": 1}}]}"#,
     },
     Fault {
-        name: "run_schedule_now makes a schedule forget its unfinished job",
-        checks: &[Check::Overlap],
-        needs: |case| case.history.schedule.by_hand.iter().any(|job| *job < case.job),
-        workload: r#"{"workers": [{"kinds": [1], "slots": 1}],
-            "actions": [{"Schedule": {"Set": {"task": {}, "overlaps": false}}}, "Rest", {"Schedule": "RunNow"},
-                {"One": ["Cancel", null, 0]}, {"Repeat": [5, ["Idle"]]}]}"#,
-    },
-    Fault {
         name: "a cancel misses children that are locked, or that its filter leaves out",
         checks: &[Check::Family],
         needs: |case| {
@@ -225,12 +203,6 @@ impl Fault {
 }
 
 impl Case<'_> {
-    /// The calls of `enqueue_many` that have stored or changed the job.
-    fn bulks(&self) -> impl Iterator<Item = &Batch> {
-        let batches = self.history.tasks.iter().filter(|it| it.job == Some(self.job)).map(|it| &*it.batch);
-        batches.filter(|it| matches!(it.via, Some(Via::Bulk | Via::Commit)))
-    }
-
     fn is_shared(&self) -> bool {
         self.lane.as_deref().is_some_and(is_shared)
     }

@@ -52,6 +52,27 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Resume": 0}, "Rest"]}"#,
     ),
     (
+        "enqueue_many keeps the order of a lane, whatever the keys are",
+        r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 12, "via": "Commit", "lanes": 1, "once_keys": 12}}]}"#,
+    ),
+    (
+        "a running worker sees the order of a lane in which only some tasks have keys",
+        r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": ["Idle", {"Enqueue": {"count": 120, "via": "Bulk", "lanes": 2, "dedup_keys": 300, "keyless": 5}}]}"#,
+    ),
+    (
+        "in enqueue_many the later task replaces the earlier one, if they have both kinds of key",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 12, "via": "Commit", "dedup_keys": 1, "once_keys": 12}}]}"#,
+    ),
+    (
+        "a schedule remembers its unfinished job after run_schedule_now",
+        r#"{"workers": [{"kinds": [1], "slots": 1}],
+            "actions": [{"Schedule": {"Set": {"task": {}, "overlaps": false}}}, "Rest", {"Schedule": "RunNow"},
+                {"One": ["Cancel", null, 0]}, {"Repeat": [5, ["Idle"]]}]}"#,
+    ),
+    (
         "an operator's change of a declared schedule survives a restart",
         r#"{"workers": [{"kinds": [0], "slots": 1}],
             "actions": [{"Schedule": {"Declare": {"task": {}, "overlaps": true}}}, "Rest",

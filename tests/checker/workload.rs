@@ -161,6 +161,8 @@ pub(super) struct Batch {
     /// The tasks go round so many keys.
     pub(super) dedup_keys: usize,
     pub(super) once_keys: usize,
+    /// Each nth task has no keys. With 0 all have them.
+    pub(super) keyless: usize,
     pub(super) merging: Option<Merging>,
     pub(super) padding: usize,
     pub(super) program: Vec<Op>,
@@ -297,11 +299,11 @@ impl Batch {
     }
 
     pub(super) fn dedup_key(&self, nth: usize) -> Option<String> {
-        nth.checked_rem(self.dedup_keys).map(|key| key.to_string())
+        nth.checked_rem(self.dedup_keys).filter(|_| nth.checked_rem(self.keyless) != Some(0)).map(|key| key.to_string())
     }
 
     pub(super) fn once_key(&self, nth: usize) -> Option<String> {
-        nth.checked_rem(self.once_keys).map(|key| key.to_string())
+        nth.checked_rem(self.once_keys).filter(|_| nth.checked_rem(self.keyless) != Some(0)).map(|key| key.to_string())
     }
 }
 

@@ -297,6 +297,7 @@ pub(crate) mod merging;
 pub(crate) mod migrating;
 pub(crate) mod observing;
 pub(crate) mod obstacles;
+pub(crate) mod ordering;
 pub(crate) mod panics;
 pub(crate) mod pooling;
 pub(crate) mod priorities;
@@ -541,6 +542,13 @@ macro_rules! bodies {
             context: [
                 a_checkpoint_is_refused_once_another_has_claimed_the_job,
                 a_checkpoint_that_cannot_be_written_is_an_error_of_its_own,
+            ]
+            ordering: [
+                tasks_keep_their_order_in_each_lane_with_any_keys,
+                tasks_keep_their_order_across_large_batches,
+                no_task_is_stored_while_an_earlier_one_of_its_lane_waits_for_its_key,
+                tasks_with_both_kinds_of_key_merge_in_their_order,
+                lanes_with_keys_in_opposite_orders_do_not_deadlock,
             ]
             transactions: [
                 a_completion_is_refused_once_another_has_claimed_the_job,

@@ -3,9 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use crate::features::enqueue::queries::NewId;
-use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found};
+use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found, KeyedAnswer};
 use crate::job::dedup_key::DedupKey;
 use crate::job::enqueued::Effect;
+use crate::job::id::JobId;
 use crate::job::task::{Merge, Pending, Priority};
 use crate::sql::notify::Listen;
 use crate::sql::statement::{Reply, Statement};

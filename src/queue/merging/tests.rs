@@ -280,3 +280,14 @@ fn a_key_can_be_given_with_the_job() {
     let (job, task) = Submit::from(letter("a:1")).dedup_key("b").into_job(MB).unwrap();
     assert_eq!((job.dedup_key.as_deref(), task.is_some()), (Some("b"), true));
 }
+
+#[test]
+fn a_lane_whose_tasks_all_merge_takes_two_requests_and_a_lost_one_leaves_all_in_doubt() {
+    let mut batch = of(["c:1", "b:1", "a:1"].map(|text| Submit::from(letter(text)).lane("x")));
+    assert_eq!(batch.keyed().len(), 1);
+    batch.answered([Ok(Response::Chain((0..3).map(|_| candidate("\"a:0\"", None)).collect()))]);
+    let [chain] = batch.keyed().try_into().unwrap();
+    assert_eq!(chain.followers.iter().filter(|it| it.stance.is_some()).count(), 2);
+    batch.answered([Err(Error::new(ErrorKind::Unknown, "lost"))]);
+    assert_eq!((batch.ids(), batch.stored().1), (vec![], 3));
+}

@@ -15,14 +15,14 @@ fn keyed(key: &str, decision: Option<Decision>) -> Request {
     let stance = decision.map(|decision| Stance { decision, expected: "v".into() });
     let job = Arc::new(NewJob { dedup_key: Some(key.into()), ..job("a", 0.0) });
     let keyed = KeyedJob { job, stance, skip: Vec::new() };
-    Request::Keyed(KeyedRequest { keyed: Arc::new(keyed), until: None })
+    Request::Keyed(KeyedRequest { keyed: Arc::new(keyed), followers: Vec::new(), until: None })
 }
 
 /// A call with a once key and no dedup key.
 fn once(key: &str) -> Request {
     let once = Some(Once { key: key.into(), period: 60.0 });
     let keyed = KeyedJob { job: Arc::new(NewJob { once, ..job("a", 0.0) }), stance: None, skip: Vec::new() };
-    Request::Keyed(KeyedRequest { keyed: Arc::new(keyed), until: None })
+    Request::Keyed(KeyedRequest { keyed: Arc::new(keyed), followers: Vec::new(), until: None })
 }
 
 fn stored(id: i64, wakes: bool) -> KeyedAnswer {

@@ -101,6 +101,8 @@ pub(crate) fn samples() -> Vec<Statement> {
             notify: false,
         }
         .into(),
+        EnqueueChain(EnqueueKeyed { rows: vec![keyed("k", None), keyed("l", None)], wait: false, notify: false })
+            .into(),
         ReserveIds(1).into(),
         CopyJobs {
             jobs: NewJobs::new(vec![NewJob { payload: json(&format!("\"{}\"", "x".repeat(2_000))), ..job("a") }]),
@@ -133,6 +135,7 @@ pub(crate) fn samples_inside() -> Vec<Statement> {
             notify: true,
         }
         .into(),
+        EnqueueChain(EnqueueKeyed { rows: vec![keyed("k", None), keyed("l", None)], wait: true, notify: true }).into(),
     ]
 }
 

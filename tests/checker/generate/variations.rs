@@ -31,6 +31,10 @@ impl Generator {
         if batch.dedup_keys > 0 && batch.once_keys == 0 && batch.via != Some(Via::Sql) && self.uses(F::Merges, 80) {
             batch.merging = Some(self.pick(&[Merging::Keep, Merging::Both, Merging::Both, Merging::Independent]));
         }
+        let is_bulk = matches!(batch.via, Some(Via::Bulk | Via::Commit));
+        if is_bulk && batch.dedup_keys + batch.once_keys > 0 && self.uses(F::MixedKeys, 70) {
+            batch.keyless = self.pick(&[2, 5]);
+        }
         if batch.delay > 0 && batch.count > 1 && self.uses(F::MixedDelays, 70) {
             batch.undelayed = self.pick(&[1, batch.count / 2]);
         }

@@ -162,6 +162,28 @@ impl Operation for EnqueueKeyed {
     }
 }
 
+/// The same, but no job is stored before those in front of it.
+#[derive(Clone, Debug)]
+pub(crate) struct EnqueueChain(pub(crate) EnqueueKeyed);
+
+impl Operation for EnqueueChain {
+    type Output = Vec<KeyedAnswer>;
+    const TEXT: Text = sql!("enqueue_chain");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        self.0.params()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        self.0.read(rows)
+    }
+
+    fn notified_kinds(&self) -> Option<Vec<&str>> {
+        self.0.notified_kinds()
+    }
+}
+
 /// An array of arrays would need them to be of one length.
 fn array_text(ids: &[i64]) -> String {
     let ids: Vec<String> = ids.iter().map(i64::to_string).collect();
