@@ -347,6 +347,7 @@ COMMENT ON FUNCTION {schema}.enqueue_keyed(text, json, int, double precision, ti
 --   once_key, once_for  for once_for seconds, a repeated call with the same kind and once_key returns the first job, even if
 --                 that has ended
 --   lane          the customer, account or API key that the job belongs to. A lane that begins with a slash belongs to all kinds.
+--                 NULL means none. '' and '/customer/' are refused, because the job would escape the limits of its customer.
 --
 -- As the body of a trigger: PERFORM venturi.enqueue('index_page', to_json(NEW), dedup_key => NEW.id::text).
 -- Cast jsonb: to_jsonb(NEW)::json. A second function for jsonb would make every call with a plain literal ambiguous.
@@ -367,6 +368,10 @@ BEGIN
   IF on_duplicate IS NULL OR on_duplicate = 'with' THEN
     RAISE EXCEPTION 'venturi: on_duplicate is %, not keep, replace or independent', coalesce(quote_literal(on_duplicate), 'NULL')
       USING ERRCODE = '22023';
+  END IF;
+  -- Not in enqueue_keyed, because stored schedules may have such lanes.
+  IF lane COLLATE "C" ~ '^(/([^/]*/)?)?$' THEN
+    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(lane) USING ERRCODE = '22023';
   END IF;
   IF to_regproc('enqueue_from_coordinator') IS NOT NULL THEN
     -- citus.sql makes it, because on Citus the tables are on another server.
@@ -390,6 +395,10 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_schedule_changed$
 BEGIN
+  IF NEW.lane IS DISTINCT FROM OLD.lane AND NEW.lane ~ '^(/([^/]*/)?)?$' THEN
+    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(NEW.lane) USING ERRCODE = '22023';
+  END IF;
+
   IF TG_OP = 'INSERT' OR (NEW.times, NEW.zone, NEW.paused_at) IS DISTINCT FROM (OLD.times, OLD.zone, OLD.paused_at)
     OR OLD.problem IS NOT NULL AND
       (NEW.kind, NEW.payload::text, NEW.priority, NEW.dedup_key, NEW.trace, NEW.start_within, NEW.lane, NEW.missed, NEW.overlap)

@@ -476,3 +476,16 @@ fn many_rounds_go_in_one_statement_and_are_answered_in_their_order() {
     assert_eq!((found.payload.as_str(), found.carry.as_deref(), found.run_count), ("[2]", None, 0));
     assert_eq!(db.job(id).carry.as_deref(), Some("3"));
 }
+
+#[test]
+fn sql_takes_the_same_lanes_as_rust() {
+    let mut db = Db::new();
+    db.run("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('s', 'a', '@daily')");
+    for sql in ["SELECT {schema}.enqueue('a', lane => $1)", "UPDATE {schema}.schedule SET lane = $1"] {
+        for lane in ["", "/", "//", "/customer/", "a", "a/", "/a", "//a", "/a/b", "/a/b/", "///", " "] {
+            let error = db.client.execute(&db.render(sql), &[&lane]).err();
+            let expected = crate::Lane::new(lane).checked("a").err().map(|_| "22023");
+            assert_eq!(error.as_ref().map(|it| it.code().unwrap().code()), expected, "{sql}: {lane:?}");
+        }
+    }
+}
