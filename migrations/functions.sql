@@ -55,7 +55,8 @@ COMMENT ON FUNCTION {schema}.current_trace() IS
 --                      'independent'  leave it as it is, and insert this job beside it
 --                    'replace' and 'with' keep the earlier due time.
 --   expected         the candidate that the decision is about: the `version` from an earlier answer. NULL means that there is
---                    none. '*' means any or none, and does not go with 'with'.
+--                    none. '*' means any or none, and does not go with 'with'. 'look' fits nothing, even without a dedup
+--                    key. So the call takes the keys and describes the candidate, but never writes.
 --   carry            for 'with'. NULL keeps the stored one.
 --   skip             ids of candidates to ignore, because the caller cannot read them. NULL means none.
 --   wait             false: answer 'busy' instead of waiting for another transaction. true: wait for up to 5 seconds, or for
@@ -252,6 +253,11 @@ BEGIN
     END IF;
   END IF;
 
+  IF enqueue_keyed.expected = 'look' THEN
+    answer := 'changed';
+    RETURN;
+  END IF;
+
   -- Not now(), which is when the transaction began.
   at  := coalesce(enqueue_keyed.created_at, clock_timestamp());
   due := CASE
@@ -341,6 +347,7 @@ COMMENT ON FUNCTION {schema}.enqueue_keyed(text, json, int, double precision, ti
 --   once_key, once_for  for once_for seconds, a repeated call with the same kind and once_key returns the first job, even if
 --                 that has ended
 --   lane          the customer, account or API key that the job belongs to. A lane that begins with a slash belongs to all kinds.
+--                 NULL means none. '' and '/customer/' are refused, because the job would escape the limits of its customer.
 --
 -- As the body of a trigger: PERFORM venturi.enqueue('index_page', to_json(NEW), dedup_key => NEW.id::text).
 -- Cast jsonb: to_jsonb(NEW)::json. A second function for jsonb would make every call with a plain literal ambiguous.
@@ -362,6 +369,10 @@ BEGIN
     RAISE EXCEPTION 'venturi: on_duplicate is %, not keep, replace or independent', coalesce(quote_literal(on_duplicate), 'NULL')
       USING ERRCODE = '22023';
   END IF;
+  -- Not in enqueue_keyed, because stored schedules may have such lanes.
+  IF lane COLLATE "C" ~ '^(/([^/]*/)?)?$' THEN
+    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(lane) USING ERRCODE = '22023';
+  END IF;
   IF to_regproc('enqueue_from_coordinator') IS NOT NULL THEN
     -- citus.sql makes it, because on Citus the tables are on another server.
     RETURN enqueue_from_coordinator(kind, payload, priority, delay, dedup_key, on_duplicate, due_at, notify, start_within, once_key,
@@ -378,16 +389,37 @@ COMMENT ON FUNCTION {schema}.enqueue(text, json, int, double precision, text, te
 
 -- Each change of a schedule's times, zone or pause counts from now, so that it never makes up for times before it. A worker then
 -- calculates the next time. The notification wakes workers when the transaction commits, in the format that they parse.
+-- A schedule with a problem starts again after any change of its definition.
 CREATE OR REPLACE FUNCTION {schema}.schedule_changed() RETURNS trigger
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_schedule_changed$
 BEGIN
-  IF TG_OP = 'INSERT' OR (NEW.times, NEW.zone, NEW.paused_at) IS DISTINCT FROM (OLD.times, OLD.zone, OLD.paused_at) THEN
+  IF NEW.lane IS DISTINCT FROM OLD.lane AND NEW.lane ~ '^(/([^/]*/)?)?$' THEN
+    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(NEW.lane) USING ERRCODE = '22023';
+  END IF;
+
+  IF TG_OP = 'INSERT' OR (NEW.times, NEW.zone, NEW.paused_at) IS DISTINCT FROM (OLD.times, OLD.zone, OLD.paused_at)
+    OR OLD.problem IS NOT NULL AND
+      (NEW.kind, NEW.payload::text, NEW.priority, NEW.dedup_key, NEW.trace, NEW.start_within, NEW.lane, NEW.missed, NEW.overlap)
+      IS DISTINCT FROM
+      (OLD.kind, OLD.payload::text, OLD.priority, OLD.dedup_key, OLD.trace, OLD.start_within, OLD.lane, OLD.missed, OLD.overlap)
+  THEN
     NEW.counts_from := clock_timestamp();
     NEW.next_at     := NULL;
     NEW.problem     := NULL;
     PERFORM pg_notify(TG_TABLE_SCHEMA, 'v1;*;3153600000000;schedules');
+  ELSIF NEW.missed <> OLD.missed THEN
+    -- A worker may be about to stop the schedule for the old word. Its statement does nothing if this column has changed.
+    NEW.counts_from := NEW.counts_from + interval '1 microsecond';
+    PERFORM pg_notify(TG_TABLE_SCHEMA, 'v1;*;3153600000000;schedules');
+  END IF;
+
+  IF NEW.next_at IS DISTINCT FROM 'infinity' THEN
+    NEW.resume_at := NULL;
+  ELSIF NEW.resume_at IS NULL AND NEW.problem IS NOT NULL AND NEW.last_at IS NOT DISTINCT FROM OLD.last_at THEN
+    -- A worker of version 11 or older stops the schedule without a job. A newer one may understand the expression.
+    NEW.resume_at := coalesce(OLD.next_at, '-infinity');
   END IF;
   RETURN NEW;
 END
