@@ -23,16 +23,10 @@
 //! | `schedules` | 1,000 schedules that are due in an hour; `due_schedules` looks for them every 30 seconds |
 //! | `dead` | `DEAD` jobs that were promoted, claimed and finished while another session holds an older snapshot |
 //! | `dead_only` | the same without anything to claim |
-//! | `lanes` | 1,000 lanes with 150 jobs each |
-//! | `lanes_one_large` | the same, and `ROWS` older jobs in one of the lanes |
-//! | `lanes_limited` | at most 3 jobs of a lane may run |
-//! | `lanes_dead` | `DEAD` jobs of one lane have finished while another session holds an older snapshot |
-//! | `lanes_none` | the jobs of `small`, with a limit for the whole kind and without lanes |
 //!
 //! Workers use `claim_from` while dead index entries make a full claim slow. It starts at the first row of the last
 //! claim. `stale` and `promote` look back as far as the last pass. `stale all` and `promote all` look back without a
-//! limit, as workers do once in 30 seconds. `in_lanes` goes from lane to lane, and is compared with the same claim of
-//! `small` without lanes.
+//! limit, as workers do once in 30 seconds.
 //!
 //! Settings: `ROWS`, `FINISHED`, `DEAD`, `ROUNDS`, `TIMES` (measurements of each statement in a round), and part of a
 //! situation's name. The server is private, with `fsync = on`, unless `DATABASE_URL` names another one. The last line
@@ -130,7 +124,7 @@ impl<'a> Series<'a> {
         let mut client = session::open(server)?;
         let mut cases = Vec::new();
         for probe in Probe::ALL {
-            for situation in situations.iter().filter(|situation| probe.fits(situation)) {
+            for situation in situations {
                 let prepared = Prepared::new(&mut client, probe, situation)?;
                 cases.push(Case { situation, probe, prepared, rounds: Vec::new() });
             }
@@ -163,7 +157,7 @@ impl<'a> Series<'a> {
     }
 
     fn ratio(&self, case: &Case<'_>) -> f64 {
-        let same = |it: &&Case<'_>| it.probe == case.probe.reference() && it.situation.name == Situation::BASELINE;
+        let same = |it: &&Case<'_>| it.probe == case.probe && it.situation.name == Situation::BASELINE;
         let theirs = self.cases.iter().find(same).into_iter().flat_map(|it| &it.rounds);
         median_ratio(&case.rounds, theirs)
     }

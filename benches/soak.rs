@@ -7,7 +7,8 @@
 //! Two workers run empty jobs, and autovacuum is on. The first period has no such transaction, and is the reference. Each line has
 //! the jobs that have started in one period, how long they waited, and the backlog at its end.
 //!
-//! Settings: `RATE` (jobs a second), `SLOTS` (of each worker), `PERIODS`, `PERIOD_S`. The server is private, with `fsync = on`, unless
+//! Settings: `RATE` (jobs a second), `SLOTS` (of each worker), `PERIODS`, `PERIOD_S`, and `LANES`, which puts the jobs into so many
+//! lanes with `per_lane(3)`. The server is private, with `fsync = on`, unless
 //! `DATABASE_URL` names another one. The last line is JSON. Without `--bench`, which cargo adds, it is a short trial.
 #![allow(
     clippy::disallowed_methods,
@@ -29,7 +30,7 @@ use std::time::{Duration, Instant, SystemTime};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use venturi::blocking::{Handler, Queue, Worker};
-use venturi::{CancellationToken, Context, Outcome, Task, TaskError};
+use venturi::{CancellationToken, Context, Limits, Outcome, Submit, Task, TaskError};
 
 use support::Result;
 use support::numbers::{Spread, milliseconds, rounded};
@@ -62,6 +63,7 @@ struct Load {
     slots: usize,
     periods: usize,
     period_s: usize,
+    lanes: usize,
 }
 
 fn main() -> ExitCode {
@@ -75,11 +77,15 @@ fn run() -> Result<()> {
         slots: options.count("SLOTS", 16, 2)?,
         periods: options.count("PERIODS", 10, 1)?,
         period_s: options.count("PERIOD_S", 60, 1)?,
+        lanes: options.count("LANES", 0, 0)?,
     };
     let server = Server::start()?;
     let head = Head::print("soak", &server, json!(load))?;
     let database = server.queue("soak")?;
     let (queue, (sender, waits), done) = (Queue::connect(&database)?, channel(), CancellationToken::new());
+    if load.lanes > 0 {
+        queue.set_limits(Stamp::KIND, None, Limits::none().per_lane(3))?;
+    }
     let worker = || Worker::builder(sender.clone()).database(database.clone()).concurrency(load.slots);
     let workers = [worker().register::<Stamp>().build()?, worker().register::<Stamp>().build()?];
     thread::scope(|scope| {
@@ -97,13 +103,17 @@ fn measure(server: &Server, queue: &Queue, load: &Load, waits: &Receiver<Duratio
     let (mut snapshot, mut watcher) = (server.connect()?, server.connect()?);
     let (began, mut enqueued, mut started) = (Instant::now(), 0, 0);
     let (mut reference, mut cases) = (None, Vec::new());
+    let job = |nth: usize| {
+        let job = Submit::new(Stamp(SystemTime::now()));
+        if load.lanes > 0 { job.lane((nth % load.lanes).to_string()) } else { job }
+    };
     for period in 0..=load.periods {
         if period == 1 {
             snapshot.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")?;
         }
         while enqueued < (period + 1) * load.period_s * load.rate {
             let due = usize::try_from(began.elapsed().as_millis())? * load.rate / 1_000;
-            enqueued += queue.enqueue_many((enqueued..due).map(|_| Stamp(SystemTime::now())))?.len();
+            enqueued += queue.enqueue_many::<Stamp, _>((enqueued..due).map(job))?.len();
             thread::sleep(TICK);
         }
         let mut waited = Spread::default();

@@ -14,7 +14,7 @@
 -- A job with a dedup key has to be looked for, decided upon and written under one lock. A plain statement cannot do that,
 -- because its snapshot is older than the lock that it waits for.
 --
--- The functions for lanes and limits are in lane_functions.sql.
+-- The functions for lanes and limits are in lanes/.
 --
 -- The functions run with the caller's rights: SELECT, INSERT and UPDATE on live, these and DELETE on payload, SELECT and INSERT on
 -- journal.
@@ -75,8 +75,8 @@ COMMENT ON FUNCTION {schema}.current_trace() IS
 --
 -- Returns one row:
 --   answer 'inserted', 'kept', 'replaced' or 'merged' (by 'with'): done. `id` is the job that now stands for the task. due_in is
---          the seconds until it is due. `wakes` says whether to tell waiting workers, because the job is new, due earlier or
---          more urgent than before.
+--          the seconds until it is due. `wakes` says whether to tell waiting workers, because the job is new, due earlier,
+--          more urgent than before or in another lane.
 --   answer 'repeated': nothing was written, because `id` is the job of an earlier call with this once key. It may have ended.
 --   answer 'changed': nothing was written, because the candidate is not the expected one. The columns id, version, due_in and
 --          found_* describe it. Decide and call again. If id is NULL, there is no candidate any more. Then call again with
@@ -203,7 +203,7 @@ BEGIN
     END IF;
 
     WHILE answer IS NULL AND enqueue_keyed.dedup_key IS NOT NULL LOOP
-      SELECT j.id, j.run_count, j.failure_count, j.priority, j.created_at, j.visible_at, j.start_by, j.state, j.carry,
+      SELECT j.id, j.run_count, j.failure_count, j.priority, j.created_at, j.visible_at, j.start_by, j.lane, j.state, j.carry,
              j.payload IS NULL AS large, coalesce(j.payload, (SELECT p.body FROM payload p WHERE p.job_id = j.id)) AS payload,
              -- One transaction never puts two versions of a row at the same place.
              format('%s.%s.%s.%s', j.id, j.run_count, j.xmin, j.ctid) AS version
@@ -293,7 +293,8 @@ BEGIN
       answer := 'kept';
     ELSE
       due    := least(due, pending.visible_at);
-      wakes  := due < pending.visible_at OR enqueue_keyed.priority < pending.priority;
+      wakes  := due < pending.visible_at OR enqueue_keyed.priority < pending.priority
+                OR coalesce(enqueue_keyed.lane, '') <> coalesce(pending.lane, '');
       answer := CASE enqueue_keyed.decision WHEN 'replace' THEN 'replaced' ELSE 'merged' END;
       UPDATE live j SET
           visible_at    = due,

@@ -35,10 +35,6 @@ pub(crate) enum Probe {
     ClaimFrom {
         want: i32,
     },
-    /// Goes from lane to lane.
-    ClaimInLanes {
-        want: i32,
-    },
     Stale {
         look_back: Option<f64>,
     },
@@ -50,13 +46,11 @@ pub(crate) enum Probe {
 }
 
 impl Probe {
-    pub(crate) const ALL: [Self; 12] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::Claim { want: 1 },
         Self::Claim { want: 16 },
         Self::ClaimFrom { want: 1 },
         Self::ClaimFrom { want: 16 },
-        Self::ClaimInLanes { want: 1 },
-        Self::ClaimInLanes { want: 16 },
         Self::NextWork,
         Self::DueSchedules,
         Self::Stale { look_back: BOUNDED },
@@ -70,25 +64,10 @@ impl Probe {
         match self {
             Self::Claim { want } => format!("claim {want}"),
             Self::ClaimFrom { want } => format!("claim_from {want}"),
-            Self::ClaimInLanes { want } => format!("in_lanes {want}"),
             Self::Stale { look_back } => format!("stale{}", all(look_back)),
             Self::Promote { look_back } => format!("promote{}", all(look_back)),
             Self::NextWork => "next_work".to_owned(),
             Self::DueSchedules => "due_schedules".to_owned(),
-        }
-    }
-
-    /// The probe and situation that this one is compared with.
-    pub(crate) fn reference(self) -> Self {
-        if let Self::ClaimInLanes { want } = self { Self::Claim { want } } else { self }
-    }
-
-    /// True if it is worth measuring in this situation.
-    pub(crate) fn fits(self, situation: &Situation) -> bool {
-        match self {
-            Self::ClaimInLanes { .. } => situation.has_lanes() || situation.name == Situation::BASELINE,
-            Self::NextWork => true,
-            _ => !situation.has_lanes(),
         }
     }
 
@@ -98,7 +77,6 @@ impl Probe {
             Self::Claim { want } if kinds > depth(want) => include_str!("../../tests/snapshots/claim_many.sql"),
             Self::Claim { .. } => include_str!("../../tests/snapshots/claim.sql"),
             Self::ClaimFrom { .. } => include_str!("../../tests/snapshots/claim_from.sql"),
-            Self::ClaimInLanes { .. } => include_str!("../../tests/snapshots/claim_in_lanes.sql"),
             Self::Stale { .. } => include_str!("../../src/features/recovery/queries/stale.sql"),
             Self::Promote { .. } => include_str!("../../tests/snapshots/promote.sql"),
             Self::NextWork => include_str!("../../tests/snapshots/next_work.sql"),
@@ -118,14 +96,6 @@ impl Probe {
                 let bounds: Params = vec![Box::new(created_at), Box::new(ids)];
                 claim_params(kinds, want).into_iter().chain(bounds).collect()
             }
-            Self::ClaimInLanes { want } => {
-                let mut params = claim_params(kinds, want);
-                if let [.., after, _, _, _, hints] = params.as_mut_slice() {
-                    *after = Box::new(vec![None::<String>; kinds.len()]);
-                    *hints = Box::new("{}");
-                }
-                params
-            }
             Self::Stale { look_back } => vec![Box::new(look_back), Box::new(PASS), Box::new(WORKER)],
             Self::Promote { look_back } => vec![Box::new(kinds.to_vec()), Box::new(look_back), Box::new(PASS)],
             Self::DueSchedules => vec![Box::new(PASS), Box::new(Vec::<String>::new())],
@@ -136,6 +106,7 @@ impl Probe {
                 Box::new(HORIZON),
                 Box::new(kinds.to_vec()),
                 Box::new(Vec::<i64>::new()),
+                Box::new(true),
                 Box::new(true),
             ],
         }
@@ -162,6 +133,7 @@ fn claim_params(kinds: &[String], want: i32) -> Params {
         Box::new(Vec::<i64>::new()),
         Box::new(true),
         Box::new(0),
+        Box::new(true),
     ]
 }
 
@@ -196,28 +168,13 @@ impl Prepared {
         let schema = situation.schema();
         let statement = client.prepare(&probe.text(&schema, kinds.len()))?;
         let rows = match probe {
-            Probe::Claim { want } | Probe::ClaimFrom { want } | Probe::ClaimInLanes { want } => {
+            Probe::Claim { want } | Probe::ClaimFrom { want } => {
                 Some(if situation.has_own { usize::try_from(want)? } else { 0 })
             }
             _ => None,
         };
         let marks = marks(client, &kinds, &schema)?;
-        let mut it = Self { statement, params: probe.params(&kinds, &marks), rows };
-        if let (Probe::ClaimInLanes { .. }, Some(hints)) = (probe, it.params.len().checked_sub(1)) {
-            // Workers pass on what their last claims have learned.
-            let found = it.slow(client)?;
-            it.params.splice(hints.., [Box::new(found) as Box<dyn ToSql + Sync>]);
-        }
-        Ok(it)
-    }
-
-    /// The hints that a claim from lane to lane returns.
-    fn slow(&self, client: &mut Client) -> Result<String> {
-        let params: Vec<&(dyn ToSql + Sync)> = self.params.iter().map(AsRef::as_ref).collect();
-        let mut trial = client.transaction()?;
-        let rows = trial.query(&self.statement, &params)?;
-        trial.rollback()?;
-        Ok(rows.first().map_or(Ok("{}".to_owned()), |row| row.try_get("slow"))?)
+        Ok(Self { statement, params: probe.params(&kinds, &marks), rows })
     }
 
     /// Runs the statement. The caller rolls it back.

@@ -52,9 +52,6 @@ enum Filling {
     EachKind,
     Schedules,
     Dead,
-    /// Each registered job has a lane. The SQL says what else there is.
-    Lanes(&'static str),
-    LanesDead,
 }
 
 impl Situation {
@@ -62,7 +59,7 @@ impl Situation {
     /// else.
     pub(crate) const BASELINE: &'static str = "small";
 
-    pub(crate) const ALL: [Self; 16] = [
+    pub(crate) const ALL: [Self; 11] = [
         Self { name: "empty", kinds: 1, has_own: false, filling: Filling::Nothing },
         Self { name: "small", kinds: 1, has_own: true, filling: Filling::Nothing },
         Self { name: "foreign", kinds: 1, has_own: true, filling: Filling::Foreign },
@@ -74,11 +71,6 @@ impl Situation {
         Self { name: "schedules", kinds: 1, has_own: true, filling: Filling::Schedules },
         Self { name: "dead", kinds: 1, has_own: true, filling: Filling::Dead },
         Self { name: "dead_only", kinds: 1, has_own: false, filling: Filling::Dead },
-        Self { name: "lanes", kinds: 1, has_own: true, filling: Filling::Lanes("") },
-        Self { name: "lanes_one_large", kinds: 1, has_own: true, filling: Filling::Lanes(ONE_LARGE_LANE) },
-        Self { name: "lanes_limited", kinds: 1, has_own: true, filling: Filling::Lanes(LIMIT_OF_LANES) },
-        Self { name: "lanes_dead", kinds: 1, has_own: true, filling: Filling::LanesDead },
-        Self { name: "lanes_none", kinds: 1, has_own: true, filling: Filling::Lanes(LIMIT_OF_KIND) },
     ];
 
     pub(crate) fn schema(&self) -> String {
@@ -87,12 +79,7 @@ impl Situation {
 
     /// True if another session keeps the dead rows.
     pub(crate) fn is_pinned(&self) -> bool {
-        matches!(self.filling, Filling::Dead | Filling::LanesDead)
-    }
-
-    /// True if only claims from lane to lane find its jobs.
-    pub(crate) fn has_lanes(&self) -> bool {
-        matches!(self.filling, Filling::Lanes(_) | Filling::LanesDead)
+        matches!(self.filling, Filling::Dead)
     }
 
     /// Fills the tables before the other session takes its snapshot.
@@ -109,14 +96,8 @@ impl Situation {
             Filling::EachKind => self.load(&mut client, EACH_KIND, backlog * 10)?,
             Filling::Schedules => self.load(&mut client, SCHEDULES, backlog)?,
             Filling::Dead => self.load(&mut client, DUE, dead)?,
-            Filling::Lanes(LIMIT_OF_KIND) => self.load(&mut client, &format!("{BACKLOG};{LIMIT_OF_KIND}"), backlog)?,
-            Filling::Lanes(more) => self.load(&mut client, &format!("{LANES};{more}"), rows)?,
-            Filling::LanesDead => self.load(&mut client, LANES, rows)?,
         }
-        if self.has_own
-            && !self.has_lanes()
-            && !matches!(self.filling, Filling::Own | Filling::EachKind | Filling::Dead)
-        {
+        if self.has_own && !matches!(self.filling, Filling::Own | Filling::EachKind | Filling::Dead) {
             self.load(&mut client, BACKLOG, backlog)?;
         }
         server.tidy_up(&self.schema())
@@ -125,9 +106,6 @@ impl Situation {
     /// Moves rows through their whole life while the other session holds its snapshot. Their dead versions stay.
     pub(crate) fn bury(&self, server: &Server, sizes: &Sizes) -> Result<()> {
         let mut client = server.connect()?;
-        if self.has_lanes() {
-            return self.load(&mut client, BURY_LANE, sizes.dead);
-        }
         for sql in LIVES {
             self.load(&mut client, sql, sizes.dead)?;
         }
@@ -165,24 +143,6 @@ INSERT INTO {schema}.finished (id, created_at, visible_at, finished_at, run_coun
   outcome, kind, claimed_by, payload)
 SELECT nextval('{schema}.job_id'), at, at, at, 1, 0, 1, 3, 3, 'own', 'there:2:other', '{}'
 FROM generate_series(1, {rows}) i, LATERAL (SELECT now() - i * interval '1 s' AS at) t";
-
-/// 1,000 lanes with 150 jobs each.
-const LANES: &str = "
-INSERT INTO {schema}.live (kind, payload, created_at, state, lane)
-SELECT 'own', '{}', now() + i * interval '1 us', -1, 'lane ' || i % 1000 FROM generate_series(1, 150000) i";
-
-const ONE_LARGE_LANE: &str = "
-INSERT INTO {schema}.live (kind, payload, created_at, state, lane)
-SELECT 'own', '{}', now() - interval '1 h' + i * interval '1 us', -1, 'lane 1' FROM generate_series(1, {rows}) i";
-
-const LIMIT_OF_LANES: &str = "INSERT INTO {schema}.limits (kind, per_lane) VALUES ('own', 3)";
-const LIMIT_OF_KIND: &str = "INSERT INTO {schema}.limits (kind, in_all) VALUES ('own', 1000)";
-
-/// Jobs that were in one lane, before its others.
-const BURY_LANE: &str = "
-INSERT INTO {schema}.live (kind, payload, created_at, state, lane)
-SELECT 'own', '{}', now() - interval '1 h' + i * interval '1 us', -1, 'lane 1' FROM generate_series(1, {rows}) i;
-DELETE FROM {schema}.live WHERE created_at < now() - interval '1 min'";
 
 const EACH_KIND: &str = "
 INSERT INTO {schema}.live (kind, payload, created_at)

@@ -94,13 +94,13 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_sweep_lanes$
 BEGIN
   FOR nth IN 1 .. most LOOP
-    SELECT j.lane, j.created_at INTO sweep.lane, sweep.since FROM live j
+    SELECT j.lane INTO sweep.lane FROM live j
     WHERE j.state = -1 AND j.kind = sweep.kind AND j.priority = sweep.priority AND j.lane > sweep.lane
     ORDER BY j.lane, j.created_at, j.id LIMIT 1;
     IF NOT FOUND THEN
       RETURN;
     END IF;
-    PERFORM note_change(sweep.kind, sweep.priority, sweep.lane, sweep.since, sweep.at);
+    PERFORM note_change(sweep.kind, sweep.priority, sweep.lane, '-infinity', sweep.at);
   END LOOP;
   PERFORM note_change(sweep.kind, sweep.priority, sweep.lane, NULL, sweep.at, true);
 END

@@ -50,6 +50,9 @@ BEGIN
       wakes := ARRAY(SELECT '*' FROM changes_behind('', queue.priority, queue.first_change, NULL) LIMIT 1);
     END IF;
   END LOOP;
+  IF lanes <> '{}' THEN
+    lanes := changes_that_matter(lanes);
+  END IF;
 END
 $venturi_take_all_changes$;
 
@@ -109,6 +112,7 @@ DECLARE
   changed record;
   opened  record;
   result  record;
+  queue   claim_queue;
   visits  lane_visit[];
 BEGIN
   took := date_part('epoch', clock_timestamp() - began);
@@ -118,6 +122,24 @@ BEGIN
     took := NULL;
   END IF;
   changed := take_all_changes(survey.queues, survey.room, vacated);
+  limited := survey.limited;
+  wakes   := changed.wakes;
+  served  := survey.in_lanes;
+  busy    := false;
+
+  queue := CASE WHEN changed.lanes = '{}' THEN only_queue(survey.queues) END;
+  IF queue.first_job IS NULL AND changed.quotas[queue.place] > 0 THEN
+    at   := clock_timestamp();
+    tids := serve_backlog(claim, queue, least(changed.quotas[queue.place], 100), at);
+  ELSIF changed.quotas[queue.place] = claim.want THEN
+    tids := serve_laneless(claim, queue);
+    at   := clock_timestamp();
+  END IF;
+  IF tids IS NOT NULL THEN
+    more := cardinality(tids) < claim.want;
+    RETURN;
+  END IF;
+
   opened  := open_queues(claim, survey.queues, reached.laneless, began, changed.quotas, changed.lanes);
   visits  := CASE WHEN opened.lanes <> '{}' THEN visit_lanes(opened.lanes, claim.kinds, reached, clock_timestamp()) END || opened.visits;
   result  := serve_lanes(claim, visits, opened.quotas, opened.crowded, opened.holds_kind, opened.kinds, reached);
@@ -125,11 +147,9 @@ BEGIN
   reached := result.reached;
   tids    := result.tids;
   at      := result.at;
-  wakes   := result.wakes || changed.wakes;
-  limited := survey.limited;
-  served  := survey.in_lanes OR result.moved;
+  wakes   := wakes || result.wakes;
+  served  := served OR result.moved;
   more    := false;
-  busy    := false;
   IF cardinality(tids) < claim.want THEN
     more := result.moved OR tids <> '{}' OR changed.has_taken;
     IF more THEN

@@ -48,7 +48,17 @@ AS $venturi_rules_of_lane$
   OFFSET 0
 $venturi_rules_of_lane$;
 
--- When the running jobs of a shared lane were claimed.
+-- When the running jobs of a kind in a lane were claimed, the earliest first. None may have been claimed before `since`.
+CREATE OR REPLACE FUNCTION {schema}.runs_in_own_lane(of_kind text, of_lane text, since timestamptz) RETURNS TABLE (claims timestamptz[])
+LANGUAGE sql STABLE
+AS $venturi_runs_in_own_lane$
+  SELECT ARRAY(
+    SELECT j.claimed_at FROM live j
+    WHERE j.kind = of_kind AND j.state > 0 AND j.state = (SELECT 2::smallint) AND j.lane = of_lane AND j.run_count > 0 AND j.claimed_at >= since
+    ORDER BY j.claimed_at)
+$venturi_runs_in_own_lane$;
+
+-- The same for all kinds in a shared lane.
 CREATE OR REPLACE FUNCTION {schema}.runs_in_shared_lane(lane text, since timestamptz) RETURNS timestamptz[]
 LANGUAGE plpgsql STABLE
 AS $venturi_runs_in_shared_lane$
@@ -67,22 +77,19 @@ LANGUAGE plpgsql STABLE
 AS $venturi_runs_under_names$
 #variable_conflict use_variable
 BEGIN
-  RETURN ARRAY(SELECT unnest(r.claims) FROM unnest(names) n (kind), runs_in_lane(ARRAY[n.kind], lane, since) r ORDER BY 1);
+  RETURN ARRAY(SELECT unnest(r.claims) FROM unnest(names) n (kind), runs_in_own_lane(n.kind, lane, since) r ORDER BY 1);
 END
 $venturi_runs_under_names$;
 
--- When the running jobs of any lane were claimed, the earliest first.
+-- The same for any lane.
 CREATE OR REPLACE FUNCTION {schema}.runs_in_lane(names text[], of_lane text, since timestamptz) RETURNS TABLE (claims timestamptz[])
 LANGUAGE sql STABLE
 AS $venturi_runs_in_lane$
   SELECT CASE
     WHEN of_lane ^@ '/' THEN runs_in_shared_lane(of_lane, since)
     WHEN names[2] IS NOT NULL THEN runs_under_names(names, of_lane, since)
-    ELSE ARRAY(
-      SELECT j.claimed_at FROM live j
-      WHERE j.kind = names[1] AND j.state > 0 AND j.state = (SELECT 2::smallint) AND j.lane = of_lane AND j.run_count > 0
-        AND j.claimed_at >= since
-      ORDER BY j.claimed_at) END
+    ELSE r.claims END
+  FROM runs_in_own_lane(names[1], of_lane, since) r
 $venturi_runs_in_lane$;
 
 -- How many more jobs of a kind may run, and how many may start under its rate. NULL means any number.

@@ -97,19 +97,33 @@ BEGIN
 END
 $venturi_take_vacated$;
 
+-- Leaves out the changes that can't move a turn: jobs behind the oldest one, and more room in a lane that was not blocked.
+-- A change of priority 0 may stand for both.
+CREATE OR REPLACE FUNCTION {schema}.changes_that_matter(held {schema}.held_lane[]) RETURNS {schema}.held_lane[]
+LANGUAGE plpgsql VOLATILE
+AS $venturi_changes_that_matter$
+BEGIN
+  RETURN ARRAY(
+    SELECT h FROM unnest(held) h
+    WHERE h.names IS NOT NULL OR h.lane ^@ '/' OR EXISTS (
+      SELECT FROM (SELECT generate_series(h.priority, CASE h.priority WHEN 0 THEN 2 ELSE h.priority END)) p (priority)
+      LEFT JOIN LATERAL turn_of(h.kind, h.lane, p.priority::smallint) t ON true
+      WHERE h.priority = 0 AND t.due IS NULL AND t.since IS NOT NULL
+         OR h.priority = p.priority AND h.since IS NOT NULL AND (t.since < h.since AND t.misses = 0) IS NOT TRUE));
+END
+$venturi_changes_that_matter$;
+
 -- The turns of locked lanes, for all priorities and for all kinds that share them, with their changes.
 CREATE OR REPLACE FUNCTION {schema}.turns_of_lanes(held {schema}.held_lane[])
 RETURNS TABLE (kind text, names text[], lane text, priority smallint, tid tid, was_due timestamptz, changed_at timestamptz,
-               since timestamptz, running_since timestamptz, misses smallint, matters boolean)
+               since timestamptz, running_since timestamptz, misses smallint)
 LANGUAGE sql STABLE
 AS $venturi_turns_of_lanes$
   SELECT l.kind, CASE WHEN l.lane ^@ '/' OR l.is_renamed THEN names_of(l.kind) ELSE ARRAY[l.kind] END, l.lane, p.priority, t.tid, t.due, l.at,
     CASE WHEN t.tid IS NULL THEN '-infinity' ELSE least(t.since, p.since) END, coalesce(t.running_since, '-infinity'),
-    CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END,
-    -- More room means nothing to a lane that was not blocked.
-    l.has_turn OR p.since IS NOT NULL OR t.due IS NULL AND t.since IS NOT NULL
+    CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END
   FROM (
-    SELECT h.name AS kind, h.lane, min(h.at) AS at, bool_or(h.at IS NULL) AS has_turn, bool_or(h.names IS NOT NULL) AS is_renamed,
+    SELECT h.name AS kind, h.lane, min(h.at) AS at, bool_or(h.names IS NOT NULL) AS is_renamed,
       min(h.since) FILTER (WHERE h.priority = 0 AND h.kind = h.name) AS high,
       min(h.since) FILTER (WHERE h.priority = 1 AND h.kind = h.name) AS normal,
       min(h.since) FILTER (WHERE h.priority = 2 AND h.kind = h.name) AS low
@@ -136,17 +150,14 @@ BEGIN
            ELSE coalesce(r.most - cardinality(c.claims), 2147483647) END,
       CASE WHEN r.rate IS NOT NULL THEN (room_in_rate(t.names, t.lane, r.rate, t.since, at)).room END,
       t.tid, t.priority, t.misses, t.kind, t.lane, t.names, r.rate)::lane_visit
-    FROM (
-      SELECT t.*, bool_or(t.matters) OVER lane AS any_matters, min(t.since) OVER lane AS oldest
-      FROM turns_of_lanes(held) t WINDOW lane AS (PARTITION BY t.lane)) t
+    FROM (SELECT t.*, min(t.since) OVER (PARTITION BY t.lane) AS oldest FROM turns_of_lanes(held) t) t
     CROSS JOIN LATERAL rules_of_lane(t.names, t.lane) r
     CROSS JOIN LATERAL (
       SELECT CASE WHEN r.most IS NOT NULL THEN c.claims END AS claims FROM runs_in_lane(t.names, t.lane, t.running_since) c OFFSET 0) c
     -- A change that is not taken yet may stand for an older job.
     CROSS JOIN LATERAL next_in_order(t.names, t.lane, r.stops, CASE WHEN r.ordered AND c.claims = '{}' AND t.since IS NOT NULL THEN
       CASE WHEN reached.changes IS NOT NULL AND t.names <@ kinds AND t.lane <> ALL ((SELECT changed_lanes(kinds, reached))::text[])
-           THEN t.oldest ELSE '-infinity' END END) o
-    WHERE t.any_matters);
+           THEN t.oldest ELSE '-infinity' END END) o);
 END
 $venturi_visit_lanes$;
 

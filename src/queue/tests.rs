@@ -530,7 +530,7 @@ fn expired_claims_are_recovered_pass_by_pass_with_their_failures_counted() {
         kind: "a".into(),
         status,
         delay: 0.5,
-        counted: false,
+        vacated: None,
         parent: None,
     };
     let statuses = [JobStatus::Pending, JobStatus::Dead, JobStatus::Cancelled];

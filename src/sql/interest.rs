@@ -28,7 +28,7 @@ pub(crate) fn of_worker(channel: &str, kinds: &[&str]) -> Vec<i64> {
 /// The keys of the locks that workers hold if they listen for these kinds. No keys means that the kinds are too many,
 /// or not known, so that all workers have to be told.
 pub(crate) fn in_news_of(channel: &str, kinds: &[&str]) -> Vec<i64> {
-    if kinds.is_empty() || kinds.len() > MOST {
+    if kinds.is_empty() || kinds.len() > MOST || kinds.contains(&super::notification::ALL) {
         return Vec::new();
     }
     kinds.iter().chain([&ANY]).map(|kind| key(channel, kind)).collect()

@@ -29,13 +29,13 @@ macro_rules! ask {
 }
 pub(super) use ask;
 
-impl<const KIND: usize> blocking::Handler<State> for Job<KIND> {
+impl<const KIND: usize, const RENAMED: bool> blocking::Handler<State> for Job<KIND, RENAMED> {
     fn handle(&self, context: &mut Run, state: &State) -> Tried<Outcome> {
         block_on(handle::<Threads>(KIND, &self.0, context, state))
     }
 }
 
-impl<const KIND: usize> r#async::Handler<State> for Job<KIND> {
+impl<const KIND: usize, const RENAMED: bool> r#async::Handler<State> for Job<KIND, RENAMED> {
     async fn handle(&self, context: &mut Run, state: &State) -> Tried<Outcome> {
         handle::<Futures>(KIND, &self.0, context, state).await
     }

@@ -11,9 +11,14 @@ use super::history::{Call, Signal, now};
 use super::oracle::Check;
 use super::stage::{Stage, until};
 use super::task::{Origin, with_kind};
-use super::workload::{Caps, KINDS, Kind, Op, ScheduleCall, Status, Verb, ms};
+use super::workload::{Caps, FORMER, KINDS, Kind, Op, ScheduleCall, Status, Verb, ms};
 
 const SCHEDULE: &str = "each second";
+
+/// Filters and pauses go by the name that a job has.
+fn names(stage: &Stage<'_>, kind: Kind) -> Vec<&'static str> {
+    [KINDS[kind]].into_iter().chain(stage.history().setup.renamed.then_some(FORMER[kind])).collect()
+}
 
 pub(super) fn call_one(stage: &Stage<'_>, verb: Verb, kind: Kind, job: i64) -> Outcomes {
     let (began, mut has_cancelled) = (now(), false);
@@ -28,13 +33,15 @@ pub(super) fn call_one(stage: &Stage<'_>, verb: Verb, kind: Kind, job: i64) -> O
 }
 
 pub(super) fn call_all(stage: &Stage<'_>, verb: Verb, kind: Kind, status: Option<Status>) -> Outcomes {
-    let filter = status.into_iter().fold(JobFilter::new().kind(KINDS[kind]), |it, status| it.status(status.into()));
-    let (began, mut has_cancelled) = (now(), false);
-    match verb {
-        Verb::Cancel => has_cancelled = ask!(stage.queue, cancel_all(filter))?.skipped == 0 && status.is_none(),
-        Verb::Requeue => _ = ask!(stage.queue, requeue_all(filter))?,
-        Verb::RunNow => _ = ask!(stage.queue, run_now_all(filter))?,
-        Verb::Delete => _ = ask!(stage.queue, delete_all(filter))?,
+    let (began, mut has_cancelled) = (now(), verb == Verb::Cancel && status.is_none());
+    for name in names(stage, kind) {
+        let filter = status.into_iter().fold(JobFilter::new().kind(name), |it, status| it.status(status.into()));
+        match verb {
+            Verb::Cancel => has_cancelled &= ask!(stage.queue, cancel_all(filter))?.skipped == 0,
+            Verb::Requeue => _ = ask!(stage.queue, requeue_all(filter))?,
+            Verb::RunNow => _ = ask!(stage.queue, run_now_all(filter))?,
+            Verb::Delete => _ = ask!(stage.queue, delete_all(filter))?,
+        }
     }
     stage.history().calls.push(Call { verb, kind, job: None, has_cancelled, began, ended: now() });
     Ok(())
@@ -62,9 +69,13 @@ pub(super) fn clean_up(stage: &Stage<'_>, status: Status) -> Outcomes {
 }
 
 pub(super) fn pause(stage: &Stage<'_>, kind: Kind, paused: bool) -> Outcomes {
-    let name = KINDS[kind];
-    let call = || if paused { ask!(stage.queue, pause_kind(name)) } else { ask!(stage.queue, resume_kind(name)) };
-    stage.change_policy(kind, |policy| policy.paused = paused, call)
+    let names = names(stage, kind);
+    let call = |name| if paused { ask!(stage.queue, pause_kind(name)) } else { ask!(stage.queue, resume_kind(name)) };
+    stage.change_policy(
+        kind,
+        |policy| policy.paused = paused,
+        || names.into_iter().try_for_each(|name| call(name).map(drop)),
+    )
 }
 
 pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: Option<Caps>) -> Outcomes {
@@ -117,7 +128,7 @@ pub(super) fn schedule(stage: &Stage<'_>, crew: &mut Crew, call: &ScheduleCall) 
 /// No call may fail, and pages may neither hide nor repeat a job.
 pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
     let (before, mut listed) = (stage.look(true)?, Vec::new());
-    for kind in KINDS {
+    for kind in KINDS.into_iter().chain(FORMER) {
         let mut next = Some(JobFilter::new().kind(kind));
         while let Some(filter) = next {
             let page = ask!(stage.queue, jobs(filter.clone()))?;

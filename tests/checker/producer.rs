@@ -11,7 +11,7 @@ use super::history::{Enqueue, now};
 use super::oracle::Check;
 use super::stage::Stage;
 use super::task::{Ballast, Origin, with_kind};
-use super::workload::{Batch, KINDS, NEVER, Via, ms};
+use super::workload::{Batch, FORMER, KINDS, NEVER, Via, ms};
 
 pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
     let (first, began) = (stage.history().tasks.len(), now());
@@ -85,13 +85,14 @@ fn by_sql(stage: &Stage<'_>, batch: &Batch, origin: impl Fn(usize) -> Origin) ->
     let client = stage.site.connect()?;
     let statement = block_on(client.prepare(sql))?;
     let seconds = |time| ms(time).as_secs_f64();
-    let (kind, within) = (KINDS[batch.kind], batch.start_within.map(seconds));
+    let (renamed, within) = (stage.history().setup.renamed, batch.start_within.map(seconds));
     let (once_for, notify) = ((batch.once_keys > 0).then(|| seconds(NEVER)), !stage.history().setup.silent_queue);
     let enqueue = |nth| {
         let (payload, priority) =
             (serde_json::to_value(batch.payload(origin(nth)))?, i32::try_from(batch.priority(nth))?);
         let (lane, dedup, once) = (batch.lane(nth), batch.dedup_key(nth), batch.once_key(nth));
-        let delay = batch.delay(nth).as_secs_f64();
+        let is_former = renamed && nth % 2 == 0 && lane.is_some() && dedup.is_none() && once.is_none();
+        let (kind, delay) = (if is_former { FORMER } else { KINDS }[batch.kind], batch.delay(nth).as_secs_f64());
         let row = block_on(client.query_one(
             &statement,
             &[&kind, &payload, &priority, &delay, &within, &lane, &dedup, &once, &once_for, &notify],

@@ -5,7 +5,7 @@ use std::cell::Cell;
 use serde::{Deserialize, Serialize};
 use venturi::{Lane, Limits, Merge, Pending, Priority, Submit, Task};
 
-use super::workload::{Batch, Caps, KINDS, Merging, NEVER, Op, ms};
+use super::workload::{Batch, Caps, FORMER, KINDS, Merging, NEVER, Op, ms};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Payload {
@@ -35,7 +35,7 @@ pub(super) enum Origin {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(super) struct Job<const KIND: usize>(pub(super) Payload);
+pub(super) struct Job<const KIND: usize, const RENAMED: bool = false>(pub(super) Payload);
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Ballast;
@@ -45,8 +45,9 @@ thread_local! {
     pub(super) static DECLARED: Cell<[Caps; KINDS.len()]> = Cell::default();
 }
 
-impl<const KIND: usize> Task for Job<KIND> {
+impl<const KIND: usize, const RENAMED: bool> Task for Job<KIND, RENAMED> {
     const KIND: &'static str = KINDS[KIND];
+    const FORMERLY: &'static [&'static str] = if RENAMED { &[FORMER[KIND]] } else { &[] };
     type Carry = Carry;
 
     fn merge(&self, pending: &Pending<Self>) -> Merge<Self> {

@@ -57,6 +57,15 @@ impl Worker {
             dsn: proxy.dsn(USER, &site.name),
         };
         DECLARED.set(code);
+        macro_rules! register {
+            ($it:ident, $kind:ident, $share:ident, $renamed:literal) => {
+                match $share {
+                    None => with_kind!(K = $kind, $it.register::<Job<K, $renamed>>()),
+                    Some(Share::AtMostOne) => with_kind!(K = $kind, $it.register_capped::<Job<K, $renamed>>(1)),
+                    Some(Share::AtLeastOne) => with_kind!(K = $kind, $it.register_reserved::<Job<K, $renamed>>(1)),
+                }
+            };
+        }
         macro_rules! build {
             ($front:ident) => {{
                 let mut it = $front::Worker::builder(state)
@@ -83,10 +92,11 @@ impl Worker {
                     it = it.retain_completed(ms(0)).retain_cancelled(ms(0)).retain_dead(ms(0));
                 }
                 for (place, &kind) in spec.kinds.iter().enumerate() {
-                    it = match spec.share.filter(|_| place == 0) {
-                        None => with_kind!(K = kind, it.register::<Job<K>>()),
-                        Some(Share::AtMostOne) => with_kind!(K = kind, it.register_capped::<Job<K>>(1)),
-                        Some(Share::AtLeastOne) => with_kind!(K = kind, it.register_reserved::<Job<K>>(1)),
+                    let share = spec.share.filter(|_| place == 0);
+                    it = if setup.renamed {
+                        register!(it, kind, share, true)
+                    } else {
+                        register!(it, kind, share, false)
                     };
                 }
                 it.build()?

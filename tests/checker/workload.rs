@@ -8,6 +8,8 @@ use venturi::{JobStatus, Limits, OnDead};
 
 /// The kinds that workers serve. A [`Kind`] is a position here.
 pub(super) const KINDS: [&str; 3] = ["0", "1", "2"];
+/// Their former names, which read as the same numbers.
+pub(super) const FORMER: [&str; 3] = ["00", "01", "02"];
 pub(super) type Kind = usize;
 
 /// Each time in a workload is at most `SOON`, and is waited for, or it is `NEVER`, and outlasts the play.
@@ -33,6 +35,8 @@ pub(super) struct Setup {
     pub(super) declared: [Caps; KINDS.len()],
     /// Without polls, only notifications and timers start jobs.
     pub(super) polls: bool,
+    /// The kinds have former names. Each second job in a lane that SQL enqueues without a key gets that name.
+    pub(super) renamed: bool,
     pub(super) silent_queue: bool,
     pub(super) async_queue: bool,
     pub(super) short_leases: bool,

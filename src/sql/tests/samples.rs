@@ -80,10 +80,10 @@ pub(crate) fn samples() -> Vec<Statement> {
         both(true, Claim { bounds: Some(bounds()), ..claim(ME) }).into(),
         both(false, many()).into(),
         both(true, many()).into(),
-        both(false, in_lanes(ME, "")).into(),
-        both(true, in_lanes(ME, "")).into(),
+        both(false, in_lanes(ME)).into(),
+        both(true, in_lanes(ME)).into(),
         SettleAndClaim { settle: None, claim: Some(many()) }.into(),
-        SettleAndClaim { settle: None, claim: Some(in_lanes(ME, "")) }.into(),
+        SettleAndClaim { settle: None, claim: Some(in_lanes(ME)) }.into(),
         SettleAndClaim { settle: None, claim: Some(Claim { past_locked: true, ..claim(ME) }) }.into(),
         brief(vec![bare(id, JournalEvent::Completed)], false).into(),
         brief(vec![bare(id, JournalEvent::Completed)], true).into(),
@@ -252,6 +252,7 @@ pub(crate) fn enqueue(rows: Vec<NewJob>) -> Enqueue {
 pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
     let (kinds, open) = (kinds.to_vec(), kinds.to_vec());
     NextWork {
+        finds_lanes: true,
         kinds,
         open,
         worker: worker.into(),
@@ -277,16 +278,16 @@ pub(crate) fn claim(worker: &str) -> Claim {
         skip: Vec::new(),
         bounds: None,
         round: None,
+        finds_lanes: true,
         past_locked: false,
         suspect: true,
     }
 }
 
-/// A claim of the kind "a" from lane to lane, behind this lane.
-pub(crate) fn in_lanes(worker: &str, after: &str) -> Claim {
-    let after = vec![Some(after.to_owned()).filter(|after| !after.is_empty())];
-    let round = Some(Round { after, hints: "{}".to_owned() });
-    Claim { kinds: vec!["a"], leases: vec![60.0], room: vec![1_000], round, ..claim(worker) }
+/// A claim of the kind "a" through lanes.
+pub(crate) fn in_lanes(worker: &str) -> Claim {
+    let round = Some(Round::default());
+    Claim { kinds: vec!["a"], leases: vec![60.0], room: vec![1_000], spare: 0, round, ..claim(worker) }
 }
 
 /// As deep as any.

@@ -11,8 +11,19 @@ const CROWD: &str = include_str!("statistics/crowd.sql");
 /// The rows for the samples, in several variants.
 const SCENES: &str = include_str!("statistics/scenes.sql");
 
-const TABLES: [&str; 9] =
-    ["live", "finished", "journal", "payload", "once", "lane", "limits", "schedule", "throughput"];
+const TABLES: [&str; 11] = [
+    "live",
+    "finished",
+    "journal",
+    "payload",
+    "once",
+    "lane",
+    "limits",
+    "schedule",
+    "throughput",
+    "turn",
+    "lane_change",
+];
 
 /// These read a whole index by design. The first limits of a kind mark its running jobs.
 const SURVEYS: [&str; 11] = [
@@ -112,7 +123,7 @@ fn own() -> Vec<Statement> {
     all.push(Cancel(Touch { ids: vec![1, 2], statuses: JobStatus::ALL.into(), patient: true, by: None }).into());
     all.push(find(JobFilter::new(), &JobStatus::ALL).into());
     all.push(find(JobFilter::new(), &[JobStatus::Dead]).into());
-    all.push(SettleAndClaim { settle: None, claim: Some(Claim { want: 1, ..in_lanes(ME, "w") }) }.into());
+    all.push(SettleAndClaim { settle: None, claim: Some(Claim { want: 1, ..in_lanes(ME) }) }.into());
     let rows = vec![bare(RunId { job: 1, run: 1 }, JournalEvent::Completed)];
     let settle = Some(Settle { worker: ME.into(), rows, discard: true, brief: false });
     all.push(SettleAndClaim { settle, claim: None }.into());

@@ -15,10 +15,12 @@ const EXCHANGE_DISCARDED: Text = Text::new("exchange_discarded", || exchange(DIS
 const EXCHANGE_DISCARDED_FROM: Text = Text::new("exchange_discarded_from", || exchange(DISCARDED, Look::From));
 const EXCHANGE_DISCARDED_MANY: Text = Text::new("exchange_discarded_many", || exchange(DISCARDED, Look::Many));
 const EXCHANGE_IN_LANES: Text = Text::new("exchange_in_lanes", || exchange(COMPLETED, Look::InLanes));
-const EXCHANGE_IN_LANES_DISCARDED: Text = Text::new("exchange_in_lanes_discarded", || exchange(DISCARDED, Look::InLanes));
+const EXCHANGE_IN_LANES_DISCARDED: Text =
+    Text::new("exchange_in_lanes_discarded", || exchange(DISCARDED, Look::InLanes));
 
 fn exchange(settle: &str, look: Look) -> String {
-    let template = if look == Look::InLanes { include_str!("exchange_in_lanes.sql") } else { include_str!("exchange.sql") };
+    let template =
+        if look == Look::InLanes { include_str!("exchange_in_lanes.sql") } else { include_str!("exchange.sql") };
     with_part(&look.fill(template), "{settled}", &behind(&brief(settle), look.params()))
 }
 

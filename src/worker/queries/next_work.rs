@@ -52,7 +52,7 @@ impl Operation for NextWork {
             param(&self.open),
             param(&self.skip),
             param(self.suspect),
-param(self.finds_lanes),
+            param(self.finds_lanes),
         ]
     }
 

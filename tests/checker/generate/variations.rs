@@ -9,6 +9,7 @@ impl Generator {
         if self.uses(F::HeldSnapshots, 100) {
             workload.actions.insert(self.below(workload.actions.len() / 2), Action::HoldSnapshot);
         }
+        workload.setup.renamed = self.uses(F::FormerNames, 100);
         // A killed program would take all workers with it that share its slots.
         if workload.workers.len() > 1 && !self.on.contains(&F::Kills) && self.uses(F::SharedSlots, 100) {
             workload.setup.shared_slots = self.pick(&[1, 3, 8]);
@@ -34,6 +35,9 @@ impl Generator {
         let is_bulk = matches!(batch.via, Some(Via::Bulk | Via::Commit));
         if is_bulk && batch.dedup_keys + batch.once_keys > 0 && self.uses(F::MixedKeys, 70) {
             batch.keyless = self.pick(&[2, 5]);
+        }
+        if batch.via.is_none() && batch.lanes > 0 && batch.merging.is_none() && self.uses(F::FormerNames, 80) {
+            batch.via = Some(Via::Sql);
         }
         if batch.delay > 0 && batch.count > 1 && self.uses(F::MixedDelays, 70) {
             batch.undelayed = self.pick(&[1, batch.count / 2]);

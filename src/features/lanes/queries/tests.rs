@@ -1,6 +1,9 @@
 //! Lanes and limits on a server.
 #![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
+mod rates;
+mod turns;
+
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -13,20 +16,33 @@ fn in_lane(lane: &str) -> NewJob {
     NewJob { lane: Some(lane.to_owned()), ..job("a") }
 }
 
+/// A claim of the kinds "a" and "b" through lanes.
+fn of_both() -> Claim {
+    Claim { round: Some(Round::default()), spare: 0, ..claim(ME) }
+}
+
 impl Db {
     fn limit(&mut self, kind: &str, lane: &str, limits: Limits) {
         self.ask(SetLimits { kind: kind.to_owned(), lane: lane.to_owned(), limits });
     }
 
-    /// Claims this many jobs from lane to lane, and returns their lanes in the order of their turns.
+    /// Claims this many jobs through lanes, and returns their lanes.
     fn lanes(&mut self, want: i32) -> Vec<String> {
-        let reply = self.claim(Claim { want, ..in_lanes(ME, "") });
+        let reply = self.claim(Claim { want, ..in_lanes(ME) });
         reply.jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()).collect()
     }
 
-    /// The number of jobs that a claim for any number takes, and their runs.
+    /// Claims all jobs that may start.
     fn start(&mut self) -> Vec<RunId> {
-        self.claim(in_lanes(ME, "")).jobs.iter().map(|job| job.id).collect()
+        let mut runs = Vec::new();
+        for _ in 0..100 {
+            let reply = self.claim(in_lanes(ME));
+            runs.extend(reply.jobs.iter().map(|job| job.id));
+            if !reply.lanes.unwrap().more {
+                return runs;
+            }
+        }
+        panic!("the claims don't end");
     }
 
     fn ended(&mut self, run: RunId, how: JournalEvent, delay: f64) {
@@ -50,26 +66,10 @@ fn lanes_take_turns_however_many_jobs_each_has() {
     let mut lanes = db.lanes(4);
     lanes.sort_unstable();
     assert_eq!(lanes, ["", "many", "one", "two"]);
-    let reply = db.claim(Claim { want: 5, ..in_lanes(ME, "many") });
+    let reply = db.claim(Claim { want: 5, ..in_lanes(ME) });
     let lanes: Vec<&str> = reply.jobs.iter().filter_map(|job| job.lane.as_deref()).collect();
     assert_eq!(lanes.iter().filter(|lane| **lane == "two").count(), 1, "{lanes:?}");
     assert_eq!(lanes.len(), 5, "the others use the free slots");
-}
-
-#[test]
-fn the_next_claim_goes_on_behind_the_last_lane() {
-    let mut db = Db::new();
-    for lane in ["a", "b", "c", "d", "e"] {
-        db.enqueue(vec![in_lane(lane); 3]);
-    }
-    let (mut after, mut order) = (String::new(), Vec::new());
-    for _ in 0..5 {
-        let reply = db.claim(Claim { want: 2, ..in_lanes(ME, &after) });
-        order.extend(reply.jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()));
-        after = reply.lanes.unwrap().reached[0].clone().unwrap_or_default();
-    }
-    order.sort_unstable();
-    assert_eq!(order.concat(), "aabbccddee");
 }
 
 #[test]
@@ -132,48 +132,6 @@ fn a_claim_without_lanes_leaves_limited_kinds_and_jobs_in_lanes_alone() {
 }
 
 #[test]
-fn a_rate_spreads_starts_and_says_when_the_next_one_is_free() {
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().rate_per_lane(4, 40 * SECOND));
-    db.enqueue(vec![in_lane("x"); 5]);
-    let free_in = |reply: ClaimReply| (reply.jobs.len(), reply.lanes.unwrap().free_in);
-    assert_eq!(free_in(db.claim(in_lanes(ME, ""))), (1, Some(10.0)));
-    let (none, wait) = free_in(db.claim(in_lanes(ME, "")));
-    assert!(none == 0 && wait.is_some_and(|wait| wait > 9.0 && wait <= 10.0), "{wait:?}");
-    db.limit("a", "", Limits::none().rate_per_lane(4, 40 * SECOND).burst(3));
-    assert_eq!(db.start().len(), 2, "one of the three has started");
-    db.limit("a", "", Limits::none().rate_in_all(4, 40 * SECOND).burst(4));
-    assert_eq!(db.start().len(), 2);
-}
-
-#[test]
-fn no_period_sees_more_starts_than_its_rate_however_many_workers_there_are() {
-    const PERIOD: Duration = Duration::from_millis(200);
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().rate_per_lane(10, PERIOD).burst(4));
-    db.enqueue(vec![in_lane("x"); 200]);
-    let texts = db.texts.clone();
-    let end = Instant::now() + 5 * PERIOD;
-    thread::scope(|scope| {
-        for worker in 0..4 {
-            let texts = &texts;
-            scope.spawn(move || {
-                let (mut client, worker) = (session(), format!("w{worker}"));
-                while Instant::now() < end {
-                    ask(&mut client, texts, &SettleAndClaim { settle: None, claim: Some(in_lanes(&worker, "")) });
-                }
-            });
-        }
-    });
-    let starts = db.rows("SELECT extract(epoch FROM claimed_at)::float8 FROM {schema}.live WHERE state = 2 ORDER BY 1");
-    let starts: Vec<f64> = starts.iter().map(|row| row.get(0)).collect();
-    // To the microsecond, as times are stored.
-    let most = starts.windows(11).map(|some| some[10] - some[0]).fold(f64::MAX, f64::min);
-    assert!(most > PERIOD.as_secs_f64() - 0.000_002, "11 starts within {most} s");
-    assert!(starts.len() > 10, "only {} jobs started in 5 periods", starts.len());
-}
-
-#[test]
 fn eight_sessions_that_race_never_run_more_jobs_of_a_lane_than_allowed() {
     const MOST: i64 = 3;
     let mut db = Db::new();
@@ -187,12 +145,11 @@ fn eight_sessions_that_race_never_run_more_jobs_of_a_lane_than_allowed() {
         for worker in 0..8 {
             let (texts, done, all) = (&texts, &done, &all);
             scope.spawn(move || {
-                let (mut client, worker, mut after) = (session(), format!("w{worker}"), String::new());
+                let (mut client, worker) = (session(), format!("w{worker}"));
                 while done.load(std::sync::atomic::Ordering::SeqCst) < all.len() {
-                    let claim = Some(Claim { want: 4, ..in_lanes(&worker, &after) });
+                    let claim = Some(Claim { want: 4, ..in_lanes(&worker) });
                     let reply = ask(&mut client, texts, &SettleAndClaim { settle: None, claim });
                     let reply = reply.claim.unwrap();
-                    after = reply.lanes.unwrap().reached[0].clone().unwrap_or_default();
                     let rows: Vec<_> = reply.jobs.iter().map(|job| bare(job.id, JournalEvent::Completed)).collect();
                     if !rows.is_empty() {
                         done.fetch_add(rows.len(), std::sync::atomic::Ordering::SeqCst);
@@ -252,7 +209,7 @@ fn limits_of_lanes_leave_jobs_without_a_lane_alone() {
             in_lane("x"),
             job("a"),
         ]);
-        let first = db.claim(Claim { want: 3, ..in_lanes(ME, "") }).jobs;
+        let first = db.claim(Claim { want: 3, ..in_lanes(ME) }).jobs;
         assert_eq!(first.len(), 3, "{limits}");
         let runs: Vec<RunId> = first.iter().map(|job| job.id).collect();
         assert_eq!(db.start().len(), 3, "{limits}: four without a lane, and one of each lane");
@@ -261,7 +218,7 @@ fn limits_of_lanes_leave_jobs_without_a_lane_alone() {
             db.ended(run, JournalEvent::Dead, 0.0);
         }
         db.enqueue(vec![job("a"); 2]);
-        let reply = db.claim(in_lanes(ME, ""));
+        let reply = db.claim(in_lanes(ME));
         assert_eq!(reply.jobs.iter().filter(|job| job.lane.as_deref() == Some("")).count(), 2, "{limits}");
     }
 }
@@ -313,8 +270,7 @@ fn jobs_of_several_priorities_and_kinds_share_the_places_of_one_claim() {
     let shared = |kind: &str, priority| NewJob { priority, lane: Some("/x".to_owned()), ..job(kind) };
     db.enqueue(vec![in_lane("own"), NewJob { priority: Priority::High, ..in_lane("own") }]);
     db.enqueue(vec![shared("a", Priority::Low), shared("b", Priority::High), shared("b", Priority::Low)]);
-    let round = Some(Round { after: vec![None; 2], hints: "{}".to_owned() });
-    assert_eq!(db.claim(Claim { round, ..claim(ME) }).jobs.len(), 2, "one in each lane");
+    assert_eq!(db.claim(of_both()).jobs.len(), 2, "one in each lane");
 }
 
 #[test]
@@ -324,7 +280,7 @@ fn several_kinds_share_the_places_of_a_shared_lane() {
     db.limit("b", "", Limits::none().per_lane(2));
     let shared = |kind: &str, lane: &str| NewJob { lane: Some(lane.to_owned()), ..job(kind) };
     db.enqueue(vec![shared("a", "/customer/1"), shared("a", "own"), shared("b", "/customer/1"), shared("b", "own")]);
-    let claim = |kind: &'static str| Claim { kinds: vec![kind], ..in_lanes(ME, "") };
+    let claim = |kind: &'static str| Claim { kinds: vec![kind], ..in_lanes(ME) };
     assert_eq!(db.claim(claim("b")).jobs.len(), 2);
     let of_a: Vec<_> = db.claim(claim("a")).jobs.into_iter().filter_map(|job| job.lane).collect();
     assert_eq!(of_a.len(), 1, "a job of the other kind runs in the shared lane");
@@ -338,8 +294,7 @@ fn priority_and_age_decide_between_kinds_with_and_without_lanes() {
     let lanes = db.enqueue(vec![in_lane("x"), in_lane("x"), in_lane("y")]);
     db.enqueue(vec![job("b"); 2]);
     let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..in_lane("z") }])[0];
-    let round = Some(Round { after: vec![None; 2], hints: "{}".to_owned() });
-    let both = Claim { round, want: 5, ..claim(ME) };
+    let both = Claim { want: 5, ..of_both() };
     let mut jobs = ids(&db.claim(both));
     jobs.sort_unstable();
     assert_eq!(jobs, [old[0], old[1], lanes[0], lanes[2], urgent], "two slots for the lanes, one for each");
@@ -371,7 +326,7 @@ fn the_lane_is_kept_in_all_ways_to_enqueue_and_after_each_end() {
     let rows =
         rows.map(|id| crate::job::lost_claim::ClaimRecovery { id, claimed_by: ME.into(), dead: false, delay: 0.0 });
     let recovered = db.ask(Recover { rows: rows.collect() });
-    assert!(recovered.len() == 3 && recovered.iter().all(|row| row.counted));
+    assert!(recovered.len() == 3 && recovered.iter().all(|row| row.vacated.as_deref() == Some("a")));
     assert_eq!(db.value::<Vec<String>>(state), ["-1x"]);
 }
 
@@ -432,25 +387,6 @@ fn what_an_operator_sets_counts_until_it_is_reset() {
 }
 
 #[test]
-fn one_slot_goes_to_a_free_lane_whatever_blocks_the_lanes_before_it() {
-    let none = Limits::none;
-    for (limits, end) in [
-        (none().per_lane(1), None),
-        (none().rate_per_lane(1, 3_600 * SECOND), Some(JournalEvent::Completed)),
-        (none().ordered(), Some(JournalEvent::Retried)),
-        (none().ordered().on_dead(OnDead::Stop), Some(JournalEvent::Dead)),
-    ] {
-        let mut db = Db::new();
-        db.limit("a", "", limits.clone());
-        db.enqueue((0..20).map(|nth| in_lane(&format!("blocked {}", nth % 10))).collect());
-        let runs = db.start();
-        end.into_iter().for_each(|end| runs.iter().for_each(|run| db.ended(*run, end, 3_600.0)));
-        db.enqueue(vec![in_lane("free"), job("a")]);
-        assert_eq!([db.lanes(1), db.lanes(1), db.lanes(1)].concat(), ["free", ""], "{limits}");
-    }
-}
-
-#[test]
 fn a_locked_job_holds_up_only_its_own_ordered_lane() {
     for (limits, expected) in [(Limits::none().per_lane(1), vec![1, 2]), (Limits::none().ordered(), vec![2])] {
         let mut db = Db::new();
@@ -459,9 +395,8 @@ fn a_locked_job_holds_up_only_its_own_ordered_lane() {
         let mut other = session();
         let lock = format!("BEGIN; SELECT FROM {{schema}}.live WHERE id = {} FOR UPDATE", all[0]);
         other.batch_execute(&db.render(&lock)).unwrap();
-        let first = db.claim(Claim { want: 1, ..in_lanes(ME, "") });
-        let after = first.lanes.as_ref().unwrap().reached[0].clone().unwrap_or_default();
-        let second = db.claim(Claim { want: 1, ..in_lanes(ME, &after) });
+        let first = db.claim(Claim { want: 1, ..in_lanes(ME) });
+        let second = db.claim(Claim { want: 1, ..in_lanes(ME) });
         let expected: Vec<i64> = expected.into_iter().map(|nth| all[nth]).collect();
         assert_eq!([ids(&first), ids(&second)].concat(), expected, "{limits}");
     }
@@ -473,32 +408,9 @@ fn a_claim_that_has_too_many_lanes_to_lock_says_that_there_is_more() {
         let mut db = Db::new();
         db.limit("a", "", limits.clone());
         db.enqueue((0..300).map(|nth| in_lane(&nth.to_string())).collect());
-        let reply = db.claim(in_lanes(ME, ""));
+        let reply = db.claim(in_lanes(ME));
         assert!(reply.jobs.len() < 300 && reply.lanes.unwrap().more, "{limits}");
     }
-}
-
-#[test]
-fn the_claim_that_uses_up_a_rate_says_when_the_next_start_is_free() {
-    for (rate, burst) in [Limits::rate_in_all, Limits::rate_per_lane].into_iter().flat_map(|it| [(it, 1), (it, 3)]) {
-        let mut db = Db::new();
-        db.limit("a", "", rate(Limits::none(), 4, 400 * SECOND).burst(burst));
-        db.enqueue(vec![in_lane("x"); 5]);
-        let reply = db.claim(in_lanes(ME, ""));
-        let gap = 400.0 / f64::from(4 - burst + 1);
-        assert_eq!((reply.jobs.len(), reply.lanes.unwrap().free_in), (burst as usize, Some(gap)));
-    }
-}
-
-#[test]
-fn one_claim_counts_the_starts_of_two_kinds_in_a_shared_lane() {
-    let mut db = Db::new();
-    for kind in ["a", "b"] {
-        db.limit(kind, "", Limits::none().rate_per_lane(4, 400 * SECOND).burst(3));
-        db.enqueue(vec![NewJob { lane: Some("/x".to_owned()), ..job(kind) }; 2]);
-    }
-    let both = || Claim { round: Some(Round { after: vec![None; 2], hints: "{}".to_owned() }), ..claim(ME) };
-    assert_eq!((db.claim(both()).jobs.len(), db.claim(both()).jobs.len()), (3, 0));
 }
 
 #[test]

@@ -358,6 +358,7 @@ impl Stage<'_> {
                 OwnClaims { worker: self::worker(*worker), runs }.into()
             }
             Step::NextWork { worker, kinds: bits, open, look_back, horizon, skip } => NextWork {
+                finds_lanes: true,
                 kinds: kinds(*bits),
                 worker: self::worker(*worker),
                 look_back: seconds(*look_back),

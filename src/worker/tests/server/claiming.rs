@@ -50,7 +50,8 @@ impl Server {
             let used_up = jobs.iter().filter_map(|job| self.free_in(&job.kind, job.lane.as_deref()?));
             LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), ..lanes }
         });
-        ClaimReply { jobs, malformed: Vec::new(), looked, stale, looked_for, lanes }
+        let has_lanes = claim.finds_lanes && self.has_lanes(&claim.kinds);
+        ClaimReply { jobs, malformed: Vec::new(), looked, stale, looked_for, has_lanes, lanes }
     }
 
     /// The server refuses this statement if it cannot return one of the rows.
@@ -159,6 +160,7 @@ impl Server {
             visible_at: SystemTime::UNIX_EPOCH + row.visible,
             claimed_at: at,
             trace: row.trace.as_deref().map(Into::into),
+            shares_lane: row.lane.as_ref().is_some_and(|lane| lane.starts_with('/')),
             lane: row.lane.as_deref().map(Into::into),
             failure_count: row.failures,
             suspect: row.losses > 1,
@@ -220,7 +222,7 @@ impl Server {
         row.start_by = row.start_by.filter(|_| row.is_too_late());
         // A cancelled job ends here, whatever its worker decided.
         let end = if row.cancel_requested { Some("cancelled") } else { it.dead.then_some("dead") };
-        let (kind, counted) = (row.kind.to_owned(), row.lane.is_some());
+        let (kind, vacated) = (row.kind.to_owned(), row.lane.as_ref().map(|_| row.kind.to_owned()));
         if let Some(end) = end {
             let row = self.live.remove(&it.id.job)?;
             self.finish_as(it.id.job, row, end);
@@ -229,6 +231,6 @@ impl Server {
             row.visible = now + Duration::from_secs_f64(it.delay);
         }
         let status = JobStatus::from_word(end.unwrap_or("pending"))?;
-        Some(Recovered { id: it.id, kind, status, delay: it.delay, counted, parent: None })
+        Some(Recovered { id: it.id, kind, status, delay: it.delay, vacated, parent: None })
     }
 }

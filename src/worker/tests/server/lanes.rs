@@ -1,4 +1,4 @@
-//! Claims that go from lane to lane, like the SQL function `choose_jobs`. Nothing runs at the same time here.
+//! Claims through lanes, roughly like the SQL function `claim_jobs`. Nothing runs at the same time here.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -90,7 +90,9 @@ impl Server {
     /// The jobs that such a claim takes.
     pub(super) fn choose_in_lanes(&self, claim: &Claim, round: &Round) -> (Vec<i64>, LanesReply) {
         let want = usize::try_from(claim.want).unwrap();
-        let (mut found, mut free_at, mut reached) = (Vec::new(), Vec::new(), round.after.clone());
+        let (mut found, mut free_at) = (Vec::new(), Vec::new());
+        let mut reached: BTreeMap<usize, String> =
+            serde_json::from_str(round.cursor.as_deref().unwrap_or("{}")).unwrap();
         for ((nth, kind), room) in claim.kinds.iter().enumerate().zip(&claim.room) {
             if !self.is_open(kind) {
                 continue;
@@ -100,7 +102,7 @@ impl Server {
                 let mut lanes = self.ready_in_lanes(claim, kind, priority);
                 // The round begins behind the lane where the last one ended.
                 let mut order: Vec<String> = lanes.keys().cloned().collect();
-                let after = round.after[nth].clone().unwrap_or_default();
+                let after = reached.get(&nth).cloned().unwrap_or_default();
                 order.sort_by_key(|lane| (*lane <= after, lane.clone()));
                 let mut rooms: Vec<usize> = order.iter().map(|lane| self.room(kind, lane, &mut free_at)).collect();
                 let (mut jobs, mut ages) = (Vec::new(), Vec::new());
@@ -120,15 +122,17 @@ impl Server {
             }
         }
         found.sort_by_key(|(priority, age, _)| (*priority, *age));
-        let left_out = found.split_off(want.min(found.len()));
-        let more = left_out.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
-        let in_lanes = found.iter().filter(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
-        in_lanes.for_each(|(_, _, (nth, lane, _))| reached[*nth] = Some(lane.clone()));
-        let free_in = free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64());
         let served = found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
+        let is_ready = |id| self.live.get(id).is_some_and(|row: &Row| row.state == State::Ready);
+        let busy = found.len() < want && self.locked.iter().any(is_ready);
+        found.truncate(want);
+        let in_lanes = found.iter().filter(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
+        in_lanes.for_each(|(_, _, (nth, lane, _))| _ = reached.insert(*nth, lane.clone()));
+        let free_in = free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64());
+        let cursor = serde_json::to_string(&reached).ok();
         let limited = claim.kinds.iter().any(|kind| self.has_limits(kind));
         let jobs = found.into_iter().map(|(_, _, (_, _, id))| id).collect();
-        (jobs, LanesReply { free_in, more, limited, served, reached, slow: "{}".to_owned() })
+        (jobs, LanesReply { free_in, busy, limited, served, cursor, ..LanesReply::default() })
     }
 
     fn ready_in_lanes(&self, claim: &Claim, kind: &str, priority: Priority) -> BTreeMap<String, Ready> {

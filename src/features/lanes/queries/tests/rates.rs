@@ -1,0 +1,123 @@
+//! Rates of lanes and of kinds.
+
+use super::*;
+
+const RATES: [fn(Limits, u32, Duration) -> Limits; 2] = [Limits::rate_in_all, Limits::rate_per_lane];
+
+/// Takes all starts of five periods, in simulated time. Each claim comes 5 to 25 ms late.
+const GREEDY: &str = "
+    CREATE FUNCTION pg_temp.greedy(lane text, rate {schema}.rate) RETURNS SETOF float8 LANGUAGE plpgsql
+    SET search_path = {schema} AS $$
+    DECLARE at timestamptz := 'epoch'; jobs int;
+    BEGIN
+      PERFORM setseed(0);
+      WHILE date_part('epoch', at) < 5 * rate.period LOOP
+        jobs := (room_in_rate('{a}', lane, rate, 'epoch', at)).room;
+        PERFORM count_starts('{a}', lane, rate, jobs, 'epoch', at);
+        RETURN QUERY SELECT date_part('epoch', at) FROM generate_series(1, jobs);
+        at := (room_in_rate('{a}', lane, rate, at, at)).free_at + interval '5 ms' * (1 + 4 * random());
+      END LOOP;
+    END $$";
+
+#[test]
+fn a_rate_delivers_nine_tenths_of_its_limit_with_any_burst_and_never_more() {
+    let mut db = Db::new();
+    db.run(GREEDY);
+    for (starts, period) in [(1, 1), (10, 1), (100, 1), (1_000, 1), (100, 60), (7, 86_400)] {
+        for (nth, burst) in [1, starts / 10 + 1, starts / 2 + 1, starts].into_iter().enumerate() {
+            let rate = format!("({starts}, {period}, {burst})");
+            let times: Vec<f64> = db.value(&format!("SELECT ARRAY(SELECT pg_temp.greedy('{rate} {nth}', {rate}))"));
+            assert!(times.len() * 10 >= 5 * starts * 9, "{rate}: {}", times.len());
+            assert!(times.windows(starts + 1).all(|it| it[starts] - it[0] >= f64::from(period)), "{rate}");
+            assert_eq!(times.iter().filter(|at| **at <= 0.0).count(), burst, "{rate}");
+        }
+    }
+}
+
+#[test]
+fn the_claim_that_uses_up_a_rate_says_when_the_next_start_is_free() {
+    for (rate, (burst, wait)) in RATES.into_iter().flat_map(|it| [(1, 1.0), (3, 1.0), (4, 4.0)].map(|case| (it, case)))
+    {
+        let mut db = Db::new();
+        db.limit("a", "", rate(Limits::none(), 4, 4 * 86_400 * SECOND).burst(burst));
+        db.enqueue(vec![in_lane("x"); 5]);
+        for jobs in [burst as usize, 0] {
+            let reply = db.claim(in_lanes(ME));
+            let days = reply.lanes.unwrap().free_in.unwrap() / 86_400.0;
+            assert!(reply.jobs.len() == jobs && (days - wait).abs() < 0.01, "burst {burst}: {days} days");
+        }
+    }
+}
+
+#[test]
+fn a_new_rate_holds_at_once_and_counts_the_starts_under_the_old_one() {
+    for rate in RATES {
+        let mut db = Db::new();
+        db.enqueue(vec![in_lane("x"); 9]);
+        let month = 30 * 86_400 * SECOND;
+        for (starts, period, expected) in [(1, month, 1), (3, month, 2), (2, month, 0), (u32::MAX, SECOND, 6)] {
+            db.limit("a", "", rate(Limits::none(), starts, period).burst(starts));
+            assert_eq!(db.start().len(), expected, "{starts}");
+        }
+    }
+}
+
+#[test]
+fn jobs_past_their_latest_start_use_up_no_rate() {
+    for rate in RATES {
+        let mut db = Db::new();
+        db.limit("a", "", rate(Limits::none(), 1, 3_600 * SECOND));
+        db.enqueue(vec![in_lane("x"); 5]);
+        db.run("UPDATE {schema}.live SET start_by = 'epoch'");
+        db.enqueue(vec![in_lane("x"); 5]);
+        assert_eq!(db.start().len(), 5 + 1);
+    }
+}
+
+#[test]
+fn a_fast_kind_in_a_shared_lane_forgets_no_start_of_a_slow_one() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().rate_per_lane(3, 3_600 * SECOND).burst(3));
+    db.limit("b", "", Limits::none().rate_per_lane(9, Duration::from_micros(1)));
+    for (kind, expected) in [("a", 1), ("b", 1), ("b", 1), ("a", 0), ("b", 1)] {
+        db.enqueue(vec![NewJob { lane: Some("/x/1".to_owned()), ..job(kind) }]);
+        assert_eq!(db.claim(of_both()).jobs.len(), expected, "{kind}");
+    }
+}
+
+#[test]
+fn no_period_sees_more_starts_than_its_rate_however_many_workers_there_are() {
+    const PERIOD: Duration = Duration::from_millis(200);
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().rate_per_lane(10, PERIOD).burst(4));
+    db.enqueue(vec![in_lane("x"); 200]);
+    let texts = db.texts.clone();
+    let end = Instant::now() + 5 * PERIOD;
+    thread::scope(|scope| {
+        for worker in 0..4 {
+            let texts = &texts;
+            scope.spawn(move || {
+                let (mut client, worker) = (session(), format!("w{worker}"));
+                while Instant::now() < end {
+                    ask(&mut client, texts, &SettleAndClaim { settle: None, claim: Some(in_lanes(&worker)) });
+                }
+            });
+        }
+    });
+    let starts = db.rows("SELECT extract(epoch FROM claimed_at)::float8 FROM {schema}.live WHERE state = 2 ORDER BY 1");
+    let starts: Vec<f64> = starts.iter().map(|row| row.get(0)).collect();
+    // To the microsecond, as times are stored.
+    let most = starts.windows(11).map(|some| some[10] - some[0]).fold(f64::MAX, f64::min);
+    assert!(most > PERIOD.as_secs_f64() - 0.000_002, "11 starts within {most} s");
+    assert!(starts.len() > 10, "only {} jobs started in 5 periods", starts.len());
+}
+
+#[test]
+fn one_claim_counts_the_starts_of_two_kinds_in_a_shared_lane() {
+    let mut db = Db::new();
+    for kind in ["a", "b"] {
+        db.limit(kind, "", Limits::none().rate_per_lane(4, 400 * SECOND).burst(3));
+        db.enqueue(vec![NewJob { lane: Some("/x".to_owned()), ..job(kind) }; 2]);
+    }
+    assert_eq!((db.claim(of_both()).jobs.len(), db.claim(of_both()).jobs.len()), (3, 0));
+}

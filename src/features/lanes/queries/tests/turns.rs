@@ -1,0 +1,324 @@
+//! The queue of turns: who is next, what brings a blocked lane back, and what a claim costs.
+
+use super::*;
+
+/// Each reason to block a lane: its limits, and how the first job has ended.
+fn blocks() -> [(Limits, Option<JournalEvent>); 4] {
+    let none = Limits::none;
+    [
+        (none().per_lane(1), None),
+        (none().rate_per_lane(1, 3_600 * SECOND), Some(JournalEvent::Completed)),
+        (none().ordered(), Some(JournalEvent::Retried)),
+        (none().ordered().on_dead(OnDead::Stop), Some(JournalEvent::Dead)),
+    ]
+}
+
+impl Db {
+    /// Leaves one job waiting in each of so many lanes.
+    fn block(&mut self, lanes: usize, (limits, end): (Limits, Option<JournalEvent>)) {
+        self.limit("a", "", limits);
+        self.enqueue((0..2 * lanes).map(|nth| in_lane(&format!("blocked {}", nth % lanes))).collect());
+        let runs = self.start();
+        assert_eq!(runs.len(), lanes);
+        if let Some(end) = end {
+            self.settle(ME, runs.iter().map(|run| Settlement { delay: 3_600.0, ..bare(*run, end) }).collect());
+        }
+        assert!(self.start().is_empty());
+    }
+
+    /// The rows and index entries that this claim reads.
+    fn reads(&mut self, claim: Claim) -> (ClaimReply, i64) {
+        let read = "SELECT sum(pg_stat_get_xact_tuples_returned(oid))::bigint FROM pg_class \
+                    WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
+        self.run("BEGIN");
+        let before: i64 = self.value(read);
+        let reply = ask_inside(&mut self.client, &self.texts, &SettleAndClaim { settle: None, claim: Some(claim) });
+        let after: i64 = self.value(read);
+        self.run("COMMIT");
+        (reply.unwrap().claim.unwrap(), after - before)
+    }
+}
+
+/// A cursor that has passed nothing.
+fn first_cursor() -> Option<String> {
+    Some("({},,,,)".to_owned())
+}
+
+fn from(cursor: Option<String>, want: i32) -> Claim {
+    Claim { want, round: Some(Round { cursor, bounded: true }), ..in_lanes(ME) }
+}
+
+#[test]
+fn one_slot_goes_to_a_free_lane_and_no_claim_reads_the_blocked_ones() {
+    for block in blocks() {
+        let mut db = Db::new();
+        db.block(500, block.clone());
+        // The snapshots of other tests would keep the deleted rows.
+        for table in ["turn", "lane_change"] {
+            db.run(&format!(
+                "CREATE TEMP TABLE kept AS TABLE {{schema}}.{table}; TRUNCATE {{schema}}.{table}; \
+                 INSERT INTO {{schema}}.{table} TABLE kept; DROP TABLE kept"
+            ));
+        }
+        let free = db.enqueue(vec![in_lane("free")]);
+        for expected in [free, Vec::new()] {
+            let (reply, reads) = db.reads(Claim { want: 1, look_back: 0.0, ..in_lanes(ME) });
+            assert!(ids(&reply) == expected && reads < 40, "{block:?}: {reads} reads for {reply:?}");
+            assert!(reply.lanes.is_some_and(|it| !it.more && !it.busy), "{block:?}");
+        }
+    }
+}
+
+#[test]
+fn new_limits_reach_all_blocked_lanes() {
+    for block in blocks() {
+        let mut db = Db::new();
+        db.block(250, block.clone());
+        db.limit("a", "", Limits::none().per_lane(2));
+        assert_eq!(db.start().len(), 250, "{block:?}");
+    }
+}
+
+#[test]
+fn writes_by_hand_unblock_a_lane() {
+    let [full, rate, retry, dead] = blocks();
+    for (block, sql) in [
+        (&full, "DELETE FROM {schema}.live WHERE state = 2"),
+        (&full, "UPDATE {schema}.live SET lane = 'other' WHERE state = -1"),
+        (&full, "INSERT INTO {schema}.limits (kind, lane) VALUES ('a', 'blocked 0')"),
+        (&full, "UPDATE {schema}.limits SET kind = 'b'"),
+        (&rate, "UPDATE {schema}.limits SET lane_period = 0.0001"),
+        (&retry, "DELETE FROM {schema}.live WHERE state = 1"),
+        (&retry, "UPDATE {schema}.live SET lane = NULL WHERE state = 1"),
+        (&dead, "DELETE FROM {schema}.finished"),
+        (&dead, "TRUNCATE {schema}.finished, {schema}.turn; SELECT {schema}.recheck_lanes('a')"),
+    ] {
+        let mut db = Db::new();
+        db.block(1, block.clone());
+        db.run(sql);
+        assert_eq!(db.start().len(), 1, "{sql}");
+    }
+}
+
+#[test]
+fn a_flood_of_changes_hides_no_lane() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.limit("a", "free", Limits::none());
+    db.start();
+    db.enqueue((0..2_000).map(|nth| in_lane(&nth.to_string())).collect());
+    db.enqueue(vec![in_lane("free")]);
+    assert_eq!(db.lanes(1), ["free"]);
+
+    let mut db = Db::new();
+    for lane in [vec!["large"; 300], vec!["small"], vec!["large"; 300]].concat() {
+        db.enqueue(vec![in_lane(lane)]);
+    }
+    assert_eq!([db.lanes(1), db.lanes(1), db.lanes(1)].concat(), ["large", "small", "large"]);
+}
+
+#[test]
+fn each_priority_has_its_own_round() {
+    let mut db = Db::new();
+    db.enqueue((0..60).map(|nth| in_lane(&(nth % 20).to_string())).collect());
+    for nth in 0..60 {
+        if nth % 3 == 0 {
+            db.enqueue(vec![NewJob { priority: Priority::High, ..in_lane("0") }]);
+            assert_eq!(db.lanes(1), ["0"]);
+        }
+        assert_eq!(db.lanes(1), [(nth % 20).to_string()]);
+    }
+}
+
+#[test]
+fn jobs_without_a_lane_get_one_turn_in_each_round() {
+    let mut db = Db::new();
+    db.enqueue([job("a"), in_lane("x"), in_lane("y")].into_iter().flat_map(|job| vec![job; 3]).collect());
+    let mut cursor = None;
+    for expected in ["", "x", "y"].repeat(3) {
+        let reply = db.claim(Claim { want: 1, round: Some(Round { cursor, bounded: false }), ..in_lanes(ME) });
+        assert_eq!(reply.jobs[0].lane.as_deref(), Some(expected));
+        cursor = reply.lanes.unwrap().cursor;
+    }
+}
+
+#[test]
+fn a_cursor_passes_no_transaction_that_commits_late() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().ordered());
+    let mut open: Vec<_> = (0..6).map(|_| session()).collect();
+    let enqueue = db.render("SELECT {schema}.enqueue('a', lane => 'x')");
+    let mut late = Vec::new();
+    for client in &mut open {
+        client.batch_execute("BEGIN").unwrap();
+        late.push(client.query_one(&enqueue, &[]).unwrap().get::<_, i64>(0));
+    }
+    let newer = db.enqueue(vec![in_lane("x"); 9]);
+    let mut cursor = first_cursor();
+    let mut next = |db: &mut Db| {
+        let reply = db.claim(from(cursor.take(), 1));
+        db.ended(reply.jobs[0].id, JournalEvent::Completed, 0.0);
+        cursor = reply.lanes.unwrap().cursor;
+        reply.jobs[0].id.job
+    };
+    assert_eq!([next(&mut db), next(&mut db), next(&mut db)], newer[..3]);
+    for (mut client, job) in open.into_iter().zip(late).rev() {
+        client.batch_execute("COMMIT").unwrap();
+        assert_eq!(next(&mut db), job);
+    }
+}
+
+#[test]
+fn a_claim_from_its_cursor_reads_no_history_beside_an_old_snapshot() {
+    // Only a server of its own has no other open transactions.
+    let server = cluster::Cluster::start().unwrap();
+    let connect = || Client::connect(&server.url(), NoTls).unwrap();
+    for (name, limits) in [("width", Limits::none().per_lane(3)), ("in_order", Limits::none().ordered())] {
+        let schema = schema_named(name);
+        let mut db = Db { client: connect(), texts: Texts::new(&schema), schema };
+        db.client.batch_execute(SESSION).unwrap();
+        migrate(&mut db.client, &db.schema).unwrap();
+        db.limit("a", "", limits);
+        let mut snapshot = connect();
+        snapshot.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT txid_current()").unwrap();
+        let mut cursor = first_cursor();
+        for nth in 0..100 {
+            db.enqueue(vec![in_lane("x")]);
+            let (reply, reads) = db.reads(Claim { look_back: 0.0, ..from(cursor, 1) });
+            assert!(reads < 50, "{name}: {reads} reads for job {nth}");
+            db.ended(reply.jobs[0].id, JournalEvent::Completed, 0.0);
+            cursor = reply.lanes.unwrap().cursor;
+        }
+    }
+}
+
+#[test]
+fn a_job_that_ends_while_another_claim_blocks_its_lane_is_not_missed() {
+    for lane in ["x", "/shared/x"] {
+        let mut db = Db::new();
+        db.limit("a", "", Limits::none().per_lane(1));
+        db.enqueue(vec![in_lane(lane)]);
+        let run = db.start()[0];
+        let next = db.enqueue(vec![in_lane(lane)]);
+        let mut other = session();
+        other.batch_execute("BEGIN").unwrap();
+        ask_inside(&mut other, &db.texts, &SettleAndClaim { settle: None, claim: Some(in_lanes(OTHER)) }).unwrap();
+        let exchange = brief(vec![bare(run, JournalEvent::Completed)], false);
+        let reply = db.ask(SettleAndClaim { claim: Some(in_lanes(ME)), ..exchange }).claim.unwrap();
+        assert!(reply.jobs.is_empty() && reply.lanes.unwrap().busy);
+        other.batch_execute("COMMIT").unwrap();
+        assert_eq!(numbers(&db.start()), next);
+    }
+}
+
+#[test]
+fn two_claims_serve_a_lane_without_limits_at_the_same_time() {
+    let mut db = Db::new();
+    db.enqueue(vec![in_lane("x"); 9]);
+    db.lanes(1);
+    let mut other = session();
+    other.batch_execute("BEGIN").unwrap();
+    let claim = Some(Claim { want: 3, ..in_lanes(OTHER) });
+    ask_inside(&mut other, &db.texts, &SettleAndClaim { settle: None, claim }).unwrap();
+    assert_eq!(db.lanes(3).len(), 3);
+    other.batch_execute("ROLLBACK").unwrap();
+    assert_eq!(db.start().len(), 5);
+}
+
+#[test]
+fn room_in_a_shared_lane_goes_to_the_most_urgent_job_and_other_kinds_hear_of_it() {
+    let mut db = Db::new();
+    ["a", "b", "c"].into_iter().for_each(|kind| db.limit(kind, "", Limits::none().per_lane(1)));
+    let shared = |kind, priority| NewJob { priority, lane: Some("/x/1".to_owned()), ..job(kind) };
+    db.enqueue(vec![shared("a", Priority::Low); 2]);
+    let first = db.start()[0];
+    let urgent = db.enqueue(vec![shared("b", Priority::High), shared("c", Priority::Low)])[0];
+    assert!(db.claim(Claim { kinds: vec!["b", "c"], ..of_both() }).jobs.is_empty());
+    let mut exchange = |run| {
+        let exchange = brief(vec![bare(run, JournalEvent::Completed)], false);
+        db.ask(SettleAndClaim { claim: Some(of_both()), ..exchange }).claim.unwrap()
+    };
+    let second = exchange(first);
+    assert_eq!(ids(&second), [urgent]);
+    let third = exchange(second.jobs[0].id);
+    assert_eq!(exchange(third.jobs[0].id).lanes.unwrap().wakes, ["c"]);
+}
+
+#[test]
+fn former_names_share_the_limits_and_the_order_of_their_kind() {
+    let none = Limits::none;
+    let hourly = |rate: fn(Limits, u32, Duration) -> Limits| (rate(none(), 1, 3_600 * SECOND), 1);
+    let widths = [none().ordered(), none().per_lane(1), none().in_all(1)].map(|limits| (limits, 4));
+    for (limits, starts) in widths.into_iter().chain([hourly(Limits::rate_in_all), hourly(Limits::rate_per_lane)]) {
+        let mut db = Db::new();
+        db.run("INSERT INTO {schema}.kind_state (kind, names) VALUES ('a', '{a,b}'), ('b', '{a,b}')");
+        db.limit("a", "", limits.clone());
+        let all = db.enqueue(["b", "a", "a", "b"].map(|kind| NewJob { lane: Some("x".into()), ..job(kind) }).into());
+        for job in &all[..starts] {
+            let reply = db.claim(of_both());
+            assert_eq!((ids(&reply), ids(&db.claim(of_both()))), (vec![*job], vec![]), "{limits}");
+            assert_ne!(db.waits_for(all[3]), Some(WaitsFor::FreeWorker), "{limits}");
+            db.ended(reply.jobs[0].id, JournalEvent::Completed, 0.0);
+        }
+    }
+}
+
+#[test]
+fn a_job_that_an_older_worker_has_chosen_and_not_claimed_keeps_its_turn() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().ordered());
+    let all = db.enqueue(vec![in_lane("x"); 2]);
+    let choose = "SELECT count(tid) FROM {schema}.choose_jobs('{a}', '{9}', '{x}', 0, 9, '{}', true, '{}')";
+    assert_eq!(db.value::<i64>(choose), 1);
+    assert_eq!(numbers(&db.start()), all[..1]);
+    assert_eq!(db.value::<i64>(choose), 0);
+}
+
+#[test]
+fn a_claim_for_150_kinds_holds_few_locks() {
+    let mut db = Db::new();
+    db.run(
+        "INSERT INTO {schema}.limits (kind, per_lane) SELECT n, 1 FROM generate_series(0, 149) n; \
+         INSERT INTO {schema}.live (kind, state, lane, payload) \
+         SELECT n % 150, -1, n, '1' FROM generate_series(1, 9000) n; BEGIN",
+    );
+    let kinds = (0..150).map(|nth| &*nth.to_string().leak()).collect();
+    let claim = Some(Claim { kinds, leases: vec![60.0; 150], room: vec![100; 150], want: 100, ..of_both() });
+    let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim }).unwrap();
+    let locks: i64 = db.value("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()");
+    db.run("COMMIT");
+    assert!(reply.claim.unwrap().size() > 0 && locks < 1_500, "{locks} locks");
+}
+
+#[test]
+fn retention_keeps_a_dead_job_for_as_long_as_it_stops_its_lane() {
+    let mut db = Db::new();
+    let [.., dead] = blocks();
+    db.block(2, dead);
+    let deleted = |db: &mut Db| {
+        let counted = db.ask(CleanupCount(vec![(JobStatus::Dead, 0.0)]))[0].1;
+        let deleted = db.ask(CleanupBatch { status: JobStatus::Dead, age: 0.0, from: f64::NEG_INFINITY, most: 9 });
+        db.ask(CleanupKind(old_of("a")));
+        (counted, deleted.jobs, db.value::<i64>("SELECT count(*) FROM {schema}.finished"))
+    };
+    assert_eq!(deleted(&mut db), (0, 0, 2));
+    db.ask(ResumeLane { kind: "a".into(), lane: "blocked 0".into() });
+    assert_eq!(deleted(&mut db), (1, 1, 1));
+    db.limit("a", "", Limits::none().ordered());
+    assert_eq!(deleted(&mut db), (1, 1, 0));
+}
+
+#[test]
+fn cleanup_goes_on_while_old_lanes_are_left_and_keeps_the_turns_of_waiting_jobs() {
+    let mut db = Db::new();
+    let [_, rate, ..] = blocks();
+    db.block(1, rate);
+    db.enqueue((0..5).map(|nth| in_lane(&nth.to_string())).collect());
+    db.start();
+    let clean = |db: &mut Db| [0; 3].map(|_| db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 4 }).jobs);
+    assert_eq!(clean(&mut db), [0, 0, 0]);
+    db.run("UPDATE {schema}.turn SET checked_at = 'epoch'");
+    assert_eq!(clean(&mut db), [4, 1, 0]);
+    db.run("UPDATE {schema}.lane SET next_start = 'epoch'");
+    assert_eq!(clean(&mut db), [4, 2, 0]);
+}
