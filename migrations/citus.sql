@@ -13,7 +13,7 @@
 DO LANGUAGE plpgsql $venturi_citus$
 DECLARE
   home   CONSTANT regnamespace := to_regnamespace(E'{schema_in_text}');
-  names  CONSTANT text := 'choose_jobs|enqueue_keyed|limits_changed|room_in_kind|room_in_lanes|waits_for';
+  names  CONSTANT text := 'apply_declarations|choose_jobs|declared_names|enqueue_keyed|expire_workers|limits_changed|older_worker_claims|older_worker_declared|older_worker_declares|remove_workers|renew_older_worker|room_in_kind|room_in_lanes|store_kind_names|store_strictest_limits|strictest_limits|waits_for';
   part   record;
   piece  record;
   script text;
@@ -54,6 +54,10 @@ BEGIN
   END LOOP;
   CREATE OR REPLACE TRIGGER limits_changed AFTER INSERT OR UPDATE OR DELETE ON {schema}.limits
     FOR EACH ROW EXECUTE FUNCTION {schema}.limits_changed_on_node();
+  CREATE OR REPLACE TRIGGER older_worker_declares BEFORE INSERT OR DELETE ON {schema}.limits
+    FOR EACH ROW EXECUTE FUNCTION {schema}.older_worker_declares_on_node();
+  CREATE OR REPLACE TRIGGER older_worker_declared AFTER INSERT OR DELETE ON {schema}.limits
+    FOR EACH STATEMENT EXECUTE FUNCTION {schema}.older_worker_declared_on_node();
 
   EXECUTE E'CREATE OR REPLACE VIEW {schema_in_text}.jobs AS '
     || regexp_replace(pg_catalog.pg_get_viewdef(E'{schema_in_text}.jobs'::regclass), E'\\mwaits_for\\(', 'waits_for_on_node(', 'g');

@@ -155,6 +155,7 @@ pub use features::admin::outcomes::{
     CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
 };
 pub use features::doctor::{Finding, Severity};
+pub use features::fleet::info::{DeclaredKind, LiveWorker};
 pub use features::retention::calls::Cleaned;
 #[cfg(feature = "schedules")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]

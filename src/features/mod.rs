@@ -6,6 +6,7 @@ pub(crate) mod enqueue;
 
 pub(crate) mod admin;
 pub(crate) mod doctor;
+pub(crate) mod fleet;
 pub(crate) mod lanes;
 pub(crate) mod promotion;
 pub(crate) mod recovery;
@@ -20,7 +21,7 @@ use crate::worker::duty::{Duties, Scheduled};
 /// The duties of the features. On each connection, an earlier duty goes first.
 pub(crate) fn duties(cx: &Context) -> Duties {
     let mut duties: Duties = vec![
-        Scheduled::new(lanes::duty::Declaration::default()),
+        Scheduled::new(fleet::duty::presence::Presence::new(cx)),
         Scheduled::new(workflow::duty::claim_checks::ClaimChecks::default()),
         Scheduled::new(workflow::duty::requests::Requests::default()),
         Scheduled::new(workflow::duty::patience::Patience::default()),
@@ -29,6 +30,7 @@ pub(crate) fn duties(cx: &Context) -> Duties {
         Scheduled::new(promotion::duty::Promotion::default()),
         Scheduled::new(throughput::duty::Reporter::default()),
         Scheduled::new(retention::duty::Retention::new(cx)),
+        Scheduled::new(fleet::duty::departure::Departure::default()),
     ];
     if cx.rules.config.fires_schedules {
         duties.insert(0, Scheduled::new(schedule::duty::Scheduler::new(cx)));

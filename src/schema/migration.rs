@@ -117,6 +117,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0012_repair_schedules.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 13,
+        name: "add_workers",
+        sql: include_str!("../../migrations/0013_add_workers.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
@@ -124,6 +130,8 @@ const FUNCTIONS: &str = concat!(
     include_str!("../../migrations/functions.sql"),
     "\n",
     include_str!("../../migrations/lane_functions.sql"),
+    "\n",
+    include_str!("../../migrations/worker_functions.sql"),
     "\n",
     include_str!("../../migrations/citus.sql")
 );
@@ -443,7 +451,8 @@ mod tests {
             std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
         files.sort();
         let steps = MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name));
-        let others = ["citus.sql", "from_4", "functions.sql", "lane_functions.sql"].map(str::to_owned);
+        let others =
+            ["citus.sql", "from_4", "functions.sql", "lane_functions.sql", "worker_functions.sql"].map(str::to_owned);
         let listed: Vec<String> = steps.chain(others).collect();
         assert_eq!(files, listed);
         for (migration, version) in MIGRATIONS.iter().zip(first()..) {

@@ -185,10 +185,6 @@ impl Rules {
         self.kind(kind).map_or(self.config.backoff, |rule| rule.backoff)
     }
 
-    pub(crate) fn has_limits(&self) -> bool {
-        self.kinds.iter().any(|kind| !kind.limits.is_none())
-    }
-
     pub(crate) fn shortest_lease(&self) -> Duration {
         self.kinds.iter().map(|rule| rule.lease).min().unwrap_or(self.config.lease)
     }

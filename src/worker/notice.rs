@@ -42,10 +42,10 @@ pub(crate) enum Notice {
     DueAt(Instant),
     /// The wait of this job may be over.
     MayResume(i64),
+    /// From now on, this worker may have a row in the table of live workers.
+    Joining,
     /// The limits that this kind has in the code are stored.
     LimitsDeclared(usize),
-    /// A claim has found that some kinds have limits, or that none has.
-    Limited(bool),
     ClaimSent,
     Claimed {
         jobs: usize,

@@ -99,6 +99,9 @@ fn a_reader_learns_what_is_pending_and_finds_no_damage_afterwards() {
         );
         assert_eq!(queue.paused_kinds().expect("kinds").len(), 1);
         assert_eq!(queue.workers().expect("workers").len(), 1);
+        // The hold of schema 11 ends with time.
+        let live = queue.live_workers().expect("workers");
+        assert!(version != 10 || live[0].kinds[0].limits.ordered, "{live:?}");
         queue.stats().expect("counts");
         for job in queue.jobs(JobFilter::new()).expect("jobs").jobs {
             queue.journal(job.id, None).expect("a journal");

@@ -54,6 +54,15 @@ pub(crate) fn workers_with_claims_are_listed(front: &dyn Front) {
     stage.place.wait_status(held, "completed");
 }
 
+pub(crate) fn an_idle_worker_is_listed_as_live(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.work_idle(&WorkerSpec { claimed_by: Some("ada".to_owned()), ..WorkerSpec::without_polls() });
+    let worker = eventually("it is listed", || stage.queue().live_workers().expect("an answer").pop());
+    assert!(worker.name.starts_with("ada") && worker.version.starts_with(env!("CARGO_PKG_VERSION")), "{worker:?}");
+    assert!(worker.slots.is_some() && !worker.expired, "{worker:?}");
+    assert!(worker.kinds.iter().any(|it| it.kind == "plain" && it.limits == Limits::none()), "{worker:?}");
+}
+
 pub(crate) fn the_doctor_finds_indexes_that_are_missing_or_invalid(front: &dyn Front) {
     let stage = Stage::new(front);
     let (severity, evidence) = planted(&stage, "index_missing", "DROP INDEX live_ready");

@@ -123,6 +123,8 @@ pub(crate) trait Producer: Send + Sync {
 
     fn workers(&self) -> Result<Vec<venturi::WorkerClaims>, Error>;
 
+    fn live_workers(&self) -> Result<Vec<venturi::LiveWorker>, Error>;
+
     fn doctor(&self) -> Result<Vec<venturi::Finding>, Error>;
 
     fn enqueue_raw(&self, job: venturi::RawJob) -> Result<Enqueued, Error>;
@@ -235,6 +237,10 @@ macro_rules! controlled {
 
         fn workers(&self) -> Result<Vec<venturi::WorkerClaims>, Error> {
             $call!(self, workers())
+        }
+
+        fn live_workers(&self) -> Result<Vec<venturi::LiveWorker>, Error> {
+            $call!(self, live_workers())
         }
 
         fn doctor(&self) -> Result<Vec<venturi::Finding>, Error> {

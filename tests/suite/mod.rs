@@ -678,6 +678,7 @@ macro_rules! bodies {
             ]
             diagnosis: [
                 workers_with_claims_are_listed,
+                an_idle_worker_is_listed_as_live,
                 the_doctor_tries_whether_a_notification_is_heard,
             ]
             history: [

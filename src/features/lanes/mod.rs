@@ -3,5 +3,4 @@
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;
 pub(crate) mod calls;
-pub(super) mod duty;
 pub(crate) mod queries;

@@ -8,7 +8,7 @@ const FOR_COORDINATOR: [&str; 6] = ["check", "interest", "inventory", "listen", 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
 const WRITES: [&str; 5] = ["INSERT INTO ", "UPDATE \"", "DELETE FROM ", "enqueue_keyed(", "pg_try_advisory_xact_lock("];
 
-const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|throughput";
+const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|throughput|worker|declaration";
 
 #[test]
 fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {

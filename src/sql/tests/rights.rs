@@ -87,6 +87,7 @@ fn read(db: &mut Db, id: i64) {
     db.ask(ListPausedKinds);
     db.ask(ListSchedules);
     db.ask(ListWorkers);
+    db.ask(ListLiveWorkers);
     db.ask(Diagnose);
     db.ask(TakeInventory);
     db.ask(CleanupCount(vec![(JobStatus::Dead, 1.0)]));
@@ -170,6 +171,9 @@ fn a_worker_needs_no_more_than_the_page_says() {
     db.ask(AddThroughput(vec![ended("a")]));
     db.ask(AddThroughput(vec![ended("a")]));
     db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 100 });
+    db.ask(declaration(ME, &["a", "former"], Limits::none().in_all(1)));
+    db.ask(heartbeat(ME));
+    db.ask(Leave(ME.into()));
     end(&mut db, &["worker"]);
     assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.finished"), 0, "the sweep has deleted them");
 }
@@ -193,7 +197,9 @@ fn an_operator_needs_no_more_than_the_page_says() {
     let run = db.claimed_one(ME);
     db.settle_one(ME, bare(run, JournalEvent::Dead));
     let parts = ["producer", "reader", "operator"];
+    db.ask(declaration(ME, &["b"], Limits::none().in_all(1)));
     become_role(&mut db, "operator", &parts);
+    db.run("DELETE FROM {schema}.limits");
     let id = produce(&mut db);
     control(&mut db, id);
     read(&mut db, id);

@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::value::RawValue;
 
+use crate::features::fleet::info::DeclaredKind;
 use crate::features::schedule::{Missed, Overlap, Rule};
 use crate::job::filter::JobFilter;
 use crate::job::id::RunId;
@@ -33,6 +34,7 @@ pub(crate) use crate::features::doctor::queries::*;
 pub(crate) use crate::features::enqueue::queries::ends::*;
 pub(crate) use crate::features::enqueue::queries::keyed::*;
 pub(crate) use crate::features::enqueue::queries::*;
+pub(crate) use crate::features::fleet::queries::*;
 pub(crate) use crate::features::lanes::queries::*;
 pub(crate) use crate::features::promotion::queries::*;
 pub(crate) use crate::features::recovery::queries::*;
@@ -156,7 +158,10 @@ fn inquiries() -> Vec<Statement> {
         RunNow(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
         Delete(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None }).into(),
         PauseKind("a".into()).into(),
-        DeclareLimits { kinds: vec![("a", Limits::none().in_all(1))], hold: Duration::ZERO, starting: true }.into(),
+        declaration(ME, &["a", "former"], Limits::none().in_all(1)).into(),
+        heartbeat(ME).into(),
+        ListLiveWorkers.into(),
+        Leave(ME.into()).into(),
         SetLimits { kind: "a".into(), lane: "x".into(), limits: Limits::none().per_lane(1) }.into(),
         ResetLimits { kind: "a".into(), lane: String::new() }.into(),
         ListLimits.into(),
@@ -326,4 +331,15 @@ pub(crate) fn firing(name: &str) -> Firing {
         times,
         following: Ok(UNIX_EPOCH),
     }
+}
+
+pub(crate) fn heartbeat(worker: &str) -> Heartbeat {
+    Heartbeat { worker: worker.into(), lifetime: Duration::from_secs(3_600), after_outage: false }
+}
+
+/// A worker with one kind, which has these names.
+pub(crate) fn declaration(worker: &str, names: &[&'static str], limits: Limits) -> Declare {
+    let mut owned = names.iter().map(|name| (*name).to_owned());
+    let kinds = vec![DeclaredKind { kind: owned.next().unwrap(), formerly: owned.collect(), limits }];
+    Declare { heartbeat: heartbeat(worker), version: "1".into(), slots: 4, names: names.into(), kinds }
 }

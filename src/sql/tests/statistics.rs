@@ -11,13 +11,13 @@ const CROWD: &str = include_str!("statistics/crowd.sql");
 /// The rows for the samples, in several variants.
 const SCENES: &str = include_str!("statistics/scenes.sql");
 
-const TABLES: [&str; 9] =
-    ["live", "finished", "journal", "payload", "once", "lane", "limits", "schedule", "throughput"];
+const TABLES: [&str; 10] =
+    ["live", "finished", "journal", "payload", "once", "lane", "limits", "schedule", "throughput", "declaration"];
 
 /// These read a whole index by design. The first limits of a kind mark its running jobs.
 const SURVEYS: [&str; 11] = [
     "cleanup_once",
-    "declare_limits",
+    "declare",
     "set_limits",
     "diagnose",
     "lanes",

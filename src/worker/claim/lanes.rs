@@ -108,7 +108,6 @@ impl Lanes {
         }
         self.demand.ended(reply.served || again);
         self.limited = reply.limited;
-        cx.out.notice(Notice::Limited(reply.limited));
         self.hints.remember(cx, &reply.slow);
         self.fruitless = if reply.more && got == 0 { self.fruitless + 1 } else { 0 };
         let locked = (self.fruitless > 0).then(|| RETRY.saturating_mul(1 << self.fruitless.min(8)));

@@ -190,7 +190,8 @@ fn an_idle_worker_stops_at_once_and_touches_no_row() {
     let foreign = world.enqueue("b", Priority::Normal, Duration::ZERO);
     world.run_until(S(1));
     let (took, report) = world.stop(node, S(1));
-    assert_eq!((took, report, world.states(node)), (ms(0), ShutdownReport::default(), vec!["draining", "stopped"]));
+    assert!(took < ms(10), "it only leaves the table of live workers: {took:?}");
+    assert_eq!((report, world.states(node)), (ShutdownReport::default(), vec!["draining", "stopped"]));
     assert_eq!((&world.server.live[&foreign].state, world.server.journal.len()), (&State::Ready, 0));
 }
 

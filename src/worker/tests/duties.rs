@@ -7,7 +7,7 @@ use super::schedules::{fires, schedule};
 use super::server::{json, new_job};
 use super::world::{Behaviour, Obstacle, World, config, kind, ms};
 use crate::events::observer::Event;
-use crate::features::lanes::queries::DeclareLimits;
+use crate::features::fleet::queries::Declare;
 use crate::features::schedule::Missed;
 use crate::features::schedule::queries::DeclareSchedules;
 use crate::handler::queries::Checkpoint;
@@ -30,7 +30,7 @@ const DUTIES: [&[&str]; 6] = [
     &["wake"],
     &["cleanup", "cleanup_once"],
     &["add_throughput"],
-    &["declare_limits"],
+    &["declare", "heartbeat"],
 ];
 
 /// A worker with work for each duty, and a job that another worker has died with.
@@ -106,10 +106,10 @@ fn no_duty_that_meets_a_lock_holds_up_a_shutdown() {
 
 #[test]
 fn a_lock_is_reported_only_if_it_lasts() {
-    let mut world = busy("declare_limits", Obstacle::Lock);
+    let mut world = busy("declare", Obstacle::Lock);
     let reports = [1, 15].map(|seconds| {
         world.run_until(S(seconds));
-        world.nodes[1].events(|event| matches!(event, Event::StatementFailed { statement: "declare_limits", .. })) > 0
+        world.nodes[1].events(|event| matches!(event, Event::StatementFailed { statement: "declare", .. })) > 0
     });
     assert_eq!(reports, [false, true]);
 }
@@ -143,7 +143,7 @@ fn a_worker_that_always_has_results_polls_too() {
 #[test]
 fn limits_that_cannot_be_stored_hold_up_only_their_kind() {
     let mut world = World::new(1);
-    world.refuses = |it| it.get::<DeclareLimits>().is_some_and(|it| it.kinds.iter().any(|(kind, _)| *kind == "b"));
+    world.refuses = |it| it.get::<Declare>().is_some_and(|it| it.kinds.iter().any(|it| it.kind == "b"));
     let kinds = ["a", "b", "c"].map(|name| KindRule { limits: Limits::none().in_all(1), ..kind(name) });
     kinds.iter().for_each(|rule| world.enqueue_many(rule.kind, 1));
     world.add(config(4), kinds.into());

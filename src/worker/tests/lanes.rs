@@ -217,17 +217,6 @@ fn slow_jobs_start_at_their_rate() {
 }
 
 #[test]
-fn even_a_busy_worker_renews_its_limits_and_one_without_any_sends_nothing() {
-    let mut world = World::new(1);
-    world.behave(|_, _| Behaviour::takes(S(800)));
-    world.enqueue_in("x", 1);
-    let busy = world.add(config(1), vec![KindRule { lease: S(900), ..limited(Limits::none().ordered()) }]);
-    let plain = world.add(config(1), vec![kind("b")]);
-    world.run_until(S(100));
-    assert_eq!([busy, plain].map(|node| world.nodes[node].sent("declare_limits")), [4, 0]);
-}
-
-#[test]
 fn a_place_that_becomes_free_right_after_another_one_is_announced_too() {
     let mut world = World::new(1);
     // The first jobs of the two lanes end 30 ms apart.
@@ -261,16 +250,4 @@ fn the_end_of_a_job_that_started_before_its_limit_lets_the_next_one_start() {
         world.run_until(S(5));
         assert!(matches!(world.claimed_at()[..], [_, 4_000..4_100]), "{old_one_stops}: {:?}", world.claimed_at());
     }
-}
-
-#[test]
-fn a_worker_holds_its_limits_until_its_last_run_has_ended() {
-    let mut world = World::new(1);
-    world.behave(|_, _| Behaviour::stuck());
-    world.enqueue_in("x", 1);
-    let node = world.add(config(1), vec![KindRule { blocking: true, ..limited(Limits::none().ordered()) }]);
-    world.run_until(S(1));
-    world.tell(node, Input::Shutdown);
-    world.run_until(S(100));
-    assert_eq!(world.nodes[node].sent("declare_limits"), 4);
 }

@@ -14,6 +14,7 @@ mod duties;
 mod expiring;
 pub(crate) mod failure;
 mod first_look;
+mod fleet;
 mod interest;
 mod lanes;
 mod measuring;

@@ -139,6 +139,11 @@ pub(crate) struct Server {
     pub(crate) signalled: BTreeSet<i64>,
     /// The reports of ended runs.
     pub(crate) throughput: Vec<(Duration, EndedRuns)>,
+    /// The live workers, with their declared kinds.
+    pub(crate) workers: BTreeMap<String, BTreeSet<String>>,
+    /// When an expired worker can be removed.
+    pub(crate) removal: Duration,
+    pub(crate) late_heartbeats: usize,
     pub(crate) flaw: Option<Flaw>,
     next_id: i64,
     versions: u64,

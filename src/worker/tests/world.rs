@@ -17,6 +17,7 @@ use crate::connection::link::StatementId;
 use crate::connection::pooler::Route;
 use crate::error::Error;
 use crate::events::observer::Event;
+use crate::features::fleet::queries::{Declare, Heartbeat, Leave};
 use crate::features::recovery::queries::Stale;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce};
 use crate::features::schedule::queries::FindDueSchedules;
@@ -796,6 +797,9 @@ fn writes(statement: &Statement) -> bool {
         || statement.is::<CleanupBatch>()
         || statement.is::<CleanupOnce>()
         || statement.is::<AddThroughput>()
+        || statement.is::<Declare>()
+        || statement.is::<Heartbeat>()
+        || statement.is::<Leave>()
         || statement.is::<Wake>()
         || statement.is::<ShowInterest>()
         || statement.is::<Listen>()

@@ -7,33 +7,6 @@ use crate::job::stats::LaneStats;
 use crate::sql::prelude::*;
 use crate::time;
 
-/// Says which limits the code of a worker has.
-#[derive(Clone, Debug)]
-pub(crate) struct DeclareLimits {
-    pub(crate) kinds: Vec<(&'static str, Limits)>,
-    /// How long the worker holds them.
-    pub(crate) hold: Duration,
-    /// The worker has just started, so it also replaces limits that another one holds.
-    pub(crate) starting: bool,
-}
-
-impl Operation for DeclareLimits {
-    type Output = ();
-    const TEXT: Text = sql!("declare_limits");
-    const WRITES: bool = true;
-
-    fn params(&self) -> Vec<Param<'_>> {
-        let rows: Vec<_> = self.kinds.iter().collect();
-        let limits: Vec<_> = self.kinds.iter().map(|(_, limits)| limits).collect();
-        let holding = [param(self.hold.as_secs_f64()), param(self.starting)];
-        [column(&rows, |(kind, _)| *kind)].into_iter().chain(columns(&limits)).chain(holding).collect()
-    }
-
-    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(())
-    }
-}
-
 /// Stores limits for an operator.
 #[derive(Clone, Debug)]
 pub(crate) struct SetLimits {
@@ -50,7 +23,7 @@ impl Operation for SetLimits {
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        [param(&*self.kind), param(&*self.lane)].into_iter().chain(columns(&[&self.limits])).collect()
+        [param(&*self.kind), param(&*self.lane)].into_iter().chain(limit_columns(&[&self.limits])).collect()
     }
 
     fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
@@ -59,7 +32,7 @@ impl Operation for SetLimits {
 }
 
 /// The columns of limits, as parameters of each statement that stores some.
-fn columns<'a>(rows: &[&'a Limits]) -> [Param<'a>; 10] {
+pub(crate) fn limit_columns<'a>(rows: &[&'a Limits]) -> [Param<'a>; 10] {
     let number = |number: u32| i32::try_from(number).unwrap_or(i32::MAX);
     let starts = |rate: Option<Rate>| rate.map(|it| number(it.starts));
     let period = |rate: Option<Rate>| rate.map(|it| it.period.as_secs_f64());
@@ -114,14 +87,14 @@ impl Operation for ListLimits {
     }
 }
 
-fn info(row: &Row) -> Result<LimitsInfo, ReadError> {
+pub(crate) fn read_limits(row: &Row) -> Result<Limits, ReadError> {
     let number = |name| Ok(get::<Option<i32>>(row, name)?.map(|number| number.max(0).unsigned_abs()));
     let rate = |starts, period, burst| -> Result<_, ReadError> {
         let period: Option<Duration> = get::<Option<f64>>(row, period)?.map(time::seconds);
         let burst = get::<i32>(row, burst)?.max(1).unsigned_abs();
         Ok(number(starts)?.zip(period).map(|(starts, period)| Rate { starts, period, burst }))
     };
-    let limits = Limits {
+    Ok(Limits {
         per_lane: number("per_lane")?,
         in_all: number("in_all")?,
         rate_per_lane: rate("lane_starts", "lane_period", "lane_burst")?,
@@ -129,12 +102,15 @@ fn info(row: &Row) -> Result<LimitsInfo, ReadError> {
         ordered: get(row, "ordered")?,
         on_dead: if get(row, "stops")? { OnDead::Stop } else { OnDead::GoOn },
         ..Limits::none()
-    };
+    })
+}
+
+fn info(row: &Row) -> Result<LimitsInfo, ReadError> {
     let lane: String = get(row, "lane")?;
     Ok(LimitsInfo {
         kind: get(row, "kind")?,
         lane: Some(lane).filter(|lane| !lane.is_empty()),
-        limits,
+        limits: read_limits(row)?,
         declared: get(row, "declared")?,
         changed_at: get(row, "changed_at")?,
     })

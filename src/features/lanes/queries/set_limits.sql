@@ -1,7 +1,7 @@
 -- set_limits: store the limits of a kind, or of one of its lanes, instead of those that code declares.
 --   $1 kind text  $2 lane text (empty: the limits of the kind).
 --   $3 per_lane  $4 in_all  $5 lane_starts  $6 lane_period  $7 lane_burst  $8 kind_starts  $9 kind_period  $10 kind_burst
---   $11 ordered  $12 stops   one value of each, as the columns of declare_limits.sql
+--   $11 ordered  $12 stops   the columns of the table, each as an array of one value
 -- Rows: none.  Locks: the row. It waits for others that change it.  Index: limits_pkey.
 INSERT INTO {schema}.limits AS l (kind, lane, per_lane, in_all, lane_starts, lane_period, lane_burst,
                                   kind_starts, kind_period, kind_burst, ordered, stops)

@@ -411,7 +411,8 @@ fn a_pending_job_says_what_it_waits_for() {
 fn what_an_operator_sets_counts_until_it_is_reset() {
     let mut db = Db::new();
     let declare = |db: &mut Db, limits: Limits| {
-        db.ask(DeclareLimits { kinds: vec![("a", limits)], hold: Duration::ZERO, starting: true })
+        db.ask(Leave(ME.into()));
+        db.ask(declaration(ME, &["a"], limits))
     };
     let stored =
         |db: &mut Db| db.ask(ListLimits).into_iter().map(|it| (it.lane, it.limits, it.declared)).collect::<Vec<_>>();
@@ -499,32 +500,4 @@ fn one_claim_counts_the_starts_of_two_kinds_in_a_shared_lane() {
     }
     let both = || Claim { round: Some(Round { after: vec![None; 2], hints: "{}".to_owned() }), ..claim(ME) };
     assert_eq!((db.claim(both()).jobs.len(), db.claim(both()).jobs.len()), (3, 0));
-}
-
-#[test]
-fn held_limits_are_never_removed_and_only_a_starting_worker_replaces_them() {
-    let mut db = Db::new();
-    let declare = |db: &mut Db, limits: &Limits, starting| {
-        db.ask(DeclareLimits { kinds: vec![("a", limits.clone())], hold: 3_600 * SECOND, starting });
-        let mut all = db.ask(ListLimits);
-        all.pop().map(|it| (it.limits, it.changed_at))
-    };
-    let expire = "UPDATE {schema}.limits SET held_until = now()";
-    let (none, old, new) = (Limits::none(), Limits::none().per_lane(4), Limits::none().per_lane(4).ordered());
-    declare(&mut db, &old, true);
-    let stored = declare(&mut db, &new, true);
-    assert_eq!(stored.as_ref().unwrap().0, new);
-    // As a worker of version 10 does it.
-    db.run("DELETE FROM {schema}.limits WHERE declared");
-    db.run(expire);
-    db.run("LISTEN {channel}");
-    for (limits, starting) in [(&new, false), (&none, true), (&none, false), (&old, false)] {
-        assert_eq!(declare(&mut db, limits, starting), stored, "{limits}");
-    }
-    assert!(db.client.notifications().is_empty(), "a renewal wakes no worker");
-    assert_eq!(declare(&mut db, &old, true).unwrap().0, old, "the old code has started once more");
-    db.run(expire);
-    assert_eq!(declare(&mut db, &new, false).unwrap().0, new, "and has ended");
-    db.run(expire);
-    assert_eq!(declare(&mut db, &none, false), None);
 }

@@ -8,7 +8,7 @@ use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::lanes::queries::DeclareLimits;
+use crate::features::fleet::queries::{Declare, Heartbeat, HeartbeatReply, Leave};
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
@@ -53,11 +53,26 @@ impl Server {
             Reply::new::<PauseKind>(self.paused_kinds.insert(kind.clone()))
         } else if let Some(ResumeKind(kind)) = inquiry.get() {
             Reply::new::<ResumeKind>(self.paused_kinds.remove(kind))
-        } else if let Some(DeclareLimits { kinds: declared, .. }) = inquiry.get() {
-            declared.iter().filter(|(_, limits)| !limits.is_none()).for_each(|(kind, limits)| {
-                self.set_limits(kind, limits.clone());
-            });
-            Reply::new::<DeclareLimits>(())
+        } else if let Some(Declare { heartbeat, kinds, .. }) = inquiry.get() {
+            for kind in kinds.iter().filter(|kind| !kind.limits.is_none()) {
+                kind.names().for_each(|name| self.set_limits(name, kind.limits.clone()));
+            }
+            self.workers
+                .entry(heartbeat.worker.to_string())
+                .or_default()
+                .extend(kinds.iter().map(|it| it.kind.clone()));
+            Reply::new::<Declare>(self.removal.checked_sub(self.now))
+        } else if let Some(Heartbeat { worker, after_outage, .. }) = inquiry.get() {
+            self.late_heartbeats += usize::from(*after_outage);
+            let kinds = self.workers.get(&**worker).map_or(0, |kinds| kinds.len() as u64);
+            Reply::new::<Heartbeat>(HeartbeatReply {
+                at: self.clock(),
+                kinds,
+                again_in: self.removal.checked_sub(self.now),
+            })
+        } else if let Some(Leave(worker)) = inquiry.get() {
+            self.workers.remove(&**worker);
+            Reply::new::<Leave>(())
         } else if let Some(search) = inquiry.get::<NextReady>() {
             Reply::new::<NextReady>(self.next_ready(search).into_iter().collect())
         } else {

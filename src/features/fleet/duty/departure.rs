@@ -1,0 +1,52 @@
+//! Removes the row of a worker that stops. It tries once: a row that stays expires by itself.
+
+use std::time::{Duration, Instant};
+
+use super::is_finished;
+use crate::features::fleet::queries::Leave;
+use crate::worker::prelude::*;
+
+/// How long a shutdown waits for it. An idle worker has to stop within half a second, and closing may take 300 ms.
+const PATIENCE: Duration = Duration::from_millis(150);
+
+#[derive(Default)]
+pub(crate) struct Departure {
+    has_row: bool,
+    is_sent: bool,
+    patience: Timer,
+}
+
+impl Duty for Departure {
+    const LINK: Link = Link::Work;
+
+    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        if !is_finished(cx) {
+            return None;
+        }
+        self.tick(cx);
+        (self.has_row && !std::mem::replace(&mut self.is_sent, true)).then(|| {
+            Call::new(Leave(cx.rules.worker.clone()), |it: &mut Self, _, _, _| {
+                it.has_row = false;
+                Ok(())
+            })
+        })
+    }
+
+    fn tick(&mut self, cx: &Context) {
+        if is_finished(cx) {
+            self.patience.set_sooner(cx.after(PATIENCE));
+        }
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([self.patience])
+    }
+
+    fn on_notice(&mut self, _: &Context, notice: &Notice) {
+        self.has_row |= matches!(notice, Notice::Joining);
+    }
+
+    fn delays_stop(&self, cx: &Context) -> bool {
+        self.has_row && cx.connections.is_up(Self::LINK) && self.patience.is_running(cx.now)
+    }
+}

@@ -1,0 +1,132 @@
+//! Declares the kinds of a worker, and sends its heartbeats.
+//!
+//! Declarations use the work connection, so that they come before claims. Heartbeats use the watch connection, where they replace
+//! the check of a silent server. So an idle worker needs no more statements for them.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::{Duration, Instant};
+
+use super::is_finished;
+use crate::features::fleet::info::DeclaredKind;
+use crate::features::fleet::queries::{Declare, Heartbeat};
+use crate::schema::migration::latest;
+use crate::worker::health::SILENCE;
+use crate::worker::kinds::KindRule;
+use crate::worker::prelude::*;
+
+/// A heartbeat that is this late has met an outage.
+const LATE: Duration = Duration::from_secs(5);
+
+/// The least time until the next heartbeat, if a lock keeps an expired worker from being removed.
+const SHORTEST_INTERVAL: Duration = Duration::from_secs(5);
+
+pub(crate) struct Presence {
+    /// The kinds to declare, by statement.
+    batches: VecDeque<Vec<usize>>,
+    /// The kinds that the server has, as far as this worker knows.
+    declared: BTreeSet<usize>,
+    /// When the next heartbeat is due. `None` before the first declaration.
+    due: Option<Instant>,
+    is_beating: bool,
+    /// From then on, other workers may remove the row.
+    expiry: Timer,
+}
+
+impl Duty for Presence {
+    const LINK: Link = Link::Work;
+
+    fn uses(&self, _: &Context, link: Link) -> bool {
+        matches!(link, Link::Work | Link::Watch)
+    }
+
+    fn next(&mut self, cx: &Context, link: Link) -> Option<Call<Self>> {
+        if is_finished(cx) {
+            return None;
+        }
+        if self.expiry.take(cx.now) {
+            self.declare_again();
+        }
+        let is_due = !self.is_beating && self.due.is_some_and(|due| due <= cx.now);
+        let beats = is_due && (link == Link::Watch || !cx.connections.is_up(Link::Watch));
+        let batch = if link == Link::Work { self.batches.pop_front() } else { None };
+        batch.map(|batch| self.declare(cx, batch)).or_else(|| beats.then(|| self.beat(cx)))
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([Timer::at(self.due), self.expiry])
+    }
+
+    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        if matches!(notice, Notice::Outage(Outage::ClockJumped)) {
+            self.due = self.due.min(Some(cx.now));
+        }
+    }
+}
+
+impl Presence {
+    pub(crate) fn new(cx: &Context) -> Self {
+        let batches = [(0..cx.rules.kinds.len()).collect()].into();
+        Self { batches, declared: BTreeSet::new(), due: None, is_beating: false, expiry: Timer::default() }
+    }
+
+    fn declare(&self, cx: &Context, batch: Vec<usize>) -> Call<Self> {
+        cx.out.notice(Notice::Joining);
+        let kinds = batch.iter().filter_map(|kind| cx.rules.kind(*kind)).map(declaration).collect();
+        let (names, slots, sent_at) = (cx.rules.names(), cx.rules.config.concurrency, cx.now);
+        let version = format!("{} (schema {})", env!("CARGO_PKG_VERSION"), latest());
+        let declare = Declare { heartbeat: self.heartbeat(cx), version, slots, names, kinds };
+        Call::new(declare, move |it: &mut Self, cx, _, reply| {
+            let again_in = reply.inspect_err(|_| it.batches.extend(halves(&batch)))?;
+            it.renewed(cx, sent_at, again_in);
+            it.declared.extend(&batch);
+            batch.into_iter().for_each(|kind| cx.out.notice(Notice::LimitsDeclared(kind)));
+            Ok(())
+        })
+    }
+
+    fn beat(&mut self, cx: &Context) -> Call<Self> {
+        self.is_beating = true;
+        let (expected, sent_at) = (u64::try_from(self.declared.len()).unwrap_or(u64::MAX), cx.now);
+        Call::new(self.heartbeat(cx), move |it: &mut Self, cx, _, reply| {
+            it.is_beating = false;
+            let reply = reply?;
+            it.renewed(cx, sent_at, reply.again_in);
+            if reply.kinds < expected {
+                it.declare_again();
+            }
+            Ok(())
+        })
+    }
+
+    fn heartbeat(&self, cx: &Context) -> Heartbeat {
+        let after_outage = self.due.is_some_and(|due| cx.since(due) >= LATE);
+        Heartbeat { worker: cx.rules.worker.clone(), lifetime: lifetime(cx), after_outage }
+    }
+
+    fn renewed(&mut self, cx: &Context, sent_at: Instant, again_in: Option<Duration>) {
+        let left = |time: Duration| time.saturating_sub(cx.since(sent_at));
+        let removal = again_in.map_or(Duration::MAX, |wait| wait.max(SHORTEST_INTERVAL));
+        self.due = Some(cx.after(left(interval(cx)).min(removal)));
+        self.expiry.set(cx.after(left(lifetime(cx))));
+    }
+
+    fn declare_again(&mut self) {
+        if !self.declared.is_empty() {
+            self.batches.push_front(std::mem::take(&mut self.declared).into_iter().collect());
+        }
+    }
+}
+
+fn interval(cx: &Context) -> Duration {
+    cx.rules.config.poll_max.max(SILENCE)
+}
+
+/// Long enough for a heartbeat that is lost, and for a slow one after it.
+fn lifetime(cx: &Context) -> Duration {
+    interval(cx).saturating_mul(2).saturating_add(SILENCE)
+}
+
+fn declaration(rule: &KindRule) -> DeclaredKind {
+    let formerly = rule.formerly.iter().map(|name| (*name).to_owned()).collect();
+    DeclaredKind { kind: rule.kind.to_owned(), formerly, limits: rule.limits.clone() }
+}

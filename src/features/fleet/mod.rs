@@ -1,0 +1,7 @@
+//! The table of live workers, and the limits that they declare.
+
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod api;
+pub(super) mod duty;
+pub(crate) mod info;
+pub(crate) mod queries;

@@ -1,0 +1,26 @@
+-- declare: enter a worker into the table of live workers, with the limits of some of its kinds.
+--   $1 worker text  $2 lifetime float8  $3 after_outage bool   as in heartbeat.sql
+--   $4 version text  $5 slots int  $6 names text[]   the names of all its kinds
+--   $7 kind text[]  $8 current_name text[]   a row for each name that it declares now, the current one of a kind first
+--   $9 per_lane int[]  $10 in_all int[]  $11 lane_starts int[]  $12 lane_period float8[]  $13 lane_burst int[]
+--   $14 kind_starts int[]  $15 kind_period float8[]  $16 kind_burst int[]  $17 ordered bool[]  $18 stops bool[]
+-- Rows: one: again_in float8, as in heartbeat.sql.  Index: worker_pkey, all of it; declaration_pkey.
+-- Locks: the worker's rows, then those of apply_declarations. It waits for them.
+WITH joined AS (
+  INSERT INTO {schema}.worker (name, version, slots, kinds, expires_at)
+  VALUES ($1::text, $4::text, $5::int, $6::text[], now() + make_interval(secs => $2::float8))
+  ON CONFLICT (name) DO UPDATE SET seen_at = now(), expires_at = excluded.expires_at, remove_at = NULL
+  RETURNING name),
+stored AS (
+  INSERT INTO {schema}.declaration AS d (kind, worker, names, per_lane, in_all, lane_starts, lane_period, lane_burst,
+                                         kind_starts, kind_period, kind_burst, ordered, stops)
+  SELECT g.kind, j.name,
+    array_agg(g.kind) OVER (PARTITION BY g.current_name ORDER BY g.nth ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING),
+    g.per_lane, g.in_all, g.lane_starts, g.lane_period, g.lane_burst, g.kind_starts, g.kind_period, g.kind_burst, g.ordered, g.stops
+  FROM joined j, unnest($7::text[], $8::text[], $9::int[], $10::int[], $11::int[], $12::float8[], $13::int[],
+                        $14::int[], $15::float8[], $16::int[], $17::bool[], $18::bool[]) WITH ORDINALITY
+    g (kind, current_name, per_lane, in_all, lane_starts, lane_period, lane_burst, kind_starts, kind_period, kind_burst, ordered, stops, nth)
+  -- The code of a worker never changes. This only returns the row.
+  ON CONFLICT (kind, worker) DO UPDATE SET names = excluded.names
+  RETURNING d.kind)
+SELECT {schema}.expire_workers($3::bool) AS again_in FROM {schema}.apply_declarations(ARRAY(SELECT s.kind FROM stored s))

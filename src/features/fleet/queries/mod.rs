@@ -1,0 +1,140 @@
+//! Live workers: entering, renewing, removing and listing them.
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use super::info::{DeclaredKind, LiveWorker};
+use crate::features::lanes::queries::{limit_columns, read_limits};
+use crate::sql::prelude::*;
+use crate::time;
+
+/// Enters a worker, with some of its kinds. It counts as a heartbeat.
+#[derive(Clone, Debug)]
+pub(crate) struct Declare {
+    pub(crate) heartbeat: Heartbeat,
+    pub(crate) version: String,
+    pub(crate) slots: usize,
+    /// The names of all its kinds.
+    pub(crate) names: Vec<&'static str>,
+    pub(crate) kinds: Vec<DeclaredKind>,
+}
+
+impl Operation for Declare {
+    /// As [`HeartbeatReply::again_in`].
+    type Output = Option<Duration>;
+    const TEXT: Text = sql!("declare");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let rows = self.kinds.iter().flat_map(|kind| kind.names().map(move |name| (name, kind)));
+        let (names, kinds): (Vec<_>, Vec<_>) = rows.unzip();
+        let mut params = self.heartbeat.params();
+        params.extend([
+            param(&*self.version),
+            param(i32::try_from(self.slots).unwrap_or(i32::MAX)),
+            param(&self.names),
+        ]);
+        params.extend([param(names), column(&kinds, |it| &*it.kind)]);
+        params.extend(limit_columns(&kinds.iter().map(|it| &it.limits).collect::<Vec<_>>()));
+        params
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        again_in(only(rows)?)
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Heartbeat {
+    pub(crate) worker: Arc<str>,
+    /// The time until the row expires.
+    pub(crate) lifetime: Duration,
+    /// It could not be sent in time, so those of other workers may be late, too.
+    pub(crate) after_outage: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct HeartbeatReply {
+    pub(crate) at: SystemTime,
+    /// How many kinds of the worker are declared.
+    pub(crate) kinds: u64,
+    /// The time until a heartbeat can remove an expired worker.
+    pub(crate) again_in: Option<Duration>,
+}
+
+impl Operation for Heartbeat {
+    type Output = HeartbeatReply;
+    const TEXT: Text = sql!("heartbeat");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&*self.worker), param(seconds(self.lifetime.as_secs_f64())), param(self.after_outage)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let row = only(rows)?;
+        Ok(HeartbeatReply { at: get(row, "at")?, kinds: count(row, "kinds")?, again_in: again_in(row)? })
+    }
+
+    fn server_time(reply: &Self::Output) -> Option<SystemTime> {
+        Some(reply.at)
+    }
+}
+
+fn again_in(row: &Row) -> Result<Option<Duration>, ReadError> {
+    Ok(get::<Option<f64>>(row, "again_in")?.map(time::seconds))
+}
+
+/// Removes the worker of this name.
+#[derive(Clone, Debug)]
+pub(crate) struct Leave(pub(crate) Arc<str>);
+
+impl Operation for Leave {
+    type Output = ();
+    const TEXT: Text = sql!("leave");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&*self.0)]
+    }
+
+    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(())
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct ListLiveWorkers;
+
+impl Operation for ListLiveWorkers {
+    type Output = Vec<LiveWorker>;
+    const TEXT: Text = sql!("live_workers");
+    const DOING: &'static str = "listing live workers";
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let mut all: Vec<LiveWorker> = Vec::new();
+        for worker in each(rows, with_one_kind)? {
+            match all.last_mut() {
+                Some(last) if last.name == worker.name => last.kinds.extend(worker.kinds),
+                _ => all.push(worker),
+            }
+        }
+        Ok(all)
+    }
+}
+
+fn with_one_kind(row: &Row) -> Result<LiveWorker, ReadError> {
+    let kind = DeclaredKind { kind: get(row, "kind")?, formerly: get(row, "formerly")?, limits: read_limits(row)? };
+    Ok(LiveWorker {
+        name: get(row, "worker")?,
+        version: get(row, "version")?,
+        slots: get::<Option<i32>>(row, "slots")?.map(i32::unsigned_abs),
+        kinds: vec![kind],
+        started_at: get(row, "started_at")?,
+        last_seen: get(row, "seen_at")?,
+        expired: get(row, "expired")?,
+    })
+}
+
+#[cfg(test)]
+mod tests;
