@@ -92,7 +92,11 @@ pub(crate) enum Command {
     /// Deletes finished jobs that are at least this old, of all kinds or of one.
     Cleanup(Ages),
     /// Lists the workers that hold claims, with the time that their leases have left.
-    Workers,
+    Workers {
+        /// Lists all workers that run instead, with their versions, slots, kinds and limits.
+        #[arg(long)]
+        live: bool,
+    },
     /// Finds what is wrong with the queue and its server.
     Doctor {
         /// Where workers listen, if they do not use the pooler for that.

@@ -67,14 +67,23 @@ fn list(all: &[LimitsInfo]) -> Table {
 }
 
 fn to_json(it: &LimitsInfo) -> Value {
+    let about =
+        json!({ "kind": it.kind, "lane": it.lane, "declared": it.declared, "changed_at": instant(it.changed_at) });
+    with_limits(about, &it.limits)
+}
+
+/// Adds the fields of limits to an object.
+pub(crate) fn with_limits(mut object: Value, limits: &venturi::Limits) -> Value {
     let rate = |rate: Option<Rate>| {
         rate.map(|it| json!({ "starts": it.starts, "period_seconds": it.period.as_secs_f64(), "burst": it.burst }))
     };
-    let limits = &it.limits;
-    json!({
-        "kind": it.kind, "lane": it.lane, "per_lane": limits.per_lane, "in_all": limits.in_all,
+    let fields = json!({
+        "per_lane": limits.per_lane, "in_all": limits.in_all,
         "rate_per_lane": rate(limits.rate_per_lane), "rate_in_all": rate(limits.rate_in_all),
         "ordered": limits.ordered, "stopped_by_dead_job": limits.on_dead == OnDead::Stop,
-        "declared": it.declared, "changed_at": instant(it.changed_at),
-    })
+    });
+    if let (Value::Object(object), Value::Object(fields)) = (&mut object, fields) {
+        object.extend(fields);
+    }
+    object
 }

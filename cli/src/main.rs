@@ -10,6 +10,7 @@ mod jobs;
 mod kinds;
 mod lanes;
 mod limits;
+mod live_workers;
 mod out;
 mod plain;
 mod run;

@@ -10,7 +10,7 @@ use crate::args::{Arguments, Command};
 use crate::connect::{databases, nowhere, queues};
 use crate::failure::Failure;
 use crate::out::raw;
-use crate::{cleanup, enqueue, jobs, kinds, lanes, limits, schedules, show, status, ui};
+use crate::{cleanup, enqueue, jobs, kinds, lanes, limits, live_workers, schedules, show, status, ui};
 
 /// The exit code of `doctor` when it has found an error.
 const FOUND_ERRORS: u8 = 3;
@@ -48,7 +48,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
         Command::Schedules(command) => queues()?.each(|queue| schedules::run(queue, command, json)),
         Command::Cleanup(ages) => cleanup::cleanup(&queues()?, ages, json),
         Command::Recover => queues()?.each(|queue| recover(queue, json)),
-        Command::Workers => queues()?.each(|queue| workers(queue, json)),
+        Command::Workers { live: true } => queues()?.each(|queue| live_workers::run(queue, json)),
+        Command::Workers { .. } => queues()?.each(|queue| workers(queue, json)),
         Command::Doctor { .. } => {
             let mut found_errors = false;
             let code = queues()?.each(|queue| doctor(queue, json, &mut found_errors))?;

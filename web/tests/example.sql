@@ -23,3 +23,7 @@ SELECT date_trunc('minute', now()) - i * interval '1 min', k.kind, round(k.most 
   CASE WHEN k.kind = 'charge_card' AND i BETWEEN 8 AND 24 THEN 40 + i * 7 % 30 ELSE 0 END,
   CASE WHEN k.kind = 'charge_card' AND i BETWEEN 8 AND 19 THEN 1 + i % 2 ELSE 0 END
 FROM generate_series(1, 59) i, (VALUES ('send_email', 140), ('sync_account', 60), ('charge_card', 45)) k (kind, most);
+INSERT INTO venturi.worker (name, version, kinds, slots, expires_at)
+VALUES ('web-1:4711:k3f', '0.1.0 (schema 13)', '{send_email,sync_account}', 16, now() + interval '1 hour');
+INSERT INTO venturi.declaration (kind, worker, names, per_lane)
+VALUES ('send_email', 'web-1:4711:k3f', '{send_email}', NULL), ('sync_account', 'web-1:4711:k3f', '{sync_account}', 3);

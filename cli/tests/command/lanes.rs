@@ -78,3 +78,21 @@ fn a_lane_that_a_dead_job_has_stopped_is_resumed() {
     assert_eq!(run(&["lanes", "resume", "sync", "acme"]).out, "resumed\n");
     assert_eq!(waits_for(), "free worker");
 }
+
+#[test]
+fn live_workers_are_listed_and_the_doctor_says_that_their_limits_differ() {
+    let place = Place::new("live_workers");
+    place.run(
+        "INSERT INTO {schema}.worker (name, version, kinds, slots, expires_at) \
+         VALUES ('ada', '2', '{sync}', 8, now() + '1 hour'), ('bob', '1', '{import}', 4, now()); \
+         INSERT INTO {schema}.declaration VALUES ('sync', 'ada', '{sync,import}', 3), ('import', 'bob', '{import}', NULL)",
+    );
+    let listed = place.venturi(&["workers", "--live", "--json"]).json();
+    assert_eq!((&listed[0]["slots"], &listed[0]["kinds"][0]["per_lane"]), (&8.into(), &3.into()));
+    assert_eq!((&listed[1]["worker"], &listed[1]["expired"]), (&"bob".into(), &true.into()));
+    assert!(place.venturi(&["workers", "--live"]).out.contains("sync (formerly import; 3 per lane)"));
+    let found = place.venturi(&["doctor"]).out;
+    assert!(found.contains("limits_differ") && found.contains("import: 3 per lane (ada) or none (bob)"), "{found}");
+    place.run("UPDATE {schema}.declaration SET per_lane = 3");
+    assert!(!place.venturi(&["doctor"]).out.contains("limits_differ"));
+}

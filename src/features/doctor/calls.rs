@@ -7,6 +7,7 @@ use crate::features::admin::queries::find::ReadJob;
 use crate::features::doctor::listening::ListenResult;
 use crate::features::doctor::queries::{Diagnose, FirstReady};
 use crate::features::doctor::{self, Finding};
+use crate::features::fleet::queries::ListLiveWorkers;
 use crate::queue::runner::Runner;
 use crate::schema::inventory::TakeInventory;
 
@@ -20,7 +21,7 @@ pub(crate) async fn doctor(
     wall: SystemTime,
 ) -> Result<Vec<Finding>, Error> {
     let pieces = queue.run(TakeInventory).await?;
-    let facts = queue.run(Diagnose).await;
+    let facts = async { Ok((queue.run(Diagnose).await?, queue.run(ListLiveWorkers).await?)) }.await;
     let may_read = facts.is_ok();
     let mut findings = doctor::findings(&pieces, facts, &listening, wall)?;
     if may_read {

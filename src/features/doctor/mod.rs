@@ -1,11 +1,12 @@
 //! Finds what is wrong with a queue and its server.
 //!
-//! The rules look at three things: the objects in the schema, the facts that one statement has gathered, and whether a
-//! notification arrived.
+//! The rules look at four things: the objects in the schema, the facts that one statement has gathered, the live workers, and
+//! whether a notification arrived.
 
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;
 pub(crate) mod calls;
+mod declarations;
 pub(crate) mod listening;
 pub(crate) mod queries;
 mod rules;
@@ -16,6 +17,7 @@ use std::time::SystemTime;
 
 use crate::error::Error;
 use crate::features::doctor::queries::facts::Facts;
+use crate::features::fleet::info::LiveWorker;
 use crate::schema::inventory::{self, Piece};
 use crate::schema::migration::latest;
 
@@ -71,18 +73,18 @@ pub struct Finding {
 /// The error in `facts`, unless a finding about the schema explains it.
 pub(crate) fn findings(
     pieces: &[Piece],
-    facts: Result<Facts, Error>,
+    facts: Result<(Facts, Vec<LiveWorker>), Error>,
     listening: &ListenResult,
     wall: SystemTime,
 ) -> Result<Vec<Finding>, Error> {
     let differences = inventory::compare(pieces);
     let mut all = match &facts {
         // Later code may have changed the schema in ways that this code doesn't know.
-        Ok(facts) if facts.version > latest() => schema::flaws(&differences),
+        Ok((facts, _)) if facts.version > latest() => schema::flaws(&differences),
         _ => schema::of(&differences),
     };
     match facts {
-        Ok(facts) => all.extend(rules::of(&facts, wall)),
+        Ok((facts, workers)) => all.extend(rules::of(&facts, wall).into_iter().chain(declarations::of(&workers))),
         Err(error) if all.iter().all(|finding| finding.severity < Severity::Error) => return Err(error),
         Err(error) => {
             let evidence = format!("only the schema and the listener could be checked: {error}");

@@ -374,7 +374,7 @@ mod tests {
         listening: &ListenResult,
         wall: SystemTime,
     ) -> Vec<&'static str> {
-        let all = findings(pieces, facts, listening, wall).unwrap();
+        let all = findings(pieces, facts.map(|it| (it, Vec::new())), listening, wall).unwrap();
         all.into_iter().map(|finding| finding.code).collect()
     }
 

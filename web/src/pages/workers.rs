@@ -3,18 +3,23 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use maud::html;
+use maud::{Markup, html};
+use venturi::LiveWorker;
 
 use crate::Site;
 use crate::frame::Shown;
 use crate::page::Page;
-use crate::text::{age, none, number};
+use crate::text::{age, none, number, when};
 
 pub(crate) async fn show(State(site): State<Arc<Site>>) -> Shown {
     let workers = site.queue.workers().await?;
+    let live = site.queue.live_workers().await?;
     let body = html! {
+        h2 { "Live workers" }
+        (live_workers(&live))
+        h2 { "Running jobs" }
         @if workers.is_empty() {
-            p.empty { "No worker runs a job at this moment. Idle workers don't show up here." }
+            p.empty { "No worker runs a job at this moment." }
         } @else {
             div.table {
                 table {
@@ -46,4 +51,32 @@ pub(crate) async fn show(State(site): State<Arc<Site>>) -> Shown {
         }
     };
     Ok(Page { name: "workers", title: "Workers".to_owned(), refreshes: true, body })
+}
+
+fn live_workers(workers: &[LiveWorker]) -> Markup {
+    html! {
+        @if workers.is_empty() {
+            p.empty { "No worker has sent a heartbeat." }
+        } @else {
+            div.table {
+                table {
+                    thead { tr {
+                        th scope="col" { "Worker" } th scope="col" { "Version" } th.number scope="col" { "Slots" }
+                        th scope="col" { "Last seen" } th scope="col" { "Kinds and their limits" }
+                    } }
+                    tbody {
+                        @for it in workers {
+                            tr {
+                                th scope="row" { (it.name) }
+                                td { (it.version) }
+                                td.number { @if let Some(slots) = it.slots { (number(slots.into())) } @else { (none()) } }
+                                td { (when(it.last_seen)) @if it.expired { " " span.badge.dead { "expired" } } }
+                                td { @for kind in &it.kinds { div { (kind) } } }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
 }
