@@ -1,4 +1,4 @@
--- This prepares the schema for Citus, and does nothing on other servers. `migrate` runs it after lane_functions.sql.
+-- This prepares the schema for Citus, and does nothing on other servers. `migrate` runs it after the other functions.
 --
 -- Citus puts a schema onto one of its nodes. Each table is an ordinary table there, with a number in its name: live_102008. All clients
 -- talk to the coordinator, whose planner refuses most statements of venturi. So the coordinator only passes them on, and the node runs
@@ -13,7 +13,10 @@
 DO LANGUAGE plpgsql $venturi_citus$
 DECLARE
   home   CONSTANT regnamespace := to_regnamespace(E'{schema_in_text}');
-  names  CONSTANT text := 'choose_jobs|enqueue_keyed|limits_changed|room_in_kind|room_in_lanes|waits_for';
+  -- The others read no table.
+  names  CONSTANT text := (
+    SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
+    WHERE split_part(f, '(', 1) <> ALL ('{current_trace,enqueue,gap_of_starts,schedule_changed}'));
   part   record;
   piece  record;
   script text;
@@ -52,8 +55,10 @@ BEGIN
     END LOOP;
     EXECUTE script;
   END LOOP;
-  CREATE OR REPLACE TRIGGER limits_changed AFTER INSERT OR UPDATE OR DELETE ON {schema}.limits
-    FOR EACH ROW EXECUTE FUNCTION {schema}.limits_changed_on_node();
+  FOR script IN SELECT pg_catalog.pg_get_triggerdef(t.oid) FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_proc p ON p.oid = t.tgfoid
+                WHERE p.pronamespace = home AND p.proname = ANY (string_to_array(names, '|')) LOOP
+    EXECUTE regexp_replace(script, '^CREATE (.*)[(][)]$', E'CREATE OR REPLACE \\1_on_node()');
+  END LOOP;
 
   EXECUTE E'CREATE OR REPLACE VIEW {schema_in_text}.jobs AS '
     || regexp_replace(pg_catalog.pg_get_viewdef(E'{schema_in_text}.jobs'::regclass), E'\\mwaits_for\\(', 'waits_for_on_node(', 'g');

@@ -19,14 +19,17 @@ BEGIN
       -- Workers
       (ARRAY['UPDATE live', 'DELETE live', 'INSERT finished', 'DELETE journal', 'SELECT kind_state'],
        ARRAY['INSERT live', 'INSERT payload', 'INSERT,UPDATE kind_state', 'SELECT,INSERT,UPDATE schedule', 'SELECT,UPDATE,DELETE once',
-             'SELECT,INSERT,UPDATE,DELETE limits', 'SELECT,INSERT,UPDATE,DELETE lane', 'SELECT,INSERT,UPDATE,DELETE throughput']),
+             'SELECT,INSERT,UPDATE,DELETE limits', 'SELECT,INSERT,UPDATE,DELETE lane', 'SELECT,INSERT,UPDATE,DELETE throughput',
+             'SELECT,INSERT,UPDATE,DELETE worker', 'SELECT,INSERT,UPDATE,DELETE declaration']),
       -- All who read the view. Its column waits_for reads these tables with the caller's privileges.
       (ARRAY['SELECT jobs'], ARRAY['SELECT live', 'SELECT finished', 'SELECT kind_state', 'SELECT limits', 'SELECT lane']),
+      (ARRAY['SELECT jobs'], ARRAY['SELECT worker', 'SELECT declaration']),
       -- Readers
       (ARRAY['SELECT jobs', 'SELECT kind_state'], ARRAY['SELECT schedule', 'SELECT throughput']),
       -- Operators
       (ARRAY['INSERT kind_state', 'UPDATE kind_state', 'DELETE kind_state'],
-       ARRAY['INSERT,UPDATE,DELETE schedule', 'INSERT,UPDATE,DELETE limits', 'INSERT,UPDATE,DELETE lane'])
+       ARRAY['INSERT,UPDATE,DELETE schedule', 'INSERT,UPDATE,DELETE limits', 'INSERT,UPDATE,DELETE lane',
+             'INSERT,UPDATE,DELETE worker', 'INSERT,UPDATE,DELETE declaration'])
     ), held AS (
       SELECT a.grantee, array_agg(a.privilege_type || ' ' || c.relname) COLLATE "default" AS privileges
       FROM pg_catalog.pg_class c, pg_catalog.aclexplode(coalesce(c.relacl, pg_catalog.acldefault('r', c.relowner))) a
@@ -53,13 +56,7 @@ BEGIN
       FROM acl n WHERE n.name IN ('enqueue', 'enqueue_keyed') AND n.grantee <> n.proowner
       UNION
       SELECT 2, format('GRANT EXECUTE ON FUNCTION %s TO %s%s', n.function, o.who, CASE WHEN o.is_grantable THEN ' WITH GRANT OPTION' END)
-      FROM acl n JOIN acl o ON o.name = n.name || '_4'
-      UNION
-      -- Default privileges may keep new functions from PUBLIC. Workers and the view `jobs` call them.
-      SELECT 2, format('GRANT EXECUTE ON FUNCTION %s TO %s', n.function, coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC'))
-      FROM acl n, pg_catalog.pg_class t, pg_catalog.aclexplode(t.relacl) a
-      WHERE n.name !~ '^(enqueue|current_trace)' AND NOT pg_catalog.has_function_privilege('public', n.function, 'EXECUTE')
-        AND t.relnamespace = home AND t.relname = 'live' AND a.privilege_type = 'SELECT') c (turn, command)
+      FROM acl n JOIN acl o ON o.name = n.name || '_4') c (turn, command)
     ORDER BY c.turn
   LOOP
     EXECUTE command;

@@ -71,9 +71,6 @@ BEGIN
 END
 $venturi_rules_changed$;
 
--- Otherwise any role could attach them to a table of its own.
-REVOKE EXECUTE ON FUNCTION {schema}.job_changed, {schema}.lane_freed, {schema}.rules_changed FROM PUBLIC;
-
 CREATE OR REPLACE FUNCTION {schema}.recheck_lanes(kind text, lane text DEFAULT '') RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT
 SET search_path = pg_catalog, {schema}, pg_temp

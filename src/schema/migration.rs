@@ -117,16 +117,46 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0012_repair_schedules.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 13,
+        name: "add_workers",
+        sql: include_str!("../../migrations/0013_add_workers.sql"),
+        compatible_from: 5,
+    },
+    Migration {
+        version: 14,
+        name: "add_turns",
+        sql: include_str!("../../migrations/0014_add_turns.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
-const FUNCTIONS: &str = concat!(
+const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/functions.sql"),
-    "\n",
-    include_str!("../../migrations/lane_functions.sql"),
-    "\n",
-    include_str!("../../migrations/citus.sql")
-);
+    include_str!("../../migrations/worker_functions.sql"),
+    include_str!("../../migrations/lanes/rates.sql"),
+    include_str!("../../migrations/lanes/limits.sql"),
+    include_str!("../../migrations/lanes/changes.sql"),
+    include_str!("../../migrations/lanes/turns.sql"),
+    include_str!("../../migrations/lanes/choice.sql"),
+    include_str!("../../migrations/lanes/backlog.sql"),
+    include_str!("../../migrations/lanes/claim.sql"),
+    include_str!("../../migrations/lanes/waits_for.sql"),
+    include_str!("../../migrations/lanes/deprecated.sql"),
+    include_str!("../../migrations/citus.sql"),
+    include_str!("../../migrations/grants.sql"),
+];
+
+fn all_functions(schema: &SchemaName) -> String {
+    with_signatures(&FUNCTIONS.join("\n"), schema)
+}
+
+/// Renders a script that has to tell our functions from those of others.
+fn with_signatures(sql: &str, schema: &SchemaName) -> String {
+    let functions: Vec<String> = inventory::signatures().map(|it| literal(&it)).collect();
+    render(&sql.replace("{functions}", &functions.join(", ")), schema)
+}
 
 /// The version this code was written for.
 pub(crate) fn latest() -> i32 {
@@ -221,19 +251,17 @@ pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]
         );
     }
     let steps = steps_after(version, schema);
-    Ok(if steps.is_empty() && !functions.is_empty() { vec![render(FUNCTIONS, schema)] } else { steps })
+    Ok(if steps.is_empty() && !functions.is_empty() { vec![all_functions(schema)] } else { steps })
 }
 
 /// The steps that a schema of this version lacks, and behind them the functions.
 fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
     let mut batches: Vec<String> = after(version).map(|step| batch(step, schema)).collect();
     if !batches.is_empty() {
-        batches.push(render(FUNCTIONS, schema));
+        batches.push(all_functions(schema));
     }
     if version == OLDEST {
-        let functions: Vec<String> = inventory::signatures().map(|it| literal(&it)).collect();
-        let finish = include_str!("../../migrations/from_4/finish.sql").replace("{functions}", &functions.join(", "));
-        batches.push(render(&finish, schema));
+        batches.push(with_signatures(include_str!("../../migrations/from_4/finish.sql"), schema));
     }
     batches
 }
@@ -443,7 +471,8 @@ mod tests {
             std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
         files.sort();
         let steps = MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name));
-        let others = ["citus.sql", "from_4", "functions.sql", "lane_functions.sql"].map(str::to_owned);
+        let others =
+            ["citus.sql", "from_4", "functions.sql", "grants.sql", "lanes", "worker_functions.sql"].map(str::to_owned);
         let listed: Vec<String> = steps.chain(others).collect();
         assert_eq!(files, listed);
         for (migration, version) in MIGRATIONS.iter().zip(first()..) {
@@ -505,7 +534,7 @@ mod tests {
     fn the_functions_come_after_the_last_step_and_alone_where_they_have_to_be_corrected() {
         let schema = Database::new("host=localhost").unwrap().schema_name().clone();
         let plan = |applied: &[(i32, i32)], pieces: &[Piece]| plan(&schema, applied, pieces).unwrap();
-        let functions = render(FUNCTIONS, &schema);
+        let functions = all_functions(&schema);
         let all = plan(&[], &[]);
         assert_eq!((all.len(), all.last()), (MIGRATIONS.len() + 1, Some(&functions)));
         let now = [(latest(), first())];

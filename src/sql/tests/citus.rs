@@ -8,7 +8,8 @@ const FOR_COORDINATOR: [&str; 6] = ["check", "interest", "inventory", "listen", 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
 const WRITES: [&str; 5] = ["INSERT INTO ", "UPDATE \"", "DELETE FROM ", "enqueue_keyed(", "pg_try_advisory_xact_lock("];
 
-const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|throughput";
+const TABLES: &str =
+    "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration";
 
 #[test]
 fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {
@@ -57,7 +58,8 @@ fn each_function_that_reads_tables_has_a_copy_for_the_node() {
     );
     let readers: String = db.value(&readers);
     let copied = include_str!("../../../migrations/citus.sql");
-    assert!(copied.contains(&format!("'{readers}'")), "{readers}");
+    let left_out = copied.split_once("<> ALL ('{").unwrap().1.split_once('}').unwrap().0;
+    assert!(readers.split('|').all(|reader| left_out.split(',').all(|name| name != reader)), "{readers}");
 }
 
 #[test]

@@ -11,7 +11,7 @@ const CROWD: &str = include_str!("statistics/crowd.sql");
 /// The rows for the samples, in several variants.
 const SCENES: &str = include_str!("statistics/scenes.sql");
 
-const TABLES: [&str; 11] = [
+const TABLES: [&str; 12] = [
     "live",
     "finished",
     "journal",
@@ -21,6 +21,7 @@ const TABLES: [&str; 11] = [
     "limits",
     "schedule",
     "throughput",
+    "declaration",
     "turn",
     "lane_change",
 ];
@@ -28,7 +29,7 @@ const TABLES: [&str; 11] = [
 /// These read a whole index by design. The first limits of a kind mark its running jobs.
 const SURVEYS: [&str; 11] = [
     "cleanup_once",
-    "declare_limits",
+    "declare",
     "set_limits",
     "diagnose",
     "lanes",

@@ -139,6 +139,11 @@ pub(crate) struct Server {
     pub(crate) signalled: BTreeSet<i64>,
     /// The reports of ended runs.
     pub(crate) throughput: Vec<(Duration, EndedRuns)>,
+    /// The live workers, with their declared kinds.
+    pub(crate) workers: BTreeMap<String, BTreeSet<String>>,
+    /// When an expired worker can be removed.
+    pub(crate) removal: Duration,
+    pub(crate) late_heartbeats: usize,
     pub(crate) flaw: Option<Flaw>,
     next_id: i64,
     versions: u64,
@@ -393,8 +398,7 @@ impl Server {
         };
         WorkAhead {
             ready: self.live.iter().any(|(id, row)| is_ready(id, row) && !self.needs_lanes(row)),
-            lanes: asked.kinds.iter().any(|kind| self.has_limits(kind))
-                || ours().any(|row| row.state == State::Ready && self.needs_lanes(row)),
+            lanes: asked.finds_lanes && self.has_lanes(&asked.kinds),
             due: ours().any(|row| self.is_due(row, asked.look_back)),
             stale: self.any_stale(&asked.worker, asked.look_back),
             next_due: self.next_due(&asked.kinds),

@@ -35,6 +35,11 @@ impl Server {
         self.lanes.limits.keys().any(|(of, _)| of == kind)
     }
 
+    pub(super) fn has_lanes(&self, kinds: &[&str]) -> bool {
+        let waits = |row: &Row| row.state == State::Ready && kinds.contains(&row.kind) && self.needs_lanes(row);
+        kinds.iter().any(|kind| self.has_limits(kind)) || self.live.values().any(waits)
+    }
+
     /// Returns true if only a claim from lane to lane may take this row.
     pub(super) fn needs_lanes(&self, row: &Row) -> bool {
         row.lane.as_ref().is_some_and(|lane| !lane.is_empty()) || self.has_limits(row.kind)
