@@ -71,10 +71,17 @@ fn try_seed(seed: u64, flaw: Option<Flaw>) -> Result<Figures, Failure<Step>> {
 /// Performs the stories of these seeds, and adds up their figures.
 fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> {
     let tell = |(): &mut (), seed| try_seed(seed, None).map_err(|failure| failure.text(seed));
-    seeds::try_each(first..first + seeds, progress, || (), tell)
+    let figures = seeds::try_each(first..first + seeds, progress, || (), tell)?;
+    match EXPECTED.into_iter().chain(leases::SEEN).find(|what| !figures.contains_key(what)) {
+        Some(what) if seeds >= MANY => Err(format!("no story has {what}: {figures:?}")),
+        _ => Ok(figures),
+    }
 }
 
-/// All of these must happen in some story. Otherwise the stories test less than they seem to.
+/// So many stories have even the rarest event. `.ci/run` plays as many.
+const MANY: u64 = 5_000;
+
+/// All of these must happen in one of [`MANY`] stories. Otherwise the stories test less than they seem to.
 const EXPECTED: [&str; 30] = [
     "completed",
     "dead",
@@ -108,12 +115,10 @@ const EXPECTED: [&str; 30] = [
     "most statements in a second",
 ];
 
+/// Only a few stories, because `.ci/run` plays thousands in an optimised build.
 #[test]
 fn whatever_goes_wrong_every_rule_holds() {
-    let figures = try_seeds(0, 200, false).unwrap_or_else(|failed| panic!("{failed}"));
-    for what in EXPECTED.into_iter().chain(leases::SEEN) {
-        assert!(figures.contains_key(what), "no story has {what}: {figures:?}");
-    }
+    try_seeds(0, 40, false).unwrap_or_else(|failed| panic!("{failed}"));
 }
 
 #[test]
