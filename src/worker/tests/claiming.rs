@@ -260,7 +260,7 @@ fn a_job_before_the_first_row_of_claims_waits_ten_full_searches_at_most() {
         let (mut world, _) = beside_an_old_snapshot_with(0.03, Config { least_beside, ..config(4) });
         let late = world.server.enqueue("a", Priority::Normal, ms(600));
         // This job is older than all others. When it is due, claims start far behind it.
-        for (id, row) in &mut world.server.live {
+        for (id, row) in world.server.live.iter_mut() {
             row.created = if *id == late { Duration::ZERO } else { ms(1) };
         }
         world.run_while(S(60), |world| world.server.live[&late].run_count == 0);

@@ -4,6 +4,7 @@ mod claiming;
 mod control;
 mod keyed;
 pub(crate) mod lanes;
+mod live;
 pub(crate) mod schedules;
 mod settling;
 
@@ -103,7 +104,7 @@ pub(crate) enum Flaw {
 #[derive(Debug, Default)]
 pub(crate) struct Server {
     pub(crate) now: Duration,
-    pub(crate) live: BTreeMap<i64, Row>,
+    pub(crate) live: live::Live,
     /// Finished jobs, and how each of them ended.
     pub(crate) finished: BTreeMap<i64, (Row, &'static str)>,
     /// The ends of runs.
@@ -323,8 +324,9 @@ impl Server {
     pub(crate) fn wake(&mut self, jobs: &[i64]) -> Vec<(i64, Option<String>)> {
         let (now, waiting, signalled) = (self.now, &self.waiting, &self.signalled);
         let mut woken = Vec::new();
-        for (id, row) in &mut self.live {
-            let can_go_on = jobs.contains(id) && waiting.contains(id) && signalled.contains(id);
+        for id in waiting {
+            let Some(row) = self.live.get_mut(id) else { continue };
+            let can_go_on = jobs.contains(id) && signalled.contains(id);
             if can_go_on && self.locked.contains(id) {
                 woken.push((*id, None));
             } else if can_go_on && row.state == State::Scheduled {
@@ -362,7 +364,7 @@ impl Server {
 
     /// The due jobs of a kind that a search finds which looks back this many seconds.
     fn due<'a>(&'a self, kind: &'a str, look_back: f64) -> impl Iterator<Item = (Duration, i64)> + use<'a> {
-        let of_kind = self.live.iter().filter(move |(_, row)| row.kind == kind && self.is_due(row, look_back));
+        let of_kind = self.live.loose().filter(move |(_, row)| row.kind == kind && self.is_due(row, look_back));
         of_kind.map(|(id, row)| (row.visible, *id))
     }
 
@@ -374,9 +376,9 @@ impl Server {
     fn next_due(&self, kinds: &[&'static str]) -> Option<f64> {
         let rows = self
             .live
-            .values()
-            .filter(|row| kinds.contains(&row.kind) && row.state == State::Scheduled && row.visible > self.now);
-        rows.map(|row| seconds_to(row.visible, self.now)).min_by(f64::total_cmp)
+            .loose()
+            .filter(|(_, row)| kinds.contains(&row.kind) && row.state == State::Scheduled && row.visible > self.now);
+        rows.map(|(_, row)| seconds_to(row.visible, self.now)).min_by(f64::total_cmp)
     }
 
     fn next_work(&self, asked: &NextWork) -> WorkAhead {

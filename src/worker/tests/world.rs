@@ -748,7 +748,7 @@ impl World {
         let left: BTreeSet<i64> = report.left_claimed.iter().map(|left| left.job.get()).collect();
         // A worker that gave up may not know of its last claim. Nor does it know of a claim that took effect late.
         let heard: BTreeSet<RunId> = self.starts.iter().map(|(_, id)| *id).collect();
-        for (job, row) in &self.server.live {
+        for (job, row) in self.server.live.iter() {
             let ours = matches!(&row.state, State::Claimed { by, .. } if by == name);
             let known =
                 !gave_up && !self.nodes[node].unsure || heard.contains(&RunId { job: *job, run: row.run_count });

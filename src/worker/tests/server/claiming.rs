@@ -34,6 +34,7 @@ struct Chosen {
 
 impl Server {
     pub(super) fn claim(&mut self, claim: &Claim) -> ClaimReply {
+        self.live.queue_ready();
         let Chosen { looked, jobs, lanes } = self.choose(claim);
         let worker = claim.worker.to_string();
         let jobs: Vec<_> = jobs.into_iter().map(|id| self.take(id, &worker, claim)).collect();
@@ -82,19 +83,10 @@ impl Server {
         }
         let depth = claim.want + claim.spare + claim.past;
         let mut seen: Vec<(Priority, Duration, i64)> = Vec::new();
-        for (kind, room) in claim.kinds.iter().zip(&claim.room) {
+        for (kind, room) in claim.kinds.iter().zip(&claim.room).filter(|(kind, _)| self.is_open(kind)) {
             let room = if self.flaw == Some(Flaw::NoRoom) { i32::MAX } else { *room };
-            let ready = self.ready(kind, claim.floor, &claim.skip);
-            let mut of_kind: Vec<_> = ready
-                .filter(|(id, row)| !self.needs_lanes(row) && !is_behind(claim, kind, *id, row))
-                .filter(|(id, _)| !claim.past_locked || !self.locked.contains(id))
-                .filter(|(_, row)| claim.suspect || row.losses < 2)
-                .map(|(id, row)| (row.priority, row.created, id))
-                .collect();
-            of_kind.sort_unstable();
             let most = if claim.past_locked { claim.want } else { depth };
-            of_kind.truncate(usize::try_from(room.min(most)).unwrap());
-            seen.extend(of_kind);
+            seen.extend(self.first_ready(claim, kind, usize::try_from(room.min(most)).unwrap()));
         }
         seen.sort_unstable();
         seen.truncate(usize::try_from(depth).unwrap());
@@ -107,6 +99,26 @@ impl Server {
         jobs.retain(|id| !self.locked.contains(id));
         jobs.truncate(usize::try_from(claim.want).unwrap());
         Chosen { looked, jobs, lanes: None }
+    }
+
+    /// The first rows of a kind that the claim sees.
+    fn first_ready(&self, claim: &Claim, kind: &'static str, most: usize) -> Vec<(Priority, Duration, i64)> {
+        let is_seen = |&(id, row): &(&i64, &Row)| {
+            row.state == State::Ready
+                && row.kind == kind
+                && i32::from(row.priority.code()) >= claim.floor
+                && !claim.skip.contains(id)
+                && !self.needs_lanes(row)
+                && !is_behind(claim, kind, *id, row)
+                && (!claim.past_locked || !self.locked.contains(id))
+                && (claim.suspect || row.losses < 2)
+        };
+        let queued = self.live.queued(kind, claim.floor).filter(is_seen).take(most);
+        let rows = queued.chain(self.live.loose().filter(is_seen));
+        let mut first: Vec<_> = rows.map(|(id, row)| (row.priority, row.created, *id)).collect();
+        first.sort_unstable();
+        first.truncate(most);
+        first
     }
 
     pub(super) fn ready<'a>(
@@ -179,13 +191,14 @@ impl Server {
     }
 
     pub(super) fn any_stale(&self, worker: &str, look_back: f64) -> bool {
-        look_back > 0.0 && self.live.values().filter_map(|row| self.expired(row, look_back)).any(|(_, by)| by != worker)
+        look_back > 0.0
+            && self.live.loose().filter_map(|(_, row)| self.expired(row, look_back)).any(|(_, by)| by != worker)
     }
 
     pub(super) fn stale(&self, stale: &Stale) -> Vec<LostClaim> {
         let mut rows: Vec<_> = self
             .live
-            .iter()
+            .loose()
             .filter_map(|(id, row)| Some((*id, row, self.expired(row, stale.look_back)?)))
             .filter(|(id, _, (_, by))| **by != *stale.worker && !self.locked.contains(id))
             .collect();
