@@ -322,7 +322,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 /// * `handlers` is for each place where handlers run. It adds the other tests of runs.
 /// * `all` is for each front-end. It adds what only depends on the core and the server.
 /// * `slow` is for each front-end, too. It has the tests that take long.
-/// * `large` is mounted once. It puts much load on the core and the server. Smaller cases run on each front-end.
+/// * `large` is mounted once. Its tests cost much, and are about the core and the server, which both front-ends share.
 macro_rules! bodies {
     (all) => {
         $crate::suite::bodies!(handlers);
@@ -335,6 +335,8 @@ macro_rules! bodies {
                 a_job_that_one_worker_puts_back_starts_on_another_at_once,
                 a_job_of_an_unregistered_kind_wakes_no_worker,
                 no_notification_is_sent_for_a_kind_that_no_worker_runs,
+                each_write_that_makes_a_job_claimable_notifies,
+                a_delayed_job_starts_when_it_is_due_and_needs_no_poll,
             ]
             priorities: [
                 without_a_ratio_lower_priorities_wait_for_all_higher_ones,
@@ -423,6 +425,8 @@ macro_rules! bodies {
                 an_immediate_job_that_is_merged_into_a_later_one_starts_at_once,
                 many_keys_in_opposite_orders_end_in_one_job_for_each,
                 sixteen_producers_and_four_workers_count_exactly,
+                each_way_of_merging_leaves_what_it_says,
+                a_merge_while_the_job_runs_and_pauses_loses_nothing,
             ]
             control: [
                 a_job_whose_row_is_held_is_cancelled_when_it_is_free,
@@ -447,7 +451,6 @@ macro_rules! bodies {
             ]
             hostile: [
                 row_level_security_is_refused_with_its_name_and_its_remedy,
-                rows_edited_into_nonsense_stall_no_worker,
                 an_id_in_both_tables_is_one_job_and_its_run_can_end,
                 names_full_of_metacharacters_are_only_names,
                 workers_and_queues_need_no_more_than_the_documented_rights,
@@ -487,6 +490,9 @@ macro_rules! bodies {
                 the_doctor_reports_a_schema_that_is_newer_than_the_code,
                 the_doctor_finds_what_is_wrong_with_a_role,
             ]
+            transactions: [
+                a_job_with_a_key_needs_read_committed,
+            ]
         }
     };
     (handlers) => {
@@ -504,6 +510,10 @@ macro_rules! bodies {
                 a_worker_may_have_a_name_of_its_own,
                 the_default_concurrency_leaves_half_the_cores_alone,
                 a_large_payload_comes_back_whole,
+                only_registered_kinds_are_claimed,
+                jobs_are_claimed_by_priority_then_age,
+                run_counts_are_exact_and_the_journal_has_no_gap,
+                a_kind_at_its_cap_leaves_its_jobs_pending_and_the_slots_to_others,
             ]
             settling: [
                 a_waiting_retry_shows_when_it_is_due,
@@ -519,6 +529,9 @@ macro_rules! bodies {
                 an_undecodable_job_dies_at_the_backstop,
                 an_undecodable_carry_is_kept_as_it_was,
                 a_worker_may_limit_all_its_runs,
+                a_failing_job_waits_longer_each_time_and_dies_at_the_backstop,
+                nul_in_text_attachment_and_carry_keeps_no_result_from_being_stored,
+                a_result_is_refused_once_another_has_claimed_the_job,
             ]
             panics: [
                 a_handler_may_panic_with_a_formatted_text,
@@ -572,6 +585,7 @@ macro_rules! bodies {
                 a_worker_that_slept_past_its_lease_learns_that_its_claim_is_lost,
                 where_a_panic_ends_the_process_the_lease_brings_the_job_back,
                 a_logger_that_panics_stops_no_worker,
+                without_renewal_a_lease_ends_in_its_time,
             ]
         }
     };
@@ -580,26 +594,17 @@ macro_rules! bodies {
             claiming: [
                 a_job_runs_once_and_completes,
                 a_context_has_the_values_of_the_row,
-                only_registered_kinds_are_claimed,
-                jobs_are_claimed_by_priority_then_age,
                 a_worker_with_one_slot_is_strictly_serial,
                 a_worker_fills_its_slots_and_claims_no_more,
-                a_kind_at_its_cap_leaves_its_jobs_pending_and_the_slots_to_others,
-                run_counts_are_exact_and_the_journal_has_no_gap,
             ]
             waiting: [
                 an_idle_worker_is_woken_by_each_job,
-                a_delayed_job_starts_when_it_is_due_and_needs_no_poll,
-                each_write_that_makes_a_job_claimable_notifies,
                 a_full_worker_looks_as_soon_as_a_handler_ends,
             ]
             settling: [
-                a_failing_job_waits_longer_each_time_and_dies_at_the_backstop,
                 a_permanent_error_is_dead_at_once,
                 a_paused_job_goes_on_in_its_time_with_what_it_carried,
-                nul_in_text_attachment_and_carry_keeps_no_result_from_being_stored,
                 a_carry_that_cannot_be_written_leaves_the_stored_one_and_says_so,
-                a_result_is_refused_once_another_has_claimed_the_job,
                 a_run_that_takes_too_long_is_a_failure,
             ]
             panics: [
@@ -627,7 +632,6 @@ macro_rules! bodies {
             leases: [
                 a_handler_that_outlives_its_lease_runs_once_beside_a_live_peer,
                 a_handler_that_keeps_its_thread_busy_keeps_its_claim,
-                without_renewal_a_lease_ends_in_its_time,
                 a_handler_hears_that_its_claim_is_lost,
                 a_panic_on_top_of_a_panic_does_not_end_the_process,
             ]
@@ -636,7 +640,6 @@ macro_rules! bodies {
             ]
             transactions: [
                 a_job_in_a_transaction_starts_with_the_commit_and_not_before,
-                a_job_with_a_key_needs_read_committed,
                 a_completion_is_there_with_its_effects_or_not_at_all,
                 a_job_that_was_completed_stays_completed_whatever_its_handler_does_then,
                 a_handler_that_goes_on_after_its_commit_is_left_alone,
@@ -655,9 +658,7 @@ macro_rules! bodies {
             ]
             merging: [
                 twenty_first_enqueues_of_a_key_leave_one_job,
-                each_way_of_merging_leaves_what_it_says,
                 a_panic_in_merge_fails_only_its_caller,
-                a_merge_while_the_job_runs_and_pauses_loses_nothing,
             ]
             calling: [
                 a_caller_gets_what_its_job_has_attached,
@@ -702,8 +703,6 @@ macro_rules! bodies {
             obstacles: [
                 rows_that_a_transaction_holds_hide_no_later_job,
                 a_job_that_pauses_without_a_delay_lets_others_start,
-                a_job_that_cannot_be_read_is_named_and_keeps_no_other_from_running,
-                jobs_that_are_too_large_for_a_slow_line_start_in_parts,
                 jobs_that_were_lost_twice_run_one_at_a_time_beside_others,
             ]
             lanes: [
@@ -717,8 +716,6 @@ macro_rules! bodies {
             ]
             resilience: [
                 a_server_that_is_away_for_twenty_seconds_ends_no_worker,
-                a_worker_that_starts_after_an_outage_takes_no_job_of_a_live_one,
-                a_server_clock_that_is_set_ahead_costs_no_live_worker_its_jobs,
             ]
             transactions: [
                 a_delayed_job_starts_on_time_although_its_transaction_was_open_for_long,
@@ -730,18 +727,10 @@ macro_rules! bodies {
                 many_large_jobs_get_through_a_slow_line_and_back,
             ]
             standby: [
-                a_lost_standby_uses_up_no_connections_and_everything_runs_once,
                 a_worker_that_stops_while_its_commits_wait_leaves_no_session,
             ]
             priorities: [
-                by_default_high_priorities_get_three_quarters,
                 sixteen_slots_are_shared_in_the_promised_parts,
-            ]
-            context: [
-                a_long_history_does_not_slow_the_start,
-            ]
-            settling: [
-                a_character_that_the_database_lacks_is_escaped,
             ]
             transactions: [
                 a_transaction_can_be_prepared_if_its_jobs_are_not_notified_of,
@@ -766,6 +755,29 @@ macro_rules! bodies {
             ]
             merging: [
                 two_hundred_first_enqueues_of_a_key_leave_one_job,
+            ]
+            obstacles: [
+                jobs_that_are_too_large_for_a_slow_line_start_in_parts,
+                a_job_that_cannot_be_read_is_named_and_keeps_no_other_from_running,
+            ]
+            resilience: [
+                a_worker_that_starts_after_an_outage_takes_no_job_of_a_live_one,
+                a_server_clock_that_is_set_ahead_costs_no_live_worker_its_jobs,
+            ]
+            settling: [
+                a_character_that_the_database_lacks_is_escaped,
+            ]
+            priorities: [
+                by_default_high_priorities_get_three_quarters,
+            ]
+            context: [
+                a_long_history_does_not_slow_the_start,
+            ]
+            standby: [
+                a_lost_standby_uses_up_no_connections_and_everything_runs_once,
+            ]
+            hostile: [
+                rows_edited_into_nonsense_stall_no_worker,
             ]
         }
     };
