@@ -78,7 +78,7 @@ impl<'a, T: Task> KeyedTask<'a, T> {
 
     /// A request that only takes the keys.
     pub(super) fn lock_request(&self) -> KeyedRequest {
-        let job = Arc::new(self.own.with(self.own.priority, RawValue::NULL.to_owned().into()));
+        let job = Arc::new(self.own.with(self.own.priority, RawValue::NULL.to_owned()));
         let stance = Some(Stance { decision: Decision::Keep, expected: "look".to_owned() });
         KeyedRequest { keyed: Arc::new(KeyedJob { job, stance, skip: Vec::new() }), followers: Vec::new(), until: None }
     }

@@ -97,6 +97,9 @@ SELECT now() AS at,
     FROM "venturi".schedule s
     WHERE s.conflict_at > now() - interval '1 day' OR s.declared_at < now() - interval '7 days'
     ORDER BY s.name LIMIT 20) AS odd_schedules,
+  -- Name, times and zone of each schedule, one after another.
+  ARRAY(SELECT t.part FROM "venturi".schedule s, unnest(ARRAY[s.name, s.times, s.zone]) WITH ORDINALITY t (part, nth)
+    WHERE s.problem IS NULL ORDER BY s.name, t.nth) AS schedule_times,
   -- Lanes that have not started a job for 10 minutes, each with the reason. Their jobs are among the oldest ones.
   ARRAY(SELECT format('%s of %s (jobs: %s; the oldest waits for: %s)', w.lane, w.kind, w.jobs,
       ("venturi".waits_for(w.oldest)).reason)

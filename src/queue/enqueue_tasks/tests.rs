@@ -202,11 +202,12 @@ fn tasks_that_have_a_key_in_common_are_stored_one_after_another() {
     let mut enqueue = EnqueueTasks::new(tasks, MB, BatchSize::full());
     let mut rounds = Vec::new();
     while let Some(requests) = enqueue.next_requests() {
-        rounds.push(requests.len());
+        let jobs = |request: &Request| if let Request::Keyed(it) = request { 1 + it.followers.len() } else { 1 };
+        let repeated = || KeyedResponse::Stored(Enqueued { id: 1.into(), effect: Effect::Repeated });
+        rounds.push(requests.iter().map(jobs).sum::<usize>());
         enqueue.answered(requests.iter().map(|request| match request {
-            Request::Keyed(_) => {
-                Ok(Response::Keyed(KeyedResponse::Stored(Enqueued { id: 1.into(), effect: Effect::Repeated })))
-            }
+            Request::Keyed(it) if it.followers.is_empty() => Ok(Response::Keyed(repeated())),
+            Request::Keyed(_) => Ok(Response::Chain(iter::repeat_with(repeated).take(jobs(request)).collect())),
             _ => stored(1),
         }));
     }

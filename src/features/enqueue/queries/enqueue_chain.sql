@@ -1,6 +1,9 @@
--- enqueue_chain: as enqueue_keyed, with its parameters and rows, but no job is stored before those in front of it.
+-- enqueue_chain: as enqueue_keyed, but no job is stored before those in front of it.
 -- Behind the first job that is not stored, each round only looks. So the caller can decide about all candidates at once.
--- Jobs need no key here.
+--   $1 decisions  $2 expected  $3 carries  $4 skips  $5 wait  $6 notify  $7 room  $8 once_keys  $9 once_for  $10 kinds
+--   $11 priorities  $12 payloads  $13 dedup_keys  $14 delays  $15 due  $16 traces  $17 start_within  $18 lanes
+--   as enqueue_keyed.sql, but a job needs no key
+-- Rows: the function's, one per job, in the order of the input.
 -- Locks: as the function.  Index: as the function.
 WITH RECURSIVE given AS MATERIALIZED (
   SELECT t.*
