@@ -484,7 +484,7 @@ fn sql_takes_the_same_lanes_as_rust() {
     for sql in ["SELECT {schema}.enqueue('a', lane => $1)", "UPDATE {schema}.schedule SET lane = $1"] {
         for lane in ["", "/", "//", "/customer/", "a", "a/", "/a", "//a", "/a/b", "/a/b/", "///", " "] {
             let error = db.client.execute(&db.render(sql), &[&lane]).err();
-            let expected = crate::Lane::new(lane).checked("a").err().map(|_| "22023");
+            let expected = crate::job::lane::Lane::new(lane).checked("a").err().map(|_| "22023");
             assert_eq!(error.as_ref().map(|it| it.code().unwrap().code()), expected, "{sql}: {lane:?}");
         }
     }
