@@ -24,10 +24,7 @@ pub(crate) struct ClaimedJob {
     pub(crate) expired: bool,
     pub(crate) trace: Option<Arc<str>>,
     /// Empty means that it has no lane, and counts for the limits of its kind.
-    #[cfg(test)]
     pub(crate) lane: Option<Arc<str>>,
-    /// Jobs of other kinds may wait in its lane.
-    pub(crate) shares_lane: bool,
     /// The job that waits for the end of this one.
     pub(crate) parent: Option<i64>,
     pub(crate) payload: Json,
@@ -36,6 +33,11 @@ pub(crate) struct ClaimedJob {
 }
 
 impl ClaimedJob {
+    /// True if jobs of other kinds may wait in its lane.
+    pub(crate) fn shares_lane(&self) -> bool {
+        self.lane.as_ref().is_some_and(|lane| lane.starts_with('/'))
+    }
+
     /// The time from the due time to the claim. Both are read from the database's clock.
     pub(crate) fn waited(&self) -> Duration {
         self.claimed_at.duration_since(self.visible_at).unwrap_or_default()

@@ -6,7 +6,16 @@ use super::*;
 const FOR_COORDINATOR: [&str; 6] = ["check", "interest", "inventory", "listen", "notify", "reserve"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 5] = ["INSERT INTO ", "UPDATE \"", "DELETE FROM ", "enqueue_keyed(", "pg_try_advisory_xact_lock("];
+const WRITES: [&str; 8] = [
+    "FOR NO KEY UPDATE OF r",
+    "claim_jobs(",
+    "propose_jobs(",
+    "INSERT INTO ",
+    "UPDATE \"",
+    "DELETE FROM ",
+    "enqueue_keyed(",
+    "pg_try_advisory_xact_lock(",
+];
 
 const TABLES: &str =
     "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration";

@@ -46,7 +46,8 @@ impl Vacancies {
 
     pub(super) fn claimed(&mut self, cx: &Context, jobs: &[ClaimedJob], seen: &LanesReply) {
         self.limited = seen.limited;
-        self.sharing.extend(jobs.iter().filter(|job| job.shares_lane).filter_map(|job| cx.rules.kind_index(&job.kind)));
+        self.sharing
+            .extend(jobs.iter().filter(|job| job.shares_lane()).filter_map(|job| cx.rules.kind_index(&job.kind)));
         self.unsent.extend(seen.wakes.iter().cloned());
         self.claim = Some(if seen.busy { Followed::PastLocks } else { Followed::Freely });
     }

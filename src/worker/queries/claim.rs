@@ -292,9 +292,7 @@ fn claimed_job(id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
         payload: payload(row, "payload")?,
         carry: json(row, "carry")?,
         trace: get::<Option<&str>>(row, "trace")?.map(Arc::from),
-        #[cfg(test)]
         lane: get::<Option<&str>>(row, "lane")?.map(Arc::from),
-        shares_lane: get::<Option<&str>>(row, "lane")?.is_some_and(|lane| lane.starts_with('/')),
         parent: get(row, "parent")?,
     })
 }

@@ -27,6 +27,8 @@ impl Operation for NextReady {
     /// Ids of ready jobs.
     type Output = Vec<i64>;
     const TEXT: Text = sql!("next_ready");
+    /// It locks rows, and moves turns.
+    const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
         vec![Command::new(if self.in_lanes { IN_LANES } else { Self::TEXT }, self.params())]

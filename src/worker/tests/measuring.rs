@@ -192,6 +192,7 @@ impl Server {
             malformed: Vec::new(),
             stale: false,
             looked_for: Some(0.0005),
+            has_lanes: false,
             lanes: None,
         }
     }

@@ -319,6 +319,7 @@ impl Stage<'_> {
             look_back: seconds(it.look_back),
             skip: self.jobs(&it.skip),
             round: None,
+            finds_lanes: true,
             past_locked: it.past_locked && bounds.is_none(),
             suspect: true,
             bounds,

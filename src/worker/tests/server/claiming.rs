@@ -172,7 +172,6 @@ impl Server {
             visible_at: SystemTime::UNIX_EPOCH + row.visible,
             claimed_at: at,
             trace: row.trace.as_deref().map(Into::into),
-            shares_lane: row.lane.as_ref().is_some_and(|lane| lane.starts_with('/')),
             lane: row.lane.as_deref().map(Into::into),
             failure_count: row.failures,
             suspect: row.losses > 1,

@@ -37,7 +37,7 @@ impl Server {
 
     pub(super) fn has_lanes(&self, kinds: &[&str]) -> bool {
         let waits = |row: &Row| row.state == State::Ready && kinds.contains(&row.kind) && self.needs_lanes(row);
-        kinds.iter().any(|kind| self.has_limits(kind)) || self.live.values().any(waits)
+        kinds.iter().any(|kind| self.has_limits(kind)) || self.live.has_had_lanes && self.live.values().any(waits)
     }
 
     /// Returns true if only a claim from lane to lane may take this row.

@@ -15,11 +15,13 @@ pub(crate) struct Live {
     rows: BTreeMap<i64, Row>,
     queued: BTreeSet<Key>,
     loose: BTreeSet<i64>,
+    pub(super) has_had_lanes: bool,
 }
 
 impl Live {
     pub(crate) fn insert(&mut self, id: i64, row: Row) {
         self.remove(&id);
+        self.has_had_lanes |= row.lane.is_some();
         self.rows.insert(id, row);
         self.loose.insert(id);
     }
