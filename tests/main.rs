@@ -1,6 +1,7 @@
 //! All integration tests, as one program. So shared code is compiled once, and tests that wait overlap with those that work.
 
 mod cluster;
+mod spare_schemas;
 mod suite;
 #[cfg(unix)]
 mod trouble;

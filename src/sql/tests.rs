@@ -18,6 +18,8 @@ mod nonsense;
 mod notifying;
 mod overtaken;
 mod rights;
+#[path = "../../tests/spare_schemas.rs"]
+mod spare_schemas;
 mod statistics;
 mod storm;
 mod texts;
@@ -65,7 +67,13 @@ pub(crate) struct Db {
 impl Db {
     pub(crate) fn new() -> Self {
         let mut db = Self::without_schema();
-        migrate(&mut db.client, &db.schema).unwrap();
+        if let Some(spare) = spare_schemas::take(&mut db.client) {
+            db.schema = schema_named(&spare);
+            db.texts = Texts::new(&db.schema);
+        } else {
+            migrate(&mut db.client, &db.schema).unwrap();
+            spare_schemas::register(&mut db.client, db.schema.as_str());
+        }
         db.texts.learn_home(db.client.query(&db.texts.find_home(), &[]).unwrap().first());
         db
     }
@@ -165,7 +173,10 @@ impl Db {
 impl Drop for Db {
     fn drop(&mut self) {
         // The session may be broken or in a failed transaction; a schema that stays behind does no harm.
-        let _ = self.client.batch_execute(&render("ROLLBACK; DROP SCHEMA IF EXISTS {schema} CASCADE", &self.schema));
+        let _ = self.client.batch_execute("ROLLBACK");
+        if !spare_schemas::give_back(self.schema.as_str()) {
+            let _ = self.client.batch_execute(&render("DROP SCHEMA IF EXISTS {schema} CASCADE", &self.schema));
+        }
     }
 }
 

@@ -88,6 +88,7 @@ pub(crate) struct Worker {
 
 impl Worker {
     pub(crate) fn start(stage: &Stage<'_>, spec: &WorkerSpec, mood: Mood) -> Self {
+        crate::spare_schemas::retire(&stage.place.schema);
         let orders =
             Orders { url: stage.place.url.clone(), schema: stage.place.schema.clone(), worker: spec.clone(), mood };
         let mut command = Command::new(std::env::current_exe().expect("this program"));

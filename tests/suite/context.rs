@@ -67,7 +67,7 @@ pub(crate) fn a_handler_can_read_what_became_of_earlier_runs(front: &dyn Front) 
 /// The worker reads the history only when a handler asks, and no more than asked. The server counts the rows, so the
 /// result does not depend on the speed of the machine.
 pub(crate) fn a_long_history_does_not_slow_the_start(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let old = stage.enqueue(job("old").run([Step::Recall(5)]));
     stage.place.run(&format!(
         "UPDATE live SET run_count = 50000 WHERE id = {old}; \

@@ -34,7 +34,7 @@ fn planted(stage: &Stage<'_>, code: &str, sql: &str) -> (Severity, String) {
 }
 
 pub(crate) fn workers_with_claims_are_listed(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     assert!(stage.queue().workers().expect("an answer").is_empty());
     let spec = WorkerSpec { claimed_by: Some("ada".to_owned()), ..WorkerSpec::without_polls() };
     stage.work_idle(&spec);
@@ -55,7 +55,7 @@ pub(crate) fn workers_with_claims_are_listed(front: &dyn Front) {
 }
 
 pub(crate) fn the_doctor_finds_indexes_that_are_missing_or_invalid(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let (severity, evidence) = planted(&stage, "index_missing", "DROP INDEX live_ready");
     assert_eq!((severity, evidence.as_str()), (Severity::Error, "not there: live_ready"));
     let spoil = "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'live_lease'::regclass";
@@ -71,7 +71,7 @@ fn error(stage: &Stage<'_>, code: &str) -> String {
 }
 
 pub(crate) fn the_doctor_finds_a_schema_that_is_not_as_it_was_made(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     for code in ["schema_missing", "schema_changed", "schema_foreign", "table_unlogged", "row_security"] {
         assert_eq!(found(&stage, code), None, "before it is planted");
     }
@@ -110,7 +110,7 @@ pub(crate) fn the_doctor_finds_a_schema_that_is_not_as_it_was_made(front: &dyn F
 }
 
 pub(crate) fn the_doctor_finds_what_others_have_put_on_our_tables(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let severity = |planted: &str, one: &str| {
         stage.place.run(planted);
         let (severity, evidence) = found(&stage, "schema_foreign").unwrap_or_else(|| panic!("{one} is not found"));
@@ -157,7 +157,7 @@ pub(crate) fn the_doctor_finds_what_others_have_put_on_our_tables(front: &dyn Fr
 }
 
 pub(crate) fn the_doctor_finds_tables_whose_rows_are_taken_for_ours(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     stage.place.run("CREATE TABLE every_one (job_id bigint NOT NULL); ALTER TABLE payload INHERIT every_one");
     let (severity, evidence) = found(&stage, "schema_foreign").expect("the parent");
     assert_eq!((severity, evidence.ends_with(": parent every_one of payload")), (Severity::Note, true), "{evidence}");
@@ -168,7 +168,7 @@ pub(crate) fn the_doctor_finds_tables_whose_rows_are_taken_for_ours(front: &dyn 
 }
 
 pub(crate) fn the_doctor_finds_that_ids_will_be_given_again(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let job = "INSERT INTO live (kind, payload) VALUES ('first', '1'), ('second', '1')";
     stage.place.run(job);
     let (severity, evidence) = planted(&stage, "sequence_behind", "ALTER SEQUENCE job_id RESTART");
@@ -200,7 +200,7 @@ pub(crate) fn the_doctor_finds_that_ids_will_be_given_again(front: &dyn Front) {
 }
 
 pub(crate) fn the_doctor_reports_missing_tables_that_it_needs_itself(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     stage.place.run("DROP TABLE live CASCADE; ALTER TABLE journal RENAME TO journal_of_old");
     let missing = error(&stage, "schema_missing");
     for one in ["table live", "table journal", "view jobs"] {
@@ -212,7 +212,7 @@ pub(crate) fn the_doctor_reports_missing_tables_that_it_needs_itself(front: &dyn
 }
 
 pub(crate) fn the_doctor_reports_other_things_with_the_names_of_our_tables(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     stage.place.run(
         "ALTER TABLE live RENAME TO whole; CREATE TABLE live (LIKE whole INCLUDING DEFAULTS) PARTITION BY LIST (state); \
          DROP VIEW jobs; CREATE TABLE jobs (id bigint NOT NULL)",
@@ -227,13 +227,13 @@ pub(crate) fn the_doctor_reports_other_things_with_the_names_of_our_tables(front
 }
 
 pub(crate) fn the_doctor_finds_that_autovacuum_is_off_for_live(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let off = "ALTER TABLE live SET (autovacuum_enabled = no)";
     assert_eq!(planted(&stage, "autovacuum_off_live", off).0, Severity::Error);
 }
 
 pub(crate) fn the_doctor_finds_leases_that_ran_out(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let expired = "INSERT INTO live (kind, payload, state, run_count, claimed_by, claim_expires_at) \
                    VALUES ('gone', '1', 2, 1, 'nobody', now() - interval '1 minute')";
     let (severity, evidence) = planted(&stage, "expired_leases", expired);
@@ -244,7 +244,7 @@ pub(crate) fn the_doctor_finds_leases_that_ran_out(front: &dyn Front) {
 }
 
 pub(crate) fn the_doctor_finds_kinds_without_a_worker(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let waits = "INSERT INTO live (kind, payload, visible_at) VALUES ('orphan', '1', now() - interval '2 minutes')";
     let (severity, evidence) = planted(&stage, "kind_unserved", waits);
     assert_eq!(severity, Severity::Error);
@@ -254,7 +254,7 @@ pub(crate) fn the_doctor_finds_kinds_without_a_worker(front: &dyn Front) {
 }
 
 pub(crate) fn the_doctor_finds_runs_that_take_unusually_long(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     stage.work(&WorkerSpec::default());
     let id = stage.enqueue(job("hangs").waiting("gate"));
     stage.wait_start("hangs", 1);
@@ -268,7 +268,7 @@ pub(crate) fn the_doctor_finds_runs_that_take_unusually_long(front: &dyn Front) 
 }
 
 pub(crate) fn the_doctor_finds_workers_whose_slots_are_taken(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let name = Some("full".to_owned());
     stage.work(&WorkerSpec { claimed_by: name, concurrency: Some(2), ..WorkerSpec::default() });
     stage.enqueue_many(Kind::Plain, ["first", "second"].map(|tag| job(tag).waiting("gate")));
@@ -284,7 +284,7 @@ pub(crate) fn the_doctor_finds_workers_whose_slots_are_taken(front: &dyn Front) 
 }
 
 pub(crate) fn the_doctor_finds_kinds_whose_jobs_fail_again_and_again(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let hour = Duration::from_secs(3_600);
     stage.work(&WorkerSpec { backoff: Some((hour, hour)), ..WorkerSpec::default() });
     let id = stage.enqueue(job("fails").run([Step::Fail("the bank is away".to_owned())]));
@@ -299,7 +299,7 @@ pub(crate) fn the_doctor_finds_kinds_whose_jobs_fail_again_and_again(front: &dyn
 }
 
 pub(crate) fn the_doctor_finds_schedules_that_need_a_look(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let insert = "INSERT INTO schedule (name, kind, times) VALUES ('ok', 'a', '@daily'), ('late', 'a', '@daily'), \
                   ('old', 'a', '@daily'), ('odd', 'a', '@daily'), ('both', 'a', '@daily'); \
                   UPDATE schedule SET next_at = now() + interval '1 hour'; \
@@ -316,7 +316,7 @@ pub(crate) fn the_doctor_finds_schedules_that_need_a_look(front: &dyn Front) {
 }
 
 pub(crate) fn the_doctor_finds_lanes_that_start_no_jobs(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     stage.queue().set_limits("other", None, Limits::none().per_lane(0)).expect("it makes sense");
     let due = "INSERT INTO live (kind, lane, state, payload, visible_at) VALUES \
                ('other', 'acme', -1, '1', now() - interval '20 minutes'), ('other', 'bolt', -1, '1', now())";
@@ -325,7 +325,7 @@ pub(crate) fn the_doctor_finds_lanes_that_start_no_jobs(front: &dyn Front) {
 }
 
 pub(crate) fn the_doctor_reports_paused_kinds_with_due_jobs(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     stage.queue().pause_kind("held").expect("an answer");
     let due = "INSERT INTO live (kind, payload) VALUES ('held', '1')";
     assert_eq!(
@@ -338,13 +338,13 @@ pub(crate) fn the_doctor_reports_paused_kinds_with_due_jobs(front: &dyn Front) {
 }
 
 pub(crate) fn the_doctor_finds_that_live_has_lost_its_own_settings(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let lost = "ALTER TABLE live RESET (autovacuum_vacuum_scale_factor, autovacuum_vacuum_threshold)";
     assert_eq!(planted(&stage, "autovacuum_lazy", lost).0, Severity::Warning);
 }
 
 pub(crate) fn the_doctor_reports_a_schema_that_is_newer_than_the_code(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let newer = "INSERT INTO migration (version, name, compatible_from) VALUES (1000, 'future', 1)";
     let (severity, evidence) = planted(&stage, "schema_newer", newer);
     assert!(severity == Severity::Note && evidence.starts_with("the schema has version 1000"), "{evidence}");
@@ -352,7 +352,7 @@ pub(crate) fn the_doctor_reports_a_schema_that_is_newer_than_the_code(front: &dy
 
 /// Tests a role that sees no other sessions, whose commits are not durable, and that has no connections left.
 pub(crate) fn the_doctor_finds_what_is_wrong_with_a_role(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let role = Role::new(&stage.place);
     let (name, schema) = (&role.name, &stage.place.schema);
     stage.place.run(&format!(
@@ -374,7 +374,7 @@ pub(crate) fn the_doctor_finds_what_is_wrong_with_a_role(front: &dyn Front) {
 }
 
 pub(crate) fn the_doctor_tries_whether_a_notification_is_heard(front: &dyn Front) {
-    let stage = Stage::new(front);
+    let stage = Stage::fresh(front);
     let told = |database: &Database, code| {
         found_by(&*front.connect(database).expect("connecting"), code).map(|(severity, _)| severity)
     };

@@ -43,7 +43,8 @@ pub(crate) fn many_callers_share_one_queue(front: &dyn Front) {
     });
     assert_eq!(ids.iter().collect::<BTreeSet<_>>().len(), 240);
     assert_eq!(stage.place.number("SELECT count(DISTINCT payload::text) FROM live"), 240);
-    let connections = stage.place.rows("SELECT 1 FROM pg_stat_activity WHERE application_name = 'producer'", &[]);
+    let of_queue = "SELECT 1 FROM pg_stat_activity WHERE application_name = current_schema() || '_producer'";
+    let connections = stage.place.rows(of_queue, &[]);
     assert!(!connections.is_empty());
 }
 

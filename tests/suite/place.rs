@@ -11,6 +11,7 @@ use venturi::Database;
 
 use super::cluster;
 use super::interest::in_everything;
+use crate::spare_schemas;
 
 /// The first delay between two looks. It doubles each time, because looking often would slow the machine down.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
@@ -119,6 +120,20 @@ impl Place {
         let schema = fresh_name("suite");
         let session = Mutex::new(Session::new(&url, &schema));
         Self { url, name: schema.clone(), schema, session }
+    }
+
+    /// A migrated schema on the shared server. It is a spare one, or else `migrate` makes it.
+    pub(crate) fn migrated(migrate: impl FnOnce(&Database)) -> Self {
+        let mut place = Self::new(url());
+        let spare = spare_schemas::take(&mut place.own().client);
+        if let Some(schema) = spare {
+            place.run(&format!("SET search_path = \"{schema}\""));
+            (place.name, place.schema) = (schema.clone(), schema);
+        } else {
+            migrate(&place.database());
+            spare_schemas::register(&mut place.own().client, &place.schema);
+        }
+        place
     }
 
     /// The database as workers get it.
@@ -280,8 +295,13 @@ impl Place {
         eventually("no connection is left", || self.backends("true").is_empty().then_some(()));
     }
 
-    /// Removes the schema, even if the test's own connection is broken.
+    /// Gives the schema back or removes it, even if the test's own connection is broken.
     pub(crate) fn clean_up(&self) {
+        // Many tests add this table and change nothing else.
+        let _ = self.own().client.batch_execute("ROLLBACK; SET lock_timeout = '5s'; DROP TABLE IF EXISTS effect");
+        if spare_schemas::give_back(&self.schema) {
+            return;
+        }
         let clean_up = format!(
             "ROLLBACK; SET lock_timeout = '5s'; SET client_min_messages = warning; DROP SCHEMA IF EXISTS \"{}\" CASCADE",
             self.schema

@@ -53,6 +53,7 @@ pub(crate) struct Wire {
 
 impl Proxy {
     pub(crate) fn start(place: &Place) -> Self {
+        crate::spare_schemas::retire(&place.schema);
         let config: tokio_postgres::Config = place.url.parse().expect("a proper DSN");
         let Some(Host::Tcp(host)) = config.get_hosts().first().cloned() else { panic!("the server is reached by TCP") };
         let target = (host, config.get_ports().first().copied().unwrap_or(5432));

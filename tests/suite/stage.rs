@@ -25,8 +25,13 @@ pub(crate) struct Stage<'a> {
 }
 
 impl<'a> Stage<'a> {
-    /// A migrated schema on the shared server.
+    /// A migrated schema on the shared server. An earlier test may have used it.
     pub(crate) fn new(front: &'a dyn Front) -> Self {
+        Self::on(front, Place::migrated(|database| front.migrate(database).expect("migrating an empty schema")))
+    }
+
+    /// The same with a schema that no other test uses, for tests that read the server's counters.
+    pub(crate) fn fresh(front: &'a dyn Front) -> Self {
         Self::at(front, place::url())
     }
 
@@ -39,10 +44,14 @@ impl<'a> Stage<'a> {
 
     /// A schema that does not exist yet.
     pub(crate) fn bare(front: &'a dyn Front, url: String) -> Self {
+        Self::on(front, Place::new(url))
+    }
+
+    fn on(front: &'a dyn Front, place: Place) -> Self {
         // With RUST_LOG, a failing test shows the log of its workers.
         let _ = env_logger::builder().is_test(true).try_init();
         let (queue, workers) = (OnceCell::new(), RefCell::default());
-        let (place, lab) = (Place::new(url), Arc::<Lab>::default());
+        let lab = Arc::<Lab>::default();
         let _ = lab.place.set((place.url.clone(), place.schema.clone()));
         Self { front, place, lab, queue, workers }
     }
@@ -52,7 +61,8 @@ impl<'a> Stage<'a> {
     }
 
     pub(crate) fn queue(&self) -> &dyn Producer {
-        let connect = || self.front.connect(&self.place.database_named("producer")).expect("connecting the queue");
+        let name = format!("{}_producer", self.place.name);
+        let connect = || self.front.connect(&self.place.database_named(&name)).expect("connecting the queue");
         &**self.queue.get_or_init(connect)
     }
 
@@ -139,6 +149,10 @@ impl Drop for Stage<'_> {
         let workers = self.workers.take();
         workers.iter().for_each(|worker| worker.tell_to_stop());
         workers.iter().for_each(|worker| worker.wind_down(WIND_DOWN));
+        // Workers and handlers hold the lab for as long as they live.
+        if Arc::strong_count(&self.lab) > 1 {
+            crate::spare_schemas::retire(&self.place.schema);
+        }
         self.place.clean_up();
     }
 }

@@ -1,0 +1,97 @@
+//! Passes migrated schemas of the shared server from one test to a later one. To make and drop a schema costs about as
+//! much as the rest of a usual test.
+//!
+//! A schema is used again only if its test has changed nothing but rows, and has no connection left.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use postgres::{Client, Error, NoTls};
+
+/// The latest spare schemas rest, because the connections of their tests may still be closing.
+const RESTING: usize = 4;
+
+const FINGERPRINT: &str = include_str!("spare_schemas.sql");
+
+/// The application names of a test's workers and queues begin with its schema.
+const CONNECTIONS: &str = "SELECT FROM pg_stat_get_activity(NULL) WHERE starts_with(application_name, '{schema}')";
+
+/// Unlike `DELETE`, `TRUNCATE` leaves no dead rows and fires none of our triggers.
+const EMPTY: &str = "DO $$ DECLARE used regclass; BEGIN
+    SET LOCAL lock_timeout = '1s';
+    FOR used IN SELECT oid FROM pg_class
+        WHERE relnamespace = '{schema}'::regnamespace AND relkind = 'r' AND relname <> 'migration'
+    LOOP
+        IF pg_relation_size(used) > 0 THEN EXECUTE format('TRUNCATE %s', used); END IF;
+    END LOOP;
+    PERFORM setval(oid, 1, false) FROM pg_class WHERE relnamespace = '{schema}'::regnamespace AND relkind = 'S';
+END $$";
+
+/// Names of schemas, with their fingerprints from the start of the test. One without a fingerprint is not used again.
+struct Schemas {
+    in_use: BTreeMap<String, Option<String>>,
+    spare: VecDeque<(String, String)>,
+}
+
+/// Returns the name of a schema that is like a newly migrated one.
+pub(crate) fn take(client: &mut Client) -> Option<String> {
+    let (schema, before) = {
+        let spare = &mut schemas().spare;
+        if spare.len() > RESTING { spare.pop_front() } else { None }
+    }?;
+    let is_left = client.query_typed(&CONNECTIONS.replace("{schema}", &schema), &[]).is_ok_and(|rows| rows.is_empty());
+    let is_unchanged = fingerprint(client, &schema).is_ok_and(|now| now == before);
+    if is_left && is_unchanged && client.batch_execute(&EMPTY.replace("{schema}", &schema)).is_ok() {
+        register(client, &schema);
+        Some(schema)
+    } else {
+        drop_schema(client, &schema);
+        None
+    }
+}
+
+/// Notes a newly migrated schema.
+pub(crate) fn register(client: &mut Client, schema: &str) {
+    let fingerprint = fingerprint(client, schema).ok();
+    schemas().in_use.insert(schema.to_owned(), fingerprint);
+}
+
+/// No other test gets this schema, because something may still write to it after its test.
+pub(crate) fn retire(schema: &str) {
+    if let Some(fingerprint) = schemas().in_use.get_mut(schema) {
+        *fingerprint = None;
+    }
+}
+
+/// Ends the use of a schema. Returns false if the caller must drop it.
+pub(crate) fn give_back(schema: &str) -> bool {
+    if std::thread::panicking() {
+        retire(schema);
+    }
+    let mut schemas = schemas();
+    let Some(fingerprint) = schemas.in_use.remove(schema) else { return false };
+    let is_kept = fingerprint.is_some();
+    schemas.spare.extend(fingerprint.map(|it| (schema.to_owned(), it)));
+    // This may be the last test, and nothing must stay in the user's database.
+    if schemas.in_use.is_empty() {
+        let spare = std::mem::take(&mut schemas.spare);
+        drop(schemas);
+        if let Ok(Ok(mut client)) = super::cluster::shared_url().map(|url| Client::connect(&url, NoTls)) {
+            spare.iter().for_each(|(schema, _)| drop_schema(&mut client, schema));
+        }
+    }
+    is_kept
+}
+
+fn fingerprint(client: &mut Client, schema: &str) -> Result<String, Error> {
+    client.query_typed_one(&FINGERPRINT.replace("{schema}", schema), &[])?.try_get(0)
+}
+
+fn drop_schema(client: &mut Client, schema: &str) {
+    let _ = client.batch_execute(&format!("SET LOCAL lock_timeout = '5s'; DROP SCHEMA IF EXISTS {schema} CASCADE"));
+}
+
+fn schemas() -> MutexGuard<'static, Schemas> {
+    static SCHEMAS: Mutex<Schemas> = Mutex::new(Schemas { in_use: BTreeMap::new(), spare: VecDeque::new() });
+    SCHEMAS.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,19 @@
+-- A text that changes with each definition, privilege and statistic of a schema, and with its list of migrations.
+-- A changed row has a new `xmin`. Only VACUUM and ANALYZE write in place, to `reltuples`.
+WITH relation AS (SELECT oid, xmin, reltuples FROM pg_class WHERE relnamespace = '{schema}'::regnamespace),
+member AS (SELECT objid FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = '{schema}'::regnamespace)
+SELECT concat(
+  ARRAY(SELECT xmin FROM pg_namespace WHERE nspname = '{schema}'),
+  ARRAY(SELECT objid FROM member),
+  ARRAY(SELECT relation FROM relation ORDER BY oid),
+  ARRAY(SELECT xmin FROM pg_proc WHERE oid = ANY (ARRAY(SELECT objid FROM member))),
+  ARRAY(SELECT xmin FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND refobjid = ANY (oids)),
+  ARRAY(SELECT xmin FROM pg_attribute WHERE attrelid = ANY (oids)),
+  ARRAY(SELECT xmin FROM pg_constraint WHERE conrelid = ANY (oids)),
+  ARRAY(SELECT xmin FROM pg_index WHERE indexrelid = ANY (oids)),
+  ARRAY(SELECT xmin FROM pg_trigger WHERE tgrelid = ANY (oids)),
+  ARRAY(SELECT xmin FROM pg_sequence WHERE seqrelid = ANY (oids)),
+  ARRAY(SELECT xmin FROM {schema}.migration))
+FROM (SELECT array_agg(oid) AS oids FROM relation) r
+-- With Citus, these catalogs and the sizes of tables do not show the state of the shards.
+WHERE to_regclass('pg_dist_node') IS NULL
