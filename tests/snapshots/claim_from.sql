@@ -7,6 +7,7 @@
 --                       rows, and then with claim_unlocked.
 --   stale bool          the lease of another worker has run out, so stale.sql will find something
 --   looked_for float8   seconds until the rows were found and locked
+--   has_lanes bool      some of the kinds have limits or ready jobs in lanes, which this claim leaves alone
 --   suspect bool        this job is one
 --   too_late bool       this job should have started earlier, so it must not start any more
 -- claim_from, claim_many and claim_unlocked differ in how they look for candidates: parts/head_from.sql, parts/kinds_many.sql and
@@ -36,8 +37,8 @@ candidates AS MATERIALIZED (
   CROSS JOIN LATERAL (
     -- The ready rows of one kind from known keys on, one key for each priority. This steps over index entries of deleted rows, which
     -- stay while an old snapshot may need them (200,000 of them: 0.6 ms instead of 27 ms).
-    --   $12 created_at timestamptz[]  three per kind, for High, Normal and Low; NULL: from the beginning
-    --   $13 ids bigint[]              the ids that go with them
+    --   $13 created_at timestamptz[]  three per kind, for High, Normal and Low; NULL: from the beginning
+    --   $14 ids bigint[]              the ids that go with them
     -- Trap: this misses rows before the keys. So a claim that finds few rows or none proves nothing.
     SELECT h.*
     FROM generate_series($5::int, 2) p (priority)
@@ -45,8 +46,8 @@ candidates AS MATERIALIZED (
       SELECT r.ctid AS tid, r.priority, r.created_at, r.id, r.losses FROM "venturi".live r
       WHERE r.state = 0 AND r.kind = k.kind AND r.priority = p.priority::smallint AND r.id <> ALL ($9::bigint[])
         AND ($10::bool OR r.losses < 2)
-        AND (r.created_at, r.id) >= (coalesce(($12::timestamptz[])[3 * k.nth - 2 + p.priority], '-infinity'),
-                                     ($13::bigint[])[3 * k.nth - 2 + p.priority])
+        AND (r.created_at, r.id) >= (coalesce(($13::timestamptz[])[3 * k.nth - 2 + p.priority], '-infinity'),
+                                     ($14::bigint[])[3 * k.nth - 2 + p.priority])
       ORDER BY r.kind, r.priority, r.created_at, r.id
       LIMIT least(k.room, $6::int + $7::int + $11::int)) h
     ORDER BY h.priority, h.created_at, h.id
@@ -57,6 +58,7 @@ candidates AS MATERIALIZED (
 --   $1 worker text          unique for each start of a worker
 --   $2 leases float8[]      seconds, one per kind
 --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
+--   $12 finds_lanes bool    answer `has_lanes`
 -- Traps:
 --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
 --   A ctid is only used inside the statement that read it.
@@ -84,6 +86,8 @@ RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.c
   coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
   (SELECT count(*) FROM candidates) AS looked,
   (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
+  $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+                 OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS has_lanes,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()

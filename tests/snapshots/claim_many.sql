@@ -7,6 +7,7 @@
 --                       rows, and then with claim_unlocked.
 --   stale bool          the lease of another worker has run out, so stale.sql will find something
 --   looked_for float8   seconds until the rows were found and locked
+--   has_lanes bool      some of the kinds have limits or ready jobs in lanes, which this claim leaves alone
 --   suspect bool        this job is one
 --   too_late bool       this job should have started earlier, so it must not start any more
 -- claim_from, claim_many and claim_unlocked differ in how they look for candidates: parts/head_from.sql, parts/kinds_many.sql and
@@ -60,6 +61,7 @@ candidates AS MATERIALIZED (
 --   $1 worker text          unique for each start of a worker
 --   $2 leases float8[]      seconds, one per kind
 --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
+--   $12 finds_lanes bool    answer `has_lanes`
 -- Traps:
 --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
 --   A ctid is only used inside the statement that read it.
@@ -87,6 +89,8 @@ RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.c
   coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
   (SELECT count(*) FROM candidates) AS looked,
   (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
+  $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+                 OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS has_lanes,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()

@@ -5,31 +5,31 @@
 -- Locks: as settle_completed and claim; never waits.  Index: as these.
 WITH
 -- Stores the jobs that a worker has completed.
---   $14 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
---   $15 notes text[]     $16 attachments json[]   in the order of $14
+--   $15 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
+--   $16 notes text[]     $17 attachments json[]   in the order of $15
 gone AS (
   DELETE FROM "venturi".live j
   WHERE j.ctid = ANY (
     -- The rows that worker $1 has claimed for these runs.
-    --   $12 ids bigint[] ascending   $13 runs int[] (run_count as claimed)
+    --   $13 ids bigint[] ascending   $14 runs int[] (run_count as claimed)
     -- ARRAY(...) makes the server lock once. It then looks all rows up together, so it asks for the table's size once, not for each.
     ARRAY(
       SELECT l.ctid
-      FROM unnest($12::bigint[], $13::int[]) r (id, run_count)
+      FROM unnest($13::bigint[], $14::int[]) r (id, run_count)
       CROSS JOIN LATERAL (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
         FOR UPDATE SKIP LOCKED) l))
   RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, carry, kind, dedup_key, payload, trace, lane, parent,
-    array_position($14::bigint[], id) AS noted),
+    array_position($15::bigint[], id) AS noted),
 -- Not parts/finish.sql: its care for rows that were written by hand costs the server 5 % more in each of these settlements.
 done AS (
   INSERT INTO "venturi".finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome,
     claimed_by, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent)
   SELECT id, created_at, visible_at, run_count, failure_count, priority, 3, 3,
-    claimed_by, carry, ($15::text[])[noted], ($16::json[])[noted], kind, dedup_key, payload, trace, lane, parent
+    claimed_by, carry, ($16::text[])[noted], ($17::json[])[noted], kind, dedup_key, payload, trace, lane, parent
   FROM gone
-  RETURNING id, run_count),
+  RETURNING id, run_count, kind, lane),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)
@@ -63,6 +63,7 @@ taken AS (
   --   $1 worker text          unique for each start of a worker
   --   $2 leases float8[]      seconds, one per kind
   --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
+  --   $12 finds_lanes bool    answer `has_lanes`
   -- Traps:
   --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
   --   A ctid is only used inside the statement that read it.
@@ -90,6 +91,8 @@ taken AS (
     coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
     (SELECT count(*) FROM candidates) AS looked,
     (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
+    $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+                   OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS has_lanes,
     (SELECT EXISTS (
       SELECT 1 FROM "venturi".live s
       WHERE s.state = 2 AND s.claim_expires_at < now()

@@ -5,31 +5,31 @@
 -- Locks: as settle_completed and claim; never waits.  Index: as these.
 WITH
 -- Stores the jobs that a worker has completed.
---   $16 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
---   $17 notes text[]     $18 attachments json[]   in the order of $16
+--   $17 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
+--   $18 notes text[]     $19 attachments json[]   in the order of $17
 gone AS (
   DELETE FROM "venturi".live j
   WHERE j.ctid = ANY (
     -- The rows that worker $1 has claimed for these runs.
-    --   $14 ids bigint[] ascending   $15 runs int[] (run_count as claimed)
+    --   $15 ids bigint[] ascending   $16 runs int[] (run_count as claimed)
     -- ARRAY(...) makes the server lock once. It then looks all rows up together, so it asks for the table's size once, not for each.
     ARRAY(
       SELECT l.ctid
-      FROM unnest($14::bigint[], $15::int[]) r (id, run_count)
+      FROM unnest($15::bigint[], $16::int[]) r (id, run_count)
       CROSS JOIN LATERAL (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
         FOR UPDATE SKIP LOCKED) l))
   RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, carry, kind, dedup_key, payload, trace, lane, parent,
-    array_position($16::bigint[], id) AS noted),
+    array_position($17::bigint[], id) AS noted),
 -- Not parts/finish.sql: its care for rows that were written by hand costs the server 5 % more in each of these settlements.
 done AS (
   INSERT INTO "venturi".finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome,
     claimed_by, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent)
   SELECT id, created_at, visible_at, run_count, failure_count, priority, 3, 3,
-    claimed_by, carry, ($17::text[])[noted], ($18::json[])[noted], kind, dedup_key, payload, trace, lane, parent
+    claimed_by, carry, ($18::text[])[noted], ($19::json[])[noted], kind, dedup_key, payload, trace, lane, parent
   FROM gone
-  RETURNING id, run_count),
+  RETURNING id, run_count, kind, lane),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)
@@ -52,8 +52,8 @@ candidates AS MATERIALIZED (
   CROSS JOIN LATERAL (
     -- The ready rows of one kind from known keys on, one key for each priority. This steps over index entries of deleted rows, which
     -- stay while an old snapshot may need them (200,000 of them: 0.6 ms instead of 27 ms).
-    --   $12 created_at timestamptz[]  three per kind, for High, Normal and Low; NULL: from the beginning
-    --   $13 ids bigint[]              the ids that go with them
+    --   $13 created_at timestamptz[]  three per kind, for High, Normal and Low; NULL: from the beginning
+    --   $14 ids bigint[]              the ids that go with them
     -- Trap: this misses rows before the keys. So a claim that finds few rows or none proves nothing.
     SELECT h.*
     FROM generate_series($5::int, 2) p (priority)
@@ -61,8 +61,8 @@ candidates AS MATERIALIZED (
       SELECT r.ctid AS tid, r.priority, r.created_at, r.id, r.losses FROM "venturi".live r
       WHERE r.state = 0 AND r.kind = k.kind AND r.priority = p.priority::smallint AND r.id <> ALL ($9::bigint[])
         AND ($10::bool OR r.losses < 2)
-        AND (r.created_at, r.id) >= (coalesce(($12::timestamptz[])[3 * k.nth - 2 + p.priority], '-infinity'),
-                                     ($13::bigint[])[3 * k.nth - 2 + p.priority])
+        AND (r.created_at, r.id) >= (coalesce(($13::timestamptz[])[3 * k.nth - 2 + p.priority], '-infinity'),
+                                     ($14::bigint[])[3 * k.nth - 2 + p.priority])
       ORDER BY r.kind, r.priority, r.created_at, r.id
       LIMIT least(k.room, $6::int + $7::int + $11::int)) h
     ORDER BY h.priority, h.created_at, h.id
@@ -74,6 +74,7 @@ taken AS (
   --   $1 worker text          unique for each start of a worker
   --   $2 leases float8[]      seconds, one per kind
   --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
+  --   $12 finds_lanes bool    answer `has_lanes`
   -- Traps:
   --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
   --   A ctid is only used inside the statement that read it.
@@ -101,6 +102,8 @@ taken AS (
     coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
     (SELECT count(*) FROM candidates) AS looked,
     (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
+    $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+                   OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS has_lanes,
     (SELECT EXISTS (
       SELECT 1 FROM "venturi".live s
       WHERE s.state = 2 AND s.claim_expires_at < now()

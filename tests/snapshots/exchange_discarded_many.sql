@@ -9,16 +9,16 @@ done AS (
   DELETE FROM "venturi".live j
   WHERE j.ctid = ANY (
     -- The rows that worker $1 has claimed for these runs.
-    --   $12 ids bigint[] ascending   $13 runs int[] (run_count as claimed)
+    --   $13 ids bigint[] ascending   $14 runs int[] (run_count as claimed)
     -- ARRAY(...) makes the server lock once. It then looks all rows up together, so it asks for the table's size once, not for each.
     ARRAY(
       SELECT l.ctid
-      FROM unnest($12::bigint[], $13::int[]) r (id, run_count)
+      FROM unnest($13::bigint[], $14::int[]) r (id, run_count)
       CROSS JOIN LATERAL (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
         FOR UPDATE SKIP LOCKED) l))
-  RETURNING j.id, j.run_count, j.payload IS NULL AS apart),
+  RETURNING j.id, j.run_count, j.kind, j.lane, j.payload IS NULL AS apart),
 bodies AS (
   DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT d.id FROM done d WHERE d.apart))),
 entries AS (
@@ -70,6 +70,7 @@ taken AS (
   --   $1 worker text          unique for each start of a worker
   --   $2 leases float8[]      seconds, one per kind
   --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
+  --   $12 finds_lanes bool    answer `has_lanes`
   -- Traps:
   --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
   --   A ctid is only used inside the statement that read it.
@@ -97,6 +98,8 @@ taken AS (
     coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
     (SELECT count(*) FROM candidates) AS looked,
     (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
+    $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+                   OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS has_lanes,
     (SELECT EXISTS (
       SELECT 1 FROM "venturi".live s
       WHERE s.state = 2 AND s.claim_expires_at < now()

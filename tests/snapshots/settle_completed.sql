@@ -30,5 +30,5 @@ done AS (
   SELECT id, created_at, visible_at, run_count, failure_count, priority, 3, 3,
     claimed_by, carry, ($5::text[])[noted], ($6::json[])[noted], kind, dedup_key, payload, trace, lane, parent
   FROM gone
-  RETURNING id, run_count)
+  RETURNING id, run_count, kind, lane)
 SELECT array_agg(id) AS ids, array_agg(run_count) AS runs FROM done

@@ -18,7 +18,7 @@ done AS (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
         FOR UPDATE SKIP LOCKED) l))
-  RETURNING j.id, j.run_count, j.payload IS NULL AS apart),
+  RETURNING j.id, j.run_count, j.kind, j.lane, j.payload IS NULL AS apart),
 bodies AS (
   DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT d.id FROM done d WHERE d.apart))),
 entries AS (

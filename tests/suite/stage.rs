@@ -27,7 +27,7 @@ pub(crate) struct Stage<'a> {
 impl<'a> Stage<'a> {
     /// A migrated schema on the shared server. An earlier test may have used it.
     pub(crate) fn new(front: &'a dyn Front) -> Self {
-        Self::on(front, Place::migrated(|database| _ = front.migrate(database).expect("migrating an empty schema")))
+        Self::on(front, Place::migrated(|database| front.migrate(database).expect("migrating an empty schema")))
     }
 
     /// The same with a schema that no other test uses, for tests that read the server's counters.
