@@ -3,30 +3,30 @@
 use venturi::Schedule;
 
 use super::Outcomes;
-use super::stage::Stage;
+use super::fronts::{Queue, ask};
+use super::policy::combinations;
+use super::stage::{Stage, until};
 use super::worker::{Code, Worker};
-use super::workload::{Caps, Kind, WorkerSpec};
-
-/// A worker stores its limits with its first statements. A beat waits for each of them.
-const BEATS_TO_DECLARE: u32 = 10;
+use super::workload::{Caps, KINDS, Kind, WorkerSpec};
 
 pub(super) struct Crew {
     code: Code,
     /// The schedule that new workers declare.
     schedule: Option<Schedule>,
     workers: Vec<Worker>,
-    /// During a deployment: the kind whose limits change, and the workers with the old code.
-    old: Option<(Kind, Vec<Worker>)>,
+    /// During a deployment: the workers with the old code.
+    old: Vec<Worker>,
+    /// The code of each worker that was ever started, by its number.
+    codes: Vec<Code>,
 }
 
 impl Crew {
     pub(super) fn new(code: Code) -> Self {
-        Self { code, schedule: None, workers: Vec::new(), old: None }
+        Self { code, schedule: None, workers: Vec::new(), old: Vec::new(), codes: Vec::new() }
     }
 
     pub(super) fn add(&mut self, stage: &Stage<'_>, spec: &WorkerSpec) -> Outcomes {
-        self.workers.push(Worker::start(stage, spec, self.code, self.schedule.as_ref())?);
-        stage.await_workers()
+        self.change(stage, |crew| crew.start(stage, spec))
     }
 
     pub(super) fn nth(&self, nth: usize) -> &Worker {
@@ -34,30 +34,27 @@ impl Crew {
     }
 
     pub(super) fn replace(&mut self, stage: &Stage<'_>, nth: usize, end: fn(Worker) -> Outcomes) -> Outcomes {
-        let worker = self.workers.remove(nth % self.workers.len());
-        let spec = worker.spec.clone();
-        end(worker)?;
-        self.add(stage, &spec)
+        self.change(stage, |crew| {
+            let worker = crew.workers.remove(nth % crew.workers.len());
+            let spec = worker.spec.clone();
+            end(worker)?;
+            crew.start(stage, &spec)
+        })
     }
 
     pub(super) fn deploy(&mut self, stage: &Stage<'_>, kind: Kind, caps: Caps) -> Outcomes {
         self.retire(stage)?;
-        await_declarations(stage)?;
-        let had_none = stage.history().policies[kind].current().declared == [Caps::default()];
-        stage.change_policy(kind, |policy| policy.declared.push(caps), || Ok(()))?;
         self.code[kind] = caps;
-        let old = std::mem::take(&mut self.workers);
-        old.iter().try_for_each(|worker| self.add(stage, &worker.spec))?;
-        self.old = Some((kind, old));
-        await_declarations(stage)?;
-        // The first limits of a kind hold at once. Otherwise those of either code may count.
-        if had_none { self.trust_code(stage, kind) } else { Ok(()) }
+        self.old = std::mem::take(&mut self.workers);
+        let specs: Vec<_> = self.old.iter().map(|worker| worker.spec.clone()).collect();
+        self.change(stage, |crew| specs.iter().try_for_each(|spec| crew.start(stage, spec)))
     }
 
     pub(super) fn retire(&mut self, stage: &Stage<'_>) -> Outcomes {
-        let Some((kind, old)) = self.old.take() else { return Ok(()) };
-        old.into_iter().try_for_each(Worker::stop)?;
-        self.trust_code(stage, kind)
+        if self.old.is_empty() {
+            return Ok(());
+        }
+        self.change(stage, |crew| crew.old.drain(..).try_for_each(Worker::stop))
     }
 
     pub(super) fn declare(&mut self, stage: &Stage<'_>, schedule: Schedule) -> Outcomes {
@@ -79,16 +76,47 @@ impl Crew {
         self.workers.drain(..).try_for_each(Worker::stop)
     }
 
-    /// From now on the oracle expects the limits of the new code, whether the server has them or not.
-    fn trust_code(&self, stage: &Stage<'_>, kind: Kind) -> Outcomes {
-        // Limits that the code no longer has may stay for two minutes.
-        if self.code[kind] == Caps::default() {
-            return Ok(());
+    fn start(&mut self, stage: &Stage<'_>, spec: &WorkerSpec) -> Outcomes {
+        self.codes.push(self.code);
+        self.workers.push(Worker::start(stage, spec, self.code, self.schedule.as_ref())?);
+        stage.await_workers()
+    }
+
+    /// While workers come and go, the limits of any of them may count. Afterwards the oracle expects the strictest of those that
+    /// run, whether the server has them or not. A worker that was killed, or could not leave, may count as long as it is listed.
+    fn change(&mut self, stage: &Stage<'_>, change: impl FnOnce(&mut Self) -> Outcomes) -> Outcomes {
+        let before = listed(stage)?;
+        for kind in 0..KINDS.len() {
+            let mut any = stage.history().policies[kind].current().declared.clone();
+            any.extend(before.iter().map(|(number, _)| self.codes[*number][kind]).chain([self.code[kind]]));
+            expect(stage, kind, combinations(None, any))?;
         }
-        stage.change_policy(kind, |policy| policy.declared = vec![self.code[kind]], || Ok(()))
+        change(self)?;
+        let workers: Vec<_> = stage.history().workers.iter().map(|it| (it.gone, it.spec.kinds.clone())).collect();
+        let mut after = Vec::new();
+        until("the workers have declared their kinds", || {
+            after = listed(stage)?;
+            Ok((0..).zip(&workers).all(|(number, (gone, kinds))| *gone || after.contains(&(number, kinds.len()))))
+        })?;
+        (0..KINDS.len()).try_for_each(|kind| {
+            let of_kind = after.iter().map(|(number, _)| *number).filter(|number| workers[*number].1.contains(&kind));
+            let (gone, running): (Vec<_>, Vec<_>) = of_kind.partition(|number| workers[*number].0);
+            let caps = |number: usize| self.codes[number][kind];
+            let certain = running.into_iter().map(caps).reduce(Caps::strictest).unwrap_or(self.code[kind]);
+            expect(stage, kind, combinations(Some(certain), gone.into_iter().map(caps)))
+        })
     }
 }
 
-fn await_declarations(stage: &Stage<'_>) -> Outcomes {
-    (0..BEATS_TO_DECLARE).try_for_each(|_| stage.beat())
+/// The number of each live worker, and how many kinds it has declared.
+fn listed(stage: &Stage<'_>) -> Outcomes<Vec<(usize, usize)>> {
+    let workers = ask!(stage.queue, live_workers())?;
+    workers.iter().map(|it| Ok((it.name.split(':').next().unwrap_or_default().parse()?, it.kinds.len()))).collect()
+}
+
+fn expect(stage: &Stage<'_>, kind: Kind, declared: Vec<Caps>) -> Outcomes {
+    if stage.history().policies[kind].current().declared == declared {
+        return Ok(());
+    }
+    stage.change_policy(kind, |policy| policy.declared = declared, || Ok(()))
 }

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::history::{Time, now};
-use super::workload::Caps;
+use super::workload::{Caps, Rate};
 
 /// The settings of one kind.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Policy {
-    /// The limits in each version of the code that may count.
+    /// The limits that follow from the code of the workers. There are several if it is not certain which workers count.
     pub(super) declared: Vec<Caps>,
     /// The operator's limits, for the kind and for single lanes.
     pub(super) set: BTreeMap<Option<String>, Caps>,
@@ -73,4 +73,35 @@ impl Policies {
     pub(super) fn ever(&self, lane: &Option<String>) -> Vec<Caps> {
         self.0.iter().flat_map(|era| era.policy.caps(lane)).collect()
     }
+}
+
+impl Caps {
+    pub(super) fn strictest(self, other: Self) -> Self {
+        let fewer = |a: Option<u32>, b| a.into_iter().chain(b).min();
+        let slower = |a: Rate, b: Rate| {
+            let is_a = (u64::from(a.starts) * b.period, a.period) <= (u64::from(b.starts) * a.period, b.period);
+            Rate { burst: a.burst.min(b.burst), ..if is_a { a } else { b } }
+        };
+        Self {
+            per_lane: fewer(self.per_lane, other.per_lane),
+            in_all: fewer(self.in_all, other.in_all),
+            lane_rate: self.lane_rate.into_iter().chain(other.lane_rate).reduce(slower),
+            kind_rate: self.kind_rate.into_iter().chain(other.kind_rate).reduce(slower),
+            ordered: self.ordered || other.ordered,
+            stops: self.stops || other.stops,
+        }
+    }
+}
+
+/// The strictest of `certain` and of each choice among the `possible` ones.
+pub(super) fn combinations(certain: Option<Caps>, possible: impl IntoIterator<Item = Caps>) -> Vec<Caps> {
+    let mut all = Vec::from_iter(certain);
+    for caps in possible {
+        for new in all.clone().into_iter().chain([certain.unwrap_or_default()]).map(|it| it.strictest(caps)) {
+            if !all.contains(&new) {
+                all.push(new);
+            }
+        }
+    }
+    all
 }

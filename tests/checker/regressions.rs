@@ -2,6 +2,12 @@
 
 pub(super) const WORKLOADS: &[(&str, &str)] = &[
     (
+        "the stricter limit holds in a deployment, and the new one after it",
+        r#"{"setup": {"declared": [{"in_all": 1}, {}, {}]}, "workers": [{"kinds": [0], "slots": 8}],
+            "actions": [{"Deploy": [0, {"in_all": 3}]}, {"Enqueue": {"count": 6, "program": ["Gate"]}}, "Rest",
+                "Retire", "Rest", {"Deploy": [0, {}]}, "Rest", "Retire", "Rest"]}"#,
+    ),
+    (
         "a job that was locked starts, however often its worker polls",
         r#"{"setup": {"polls": true}, "workers": [{"kinds": [0], "slots": 2}],
             "actions": [{"Pause": 0}, {"Enqueue": {"count": 1}}, {"LockRows": [1, 1000]}, {"Resume": 0}]}"#,
