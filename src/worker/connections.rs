@@ -94,7 +94,7 @@ impl Connections {
     }
 
     /// When it came up, or sent its last statement.
-    pub(super) fn used_at(&self, link: Link) -> Instant {
+    pub(crate) fn used_at(&self, link: Link) -> Instant {
         self.get(link).used_at
     }
 

@@ -6,7 +6,7 @@ use super::connections::Ended;
 use super::context::Context;
 use super::duty::{AnyDuty, Duties, Duty, Scheduled};
 use super::exchange::Exchanger;
-use super::health::{Heartbeat, SchemaCheck};
+use super::health::{Ping, SchemaCheck};
 use super::lease::{reconcile::Reconciler, renew::Renewer};
 use super::notice::{Effect, Notice};
 use super::notify::{Notifier, subscription::Subscription};
@@ -71,7 +71,7 @@ impl Engine {
             Scheduled::new(StallDetector::default()),
         ];
         others.extend(features(&cx));
-        others.push(Scheduled::new(Heartbeat));
+        others.push(Scheduled::new(Ping));
         let exchanger = Scheduled::new(Exchanger::new(&cx, wake));
         Self { cx, duties: AllDuties { others, exchanger }, is_open: false, deadline: None }
     }

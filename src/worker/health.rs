@@ -46,9 +46,9 @@ impl SchemaCheck {
 }
 
 /// Sends a small statement over a silent connection, to notice a hung server or a broken network.
-pub(super) struct Heartbeat;
+pub(super) struct Ping;
 
-impl Duty for Heartbeat {
+impl Duty for Ping {
     const LINK: Link = Link::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 

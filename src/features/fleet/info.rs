@@ -1,4 +1,4 @@
-//! What a worker says about itself.
+//! The entries of the list of live workers.
 
 use std::iter::once;
 use std::time::SystemTime;
@@ -23,7 +23,7 @@ pub struct LiveWorker {
     pub started_at: SystemTime,
     /// The time of its last heartbeat.
     pub last_seen: SystemTime,
-    /// It has stopped or missed two heartbeats. Its limits count until another worker removes it.
+    /// It has stopped, or its heartbeat is long overdue. Its limits count until another worker removes it.
     pub expired: bool,
 }
 

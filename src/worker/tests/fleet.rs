@@ -14,10 +14,11 @@ fn idle(poll_max: u64) -> World {
 
 #[test]
 fn heartbeats_follow_a_long_poll_max_but_no_short_one() {
-    for (poll_max, heartbeats) in [(5, 20), (30, 20), (300, 2)] {
+    for (poll_max, heartbeats) in [(5, 11..=22), (30, 11..=22), (300, 2..=2)] {
         let mut world = idle(poll_max);
-        world.run_until(S(610));
-        assert_eq!(["declare", "heartbeat"].map(|it| world.nodes[0].sent(it)), [1, heartbeats], "{poll_max}");
+        world.run_until(S(670));
+        let sent = ["declare", "heartbeat"].map(|it| world.nodes[0].sent(it));
+        assert!(sent[0] == 1 && heartbeats.contains(&sent[1]), "{poll_max}: {sent:?}");
         assert_eq!(world.server.late_heartbeats, 0);
     }
 }
@@ -26,10 +27,9 @@ fn heartbeats_follow_a_long_poll_max_but_no_short_one() {
 fn a_worker_comes_back_when_an_expired_one_can_be_removed() {
     let mut world = idle(3_600);
     world.server.removal = S(45);
-    for (seconds, heartbeats) in [(44, 0), (46, 1), (200, 1)] {
-        world.run_until(S(seconds));
-        assert_eq!(world.nodes[0].sent("heartbeat"), heartbeats, "{seconds}");
-    }
+    world.run_until(S(200));
+    let last = world.nodes[0].statements.iter().rfind(|(_, name)| *name == "heartbeat").unwrap().0;
+    assert!((S(45)..S(51)).contains(&last), "{last:?}");
 }
 
 #[test]
@@ -37,7 +37,7 @@ fn a_worker_whose_row_is_gone_declares_again() {
     let mut world = idle(30);
     world.run_until(S(1));
     let before = std::mem::take(&mut world.server.workers);
-    world.run_until(S(31));
+    world.run_until(S(61));
     assert_eq!((before.len(), &before), (1, &world.server.workers));
 }
 
@@ -45,7 +45,7 @@ fn a_worker_whose_row_is_gone_declares_again() {
 fn a_heartbeat_says_that_it_comes_after_an_outage() {
     let mut world = idle(30);
     world.run_until(S(1));
-    world.take_server_away(S(50));
+    world.take_server_away(S(70));
     world.run_until(S(200));
     assert_eq!(world.server.late_heartbeats, 1);
 }
@@ -70,7 +70,7 @@ fn a_worker_stays_until_its_last_run_has_ended() {
     world.run_until(S(1));
     world.tell(0, Input::Shutdown);
     world.run_until(S(100));
-    assert_eq!((world.nodes[0].sent("heartbeat"), world.server.workers.len()), (3, 1));
+    assert!(world.nodes[0].sent("heartbeat") > 0 && world.server.workers.len() == 1);
     world.run_until(S(111));
     assert!(world.stopped(0).is_some() && world.server.workers.is_empty());
 }

@@ -1,7 +1,7 @@
 //! Declares the kinds of a worker, and sends its heartbeats.
 //!
 //! Declarations use the work connection, so that they come before claims. Heartbeats use the watch connection, where they replace
-//! the check of a silent server. So an idle worker needs no more statements for them.
+//! the check of a silent server. Each waits up to [`SILENCE`] for such a check. So an idle worker needs no more statements for them.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
@@ -25,7 +25,7 @@ pub(crate) struct Presence {
     batches: VecDeque<Vec<usize>>,
     /// The kinds that the server has, as far as this worker knows.
     declared: BTreeSet<usize>,
-    /// When the next heartbeat is due. `None` before the first declaration.
+    /// The latest time for the next heartbeat. `None` before the first declaration.
     due: Option<Instant>,
     is_beating: bool,
     /// From then on, other workers may remove the row.
@@ -46,7 +46,9 @@ impl Duty for Presence {
         if self.expiry.take(cx.now) {
             self.declare_again();
         }
-        let is_due = !self.is_beating && self.due.is_some_and(|due| due <= cx.now);
+        let is_silent = cx.since(cx.connections.used_at(Link::Watch)) >= SILENCE && link == Link::Watch;
+        let horizon = if is_silent { cx.after(SILENCE) } else { cx.now };
+        let is_due = !self.is_beating && self.due.is_some_and(|due| due <= horizon);
         let beats = is_due && (link == Link::Watch || !cx.connections.is_up(Link::Watch));
         let batch = if link == Link::Work { self.batches.pop_front() } else { None };
         batch.map(|batch| self.declare(cx, batch)).or_else(|| beats.then(|| self.beat(cx)))
@@ -106,7 +108,7 @@ impl Presence {
     fn renewed(&mut self, cx: &Context, sent_at: Instant, again_in: Option<Duration>) {
         let left = |time: Duration| time.saturating_sub(cx.since(sent_at));
         let removal = again_in.map_or(Duration::MAX, |wait| wait.max(SHORTEST_INTERVAL));
-        self.due = Some(cx.after(left(interval(cx)).min(removal)));
+        self.due = Some(cx.after(left(interval(cx).saturating_add(SILENCE)).min(removal)));
         self.expiry.set(cx.after(left(lifetime(cx))));
     }
 
@@ -121,7 +123,7 @@ fn interval(cx: &Context) -> Duration {
     cx.rules.config.poll_max.max(SILENCE)
 }
 
-/// Long enough for a heartbeat that is lost, and for a slow one after it.
+/// A heartbeat may be a whole interval late.
 fn lifetime(cx: &Context) -> Duration {
     interval(cx).saturating_mul(2).saturating_add(SILENCE)
 }
