@@ -50,23 +50,25 @@ BEGIN
 END
 $venturi_store_kind_names$;
 
--- The strictest of all declarations for these names, field by field. Of two equal rates, the shorter period is the stricter one.
-CREATE OR REPLACE FUNCTION {schema}.strictest_limits(all_names text[], OUT rule {schema}.limits)
+-- The strictest of all declarations for these names, field by field. If two rates are equal, the shorter period is stricter.
+CREATE OR REPLACE FUNCTION {schema}.strictest_limits(all_names text[]) RETURNS record
 LANGUAGE plpgsql
 AS $venturi_strictest_limits$
+DECLARE
+  rule record;
 BEGIN
-  SELECT min(d.per_lane), min(d.in_all),
-         (array_agg(d.lane_starts ORDER BY d.lane_starts / d.lane_period, d.lane_period))[1],
-         (array_agg(d.lane_period ORDER BY d.lane_starts / d.lane_period, d.lane_period))[1],
-         coalesce(min(d.lane_burst) FILTER (WHERE d.lane_starts IS NOT NULL), 1),
-         (array_agg(d.kind_starts ORDER BY d.kind_starts / d.kind_period, d.kind_period))[1],
-         (array_agg(d.kind_period ORDER BY d.kind_starts / d.kind_period, d.kind_period))[1],
-         coalesce(min(d.kind_burst) FILTER (WHERE d.kind_starts IS NOT NULL), 1),
-         bool_or(d.ordered), bool_or(d.stops)
-    INTO rule.per_lane, rule.in_all, rule.lane_starts, rule.lane_period, rule.lane_burst,
-         rule.kind_starts, rule.kind_period, rule.kind_burst, rule.ordered, rule.stops
+  SELECT min(d.per_lane) AS per_lane, min(d.in_all) AS in_all,
+         (array_agg(d.lane_starts ORDER BY d.lane_starts / d.lane_period, d.lane_period))[1] AS lane_starts,
+         (array_agg(d.lane_period ORDER BY d.lane_starts / d.lane_period, d.lane_period))[1] AS lane_period,
+         coalesce(min(d.lane_burst) FILTER (WHERE d.lane_starts IS NOT NULL), 1) AS lane_burst,
+         (array_agg(d.kind_starts ORDER BY d.kind_starts / d.kind_period, d.kind_period))[1] AS kind_starts,
+         (array_agg(d.kind_period ORDER BY d.kind_starts / d.kind_period, d.kind_period))[1] AS kind_period,
+         coalesce(min(d.kind_burst) FILTER (WHERE d.kind_starts IS NOT NULL), 1) AS kind_burst,
+         bool_or(d.ordered) AS ordered, bool_or(d.stops) AS stops
+    INTO rule
     FROM declaration d
     WHERE d.kind = ANY (all_names) AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0);
+  RETURN rule;
 END
 $venturi_strictest_limits$;
 

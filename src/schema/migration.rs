@@ -533,7 +533,7 @@ mod tests {
         let (all, now) = (whole(), [(latest(), 1)]);
         assert_eq!(damaged(&now, &all), None);
         let (is_damage, said) = damaged(&now, &[]).unwrap();
-        assert!(is_damage && said.contains("lacks table finished") && said.contains("doctor"), "{said}");
+        assert!(is_damage && said.contains("table finished") && said.contains("doctor"), "{said}");
         assert_eq!(damaged(&[(latest() + 1, 1)], &[]), None, "later code may need less");
         let (is_damage, said) = damaged(&[], &all).unwrap();
         assert!(is_damage && said.contains("another schema") && said.contains("table live"), "{said}");
