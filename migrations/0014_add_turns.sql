@@ -85,7 +85,8 @@ CREATE TYPE {schema}.claim_request AS (
   want    int,       -- free slots
   spare   int,       -- how much further to search, because the last claims came back short
   skip    bigint[],  -- jobs to leave alone
-  suspect boolean);  -- take one job that was lost with its worker twice in a row
+  suspect boolean    -- take one job that was lost with its worker twice in a row
+);
 
 -- Where the next claim of a worker can begin to read. Times are seconds since 1970. All but `open` have an element for each queue.
 CREATE TYPE {schema}.claim_cursor AS (
@@ -93,7 +94,8 @@ CREATE TYPE {schema}.claim_cursor AS (
   open     bigint[],             -- except for those of these transactions
   turns    double precision[],
   jobs     double precision[],   -- the jobs without a lane
-  laneless double precision[]);  -- when those last had their turn
+  laneless double precision[]    -- when those last had their turn
+);
 
 -- The jobs of one kind and priority. The queues of the nth kind have the places from 3n - 2 to 3n.
 CREATE TYPE {schema}.claim_queue AS (
@@ -105,7 +107,8 @@ CREATE TYPE {schema}.claim_queue AS (
   first_change bigint,
   first_turn   timestamptz,
   first_job    timestamptz,         -- of those without a lane
-  age          timestamptz);        -- of the job that is next. NULL: this claim can take none
+  age          timestamptz          -- of the job that is next. NULL: this claim can take none
+);
 
 -- The room in a whole kind. NULL means any number.
 CREATE TYPE {schema}.held_kind AS (
@@ -123,7 +126,8 @@ CREATE TYPE {schema}.held_lane AS (
   lane     text COLLATE "C",
   priority smallint,
   since    timestamptz,   -- as in lane_change
-  at       timestamptz);  -- when it has changed. NULL: it has its turn
+  at       timestamptz    -- when it has changed. NULL: it has its turn
+);
 
 -- A turn, and the room in its lane.
 CREATE TYPE {schema}.lane_visit AS (
@@ -158,7 +162,8 @@ CREATE TYPE {schema}.claim_offer AS (
   is_suspect boolean,
   is_late    boolean,   -- it is only claimed to be cancelled
   is_cut     boolean,   -- its lane may have more
-  is_last    boolean);  -- of its queue
+  is_last    boolean    -- of its queue
+);
 
 -- lanes/changes.sql replaces these.
 CREATE FUNCTION {schema}.job_changed() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';

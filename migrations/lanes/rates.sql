@@ -41,10 +41,10 @@ DECLARE
   paced  CONSTANT double precision := rate.burst - debt_of(state, rate, since, at);
   unused bigint := rate.starts;
 BEGIN
-  FOR slice IN 1 .. coalesce(cardinality(state.times), 0) LOOP
-    EXIT WHEN unused <= 0 OR state.times[slice] <= at - period;
-    unused  := unused - state.starts[slice];
-    free_at := CASE WHEN unused <= 0 THEN state.times[slice] + period END;
+  FOR nth IN 1 .. coalesce(cardinality(state.times), 0) LOOP
+    EXIT WHEN unused <= 0 OR state.times[nth] <= at - period;
+    unused  := unused - state.starts[nth];
+    free_at := CASE WHEN unused <= 0 THEN state.times[nth] + period END;
   END LOOP;
   IF paced < 1 THEN
     free_at := greatest(free_at, at + make_interval(secs => (1 - paced) * rate.period / rate.starts + 0.000001));
