@@ -1,5 +1,5 @@
 -- exchange_in_lanes: settle runs that all completed, and claim through lanes, in one statement.
---   The parameters are those of the claim, and behind them those of the settlement without the worker, which both have.
+--   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12   as claim_in_lanes. Those of the settlement follow, without the worker.
 -- Rows: those of claim_in_lanes. The first also has ids and runs as settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.  Index: as these.
 -- Trap: the setting keeps the trigger job_removed from storing changes, because the claim gets the lanes. It has to be made before

@@ -81,6 +81,7 @@ impl Generator {
         let loses_notifications = [F::NoNotifications, F::Kills, F::Cuts].iter().any(|it| self.on.contains(it));
         let limited = if self.on.contains(&F::Deployments) { 40 } else { 85 };
         let setup = Setup {
+            renamed: false,
             declared: std::array::from_fn(|kind| {
                 if kind < self.kinds && self.chance(limited) { self.caps() } else { Caps::default() }
             }),
