@@ -128,11 +128,7 @@ impl Limits {
         self
     }
 
-    /// Lets this many jobs start at once under the rate that was given before. The rate still holds for each period, so
-    /// the others start at longer distances.
-    ///
-    /// Give a rate of more than 10 starts a second a burst. Otherwise each start that comes a moment late makes the rate
-    /// a little lower.
+    /// Lets this many jobs start at once under the rate that was given before. The rate still holds for each period.
     pub fn burst(mut self, jobs: u32) -> Self {
         let rate = match self.last {
             Some(RateOf::Lane) => self.rate_per_lane.as_mut(),

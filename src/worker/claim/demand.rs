@@ -1,6 +1,6 @@
 //! Says whether a claim is worth sending.
 
-/// Each class of claims has one: plain claims, claims from lane to lane, and claims for reserved slots.
+/// Each class of claims has one: plain claims, claims through lanes, and claims for reserved slots.
 ///
 /// It is only a hint. A poll raises it again if the tables may have jobs for that class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

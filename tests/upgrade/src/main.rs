@@ -21,6 +21,16 @@ impl Task for Chore {
     const KIND: &'static str = "chore";
     /// A job runs twice, so that its carry also moves from one version to the other.
     type Carry = bool;
+
+    #[cfg(feature = "lanes")]
+    fn lane(&self) -> Option<venturi::Lane> {
+        (self.number % 2 == 1).then(|| (self.number % 20).into())
+    }
+
+    #[cfg(feature = "lanes")]
+    fn limits() -> venturi::Limits {
+        venturi::Limits::none().ordered().rate_per_lane(20, Duration::from_secs(1))
+    }
 }
 
 struct Hand {

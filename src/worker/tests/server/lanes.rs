@@ -40,7 +40,7 @@ impl Server {
         kinds.iter().any(|kind| self.has_limits(kind)) || self.live.has_had_lanes && self.live.values().any(waits)
     }
 
-    /// Returns true if only a claim from lane to lane may take this row.
+    /// Returns true if only a claim through lanes may take this row.
     pub(super) fn needs_lanes(&self, row: &Row) -> bool {
         row.lane.as_ref().is_some_and(|lane| !lane.is_empty()) || self.has_limits(row.kind)
     }

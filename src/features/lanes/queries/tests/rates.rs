@@ -1,6 +1,7 @@
 //! Rates of lanes and of kinds.
 
 use super::*;
+use crate::schema::migration;
 
 const RATES: [fn(Limits, u32, Duration) -> Limits; 2] = [Limits::rate_in_all, Limits::rate_per_lane];
 
@@ -120,4 +121,26 @@ fn one_claim_counts_the_starts_of_two_kinds_in_a_shared_lane() {
         db.enqueue(vec![NewJob { lane: Some("/x".to_owned()), ..job(kind) }; 2]);
     }
     assert_eq!((db.claim(of_both()).jobs.len(), db.claim(of_both()).jobs.len()), (3, 0));
+}
+
+#[test]
+fn rates_that_were_used_up_before_the_turns_stay_so() {
+    let mut db = Db::without_schema();
+    db.client.batch_execute(&migration::bootstrap(&db.schema)).unwrap();
+    for step in migration::MIGRATIONS.iter().filter(|step| step.version <= 10) {
+        db.run(&format!("{}; INSERT INTO {{schema}}.migration VALUES ({}, '', now(), 5)", step.sql, step.version));
+    }
+    db.run(
+        "INSERT INTO {schema}.limits (kind, lane_starts, lane_period, lane_burst) VALUES ('a', 4, 7200, 3); \
+         INSERT INTO {schema}.limits (kind, kind_starts, kind_period) VALUES ('b', 1, 3600); \
+         INSERT INTO {schema}.kind_state (kind, needs) VALUES ('a', 1), ('b', 1); \
+         INSERT INTO {schema}.lane (kind, lane, next_start) VALUES ('a', 'used', now() + '3 h'), \
+           ('', '/used/1', now() + '3 h'), ('b', '', now() + '1 h'), ('a', 'rested', now() - interval '3 h')",
+    );
+    db.enqueue(vec![in_lane("used"), in_lane("/used/1"), job("b")]);
+    let free = db.enqueue(vec![in_lane("rested"), in_lane("new")]);
+    migrate(&mut db.client, &db.schema).unwrap();
+    let reply = db.claim(of_both());
+    assert_eq!(ids(&reply), free);
+    assert!(reply.lanes.unwrap().free_in.is_some_and(|wait| (3_000.0..3_601.0).contains(&wait)));
 }
