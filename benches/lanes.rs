@@ -1,4 +1,4 @@
-//! What blocked lanes and many kinds cost, and how much of a rate is delivered.
+//! The cost of blocked lanes and of many kinds, and the delivered part of a rate.
 //!
 //! ```sh
 //! cargo bench --features blocking,async --bench lanes -- blocked/rate

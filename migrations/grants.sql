@@ -1,4 +1,4 @@
--- Who may execute the functions. `migrate` runs this file last.
+-- The privileges on the functions. `migrate` runs this file last.
 DO LANGUAGE plpgsql $venturi_grants$
 DECLARE
   home    CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');

@@ -32,49 +32,55 @@ RETURNS tid[]
 LANGUAGE plpgsql VOLATILE
 AS $venturi_serve_backlog$
 DECLARE
-  most  int;
-  turns tid[];
-  taken tid[];
+  most       int;
+  has_own    boolean;
+  turns      tid[];
+  served     tid[];
+  taken      tid[];
+  runs       int[];
+  first_runs timestamptz[];
+  next_ages  timestamptz[];
 BEGIN
   -- A turn that has seen newer limits has another tid.
-  SELECT l.per_lane, ARRAY(
+  SELECT l.per_lane, EXISTS (SELECT FROM limits o WHERE o.kind = queue.kind AND o.lane > ''), ARRAY(
       SELECT t.ctid
       FROM (SELECT t.ctid, t.lane FROM turn t
             WHERE t.kind = queue.kind AND t.priority = queue.priority AND t.due BETWEEN queue.first_turn AND at ORDER BY t.due OFFSET 0) t
       WHERE lock_lane(queue.kind, NULL, t.lane) LIMIT jobs)
-  INTO most, turns
+  INTO most, has_own, turns
   FROM (SELECT) one LEFT JOIN limits_of(ARRAY[queue.kind], '') l ON true
   WHERE l.ordered IS NOT TRUE AND coalesce(l.in_all, l.lane_starts, l.kind_starts) IS NULL;
   IF cardinality(turns) IS DISTINCT FROM jobs THEN
     RETURN NULL;
   END IF;
 
-  WITH next AS MATERIALIZED (
-    SELECT t.ctid AS turn, t.claims, j.ctid AS job,
-      (SELECT n.created_at FROM live n
-       WHERE n.state = -1 AND n.kind = queue.kind AND n.priority = queue.priority AND n.lane = t.lane AND n.created_at >= t.since AND n.id <> j.id
-       ORDER BY n.created_at, n.id LIMIT 1) AS since
-    FROM (
-      SELECT t.ctid, t.lane, t.since, CASE WHEN most IS NOT NULL THEN r.claims END AS claims
-      FROM turn t, runs_in_own_lane(queue.kind, t.lane, t.running_since) r
-      WHERE t.ctid = ANY (turns) AND greatest(t.checked_at) < at AND NOT t.lane ^@ '/'
-        AND NOT EXISTS (SELECT FROM limits o WHERE o.kind = queue.kind AND o.lane = t.lane OFFSET 0)
-      OFFSET 0) t
-    CROSS JOIN LATERAL (
-      SELECT j.ctid, j.id, j.losses FROM live j
-      WHERE j.state = -1 AND j.kind = queue.kind AND j.priority = queue.priority AND j.lane = t.lane AND j.created_at >= t.since
-      ORDER BY j.created_at, j.id LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED) j
-    WHERE (most IS NULL OR cardinality(t.claims) < most) AND j.id <> ALL (claim.skip) AND j.losses < 2),
-  moved AS (
-    UPDATE turn t SET since = n.since, checked_at = at, misses = 0,
-      running_since = CASE WHEN most IS NULL THEN t.running_since ELSE least(n.claims[1], at) END,
-      due = CASE WHEN n.since IS NOT NULL AND (most IS NULL OR cardinality(n.claims) + 1 < most)
-                 THEN at - interval '1 us' * (jobs - array_position(turns, n.turn)) END
-    FROM next n
-    WHERE t.ctid = n.turn AND EXISTS (SELECT FROM next OFFSET jobs - 1)
-    RETURNING n.job)
-  SELECT ARRAY(SELECT m.job FROM moved m) INTO taken;
-  RETURN nullif(taken, '{}');
+  -- Each lane has its oldest job, the age of the next one, and its running jobs.
+  SELECT array_agg(t.ctid), array_agg(j.ctid), array_agg(cardinality(t.claims)), array_agg(t.claims[1]), array_agg((
+      SELECT n.created_at FROM live n
+      WHERE n.state = -1 AND n.kind = queue.kind AND n.priority = queue.priority AND n.lane = t.lane AND n.created_at >= t.since AND n.id <> j.id
+      ORDER BY n.created_at, n.id LIMIT 1))
+  INTO served, taken, runs, first_runs, next_ages
+  FROM (
+    SELECT t.ctid, t.lane, t.since, CASE WHEN most IS NOT NULL THEN r.claims END AS claims
+    FROM turn t, runs_in_own_lane(queue.kind, t.lane, t.running_since) r
+    -- After the clock was set back, other turns of the lane need an earlier running_since.
+    WHERE t.ctid = ANY (turns) AND greatest(t.checked_at) < at AND NOT t.lane ^@ '/' AND (NOT has_own OR ruling_name(ARRAY[t.kind], t.lane) IS NULL)
+    OFFSET 0) t
+  CROSS JOIN LATERAL (
+    SELECT j.ctid, j.id, j.losses FROM live j
+    WHERE j.state = -1 AND j.kind = queue.kind AND j.priority = queue.priority AND j.lane = t.lane AND j.created_at >= t.since
+    ORDER BY j.created_at, j.id LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED) j
+  WHERE j.id <> ALL (claim.skip) AND j.losses < 2;
+  IF cardinality(taken) IS DISTINCT FROM jobs OR most <= ANY (runs) THEN
+    RETURN NULL;
+  END IF;
+
+  UPDATE turn t SET checked_at = at, misses = 0, since = next_ages[array_position(served, t.ctid)],
+    running_since = CASE WHEN most IS NULL THEN t.running_since ELSE least(first_runs[array_position(served, t.ctid)], at) END,
+    due = CASE WHEN next_ages[array_position(served, t.ctid)] IS NOT NULL AND (most IS NULL OR runs[array_position(served, t.ctid)] + 1 < most)
+               THEN at - interval '1 us' * (jobs - array_position(turns, t.ctid)) END
+  WHERE t.ctid = ANY (served);
+  RETURN taken;
 END
 $venturi_serve_backlog$;
 

@@ -56,7 +56,7 @@ BEGIN
 END
 $venturi_take_all_changes$;
 
--- What a short claim has left behind.
+-- The work that a short claim has left behind.
 --   has_rest   there are changes, or jobs that may start
 --   free_at    when a rate allows the next start, or a lane is tried again
 CREATE OR REPLACE FUNCTION {schema}.look_ahead(
@@ -97,7 +97,7 @@ $venturi_look_ahead$;
 --   limited   some of the kinds have limits
 --   served    it has met work in kinds with lanes or limits
 --   wakes     kinds whose workers should hear of new turns
---   took      seconds of the search, if deleted rows have made it slow
+--   took      seconds of the search, if deleted rows have made it slow.
 -- Locks: advisory, on the kinds and lanes that it checks, and the rows of the offered jobs, to the end of the transaction.
 CREATE OR REPLACE FUNCTION {schema}.choose_by_turns(
   claim {schema}.claim_request, vacated {schema}.held_lane[], INOUT reached {schema}.claim_cursor,
@@ -116,7 +116,7 @@ DECLARE
   visits  lane_visit[];
 BEGIN
   took := date_part('epoch', clock_timestamp() - began);
-  IF reached.changes IS NOT NULL OR took > 0.0004 + 0.00005 * cardinality(claim.kinds) THEN
+  IF reached.changes IS NOT NULL OR took > 0.0002 + 0.00005 * cardinality(claim.kinds) THEN
     reached := advance_cursor(reached, cardinality(survey.room), survey.queues, before, began);
   ELSE
     took := NULL;
@@ -221,7 +221,7 @@ $venturi_serve_lanes$;
 --   leases     seconds, one for each kind
 --   start      `reached` of the last claim
 --   bounded    begin to read there
---   vacated_*  the kinds and lanes of jobs that this statement has ended without a change
+--   vacated_*  the kinds and lanes of jobs that this statement has ended without a change.
 -- The function writes the claims itself, because the snapshot of its caller may be too old for a job. Jobs without a lane get an empty
 -- one, which counts them while they run.
 CREATE OR REPLACE FUNCTION {schema}.claim_jobs(

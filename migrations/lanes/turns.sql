@@ -84,15 +84,17 @@ BEGIN
 END
 $venturi_join_turns$;
 
--- Locks the lanes of jobs that this transaction has ended without a change. It stores one for the lanes that it does not get.
+-- Locks the lanes of jobs that this transaction has ended without a change. It stores one for the lanes that it does not get, and
+-- if there are former names.
 CREATE OR REPLACE FUNCTION {schema}.take_vacated(kinds text[], lanes text[], most int, at timestamptz) RETURNS {schema}.held_lane[]
 LANGUAGE plpgsql VOLATILE
 AS $venturi_take_vacated$
 BEGIN
   RETURN ARRAY(
-    SELECT (v.kind, v.names, v.lane, 0, NULL, at)::held_lane
-    FROM (SELECT v.*, (SELECT s.names FROM kind_state s WHERE s.kind = v.kind) FROM (SELECT unnest(kinds), unnest(lanes)) v (kind, lane) OFFSET 0) v
-    WHERE CASE WHEN array_position(lanes, v.lane) <= most AND lock_lane(v.kind, v.names, v.lane) THEN true
+    SELECT (v.kind, NULL, v.lane, 0, NULL, at)::held_lane
+    FROM (SELECT unnest(kinds), unnest(lanes), generate_series(1, cardinality(lanes))) v (kind, lane, nth)
+    WHERE CASE WHEN v.nth <= most AND NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (kinds) AND s.names IS NOT NULL)
+                 AND lock_lane(v.kind, NULL, v.lane) THEN true
                ELSE note_room(v.kind, v.lane) IS NULL END);
 END
 $venturi_take_vacated$;
@@ -105,11 +107,12 @@ AS $venturi_changes_that_matter$
 BEGIN
   RETURN ARRAY(
     SELECT h FROM unnest(held) h
-    WHERE h.names IS NOT NULL OR h.lane ^@ '/' OR EXISTS (
-      SELECT FROM (SELECT generate_series(h.priority, CASE h.priority WHEN 0 THEN 2 ELSE h.priority END)) p (priority)
-      LEFT JOIN LATERAL turn_of(h.kind, h.lane, p.priority::smallint) t ON true
-      WHERE h.priority = 0 AND t.due IS NULL AND t.since IS NOT NULL
-         OR h.priority = p.priority AND h.since IS NOT NULL AND (t.since < h.since AND t.misses = 0) IS NOT TRUE));
+    WHERE h.names IS NOT NULL OR h.lane ^@ '/'
+      OR h.since IS NOT NULL AND (SELECT t.since < h.since AND t.misses = 0 FROM turn_of(h.kind, h.lane, h.priority) t) IS NOT TRUE
+      -- If any priority of a lane is in the round, the others don't wait for room.
+      OR h.priority = 0 AND (
+        SELECT t.due IS NULL FROM unnest('{1,0,2}'::smallint[]) p (priority), turn_of(h.kind, h.lane, p.priority) t
+        WHERE t.since IS NOT NULL LIMIT 1));
 END
 $venturi_changes_that_matter$;
 

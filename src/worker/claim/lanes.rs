@@ -18,6 +18,9 @@ use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply, Round};
 /// The time until lanes are tried again that other transactions had locked. It doubles each time.
 const RETRY: Duration = Duration::from_millis(2);
 
+/// While claims fill all slots, the least time between two full searches that are slow.
+const FULL_SEARCH_IN_BACKLOG: Duration = Duration::from_millis(50);
+
 /// The least and the most by which a search is widened.
 const SPARE: (i32, i32) = (4, 4_096);
 
@@ -29,6 +32,8 @@ pub(super) struct Lanes {
     cursor: Option<String>,
     /// Claims begin at the cursor until then, because a full search was slow.
     bounded: Timer,
+    /// The same, for as long as claims are full and no new job is announced.
+    backlog: Timer,
     /// The last claim began there, so a full search has to follow.
     may_have_missed: bool,
     /// It grows while claims only meet blocked lanes or late jobs.
@@ -40,12 +45,32 @@ pub(super) struct Lanes {
 
 impl Lanes {
     pub(super) fn new() -> Self {
-        let (vacancies, cursor, bounded, may_have_missed, spare, retry) = Default::default();
-        Self { demand: Demand::Wanted, vacancies, cursor, bounded, may_have_missed, spare, backoff: RETRY, retry }
+        let (vacancies, cursor, bounded, backlog, may_have_missed, spare, retry) = Default::default();
+        Self {
+            demand: Demand::Wanted,
+            vacancies,
+            cursor,
+            bounded,
+            backlog,
+            may_have_missed,
+            spare,
+            backoff: RETRY,
+            retry,
+        }
     }
 
     pub(super) fn search_fully(&mut self) {
         self.bounded.stop();
+    }
+
+    /// There may be a new job.
+    pub(super) fn wake(&mut self) {
+        self.demand.raise();
+        self.backlog.stop();
+    }
+
+    fn is_bounded(&self, cx: &Context) -> bool {
+        cx.soonest([self.bounded, self.backlog]).is_some()
     }
 
     pub(super) fn may_have_missed(&self) -> bool {
@@ -53,13 +78,14 @@ impl Lanes {
     }
 
     pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
-        let timers = [self.retry].into_iter().chain(self.may_have_missed.then_some(self.bounded));
+        let timers =
+            [self.retry].into_iter().chain([self.bounded, self.backlog].into_iter().filter(|_| self.may_have_missed));
         sooner(self.vacancies.deadline(cx), cx.soonest(timers).filter(|_| cx.can_start_jobs()))
     }
 
     /// Returns the kinds that have capacity again.
     pub(super) fn tick(&mut self, cx: &Context) -> BTreeSet<usize> {
-        let searches = !self.bounded.is_running(cx.now) && std::mem::take(&mut self.may_have_missed);
+        let searches = !self.is_bounded(cx) && std::mem::take(&mut self.may_have_missed);
         if self.retry.take(cx.now) || searches {
             cx.out.notice(Notice::Claimable);
         }
@@ -81,7 +107,7 @@ impl Lanes {
             claim.room.push(asked.next_if(|(kind, _)| *kind == name).map_or(0, |(_, room)| room));
         }
         claim.spare = self.spare;
-        claim.round = Some(Round { cursor: self.cursor.clone(), bounded: self.bounded.is_running(cx.now) });
+        claim.round = Some(Round { cursor: self.cursor.clone(), bounded: self.is_bounded(cx) });
     }
 
     pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
@@ -90,6 +116,10 @@ impl Lanes {
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
             self.bounded.set(seen.took.map(|took| cx.after(seconds(took).saturating_mul(FULL_SEARCH_EVERY))));
+            self.backlog.set(seen.took.map(|_| cx.after(FULL_SEARCH_IN_BACKLOG)));
+        }
+        if reply.size() < sent.size() {
+            self.backlog.stop();
         }
         let is_fruitless = reply.jobs.iter().all(|job| job.expired) && (seen.more || seen.busy || reply.size() > 0);
         self.spare = if is_fruitless { (2 * self.spare).clamp(SPARE.0, SPARE.1) } else { 0 };

@@ -445,7 +445,7 @@ impl Claimer {
     /// There may be a job of any class.
     fn wake(&mut self) {
         self.claim_again();
-        self.lanes.iter_mut().for_each(|lanes| lanes.demand.raise());
+        self.lanes.iter_mut().for_each(Lanes::wake);
     }
 
     fn claim_again(&mut self) {
