@@ -47,16 +47,21 @@ CREATE TABLE {schema}.declaration (
 COMMENT ON TABLE {schema}.declaration IS 'The limits in the code of a worker, for each name of its kinds. They count while the worker has a row.';
 COMMENT ON COLUMN {schema}.declaration.names IS 'All names that the kind has in this code, the current one first';
 
--- The workers that have stored today's limits may still run.
-INSERT INTO {schema}.worker (name, version, kinds, expires_at)
-SELECT l.version || ': ' || l.kind, l.version, ARRAY[l.kind], coalesce(l.held_until, now() + interval '90 seconds')
-FROM (SELECT *, CASE WHEN held_until IS NULL THEN 'schema 10' ELSE 'schema 11' END AS version FROM {schema}.limits) l
-WHERE l.declared AND coalesce(l.held_until > now(), true);
-
-INSERT INTO {schema}.declaration
-SELECT l.kind, w.name, w.kinds, l.per_lane, l.in_all, l.lane_starts, l.lane_period, l.lane_burst,
-       l.kind_starts, l.kind_period, l.kind_burst, l.ordered, l.stops
-FROM {schema}.worker w JOIN {schema}.limits l ON l.kind = w.kinds[1] AND l.declared;
+-- The workers that have stored today's limits may still run. It is a loop, because Citus fails on such an INSERT ... SELECT.
+DO LANGUAGE plpgsql $venturi_older$
+DECLARE
+  l record;
+BEGIN
+  FOR l IN SELECT *, CASE WHEN held_until IS NULL THEN 'schema 10' ELSE 'schema 11' END AS version FROM {schema}.limits
+           WHERE declared AND coalesce(held_until > now(), true) LOOP
+    INSERT INTO {schema}.worker (name, version, kinds, expires_at)
+      VALUES (l.version || ': ' || l.kind, l.version, ARRAY[l.kind], coalesce(l.held_until, now() + interval '90 seconds'));
+    INSERT INTO {schema}.declaration
+      VALUES (l.kind, l.version || ': ' || l.kind, ARRAY[l.kind], l.per_lane, l.in_all, l.lane_starts, l.lane_period, l.lane_burst,
+              l.kind_starts, l.kind_period, l.kind_burst, l.ordered, l.stops);
+  END LOOP;
+END
+$venturi_older$;
 
 -- worker_functions.sql replaces these two.
 CREATE FUNCTION {schema}.older_worker_declares() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN coalesce(NEW, OLD); END';

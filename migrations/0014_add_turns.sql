@@ -56,21 +56,22 @@ COMMENT ON COLUMN {schema}.lane.times IS 'The last start in each slice of the pe
 COMMENT ON COLUMN {schema}.lane.starts IS 'The number of starts in each slice';
 
 -- Earlier starts were not stored. But the nth last one was at least n gaps before next_start.
-UPDATE {schema}.lane s SET (debt, memory, times, starts, next_start) = (
+UPDATE {schema}.lane u SET debt = c.debt, memory = c.memory, times = c.times, starts = c.starts, next_start = c.next_start
+FROM {schema}.lane s, LATERAL (
   SELECT greatest(date_part('epoch', s.next_start - now()) / r.gap, 1), r.period,
     array_agg(least(s.next_start - make_interval(secs => n * r.gap), now()) ORDER BY n),
     array_agg(least(r.step, r.starts - n + 1)::int ORDER BY n), now() + make_interval(secs => r.period)
   FROM (
     SELECT v.starts, v.period, v.period / (v.starts - v.burst + 1) AS gap, v.starts / 50 + 1 AS step
-    FROM {schema}.limits l,
+    FROM unnest(CASE WHEN s.kind = '' THEN ARRAY(SELECT DISTINCT k.kind FROM {schema}.limits k) ELSE ARRAY[s.kind] END) k (kind),
+      LATERAL (SELECT * FROM {schema}.limits l WHERE l.kind = k.kind AND l.lane IN ('', s.lane) OFFSET 0) l,
       LATERAL (SELECT l.kind_starts, l.kind_period, l.kind_burst WHERE s.lane = ''
                UNION ALL SELECT l.lane_starts, l.lane_period, l.lane_burst WHERE s.lane > '') v (starts, period, burst)
-    WHERE l.kind = ANY (CASE s.kind WHEN '' THEN ARRAY(SELECT DISTINCT k.kind FROM {schema}.limits k) ELSE ARRAY[s.kind] END)
-      AND l.lane IN ('', s.lane) AND v.starts IS NOT NULL
+    WHERE v.starts IS NOT NULL
     ORDER BY l.lane DESC, l.declared, v.period DESC LIMIT 1) r,
     generate_series(1, r.starts::bigint, r.step) n
-  GROUP BY r.gap, r.period)
-WHERE isfinite(s.next_start);
+  GROUP BY r.gap, r.period) c (debt, memory, times, starts, next_start)
+WHERE isfinite(s.next_start) AND u.kind = s.kind AND u.lane = s.lane;
 
 CREATE INDEX lane_age ON {schema}.lane ((coalesce(next_start, released_at, '-infinity')));
 
@@ -188,8 +189,15 @@ CREATE TRIGGER names_changed AFTER INSERT OR UPDATE OF names OR DELETE ON {schem
   FOR EACH ROW EXECUTE FUNCTION {schema}.rules_changed();
 
 -- The first claims give turns to the lanes that have jobs.
-INSERT INTO {schema}.lane_change (xid, at, priority, sweeps, kind, lane)
-  SELECT DISTINCT 0, now(), j.priority, true, j.kind, '' FROM {schema}.live j WHERE j.state = -1;
+DO LANGUAGE plpgsql $venturi_sweeps$
+DECLARE
+  queue record;
+BEGIN
+  FOR queue IN SELECT DISTINCT j.kind, j.priority FROM {schema}.live j WHERE j.state = -1 LOOP
+    INSERT INTO {schema}.lane_change (xid, at, priority, sweeps, kind, lane) VALUES (0, now(), queue.priority, true, queue.kind, '');
+  END LOOP;
+END
+$venturi_sweeps$;
 
 -- Each role that could claim jobs still can.
 DO LANGUAGE plpgsql $venturi_workers$

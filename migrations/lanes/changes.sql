@@ -10,7 +10,9 @@ AS $venturi_note_change$
 #variable_conflict use_variable
 BEGIN
   INSERT INTO lane_change AS c (xid, at, since, priority, sweeps, kind, lane) VALUES (txid_current(), at, since, priority, sweeps, kind, lane)
-    ON CONFLICT ON CONSTRAINT lane_change_pkey DO UPDATE SET since = excluded.since WHERE excluded.since < coalesce(c.since, 'infinity');
+    ON CONFLICT ON CONSTRAINT lane_change_pkey DO UPDATE
+    -- Rounded, so that many jobs in descending order leave few versions of the row.
+    SET since = date_trunc('minute', excluded.since) WHERE excluded.since < coalesce(c.since, 'infinity');
 END
 $venturi_note_change$;
 
@@ -27,14 +29,17 @@ CREATE OR REPLACE FUNCTION {schema}.job_changed() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_job_changed$
+DECLARE
+  -- An assignment costs much less than PERFORM.
+  ignored text;
 BEGIN
   IF NEW.state = -1 THEN
-    PERFORM note_change(NEW.kind, NEW.priority, NEW.lane, NEW.created_at);
+    ignored := note_change(NEW.kind, NEW.priority, NEW.lane, NEW.created_at);
   END IF;
   IF OLD.state = -1 THEN
-    PERFORM note_change(OLD.kind, OLD.priority, OLD.lane, OLD.created_at);
+    ignored := note_change(OLD.kind, OLD.priority, OLD.lane, OLD.created_at);
   ELSIF OLD.lane > '' AND OLD.run_count > 0 THEN
-    PERFORM note_room(OLD.kind, OLD.lane);
+    ignored := note_room(OLD.kind, OLD.lane);
   END IF;
   RETURN NULL;
 END
