@@ -8,6 +8,7 @@
 --   do_on_node      runs a statement that returns nothing
 --   command_on_node prepares it with the names that the tables have on the node, and returns the command that executes it
 --   enqueue_from_coordinator  what the function `enqueue` does on the coordinator
+--   recheck_from_coordinator  the same for `recheck_lanes`
 --   number_row      a trigger, because a node does not number the rows by itself
 --   ..._on_node     the functions of the schema, for the tables on the node
 DO LANGUAGE plpgsql $venturi_citus$
@@ -16,7 +17,7 @@ DECLARE
   -- The others read no table.
   names  CONSTANT text := (
     SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
-    WHERE split_part(f, '(', 1) <> ALL ('{current_trace,enqueue,gap_of_starts,schedule_changed}'));
+    WHERE split_part(f, '(', 1) <> ALL ('{current_trace,enqueue,gap_of_starts,recheck_lanes,schedule_changed}'));
   part   record;
   piece  record;
   script text;
@@ -122,6 +123,15 @@ BEGIN
       PERFORM pg_notify((current_schemas(false))[2], format('v1;%s;0', CASE WHEN kind COLLATE "C" ~ '[,;]' THEN '*' ELSE kind END));
     END IF;
     RETURN job;
+  END
+  $node$;
+  CREATE OR REPLACE FUNCTION {schema}.recheck_from_coordinator(of_kind text) RETURNS void LANGUAGE plpgsql
+  AS $node$
+  DECLARE
+    ignored bigint;
+  BEGIN
+    WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
+    SELECT a.count INTO ignored FROM (SELECT count(*) FROM a) a, note_rules_on_node(of_kind, '');
   END
   $node$;
   -- As a session has them.

@@ -67,28 +67,43 @@ DECLARE
 BEGIN
   IF TG_NAME ^@ 'names_changed' THEN
     IF OLD.names IS DISTINCT FROM NEW.names THEN
-      PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))), recheck_lanes(coalesce(NEW.kind, OLD.kind));
+      PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))), note_rules(coalesce(NEW.kind, OLD.kind), '');
     END IF;
   ELSIF to_jsonb(OLD) - of_kind IS DISTINCT FROM to_jsonb(NEW) - of_kind THEN
-    PERFORM recheck_lanes(r.kind, r.lane) FROM (SELECT OLD.kind, OLD.lane UNION SELECT NEW.kind, NEW.lane) r (kind, lane);
+    PERFORM note_rules(r.kind, r.lane) FROM (SELECT OLD.kind, OLD.lane UNION SELECT NEW.kind, NEW.lane) r (kind, lane);
   END IF;
   RETURN NULL;
 END
 $venturi_rules_changed$;
 
-CREATE OR REPLACE FUNCTION {schema}.recheck_lanes(kind text, lane text DEFAULT '') RETURNS void
+-- Anything may have changed in this lane, or in all lanes if it is empty.
+CREATE OR REPLACE FUNCTION {schema}.note_rules(kind text, lane text) RETURNS void
+LANGUAGE plpgsql VOLATILE STRICT
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_note_rules$
+#variable_conflict use_variable
+BEGIN
+  PERFORM note_change(n.kind, p.priority, lane, '-infinity', sweeps => lane = '')
+  FROM unnest(names_of(kind)) n (kind), generate_series(0, 2) p (priority);
+END
+$venturi_note_rules$;
+
+CREATE OR REPLACE FUNCTION {schema}.recheck_lanes(kind text) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_recheck_lanes$
-#variable_conflict use_variable
 BEGIN
-  PERFORM note_change(n.kind, p.priority, lane, '-infinity', sweeps => lane = ''), wake_workers(n.kind)
-  FROM unnest(names_of(kind)) n (kind), generate_series(0, 2) p (priority);
+  IF to_regproc('recheck_from_coordinator') IS NULL THEN
+    PERFORM note_rules(kind, '');
+  ELSE
+    PERFORM recheck_from_coordinator(kind);
+  END IF;
+  PERFORM wake_workers(kind);
 END
 $venturi_recheck_lanes$;
 
-COMMENT ON FUNCTION {schema}.recheck_lanes(text, text) IS
-  'Lets workers check all lanes of a kind again, or one of them. Call it after you have changed jobs without triggers.';
+COMMENT ON FUNCTION {schema}.recheck_lanes(text) IS
+  'Lets workers check all lanes of a kind again. Call it after you have changed jobs without triggers.';
 
 -- One step of a sweep: stores changes for the next lanes that have jobs, and one for the rest.
 CREATE OR REPLACE FUNCTION {schema}.sweep_lanes(sweep {schema}.held_lane, most int) RETURNS void
