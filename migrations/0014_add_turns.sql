@@ -46,6 +46,9 @@ DROP INDEX IF EXISTS {schema}.live_shared;
 CREATE INDEX live_begun  ON {schema}.live (kind, state, lane, claimed_at) WHERE lane IS NOT NULL AND state > 0 AND run_count > 0;
 CREATE INDEX live_shared ON {schema}.live (lane, claimed_at) WHERE state = 2 AND lane >= '/' AND lane < '0';
 
+ALTER TABLE {schema}.kind_state ADD COLUMN unmarked boolean;
+COMMENT ON COLUMN {schema}.kind_state.unmarked IS 'True: jobs may run that were claimed before its first limits, and are not counted yet';
+
 ALTER TABLE {schema}.lane
   ADD COLUMN debt double precision, ADD COLUMN memory double precision, ADD COLUMN times timestamptz[], ADD COLUMN starts int[];
 
@@ -67,7 +70,7 @@ FROM {schema}.lane s, LATERAL (
       LATERAL (SELECT * FROM {schema}.limits l WHERE l.kind = k.kind AND l.lane IN ('', s.lane) OFFSET 0) l,
       LATERAL (SELECT l.kind_starts, l.kind_period, l.kind_burst WHERE s.lane = ''
                UNION ALL SELECT l.lane_starts, l.lane_period, l.lane_burst WHERE s.lane > '') v (starts, period, burst)
-    WHERE v.starts IS NOT NULL
+    WHERE v.period BETWEEN 0.000001 AND 3153600000
     ORDER BY l.lane DESC, l.declared, v.period DESC LIMIT 1) r,
     generate_series(1, r.starts::bigint, r.step) n
   GROUP BY r.gap, r.period) c (debt, memory, times, starts, next_start)
@@ -199,7 +202,7 @@ BEGIN
 END
 $venturi_sweeps$;
 
--- Each role that could claim jobs still can.
+-- Each role that could claim jobs or change limits still can.
 DO LANGUAGE plpgsql $venturi_workers$
 DECLARE
   home CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');
@@ -212,6 +215,7 @@ BEGIN
     GROUP BY a.grantee
     HAVING array_agg(a.privilege_type || ' ' || c.relname)
       @> ARRAY['UPDATE live', 'DELETE live', 'INSERT finished', 'DELETE journal', 'SELECT kind_state']
+      OR bool_or(a.privilege_type = 'UPDATE' AND c.relname = 'limits')
   LOOP
     EXECUTE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s.turn, %1$s.lane_change TO %2$s', home, who);
   END LOOP;

@@ -129,6 +129,9 @@ BEGIN
     FROM (SELECT unnest(kinds) UNION SELECT unnest(s.names) FROM kind_state s WHERE s.kind = ANY (kinds)) k (kind) ORDER BY 1
   LOOP
     CONTINUE WHEN all_names IS NULL;
+    -- While no worker has the current name, as in a restart or a rollback, its jobs and starts still count.
+    all_names := coalesce(
+      (SELECT s.names FROM kind_state s WHERE s.kind = all_names[1] AND s.names @> all_names AND declared_names(s.names[1]) IS NULL), all_names);
     PERFORM store_kind_names(all_names);
     PERFORM store_strictest_limits(all_names);
   END LOOP;

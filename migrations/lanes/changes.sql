@@ -49,9 +49,11 @@ $venturi_job_changed$;
 CREATE OR REPLACE FUNCTION {schema}.lane_freed() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
 AS $venturi_lane_freed$
 BEGIN
   PERFORM note_room(coalesce(NEW.kind, OLD.kind), coalesce(NEW.lane, OLD.lane));
+  PERFORM wake_workers(unnest(n.names)) FROM names_of(coalesce(NEW.kind, OLD.kind)) n (names), limits_of(n.names, '') l WHERE l.stops;
   RETURN NULL;
 END
 $venturi_lane_freed$;

@@ -5,17 +5,18 @@
 --   room      for each queue, how many jobs the worker may take
 --   limited   some of the kinds have limits
 --   in_lanes  there is work that a claim without lanes would not do
+--   has_kin   some of the limits are shared with a name that the worker does not have
 CREATE OR REPLACE FUNCTION {schema}.survey_queues(
   claim {schema}.claim_request, start {schema}.claim_cursor, at timestamptz,
-  OUT queues {schema}.claim_queue[], OUT room int[], OUT limited boolean, OUT in_lanes boolean)
+  OUT queues {schema}.claim_queue[], OUT room int[], OUT limited boolean, OUT in_lanes boolean, OUT has_kin boolean)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_survey_queues$
 BEGIN
   SELECT coalesce(array_agg(q.queue ORDER BY (q.queue).priority, (q.queue).age) FILTER (WHERE q.has_any), '{}'),
-    array_agg(q.room), bool_or(q.limited), bool_or(q.in_lanes) IS TRUE
-  INTO queues, room, limited, in_lanes
+    array_agg(q.room), bool_or(q.limited), bool_or(q.in_lanes) IS TRUE, bool_or(q.limited AND NOT q.names <@ claim.kinds)
+  INTO queues, room, limited, in_lanes, has_kin
   FROM (
-    SELECT q.room, q.limited, num_nonnulls(c.xid, t.due, j.created_at) > 0 AS has_any,
+    SELECT q.room, q.limited, q.names, num_nonnulls(c.xid, t.due, j.created_at) > 0 AS has_any,
       c.xid IS NOT NULL OR q.room > 0 AND (t.due <= at OR q.limited AND j.created_at IS NOT NULL) AS in_lanes,
       (q.place, q.kind, q.priority, q.names, q.limited, c.xid, t.due, j.created_at,
        CASE WHEN q.room > 0 THEN least(j.created_at, CASE WHEN t.due <= at THEN t.since END) END)::claim_queue AS queue
@@ -41,13 +42,35 @@ BEGIN
 END
 $venturi_survey_queues$;
 
+-- Orders queues by their oldest job that may start, although younger lanes have their turns first. It reads 500 turns at most.
+-- The names of one kind have one round.
+CREATE OR REPLACE FUNCTION {schema}.rank_queues(queues {schema}.claim_queue[], at timestamptz) RETURNS {schema}.claim_queue[]
+LANGUAGE plpgsql STABLE
+AS $venturi_rank_queues$
+BEGIN
+  RETURN ARRAY(
+    SELECT (q.place, q.kind, q.priority, q.names, q.limited, q.first_change, q.first_turn, q.first_job, q.oldest)::claim_queue
+    FROM (
+      SELECT q.*, least(q.age, min(t.since) OVER kind) AS oldest
+      FROM unnest(queues) q, LATERAL (
+        SELECT min(t.since) AS since FROM (
+          SELECT t.since FROM turn t WHERE t.kind = q.kind AND t.priority = q.priority AND t.due BETWEEN q.first_turn AND at
+          ORDER BY t.due LIMIT 500 / cardinality(queues)) t) t
+      WHERE q.age IS NOT NULL
+      WINDOW kind AS (PARTITION BY q.priority, coalesce(q.names[1], q.kind))) q
+    ORDER BY q.priority, q.oldest, q.first_turn);
+END
+$venturi_rank_queues$;
+
 -- Locks a kind that has a limit or a rate in all, and then counts. A claim waits only for its first such lock, so that no two claims
 -- wait for each other. `key` is NULL if there is nothing to lock.
 CREATE OR REPLACE FUNCTION {schema}.hold_kind(names text[], limited boolean, since timestamptz, waits boolean, OUT held {schema}.held_kind)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_hold_kind$
+#variable_conflict use_variable
 DECLARE
-  rule limits;
+  rule    limits;
+  skipped int := 0;
 BEGIN
   held.names := names;
   IF limited THEN
@@ -64,7 +87,14 @@ BEGIN
     held.free_at := clock_timestamp() + interval '5 ms';
     RETURN;
   END IF;
-  held.rate := (rule.kind_starts, rule.kind_period, rule.kind_burst);
+  -- Jobs may have started while the transaction with the first limits was open.
+  IF rule.in_all IS NOT NULL AND EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.unmarked) THEN
+    skipped     := mark_runs(names);
+    rule.in_all := rule.in_all - skipped;
+    UPDATE kind_state s SET unmarked = NULL
+    WHERE skipped = 0 AND s.kind = ANY (ARRAY(SELECT k.kind FROM kind_state k WHERE k.kind = ANY (names) FOR UPDATE SKIP LOCKED));
+  END IF;
+  held.rate := rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst);
   SELECT * INTO held.places, held.starts, held.free_at FROM room_under_names(names, rule, since, clock_timestamp());
 END
 $venturi_hold_kind$;
@@ -72,11 +102,11 @@ $venturi_hold_kind$;
 -- Locks the lanes whose turn it is in the most urgent queues, and the kinds of these.
 --   quotas   for each queue, how many jobs to offer. The nth queue is asked for the nth part, so that many queues cost little more than one
 --   visits   those that need no lock
---   crowded  the queues that may have more lanes than are locked
+--   crowded  the age of each queue that may have more lanes than are locked
 CREATE OR REPLACE FUNCTION {schema}.open_queues(
   claim {schema}.claim_request, queues {schema}.claim_queue[], laneless double precision[], at timestamptz,
   INOUT quotas int[], INOUT lanes {schema}.held_lane[],
-  OUT kinds {schema}.held_kind[], OUT holds_kind boolean, OUT visits {schema}.lane_visit[], OUT crowded int[])
+  OUT kinds {schema}.held_kind[], OUT holds_kind boolean, OUT visits {schema}.lane_visit[], OUT crowded timestamptz[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_open_queues$
 DECLARE
@@ -88,6 +118,9 @@ DECLARE
   most   int;
 BEGIN
   holds_kind := false;
+  IF cardinality(queues) > 1 THEN
+    queues := rank_queues(queues, at);
+  END IF;
   FOREACH queue IN ARRAY queues LOOP
     CONTINUE WHEN queue.age IS NULL;
     IF opened >= claim.want + claim.spare THEN
@@ -111,7 +144,7 @@ BEGIN
       front := take_turns(queue, most, at);
       lanes := lanes || front;
       IF cardinality(front) = most THEN
-        crowded := crowded || queue.place;
+        crowded[queue.place] := queue.age;
       ELSIF NOT queue.limited THEN
         visits := visits || join_turns(queue, front, most - cardinality(front), at);
       END IF;
@@ -125,10 +158,10 @@ $venturi_open_queues$;
 
 -- Locks the jobs that the visited lanes can give, and returns them in the order in which they should start.
 --   quotas   for each queue, how many jobs to offer. Some lanes may have few jobs, so the others offer more than their share
---   crowded  the queues that have more lanes than were visited, so that none of them gets a second turn
+--   crowded  as in open_queues. No lane of such a queue gets a second turn
 --   missed   the visits that had room, and offered no job
 CREATE OR REPLACE FUNCTION {schema}.offer_jobs(
-  claim {schema}.claim_request, visits {schema}.lane_visit[], quotas int[], crowded int[], at timestamptz,
+  claim {schema}.claim_request, visits {schema}.lane_visit[], quotas int[], crowded timestamptz[], at timestamptz,
   OUT offers {schema}.claim_offer[], OUT missed int[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_offer_jobs$
@@ -137,11 +170,13 @@ BEGIN
   INTO offers, missed
   FROM (
     -- A job counts as old as the oldest one behind it, so each queue keeps the order of its turns.
-    SELECT v.priority, v.visit, j.id IS NOT NULL AS is_job, min(j.created_at) OVER rest AS age, count(j.id) OVER rest AS behind,
+    SELECT v.priority, v.visit, j.id IS NOT NULL AS is_job, min(least(j.created_at, v.unseen)) OVER rest AS age, count(j.id) OVER rest AS behind,
       (j.id, j.created_at, v.scope, v.visit, v.place, v.places, v.starts, j.ctid, j.losses > 1, (j.start_by < at) IS TRUE,
        j.round = v.depth, count(j.id) OVER rest = 1)::claim_offer AS offer
     FROM (
-      SELECT v.*, v.ordinality::int AS visit, CASE WHEN v.place = ANY (crowded) THEN 1 ELSE
+      SELECT v.*, v.ordinality::int AS visit, coalesce(v.names[1], v.kind) AS name,
+        CASE WHEN crowded[v.place] < min(v.since) OVER queue THEN crowded[v.place] END AS unseen,
+        CASE WHEN crowded[v.place] IS NOT NULL THEN 1 ELSE
         greatest(least(quotas[v.place] - count(*) OVER queue + 1, 2 * quotas[v.place] / count(*) OVER queue), 1) END AS depth
       FROM unnest(visits) WITH ORDINALITY v
       WHERE least(v.places, v.starts) > 0 AND quotas[v.place] > 0 AND v.since IS NOT NULL
@@ -161,7 +196,7 @@ BEGIN
             AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
           ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_none
         LIMIT least(v.depth, v.places, v.starts::bigint + claim.spare)) j) j ON true
-    WINDOW rest AS (PARTITION BY v.place ORDER BY j.round DESC, v.due DESC, j.id DESC ROWS UNBOUNDED PRECEDING)) o;
+    WINDOW rest AS (PARTITION BY v.name, v.priority ORDER BY j.round DESC, v.due DESC, j.id DESC ROWS UNBOUNDED PRECEDING)) o;
 END
 $venturi_offer_jobs$;
 

@@ -107,6 +107,7 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_choose_by_turns$
 DECLARE
   before  CONSTANT txid_snapshot := txid_current_snapshot();
+  settles CONSTANT boolean := txid_current_if_assigned() IS NOT NULL;
   began   CONSTANT timestamptz := clock_timestamp();
   survey  record := survey_queues(claim, reached, began);
   changed record;
@@ -123,7 +124,7 @@ BEGIN
   END IF;
   changed := take_all_changes(survey.queues, survey.room, vacated);
   limited := survey.limited;
-  wakes   := changed.wakes;
+  wakes   := CASE WHEN settles AND survey.has_kin THEN '{*}' ELSE changed.wakes END;
   served  := survey.in_lanes;
   busy    := false;
 
@@ -165,7 +166,7 @@ $venturi_choose_by_turns$;
 
 -- Takes jobs from the visited lanes, and stores what follows from that: starts, turns and the cursor.
 CREATE OR REPLACE FUNCTION {schema}.serve_lanes(
-  claim {schema}.claim_request, visits {schema}.lane_visit[], quotas int[], crowded int[], holds_kind boolean,
+  claim {schema}.claim_request, visits {schema}.lane_visit[], quotas int[], crowded timestamptz[], holds_kind boolean,
   INOUT kinds {schema}.held_kind[], INOUT reached {schema}.claim_cursor,
   OUT taken {schema}.claim_offer[], OUT ids bigint[], OUT tids tid[], OUT at timestamptz, OUT moved boolean, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE

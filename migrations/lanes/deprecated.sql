@@ -9,15 +9,18 @@ LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_choose_jobs$
 DECLARE
-  start claim_cursor;
+  -- The triggers of a settlement in the same statement fire only at its end. So another claim has to follow.
+  settles CONSTANT boolean := txid_current_if_assigned() IS NOT NULL;
+  start   claim_cursor;
 BEGIN
   PERFORM older_worker_claims(kinds);
   -- These workers don't remember when jobs without a lane had their turn.
   IF random() < 0.5 THEN
     start.laneless := array_fill('infinity'::double precision, ARRAY[3 * cardinality(kinds)]);
   END IF;
+  -- With `limited`, they claim after each run. Another kind may wait in its lane.
   RETURN QUERY
-  SELECT p.tid, false, p.at, p.free_in, p.more OR p.served, p.limited, p.served, after, '{}'::jsonb
+  SELECT p.tid, false, p.at, CASE WHEN settles THEN 0 ELSE p.free_in END, p.more OR p.served, true, p.served, after, '{}'::jsonb
   FROM propose_jobs((kinds, room, floor, want, 4, skip, suspect), start) p;
 END
 $venturi_choose_jobs$;

@@ -39,8 +39,8 @@ RETURNS TABLE (most int, rate {schema}.rate, ordered boolean, stops boolean)
 LANGUAGE sql STABLE
 AS $venturi_rules_of_lane$
   SELECT least(CASE WHEN o.declared IS NULL THEN k.per_lane ELSE o.per_lane END, CASE WHEN k.ordered THEN 1 END),
-    CASE WHEN o.lane_starts IS NOT NULL THEN (o.lane_starts, o.lane_period, o.lane_burst)::rate
-         WHEN o.declared IS NULL AND k.lane_starts IS NOT NULL THEN (k.lane_starts, k.lane_period, k.lane_burst)::rate END,
+    CASE WHEN o.lane_starts IS NOT NULL THEN rate_of(o.lane_starts, o.lane_period, o.lane_burst)
+         WHEN o.declared IS NULL AND k.lane_starts IS NOT NULL THEN rate_of(k.lane_starts, k.lane_period, k.lane_burst) END,
     k.ordered, k.stops
   FROM (SELECT) one
   LEFT JOIN limits_of(names, '') k ON true
@@ -104,7 +104,7 @@ BEGIN
       WHERE j.kind = ANY (names) AND j.state > 0 AND j.state = (SELECT 2) AND j.lane IS NOT NULL AND j.run_count > 0);
   END IF;
   IF rule.kind_starts IS NOT NULL AND coalesce(places > 0, true) THEN
-    SELECT * INTO starts, free_at FROM room_in_rate(names, '', (rule.kind_starts, rule.kind_period, rule.kind_burst), since, at);
+    SELECT * INTO starts, free_at FROM room_in_rate(names, '', rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst), since, at);
   END IF;
 END
 $venturi_room_under_names$;
@@ -191,6 +191,21 @@ BEGIN
 END
 $venturi_next_in_order$;
 
+-- Gives an empty lane to the jobs that claims without lanes have started, so that `in_all` counts them. Returns how many it had to skip.
+CREATE OR REPLACE FUNCTION {schema}.mark_runs(names text[]) RETURNS int
+LANGUAGE plpgsql VOLATILE
+AS $venturi_mark_runs$
+DECLARE
+  runs   CONSTANT bigint[] := ARRAY(SELECT r.id FROM live r WHERE r.state = 2 AND r.kind = ANY (names) AND r.lane IS NULL);
+  marked int;
+BEGIN
+  UPDATE live j SET lane = '' WHERE j.id = ANY (ARRAY(
+    SELECT r.id FROM live r WHERE r.id = ANY (runs) AND num_nulls(r.lane) = 1 FOR NO KEY UPDATE SKIP LOCKED));
+  GET DIAGNOSTICS marked = ROW_COUNT;
+  RETURN cardinality(runs) - marked;
+END
+$venturi_mark_runs$;
+
 -- Marks kinds with limits, so that claims without lanes leave them alone. Then wakes workers, because there may be more room now.
 -- Runs that have begun go on, and are counted.
 CREATE OR REPLACE FUNCTION {schema}.mark_limited(names text[]) RETURNS void
@@ -201,11 +216,10 @@ DECLARE
 BEGIN
   FOREACH name IN ARRAY names LOOP
     IF EXISTS (SELECT FROM limits l WHERE l.kind = ANY (names)) THEN
-      INSERT INTO kind_state AS s (kind, needs) VALUES (name, 1)
-        ON CONFLICT ON CONSTRAINT kind_state_pkey DO UPDATE SET needs = 1 WHERE s.needs < 1;
+      INSERT INTO kind_state AS s (kind, needs, unmarked) VALUES (name, 1, true)
+        ON CONFLICT ON CONSTRAINT kind_state_pkey DO UPDATE SET needs = 1, unmarked = true WHERE s.needs < 1;
       IF FOUND THEN
-        UPDATE live j SET lane = '' WHERE j.id = ANY (ARRAY(
-          SELECT r.id FROM live r WHERE r.state = 2 AND r.kind = name AND r.lane IS NULL FOR NO KEY UPDATE SKIP LOCKED));
+        PERFORM mark_runs(ARRAY[name]);
       END IF;
     ELSE
       UPDATE kind_state s SET needs = 0 WHERE s.kind = name AND s.needs = 1;

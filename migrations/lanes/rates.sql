@@ -7,6 +7,13 @@ SET LOCAL check_function_bodies = off;
 -- Two things decide about a start. The pace spreads the starts evenly, apart from a burst. The count of the starts in the last period
 -- keeps the limit. Neither stores a value that comes from the rate, so a new rate holds at once.
 
+-- The table `limits` takes periods that no time can hold. They count as a microsecond or a century.
+CREATE OR REPLACE FUNCTION {schema}.rate_of(starts int, period double precision, burst int) RETURNS {schema}.rate
+LANGUAGE sql IMMUTABLE
+AS $venturi_rate_of$
+  SELECT (starts, least(greatest(period, 0.000001), 3153600000), burst)::rate
+$venturi_rate_of$;
+
 -- The starts of a lane, or of a whole kind if the lane is empty. They may have been counted under any name of the kind.
 CREATE OR REPLACE FUNCTION {schema}.starts_of(names text[], lane text, OUT state {schema}.lane)
 LANGUAGE plpgsql STABLE

@@ -66,7 +66,8 @@ CREATE OR REPLACE FUNCTION {schema}.unlocked_visit(queue {schema}.claim_queue, l
 RETURNS {schema}.lane_visit
 LANGUAGE sql IMMUTABLE
 AS $venturi_unlocked_visit$
-  SELECT (NULL, NULL, due, since, NULL, NULL, NULL, queue.place, 2147483647, NULL, NULL, queue.priority, 0, queue.kind, lane, NULL, NULL)::lane_visit
+  SELECT (NULL, NULL, due, since, NULL, NULL, NULL, queue.place, 2147483647, NULL, NULL, queue.priority, 0, queue.kind, lane,
+          CASE WHEN lane > '' THEN queue.names END, NULL)::lane_visit
 $venturi_unlocked_visit$;
 
 -- The turns that other claims hold. Without limits there is nothing to count, so any number of workers can serve one large lane.
@@ -79,7 +80,7 @@ BEGIN
   RETURN ARRAY(
     SELECT unlocked_visit(queue, t.lane, at, t.since) FROM turn t
     WHERE t.kind = queue.kind AND t.priority = queue.priority AND t.due BETWEEN queue.first_turn AND at
-      AND t.lane <> ALL (ARRAY(SELECT h.lane FROM unnest(held) h))
+      AND NOT t.lane ^@ '/' AND t.lane <> ALL (ARRAY(SELECT h.lane FROM unnest(held) h))
     ORDER BY t.due LIMIT most);
 END
 $venturi_join_turns$;
@@ -99,7 +100,7 @@ BEGIN
 END
 $venturi_take_vacated$;
 
--- Leaves out the changes that can't move a turn: jobs behind the oldest one, and more room in a lane that was not blocked.
+-- Leaves out the changes that can't move a lane which is in the round: jobs behind its oldest one, and more room.
 -- A change of priority 0 may stand for both.
 CREATE OR REPLACE FUNCTION {schema}.changes_that_matter(held {schema}.held_lane[]) RETURNS {schema}.held_lane[]
 LANGUAGE plpgsql VOLATILE
@@ -108,7 +109,8 @@ BEGIN
   RETURN ARRAY(
     SELECT h FROM unnest(held) h
     WHERE h.names IS NOT NULL OR h.lane ^@ '/'
-      OR h.since IS NOT NULL AND (SELECT t.since < h.since AND t.misses = 0 FROM turn_of(h.kind, h.lane, h.priority) t) IS NOT TRUE
+      OR h.since IS NOT NULL AND (
+        SELECT t.due IS NOT NULL AND t.since < h.since AND t.misses = 0 FROM turn_of(h.kind, h.lane, h.priority) t) IS NOT TRUE
       -- If any priority of a lane is in the round, the others don't wait for room.
       OR h.priority = 0 AND (
         SELECT t.due IS NULL FROM unnest('{1,0,2}'::smallint[]) p (priority), turn_of(h.kind, h.lane, p.priority) t

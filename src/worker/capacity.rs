@@ -41,8 +41,8 @@ impl<'a> Capacity<'a> {
 }
 
 impl OpenKind<'_> {
-    /// How many rows a claim may read of it. For a kind without a cap, the size of the claim is limit enough.
-    pub(super) fn rows(&self) -> i32 {
-        if self.rule.cap.is_some() { i32::try_from(self.slots).unwrap_or(i32::MAX) } else { i32::MAX }
+    /// How many rows a claim may read of it. Without a cap and reserved slots, the size of the claim is limit enough.
+    pub(super) fn rows(&self, reserved: bool) -> i32 {
+        if reserved || self.rule.cap.is_some() { i32::try_from(self.slots).unwrap_or(i32::MAX) } else { i32::MAX }
     }
 }

@@ -36,6 +36,16 @@ pub(super) struct Worker {
     thread: Option<JoinHandle<Result<ShutdownReport, venturi::Error>>>,
 }
 
+macro_rules! register {
+    ($it:ident, $kind:ident, $share:ident, $renamed:literal) => {
+        match $share {
+            None => with_kind!(K = $kind, $it.register::<Job<K, $renamed>>()),
+            Some(Share::AtMostOne) => with_kind!(K = $kind, $it.register_capped::<Job<K, $renamed>>(1)),
+            Some(Share::AtLeastOne) => with_kind!(K = $kind, $it.register_reserved::<Job<K, $renamed>>(1)),
+        }
+    };
+}
+
 impl Worker {
     pub(super) fn start(
         stage: &Stage<'_>,
@@ -57,15 +67,6 @@ impl Worker {
             dsn: proxy.dsn(USER, &site.name),
         };
         DECLARED.set(code);
-        macro_rules! register {
-            ($it:ident, $kind:ident, $share:ident, $renamed:literal) => {
-                match $share {
-                    None => with_kind!(K = $kind, $it.register::<Job<K, $renamed>>()),
-                    Some(Share::AtMostOne) => with_kind!(K = $kind, $it.register_capped::<Job<K, $renamed>>(1)),
-                    Some(Share::AtLeastOne) => with_kind!(K = $kind, $it.register_reserved::<Job<K, $renamed>>(1)),
-                }
-            };
-        }
         macro_rules! build {
             ($front:ident) => {{
                 let mut it = $front::Worker::builder(state)

@@ -111,6 +111,11 @@ impl Field {
         let wraps = number(from).unwrap_or(first) > last && !ends_week && *self != YEAR;
         let length = (last + self.count() - first) % self.count();
         let values = (0..=length).step_by(step.into()).map(|nth| self.min + (first - self.min + nth) % self.count());
+        if wraps && step > 1 && self.min == 0 && *self != WEEKDAY {
+            // A list of hours would count as fixed times when clocks change.
+            let rest = values.clone().find(|value| *value < first).map(|next| format!(",{next}-{last}/{step}"));
+            return Some(format!("{first}-{}/{step}{}", self.max, rest.unwrap_or_default()));
+        }
         wraps.then(|| values.map(write).collect::<Vec<_>>().join(","))
     }
 }

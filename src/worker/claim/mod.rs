@@ -143,7 +143,7 @@ impl Claimer {
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         self.poll.on_notice(cx, notice);
-        self.lanes.iter_mut().for_each(|lanes| lanes.vacancies.on_notice(notice));
+        self.lanes.iter_mut().for_each(|lanes| lanes.vacancies.on_notice(cx, notice));
         match notice {
             Notice::Claimable => self.wake(),
             Notice::Rescan => {
@@ -202,7 +202,7 @@ impl Claimer {
             worker: cx.rules.worker.clone(),
             kinds: named().map(|(name, _)| name).collect(),
             leases: named().map(|(_, kind)| kind.rule.lease.as_secs_f64()).collect(),
-            room: named().map(|(_, kind)| kind.rows()).collect(),
+            room: named().map(|(_, kind)| kind.rows(capacity.reserved)).collect(),
             floor: Floor::None.code(),
             want: i32::try_from(capacity.slots().min(self.size.get())).unwrap_or(i32::MAX),
             spare: self.contention.extra_rows(),
@@ -284,9 +284,9 @@ impl Claimer {
         if left_some_out {
             lanes.demand.raise();
         }
-        let (more, served) = (seen.more, seen.served);
+        let (more, has_new_turns) = (seen.more, !seen.wakes.is_empty());
         lanes.claimed(cx, sent, reply, seen);
-        if more || served && is_full {
+        if more || has_new_turns && is_full {
             self.claim_again();
         }
         if more && reply.size() > 0 && !scope.reserved {

@@ -33,9 +33,9 @@ pub(super) struct Vacancies {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Followed {
-    Freely,
-    /// Other transactions have held some lanes.
-    PastLocks,
+    ForGood,
+    /// It has left jobs for later, when this worker may have no slot.
+    ForNow,
 }
 
 impl Vacancies {
@@ -49,18 +49,20 @@ impl Vacancies {
         self.sharing
             .extend(jobs.iter().filter(|job| job.shares_lane()).filter_map(|job| cx.rules.kind_index(&job.kind)));
         self.unsent.extend(seen.wakes.iter().cloned());
-        self.claim = Some(if seen.busy { Followed::PastLocks } else { Followed::Freely });
+        self.claim = Some(if seen.busy || seen.free_in.is_some() { Followed::ForNow } else { Followed::ForGood });
     }
 
-    pub(super) fn on_notice(&mut self, notice: &Notice) {
+    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         match notice {
             Notice::Stored(result) => {
                 let Some(kind) = result.kind.filter(|kind| self.counts(*kind)) else { return };
                 self.vacated.insert(kind);
-                self.unsent.extend((self.claim.is_none() && self.sharing.contains(&kind)).then(|| ALL.to_owned()));
+                // A worker that stops may be the last one with a former name.
+                let concerns_others = self.sharing.contains(&kind) || !cx.is_running();
+                self.unsent.extend((self.claim.is_none() && concerns_others).then(|| ALL.to_owned()));
             }
             Notice::Claimed { may_be_more, .. } => {
-                let has_taken_all = self.claim.take() == Some(Followed::Freely) && !may_be_more;
+                let has_taken_all = self.claim.take() == Some(Followed::ForGood) && !may_be_more;
                 self.vacated.retain(|_| !has_taken_all);
             }
             _ => {}

@@ -251,3 +251,31 @@ fn the_end_of_a_job_that_started_before_its_limit_lets_the_next_one_start() {
         assert!(matches!(world.claimed_at()[..], [_, 4_000..4_100]), "{old_one_stops}: {:?}", world.claimed_at());
     }
 }
+
+#[test]
+fn an_idle_worker_hears_of_a_place_that_has_to_wait_for_a_rate() {
+    let mut world = World::new(1);
+    world.behave(|_, id| Behaviour::takes(if id.job == 1 { S(2) } else { S(600) }));
+    let rule = || KindRule { lease: S(900), ..limited(Limits::none().in_all(1).rate_in_all(1, S(4))) };
+    world.enqueue_many("a", 2);
+    world.add(config(1), vec![rule(), kind("b")]);
+    world.run_until(S(1));
+    let idle = world.add(config(1), vec![rule()]);
+    world.run_until(S(3));
+    world.enqueue_many("b", 1);
+    world.run_until(S(5));
+    assert_eq!(world.claimed_by(idle), 1);
+}
+
+#[test]
+fn a_kind_takes_no_slot_that_is_reserved_for_another() {
+    let mut world = World::new(1);
+    world.behave(|_, _| Behaviour::takes(S(600)));
+    let reserved = |name| KindRule { reserved: 2, ..kind(name) };
+    world.add(config(6), vec![reserved("a"), reserved("b"), kind("c")]);
+    for name in ["c", "a", "b"] {
+        world.enqueue_many(name, 8);
+        world.run_until(world.time + S(1));
+        assert_eq!(world.server.running_in(name, None), 2, "{name}");
+    }
+}

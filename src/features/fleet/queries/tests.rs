@@ -126,6 +126,8 @@ fn all_names_of_a_kind_share_their_limits_while_declarations_connect_them() {
         assert_eq!(names(&mut db), ["b{c,b}", "c{c,b}"], "{worker}");
         assert_eq!(limits(&mut db), [1, 3, 3].map(per_lane), "{worker}");
     }
+    db.ask(declaration("rolled back", &["b"], per_lane(3)));
+    assert_eq!(names(&mut db), ["b{c,b}", "c{c,b}"]);
     db.ask(declaration("fourth", &["c"], per_lane(3)));
     assert!(names(&mut db).is_empty());
 }

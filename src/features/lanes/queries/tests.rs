@@ -142,7 +142,7 @@ fn eight_sessions_that_race_never_run_more_jobs_of_a_lane_than_allowed() {
     let left = || std::sync::atomic::AtomicUsize::new(0);
     let done = left();
     thread::scope(|scope| {
-        for worker in 0..8 {
+        let workers = [0, 1, 2, 3, 4, 5, 6, 7].map(|worker| {
             let (texts, done, all) = (&texts, &done, &all);
             scope.spawn(move || {
                 let (mut client, worker) = (session(), format!("w{worker}"));
@@ -156,9 +156,9 @@ fn eight_sessions_that_race_never_run_more_jobs_of_a_lane_than_allowed() {
                         ask(&mut client, texts, &settlement(&worker, rows));
                     }
                 }
-            });
-        }
-        while done.load(std::sync::atomic::Ordering::SeqCst) < all.len() {
+            })
+        });
+        while !workers.iter().all(|worker| worker.is_finished()) {
             let running =
                 db.rows("SELECT count(*) FROM {schema}.live WHERE state = 2 GROUP BY ROLLUP (lane) ORDER BY 1 DESC");
             let running: Vec<i64> = running.iter().map(|row| row.get(0)).collect();

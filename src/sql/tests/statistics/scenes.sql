@@ -16,6 +16,7 @@ INSERT INTO {schema}.live (id, kind, state, run_count, claimed_by, claim_expires
 INSERT INTO {schema}.limits (kind, declared, per_lane, in_all, lane_starts, lane_period, kind_starts, kind_period, kind_burst)
   VALUES ('a', true, 2, 50, 1, 1, 50, 1, 50);
 INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ('a', 'x', 1);
+UPDATE {schema}.kind_state SET unmarked = NULL;
 
 -- It waits for a child that is dead.
 INSERT INTO {schema}.live (id, kind, state, run_count, visible_at) VALUES (1, 'a', 1, 1, 'infinity');

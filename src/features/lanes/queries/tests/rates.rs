@@ -144,3 +144,17 @@ fn rates_that_were_used_up_before_the_turns_stay_so() {
     assert_eq!(ids(&reply), free);
     assert!(reply.lanes.unwrap().free_in.is_some_and(|wait| (3_000.0..3_601.0).contains(&wait)));
 }
+
+#[test]
+fn no_period_that_the_table_takes_fails_a_claim() {
+    for (period, expected) in [("infinity", 1), ("NaN", 1), ("1e13", 1), ("1e-300", 2)] {
+        let mut db = Db::new();
+        db.run(&format!(
+            "INSERT INTO {{schema}}.limits (kind, lane_starts, lane_period, kind_starts, kind_period) \
+             VALUES ('a', 1, '{period}', 2147483647, '{period}')"
+        ));
+        db.enqueue(vec![in_lane("x"); 2]);
+        assert_eq!(db.start().len() + db.start().len(), expected, "{period}");
+        db.rows("SELECT waits_for FROM {schema}.jobs");
+    }
+}

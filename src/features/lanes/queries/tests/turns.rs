@@ -87,6 +87,7 @@ fn writes_by_hand_unblock_a_lane() {
         (&full, "UPDATE {schema}.live SET lane = 'other' WHERE state = -1"),
         (&full, "INSERT INTO {schema}.limits (kind, lane) VALUES ('a', 'blocked 0')"),
         (&full, "UPDATE {schema}.limits SET kind = 'b'"),
+        (&full, "TRUNCATE {schema}.live; SELECT {schema}.enqueue('a', lane => 'blocked 0')"),
         (&rate, "UPDATE {schema}.limits SET lane_period = 0.0001"),
         (&retry, "DELETE FROM {schema}.live WHERE state = 1"),
         (&retry, "UPDATE {schema}.live SET lane = NULL WHERE state = 1"),
@@ -321,4 +322,59 @@ fn cleanup_goes_on_while_old_lanes_are_left_and_keeps_the_turns_of_waiting_jobs(
     assert_eq!(clean(&mut db), [4, 1, 0]);
     db.run("UPDATE {schema}.lane SET next_start = 'epoch'");
     assert_eq!(clean(&mut db), [4, 2, 0]);
+}
+
+#[test]
+fn an_older_worker_claims_again_after_an_exchange() {
+    let mut db = Db::new();
+    let [full, ..] = blocks();
+    db.block(1, full);
+    let exchange = "WITH done AS (DELETE FROM {schema}.live WHERE state = 2 RETURNING id) SELECT min(free_in), count(tid) \
+         FROM {schema}.choose_jobs('{a}', '{9}', '{x}', 0, 9 + 0 * (SELECT count(*)::int FROM done), '{}', true, '{}')";
+    assert_eq!(db.rows(exchange)[0].get::<_, Option<f64>>(0), Some(0.0));
+    assert_eq!(db.rows(exchange)[0].get::<_, i64>(1), 1);
+}
+
+#[test]
+fn the_names_of_a_kind_have_one_round_and_hear_of_each_others_room() {
+    let mut db = Db::new();
+    db.run("INSERT INTO {schema}.kind_state (kind, names) VALUES ('a', '{b,a}'), ('b', '{b,a}')");
+    db.limit("b", "", Limits::none().in_all(4));
+    let large = db.enqueue(vec![in_lane("large"); 9]);
+    let small = db.enqueue(vec![NewJob { lane: Some("small".into()), ..job("b") }; 9]);
+    let runs = [0; 4].map(|_| db.claim(Claim { want: 1, ..of_both() }).jobs[0].id);
+    assert_eq!(numbers(&runs), [large[0], small[0], large[1], small[1]]);
+    let exchange = brief(vec![bare(runs[0], JournalEvent::Completed)], false);
+    let reply = db.ask(SettleAndClaim { claim: Some(in_lanes(ME)), ..exchange }).claim.unwrap();
+    assert_eq!(reply.lanes.unwrap().wakes, ["*"]);
+    assert!(db.claim(in_lanes(ME)).lanes.unwrap().wakes.is_empty());
+}
+
+#[test]
+fn young_lanes_put_no_old_one_behind_another_kind() {
+    for want in [1, 4] {
+        let mut db = Db::new();
+        db.enqueue(vec![in_lane("old"); 30]);
+        db.enqueue(vec![job("b"); 30]);
+        db.enqueue((0..8).map(|nth| in_lane(&nth.to_string())).collect());
+        for _ in 0..5 {
+            let jobs = db.claim(Claim { want, ..of_both() }).jobs;
+            assert!(jobs.iter().any(|job| job.kind == "a"), "{want}: {jobs:?}");
+        }
+    }
+}
+
+#[test]
+fn a_first_limit_counts_the_jobs_that_started_before_its_commit_although_they_are_locked() {
+    let mut db = Db::new();
+    db.enqueue(vec![job("a"); 9]);
+    let mut other = session();
+    other.batch_execute(&db.render("BEGIN; INSERT INTO {schema}.limits (kind, in_all) VALUES ('a', 3)")).unwrap();
+    db.claim(Claim { want: 2, ..claim(OTHER) });
+    other
+        .batch_execute(&db.render("COMMIT; BEGIN; SELECT FROM {schema}.live WHERE state = 2 LIMIT 1 FOR UPDATE"))
+        .unwrap();
+    assert_eq!(db.start().len(), 1);
+    other.batch_execute("COMMIT").unwrap();
+    assert!(db.start().is_empty() && db.start().is_empty());
 }
