@@ -202,7 +202,7 @@ BEGIN
 END
 $venturi_sweeps$;
 
--- Each role that could claim jobs or change limits still can.
+-- Each role that could claim jobs still can. Operators may call recheck_lanes.
 DO LANGUAGE plpgsql $venturi_workers$
 DECLARE
   home CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');
@@ -215,9 +215,15 @@ BEGIN
     GROUP BY a.grantee
     HAVING array_agg(a.privilege_type || ' ' || c.relname)
       @> ARRAY['UPDATE live', 'DELETE live', 'INSERT finished', 'DELETE journal', 'SELECT kind_state']
-      OR bool_or(a.privilege_type = 'UPDATE' AND c.relname = 'limits')
   LOOP
     EXECUTE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s.turn, %1$s.lane_change TO %2$s', home, who);
+  END LOOP;
+  FOR who IN
+    SELECT coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC')
+    FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
+    WHERE c.relnamespace = home AND a.grantee <> c.relowner AND c.relname = 'kind_state' AND a.privilege_type = 'DELETE'
+  LOOP
+    EXECUTE format('GRANT SELECT, INSERT, UPDATE ON %s.lane_change TO %s', home, who);
   END LOOP;
 END
 $venturi_workers$;

@@ -46,6 +46,11 @@ impl Branch {
         self.office.most.fetch_max(self.office.running.fetch_add(1, SeqCst) + 1, SeqCst);
     }
 
+    /// Longer until the jobs of all slots have overlapped, however busy the machine is.
+    fn work(&self) -> Duration {
+        Duration::from_millis(if self.office.most.load(SeqCst) < SLOTS { 500 } else { 10 })
+    }
+
     fn end(&self) -> Outcome {
         let mut ended = self.office.ended.lock().expect("no panic");
         *ended.entry(self.name.clone()).or_default() += 1;
@@ -57,13 +62,10 @@ impl Branch {
     }
 }
 
-/// Long enough that the jobs of all slots overlap.
-const WORK: Duration = Duration::from_millis(10);
-
 impl venturi::blocking::Handler<Branch> for Invoice {
     fn handle(&self, context: &mut Context<()>, branch: &Branch) -> Result<Outcome, TaskError> {
         branch.begin();
-        context.token().wait_timeout(WORK);
+        context.token().wait_timeout(branch.work());
         Ok(branch.end())
     }
 }
@@ -71,7 +73,7 @@ impl venturi::blocking::Handler<Branch> for Invoice {
 impl venturi::r#async::Handler<Branch> for Invoice {
     async fn handle(&self, _: &mut Context<()>, branch: &Branch) -> Result<Outcome, TaskError> {
         branch.begin();
-        tokio::time::sleep(WORK).await;
+        tokio::time::sleep(branch.work()).await;
         Ok(branch.end())
     }
 }

@@ -216,8 +216,10 @@ pub(crate) fn a_server_clock_that_is_set_ahead_costs_no_live_worker_its_jobs(fro
     stage.await_recovery();
     let going = stage.enqueue_many(Kind::Plain, (0..4).map(|_| job("going").waiting("end")));
     stage.wait_start("going", 4);
-    stage.place.run("UPDATE public.clock SET ahead = '32 seconds'");
-    assert_eq!(stage.place.number("SELECT count(*) FROM live WHERE claim_expires_at < now()"), 4, "all have run out");
+    // One statement, because a worker may renew at any moment.
+    let expired = "WITH c AS (UPDATE public.clock SET ahead = '32 seconds' RETURNING ahead) \
+                   SELECT count(*) FROM live, c WHERE claim_expires_at < true_now() + c.ahead";
+    assert_eq!(stage.place.number(expired), 4, "all have run out");
     eventually("all leases are renewed, while other jobs come and go", || {
         stage.assert_works("beside them");
         (stage.place.number("SELECT count(*) FROM live WHERE claim_expires_at < now()") == 0).then_some(())

@@ -109,9 +109,12 @@ pub(crate) const RULES: &[(&str, &str)] = &[
     (
         "two jobs of a lane at the same time",
         "SELECT format('job %s, run %s, lane %s: %s later', c.job, c.run, c.lane, c.next_at - c.at) FROM (
-           SELECT c.*, j.lane, lead(c.at) OVER (PARTITION BY j.lane ORDER BY c.at) AS next_at
-           FROM ledger.claims c JOIN venturi.jobs j ON j.id = c.job WHERE j.lane IS NOT NULL) c
-         JOIN ledger.ends e USING (job, run) WHERE c.next_at < e.at",
+           SELECT c.*, c.xmin AS xid, j.lane, lead(c.at) OVER lane AS next_at, lead(c.xmin) OVER lane AS next_xid
+           FROM ledger.claims c JOIN venturi.jobs j ON j.id = c.job WHERE j.lane IS NOT NULL
+           WINDOW lane AS (PARTITION BY j.lane ORDER BY c.at)) c
+         JOIN ledger.ends e USING (job, run)
+         -- In an exchange, the trigger of the claim fires before that of the end.
+         WHERE c.next_at < e.at AND (c.next_xid <> e.xmin OR c.next_xid = c.xid)",
     ),
     (
         "a second without its scheduled job, or with several",

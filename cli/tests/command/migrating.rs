@@ -56,9 +56,9 @@ fn the_printed_statements_make_the_same_tables_by_hand() {
     );
     let columns = |place: &Place| {
         let sql = format!(
-            "SELECT string_agg(concat_ws(' ', c.relname, a.attname, a.atttypid::regtype, a.attnotnull), ', ' \
+            "SELECT string_agg(concat_ws(' ', c.relname, a.attname, t.typname, a.attnotnull), ', ' \
              ORDER BY c.relname, a.attnum) FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 \
-             JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = '{}'",
+             JOIN pg_type t ON t.oid = a.atttypid JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = '{}'",
             place.schema
         );
         place.value::<String>(&sql)

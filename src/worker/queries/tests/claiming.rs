@@ -107,7 +107,7 @@ fn among_many_kinds_few_are_looked_through() {
         db.client.batch_execute(&format!("PREPARE {} AS {sql}", text.name)).unwrap();
         let explain = format!(
             "EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF) \
-             EXECUTE {}('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, 2, 1, '{{}}', true, 0)",
+             EXECUTE {}('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, 2, 1, '{{}}', true, 0, true)",
             text.name,
             MANY.join(",")
         );

@@ -30,7 +30,7 @@ fn a_bounded_claim_does_not_read_what_an_old_snapshot_keeps_in_the_index() {
         db.client.batch_execute(&format!("PREPARE {} AS {sql}", text)).unwrap();
         // In a transaction that is rolled back, so that the second finds what the first found.
         let explain = format!(
-            "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) EXECUTE {}('w', '{{60}}', '{{a}}', '{{9}}', 0, 1, 4, 1, '{{}}', true, 0{bounds})",
+            "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) EXECUTE {}('w', '{{60}}', '{{a}}', '{{9}}', 0, 1, 4, 1, '{{}}', true, 0, true{bounds})",
             text
         );
         let mut trial = db.client.transaction().unwrap();

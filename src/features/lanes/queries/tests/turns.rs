@@ -254,7 +254,9 @@ fn former_names_share_the_limits_and_the_order_of_their_kind() {
         let mut db = Db::new();
         db.run("INSERT INTO {schema}.kind_state (kind, names) VALUES ('a', '{a,b}'), ('b', '{a,b}')");
         db.limit("a", "", limits.clone());
-        let all = db.enqueue(["b", "a", "a", "b"].map(|kind| NewJob { lane: Some("x".into()), ..job(kind) }).into());
+        db.claim(of_both());
+        let kinds = if limits.ordered { ["b", "a", "a", "b"] } else { ["b", "a", "b", "a"] };
+        let all = db.enqueue(kinds.map(|kind| NewJob { lane: Some("x".into()), ..job(kind) }).into());
         for job in &all[..starts] {
             let reply = db.claim(of_both());
             assert_eq!((ids(&reply), ids(&db.claim(of_both()))), (vec![*job], vec![]), "{limits}");
@@ -340,6 +342,7 @@ fn the_names_of_a_kind_have_one_round_and_hear_of_each_others_room() {
     let mut db = Db::new();
     db.run("INSERT INTO {schema}.kind_state (kind, names) VALUES ('a', '{b,a}'), ('b', '{b,a}')");
     db.limit("b", "", Limits::none().in_all(4));
+    db.claim(of_both());
     let large = db.enqueue(vec![in_lane("large"); 9]);
     let small = db.enqueue(vec![NewJob { lane: Some("small".into()), ..job("b") }; 9]);
     let runs = [0; 4].map(|_| db.claim(Claim { want: 1, ..of_both() }).jobs[0].id);
