@@ -213,8 +213,7 @@ BEGIN
     FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
     WHERE c.relnamespace = home AND a.grantee <> c.relowner
     GROUP BY a.grantee
-    HAVING array_agg(a.privilege_type || ' ' || c.relname)
-      @> ARRAY['UPDATE live', 'DELETE live', 'INSERT finished', 'DELETE journal', 'SELECT kind_state']
+    HAVING array_agg(a.privilege_type || ' ' || c.relname) @> ARRAY['UPDATE live', 'UPDATE lane']
   LOOP
     EXECUTE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s.turn, %1$s.lane_change TO %2$s', home, who);
   END LOOP;

@@ -20,7 +20,8 @@ BEGIN
       (ARRAY['UPDATE live', 'DELETE live', 'INSERT finished', 'DELETE journal', 'SELECT kind_state'],
        ARRAY['INSERT live', 'INSERT payload', 'INSERT,UPDATE kind_state', 'SELECT,INSERT,UPDATE schedule', 'SELECT,UPDATE,DELETE once',
              'SELECT,INSERT,UPDATE,DELETE limits', 'SELECT,INSERT,UPDATE,DELETE lane', 'SELECT,INSERT,UPDATE,DELETE throughput',
-             'SELECT,INSERT,UPDATE,DELETE worker', 'SELECT,INSERT,UPDATE,DELETE declaration']),
+             'SELECT,INSERT,UPDATE,DELETE worker', 'SELECT,INSERT,UPDATE,DELETE declaration',
+             'SELECT,INSERT,UPDATE,DELETE turn', 'SELECT,INSERT,UPDATE,DELETE lane_change']),
       -- All who read the view. Its column waits_for reads these tables with the caller's privileges.
       (ARRAY['SELECT jobs'], ARRAY['SELECT live', 'SELECT finished', 'SELECT kind_state', 'SELECT limits', 'SELECT lane']),
       (ARRAY['SELECT jobs'], ARRAY['SELECT worker', 'SELECT declaration']),
