@@ -158,7 +158,7 @@ CREATE TYPE {schema}.claim_offer AS (
   id         bigint,
   created_at timestamptz,
   scope      bigint,
-  visit      int,       -- NULL: it has no lane
+  visit      int,
   place      int,
   places     int,
   starts     int,

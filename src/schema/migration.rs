@@ -139,6 +139,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/limits.sql"),
     include_str!("../../migrations/lanes/changes.sql"),
     include_str!("../../migrations/lanes/turns.sql"),
+    include_str!("../../migrations/lanes/queues.sql"),
     include_str!("../../migrations/lanes/choice.sql"),
     include_str!("../../migrations/lanes/backlog.sql"),
     include_str!("../../migrations/lanes/claim.sql"),

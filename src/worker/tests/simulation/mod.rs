@@ -78,7 +78,7 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
     }
 }
 
-/// So many stories have even the rarest event. `.ci/run` plays as many.
+/// This number of stories has even the rarest event. `.ci/run` plays as many.
 const MANY: u64 = 5_000;
 
 /// All of these must happen in one of [`MANY`] stories. Otherwise the stories test less than they seem to.
