@@ -20,12 +20,19 @@ pub(super) struct NameTurns {
     count: usize,
     /// Turns in a row that came back short.
     short: usize,
+    /// There may be a job under a name whose turn is over.
+    is_outdated: bool,
     full_claims: u64,
 }
 
 impl NameTurns {
     pub(super) fn new(rules: &Rules) -> Self {
-        Self { count: rules.kinds.iter().map(KindRule::turns).max().unwrap_or(1), short: 0, full_claims: 0 }
+        Self {
+            count: rules.kinds.iter().map(KindRule::turns).max().unwrap_or(1),
+            short: 0,
+            is_outdated: false,
+            full_claims: 0,
+        }
     }
 
     /// After a full claim it is random, so that no rhythm of the jobs can favour one name.
@@ -37,6 +44,14 @@ impl NameTurns {
         self.count > 1
     }
 
+    pub(super) fn wake(&mut self) {
+        self.is_outdated = self.are_several();
+    }
+
+    pub(super) fn sent(&mut self) {
+        self.is_outdated &= self.short > 0;
+    }
+
     pub(super) fn full(&mut self) {
         (self.full_claims, self.short) = (self.full_claims.wrapping_add(1), 0);
     }
@@ -44,7 +59,7 @@ impl NameTurns {
     /// Returns true if other names are left to ask for.
     pub(super) fn short(&mut self) -> bool {
         self.short = (self.short + 1) % self.count;
-        self.short > 0
+        self.short > 0 || self.is_outdated
     }
 }
 

@@ -228,6 +228,7 @@ impl Claimer {
         claim.past_locked = claim.round.is_none() && self.contention.steps_over_locks();
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
         *(if reserved { &mut self.reserved } else { &mut self.plain }) = Demand::InFlight;
+        self.names.sent();
         let yielded = !self.yielding.0.is_empty();
         self.in_flight = Some(Scope { want: claim.size(), floor: turn.floor, yielded, reserved });
         claim
@@ -434,6 +435,7 @@ impl Claimer {
     fn vacate(&mut self, cx: &Context, kind: usize) {
         let Some(lanes) = self.lanes.as_mut().filter(|lanes| lanes.vacancies.counts(kind)) else { return };
         lanes.demand.raise();
+        self.names.wake();
         if cx.rules.kind(kind).is_some_and(|rule| rule.reserved > 0) { self.claim_again() } else { self.plain.raise() }
     }
 
@@ -449,6 +451,7 @@ impl Claimer {
     }
 
     fn claim_again(&mut self) {
+        self.names.wake();
         self.plain.raise();
         self.reserved.raise();
     }

@@ -279,3 +279,21 @@ fn a_kind_takes_no_slot_that_is_reserved_for_another() {
         assert_eq!(world.server.running_in(name, None), 2, "{name}");
     }
 }
+
+#[test]
+fn a_job_that_comes_between_the_claims_for_two_names_starts_at_once() {
+    for (name, nth) in ["a", "former"].into_iter().flat_map(|name| (0..40).map(move |nth| (name, nth))) {
+        let mut world = World::new(1);
+        world.add(
+            config(4),
+            vec![KindRule { cap: Some(2), formerly: &["former"], ..limited(Limits::none().per_lane(1)) }],
+        );
+        world.run_until(S(1));
+        world.announce(name, Duration::ZERO);
+        world.run_until(world.time + Duration::from_micros(50 * nth));
+        world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job(name) });
+        // It is faster than the reply to the claim.
+        world.tell(0, Input::Notified(crate::sql::notification::encode(&[name], Duration::ZERO)));
+        assert!(world.run_while(S(2), |world| !world.all_finished()), "{name} {nth}");
+    }
+}
