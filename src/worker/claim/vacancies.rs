@@ -26,16 +26,16 @@ pub(super) struct Vacancies {
     /// Kinds of which jobs have ended that counted for a limit.
     vacated: BTreeSet<usize>,
     /// The claim of the exchange whose notices are being delivered.
-    claim: Option<Followed>,
+    claim: Option<Left>,
     unsent: BTreeSet<String>,
     announced: Timer,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Followed {
-    ForGood,
-    /// It has left jobs for later, when this worker may have no slot.
-    ForNow,
+enum Left {
+    Nothing,
+    /// They wait for a lock or a rate. This worker may have no slot when that wait ends.
+    Jobs,
 }
 
 impl Vacancies {
@@ -49,7 +49,7 @@ impl Vacancies {
         self.sharing
             .extend(jobs.iter().filter(|job| job.shares_lane()).filter_map(|job| cx.rules.kind_index(&job.kind)));
         self.unsent.extend(seen.wakes.iter().cloned());
-        self.claim = Some(if seen.busy || seen.free_in.is_some() { Followed::ForNow } else { Followed::ForGood });
+        self.claim = Some(if seen.busy || seen.free_in.is_some() { Left::Jobs } else { Left::Nothing });
     }
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
@@ -62,7 +62,7 @@ impl Vacancies {
                 self.unsent.extend((self.claim.is_none() && concerns_others).then(|| ALL.to_owned()));
             }
             Notice::Claimed { may_be_more, .. } => {
-                let has_taken_all = self.claim.take() == Some(Followed::ForGood) && !may_be_more;
+                let has_taken_all = self.claim.take() == Some(Left::Nothing) && !may_be_more;
                 self.vacated.retain(|_| !has_taken_all);
             }
             _ => {}
