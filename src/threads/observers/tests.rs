@@ -27,16 +27,18 @@ fn a_panic_of_an_observer_costs_no_event() {
     assert_eq!(told, [1, 2].map(|count| (Some("here".to_owned()), claimed(count))));
 }
 
-/// A sink with more events than can wait. Its only observer handles none until the lock is dropped.
+/// A sink that has missed 100 events. Its only observer hangs in the first event until the sender is dropped.
 fn overwhelmed() -> (EventSink, Sender<()>, mpsc::Receiver<Event>) {
     let (open, gate) = bounded::<()>(0);
     let (heard, events) = channel();
     let mut observers = Observers::default();
     observers.add(move |observed: &Observed<'_>| {
-        let _ = gate.recv();
         heard.send(observed.event.clone()).unwrap();
+        let _ = gate.recv();
     });
     let mut sink = EventSink::new(observers, None);
+    sink.tell(claimed(0));
+    events.recv_timeout(PATIENCE).unwrap();
     for count in 0..WAITING + 100 {
         sink.tell(claimed(count));
     }
@@ -53,7 +55,7 @@ fn a_slow_observer_delays_nothing_and_learns_how_many_events_it_missed() {
     sink.tell(claimed(0));
     sink.end_by(Instant::now() + PATIENCE);
     let missed = events.iter().find_map(|event| if let Event::Missed { events } = event { Some(events) } else { None });
-    assert!(matches!(missed, Some(99 | 100)), "{missed:?}");
+    assert_eq!(missed, Some(100));
 }
 
 #[test]
@@ -66,7 +68,5 @@ fn an_observer_that_is_slow_to_the_end_still_gets_the_last_event() {
     let events: Vec<_> = events.iter().collect();
     let [told @ .., Event::Missed { events: missed }, last] = events.as_slice() else { panic!("{events:?}") };
     assert_eq!(last, &end);
-    // If the observer's thread started late, an earlier event has reported some of the missed ones.
-    let counted = told.iter().map(|event| if let Event::Missed { events } = event { *events } else { 1 });
-    assert_eq!(counted.sum::<u64>() + missed, WAITING as u64 + 100);
+    assert_eq!((told.len(), *missed), (WAITING, 100));
 }
