@@ -4,7 +4,9 @@ use tokio_postgres::{GenericClient, Row, Transaction};
 
 use crate::connection::fault::Fault;
 use crate::error::Error;
+use crate::features::workflow::calls::in_transaction::{Session, check_commits};
 use crate::handler::context::{Context, completed};
+use crate::job::crash::Moment;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::in_transaction::{
@@ -87,8 +89,21 @@ impl<C: Send> CompleteIn for Context<C> {
 }
 
 async fn complete<C>(context: &mut Context<C>, client: &Transaction<'_>, note: Option<String>) -> Result<(), Error> {
-    let statement = context.completion(note)?;
-    completed(ask(client, context.texts(), &statement).await)
+    let (statement, texts) = (context.completion(note)?, context.texts().clone());
+    if let Some(steps) = context.steps().cloned() {
+        check_commits(&steps, None, &mut InTransaction(client, &texts)).await?;
+    }
+    completed(ask(client, &texts, &statement).await)?;
+    context.crasher().into_iter().for_each(|crasher| crasher.pass(Moment::BeforeCompletion));
+    Ok(())
+}
+
+pub(super) struct InTransaction<'a, 't>(pub(super) &'a Transaction<'t>, pub(super) &'a Texts);
+
+impl Session for InTransaction<'_, '_> {
+    fn ask<O: Operation>(&mut self, statement: &O) -> impl Future<Output = Result<O::Output, Fault>> {
+        ask(self.0, self.1, statement)
+    }
 }
 
 /// Enqueues in the transaction that the client is in, if it is in one.
@@ -133,7 +148,7 @@ where
     if tasks.has_failed() { Ok(()) } else { end.map_err(savepoint_failed) }
 }
 
-pub(super) async fn ask<O: Operation>(
+pub(crate) async fn ask<O: Operation>(
     client: &(impl GenericClient + Sync),
     texts: &Texts,
     statement: &O,

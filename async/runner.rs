@@ -1,8 +1,11 @@
 //! A run of an async handler, from decoding the task to the report.
 
-use std::pin::Pin;
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 
+use crate::features::workflow::calls::ending::outcome;
+use crate::features::workflow::steps::Steps;
 use crate::handler::AsyncHandler;
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::middleware::{AsyncNext as Next, unpanicked};
@@ -68,8 +71,17 @@ where
     T: AsyncHandler<S>,
 {
     let handle = async |context: &mut Context<T::Carry>| {
-        let returned = task.handle(context, state).await;
-        context.outcome(returned)
+        let steps = context.shared_steps();
+        let returned = {
+            let mut handler = pin!(task.handle(context, state));
+            poll_fn(|cx| {
+                let polled = handler.as_mut().poll(cx);
+                steps.get().filter(|_| polled.is_pending()).into_iter().for_each(Steps::handler_is_pending);
+                polled
+            })
+            .await
+        };
+        outcome(context, returned).await
     };
     if !context.layers().surround_futures() {
         return GuardedFuture::new(|| handle(context)).await;

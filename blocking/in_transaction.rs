@@ -3,8 +3,11 @@
 use postgres::{GenericClient, Row, Transaction};
 
 use crate::connection::fault::Fault;
+use crate::driver::block_on;
 use crate::error::Error;
+use crate::features::workflow::calls::in_transaction::{Session, check_commits};
 use crate::handler::context::{Context, completed};
+use crate::job::crash::Moment;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::in_transaction::{
@@ -76,7 +79,20 @@ impl<C> CompleteIn for Context<C> {
 
 fn complete<C>(context: &mut Context<C>, client: &mut Transaction<'_>, note: Option<String>) -> Result<(), Error> {
     let statement = context.completion(note)?;
-    completed(ask(client, context.texts(), &statement))
+    if let Some(steps) = context.steps() {
+        block_on(check_commits(steps, None, &mut InTransaction(client, context.texts())))?;
+    }
+    completed(ask(client, context.texts(), &statement))?;
+    context.crasher().into_iter().for_each(|crasher| crasher.pass(Moment::BeforeCompletion));
+    Ok(())
+}
+
+pub(super) struct InTransaction<'a, 't>(pub(super) &'a mut Transaction<'t>, pub(super) &'a Texts);
+
+impl Session for InTransaction<'_, '_> {
+    fn ask<O: Operation>(&mut self, statement: &O) -> impl Future<Output = Result<O::Output, Fault>> {
+        std::future::ready(ask(self.0, self.1, statement))
+    }
 }
 
 /// Enqueues in the transaction that the client is in, if it is in one.
@@ -121,7 +137,7 @@ where
     if tasks.has_failed() { Ok(()) } else { end.map_err(savepoint_failed) }
 }
 
-pub(super) fn ask<O: Operation>(
+pub(crate) fn ask<O: Operation>(
     client: &mut impl GenericClient,
     texts: &Texts,
     statement: &O,

@@ -1,20 +1,26 @@
 //! Steps that a job does once, and waits that take no thread.
 
-use std::time::Duration;
+use std::future::ready;
+use std::time::{Duration, SystemTime};
 
 use postgres::Transaction;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::features::workflow::queries::ReadSteps;
-use crate::features::workflow::steps::{Checked, Running, Step, Wait};
-use crate::handler::context::{Context, checked_in_transaction, stored_in_transaction};
+use crate::driver::block_on;
+use crate::features::workflow::attempts::{Attempts, StepFailed};
+use crate::features::workflow::calls::children::children;
+use crate::features::workflow::calls::first_of::first_of;
+use crate::features::workflow::calls::{in_transaction, steps, unimplemented, waits};
+use crate::features::workflow::steps::first_of::FirstOf;
+use crate::features::workflow::steps::waits::Timing;
+use crate::handler::context::Context;
 use crate::handler::outcome::TaskError;
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 
-use super::in_transaction::ask;
+use super::in_transaction::InTransaction;
 
 /// Steps that a job does once, however often it runs, and waits that take no thread.
 ///
@@ -57,6 +63,29 @@ pub trait Steps {
     where
         T: Serialize + DeserializeOwned;
 
+    #[doc = include_str!("../src/driver/try_step_method.md")]
+    fn try_step<T, E>(&self, name: &str, work: impl FnOnce() -> Result<T, E>) -> Result<T, TaskError>
+    where
+        T: Serialize + DeserializeOwned,
+        E: Into<TaskError>,
+    {
+        self.step(name, || work().map_err(Into::into))
+    }
+
+    #[doc = include_str!("../src/driver/step_with_method.md")]
+    fn step_with<T, E>(
+        &self,
+        name: &str,
+        attempts: Attempts,
+        work: impl FnOnce() -> Result<T, E>,
+    ) -> Result<Result<T, StepFailed>, TaskError>
+    where
+        T: Serialize + DeserializeOwned,
+        E: Into<TaskError>,
+    {
+        unimplemented("step_with", (name, attempts, work))
+    }
+
     #[doc = include_str!("../src/driver/step_in_method.md")]
     fn step_in<T>(
         &self,
@@ -69,6 +98,16 @@ pub trait Steps {
 
     #[doc = include_str!("../src/driver/sleep_method.md")]
     fn sleep(&self, name: &str, time: Duration) -> Result<(), TaskError>;
+
+    #[doc = include_str!("../src/driver/sleep_until_method.md")]
+    fn sleep_until(&self, name: &str, time: impl Into<SystemTime>) -> Result<(), TaskError> {
+        unimplemented("sleep_until", (name, time))
+    }
+
+    #[doc = include_str!("../src/driver/first_of_method.md")]
+    fn first_of<R>(&self, name: &str, waits: FirstOf<'_, R>) -> Result<R, TaskError> {
+        unimplemented("first_of", (name, waits))
+    }
 
     #[doc = include_str!("../src/driver/signal_method.md")]
     fn signal<T: DeserializeOwned>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError>;
@@ -91,14 +130,20 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        let step = begin(self, name)?;
-        if let Some(result) = step.result()? {
-            return Ok(result);
-        }
-        let running = admit(&step, step.check_claim().wait())?;
-        let result = running.work(work)?;
-        let answer = step.store(Some(step.encode(&result)?)).wait()?;
-        Ok(step.settled(result, answer)?)
+        block_on(steps::step(&self.begin_step(name)?, || ready(work())))
+    }
+
+    fn step_with<T, E>(
+        &self,
+        name: &str,
+        attempts: Attempts,
+        work: impl FnOnce() -> Result<T, E>,
+    ) -> Result<Result<T, StepFailed>, TaskError>
+    where
+        T: Serialize + DeserializeOwned,
+        E: Into<TaskError>,
+    {
+        block_on(steps::step_with(&self.begin_step(name)?, attempts, || ready(work().map_err(Into::into))))
     }
 
     fn step_in<T>(
@@ -110,38 +155,28 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        let step = begin_in(self, transaction, name)?;
-        if let Some(result) = step.result()? {
+        let (step, mut session) = (self.begin_step(name)?, InTransaction(transaction, self.texts()));
+        if let Some(result) = block_on(in_transaction::result(&step, &mut session))? {
             return Ok(result);
         }
-        let running = admit(&step, step.check_claim_beside_transaction().wait())?;
-        let result = running.work(|| work(transaction))?;
-        if !running.is_confirmed {
-            let check = self.check_in_transaction();
-            checked_in_transaction(&step, ask(transaction, self.texts(), &check))?;
-        }
-        let statement = self.step_in_transaction(&step, step.encode(&result)?);
-        stored_in_transaction(name, ask(transaction, self.texts(), &statement))?;
-        Ok(result)
+        let done = block_on(in_transaction::work(&step, || ready(work(session.0))))?;
+        block_on(in_transaction::store(&step, done, &mut session))
     }
 
     fn sleep(&self, name: &str, time: Duration) -> Result<(), TaskError> {
-        let step = begin(self, name)?;
-        step.pause_once(time)
+        block_on(waits::until(&self.begin_step(name)?, Timing::After(time)))
+    }
+
+    fn sleep_until(&self, name: &str, time: impl Into<SystemTime>) -> Result<(), TaskError> {
+        block_on(waits::until(&self.begin_step(name)?, Timing::At(time.into())))
+    }
+
+    fn first_of<R>(&self, name: &str, waits: FirstOf<'_, R>) -> Result<R, TaskError> {
+        block_on(first_of(&self.begin_step(name)?, waits))
     }
 
     fn signal<T: DeserializeOwned>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError> {
-        let step = self.begin_step(name)?;
-        step.learn(step.read_again().wait()?);
-        match step.look_for_signal(timeout)? {
-            Wait::Came(value) => Ok(Some(value)),
-            Wait::NeverCame => Ok(None),
-            Wait::IsOver => Ok(step.last_chance(step.store(None).wait()?)?),
-            Wait::Unreadable(error) => {
-                step.refuse_signal().wait()?;
-                Err(error.into())
-            }
-        }
+        block_on(waits::signal(&self.begin_step(name)?, timeout))
     }
 
     fn children<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<JobInfo>, TaskError>
@@ -149,7 +184,7 @@ impl<C> Steps for Context<C> {
         T: Task,
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
-        children(self, name, tasks, false)
+        block_on(children(&self.begin_step(name)?, tasks, false))
     }
 
     fn children_or_cancel<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<JobInfo>, TaskError>
@@ -157,51 +192,6 @@ impl<C> Steps for Context<C> {
         T: Task,
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
-        children(self, name, tasks, true)
+        block_on(children(&self.begin_step(name)?, tasks, true))
     }
-}
-
-/// Begins a step, with what earlier runs have done.
-fn begin<C>(context: &Context<C>, name: &str) -> Result<Step, TaskError> {
-    let step = context.begin_step(name)?;
-    step.learn(step.read().wait()?);
-    Ok(step)
-}
-
-/// The same beside an open transaction, which may keep the worker from reaching the server.
-fn begin_in<C>(context: &Context<C>, transaction: &mut Transaction<'_>, name: &str) -> Result<Step, TaskError> {
-    let step = context.begin_step(name)?;
-    let (mut entries, mut next) =
-        step.read_beside_transaction().wait().map_or((Vec::new(), Some(0)), |all| (all, None));
-    while let Some(after) = next {
-        let reply = ask(transaction, context.texts(), &ReadSteps { job: context.job_id().get(), after });
-        let page = reply.map_err(|fault| fault.to_callers_error("reading the steps of a job"))?;
-        entries.extend(page.entries);
-        next = page.next;
-    }
-    step.learn(entries);
-    Ok(step)
-}
-
-fn admit(step: &Step, checked: Checked) -> Result<Running<'_>, TaskError> {
-    step.admit(checked)?.map_err(|reason| step.refuse(reason))
-}
-
-fn children<'a, C, T, I>(context: &Context<C>, name: &str, tasks: I, or_cancel: bool) -> Result<Vec<JobInfo>, TaskError>
-where
-    T: Task,
-    I: IntoIterator<Item: Into<Submit<'a, T>>>,
-{
-    let step = begin(context, name)?;
-    let stored = match step.enqueued() {
-        Some(stored) => stored,
-        None => {
-            let _running = admit(&step, step.check_claim().wait())?;
-            step.enqueue(tasks)?.wait()?
-        }
-    };
-    let (count, ends) = step.ends(stored, or_cancel)?;
-    let ends = ends.wait()?;
-    step.cancel_rest(&ends).wait()?;
-    step.ended(count, ends, or_cancel)
 }

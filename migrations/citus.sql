@@ -9,6 +9,7 @@
 --   command_on_node prepares it with the names that the tables have on the node, and returns the command that executes it
 --   enqueue_from_coordinator  what the function `enqueue` does on the coordinator
 --   recheck_from_coordinator  the same for `recheck_lanes`
+--   signal_from_coordinator   the same for `signal`
 --   number_row      a trigger, because a node does not number the rows by itself
 --   ..._on_node     the functions of the schema, for the tables on the node
 DO LANGUAGE plpgsql $venturi_citus$
@@ -17,7 +18,7 @@ DECLARE
   -- The others read no table.
   names  CONSTANT text := (
     SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
-    WHERE split_part(f, '(', 1) <> ALL ('{current_trace,enqueue,gap_of_starts,recheck_lanes,schedule_changed}'));
+    WHERE split_part(f, '(', 1) <> ALL ('{announce_wake,current_trace,enqueue,gap_of_starts,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
   part   record;
   piece  record;
   script text;
@@ -132,6 +133,15 @@ BEGIN
   BEGIN
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
     SELECT a.count INTO ignored FROM (SELECT count(*) FROM a) a, note_rules_on_node(of_kind, '');
+  END
+  $node$;
+  CREATE OR REPLACE FUNCTION {schema}.signal_from_coordinator(
+    job_id bigint, kinds text[], once_key text, name text, value json, OUT answer text, OUT job bigint, OUT kind text) LANGUAGE plpgsql
+  AS $node$
+  BEGIN
+    WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
+    SELECT s.answer, s.job, s.kind INTO answer, job, kind
+    FROM (SELECT count(*) FROM a) a, store_signal_on_node(job_id, kinds, once_key, name, value) s;
   END
   $node$;
   -- As a session has them.

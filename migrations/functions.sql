@@ -14,7 +14,7 @@
 -- A job with a dedup key has to be looked for, decided upon and written under one lock. A plain statement cannot do that,
 -- because its snapshot is older than the lock that it waits for.
 --
--- The functions for lanes and limits are in lanes/.
+-- The functions for lanes and limits are in lanes/, and those for workflows in workflows/.
 --
 -- The functions run with the caller's rights: SELECT, INSERT and UPDATE on live, these and DELETE on payload, SELECT and INSERT on
 -- journal.
@@ -194,7 +194,7 @@ BEGIN
     IF enqueue_keyed.once_key IS NOT NULL THEN
       SELECT o.job_id INTO id FROM once o
         WHERE o.kind = (enqueue_keyed.kind COLLATE "C") AND o.key = (enqueue_keyed.once_key COLLATE "C")
-          AND o.expires_at > clock_timestamp();
+          AND o.expires_at > clock_timestamp() AND o.is_over IS NULL;
       IF FOUND THEN
         answer := 'repeated';
         due_in := 0;
@@ -211,8 +211,8 @@ BEGIN
         FROM live j
         WHERE j.kind = (enqueue_keyed.kind COLLATE "C") AND j.dedup_key = (enqueue_keyed.dedup_key COLLATE "C")
           AND j.state < 2 AND j.id <> ALL (coalesce(enqueue_keyed.skip, '{}'))
-          -- A job with steps behind it can't take another payload, because its steps would not be done for that one.
-          AND (j.run_count = 0 OR NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > 12 OFFSET 0))
+          -- A job with steps or signals can't take another payload, because they are not about that one.
+          AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > 12 OFFSET 0)
         ORDER BY j.created_at, j.id
         LIMIT 1;
       EXIT WHEN pending.id IS NULL AND (enqueue_keyed.expected IS NULL OR enqueue_keyed.expected = '*');
@@ -233,11 +233,11 @@ BEGIN
         EXIT;
       END IF;
       EXIT WHEN pending.id = held;
-      -- Then look once more, because it may have changed before we had the lock.
+      -- Then look once more, because it may have changed before we had the lock. FOR UPDATE also waits for a signal that is on its way.
       IF enqueue_keyed.wait THEN
-        SELECT j.id INTO held FROM live j WHERE j.id = pending.id AND j.state + 0 < 2 FOR NO KEY UPDATE;
+        SELECT j.id INTO held FROM live j WHERE j.id = pending.id AND j.state + 0 < 2 FOR UPDATE;
       ELSE
-        SELECT j.id INTO held FROM live j WHERE j.id = pending.id AND j.state + 0 < 2 FOR NO KEY UPDATE SKIP LOCKED;
+        SELECT j.id INTO held FROM live j WHERE j.id = pending.id AND j.state + 0 < 2 FOR UPDATE SKIP LOCKED;
         IF held IS NULL THEN
           answer := 'busy';
           RETURN;
@@ -322,7 +322,7 @@ BEGIN
     INSERT INTO once (kind, key, job_id, expires_at)
       VALUES (enqueue_keyed.kind, enqueue_keyed.once_key, enqueue_keyed.id,
               at + make_interval(secs => least(greatest(enqueue_keyed.once_for, 0), century)))
-      ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, expires_at = excluded.expires_at;
+      ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, expires_at = excluded.expires_at, is_over = NULL;
   END IF;
 
   due_in := greatest(extract(epoch FROM due) - extract(epoch FROM at), 0);

@@ -160,7 +160,10 @@ pub use features::retention::calls::Cleaned;
 #[cfg(feature = "schedules")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleInfo};
-pub use features::workflow::queries::SignalOutcome;
+pub use features::workflow::attempts::{Attempts, StepFailed};
+pub use features::workflow::queries::signals::SignalOutcome;
+pub use features::workflow::recipient::Recipient;
+pub use features::workflow::steps::first_of::FirstOf;
 pub use handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 pub use handler::context::Context;
 pub use handler::middleware::RunInfo;

@@ -14,6 +14,10 @@ pub(crate) const MAX_ATTACHMENT: usize = 64_000;
 /// Bytes of the result of a step or the value of a signal, as JSON text.
 pub(crate) const MAX_RESULT: usize = 1_000_000;
 
+/// Steps, waits and signals of one job, and the bytes of their values. Each run reads all of them into memory.
+pub(crate) const MAX_JOURNAL_ENTRIES: usize = 100_000;
+pub(crate) const MAX_JOURNAL_BYTES: usize = 256_000_000;
+
 /// Journal entries that a handler gets from one call.
 pub(crate) const MAX_HISTORY: u32 = 1_000;
 

@@ -402,7 +402,7 @@ fn a_signal_that_comes_too_late_changes_nothing() {
         let job = place.enqueue(&[Signal("yes".to_owned()), Need("bank".to_owned())]);
         assert_eq!(place.work(), [JournalEvent::Paused]);
         place.pass(Duration::from_secs(3_600));
-        assert_eq!(place.work(), [JournalEvent::Paused], "it has looked, and waits on");
+        assert_eq!(place.work(), [], "no run is made meanwhile");
         place.pass(DAY);
         assert_eq!(place.work(), FAILS);
         assert_eq!(place.signal(job, "yes", 1), SignalOutcome::NotNeeded);

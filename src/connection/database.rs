@@ -12,6 +12,7 @@ use tokio_postgres::Config;
 use tokio_postgres::config::{Host, TargetSessionAttrs};
 
 use crate::error::{Error, ErrorKind};
+use crate::job::crash::Crashes;
 
 mod tls_options;
 
@@ -75,6 +76,8 @@ pub struct Database {
     direct: Option<Box<Config>>,
     /// `require_tls` was called. It overrules both connection strings.
     always_tls: bool,
+    /// Only the schema of a crash test has it.
+    pub(crate) crashes: Option<Arc<Crashes>>,
     #[cfg(feature = "tls")]
     tls: Option<Arc<ClientConfig>>,
 }
@@ -133,6 +136,7 @@ impl Database {
             pooled: false,
             session_mode: false,
             reading: false,
+            crashes: None,
             direct: None,
             always_tls: false,
             #[cfg(feature = "tls")]

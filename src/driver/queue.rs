@@ -187,8 +187,12 @@ impl QueueHandle {
     where
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
-        let channel = self.settings.notify.then(|| self.database.schema_name().as_str().to_owned());
-        EnqueueInTransaction::new(tasks, self.settings.max_payload, channel)
+        EnqueueInTransaction::new(tasks, self.settings.max_payload, self.channel())
+    }
+
+    /// Where a transaction of the caller notifies workers, if it does.
+    pub(crate) fn channel(&self) -> Option<String> {
+        self.settings.notify.then(|| self.database.schema_name().as_str().to_owned())
     }
 
     /// The same queue, for this user. A name is short, and has no control characters.

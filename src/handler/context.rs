@@ -10,20 +10,20 @@ use serde_json::value::to_raw_value;
 use crate::connection::database::Database;
 use crate::connection::fault::Fault;
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::queries::{CheckClaims, ClaimState, StepAnswer, StoreSteps};
-use crate::features::workflow::steps::{Step, Steps};
+use crate::features::workflow::steps::{Step, Steps, StepsOfRun};
 use crate::handler::cancellation::{CancelReason, CancellationToken, Cancelled};
+use crate::handler::crash::Crasher;
 use crate::handler::middleware::{Layers, RunInfo};
-use crate::handler::outcome::{Outcome, TaskError};
+use crate::handler::outcome::TaskError;
 use crate::handler::queries::Complete;
 use crate::handler::report::{Hold, ReportGuard};
 use crate::handler::request::{Answer, HandlerRequest, SendRequest, ask};
 use crate::job::claimed::JobFacts;
+use crate::job::crash::Crashes;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEntry;
 use crate::job::task::Priority;
 use crate::limits::{MAX_ATTACHMENT, MAX_HISTORY};
-use crate::sql::Operation;
 use crate::sql::text::Texts;
 use crate::text::{self, Json};
 use crate::worker::queries::settle::Settled;
@@ -53,18 +53,20 @@ struct WorkerParts {
     name: Arc<str>,
     texts: Texts,
     layers: Layers,
+    crashes: Option<Arc<Crashes>>,
 }
 
 impl WorkerInfo {
     pub(crate) fn new(name: Arc<str>, layers: Layers, database: &Database) -> Self {
-        Self(Arc::new(WorkerParts { name, texts: Texts::new(database.schema_name()), layers }))
+        let (texts, crashes) = (Texts::new(database.schema_name()), database.crashes.clone());
+        Self(Arc::new(WorkerParts { name, texts, layers, crashes }))
     }
 
     /// For tests that need no database.
     #[cfg(test)]
     pub(crate) fn for_tests() -> Self {
         let texts = Texts::new(&SchemaName::new("venturi").unwrap());
-        Self(Arc::new(WorkerParts { name: "here".into(), texts, layers: Layers::default() }))
+        Self(Arc::new(WorkerParts { name: "here".into(), texts, layers: Layers::default(), crashes: None }))
     }
 }
 
@@ -81,12 +83,12 @@ pub struct Context<C> {
     /// The handler has asked to complete the job in its own transaction. We don't know whether it was committed.
     completes_itself: bool,
     /// Only a handler that has steps needs this.
-    steps: OnceLock<Steps>,
+    steps: Arc<OnceLock<Steps>>,
 }
 
 impl<C> Context<C> {
     pub(crate) fn new(facts: JobFacts, worker: WorkerHandle, carry: C) -> Self {
-        Self { facts, worker, carry, attachment: None, completes_itself: false, steps: OnceLock::new() }
+        Self { facts, worker, carry, attachment: None, completes_itself: false, steps: Arc::default() }
     }
 
     /// The number of the job.
@@ -244,10 +246,10 @@ impl<C> Context<C> {
     ///
     /// From now on, that transaction may hold the lock of the job's row, or may have deleted it.
     pub(crate) fn completion(&mut self, note: Option<String>) -> Result<Complete, Error> {
-        if let Some(refusal) = self.refusal() {
+        if let Some(refusal) = self.steps().and_then(Steps::refusal) {
             return Err(refusal);
         }
-        if self.pause().is_some() {
+        if self.steps().is_some_and(Steps::pauses) {
             let what = format!("{COMPLETING}: a wait has ended this run; roll back, and return the error of the wait");
             return Err(Error::new(ErrorKind::ClaimLost, what));
         }
@@ -271,14 +273,24 @@ impl<C> Context<C> {
             );
             return Err(TaskError::permanent(Error::new(ErrorKind::Conflict, what)));
         }
-        let steps =
-            || Steps::new(self.facts.id, self.facts.claimed_at, Arc::clone(&self.worker.send_request), self.token());
+        let steps = || {
+            let (facts, token, send_request) =
+                (self.facts.clone(), self.token(), Arc::clone(&self.worker.send_request));
+            let (worker, crasher, state) = (Arc::clone(&self.worker.info.0.name), self.crasher(), Default::default());
+            Steps::new(StepsOfRun { facts, worker, send_request, token, crasher, state })
+        };
         self.steps.get_or_init(steps).begin(name)
     }
 
-    /// The statement that checks the claim in the handler's own transaction.
-    pub(crate) fn check_in_transaction(&self) -> CheckClaims {
-        CheckClaims { worker: Arc::clone(&self.worker.info.0.name), runs: vec![self.facts.id] }
+    /// `None` means that the handler has not begun a step or a wait.
+    pub(crate) fn steps(&self) -> Option<&Steps> {
+        self.steps.get()
+    }
+
+    /// The same for code that runs while the handler has this context.
+    #[cfg(feature = "async")]
+    pub(crate) fn shared_steps(&self) -> Arc<OnceLock<Steps>> {
+        Arc::clone(&self.steps)
     }
 
     /// The SQL of the worker's schema.
@@ -286,31 +298,10 @@ impl<C> Context<C> {
         &self.worker.info.0.texts
     }
 
-    /// The statement that stores the result of a step in the handler's own transaction.
-    pub(crate) fn step_in_transaction(&self, step: &Step, result: Json) -> StoreSteps {
-        StoreSteps { worker: Arc::clone(&self.worker.info.0.name), steps: vec![step.with(Some(result))] }
-    }
-
-    /// The pause with which the run has to end, because it waits for something.
-    pub(crate) fn pause(&self) -> Option<Outcome> {
-        self.steps.get()?.pause()
-    }
-
-    pub(crate) fn has_children(&self) -> bool {
-        self.steps.get().is_some_and(Steps::has_children)
-    }
-
-    /// How the run ends. A wait or a refused step decides that, whatever the handler has returned.
-    pub(crate) fn outcome(&self, returned: Result<Outcome, TaskError>) -> Result<Outcome, TaskError> {
-        match (self.pause(), self.refusal()) {
-            (Some(pause), _) => Ok(pause),
-            (None, Some(refusal)) => Err(refusal.into()),
-            (None, None) => returned,
-        }
-    }
-
-    fn refusal(&self) -> Option<Error> {
-        self.steps.get()?.refusal()
+    /// Only a crash test has one.
+    pub(crate) fn crasher(&self) -> Option<Crasher> {
+        let crashes = Arc::clone(self.worker.info.0.crashes.as_ref()?);
+        Some(Crasher { crashes, kind: self.facts.kind, report_guard: self.worker.report_guard.clone() })
     }
 
     pub(crate) fn layers(&self) -> &Layers {
@@ -372,34 +363,6 @@ pub(crate) fn completed(answer: Result<Settled, Fault>) -> Result<(), Error> {
             ErrorKind::ClaimLost,
             format!("{COMPLETING}: this run no longer has the job; roll back, and stop the work"),
         )),
-    }
-}
-
-/// Reads the reply to a check of the claim in the handler's own transaction.
-pub(crate) fn checked_in_transaction(step: &Step, answer: Result<Vec<ClaimState>, Fault>) -> Result<(), TaskError> {
-    let states = answer.map_err(|fault| fault.to_callers_error(CheckClaims::DOING))?;
-    match states.first() {
-        // An expired lease does no harm. If the job is recovered meanwhile, the work is rolled back.
-        Some(ClaimState::Held(_)) => Ok(()),
-        Some(ClaimState::Cancelled) => Err(step.refuse(CancelReason::Requested)),
-        Some(ClaimState::Lost) | None => Err(step.refuse(CancelReason::ClaimLost)),
-    }
-}
-
-/// Turns the reply to a step in the handler's own transaction into the handler's result.
-pub(crate) fn stored_in_transaction(name: &str, answer: Result<Vec<StepAnswer>, Fault>) -> Result<(), Error> {
-    let doing = format!("storing the step {name:?} in its handler's transaction");
-    let answers = answer.map_err(|fault| fault.to_callers_error(&doing))?;
-    match answers.first() {
-        Some(StepAnswer::Stored) => Ok(()),
-        Some(StepAnswer::Lost) | None => {
-            let what = format!("{doing}: this run no longer has the job; roll back, and stop the work");
-            Err(Error::new(ErrorKind::ClaimLost, what))
-        }
-        Some(StepAnswer::Earlier(_) | StepAnswer::Again) => {
-            let what = format!("{doing}: an earlier run has stored it meanwhile; roll back, and the next run finds it");
-            Err(Error::new(ErrorKind::Conflict, what))
-        }
     }
 }
 

@@ -6,6 +6,7 @@
 
 pub(crate) mod cancellation;
 pub(crate) mod context;
+pub(crate) mod crash;
 pub(crate) mod middleware;
 pub(crate) mod outcome;
 pub(crate) mod queries;

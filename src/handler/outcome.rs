@@ -2,6 +2,8 @@
 
 use std::error::Error as StdError;
 use std::fmt;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use crate::text;
@@ -71,23 +73,66 @@ pub struct TaskError {
     source: Box<dyn StdError + Send + Sync>,
     permanent: bool,
     panicked: bool,
+    /// Says which of two errors was made first.
+    serial: u64,
+    /// The error of a step has it, so that its run can see when it is dropped.
+    token: Option<Arc<()>>,
 }
 
+/// The message of the error with which a wait ends its run.
+const WAIT: &str = "the run ends here, and the job goes on later; return this error";
+
 impl TaskError {
+    fn new(source: Box<dyn StdError + Send + Sync>, permanent: bool) -> Self {
+        static MADE: AtomicU64 = AtomicU64::new(0);
+        Self { source, permanent, panicked: false, serial: MADE.fetch_add(1, Ordering::Relaxed), token: None }
+    }
+
     /// An error that may go away. The job is retried with backoff until it has failed too often.
     pub fn retryable(source: impl Into<Box<dyn StdError + Send + Sync>>) -> Self {
-        Self { source: source.into(), permanent: false, panicked: false }
+        Self::new(source.into(), false)
     }
 
     /// An error that no retry can fix. The job becomes dead at once.
     pub fn permanent(source: impl Into<Box<dyn StdError + Send + Sync>>) -> Self {
-        Self { source: source.into(), permanent: true, panicked: false }
+        Self::new(source.into(), true)
     }
 
     /// A panic, as the layers around the handler see it.
     #[cfg(feature = "driver")]
     pub(crate) fn panicked(text: String) -> Self {
-        Self { source: text.into(), permanent: false, panicked: true }
+        Self { panicked: true, ..Self::retryable(text) }
+    }
+
+    /// The handler returns this error, and the worker makes a pause of it.
+    pub(crate) fn wait() -> Self {
+        Self::retryable(WAIT)
+    }
+
+    /// `true` when this is no failure, but the error with which a wait of a workflow ends the run. Return it with `?`.
+    ///
+    /// It is also `true` for an error that contains the message of such an error.
+    #[must_use]
+    pub fn is_wait(&self) -> bool {
+        self.to_string().contains(WAIT)
+    }
+
+    pub(crate) fn serial(&self) -> u64 {
+        self.serial
+    }
+
+    /// Marks it as the error of a step. The result lives as long as the error.
+    pub(crate) fn watch(&mut self) -> Weak<()> {
+        Arc::downgrade(self.token.get_or_insert_default())
+    }
+
+    pub(crate) fn is_from_step(&self) -> bool {
+        self.token.is_some()
+    }
+
+    /// An error that ends the job in the same way, with the same message.
+    pub(crate) fn copy(&self) -> Self {
+        Self::new(self.to_string().into(), self.permanent)
     }
 
     /// `true` when the job becomes dead without another try.

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::job::wait::Wait;
 use crate::sync::Mutex;
 use crate::text::Json;
 
@@ -19,6 +20,8 @@ pub(crate) struct RunReport {
     pub(crate) degraded: Option<String>,
     /// The job has children.
     pub(crate) has_children: bool,
+    /// What its pause is for.
+    pub(crate) waits: Vec<Wait>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -51,7 +54,7 @@ pub(crate) enum RunEnd {
 
 impl RunReport {
     pub(crate) fn new(end: RunEnd) -> Self {
-        Self { end, carry: None, attachment: None, degraded: None, has_children: false }
+        Self { end, carry: None, attachment: None, degraded: None, has_children: false, waits: Vec::new() }
     }
 }
 

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, Waker};
 
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::queries::{ChildrenPage, StepAnswer, StepEntry, StepResult};
+use crate::features::workflow::queries::children::ChildrenPage;
+use crate::features::workflow::queries::steps::{FindSteps, FoundStep, StepAnswer, StepEntry, StepResult};
 use crate::handler::cancellation::CancelReason;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEntry;
@@ -24,6 +25,10 @@ pub(crate) enum HandlerRequest {
     History { most: u32, sender: AnswerSender<Vec<JournalEntry>> },
     /// Read what the job has behind it.
     Steps(AnswerSender<Vec<StepEntry>>),
+    /// Read the signals with these names.
+    Signals { names: Vec<String>, sender: AnswerSender<Vec<StepEntry>> },
+    /// Find out if these steps were committed.
+    FindSteps(FindSteps, AnswerSender<Vec<FoundStep>>),
     /// Find out if there is a reason not to begin a step.
     CheckClaim { in_transaction: bool, sender: AnswerSender<Verdict> },
     /// Store the result of a step.
@@ -33,7 +38,7 @@ pub(crate) enum HandlerRequest {
     /// Enqueue the children of a step.
     StoreChildren { name: Arc<str>, jobs: Arc<Vec<NewJob>>, sender: AnswerSender<StepAnswer> },
     /// Read how the children with these ids have ended.
-    Children { first: i64, last: i64, or_cancel: bool, sender: AnswerSender<ChildrenPage> },
+    Children { first: i64, last: i64, rest: bool, sender: AnswerSender<ChildrenPage> },
     /// The handler waits for another request while it has an open transaction.
     InTransaction(Fallback),
     /// Cancel these children.

@@ -7,6 +7,7 @@
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 
+use crate::features::workflow::steps::Steps;
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{RunEnd, RunReport};
@@ -49,9 +50,12 @@ pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Ou
         },
     });
     report.attachment = attachment;
-    report.has_children = context.has_children();
+    if let Some(steps) = context.steps() {
+        report.has_children = steps.has_children();
+        (report.waits, report.degraded) = steps.take_waits();
+    }
     // A run that waits is repeated from its beginning, so it must find the carry as it was.
-    if stores_carry(&report.end) && context.pause().is_none() {
+    if stores_carry(&report.end) && !context.steps().is_some_and(Steps::pauses) {
         match to_raw_value(context.carry()) {
             Ok(json) => report.carry = Some(json),
             Err(error) => {

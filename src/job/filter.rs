@@ -28,6 +28,7 @@ pub struct JobFilter {
     pub(crate) dedup_key: Option<String>,
     pub(crate) lane: Option<String>,
     pub(crate) note: Option<String>,
+    pub(crate) parent: Option<JobId>,
     pub(crate) created: TimeSpan,
     pub(crate) finished: TimeSpan,
     pub(crate) newest: Option<JobId>,
@@ -70,6 +71,12 @@ impl JobFilter {
     /// Only jobs of this lane, as [`JobInfo::lane`](crate::JobInfo) names it.
     pub fn lane(mut self, lane: impl Into<String>) -> Self {
         self.lane = Some(lane.into());
+        self
+    }
+
+    /// Only the children of this job, without their own children.
+    pub fn parent(mut self, parent: JobId) -> Self {
+        self.parent = Some(parent);
         self
     }
 

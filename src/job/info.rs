@@ -12,6 +12,7 @@ use crate::job::decode::decode_json;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
 use crate::job::task::Priority;
+use crate::job::wait::{Cause, Wait};
 use crate::text::Json;
 
 /// The state of a job.
@@ -122,23 +123,23 @@ pub enum WaitsFor {
     Signal,
     /// The ends of its children.
     Children,
+    /// The end of its sleep, which is [`JobInfo::due_at`].
+    Sleep,
 }
 
-/// The beginnings of the notes of jobs that have paused for something. The name of the step follows. `wake.sql` knows them.
-pub(crate) const WAITS_FOR_SIGNAL: &str = "waits for signal: ";
-pub(crate) const WAITS_FOR_CHILDREN: &str = "waits for children: ";
-pub(crate) const WAITS_FOR_DEAD_CHILD: &str = "waits for children or a dead one: ";
-
 impl WaitsFor {
-    /// The reason of a job that has paused with this note.
-    pub(crate) fn from_note(note: &str) -> Option<Self> {
-        if note.starts_with(WAITS_FOR_SIGNAL) {
-            Some(Self::Signal)
-        } else if note.starts_with(WAITS_FOR_CHILDREN) || note.starts_with(WAITS_FOR_DEAD_CHILD) {
-            Some(Self::Children)
-        } else {
-            None
+    fn of(cause: Cause) -> Self {
+        match cause {
+            Cause::Signal => Self::Signal,
+            Cause::Children => Self::Children,
+            Cause::Sleep => Self::Sleep,
+            Cause::Timeout | Cause::Attempt => Self::DueTime,
         }
+    }
+
+    /// The reason of a job that has paused for these waits.
+    pub(crate) fn first_of(waits: &[Wait]) -> Option<Self> {
+        waits.first().map(|wait| Self::of(wait.cause))
     }
 
     pub(crate) fn from_word(word: &str, until: Option<SystemTime>) -> Option<Self> {
@@ -173,6 +174,7 @@ impl WaitsFor {
             Self::FreeWorker => "free worker",
             Self::Signal => "signal",
             Self::Children => "children",
+            Self::Sleep => "sleep",
         }
     }
 }
@@ -222,8 +224,14 @@ pub struct JobInfo {
     pub start_by: Option<SystemTime>,
     /// The customer, account or API key that it belongs to. See [`Task::lane`](crate::Task::lane).
     pub lane: Option<String>,
-    /// Why it does not run yet. `None` means that it is not pending, or that it comes from a list of jobs.
+    /// Why it does not run yet. `None` means that it is not pending. A list of jobs names only the [`waits`](Self::waits) of
+    /// workflows.
     pub waits_for: Option<WaitsFor>,
+    /// The job that has enqueued it as a child. [`JobFilter::parent`](crate::JobFilter::parent) finds the children of a job.
+    pub parent: Option<JobId>,
+    /// How many children it has enqueued.
+    pub children: u32,
+    pub(crate) waits: Vec<Wait>,
     pub(crate) payload: Option<Json>,
     pub(crate) carry: Option<Json>,
     pub(crate) attachment: Option<Json>,
@@ -232,7 +240,7 @@ pub struct JobInfo {
 /// Its fields, with the stored JSON as `payload`, `carry` and `attachment`. Enums are the words of their `as_str`.
 impl Serialize for JobInfo {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut fields = serializer.serialize_struct("JobInfo", 23)?;
+        let mut fields = serializer.serialize_struct("JobInfo", 25)?;
         fields.serialize_field("id", &self.id)?;
         fields.serialize_field("kind", &self.kind)?;
         fields.serialize_field("priority", self.priority.as_str())?;
@@ -253,6 +261,8 @@ impl Serialize for JobInfo {
         fields.serialize_field("start_by", &self.start_by)?;
         fields.serialize_field("lane", &self.lane)?;
         fields.serialize_field("waits_for", &self.waits_for.map(|it| it.as_str()))?;
+        fields.serialize_field("parent", &self.parent)?;
+        fields.serialize_field("children", &self.children)?;
         fields.serialize_field("payload", &self.payload)?;
         fields.serialize_field("carry", &self.carry)?;
         fields.serialize_field("attachment", &self.attachment)?;
@@ -261,10 +271,17 @@ impl Serialize for JobInfo {
 }
 
 impl JobInfo {
-    /// The name of the signal that it waits for, if [`waits_for`](Self::waits_for) says that.
+    /// The name of the signal that it waits for, if [`waits_for`](Self::waits_for) says that. Of several, it is the first.
     #[must_use]
     pub fn awaited_signal(&self) -> Option<&str> {
-        self.note.as_deref()?.strip_prefix(WAITS_FOR_SIGNAL).filter(|_| self.waits_for == Some(WaitsFor::Signal))
+        self.waits().find(|(what, _)| *what == WaitsFor::Signal).map(|(_, name)| name)
+    }
+
+    /// All that its workflow waits for, each with the name of its signal or step. The first one that comes makes it ready.
+    ///
+    /// [`WaitsFor::DueTime`] stands for the deadline of `first_of`, or for the next attempt of a step.
+    pub fn waits(&self) -> impl Iterator<Item = (WaitsFor, &str)> {
+        self.waits.iter().map(|wait| (WaitsFor::of(wait.cause), &*wait.name))
     }
 
     /// The payload as the stored JSON text. `None` means that the filter left it out with

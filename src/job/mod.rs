@@ -3,6 +3,7 @@
 
 pub(crate) mod backoff;
 pub(crate) mod claimed;
+pub(crate) mod crash;
 pub(crate) mod decode;
 pub(crate) mod dedup_key;
 pub(crate) mod ended;
@@ -17,3 +18,4 @@ pub(crate) mod lost_claim;
 pub(crate) mod stats;
 pub(crate) mod submit;
 pub(crate) mod task;
+pub(crate) mod wait;

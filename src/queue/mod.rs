@@ -36,7 +36,7 @@ use crate::features::enqueue::queries::ends::ReadEnds;
 use crate::features::enqueue::queries::keyed::EnqueueKeyed;
 use crate::features::enqueue::queries::{Enqueue, ReserveIds};
 use crate::features::recovery::queries::{Recover, Stale};
-use crate::features::workflow::queries::Wake;
+use crate::features::workflow::queries::wake::Wake;
 use crate::job::submit::NewJobs;
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::migration::check_version;
@@ -399,7 +399,9 @@ impl QueueEngine {
             QueuePurpose::Inquire(call) => self.inquired(now, call, reply),
             QueuePurpose::Look(look) => self.looked(now, &look, reply.take::<ReadEnds>()?),
             QueuePurpose::Wake => {
-                reply.take::<Wake>()?.iter().flat_map(|(_, kind)| kind).for_each(|kind| self.news.add_job(kind, 0.0))
+                let woken = reply.take::<Wake>()?;
+                woken.kinds.iter().for_each(|kind| self.news.add_job(kind, 0.0));
+                self.news.cancelled.extend(woken.cancelled);
             }
         }
         Ok(())

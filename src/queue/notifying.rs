@@ -9,7 +9,7 @@
 use std::time::Instant;
 
 use crate::connection::link::StatementId;
-use crate::features::workflow::queries::Wake;
+use crate::features::workflow::queries::wake::Wake;
 use crate::sql::news::News;
 use crate::sql::notify::Notify;
 use crate::sql::statement::Statement;
@@ -59,10 +59,10 @@ impl QueueEngine {
         }
     }
 
-    /// Wakes the jobs that may go on. If this fails, a worker finds them within a minute.
+    /// Wakes the jobs that may go on. If this fails, a worker finds them when it polls.
     pub(super) fn next_wake(&mut self) -> Option<(Statement, QueuePurpose)> {
         let jobs: Vec<i64> = std::mem::take(&mut self.news.may_go_on).into_iter().collect();
-        (!jobs.is_empty()).then(|| (Wake { jobs, look_back: 0.0, waits: true }.into(), QueuePurpose::Wake))
+        (!jobs.is_empty()).then(|| (Wake { jobs, after: None, waits: true }.into(), QueuePurpose::Wake))
     }
 
     /// The next notification, and the calls that are answered when it has been sent.

@@ -14,7 +14,8 @@ use crate::features::admin::queries::stats::CountJobs;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::enqueue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
 use crate::features::recovery::queries::{Recover, Recovered};
-use crate::features::workflow::queries::{SendSignal, SignalOutcome};
+use crate::features::workflow::queries::signals::{SendSignal, SignalOutcome};
+use crate::features::workflow::queries::wake::Woken;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::LostClaim;
@@ -728,17 +729,18 @@ fn a_job_that_waits_is_woken_before_a_call_is_answered() {
         (5, Touched::MayGoOn),
     ]));
     assert!(matches!(queue.sent().get::<Wake>(), Some(wake) if wake.jobs == [5]), "{:?}", queue.sent());
-    queue.reply(Reply::new::<Wake>(vec![(5, Some("parent".into()))]));
+    queue.reply(Reply::new::<Wake>(Woken { kinds: vec!["parent".into()], ..Woken::default() }));
     assert_eq!(notified(&queue), "v1;parent;0");
     queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&1].is_ok());
-    let signal = SendSignal { job: 5, name: "paid".into(), value: serde_json::value::to_raw_value(&1).unwrap() };
+    let (name, value) = ("paid".into(), serde_json::value::to_raw_value(&1).unwrap());
+    let signal = SendSignal { job: Some(5), kinds: Vec::new(), key: None, name, value, channel: None };
     inquire(&mut queue, 2, signal.clone().into());
-    queue.reply(Reply::new::<SendSignal>(SignalOutcome::Sent));
-    queue.reply(Reply::new::<Wake>(Vec::new()));
+    queue.reply(Reply::new::<SendSignal>((SignalOutcome::Sent, Some(5))));
+    queue.reply(Reply::new::<Wake>(Woken::default()));
     assert!(queue.answers[&2].is_ok(), "the job does not wait for it yet");
     inquire(&mut queue, 3, signal.into());
-    queue.reply(Reply::new::<SendSignal>(SignalOutcome::Sent));
+    queue.reply(Reply::new::<SendSignal>((SignalOutcome::Sent, Some(5))));
     queue.refuse(FaultKind::Transient);
     assert!(queue.answers[&3].is_ok(), "a worker finds the job");
 }

@@ -129,6 +129,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0014_add_turns.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 15,
+        name: "add_waits",
+        sql: include_str!("../../migrations/0015_add_waits.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
@@ -145,6 +151,9 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/claim.sql"),
     include_str!("../../migrations/lanes/waits_for.sql"),
     include_str!("../../migrations/lanes/deprecated.sql"),
+    include_str!("../../migrations/workflows/wakes.sql"),
+    include_str!("../../migrations/workflows/cancel.sql"),
+    include_str!("../../migrations/workflows/signals.sql"),
     include_str!("../../migrations/citus.sql"),
     include_str!("../../migrations/grants.sql"),
 ];

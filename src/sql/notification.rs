@@ -14,6 +14,8 @@
 //!
 //! `;schedules` says that someone has changed a schedule.
 //!
+//! `;wake=17` names a job of these kinds that has a row in the table `wake`.
+//!
 //! `;job=17` names the only new job. Then one worker looks for it first (`src/worker/notify/first_look.rs`). It tells the others
 //! `v1;*;3153600000000;first=resize,send_email;taken=17`, or `full=` instead of `first=` if it has no more room.
 
@@ -34,6 +36,9 @@ const JOB: &str = "job=";
 
 /// Says that someone has changed a schedule. `schedule_changed` in `migrations/functions.sql` sends it.
 const SCHEDULES: &str = "schedules";
+
+/// Begins the part that names a job whose wait may be over. `signal.sql` and `announce_wake` send it.
+const WAKE: &str = "wake=";
 
 /// Begins the part that names jobs that a worker has taken.
 const TAKEN: &str = "taken=";
@@ -87,6 +92,8 @@ pub(crate) struct Notification {
     pub(crate) cancelled: CancelledJobs,
     /// Someone has changed a schedule.
     pub(crate) schedules: bool,
+    /// The wait of this job may be over.
+    pub(crate) wake: Option<i64>,
     /// The only new job.
     pub(crate) job: Option<i64>,
     /// Jobs that a worker has taken.
@@ -101,7 +108,17 @@ impl Notification {
 
     const fn about(kinds: Kinds, due_in: Duration) -> Self {
         let cancelled = CancelledJobs::These(Vec::new());
-        Self { kinds, due_in, due_at: None, cancelled, schedules: false, job: None, taken: Vec::new(), looks: None }
+        Self {
+            kinds,
+            due_in,
+            due_at: None,
+            cancelled,
+            schedules: false,
+            wake: None,
+            job: None,
+            taken: Vec::new(),
+            looks: None,
+        }
     }
 
     /// Says whether it is about jobs that become claimable.
@@ -189,6 +206,7 @@ fn parts(text: &str) -> Option<Notification> {
         due_at: part(AT).and_then(instant),
         cancelled,
         schedules: parts.clone().any(|part| part == SCHEDULES),
+        wake: part(WAKE).and_then(|job| job.parse().ok()),
         job: part(JOB).and_then(|job| job.parse().ok()),
         taken: part(TAKEN).and_then(ids).unwrap_or_default(),
         looks: looks(FIRST, Room::Some).or_else(|| looks(FULL, Room::Full)),

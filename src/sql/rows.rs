@@ -7,6 +7,7 @@ use crate::connection::fault::ReadError;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::task::Priority;
+use crate::job::wait::Wait;
 use crate::text::{Json, chain};
 
 pub(crate) fn each<T>(rows: &[Row], read: impl Fn(&Row) -> Result<T, ReadError>) -> Result<Vec<T>, ReadError> {
@@ -50,6 +51,11 @@ pub(crate) fn priority(code: i32) -> Result<Priority, ReadError> {
 /// Only a row that a bug or a person has spoilt has none.
 pub(crate) fn payload(row: &Row, name: &str) -> Result<Json, ReadError> {
     json(row, name)?.ok_or_else(|| ReadError::new("there is no payload"))
+}
+
+/// What a paused job waits for.
+pub(crate) fn waits(row: &Row) -> Result<Vec<Wait>, ReadError> {
+    Ok(get::<Option<serde_json::Value>>(row, "waits")?.iter().flat_map(Wait::decode_all).collect())
 }
 
 pub(crate) fn json(row: &Row, name: &str) -> Result<Option<Json>, ReadError> {

@@ -24,6 +24,7 @@
 //!   also let time pass, so that scheduled jobs become due.
 //! * `Worker::drain`, `run_next` and `run_one` of both front-ends run jobs and return when they are done.
 //! * [`Expected`] says which jobs should have been enqueued.
+//! * [`CrashTest`] interrupts jobs at each step and commit, and checks that no effect is repeated or lost.
 //!
 //! `docs/testing.md` shows a test for each front-end.
 //!
@@ -31,11 +32,13 @@
 //! some milliseconds, and a new schema some tens.
 #![deny(clippy::disallowed_methods)]
 
+mod crash;
 pub(crate) mod drained;
 mod expected;
 mod schema;
 
 pub use crate::worker::drain::Ran;
+pub use crash::{CrashFailure, CrashReport, CrashTest};
 pub use drained::Drained;
 pub use expected::Expected;
 pub use schema::TestSchema;

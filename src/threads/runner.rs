@@ -1,5 +1,8 @@
 //! A run of a blocking handler, from decoding the task to the report.
 
+use futures_lite::future::block_on;
+
+use crate::features::workflow::calls::ending::outcome;
 use crate::handler::BlockingHandler;
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::middleware::BlockingNext;
@@ -40,7 +43,7 @@ fn handle<S, T: BlockingHandler<S>>(
 ) -> Result<Result<Outcome, TaskError>, String> {
     let handle = |context: &mut Context<T::Carry>| {
         let returned = task.handle(context, state);
-        context.outcome(returned)
+        block_on(outcome(context, returned))
     };
     if !context.layers().surround_threads() {
         return guarded(|| handle(context));

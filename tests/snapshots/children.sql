@@ -2,13 +2,13 @@
 --   $1 parent bigint  $2 first bigint  $3 last bigint   their ids, as the step has them
 --   $4 after bigint   the child after which to go on (0: begin)
 --   $5 room bigint    how many bytes of notes and attachments to return, at most. The first job always comes.
---   $6 rest bool      also return the ids of those that have not ended, if one is dead.
+--   $6 rest bool      also return the ids of those that have not ended.
 -- Rows: the jobs by id, with the columns of the view jobs, but without payload and carry;
 --   waits bool   some have not ended, and then no job comes
 --   dead bool    one is dead, and others have not ended
 --   rest bigint[]  the ids of the others
 --   more bool    some jobs did not fit
--- Locks: none.  Index: live_children, finished_children, finished_pkey.
+-- Locks: none.  Index: live_children, finished_children, finished_failed, finished_pkey.
 WITH open AS MATERIALIZED (
   SELECT (
     SELECT l.id FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
@@ -17,8 +17,8 @@ WITH open AS MATERIALIZED (
 family AS MATERIALIZED (
   SELECT o.waits, o.waits AND (
     SELECT f.id FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
-    WHERE f.parent BETWEEN $1::bigint AND $1::bigint AND f.id BETWEEN $2::bigint AND $3::bigint AND f.status + 0 = 4
-    ORDER BY f.parent, f.id LIMIT 1) IS NOT NULL AS dead
+    WHERE f.status > 3 AND f.id BETWEEN $2::bigint AND $3::bigint AND f.status + 0 = 4 AND f.parent + 0 = $1::bigint
+    ORDER BY f.id LIMIT 1) IS NOT NULL AS dead
   FROM open o),
 ended AS MATERIALIZED (
   SELECT f.id FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
@@ -29,7 +29,7 @@ found AS (
   SELECT j.id AS place, $5::bigint AS room, coalesce(octet_length(j.note), 0) + coalesce(octet_length(j.attachment::text), 0) AS bytes,
     j.id, j.kind, j.priority, j.status, j.created_at, j.visible_at, j.claim_expires_at, j.cancel_requested_at, j.finished_at,
     j.claimed_by, j.run_count, j.failure_count, j.dedup_key, j.outcome, j.note, j.trace, j.start_by, j.claimed_at, j.lane,
-    j.waits_for, j.waits_until, NULL::json AS payload, NULL::json AS carry, j.attachment
+    j.waits_for, j.waits_until, NULL::jsonb AS waits, j.parent, j.children, NULL::json AS payload, NULL::json AS carry, j.attachment
   FROM ended e
   JOIN LATERAL (SELECT j.* FROM "venturi".jobs j WHERE j.id = e.id OFFSET 0) j ON j.finished_at IS NOT NULL),
 -- Says which rows of `found` fit into an answer of `room` bytes. `place` is a row's place in the order, and `bytes` is what it takes
@@ -39,7 +39,7 @@ sized AS (
   FROM found f
   WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
 SELECT s.*, o.waits, o.dead,
-  CASE WHEN o.dead AND $6::bool THEN ARRAY(
+  CASE WHEN o.waits AND $6::bool THEN ARRAY(
     SELECT l.id FROM "venturi".live l WHERE l.parent = $1::bigint AND l.id + 0 BETWEEN $2::bigint AND $3::bigint) END AS rest,
   (SELECT coalesce(NOT bool_and(a.has_room), false) OR count(*) >= 1000 FROM sized a) AS more
 FROM family o

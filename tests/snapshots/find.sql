@@ -11,10 +11,12 @@
 --   $12 room bigint             how many bytes of these and of notes to return, at most. The first job always comes.
 --   $13 lane text               NULL: any or none
 --   $14 note text               a part of the note of a finished job, in upper or lower case (NULL: any).
+--   $15 parent bigint           NULL: any or none
 -- Rows: the jobs that fit, highest id first, with the columns of the view jobs, and
 --   floor bigint   jobs below this id were not read, or did not fit into the answer (NULL: there are none). If no job fits, one row
 --                  has only this.
 -- Locks: none.  Index: live_pkey; finished_pkey, or finished_failed when no completed jobs are wanted; payload_pkey.
+--   With a parent: live_children, finished_children.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
 -- The order is that of the ids, because a job keeps its id. So pages neither skip nor repeat a job that moves between tables.
 WITH look AS MATERIALIZED (
@@ -30,18 +32,28 @@ WITH look AS MATERIALIZED (
     (SELECT l.id, 1 AS part, CASE l.state WHEN 2 THEN 2 ELSE 0 END AS status, l.kind, l.dedup_key, l.lane, l.created_at,
             NULL::timestamptz AS finished_at, NULL::text AS note
      FROM "venturi".live l
-     WHERE $1::smallint[] && '{0,2}' AND l.id < $2::bigint
+     WHERE $1::smallint[] && '{0,2}' AND $15::bigint IS NULL AND l.id < $2::bigint
      ORDER BY l.id DESC LIMIT $9::int)
     UNION ALL
     (SELECT f.id, 2, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note
      FROM "venturi".finished f
-     WHERE $1::smallint[] && '{3}' AND f.id < $2::bigint
+     WHERE $1::smallint[] && '{3}' AND $15::bigint IS NULL AND f.id < $2::bigint
      ORDER BY f.id DESC LIMIT $9::int)
     UNION ALL
     (SELECT f.id, 3, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note
      FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
-     WHERE $1::smallint[] && '{4,5}' AND NOT $1::smallint[] && '{3}' AND f.status > 3 AND f.id < $2::bigint
-     ORDER BY f.id DESC LIMIT $9::int)) w),
+     WHERE $1::smallint[] && '{4,5}' AND NOT $1::smallint[] && '{3}' AND $15::bigint IS NULL AND f.status > 3 AND f.id < $2::bigint
+     ORDER BY f.id DESC LIMIT $9::int)
+    UNION ALL
+    (SELECT l.id, 1, CASE l.state WHEN 2 THEN 2 ELSE 0 END, l.kind, l.dedup_key, l.lane, l.created_at, NULL, NULL
+     FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
+     WHERE $15::bigint IS NOT NULL AND l.parent BETWEEN $15::bigint AND $15::bigint AND l.id < $2::bigint
+     ORDER BY l.parent DESC, l.id DESC LIMIT $9::int)
+    UNION ALL
+    (SELECT f.id, 2, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note
+     FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
+     WHERE $15::bigint IS NOT NULL AND f.parent BETWEEN $15::bigint AND $15::bigint AND f.id < $2::bigint
+     ORDER BY f.parent DESC, f.id DESC LIMIT $9::int)) w),
 floor AS MATERIALIZED (
   SELECT max(p.lowest) AS id
   FROM (SELECT min(l.id) AS lowest FROM look l GROUP BY l.part HAVING count(*) >= $9::int) p),
@@ -52,7 +64,7 @@ page AS MATERIALIZED (
 job AS MATERIALIZED (
   SELECT j.id, j.kind, j.priority, j.status, j.created_at, j.visible_at, j.claim_expires_at, j.cancel_requested_at,
     j.finished_at, j.claimed_by, j.run_count, j.failure_count, j.dedup_key, j.outcome, j.note, j.trace, j.start_by, j.claimed_at, j.lane,
-    NULL::text AS waits_for, NULL::timestamptz AS waits_until,
+    NULL::text AS waits_for, NULL::timestamptz AS waits_until, j.waits, j.parent, j.children,
     CASE WHEN $11::bool THEN j.payload END AS payload, CASE WHEN $11::bool THEN j.carry END AS carry,
     CASE WHEN $11::bool THEN j.attachment END AS attachment
   FROM page p

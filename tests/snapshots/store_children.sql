@@ -2,14 +2,14 @@
 --   $1 worker text  $2 id bigint  $3 run int (run_count as claimed)  $4 name text   the step
 --   The jobs, as in enqueue: $5 kinds text[]  $6 priorities smallint[]  $7 payloads json[]  $8 dedup_keys text[] (not stored)
 --     $9 delays float8[]  $10 due timestamptz[]  $11 traces text[]  $12 start_within float8[]  $13 lanes text[]
--- Rows: one: answer, result (as store_steps), kinds text[] of the new jobs.
+-- Rows: one: answer, result, xid (as store_steps), kinds text[] of the new jobs.
 -- Locks: as store_steps.  Index: live_pkey, journal_step.  Writes live, payload and journal.
 -- The result of the step has the lowest and the highest id of the children, and their number. Other jobs may have ids between them.
 WITH held AS MATERIALIZED (
   SELECT l.id, l.run_count
   FROM "venturi".live l
   WHERE l.id = $2::bigint AND l.run_count = $3::int AND l.claimed_by = $1::text AND l.state + 0 = 2
-    -- The cancellation of this job did not see its children yet, so they must not come.
+    -- The trigger entry_added checks this again, under a stronger lock.
     AND l.cancel_requested_at IS NULL
   FOR KEY SHARE OF l),
 given AS MATERIALIZED (
@@ -36,7 +36,7 @@ born AS (
     SELECT CASE WHEN due IS NULL THEN at + make_interval(secs => greatest(delay, 0)) ELSE greatest(due, at) END AS visible_at) v
   RETURNING kind)
 SELECT CASE WHEN s.job_id IS NOT NULL THEN 0 WHEN h.id IS NULL THEN 2 WHEN e.id IS NOT NULL THEN 1 ELSE 3 END::smallint AS answer,
-  coalesce(s.attachment, e.attachment) AS result, ARRAY(SELECT DISTINCT b.kind FROM born b) AS kinds
+  coalesce(s.attachment, e.attachment) AS result, txid_current() AS xid, ARRAY(SELECT DISTINCT b.kind FROM born b) AS kinds
 FROM (SELECT 1) one
 LEFT JOIN held h ON true
 LEFT JOIN stored s ON true

@@ -3,10 +3,13 @@
 use serde::Serialize;
 
 use crate::error::Error;
-use crate::features::workflow::queries::SignalOutcome;
+use crate::features::workflow::queries::signals::{SendSignal, SignalOutcome};
+use crate::features::workflow::recipient::Recipient;
 use crate::job::id::JobId;
+use crate::queue::runner::Runner;
+use crate::sql::Operation;
 
-use super::calls;
+use super::calls::signals::signal;
 
 #[cfg(feature = "blocking")]
 use crate::driver::block_on;
@@ -25,7 +28,30 @@ impl crate::r#async::Queue {
     /// # }
     /// ```
     pub async fn signal(&self, id: JobId, name: &str, value: &(impl Serialize + Sync)) -> Result<SignalOutcome, Error> {
-        calls::signal(&self.handle, id, name, value).await
+        self.signal_to(id, name, value).await
+    }
+
+    #[doc = include_str!("docs/signal_to.md")]
+    pub async fn signal_to(
+        &self,
+        job: impl Into<Recipient>,
+        name: &str,
+        value: &(impl Serialize + Sync),
+    ) -> Result<SignalOutcome, Error> {
+        Ok(self.handle.run(signal(job.into(), name, value, None)?).await?.0)
+    }
+
+    #[doc = include_str!("docs/signal_with.md")]
+    pub async fn signal_with(
+        &self,
+        client: &mut (impl tokio_postgres::GenericClient + Send + Sync),
+        job: impl Into<Recipient>,
+        name: &str,
+        value: &(impl Serialize + Sync),
+    ) -> Result<SignalOutcome, Error> {
+        let signal = signal(job.into(), name, value, self.handle.channel())?;
+        let sent = crate::r#async::in_transaction::ask(client, &self.handle.texts, &signal).await;
+        Ok(sent.map_err(|fault| fault.to_callers_error(SendSignal::DOING))?.0)
     }
 }
 
@@ -43,6 +69,29 @@ impl crate::blocking::Queue {
     /// # }
     /// ```
     pub fn signal(&self, id: JobId, name: &str, value: &(impl Serialize + Sync)) -> Result<SignalOutcome, Error> {
-        block_on(calls::signal(&self.handle, id, name, value))
+        self.signal_to(id, name, value)
+    }
+
+    #[doc = include_str!("docs/signal_to.md")]
+    pub fn signal_to(
+        &self,
+        job: impl Into<Recipient>,
+        name: &str,
+        value: &(impl Serialize + Sync),
+    ) -> Result<SignalOutcome, Error> {
+        Ok(block_on(self.handle.run(signal(job.into(), name, value, None)?))?.0)
+    }
+
+    #[doc = include_str!("docs/signal_with.md")]
+    pub fn signal_with(
+        &self,
+        client: &mut impl postgres::GenericClient,
+        job: impl Into<Recipient>,
+        name: &str,
+        value: &(impl Serialize + Sync),
+    ) -> Result<SignalOutcome, Error> {
+        let signal = signal(job.into(), name, value, self.handle.channel())?;
+        let sent = crate::blocking::in_transaction::ask(client, &self.handle.texts, &signal);
+        Ok(sent.map_err(|fault| fault.to_callers_error(SendSignal::DOING))?.0)
     }
 }

@@ -1,8 +1,10 @@
-//! Workflows: steps, signals and child jobs.
+//! Workflows: steps, waits, signals and child jobs.
 
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;
+pub(crate) mod attempts;
 pub(crate) mod calls;
 pub(super) mod duty;
 pub(crate) mod queries;
+pub(crate) mod recipient;
 pub(crate) mod steps;

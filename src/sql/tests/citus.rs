@@ -6,7 +6,10 @@ use super::*;
 const FOR_COORDINATOR: [&str; 6] = ["check", "interest", "inventory", "listen", "notify", "reserve"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 8] = [
+const WRITES: [&str; 11] = [
+    "cancel_jobs(",
+    "store_signal(",
+    "wake_jobs(",
     "FOR NO KEY UPDATE OF r",
     "claim_jobs(",
     "propose_jobs(",
@@ -17,8 +20,7 @@ const WRITES: [&str; 8] = [
     "pg_try_advisory_xact_lock(",
 ];
 
-const TABLES: &str =
-    "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration";
+const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|wake";
 
 #[test]
 fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {

@@ -41,7 +41,7 @@ pub(crate) use crate::features::recovery::queries::*;
 pub(crate) use crate::features::retention::queries::*;
 pub(crate) use crate::features::schedule::queries::*;
 pub(crate) use crate::features::throughput::queries::*;
-pub(crate) use crate::features::workflow::queries::*;
+pub(crate) use crate::features::workflow::queries::{children::*, claims::*, signals::*, steps::*, wake::*};
 pub(crate) use crate::handler::queries::*;
 pub(crate) use crate::schema::check::*;
 pub(crate) use crate::schema::inventory::TakeInventory;
@@ -190,13 +190,27 @@ fn inquiries() -> Vec<Statement> {
         ListLanes.into(),
         CheckClaims { worker: ME.into(), runs: vec![id] }.into(),
         ReadSteps { job: 1, after: 0 }.into(),
-        StoreSteps { worker: ME.into(), steps: vec![StepResult { id, name: "s".into(), result: Some(json("1")) }] }
-            .into(),
-        SendSignal { job: 1, name: "s".into(), value: json("1") }.into(),
+        StoreSteps {
+            worker: ME.into(),
+            steps: vec![StepResult { id, name: "s".into(), result: Some(json("1")), part_of: None }],
+        }
+        .into(),
+        SendSignal {
+            job: Some(1),
+            kinds: vec!["a".into()],
+            key: None,
+            name: "t".into(),
+            value: json("1"),
+            channel: None,
+        }
+        .into(),
+        ReadSignals { job: 1, names: vec!["s".into()] }.into(),
+        FindSteps { job: 1, steps: vec![("s".into(), 3)] }.into(),
+        CancelChildren(vec![2]).into(),
         RefuseSignal { worker: ME.into(), id, name: "s".into() }.into(),
-        Wake { jobs: vec![1], look_back: 1.0, waits: false }.into(),
+        Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
         StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into() }.into(),
-        ReadChildren { parent: 1, first: 1, last: 2, after: 0, or_cancel: true }.into(),
+        ReadChildren { parent: 1, first: 1, last: 2, after: 0, rest: true }.into(),
         ForgetChildren(vec![1]).into(),
     ]
 }
@@ -258,6 +272,7 @@ pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
     let (kinds, open) = (kinds.to_vec(), kinds.to_vec());
     NextWork {
         finds_lanes: true,
+        finds_wakes: true,
         kinds,
         open,
         worker: worker.into(),
@@ -317,7 +332,16 @@ pub(crate) fn settlement(worker: &str, rows: Vec<Settlement>) -> SettleAndClaim 
 }
 
 pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
-    Settlement { id, outcome, delay: 0.0, note: None, attachment: None, carry: None, unstarted: false }
+    Settlement {
+        id,
+        outcome,
+        delay: 0.0,
+        note: None,
+        attachment: None,
+        carry: None,
+        unstarted: false,
+        waits: Vec::new(),
+    }
 }
 
 pub(crate) fn schedule(name: &str) -> NewSchedule {

@@ -4,6 +4,7 @@
 //! probe, however much the table has grown since.
 
 use super::*;
+use crate::job::id::JobId;
 
 /// Rows that the samples have no reason to read: 2,000 or more in each index.
 const CROWD: &str = include_str!("statistics/crowd.sql");
@@ -11,7 +12,8 @@ const CROWD: &str = include_str!("statistics/crowd.sql");
 /// The rows for the samples, in several variants.
 const SCENES: &str = include_str!("statistics/scenes.sql");
 
-const TABLES: [&str; 12] = [
+const TABLES: [&str; 13] = [
+    "wake",
     "live",
     "finished",
     "journal",
@@ -124,6 +126,7 @@ fn own() -> Vec<Statement> {
     all.push(Cancel(Touch { ids: vec![1, 2], statuses: JobStatus::ALL.into(), patient: true, by: None }).into());
     all.push(find(JobFilter::new(), &JobStatus::ALL).into());
     all.push(find(JobFilter::new(), &[JobStatus::Dead]).into());
+    all.push(find(JobFilter::new().parent(JobId(1)), &JobStatus::ALL).into());
     all.push(SettleAndClaim { settle: None, claim: Some(Claim { want: 1, ..in_lanes(ME) }) }.into());
     let rows = vec![bare(RunId { job: 1, run: 1 }, JournalEvent::Completed)];
     let settle = Some(Settle { worker: ME.into(), rows, discard: true, brief: false });
@@ -131,6 +134,8 @@ fn own() -> Vec<Statement> {
     for statement in &mut all {
         if let Some(SettleAndClaim { settle, claim: Some(claim) }) = statement.get().cloned() {
             *statement = SettleAndClaim { settle, claim: Some(Claim { want: claim.want.min(6), ..claim }) }.into();
+        } else if let Some(wake) = statement.get().cloned() {
+            *statement = Wake { after: Some(i64::MAX - 1), ..wake }.into();
         } else if let Some(find) = statement.get().cloned() {
             *statement = Find { look: 20, ..find }.into();
         } else if let Some(CleanupKind(batch)) = statement.get().cloned() {
@@ -143,8 +148,10 @@ fn own() -> Vec<Statement> {
 }
 
 fn of_application() -> Vec<Statement> {
-    let shared =
-        samples().into_iter().filter(|it| it.is::<CheckClaims>() || it.is::<StoreSteps>() || it.is::<ReadJob>());
+    let of_workflow = |it: &Statement| {
+        it.is::<CheckClaims>() || it.is::<StoreSteps>() || it.is::<FindSteps>() || it.is::<ReadSteps>()
+    };
+    let shared = samples().into_iter().filter(|it| of_workflow(it) || it.is::<SendSignal>() || it.is::<ReadJob>());
     shared.chain(samples_inside()).collect()
 }
 

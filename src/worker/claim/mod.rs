@@ -376,6 +376,7 @@ impl Claimer {
             skip: self.skipped(cx).collect(),
             suspect: !cx.runs.have_suspect(),
             finds_lanes: self.lanes.is_none(),
+            finds_wakes: self.poll.checks_wakes(cx),
         })
     }
 

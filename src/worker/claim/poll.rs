@@ -31,13 +31,14 @@ pub(super) struct Poll {
     busy_interval: Timer,
     leases: LookBack,
     leases_checked: Timer,
+    wakes_checked: Timer,
 }
 
 impl Poll {
     pub(super) fn new(cx: &Context) -> Self {
         let interval = Timer::at(cx.after(cx.rules.config.poll_max));
-        let (busy_interval, leases, leases_checked) = Default::default();
-        Self { urgency: Urgency::WhenIdle, interval, busy_interval, leases, leases_checked }
+        let (busy_interval, leases, leases_checked, wakes_checked) = Default::default();
+        Self { urgency: Urgency::WhenIdle, interval, busy_interval, leases, leases_checked, wakes_checked }
     }
 
     pub(super) fn want(&mut self) {
@@ -77,11 +78,15 @@ impl Poll {
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         match notice {
-            Notice::PollWanted => self.want(),
+            Notice::PollWanted => {
+                self.want();
+                self.wakes_checked.stop();
+            }
             Notice::LeasesScanned => _ = self.leases.start(cx.now),
             Notice::Rescan => {
                 self.want();
                 self.leases.search_everything();
+                self.wakes_checked.stop();
             }
             _ => {}
         }
@@ -94,6 +99,15 @@ impl Poll {
             cx.out.notice(Notice::PollSent);
             self.leases.next(cx.now)
         })
+    }
+
+    /// True if the poll that starts now checks the table `wake`. That steps over deleted rows, too, so few polls do.
+    pub(super) fn checks_wakes(&mut self, cx: &Context) -> bool {
+        let is_due = !self.wakes_checked.is_running(cx.now);
+        if is_due {
+            self.wakes_checked.set(cx.after(CHECK_LEASES_EVERY.min(cx.rules.config.poll_max / 10)));
+        }
+        is_due
     }
 
     /// How many seconds the next claim looks back for expired leases. 0 if another claim has just checked.

@@ -73,8 +73,8 @@ impl Notifier {
             cx.out.notice(Notice::SchedulesChanged);
         }
         match (&news.kinds, news.job) {
-            _ if !news.is_about_jobs() => {}
             (Kinds::Some(kinds), _) if kinds.iter().all(|kind| cx.rules.kind_index(kind).is_none()) => {}
+            _ if !news.is_about_jobs() => news.wake.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job))),
             _ if !news.due_in.is_zero() => cx.out.notice(Notice::DueAt(cx.connections.clock().due_here(cx.now, &news))),
             (Kinds::Some(kinds), Some(job)) if self.first_look.leaves_to_others(cx, job, kinds) => {}
             _ => cx.out.notice(Notice::Claimable),

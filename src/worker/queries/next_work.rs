@@ -21,6 +21,7 @@ pub(crate) struct NextWork {
     pub(crate) suspect: bool,
     /// Find out if claims have to go through lanes.
     pub(crate) finds_lanes: bool,
+    pub(crate) finds_wakes: bool,
 }
 
 /// What there is to do now, and when there will be more.
@@ -31,6 +32,8 @@ pub(crate) struct WorkAhead {
     pub(crate) stale: bool,
     /// Some of the kinds have limits or ready jobs in lanes.
     pub(crate) lanes: bool,
+    /// The wait of a job may be over, of whatever kind it is.
+    pub(crate) wakes: bool,
     /// Seconds from now.
     pub(crate) next_due: Option<f64>,
     /// Seconds from now.
@@ -53,6 +56,7 @@ impl Operation for NextWork {
             param(&self.skip),
             param(self.suspect),
             param(self.finds_lanes),
+            param(self.finds_wakes),
         ]
     }
 
@@ -63,6 +67,7 @@ impl Operation for NextWork {
             due: get(row, "due")?,
             stale: get(row, "stale")?,
             lanes: get(row, "lanes")?,
+            wakes: get(row, "wakes")?,
             next_due: wait(row, "next_due")?,
             next_expiry: wait(row, "next_expiry")?,
             at: get(row, "at")?,

@@ -6,6 +6,7 @@ use tokio_postgres::types::Json as AsJson;
 
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
+use crate::job::wait::Wait;
 use crate::sql::prelude::*;
 use crate::sql::text::with_part;
 use crate::text::{self, Json};
@@ -49,9 +50,15 @@ pub(crate) struct Settlement {
     pub(crate) carry: Option<Json>,
     /// The handler never began. So the job keeps the deadline for its start.
     pub(crate) unstarted: bool,
+    /// What a paused job waits for.
+    pub(crate) waits: Vec<Wait>,
 }
 
 impl Settlement {
+    pub(crate) fn ends_job(&self) -> bool {
+        matches!(self.outcome, JournalEvent::Completed | JournalEvent::Dead | JournalEvent::Cancelled)
+    }
+
     /// The error, if the run has failed.
     pub(crate) fn error(&self) -> Option<String> {
         let has_failed = matches!(self.outcome, JournalEvent::Retried | JournalEvent::Dead);
@@ -67,7 +74,9 @@ impl Settlement {
         self.note = note.or(self.note.take());
         self.attachment = attachment.or(self.attachment.take());
         self.carry = carry.or(self.carry.take());
-        has_changed
+        // An escaped name is another one, so its wait begins again.
+        let escape = |wait: &mut Wait| text::escaped(&wait.name).map(|name| wait.name = name);
+        has_changed || self.waits.iter_mut().filter_map(escape).count() > 0
     }
 }
 
@@ -100,6 +109,8 @@ impl Settle {
             params.push(column(&rows, |row| row.carry.as_deref().map(AsJson)));
             params.push(param(self.discard));
             params.push(column(&rows, |row| row.unstarted));
+            let is_pause = |row: &Settlement| row.outcome == JournalEvent::Paused;
+            params.push(column(&rows, |row| is_pause(row).then(|| AsJson(Wait::encode_all(&row.waits)))));
         }
         params
     }

@@ -5,6 +5,7 @@
 --   $6 notes text[]  $7 attachments json[]  $8 carries json[] (stored by 4, 6, 7; NULL: keep the stored one)
 --   $9 discard bool         delete completed jobs, with payload and journal, instead of keeping them in finished
 --   $10 unstarted bool[]    the handler never began, so the job keeps its deadline
+--   $11 waits json[]        what a paused job waits for
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed.
 -- Rows: one per run of the input: job, run, answer
 --   0 accepted
@@ -23,10 +24,11 @@
 -- well. Such a job fails no other, because of least(), greatest() and ON CONFLICT. The older entry stays. If finished has the id
 -- already, the result goes to the journal.
 WITH result AS MATERIALIZED (
-  SELECT * FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[])
-    r (id, run_count, outcome, delay, note, attachment, carry, unstarted)),
+  SELECT * FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
+                       $11::json[])
+    r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits)),
 held AS MATERIALIZED (
-  SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted,
+  SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted, r.waits,
          CASE WHEN r.outcome > 3 AND l.cancel_requested_at IS NOT NULL THEN 5 ELSE r.outcome END AS event
   FROM result r
   CROSS JOIN LATERAL (
@@ -58,12 +60,12 @@ back AS (
     claim_expires_at = NULL
   FROM held h
   WHERE h.event >= 6 AND j.ctid = h.tid
-  RETURNING j.id, j.run_count, h.event, h.note, h.attachment),
+  RETURNING j.id, j.run_count, h.event, h.note, h.attachment, h.waits),
 noted AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note, attachment)
-  SELECT id, greatest(run_count, 0), event, $1::text, note, attachment FROM back
+  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note, attachment, waits)
+  SELECT id, greatest(run_count, 0), event, $1::text, note, attachment, waits::jsonb FROM back
   UNION ALL
-  SELECT id, greatest(run_count, 0), status, $1::text, note, attachment FROM gone
+  SELECT id, greatest(run_count, 0), status, $1::text, note, attachment, NULL FROM gone
   WHERE (status > 3 OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT r.id AS job, r.run_count AS run, coalesce(

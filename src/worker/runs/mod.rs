@@ -135,7 +135,7 @@ impl Runs {
             return self.out.notice(Notice::ReconcileWanted);
         }
         if job.expired {
-            return self.out.effect(Effect::Settle(RunResult::expired(id, kind)));
+            return self.out.effect(Effect::Settle(RunResult::expired(id, kind, job.parent)));
         }
         if self.told != Told::Nothing {
             return release("claimed while shutting down");

@@ -5,6 +5,7 @@ use crate::handler::report::{RunEnd, RunReport};
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::has_failed_too_often;
+use crate::job::wait::Wait;
 use crate::limits::MAX_DELAY;
 use crate::text;
 use crate::worker::Rules;
@@ -25,6 +26,8 @@ pub(crate) struct RunResult {
     pub(crate) counts_as: CountsAs,
     /// Its job stays, although this worker deletes completed jobs. Another job may read its result.
     pub(crate) kept: bool,
+    /// The job that may wait for the end of this one.
+    pub(crate) parent: Option<i64>,
 }
 
 /// How a stored result appears in the worker's report.
@@ -46,20 +49,20 @@ impl RunResult {
     /// Gives a job back that can't run here.
     pub(crate) fn released(id: RunId, kind: Option<usize>, why: &'static str) -> Box<Self> {
         let settlement = Settlement { note: Some(why.to_owned()), unstarted: true, ..bare(id, JournalEvent::Released) };
-        Box::new(Self { settlement, kind, counts_as: CountsAs::Released(why), kept: false })
+        Box::new(Self { settlement, kind, counts_as: CountsAs::Released(why), kept: false, parent: None })
     }
 
     /// A claimed row that could not be read must not stay claimed.
     pub(crate) fn unreadable(rules: &Rules, row: &Malformed) -> Box<Self> {
         let (kind, message) = (rules.kind_index(&row.kind), format!("cannot decode the row: {}", row.why));
         let settlement = undecodable(rules, row.id, kind, row.failure_count, message);
-        Box::new(Self { settlement, kind, counts_as: CountsAs::Settled, kept: false })
+        Box::new(Self { settlement, kind, counts_as: CountsAs::Settled, kept: false, parent: None })
     }
 
     /// Ends a job that should have started earlier.
-    pub(super) fn expired(id: RunId, kind: usize) -> Box<Self> {
+    pub(super) fn expired(id: RunId, kind: usize, parent: Option<i64>) -> Box<Self> {
         let settlement = Settlement { note: Some("expired".to_owned()), ..bare(id, JournalEvent::Cancelled) };
-        Box::new(Self { settlement, kind: Some(kind), counts_as: CountsAs::Expired, kept: false })
+        Box::new(Self { settlement, kind: Some(kind), counts_as: CountsAs::Expired, kept: false, parent })
     }
 
     pub(super) fn reported(rules: &Rules, id: RunId, run: &Run, report: RunReport, is_forced: bool) -> Box<Self> {
@@ -72,18 +75,30 @@ impl RunResult {
             _ => CountsAs::Settled,
         };
         let kept = run.parent.is_some() && rules.config.discard_completed;
-        Box::new(Self { settlement: of_report(rules, id, run, report), kind: Some(run.kind), counts_as, kept })
+        Box::new(Self {
+            settlement: of_report(rules, id, run, report),
+            kind: Some(run.kind),
+            counts_as,
+            kept,
+            parent: run.parent,
+        })
     }
 
     pub(super) fn timed_out(rules: &Rules, id: RunId, run: &Run) -> Box<Self> {
         let settlement = of_timeout(rules, id, run.kind, run.failure_count);
-        Box::new(Self { settlement, kind: Some(run.kind), counts_as: CountsAs::TimedOut, kept: false })
+        Box::new(Self {
+            settlement,
+            kind: Some(run.kind),
+            counts_as: CountsAs::TimedOut,
+            kept: false,
+            parent: run.parent,
+        })
     }
 }
 
 /// The result to store for a run that has ended like this.
 fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settlement {
-    let RunReport { end, carry, attachment, degraded, .. } = report;
+    let RunReport { end, carry, attachment, degraded, waits, .. } = report;
     let note = |text: Option<String>| join_notes(text, degraded.clone());
     let retried = |text: String| failed(rules, id, Some(run.kind), run.failure_count, note(Some(text)));
     match end {
@@ -93,8 +108,10 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
         // This applies only if the handler's transaction was not committed.
         RunEnd::CompletedItself => Settlement { attachment, ..retried(NOT_COMMITTED.into()) },
         RunEnd::Paused { resume_in, note: text } => {
-            let delay = resume_in.min(MAX_DELAY).as_secs_f64();
-            Settlement { delay, attachment, carry, note: note(text), ..bare(id, JournalEvent::Paused) }
+            let waits: Vec<Wait> =
+                waits.into_iter().map(|wait| wait.paused_after(run.ran.unwrap_or_default())).collect();
+            let delay = waits.iter().filter_map(Wait::time).fold(resume_in.min(MAX_DELAY), Ord::min).as_secs_f64();
+            Settlement { delay, waits, attachment, carry, note: note(text), ..bare(id, JournalEvent::Paused) }
         }
         RunEnd::Failed { message, permanent: true } => {
             Settlement { attachment, note: note(Some(message)), ..bare(id, JournalEvent::Dead) }
@@ -146,7 +163,16 @@ fn undecodable(rules: &Rules, id: RunId, kind: Option<usize>, failures_before: i
 }
 
 fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
-    Settlement { id, outcome, delay: 0.0, note: None, attachment: None, carry: None, unstarted: false }
+    Settlement {
+        id,
+        outcome,
+        delay: 0.0,
+        note: None,
+        attachment: None,
+        carry: None,
+        unstarted: false,
+        waits: Vec::new(),
+    }
 }
 
 /// The note to store: what the handler said, after what could not be stored as it wanted.

@@ -166,6 +166,7 @@ impl Server {
                 due: false,
                 stale: false,
                 lanes: false,
+                wakes: false,
                 next_due: None,
                 next_expiry: None,
                 at,

@@ -19,7 +19,7 @@ use crate::features::promotion::queries::{Promote, Promoted};
 use crate::features::recovery::queries::{Recover, Stale};
 use crate::features::retention::queries::CleanupBatch;
 use crate::features::throughput::queries::EndedRuns;
-use crate::features::workflow::queries::Wake;
+use crate::features::workflow::queries::wake::{Wake, Woken};
 use crate::handler::queries::{Checkpoint, History};
 use crate::job::id::RunId;
 use crate::job::submit::NewJob;
@@ -115,6 +115,8 @@ pub(crate) struct Server {
     pub(crate) discarded: BTreeSet<i64>,
     /// The jobs of calls that are remembered, by kind and once key, and until when they are.
     pub(crate) once: BTreeMap<(String, String), (i64, Duration)>,
+    /// Those of them whose period is over, and whose job had not ended then.
+    pub(crate) once_over: BTreeSet<(String, String)>,
     pub(crate) paused_kinds: BTreeSet<String>,
     pub(crate) lanes: lanes::LanesModel,
     pub(crate) schedules: BTreeMap<String, schedules::ScheduleRow>,
@@ -276,8 +278,8 @@ impl Server {
         } else if statement.is::<CheckVersion>() {
             let version = crate::schema::migration::latest();
             Reply::new::<CheckVersion>(Version { version, compatible_from: 1, at: self.clock() })
-        } else if let Some(Wake { jobs, look_back, .. }) = statement.get() {
-            let missed = self.signalled.iter().copied().filter(|_| *look_back > 0.0);
+        } else if let Some(Wake { jobs, after, .. }) = statement.get() {
+            let missed = self.signalled.iter().copied().filter(|_| after.is_some());
             Reply::new::<Wake>(self.wake(&jobs.iter().copied().chain(missed).collect::<Vec<_>>()))
         } else if statement.is::<Notify>() {
             // The world decides who hears it.
@@ -326,17 +328,17 @@ impl Server {
     }
 
     /// Makes jobs ready whose signals were sent.
-    pub(crate) fn wake(&mut self, jobs: &[i64]) -> Vec<(i64, Option<String>)> {
+    pub(crate) fn wake(&mut self, jobs: &[i64]) -> Woken {
         let (now, waiting, signalled) = (self.now, &self.waiting, &self.signalled);
-        let mut woken = Vec::new();
+        let mut woken = Woken::default();
         for id in waiting {
             let Some(row) = self.live.get_mut(id) else { continue };
             let can_go_on = jobs.contains(id) && signalled.contains(id);
             if can_go_on && self.locked.contains(id) {
-                woken.push((*id, None));
+                woken.again.push(*id);
             } else if can_go_on && row.state == State::Scheduled {
                 (row.state, row.visible) = (State::Ready, now);
-                woken.push((*id, Some(row.kind.to_owned())));
+                woken.kinds.push(row.kind.to_owned());
             }
         }
         woken
@@ -398,9 +400,11 @@ impl Server {
             }
             _ => None,
         };
+        let is_scheduled = |id| self.live.get(id).is_some_and(|row| row.state == State::Scheduled);
         WorkAhead {
             ready: self.live.iter().any(|(id, row)| is_ready(id, row) && !self.needs_lanes(row)),
             lanes: asked.finds_lanes && self.has_lanes(&asked.kinds),
+            wakes: asked.finds_wakes && self.waiting.intersection(&self.signalled).any(is_scheduled),
             due: ours().any(|row| self.is_due(row, asked.look_back)),
             stale: self.any_stale(&asked.worker, asked.look_back),
             next_due: self.next_due(&asked.kinds),

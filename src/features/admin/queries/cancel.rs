@@ -23,7 +23,7 @@ impl Operation for Cancel {
         each(rows, |row| {
             let answer = match get::<i16>(row, "answer")? {
                 0 => Touched::Outcome(CancelOutcome::Cancelled, get(row, "held_up")?),
-                1 => Touched::Outcome(CancelOutcome::Requested, None),
+                1 | 7 => Touched::Outcome(CancelOutcome::Requested, None),
                 2 => Touched::Outcome(CancelOutcome::AlreadyFinished, None),
                 3 => Touched::Outcome(CancelOutcome::NotFound, None),
                 4 => Touched::Busy,

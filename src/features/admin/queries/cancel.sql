@@ -1,7 +1,6 @@
--- cancel: end pending jobs, and ask the runs of claimed ones to end.
+-- cancel: end pending jobs, and ask the runs of claimed ones to end. The same happens to all their descendants.
 --   $1 ids bigint[]  $2 pending bool  $3 claimed bool (which of the two this call may touch)
 --   $4 by text (the user who does it, for the journal; or NULL).
--- The children of these jobs are cancelled, too, and so are theirs.
 -- Rows: one per job: job, answer, held_up. The last one is the kind of a cancelled job that may have held up others of its lane.
 -- The answers are:
 --   0 cancelled: it was pending, and has ended
@@ -9,53 +8,11 @@
 --   2 finished already   3 not there   4 busy: another transaction holds the row, or has just changed it; try again later
 --   5 not touched, because of its state
 --   6 not asked: a child of it was cancelled, so it may go on. wake.sql has to follow when this is committed.
--- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: live_pkey, live_children, finished_pkey.
--- Writes finished (outcome 5; the row is the journal entry of the end), and journal (event 12) for a first request.
--- Trap: a job may move to finished between snapshot and lock. This statement then finds it in neither table. Its old row still
---   shows in live, hence busy.
--- Trap: a job may be claimed between snapshot and lock. The UPDATE then checks live_valid on the pending version first, before it
---   follows the row to the claimed one. So what it sets has to be valid for both.
-WITH RECURSIVE family (id) AS (
-  SELECT i.id FROM unnest($1::bigint[]) i (id)
-  UNION
-  SELECT c.id FROM family p
-  CROSS JOIN LATERAL (SELECT l.id FROM {schema}.live l WHERE l.id = p.id OFFSET 0) l
-  CROSS JOIN LATERAL (SELECT c.id FROM {schema}.live c WHERE c.parent = l.id OFFSET 0) c),
-asked AS MATERIALIZED (SELECT f.id FROM family f ORDER BY f.id),
-held AS MATERIALIZED (
-  SELECT l.id, l.state, CASE WHEN l.state = 1 AND l.lane > '' AND l.run_count > 0 THEN l.kind END AS held_up
-  FROM asked a
-  CROSS JOIN LATERAL (
-    SELECT l.* FROM {schema}.live l
-    WHERE l.id = a.id AND CASE l.state WHEN 2 THEN $3::bool ELSE $2::bool END
-    FOR UPDATE SKIP LOCKED) l),
-gone AS (
-  DELETE FROM {schema}.live j WHERE j.id = ANY (ARRAY(SELECT h.id FROM held h WHERE h.state < 2))
-  RETURNING j.*, 5 AS status, 5 AS outcome, 0 AS failed, NULL::json AS new_carry, 'by ' || $4::text AS note, NULL::json AS attachment),
-stored AS (
-  {finish}
-  -- A person may have written an id into both tables. Such a job fails no other, and its end goes to the journal.
-  ON CONFLICT DO NOTHING
-  RETURNING id),
-entered AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event)
-  SELECT id, greatest(run_count, 0), 5 FROM gone WHERE id NOT IN (SELECT id FROM stored)),
-noted AS (
-  UPDATE {schema}.live j SET cancel_requested_at = CASE j.state WHEN 2 THEN clock_timestamp() END
-  WHERE j.id = ANY (ARRAY(SELECT h.id FROM held h WHERE h.state = 2)) AND j.cancel_requested_at IS NULL
-  RETURNING j.id, j.run_count),
-requested AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, note) SELECT n.id, n.run_count, 12, 'by ' || $4::text FROM noted n)
-SELECT a.id AS job,
-  CASE WHEN h.state < 2 THEN 0
-       WHEN h.state = 2 THEN 1
-       WHEN l.id IS NOT NULL AND CASE l.state WHEN 2 THEN $3::bool ELSE $2::bool END THEN 4
-       WHEN l.id IS NOT NULL THEN 5
-       WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) THEN 2
-       ELSE 3 END::smallint AS answer,
-  h.held_up
-FROM asked a
-LEFT JOIN held h ON h.id = a.id
-LEFT JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = a.id OFFSET 0) l ON true
+--   7 a descendant that is busy. A worker cancels it.
+-- Locks: SKIP LOCKED; never waits.  Index: live_pkey, finished_pkey, live_children, finished_children.
+WITH done AS MATERIALIZED (
+  SELECT DISTINCT ON (c.job) c.* FROM {schema}.cancel_jobs($1::bigint[], $2::bool, $3::bool, $4::text, false) c
+  ORDER BY c.job, c.generation DESC)
+SELECT d.job, d.answer::smallint AS answer, d.held_up FROM done d
 UNION ALL
-SELECT DISTINCT g.parent, 6::smallint, NULL FROM gone g WHERE g.parent NOT IN (SELECT a.id FROM asked a)
+SELECT p.job, 6::smallint, NULL FROM (SELECT d.parent FROM done d WHERE d.parent IS NOT NULL EXCEPT SELECT d.job FROM done d) p (job)

@@ -12,6 +12,7 @@ use crate::job::info::{JobInfo, JobStatus, WaitsFor};
 use crate::job::journal::JournalEvent;
 use crate::panic_boundary::log_safely;
 use crate::sql::prelude::*;
+use crate::sql::rows::waits;
 
 #[derive(Clone, Debug)]
 pub(crate) struct ReadJob(pub(crate) i64);
@@ -80,6 +81,7 @@ impl Operation for Find {
             param(i64::from(PORTION)),
             param(&filter.lane),
             param(&filter.note),
+            param(filter.parent.map(JobId::get)),
         ]
     }
 
@@ -103,16 +105,13 @@ impl Operation for Find {
 
 fn waits_for(row: &Row) -> Result<Option<WaitsFor>, ReadError> {
     let (reason, until): (Option<&str>, Option<SystemTime>) = (get(row, "waits_for")?, get(row, "waits_until")?);
-    let reason = reason.and_then(|reason| WaitsFor::from_word(reason, until));
-    // The server only knows that it has paused.
-    let note: Option<&str> = get(row, "note")?;
-    let paused_for = note.filter(|_| reason == Some(WaitsFor::DueTime)).and_then(WaitsFor::from_note);
-    Ok(paused_for.or(reason))
+    Ok(reason.and_then(|reason| WaitsFor::from_word(reason, until)))
 }
 
 pub(crate) fn job_info(row: &Row) -> Result<JobInfo, ReadError> {
     let status: &str = get(row, "status")?;
     let outcome: Option<&str> = get(row, "outcome")?;
+    let waits = waits(row)?;
     Ok(JobInfo {
         id: JobId(get(row, "id")?),
         kind: get(row, "kind")?,
@@ -133,7 +132,10 @@ pub(crate) fn job_info(row: &Row) -> Result<JobInfo, ReadError> {
         trace: get(row, "trace")?,
         start_by: get(row, "start_by")?,
         lane: get(row, "lane")?,
-        waits_for: waits_for(row)?,
+        waits_for: WaitsFor::first_of(&waits).or(waits_for(row)?),
+        parent: get::<Option<i64>>(row, "parent")?.map(JobId),
+        children: count(row, "children")?.try_into().unwrap_or(u32::MAX),
+        waits,
         payload: json(row, "payload")?,
         carry: json(row, "carry")?,
         attachment: json(row, "attachment")?,

@@ -23,6 +23,8 @@ fit AS MATERIALIZED (
   SELECT h.id, CASE WHEN h.dedup_key IS NOT NULL THEN coalesce(
     (SELECT l.id FROM {schema}.live l
      WHERE l.kind = h.kind AND l.dedup_key = h.dedup_key AND l.state < 2
+       -- As in enqueue_keyed, the key doesn't find a job that has steps or signals.
+       AND NOT EXISTS (SELECT 1 FROM {schema}.journal s WHERE s.job_id = l.id AND s.event > 12 OFFSET 0)
      ORDER BY l.created_at, l.id LIMIT 1),
     min(h.id) OVER (PARTITION BY h.kind, h.dedup_key)) ELSE h.id END AS heir
   FROM held h),

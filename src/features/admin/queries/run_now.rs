@@ -14,7 +14,8 @@ impl Operation for RunNow {
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.0.ids)]
+        // Only a call for one job is patient.
+        vec![param(&self.0.ids), param(self.0.patient)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -26,6 +27,7 @@ impl Operation for RunNow {
                 3 => Touched::Outcome(RunNowOutcome::AlreadyFinished, None),
                 4 => Touched::Outcome(RunNowOutcome::NotFound, None),
                 5 => Touched::Busy,
+                6 => Touched::OtherStatus,
                 other => return Err(ReadError::new(format!("answer {other} of making jobs ready"))),
             };
             Ok((get(row, "job")?, answer))

@@ -1,19 +1,34 @@
 -- run_now: make jobs ready that wait for their due time or their next try.
 --   $1 ids bigint[]
+--   $2 ends_sleeps bool   false leaves a job alone that waits for a sleep, a signal or children
 -- A job keeps its age, priority, carry and failures.
 -- Rows: one per id: job, kind, answer
 --   0 ready now   1 ready already   2 claimed   3 finished   4 not there
 --   5 busy: another transaction holds the row, or has just changed it; try again later
--- Locks: FOR NO KEY UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: live_pkey, finished_pkey.
+--   6 left alone
+-- Locks: FOR NO KEY UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: live_pkey, finished_pkey, journal_run.
+-- Writes journal: the end of each sleep, as a step.
 -- Trap: "state + 0" keeps the planner off live_scheduled.
-WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id) ORDER BY i.id),
+WITH asked AS MATERIALIZED (
+  SELECT i.id, l.run_count, p.waits, $2::bool OR coalesce(p.waits = '[]' OR p.waits @> '[{"for": "attempt"}]', true) AS is_meant
+  FROM (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id)) i
+  LEFT JOIN LATERAL (SELECT l.run_count FROM {schema}.live l WHERE l.id = i.id OFFSET 0) l ON true
+  LEFT JOIN LATERAL (
+    SELECT p.waits FROM {schema}.journal p, generate_series(1, (SELECT 1)) in_order
+    WHERE p.job_id = i.id AND p.run_no BETWEEN l.run_count AND l.run_count AND p.claimed_by IS NOT NULL ORDER BY p.run_no LIMIT 1) p ON true
+  ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT l.id
+  SELECT l.id, l.run_count, a.waits
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT l.* FROM {schema}.live l
-    WHERE l.id = a.id AND l.state + 0 = 1
+    WHERE l.id = a.id AND a.is_meant AND l.run_count = a.run_count AND l.state + 0 = 1
     FOR NO KEY UPDATE SKIP LOCKED) l),
+slept AS (
+  INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment)
+  SELECT h.id, h.run_count, 13, w.wait ->> 'name', 'null' FROM held h, jsonb_array_elements(h.waits) w (wait)
+  WHERE $2::bool AND w.wait ->> 'for' = 'sleep'
+  ON CONFLICT DO NOTHING),
 woken AS (
   UPDATE {schema}.live j SET state = {ready}, visible_at = least(j.visible_at, now())
   WHERE j.id = ANY (ARRAY(SELECT h.id FROM held h)))
@@ -21,7 +36,7 @@ SELECT a.id AS job, l.kind,
   CASE WHEN h.id IS NOT NULL THEN 0
        WHEN l.state < 1 THEN 1
        WHEN l.state = 2 THEN 2
-       WHEN l.state = 1 THEN 5
+       WHEN l.state = 1 THEN CASE WHEN a.is_meant THEN 5 ELSE 6 END
        WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) THEN 3
        ELSE 4 END::smallint AS answer
 FROM asked a

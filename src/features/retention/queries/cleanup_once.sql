@@ -3,15 +3,19 @@
 --   $1 from float8   as cleanup  $2 most int  rows of each table
 -- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup.
 -- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: once_age, lane_age, turn_idle and throughput_pkey, then TIDs.
-WITH gone AS (
-  DELETE FROM {schema}.once o
-  WHERE o.ctid = ANY (ARRAY(
-    SELECT e.ctid FROM {schema}.once e
-    WHERE e.expires_at >= to_timestamp($1::float8) AND e.expires_at < now()
-    ORDER BY e.expires_at
-    LIMIT $2::int
-    FOR UPDATE SKIP LOCKED))
-  RETURNING o.expires_at),
+-- Signals find a job by its key. So the key of a job that has not ended stays for another day.
+WITH expired AS MATERIALIZED (
+  SELECT e.ctid AS tid, e.expires_at, EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = e.job_id OFFSET 0) AS stays
+  FROM {schema}.once e
+  WHERE e.expires_at >= to_timestamp($1::float8) AND e.expires_at < now()
+  ORDER BY e.expires_at
+  LIMIT $2::int
+  FOR UPDATE OF e SKIP LOCKED),
+kept AS (
+  UPDATE {schema}.once o SET is_over = true, expires_at = now() + interval '1 day'
+  WHERE o.ctid = ANY (ARRAY(SELECT e.tid FROM expired e WHERE e.stays))),
+gone AS (
+  DELETE FROM {schema}.once o WHERE o.ctid = ANY (ARRAY(SELECT e.tid FROM expired e WHERE NOT e.stays))),
 idle AS (
   DELETE FROM {schema}.lane l
   WHERE l.ctid = ANY (ARRAY(
@@ -36,4 +40,4 @@ old AS (
   RETURNING 1)
 SELECT greatest(count(*), (SELECT count(*) FROM idle), (SELECT count(*) FROM empty), (SELECT count(*) FROM old)) AS deleted,
   extract(epoch FROM max(g.expires_at))::float8 AS reached
-FROM gone g
+FROM expired g

@@ -7,7 +7,7 @@ use std::mem::take;
 use std::time::{Duration, Instant};
 
 use crate::connection::fault::FaultKind;
-use crate::features::workflow::queries::{CheckClaims, ClaimState};
+use crate::features::workflow::queries::claims::{CheckClaims, ClaimState};
 use crate::handler::cancellation::CancelReason;
 use crate::handler::request::{AnswerSender, HandlerRequest, Verdict};
 use crate::job::id::RunId;

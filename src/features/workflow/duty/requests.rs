@@ -6,19 +6,18 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
+use super::wakes::announce;
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
-use crate::features::admin::outcomes::CancelOutcome;
-use crate::features::admin::queries::cancel::Cancel;
-use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::workflow::queries::{
-    ChildrenPage, ReadChildren, ReadSteps, RefuseSignal, StepAnswer, StepEntry, StoreChildren, StoreSteps,
-};
+use crate::features::workflow::queries::children::{ChildrenPage, ReadChildren, StoreChildren};
+use crate::features::workflow::queries::signals::{ReadSignals, RefuseSignal};
+use crate::features::workflow::queries::steps::{FindSteps, ReadSteps, StepAnswer, StepEntry, StoreSteps};
+use crate::features::workflow::queries::wake::CancelChildren;
 use crate::handler::queries::{Checkpoint, History};
 use crate::handler::request::{AnswerSender, HandlerRequest, StoreStep};
 use crate::job::backoff::Retry;
 use crate::job::id::RunId;
-use crate::job::info::{JobInfo, JobStatus};
+use crate::job::info::JobInfo;
 use crate::sql::Operation;
 use crate::worker::prelude::*;
 
@@ -88,14 +87,18 @@ impl Duty for Requests {
                 ask(history, "reading a job's history", sender, answer)
             }
             HandlerRequest::Steps(sender) => read_steps(ReadSteps { job: id.job, after: 0 }, Vec::new(), sender),
+            HandlerRequest::Signals { names, sender } => {
+                ask(ReadSignals { job: id.job, names }, ReadSignals::DOING, sender, answer)
+            }
+            HandlerRequest::FindSteps(find, sender) => ask(find, FindSteps::DOING, sender, answer),
             HandlerRequest::RefuseSignal { name, sender } => {
                 ask(RefuseSignal { worker, id, name }, "putting a signal aside", sender, answer)
             }
             HandlerRequest::StoreChildren { name, jobs, sender } => {
                 store_children(StoreChildren { worker, id, name, jobs }, sender)
             }
-            HandlerRequest::Children { first, last, or_cancel, sender } => {
-                read_children(ReadChildren { parent: id.job, first, last, after: 0, or_cancel }, Vec::new(), sender)
+            HandlerRequest::Children { first, last, rest, sender } => {
+                read_children(ReadChildren { parent: id.job, first, last, after: 0, rest }, Vec::new(), sender)
             }
             HandlerRequest::Cancel { jobs, sender } => cancel(jobs, sender),
         };
@@ -155,7 +158,7 @@ fn checkpoint(checkpoint: Checkpoint, sender: AnswerSender<()>) -> Request {
 }
 
 fn read_steps(read: ReadSteps, mut found: Vec<StepEntry>, sender: AnswerSender<Vec<StepEntry>>) -> Request {
-    ask(read, "reading the steps of a job", sender, |cx, sent, page, sender| {
+    ask(read, ReadSteps::DOING, sender, |cx, sent, page, sender| {
         found.extend(page.entries);
         let Some(after) = page.next else { return answer(cx, sent, found, sender) };
         Some(read_steps(ReadSteps { after, ..*sent }, found, sender))
@@ -182,11 +185,9 @@ fn store_children(store: StoreChildren, sender: AnswerSender<StepAnswer>) -> Req
 }
 
 fn cancel(ids: Vec<i64>, sender: AnswerSender<()>) -> Request {
-    let touch = Touch { ids, statuses: vec![JobStatus::Pending, JobStatus::Claimed], patient: false, by: None };
-    ask(Cancel(touch), "cancelling children", sender, |cx, sent, jobs, sender| {
-        let running =
-            jobs.into_iter().filter(|(_, answer)| *answer == Touched::Outcome(CancelOutcome::Requested, None));
-        running.for_each(|(job, _)| cx.out.notice(Notice::Announce(Announcement::Cancelled(job))));
+    ask(CancelChildren(ids), CancelChildren::DOING, sender, |cx, sent, woken, sender| {
+        announce(cx, &woken);
+        woken.again.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job)));
         answer(cx, sent, (), sender)
     })
 }
@@ -218,7 +219,8 @@ impl Requests {
         for (it, answer) in asked.into_iter().zip(answers) {
             self.failing.remove(&it.step.id);
             // A step without a result is the end of a wait.
-            if let (Some(_), StepAnswer::Stored, id) = (&it.step.result, &answer, it.step.id) {
+            if let (Some(_), None, StepAnswer::Stored(_), id) = (&it.step.result, &it.step.part_of, &answer, it.step.id)
+            {
                 let (kind, step) = (cx.rules.kind_name(cx.runs.get(id).map(|run| run.kind)), it.step.name.to_string());
                 cx.out.observe(Event::StepStored { job: id.job_id(), run: id.run_count(), kind, step });
             }

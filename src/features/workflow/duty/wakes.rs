@@ -1,31 +1,25 @@
-//! Wakes jobs that have paused for a signal, or for the ends of their children.
+//! Wakes jobs whose signal has come or whose children have ended, and finishes cancels that have met a lock.
 //!
-//! A signal may come after the handler has checked for it, and before the pause is stored. So this worker asks for such jobs when it
-//! has stored the pause, and also when it has stored the end of a child. A queue does so when it has stored a signal. The later one
-//! sees both. If a process dies before it asks, the next sweep of any worker finds the job.
+//! The table `wake` names these jobs. A worker asks for one when it has stored its pause or the end of its child, or when a
+//! notification names it. A poll finds the rows that nobody has asked for.
 
 use std::collections::BTreeSet;
 use std::mem::take;
 use std::time::{Duration, Instant};
 
-use crate::features::workflow::queries::{ForgetChildren, Wake};
+use crate::features::workflow::queries::children::ForgetChildren;
+use crate::features::workflow::queries::wake::{Wake, Woken};
 use crate::job::backoff::Retry;
-use crate::job::info::WaitsFor;
 use crate::job::journal::JournalEvent;
+use crate::job::wait::Wait;
+use crate::sql::notification::CancelledJobs;
 use crate::worker::prelude::*;
-
-/// The time between two sweeps for jobs that should have been woken.
-const SWEEP_EVERY: Duration = Duration::from_secs(45);
-const FIRST_SWEEP: Duration = Duration::from_secs(10);
-
-/// A sweep finds what was missed within so many seconds. A job that was missed for longer checks by itself after an hour.
-const LOOK_BACK: f64 = 300.0;
 
 /// The first pause before jobs are tried again, and the longest.
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
-/// How long a job is tried before the worker may stop. It is then left to the sweeps of others.
+/// How long a job is tried before the worker may stop. It is then left to the polls of others.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 pub(crate) struct Wakes {
@@ -36,7 +30,8 @@ pub(crate) struct Wakes {
     pause: Timer,
     retry: Retry,
     patience: Timer,
-    sweep: Timer,
+    /// The id behind which to go through the table.
+    sweep: Option<i64>,
     /// Deleted jobs whose children are to be deleted.
     deleted: Vec<i64>,
 }
@@ -45,41 +40,41 @@ impl Duty for Wakes {
     const LINK: Link = Link::Work;
 
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
-        let (jobs, look_back) = if !self.new.is_empty() {
+        let (jobs, after) = if !self.new.is_empty() {
             self.patience.set(cx.after(PATIENCE));
-            (take(&mut self.new), 0.0)
+            (take(&mut self.new), None)
         } else if self.pause.is_running(cx.now) {
             return None;
-        } else if cx.is_running() && self.sweep.has_expired(cx.now) {
-            self.sweep.set(cx.after(SWEEP_EVERY));
-            (BTreeSet::new(), LOOK_BACK)
+        } else if cx.is_running() && self.sweep.is_some() {
+            (take(&mut self.again), self.sweep.take())
         } else if !self.deleted.is_empty() {
             return Some(Call::new(ForgetChildren(take(&mut self.deleted)), Self::forgotten).delaying_stop());
         } else {
-            (Some(take(&mut self.again)).filter(|jobs| !jobs.is_empty())?, 0.0)
+            (Some(take(&mut self.again)).filter(|jobs| !jobs.is_empty())?, None)
         };
-        Some(Call::new(Wake { jobs: jobs.into_iter().collect(), look_back, waits: false }, Self::woken).delaying_stop())
+        Some(Call::new(Wake { jobs: jobs.into_iter().collect(), after, waits: false }, Self::woken).delaying_stop())
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
-        cx.soonest([self.pause, self.sweep])
+        cx.soonest([self.pause])
     }
 
     fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         let result = match notice {
-            Notice::Stored(result) => &result.settlement,
+            Notice::Stored(result) => {
+                self.new.extend(result.parent.filter(|_| result.settlement.ends_job()));
+                &result.settlement
+            }
+            Notice::Polled(work) if work.wakes => return self.sweep = self.sweep.or(Some(i64::MIN)),
             Notice::MayResume(job) => return self.new.extend([*job]),
             _ => return,
         };
         match (result.outcome, cx.runs.get(result.id)) {
-            (JournalEvent::Paused, _) if result.note.as_deref().and_then(WaitsFor::from_note).is_some() => {
+            (JournalEvent::Paused, _) if result.waits.iter().any(Wait::needs_wake) => {
                 self.new.insert(result.id.job);
             }
             (JournalEvent::Completed, Some(run)) if run.has_children && run.parent.is_none() => {
                 self.deleted.extend(cx.rules.config.discard_completed.then_some(result.id.job));
-            }
-            (JournalEvent::Completed | JournalEvent::Dead | JournalEvent::Cancelled, Some(run)) => {
-                self.new.extend(run.parent)
             }
             _ => {}
         }
@@ -90,7 +85,8 @@ impl Duty for Wakes {
     }
 
     fn may_find_jobs(&self, cx: &Context) -> bool {
-        !self.new.is_empty() || !self.again.is_empty() && self.patience.is_running(cx.now)
+        let sweeps = self.sweep.is_some() && cx.is_running() && !self.pause.is_running(cx.now);
+        !self.new.is_empty() || sweeps || !self.again.is_empty() && self.patience.is_running(cx.now)
     }
 }
 
@@ -98,15 +94,15 @@ impl Wakes {
     pub(crate) fn new(cx: &Context) -> Self {
         let (new, again, pause, patience, deleted) = Default::default();
         let retry = Retry::between(cx.rules.seed, FIRST_PAUSE, MAX_PAUSE);
-        Self { new, again, pause, retry, patience, sweep: Timer::at(cx.after(FIRST_SWEEP)), deleted }
+        Self { new, again, pause, retry, patience, sweep: None, deleted }
     }
 
     fn woken(&mut self, cx: &Context, sent: &Wake, reply: Replied<'_, Wake>) -> Handled {
-        if reply.is_err() && sent.look_back > 0.0 {
-            self.sweep.set(cx.after(FIRST_SWEEP));
-        }
-        for (job, kind) in reply.map_err(|_| self.postpone(cx, &sent.jobs))? {
-            if let Some(kind) = kind { cx.announce(&kind, 0.0) } else { _ = self.postpone(cx, &[job]) }
+        self.sweep = reply.as_ref().map_or(sent.after, |woken| woken.next).or(self.sweep);
+        let woken = reply.map_err(|_| self.postpone(cx, &sent.jobs))?;
+        announce(cx, &woken);
+        if !woken.again.is_empty() {
+            self.postpone(cx, &woken.again);
         }
         if self.again.is_empty() {
             self.retry.reset();
@@ -127,5 +123,14 @@ impl Wakes {
             self.deleted.extend(&sent.0);
         }
         reply.map_err(|_| self.postpone(cx, &[]))
+    }
+}
+
+pub(super) fn announce(cx: &Context, woken: &Woken) {
+    woken.kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
+    for job in &woken.cancelled {
+        cx.out.notice(Notice::Announce(Announcement::Cancelled(*job)));
+        // A worker doesn't hear its own notifications.
+        cx.out.notice(Notice::CancelRequested(CancelledJobs::These(vec![*job])));
     }
 }

@@ -1,19 +1,23 @@
--- steps: the stored steps of a job, its signals, and when it first paused for what.
+-- steps: what a replay needs of a job's journal: its steps, signals and waits, and where it has completed or was requeued.
 --   $1 id bigint     the job
 --   $2 after bigint  the entry after which to go on (0: begin)
---   $3 room bigint   how many bytes of results to return, at most. The first one always comes.
--- Rows, in the order of entry: entry bigint, event smallint (7 paused, 13 step, 14 signal, 15 children), name text, result json,
---   at timestamptz, more bool (some entries did not fit).
+--   $3 room bigint   no further entry comes after so many bytes
+-- Rows, in the order of entry: entry bigint, event smallint, name text, result json, at timestamptz, part_of text, waits json,
+--   more bool (the room is used up).
 -- Locks: none.  Index: journal_pkey.
--- A job that was requeued after it had completed begins again, so what is older than its end does not count.
-WITH found AS MATERIALIZED (
-  SELECT e.id AS place, e.event, e.note, e.attachment, e.at, octet_length(e.attachment::text) AS bytes, $3::bigint AS room
-  FROM {schema}.journal e
-  WHERE e.job_id = $1::bigint AND e.id > $2::bigint AND (e.event > 12 OR e.event = 7 AND e.note IS NOT NULL)
-    AND e.id > ALL (SELECT c.id FROM {schema}.journal c WHERE c.job_id = $1::bigint AND c.event = 3 OFFSET 0)),
-{sized}
-SELECT s.place AS entry, s.event, s.note AS name, s.attachment AS result, s.at,
-  (SELECT NOT bool_and(a.has_room) FROM sized a) AS more
-FROM sized s
-WHERE s.has_room
-ORDER BY s.place
+-- Each row finds the next one, so a page reads nothing of the later ones. An entry counts 200 bytes beside its result.
+WITH RECURSIVE page (entry, event, name, result, at, part_of, waits, bytes) AS (
+  SELECT $2::bigint, NULL::smallint, NULL::text, NULL::json, NULL::timestamptz, NULL::text, NULL::json, 0::bigint
+  UNION ALL
+  SELECT e.id, e.event, e.note, e.result, e.at, e.part_of, e.waits::json, p.bytes + 200 + coalesce(octet_length(e.result::text), 0)
+  FROM page p
+  CROSS JOIN LATERAL (
+    SELECT e.id, e.event, e.note, CASE WHEN e.event > 12 THEN e.attachment END AS result, e.at, e.part_of, e.waits
+    FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = $1::bigint AND e.id > p.entry AND (e.event + 0 IN (3, 11, 13, 14, 15) OR e.waits <> '[]')
+    ORDER BY e.id LIMIT 1) e
+  WHERE p.bytes < $3::bigint)
+SELECT p.entry, p.event, p.name, p.result, p.at, p.part_of, p.waits, p.bytes >= $3::bigint AS more
+FROM page p
+WHERE p.event IS NOT NULL
+ORDER BY p.entry

@@ -9,16 +9,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::task::Waker;
-use std::time::Duration;
 
 use super::{Step, Steps};
 use crate::error::{Error, ErrorKind};
+use crate::features::workflow::queries::claims::{CheckClaims, ClaimState};
 use crate::handler::cancellation::CancelReason;
-use crate::handler::outcome::{Outcome, TaskError};
+use crate::handler::outcome::TaskError;
 use crate::handler::request::{Answer, AnswerSender, HandlerRequest, Verdict};
-
-/// The result of a check of the claim.
-pub(crate) type Checked = Result<Verdict, Error>;
 
 #[derive(Default)]
 pub(super) struct Admission {
@@ -32,6 +29,12 @@ pub(super) struct Admission {
     working: usize,
     /// Refused steps that wait until none is running.
     waiting: Vec<AnswerSender<()>>,
+}
+
+impl Admission {
+    pub(super) fn is_running(&self, step: &str) -> bool {
+        self.running.contains_key(step)
+    }
 }
 
 impl Steps {
@@ -52,15 +55,29 @@ impl Step {
         self.beside_transaction(self.check(true), Ok(Verdict::Unconfirmed))
     }
 
+    /// The statement that checks the claim in the handler's own transaction.
+    pub(crate) fn check_in_transaction(&self) -> CheckClaims {
+        CheckClaims { worker: self.worker(), runs: vec![self.steps.0.facts.id] }
+    }
+
+    pub(crate) fn checked_in_transaction(&self, states: &[ClaimState]) -> Result<(), TaskError> {
+        match states.first() {
+            // An expired lease does no harm. If the job is recovered meanwhile, the work is rolled back.
+            Some(ClaimState::Held(_)) => Ok(()),
+            Some(ClaimState::Cancelled) => Err(self.refuse(CancelReason::Requested)),
+            Some(ClaimState::Lost) | None => Err(self.refuse(CancelReason::ClaimLost)),
+        }
+    }
+
     fn check(&self, in_transaction: bool) -> Answer<Verdict> {
         match self.reason_to_end() {
             Some(reason) => Answer::known(Ok(Verdict::End(reason))),
-            None => self.ask(|sender| HandlerRequest::CheckClaim { in_transaction, sender }),
+            None => self.steps.ask(|sender| HandlerRequest::CheckClaim { in_transaction, sender }),
         }
     }
 
     /// Lets the work begin, or returns the reason to [`refuse`](Self::refuse) it.
-    pub(crate) fn admit(&self, checked: Checked) -> Result<Result<Running<'_>, CancelReason>, Error> {
+    pub(crate) fn admit(&self, checked: Result<Verdict, Error>) -> Result<Result<Running<'_>, CancelReason>, Error> {
         // The run may have been told to end during the check.
         let verdict = self.reason_to_end().map_or(checked, |reason| Ok(Verdict::End(reason)))?;
         if let Verdict::End(reason) = verdict {
@@ -74,11 +91,7 @@ impl Step {
     pub(crate) fn refuse(&self, reason: CancelReason) -> TaskError {
         let mut state = self.steps.state();
         state.admission.refused.get_or_insert(reason);
-        // Neither is a failure. The server ends a cancelled job instead of pausing it.
-        if matches!(reason, CancelReason::Shutdown | CancelReason::Requested) {
-            let note = format!("{reason} before the step {:?}", self.name);
-            state.pause = Some(Outcome::pause_in_with(Duration::ZERO, note));
-        }
+        state.ending.interrupt(reason, &self.name);
         refusal(reason).into()
     }
 
@@ -88,10 +101,7 @@ impl Step {
         let is_exempt = admission.working > 0 || admission.exempt.contains(&self.name);
         admission.refused.or(told.filter(|reason| *reason != CancelReason::Shutdown || !is_exempt))
     }
-}
 
-#[cfg(feature = "async")]
-impl Step {
     /// Why a step of this run was refused, if one was.
     pub(crate) fn refused(&self) -> Option<CancelReason> {
         self.steps.state().admission.refused
@@ -100,7 +110,10 @@ impl Step {
     /// Wakes the running steps, if this one should wait for them before it is refused.
     pub(crate) fn wake_others(&self, reason: CancelReason) -> bool {
         let mut state = self.steps.state();
-        if !matches!(reason, CancelReason::Shutdown | CancelReason::Requested) || state.admission.working > 0 {
+        if !matches!(reason, CancelReason::Shutdown | CancelReason::Requested)
+            || state.admission.working > 0
+            || !self.is_future()
+        {
             return false;
         }
         let wakers: Vec<Waker> = state.admission.running.values_mut().filter_map(Option::take).collect();
@@ -142,7 +155,6 @@ pub(crate) struct Running<'a> {
 }
 
 impl Running<'_> {
-    #[cfg(feature = "async")]
     pub(crate) fn polled(&self, waker: Waker) {
         let earlier = self.steps.state().admission.running.insert(Arc::clone(self.name), Some(waker));
         drop(earlier);

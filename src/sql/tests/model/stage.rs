@@ -360,6 +360,7 @@ impl Stage<'_> {
             }
             Step::NextWork { worker, kinds: bits, open, look_back, horizon, skip } => NextWork {
                 finds_lanes: true,
+                finds_wakes: false,
                 kinds: kinds(*bits),
                 worker: self::worker(*worker),
                 look_back: seconds(*look_back),

@@ -14,6 +14,7 @@ INSERT INTO {schema}.finished (id, kind, status, outcome, lane, created_at, visi
   FROM crowd, LATERAL (SELECT 3 + n % 2 AS status) s WHERE n <= 4000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, note)
   SELECT id, 1, 7 + n % 2 * 7, '2020-01-01', CASE n % 2 WHEN 0 THEN 'w' END, 's' FROM crowd WHERE n <= 4000 ON CONFLICT DO NOTHING;
+INSERT INTO {schema}.wake SELECT id, 0, now(), false FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.payload SELECT id, repeat('1', 1100)::json FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.once SELECT 'a', n, id, later FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.lane (kind, lane, next_start) SELECT 'a', n, later FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;

@@ -3,7 +3,7 @@ SELECT setval('{schema}.job_id', 100);
 INSERT INTO {schema}.live (id, kind, state, lane, dedup_key, run_count)
   VALUES (3, 'a', -1, 'x', 'k', 1), (4, 'a', -1, '/x', NULL, 0), (5, 'a', 1, NULL, NULL, 0), (6, 'b', 0, NULL, NULL, 0);
 INSERT INTO {schema}.payload SELECT generate_series(1, 6), '1';
-INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment) VALUES (1, 1, 14, 's', '1'), (1, 1, 15, 's', '[-99999999,99999999,1]');
+INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment) VALUES (1, 1, 14, 's', '1'), (1, 1, 15, 's', '[2,9999999,1]');
 INSERT INTO {schema}.schedule (name, kind, times, overlap, last_job, dedup_key) VALUES ('s', 'a', 'every 1h', false, 1, 'k');
 UPDATE {schema}.schedule SET counts_from = 'epoch', next_at = 'epoch' WHERE name = 's';
 

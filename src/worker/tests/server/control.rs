@@ -12,7 +12,7 @@ use crate::features::fleet::queries::{Declare, Heartbeat, HeartbeatReply, Leave}
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
-use crate::features::workflow::queries::{CheckClaims, ClaimState};
+use crate::features::workflow::queries::claims::{CheckClaims, ClaimState};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::sql::statement::{Reply, Statement};
@@ -114,7 +114,12 @@ impl Server {
         let mut old: Vec<_> = old.map(|(key, (_, expires))| (*expires, key.clone())).collect();
         old.sort_unstable();
         old.truncate(usize::try_from(batch.most).unwrap());
-        old.iter().for_each(|(_, key)| _ = self.once.remove(key));
+        for (_, key) in &old {
+            if let Some((job, _)) = self.once.remove(key).filter(|(job, _)| self.live.contains_key(job)) {
+                self.once.insert(key.clone(), (job, self.now + Duration::from_secs(86_400)));
+                self.once_over.insert(key.clone());
+            }
+        }
         Deleted { jobs: old.len().try_into().unwrap(), reached: old.last().map(|(expires, _)| expires.as_secs_f64()) }
     }
 

@@ -16,11 +16,14 @@ impl Server {
     pub(crate) fn enqueue_keyed(&mut self, it: &KeyedJob) -> KeyedAnswer {
         let Some(once) = &it.job.once else { return self.enqueue_round(it) };
         let key = (it.job.kind.to_string(), once.key.clone());
-        if let Some((id, _)) = self.once.get(&key).filter(|(_, expires)| *expires > self.now) {
+        if let Some((id, _)) =
+            self.once.get(&key).filter(|(_, expires)| *expires > self.now && !self.once_over.contains(&key))
+        {
             return KeyedAnswer::Stored { id: *id, effect: Effect::Repeated, due_in: 0.0, wakes: false };
         }
         let answer = self.enqueue_round(it);
         if let KeyedAnswer::Stored { id, .. } = answer {
+            self.once_over.remove(&key);
             self.once.insert(key, (id, self.now + Duration::from_secs_f64(once.period)));
         }
         answer

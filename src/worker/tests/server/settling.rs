@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::job::id::RunId;
-use crate::job::info::WaitsFor;
 use crate::job::journal::JournalEvent;
+use crate::job::wait::Wait;
 use crate::worker::queries::settle::{Settle, Settled, Settlement};
 
 use super::{Entry, Flaw, Row, Server, State};
@@ -41,7 +41,7 @@ impl Server {
                 self.finish(it, outcome, settle.discard)
             }
             _ => {
-                if it.note.as_deref().and_then(WaitsFor::from_note).is_some() {
+                if it.waits.iter().any(Wait::needs_wake) {
                     self.waiting.insert(it.id.job);
                 } else {
                     self.waiting.remove(&it.id.job);

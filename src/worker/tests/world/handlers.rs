@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::handler::report::{RunEnd, RunReport};
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
+use crate::job::wait::{Cause, Limit, Wait};
 use crate::sql::statement::Statement;
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::{Input, Start};
@@ -151,7 +152,13 @@ impl World {
                     end = RunEnd::Panicked("panicked: oh".into());
                 }
             }
-            self.tell(node, Input::Finished(id, RunReport::new(end)));
+            let signal = if let RunEnd::Paused { note: Some(note), .. } = &end {
+                note.strip_prefix("waits for signal: ")
+            } else {
+                None
+            };
+            let waits = signal.map(|name| Wait::new(Cause::Signal, name, Limit::Never)).into_iter().collect();
+            self.tell(node, Input::Finished(id, RunReport { waits, ..RunReport::new(end) }));
         }
     }
 

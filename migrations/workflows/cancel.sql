@@ -1,0 +1,103 @@
+-- Cancelling jobs with their descendants. No function here waits for a lock.
+
+-- Ends pending jobs, and asks the runs of claimed ones to end. `pending` and `claimed` say which of the two it may touch.
+-- `held_up` is the kind of a cancelled job that may have held up its lane, and `parent` its parent. The answers are:
+--   0 cancelled  1 requested  2 finished already  3 not there  4 busy  5 not touched, because of its state
+-- A claimed row gets the weaker lock, so the open transaction of a step is not in the way.
+-- Trap: a job may move to finished between snapshot and lock. Its old row still shows in live, hence busy.
+-- Trap: a job may be claimed between snapshot and lock. The UPDATE checks live_valid on the version in the snapshot first, so what it
+--   sets has to be valid for both.
+-- Rows that were written by hand fail no others, as in src/sql/parts/finish.sql.
+CREATE OR REPLACE FUNCTION {schema}.cancel_rows(ids bigint[], pending boolean, claimed boolean, by_user text)
+RETURNS TABLE (job bigint, answer int, held_up text, parent bigint)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_cancel_rows$
+#variable_conflict use_column
+BEGIN
+  RETURN QUERY
+  WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest(ids) i (id) ORDER BY i.id),
+  gone AS (
+    DELETE FROM live j WHERE j.id = ANY (ARRAY(
+      SELECT l.id FROM asked a
+      CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND pending AND l.state + 0 < 2 FOR UPDATE SKIP LOCKED) l))
+    RETURNING j.*),
+  stored AS (
+    INSERT INTO finished (id, created_at, visible_at, finished_at, run_count, failure_count, priority, status, outcome, claimed_by, carry,
+                          note, kind, dedup_key, payload, trace, lane, parent)
+    SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, 0),
+      greatest(least(failure_count, run_count), 0), greatest(least(priority, 2), 0), 5, 5, claimed_by, carry,
+      'by ' || by_user, kind, dedup_key, payload, trace, lane, parent
+    FROM gone
+    ON CONFLICT DO NOTHING
+    RETURNING id),
+  running AS MATERIALIZED (
+    SELECT l.id FROM asked a
+    CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND claimed AND l.state + 0 = 2 FOR NO KEY UPDATE SKIP LOCKED) l),
+  noted AS (
+    UPDATE live j SET cancel_requested_at = CASE j.state WHEN 2 THEN clock_timestamp() END
+    WHERE j.id = ANY (ARRAY(SELECT r.id FROM running r)) AND j.cancel_requested_at IS NULL
+    RETURNING j.id, j.run_count),
+  entered AS (
+    INSERT INTO journal (job_id, run_no, event, note)
+    SELECT g.id, greatest(g.run_count, 0), 5, NULL FROM gone g WHERE g.id NOT IN (SELECT s.id FROM stored s)
+    UNION ALL
+    SELECT n.id, n.run_count, 12, 'by ' || by_user FROM noted n)
+  SELECT g.id, 0, CASE WHEN g.state = 1 AND g.lane > '' AND g.run_count > 0 THEN g.kind END COLLATE "default", g.parent FROM gone g
+  UNION ALL
+  SELECT r.id, 1, NULL, NULL FROM running r
+  UNION ALL
+  SELECT a.id, coalesce(
+    (SELECT CASE WHEN CASE l.state WHEN 2 THEN claimed ELSE pending END THEN 4 ELSE 5 END FROM live l WHERE l.id = a.id),
+    (SELECT 2 FROM finished f WHERE f.id = a.id), 3), NULL, NULL
+  FROM (SELECT a.id FROM asked a EXCEPT SELECT g.id FROM gone g EXCEPT SELECT r.id FROM running r) a;
+END
+$venturi_cancel_rows$;
+
+-- Cancels these jobs as `cancel_rows` does, and then each generation of their descendants, whatever its state. A generation is read
+-- after its parents are locked, so no child is missed. A busy descendant gets a row in `wake`, and the answer 7.
+-- `are_descendants` treats the given jobs in the same way. Its caller then asks for those with a 7 again, so no worker is notified.
+-- A given job that was not cancelled may come again as a descendant, with a higher `generation`.
+CREATE OR REPLACE FUNCTION {schema}.cancel_jobs(ids bigint[], pending boolean, claimed boolean, by_user text, are_descendants boolean)
+RETURNS TABLE (job bigint, answer int, held_up text, parent bigint, generation int)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_cancel_jobs$
+#variable_conflict use_column
+DECLARE
+  -- Each job has one parent, so a circle that was written by hand leads back to one of these.
+  roots   bigint[];
+  parents bigint[] := '{}';
+  is_due  boolean := are_descendants;
+BEGIN
+  generation := 0;
+  LOOP
+    FOR job, answer, held_up, parent IN SELECT * FROM cancel_rows(ids, pending OR is_due, claimed OR is_due, by_user) LOOP
+      IF answer = 4 AND is_due THEN
+        answer := 7;
+        PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
+      END IF;
+      IF answer < 2 OR is_due THEN
+        parents := parents || job;
+      END IF;
+      RETURN NEXT;
+    END LOOP;
+    roots := coalesce(roots, parents);
+    -- A child that has ended may have left children.
+    SELECT array_agg(c.id) FILTER (WHERE c.is_live), coalesce(array_agg(c.id) FILTER (WHERE NOT c.is_live), '{}') INTO ids, parents
+    FROM unnest(parents) p (id)
+    CROSS JOIN LATERAL (
+      (SELECT c.id, true FROM live c, generate_series(1, (SELECT 1)) in_order
+       WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT (SELECT NULL::int))
+      UNION ALL
+      (SELECT c.id, false FROM finished c, generate_series(1, (SELECT 1)) in_order
+       WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT (SELECT NULL::int))) c (id, is_live)
+    WHERE c.id NOT IN (SELECT unnest(roots));
+    EXIT WHEN ids IS NULL AND parents = '{}';
+    generation := generation + 1;
+    is_due     := true;
+  END LOOP;
+END
+$venturi_cancel_jobs$;

@@ -1,0 +1,51 @@
+//! Attempts for one step.
+
+use std::fmt;
+use std::time::Duration;
+
+use crate::job::backoff::{Backoff, DEFAULT_JITTER};
+
+/// How often [`step_with`](crate::blocking::Steps::step_with) tries its work, and how long it waits in between.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[must_use]
+pub struct Attempts {
+    most: u32,
+    backoff: Backoff,
+}
+
+impl Attempts {
+    /// The work is tried this often at most, and at least once.
+    pub fn at_most(attempts: u32) -> Self {
+        Self { most: attempts, backoff: Backoff::default() }
+    }
+
+    /// The delays between attempts. As for a job, the first two retries come at once. Default: [`Backoff::default`].
+    pub fn backoff(self, backoff: Backoff) -> Self {
+        Self { backoff, ..self }
+    }
+
+    /// The delay after so many failed attempts. `None` means that none is left.
+    pub(crate) fn delay(self, failed: u32, job: i64) -> Option<Duration> {
+        (failed < self.most).then(|| self.backoff.delay(failed, DEFAULT_JITTER, job))
+    }
+}
+
+/// A step that has used up its [`Attempts`], or has failed with a permanent error. Each replay gets the same one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StepFailed {
+    /// The name of the step.
+    pub step: String,
+    /// How many attempts have failed.
+    pub attempts: u32,
+    /// The last error with its sources, cut at 8 kB.
+    pub error: String,
+}
+
+impl fmt::Display for StepFailed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the step {:?} has failed for good in attempt {}: {}", self.step, self.attempts, self.error)
+    }
+}
+
+impl std::error::Error for StepFailed {}

@@ -1,0 +1,74 @@
+//! `children` and `children_or_cancel`.
+
+use std::time::SystemTime;
+
+use super::steps::{admit, store_part, watch};
+use super::waits::{Standing, wait};
+use crate::features::workflow::queries::children::ChildrenPage;
+use crate::features::workflow::steps::Step;
+use crate::features::workflow::steps::children::{check_all_there, new_jobs};
+use crate::handler::outcome::TaskError;
+use crate::job::crash::Moment;
+use crate::job::info::JobInfo;
+use crate::job::submit::{NewJob, Submit};
+use crate::job::task::Task;
+use crate::job::wait::{Cause, Limit, Wait};
+
+pub(crate) async fn children<'a, T: Task>(
+    step: &Step,
+    tasks: impl IntoIterator<Item: Into<Submit<'a, T>>>,
+    or_cancel: bool,
+) -> Result<Vec<JobInfo>, TaskError> {
+    let name = &*step.name;
+    let check = async {
+        let ends = ends(step, name, || new_jobs(name, tasks), or_cancel).await?;
+        if ends.wait {
+            step.cancel(if ends.has_dead { ends.rest } else { Vec::new() }).await?;
+            let or_dead = or_cancel && !ends.has_dead;
+            return Ok(Standing::Blocked(vec![Wait { or_dead, ..Wait::new(Cause::Children, name, Limit::Never) }]));
+        }
+        store_ends(step, name, &ends.jobs).await?;
+        let since = last_end(&ends.jobs);
+        Ok(Standing::Over(ends.jobs, since))
+    };
+    wait(step, check).await
+}
+
+/// Enqueues the children unless they are stored, and says how they stand. With `rest`, it names those that have not ended.
+pub(super) async fn ends(
+    step: &Step,
+    name: &str,
+    jobs: impl FnOnce() -> Result<Vec<NewJob>, TaskError>,
+    rest: bool,
+) -> Result<ChildrenPage, TaskError> {
+    let range = match step.children(name)? {
+        Some(range) => range,
+        None => {
+            let running = admit(step).await?;
+            let range = step.enqueued(name, watch(&running, step.enqueue(name, jobs()?)).await?)?;
+            step.pass(Moment::AfterStore);
+            range
+        }
+    };
+    if let Some(jobs) = step.fixed_ends(name)? {
+        return Ok(ChildrenPage { jobs, ..ChildrenPage::default() });
+    }
+    let ends = step.read_ends(range, rest).await?;
+    if !ends.wait {
+        check_all_there(name, range, &ends.jobs)?;
+    }
+    Ok(ends)
+}
+
+/// Copies the ends into the journal, so that a replay needs no other row.
+pub(super) async fn store_ends(step: &Step, name: &str, jobs: &[JobInfo]) -> Result<(), TaskError> {
+    for part in step.parts_of_ends(name, jobs)? {
+        step.check_room()?;
+        store_part(step, name, part).await?;
+    }
+    Ok(())
+}
+
+pub(super) fn last_end(jobs: &[JobInfo]) -> SystemTime {
+    jobs.iter().filter_map(|job| job.finished_at).max().unwrap_or(SystemTime::UNIX_EPOCH)
+}

@@ -1,0 +1,33 @@
+//! The end of a run, after its handler has returned.
+
+use super::steps::check_commits;
+use crate::handler::context::Context;
+use crate::handler::outcome::{Outcome, TaskError};
+use crate::job::crash::Moment;
+
+/// How the run ends. A wait, a refused step or a step that was not committed may decide that, whatever the handler has returned.
+pub(crate) fn outcome<C>(
+    context: &Context<C>,
+    mut result: Result<Outcome, TaskError>,
+) -> impl Future<Output = Result<Outcome, TaskError>> + use<C> {
+    let (steps, crasher, completes_itself) = (context.steps().cloned(), context.crasher(), context.completes_itself());
+    async move {
+        if let Some(steps) = steps {
+            result = steps.outcome(result);
+            if matches!(result, Ok(Outcome::Completed { .. })) && !completes_itself {
+                check_commits(&steps, true).await?;
+            }
+        }
+        crasher.into_iter().for_each(|crasher| crasher.pass(Moment::BeforeResult(in_words(&result))));
+        result
+    }
+}
+
+fn in_words(result: &Result<Outcome, TaskError>) -> String {
+    match result {
+        Ok(Outcome::Completed { .. }) => "completion".to_owned(),
+        Ok(Outcome::Pause { note: Some(note), .. }) => format!("pause ({note})"),
+        Ok(Outcome::Pause { note: None, .. }) => "pause".to_owned(),
+        Err(_) => "failure".to_owned(),
+    }
+}

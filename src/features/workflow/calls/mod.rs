@@ -1,0 +1,19 @@
+//! The methods of `Steps` and the sending of signals, for both front-ends. A thread blocks on these futures.
+
+pub(crate) mod children;
+pub(crate) mod ending;
+pub(crate) mod first_of;
+pub(crate) mod in_transaction;
+pub(crate) mod signals;
+pub(crate) mod steps;
+pub(crate) mod turns;
+pub(crate) mod waits;
+
+use crate::error::{Error, ErrorKind};
+use crate::handler::outcome::TaskError;
+
+/// The result of a method that was added to `Steps`, for an application's own type that implements only the others.
+pub(crate) fn unimplemented<T>(method: &str, _arguments: impl Sized) -> Result<T, TaskError> {
+    let what = format!("this implementation of Steps has no {method}; implement it, or call it on a Context");
+    Err(TaskError::permanent(Error::new(ErrorKind::Config, what)))
+}

@@ -1,0 +1,154 @@
+//! `step` and `step_with`.
+
+use std::future::poll_fn;
+use std::pin::pin;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::turns::{POLLS, block, take_turn, yield_now};
+use crate::error::Error;
+use crate::features::workflow::attempts::{Attempts, StepFailed};
+use crate::features::workflow::steps::company::Rank;
+use crate::features::workflow::steps::{Part, Running, Step, Steps};
+use crate::handler::outcome::TaskError;
+use crate::handler::request::{Answer, HandlerRequest, Verdict};
+use crate::job::crash::Moment;
+use crate::job::wait::{Cause, Limit, Wait};
+use crate::text;
+
+pub(crate) async fn step<T, F>(step: &Step, work: impl FnOnce() -> F) -> Result<T, TaskError>
+where
+    T: Serialize + DeserializeOwned,
+    F: Future<Output = Result<T, TaskError>>,
+{
+    read(step).await?;
+    if let Some(result) = step.result()? {
+        return Ok(result);
+    }
+    let (running, result) = perform(step, admit(step).await?, work).await?;
+    store(step, &running, result).await
+}
+
+pub(crate) async fn step_with<T, F>(
+    step: &Step,
+    attempts: Attempts,
+    work: impl FnOnce() -> F,
+) -> Result<Result<T, StepFailed>, TaskError>
+where
+    T: Serialize + DeserializeOwned,
+    F: Future<Output = Result<T, TaskError>>,
+{
+    read(step).await?;
+    if let Some(result) = step.result()? {
+        return Ok(Ok(result));
+    }
+    let attempt = match step.failed_attempts() {
+        Ok(failed) => failed.saturating_add(1),
+        Err(last) => return Ok(Err(last)),
+    };
+    if attempt > 1 {
+        // A wait beside it may have won against it.
+        take_turn(step, Rank::Retries, Vec::new()).await;
+        step.line_up(Rank::Busy, Vec::new());
+    }
+    let error = match perform(step, admit(step).await?, work).await {
+        Ok((running, result)) => return store(step, &running, result).await.map(Ok),
+        Err(error) if error.is_wait() || step.has_to_end() => return Err(error),
+        Err(error) => error,
+    };
+    let delay = attempts.delay(attempt, step.job()).filter(|_| !error.is_permanent());
+    let error = text::note(&error.to_string());
+    step.pass(Moment::BeforeStore);
+    store_part(step, &step.name, Part::Failed { attempt, is_last: delay.is_none(), error: error.clone() }).await?;
+    step.pass(Moment::AfterStore);
+    let Some(delay) = delay else {
+        return Ok(Err(StepFailed { step: step.name.to_string(), attempts: attempt, error }));
+    };
+    Err(block(step, vec![Wait::new(Cause::Attempt, &step.name, Limit::AfterPause(delay))]).await)
+}
+
+/// Reads what earlier runs have done, unless the run knows it.
+pub(super) async fn read(step: &Step) -> Result<(), Error> {
+    poll_fn(|context| step.poll_read(context)).await
+}
+
+pub(super) async fn store_part(step: &Step, of: &str, part: Part) -> Result<(), Error> {
+    step.earlier(step.store(step.part(of, part)?).await?).map(drop)
+}
+
+async fn store<T: Serialize + DeserializeOwned>(step: &Step, running: &Running<'_>, result: T) -> Result<T, TaskError> {
+    let (result, json) = step.encode(result)?;
+    step.pass(Moment::BeforeStore);
+    let earlier = step.earlier(watch(running, step.store(step.entry(Some(json)))).await?)?;
+    step.pass(Moment::AfterStore);
+    Ok(earlier.map_or(Ok(result), |json| step.decode(&json))?)
+}
+
+/// Fails if a step of this run was not committed.
+pub(crate) async fn check_commits(steps: &Steps, completes: bool) -> Result<(), Error> {
+    let Some(find) = steps.find_uncommitted(None) else { return Ok(()) };
+    steps.judge_commits(steps.ask(|sender| HandlerRequest::FindSteps(find, sender)).await?, completes)
+}
+
+/// Lets new work begin, or ends the run.
+pub(super) async fn admit(step: &Step) -> Result<Running<'_>, TaskError> {
+    check_commits(&step.steps, false).await?;
+    admit_by(step, Step::check_claim).await
+}
+
+pub(super) async fn admit_by(step: &Step, check: fn(&Step) -> Answer<Verdict>) -> Result<Running<'_>, TaskError> {
+    step.check_room()?;
+    step.pass(Moment::BeforeStep);
+    loop {
+        let reason = match step.admit(check(step).await)? {
+            Ok(running) => return Ok(running),
+            Err(reason) => reason,
+        };
+        if !step.wake_others(reason) || let_others_finish(step).await || !step.exempt() {
+            return Err(step.refuse(reason));
+        }
+    }
+}
+
+/// Returns false if the handler doesn't poll the running steps while this one waits.
+async fn let_others_finish(step: &Step) -> bool {
+    for _ in 0..POLLS {
+        match step.others_finished() {
+            Some(finished) => return finished.await.is_ok(),
+            None => yield_now().await,
+        }
+    }
+    false
+}
+
+pub(super) async fn perform<'a, T, F: Future<Output = Result<T, TaskError>>>(
+    step: &Step,
+    running: Running<'a>,
+    work: impl FnOnce() -> F,
+) -> Result<(Running<'a>, T), TaskError> {
+    let mut error = {
+        let mut future = pin!(running.work(work));
+        match watch(&running, poll_fn(|context| running.work(|| future.as_mut().poll(context)))).await {
+            Ok(result) => return Ok((running, result)),
+            Err(error) => error,
+        }
+    };
+    drop(running);
+    // A nested step that was refused could not wait for the others, because this one is among them.
+    if step.refused().is_some_and(|reason| step.wake_others(reason)) {
+        let_others_finish(step).await;
+    }
+    error.watch();
+    Err(error)
+}
+
+/// Notes each poll of a running step.
+pub(super) async fn watch<F: Future>(running: &Running<'_>, future: F) -> F::Output {
+    let mut future = pin!(future);
+    poll_fn(|context| {
+        running.polled(context.waker().clone());
+        future.as_mut().poll(context)
+    })
+    .await
+}

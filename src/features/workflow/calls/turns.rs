@@ -1,0 +1,71 @@
+//! Lets a future wait for its turn among concurrent steps and waits. `steps/company.rs` has the order.
+
+use std::collections::BTreeSet;
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
+
+use crate::features::workflow::steps::Step;
+use crate::features::workflow::steps::company::{Rank, Ticket};
+use crate::handler::outcome::TaskError;
+use crate::job::wait::Wait;
+
+/// A future that was woken and not polled in so many rounds is stuck. A combinator may poll only some of its futures at a time.
+pub(super) const POLLS: usize = 64;
+
+/// Runs all that a future does for this step.
+pub(crate) async fn attend<T>(step: &Step, call: impl Future<Output = Result<T, TaskError>>) -> Result<T, TaskError> {
+    let mut call = pin!(call);
+    let mut result = poll_fn(|context| {
+        let _polled = step.enter(context.waker().clone());
+        call.as_mut().poll(context)
+    })
+    .await;
+    result.as_mut().err().into_iter().for_each(|error| step.note_failure(error));
+    result
+}
+
+/// Returns when all before it have gone, apart from those that are stuck. Returns these.
+pub(super) async fn take_turn(step: &Step, rank: Rank, blocked_on: Vec<Wait>) -> BTreeSet<Ticket> {
+    let mut stuck = BTreeSet::new();
+    if !step.is_future() {
+        return stuck;
+    }
+    step.line_up(rank, blocked_on);
+    // The others may not have been polled yet.
+    yield_now().await;
+    'line: while let Some(ahead) = step.wake_first_ahead(&stuck) {
+        for _ in 0..POLLS {
+            yield_now().await;
+            if step.was_polled(&ahead) {
+                poll_fn(|_| if step.line_has_changed(&ahead) { Poll::Ready(()) } else { Poll::Pending }).await;
+                continue 'line;
+            }
+        }
+        stuck.insert(ahead.ticket);
+    }
+    stuck
+}
+
+/// Pauses the job for these waits when nothing else can go on. Returns the error for the handler.
+pub(super) async fn block(step: &Step, mut waits: Vec<Wait>) -> TaskError {
+    let checked = match step.check_room() {
+        Ok(()) if step.is_future() => {
+            step.check_stuck(&take_turn(step, Rank::Blocked, std::mem::take(&mut waits)).await)
+        }
+        checked => checked,
+    };
+    checked.err().unwrap_or_else(|| step.pause_for(waits))
+}
+
+pub(super) async fn yield_now() {
+    let mut has_yielded = false;
+    poll_fn(|context| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
+}

@@ -1,0 +1,72 @@
+//! Waking jobs whose wait is over, and finishing cancels.
+
+use crate::sql::prelude::*;
+
+/// Does for these jobs what the table `wake` asks for.
+#[derive(Clone, Debug)]
+pub(crate) struct Wake {
+    pub(crate) jobs: Vec<i64>,
+    /// Also for the next jobs in that table, behind this id.
+    pub(crate) after: Option<i64>,
+    /// Wait for locked rows, instead of skipping them.
+    pub(crate) waits: bool,
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct Woken {
+    /// Jobs of these kinds may start.
+    pub(crate) kinds: Vec<String>,
+    /// Jobs to ask for again, mostly because they are locked.
+    pub(crate) again: Vec<i64>,
+    /// Running jobs that were asked to end.
+    pub(crate) cancelled: Vec<i64>,
+    /// The table has more jobs behind this one.
+    pub(crate) next: Option<i64>,
+}
+
+impl Operation for Wake {
+    type Output = Woken;
+    const TEXT: Text = sql!("wake");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.jobs), param(self.after), param(self.waits)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        woken(rows)
+    }
+}
+
+/// Cancels children with their descendants, also if they are locked.
+#[derive(Clone, Debug)]
+pub(crate) struct CancelChildren(pub(crate) Vec<i64>);
+
+impl Operation for CancelChildren {
+    type Output = Woken;
+    const TEXT: Text = sql!("cancel_children");
+    const DOING: &'static str = "cancelling children";
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.0)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        woken(rows)
+    }
+}
+
+fn woken(rows: &[Row]) -> Result<Woken, ReadError> {
+    let mut woken = Woken::default();
+    for row in rows {
+        match get::<i32>(row, "answer")? {
+            0 => woken.kinds.push(get(row, "kind")?),
+            1 => woken.again.push(get(row, "job")?),
+            2 => woken.cancelled.push(get(row, "job")?),
+            3 => woken.next = get(row, "job")?,
+            other => return Err(ReadError::new(format!("answer {other} of a wake"))),
+        }
+    }
+    Ok(woken)
+}

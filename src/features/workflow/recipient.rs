@@ -1,0 +1,49 @@
+//! The job that a signal is for.
+
+use std::iter::once;
+
+use crate::job::dedup_key::DedupKey;
+use crate::job::id::JobId;
+use crate::job::task::Task;
+
+/// The job that a signal is for: a [`JobId`], or the job with a [once key](crate::Submit::once).
+///
+/// A key finds its job until that has ended, even after the key's period. If a later job has taken the key, it finds that one.
+///
+/// ```
+/// # use serde::{Deserialize, Serialize};
+/// # #[derive(Serialize, Deserialize)]
+/// # struct Checkout { order: u64 }
+/// # impl venturi::Task for Checkout { const KIND: &'static str = "checkout"; type Carry = (); }
+/// let checkout = venturi::Recipient::key::<Checkout>("order-7");
+/// ```
+#[derive(Clone, Debug)]
+pub struct Recipient(pub(crate) Address);
+
+#[derive(Clone, Debug)]
+pub(crate) enum Address {
+    Id(JobId),
+    /// The kind, and then its former names.
+    Key(Vec<String>, DedupKey),
+}
+
+impl Recipient {
+    /// The job of this task type, also under a former name, that was enqueued with this once key.
+    #[must_use]
+    pub fn key<T: Task>(key: impl Into<DedupKey>) -> Self {
+        let kinds = once(&T::KIND).chain(T::FORMERLY).map(|kind| (*kind).to_owned());
+        Self(Address::Key(kinds.collect(), key.into()))
+    }
+
+    /// As [`key`](Self::key), for a program that doesn't have the task type.
+    #[must_use]
+    pub fn raw_key(kind: impl Into<String>, key: impl Into<DedupKey>) -> Self {
+        Self(Address::Key(vec![kind.into()], key.into()))
+    }
+}
+
+impl From<JobId> for Recipient {
+    fn from(id: JobId) -> Self {
+        Self(Address::Id(id))
+    }
+}

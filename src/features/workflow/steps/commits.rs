@@ -1,0 +1,58 @@
+//! Finds steps whose handler has not committed their transaction. Their effects are lost, so the job must not go on.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::{Step, Steps};
+use crate::error::{Error, ErrorKind};
+use crate::features::workflow::queries::steps::{FindSteps, FoundStep, StepAnswer};
+
+/// The steps that are not known to be committed, with their transactions.
+#[derive(Default)]
+pub(super) struct Commits(BTreeMap<Arc<str>, i64>);
+
+impl Steps {
+    /// The question about those steps, apart from the ones of this transaction. `None` means that there are none.
+    pub(crate) fn find_uncommitted(&self, apart_from: Option<i64>) -> Option<FindSteps> {
+        let state = self.state();
+        let steps = state.commits.0.iter().filter(|(_, xid)| Some(**xid) != apart_from);
+        let steps: Vec<_> = steps.map(|(name, xid)| (Arc::clone(name), *xid)).collect();
+        (!steps.is_empty()).then(|| FindSteps { job: self.0.facts.id.job, steps })
+    }
+
+    /// A step may begin beside an open transaction, which may still be committed. The job can't complete beside one.
+    pub(crate) fn judge_commits(&self, found: Vec<FoundStep>, completes: bool) -> Result<(), Error> {
+        for FoundStep { name, is_there, is_open } in found {
+            if !is_there && (completes || !is_open) {
+                let what = format!(
+                    "the handler called step_in for {name:?} and went on, but the transaction was not committed"
+                );
+                return Err(Error::new(ErrorKind::Conflict, what));
+            } else if !is_open {
+                self.state().commits.0.remove(&*name);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Step {
+    /// Takes the answer to this step in the handler's transaction, and returns the id of that transaction.
+    pub(crate) fn stored_in_transaction(&self, doing: &str, answer: Option<&StepAnswer>) -> Result<i64, Error> {
+        match answer {
+            Some(&StepAnswer::Stored(xid)) => {
+                self.steps.state().commits.0.insert(Arc::clone(&self.name), xid);
+                Ok(xid)
+            }
+            Some(StepAnswer::Lost) | None => {
+                let what = format!("{doing}: this run no longer has the job; roll back, and stop the work");
+                Err(Error::new(ErrorKind::ClaimLost, what))
+            }
+            Some(StepAnswer::Earlier(_) | StepAnswer::Again) => {
+                let what =
+                    format!("{doing}: an earlier run has stored it meanwhile; roll back, and the next run finds it");
+                Err(Error::new(ErrorKind::Conflict, what))
+            }
+        }
+    }
+}

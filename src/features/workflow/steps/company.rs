@@ -1,0 +1,217 @@
+//! Orders the steps and waits that one future runs side by side, as in `join!` or `select!`.
+//!
+//! A combinator may drop all others when one returns. So a wait lines up behind all running steps, and waits that are over go before
+//! those that are blocked. The first blocked one then pauses the job for all of them. The order in which waits have returned is
+//! stored, so that `select!` has the same winner in each replay.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::take;
+use std::sync::{Arc, Weak};
+use std::task::Waker;
+use std::time::SystemTime;
+
+use super::Step;
+use crate::error::{Error, ErrorKind};
+use crate::handler::outcome::TaskError;
+use crate::job::wait::Wait;
+
+pub(crate) type Ticket = usize;
+
+#[derive(Default)]
+pub(super) struct Company {
+    members: BTreeMap<Ticket, Member>,
+    line: BTreeSet<(Rank, Ticket)>,
+    /// The members that are being polled. All but the last one have it in their work.
+    polled: Vec<Ticket>,
+    /// Counts all changes of the line. It also gives the tickets.
+    changes: usize,
+    /// How many members may pause the job.
+    waits: usize,
+    /// The errors of members beside a wait: whether the handler still has one, and its copy.
+    failures: Vec<(Weak<()>, TaskError)>,
+}
+
+struct Member {
+    name: Arc<str>,
+    is_wait: bool,
+    rank: Rank,
+    blocked_on: Vec<Wait>,
+    /// The steps in whose work it stands in line. They can't go before it.
+    hosts: Vec<Ticket>,
+    guests: usize,
+    polls: usize,
+    waker: Option<Waker>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rank {
+    /// It works, or asks the server.
+    Busy,
+    /// It has returned in an earlier run, at this place of the journal.
+    Replayed(usize),
+    OverSince(SystemTime),
+    /// A step that is about to try again.
+    Retries,
+    Blocked,
+}
+
+/// A member that has to go first, as it was when it was woken.
+pub(crate) struct Ahead {
+    pub(crate) ticket: Ticket,
+    polls: usize,
+    changes: usize,
+}
+
+impl Company {
+    pub(super) fn take_blocked(&mut self) -> impl Iterator<Item = Wait> {
+        self.members.values_mut().flat_map(|member| take(&mut member.blocked_on))
+    }
+
+    pub(super) fn unhandled_failure(&mut self) -> Option<TaskError> {
+        self.failures.drain(..).find(|(error, _)| error.strong_count() > 0).map(|(_, copy)| copy)
+    }
+
+    /// Gives a member another rank, or none. Returns the wakers of all that stand in line.
+    fn rank(&mut self, ticket: Ticket, rank: Option<Rank>) -> Vec<Waker> {
+        let Some(mut member) = self.members.remove(&ticket) else { return Vec::new() };
+        self.line.remove(&(member.rank, ticket));
+        let hosts = if rank > Some(Rank::Busy) { self.polled.clone() } else { Vec::new() };
+        for host in take(&mut member.hosts) {
+            self.members.entry(host).and_modify(|it| it.guests -= 1);
+        }
+        for host in &hosts {
+            self.members.entry(*host).and_modify(|it| it.guests += 1);
+        }
+        let mut wakers = Vec::new();
+        match rank {
+            Some(rank) => {
+                self.line.insert((rank, ticket));
+                self.members.insert(ticket, Member { rank, hosts, ..member });
+            }
+            None => self.waits -= usize::from(member.is_wait),
+        }
+        self.changes += 1;
+        for (_, other) in self.line.range((Rank::Replayed(0), 0)..).filter(|(_, other)| *other != ticket) {
+            wakers.extend(self.members.get_mut(other).and_then(|it| it.waker.take()));
+        }
+        wakers
+    }
+}
+
+impl Step {
+    /// For the step of a future. It stays a member until it is dropped.
+    #[cfg(feature = "async")]
+    pub(crate) fn join_as_step(self) -> Self {
+        self.join(false)
+    }
+
+    /// The same for one that may pause the job.
+    #[cfg(feature = "async")]
+    pub(crate) fn join_as_wait(self) -> Self {
+        self.join(true)
+    }
+
+    #[cfg(feature = "async")]
+    fn join(mut self, is_wait: bool) -> Self {
+        let mut state = self.steps.state();
+        let company = &mut state.company;
+        company.changes += 1;
+        company.waits += usize::from(is_wait);
+        let (ticket, name, rank) = (company.changes, Arc::clone(&self.name), Rank::Busy);
+        let (blocked_on, hosts, guests, polls, waker) = Default::default();
+        company.members.insert(ticket, Member { name, is_wait, rank, blocked_on, hosts, guests, polls, waker });
+        company.line.insert((rank, ticket));
+        drop(state);
+        self.ticket = Some(ticket);
+        self
+    }
+
+    pub(crate) fn is_future(&self) -> bool {
+        self.ticket.is_some()
+    }
+
+    /// Notes a poll of this member, which lasts until the guard is dropped.
+    pub(crate) fn enter(&self, waker: Waker) -> impl Drop {
+        let company = &mut self.steps.state().company;
+        if let Some(member) = self.ticket.and_then(|ticket| company.members.get_mut(&ticket)) {
+            (member.polls, member.waker) = (member.polls + 1, Some(waker));
+        }
+        company.polled.extend(self.ticket);
+        Polled(self)
+    }
+
+    pub(crate) fn line_up(&self, rank: Rank, blocked_on: Vec<Wait>) {
+        let Some(ticket) = self.ticket else { return };
+        self.steps.state().company.members.entry(ticket).and_modify(|it| it.blocked_on = blocked_on);
+        self.rank(ticket, Some(rank));
+    }
+
+    /// Wakes the first member that has to go before this one, apart from those that the handler doesn't poll.
+    pub(crate) fn wake_first_ahead(&self, stuck: &BTreeSet<Ticket>) -> Option<Ahead> {
+        let mut state = self.steps.state();
+        let Company { members, line, changes, .. } = &mut state.company;
+        let own = self.ticket.and_then(|ticket| Some((members.get(&ticket)?.rank, ticket)))?;
+        let mut ahead = line.range(..own.min((Rank::Blocked, 0))).map(|(_, ticket)| *ticket);
+        let ticket = ahead.find(|it| !stuck.contains(it) && members.get(it).is_some_and(|it| it.guests == 0))?;
+        let member = members.get_mut(&ticket)?;
+        let (ahead, waker) = (Ahead { ticket, polls: member.polls, changes: *changes }, member.waker.take());
+        drop(state);
+        waker.into_iter().for_each(Waker::wake);
+        Some(ahead)
+    }
+
+    pub(crate) fn was_polled(&self, ahead: &Ahead) -> bool {
+        self.steps.state().company.members.get(&ahead.ticket).is_none_or(|it| it.polls != ahead.polls)
+    }
+
+    pub(crate) fn line_has_changed(&self, ahead: &Ahead) -> bool {
+        self.steps.state().company.changes != ahead.changes
+    }
+
+    /// True if another wait runs beside this member.
+    pub(crate) fn has_rival(&self) -> bool {
+        let company = &self.steps.state().company;
+        self.ticket.and_then(|it| company.members.get(&it)).is_some_and(|it| company.waits > usize::from(it.is_wait))
+    }
+
+    /// Fails if the pause would drop a running step that the handler doesn't poll.
+    pub(crate) fn check_stuck(&self, stuck: &BTreeSet<Ticket>) -> Result<(), TaskError> {
+        let state = self.steps.state();
+        let mut members = stuck.iter().filter_map(|ticket| state.company.members.get(ticket));
+        let Some(running) = members.find(|it| state.admission.is_running(&it.name)) else { return Ok(()) };
+        let what = format!(
+            "the wait {:?} can't pause the job, because the step {:?} has begun and is not polled meanwhile; await all steps \
+             before the wait, or put both into join!; for the first of several waits, use first_of",
+            self.name, running.name
+        );
+        Err(TaskError::permanent(Error::new(ErrorKind::Config, what)))
+    }
+
+    /// Remembers the error of this member, in case the handler returns that of a wait instead.
+    pub(crate) fn note_failure(&self, error: &mut TaskError) {
+        if self.has_rival() && !error.is_wait() {
+            let failure = (error.watch(), error.copy());
+            self.steps.state().company.failures.push(failure);
+        }
+    }
+
+    /// Wakers are the application's code, so they are called without the lock.
+    fn rank(&self, ticket: Ticket, rank: Option<Rank>) {
+        let wakers = self.steps.state().company.rank(ticket, rank);
+        wakers.into_iter().for_each(Waker::wake);
+    }
+}
+
+impl Drop for Step {
+    fn drop(&mut self) {
+        self.ticket.into_iter().for_each(|ticket| self.rank(ticket, None));
+    }
+}
+
+struct Polled<'a>(&'a Step);
+
+impl Drop for Polled<'_> {
+    fn drop(&mut self) {
+        self.0.steps.state().company.polled.retain(|ticket| Some(*ticket) != self.0.ticket);
+    }
+}

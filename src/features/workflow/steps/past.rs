@@ -1,0 +1,245 @@
+//! What the journal of a job says about its steps and waits. A replay depends on nothing else.
+//!
+//! Two answers are provisional until a later step or wait is stored, so that an operator can repair their cause. The ends of
+//! children are read again until then. A requeue gives a failed step new attempts.
+
+use std::collections::BTreeMap;
+use std::time::SystemTime;
+
+use serde::Serialize;
+use serde_json::value::to_raw_value;
+
+use crate::error::{Error, ErrorKind};
+use crate::features::workflow::attempts::StepFailed;
+use crate::features::workflow::queries::steps::StepEntry;
+use crate::job::journal::JournalEvent;
+use crate::job::wait::{Cause, Limit, Wait};
+use crate::limits::{MAX_JOURNAL_BYTES, MAX_JOURNAL_ENTRIES};
+use crate::text::Json;
+
+#[derive(Default)]
+pub(super) struct Past {
+    results: BTreeMap<String, Json>,
+    signals: BTreeMap<String, Signal>,
+    deadlines: BTreeMap<(Cause, String), Deadline>,
+    ends: BTreeMap<String, Ends>,
+    failures: BTreeMap<String, Failure>,
+    /// The order in which concurrent waits have returned.
+    turns: BTreeMap<String, usize>,
+    entries: usize,
+    bytes: usize,
+    /// The number of the last entry that is a step or a wait.
+    last_step: usize,
+}
+
+#[derive(Clone)]
+pub(crate) struct Signal {
+    /// `None` means that the job has stopped waiting.
+    pub(crate) value: Option<Json>,
+    pub(crate) at: SystemTime,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Deadline {
+    At(SystemTime),
+    /// Only the beginning of the wait is known.
+    Since(SystemTime),
+}
+
+struct Ends {
+    pages: Vec<Json>,
+    of: usize,
+    entry: usize,
+}
+
+struct Failure {
+    attempt: u32,
+    last_error: Option<String>,
+    entry: usize,
+}
+
+/// An entry that venturi writes for a step or a wait.
+pub(crate) enum Part {
+    /// A page of the ends of children, counted from 1.
+    Ends {
+        nth: usize,
+        of: usize,
+        page: Json,
+    },
+    Failed {
+        attempt: u32,
+        is_last: bool,
+        error: String,
+    },
+    /// The wait has returned before others that ran beside it.
+    Turn,
+}
+
+impl Past {
+    pub(super) fn add(&mut self, StepEntry { event, name, result, at, part_of, waits }: StepEntry) {
+        self.count(result.as_ref());
+        match (event, result, part_of) {
+            // It was requeued after that, and has begun again.
+            (JournalEvent::Completed, ..) => *self = Self::default(),
+            (JournalEvent::Requeued, ..) => {
+                self.failures.retain(|_, it| it.last_error.is_some() && it.entry < self.last_step);
+            }
+            (JournalEvent::Paused, ..) => waits.into_iter().for_each(|wait| self.add_wait(wait, at)),
+            (JournalEvent::Signal, value, _) => {
+                self.last_step = if value.is_some() { self.last_step } else { self.entries };
+                self.add_signal(name, Signal { value, at });
+            }
+            (_, Some(json), Some(step)) => {
+                Part::decode(&json).into_iter().for_each(|it| self.add_part(step.clone(), it))
+            }
+            (_, Some(result), None) => {
+                self.last_step = self.entries;
+                self.results.insert(name, result);
+            }
+            (_, None, _) => {}
+        }
+    }
+
+    /// A step of this run. Its name is not used again, so the result is not kept.
+    pub(super) fn add_own(&mut self, result: Option<&Json>) {
+        self.count(result);
+        self.last_step = self.entries;
+    }
+
+    /// `first_of` may name these children again.
+    pub(super) fn add_own_children(&mut self, name: &str, range: Json) {
+        self.add_own(Some(&range));
+        self.results.insert(name.to_owned(), range);
+    }
+
+    pub(super) fn add_own_part(&mut self, step: &str, part: Part, json: &Json) {
+        self.count(Some(json));
+        self.add_part(step.to_owned(), part);
+    }
+
+    pub(super) fn add_signal(&mut self, name: String, signal: Signal) {
+        self.signals.insert(name, signal);
+    }
+
+    pub(super) fn remove_signal(&mut self, name: &str) {
+        self.signals.remove(name);
+    }
+
+    fn count(&mut self, result: Option<&Json>) {
+        self.entries += 1;
+        self.bytes += result.map_or(0, |json| json.get().len());
+    }
+
+    fn add_wait(&mut self, Wait { cause, name, limit, .. }: Wait, paused_at: SystemTime) {
+        self.last_step = self.entries;
+        if cause == Cause::Children {
+            // One of them was requeued.
+            self.ends.remove(&name);
+        }
+        let deadline = match limit {
+            Limit::AfterPause(time) => Deadline::At(paused_at.checked_add(time).unwrap_or(paused_at)),
+            Limit::Unknown => Deadline::Since(paused_at),
+            Limit::Never | Limit::AfterClaim(_) => return,
+        };
+        let first = self.deadlines.entry((cause, name)).or_insert(deadline);
+        if let (Deadline::Since(_), Deadline::At(_)) = (*first, deadline) {
+            *first = deadline;
+        }
+    }
+
+    fn add_part(&mut self, step: String, part: Part) {
+        let entry = self.entries;
+        match part {
+            Part::Ends { nth, of, page } => {
+                let mut pages = self.ends.remove(&step).filter(|_| nth > 1).map(|it| it.pages).unwrap_or_default();
+                pages.push(page);
+                self.ends.insert(step, Ends { pages, of, entry });
+            }
+            Part::Failed { attempt, is_last, error } => {
+                self.last_step = entry;
+                self.failures.insert(step, Failure { attempt, last_error: is_last.then_some(error), entry });
+            }
+            Part::Turn => _ = self.turns.entry(step).or_insert(entry),
+        }
+    }
+
+    pub(super) fn result(&self, name: &str) -> Option<Json> {
+        self.results.get(name).cloned()
+    }
+
+    pub(super) fn signal(&self, name: &str) -> Option<Signal> {
+        self.signals.get(name).cloned()
+    }
+
+    pub(super) fn deadline(&self, cause: Cause, name: &str) -> Option<Deadline> {
+        self.deadlines.get(&(cause, name.to_owned())).copied()
+    }
+
+    pub(super) fn turn(&self, name: &str) -> Option<usize> {
+        self.turns.get(name).copied()
+    }
+
+    /// The pages of the ends of these children, and whether a later step or wait has fixed them.
+    pub(super) fn ends(&self, name: &str) -> Option<(&[Json], bool)> {
+        self.ends.get(name).filter(|it| it.pages.len() == it.of).map(|it| (&*it.pages, it.entry < self.last_step))
+    }
+
+    pub(super) fn failed_attempts(&self, name: &str) -> Result<u32, StepFailed> {
+        match self.failures.get(name) {
+            Some(Failure { attempt, last_error: Some(error), .. }) => {
+                Err(StepFailed { step: name.to_owned(), attempts: *attempt, error: error.clone() })
+            }
+            other => Ok(other.map_or(0, |it| it.attempt)),
+        }
+    }
+
+    pub(super) fn check_room(&self, name: &str) -> Result<(), Error> {
+        if self.entries < MAX_JOURNAL_ENTRIES && self.bytes < MAX_JOURNAL_BYTES {
+            return Ok(());
+        }
+        let what = format!(
+            "the journal has no room for the step {name:?}: it has {} steps, waits and signals with {} bytes, and the limits are \
+             {MAX_JOURNAL_ENTRIES} and {MAX_JOURNAL_BYTES}; go on in a new job, or keep large results elsewhere",
+            self.entries, self.bytes
+        );
+        Err(Error::new(ErrorKind::Payload, what))
+    }
+}
+
+impl Part {
+    pub(super) fn label(&self) -> String {
+        match self {
+            Self::Ends { nth, of, .. } => format!("ends {nth} of {of}"),
+            Self::Failed { attempt, .. } => format!("attempt {attempt}"),
+            Self::Turn => "went first".to_owned(),
+        }
+    }
+
+    pub(super) fn encode(&self) -> Result<Json, Error> {
+        fn tagged(tag: &str, value: impl Serialize) -> serde_json::Result<Json> {
+            to_raw_value(&BTreeMap::from([(tag, value)]))
+        }
+        let json = match self {
+            Self::Ends { nth, of, page } => tagged("ends", (nth, of, page)),
+            Self::Failed { attempt, is_last, error } => tagged("failed", (attempt, is_last, error)),
+            Self::Turn => tagged("turn", true),
+        };
+        json.map_err(|error| Error::new(ErrorKind::Internal, format!("encoding an entry of the journal: {error}")))
+    }
+
+    /// `None` means that a newer release has written it.
+    fn decode(json: &Json) -> Option<Self> {
+        let (tag, value) = serde_json::from_str::<BTreeMap<String, Json>>(json.get()).ok()?.pop_first()?;
+        let value = value.get();
+        match &*tag {
+            "ends" => serde_json::from_str(value).ok().map(|(nth, of, page)| Self::Ends { nth, of, page }),
+            "failed" => serde_json::from_str(value).ok().map(|(attempt, is_last, error)| Self::Failed {
+                attempt,
+                is_last,
+                error,
+            }),
+            "turn" => Some(Self::Turn),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! Deadlines and signals, as the journal has them.
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use super::Step;
+use super::company::Rank;
+use super::past::Deadline;
+pub(crate) use super::past::Signal;
+use crate::features::workflow::queries::steps::StepEntry;
+use crate::handler::request::{Answer, HandlerRequest};
+use crate::job::wait::{Cause, Limit};
+use crate::limits::MAX_DELAY;
+
+/// The time that the handler gives for a wait.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Timing {
+    After(Duration),
+    At(SystemTime),
+}
+
+/// When the time of a wait is over, by the server's clock.
+#[derive(Clone, Copy)]
+pub(crate) struct End {
+    /// `None` means that the time begins with the pause.
+    pub(crate) at: Option<SystemTime>,
+    pub(crate) limit: Limit,
+}
+
+impl End {
+    /// The end, if it was before this run.
+    pub(crate) fn passed(self) -> Option<SystemTime> {
+        self.at.filter(|_| self.limit == Limit::AfterClaim(Duration::ZERO))
+    }
+
+    /// True if there is no time to wait.
+    pub(crate) fn is_now(self) -> bool {
+        self.passed().is_some() || self.limit == Limit::AfterPause(Duration::ZERO)
+    }
+}
+
+impl Step {
+    pub(crate) fn claimed_at(&self) -> SystemTime {
+        self.steps.0.facts.claimed_at
+    }
+
+    /// The end that the first pause has stored counts, whatever the handler says now.
+    pub(crate) fn end(&self, cause: Cause, timing: Timing) -> End {
+        let stored = self.steps.state().past.deadline(cause, &self.name);
+        let at = match (stored, timing) {
+            (Some(Deadline::At(at)), _) | (_, Timing::At(at)) => at,
+            (Some(Deadline::Since(since)), Timing::After(time)) => {
+                since.checked_add(time.min(MAX_DELAY)).unwrap_or(since)
+            }
+            (None, Timing::After(time)) => return End { at: None, limit: Limit::AfterPause(time.min(MAX_DELAY)) },
+        };
+        let left = at.duration_since(self.claimed_at()).unwrap_or_default();
+        End { at: Some(at), limit: Limit::AfterClaim(left.min(MAX_DELAY)) }
+    }
+
+    /// True if `run_now` has ended this sleep. It stores a step for that.
+    pub(crate) fn was_woken(&self) -> bool {
+        self.steps.state().past.result(&self.name).is_some()
+    }
+
+    /// The rank of a wait that is over since this time.
+    pub(crate) fn rank_since(&self, since: SystemTime) -> Rank {
+        self.steps.state().past.turn(&self.name).map_or(Rank::OverSince(since), Rank::Replayed)
+    }
+
+    pub(crate) fn signal(&self, name: &str) -> Option<Signal> {
+        self.steps.state().past.signal(name)
+    }
+
+    /// Asks for signals that may have come since the journal was read.
+    pub(crate) fn find_signals(&self, names: Vec<String>) -> Answer<Vec<StepEntry>> {
+        self.steps.ask(|sender| HandlerRequest::Signals { names, sender })
+    }
+
+    pub(crate) fn learn_signal(&self, name: String, signal: Signal) {
+        self.steps.state().past.add_signal(name, signal);
+    }
+
+    /// Puts a signal aside, so that another one can come.
+    pub(crate) fn refuse_signal(&self, name: &str) -> Answer<()> {
+        self.steps.state().past.remove_signal(name);
+        self.steps.ask(|sender| HandlerRequest::RefuseSignal { name: Arc::from(name), sender })
+    }
+}

@@ -1,0 +1,22 @@
+//! Ends a run where a crash test wants it.
+
+use std::sync::Arc;
+
+use crate::handler::report::{ReportGuard, RunEnd, RunReport};
+use crate::job::crash::{Crashes, Moment};
+
+pub(crate) struct Crasher {
+    pub(super) crashes: Arc<Crashes>,
+    pub(super) kind: &'static str,
+    pub(super) report_guard: ReportGuard,
+}
+
+impl Crasher {
+    /// The job is given back as it is stored, and the handler unwinds without a message. So its open transactions roll back.
+    pub(crate) fn pass(&self, moment: Moment) {
+        if self.crashes.pass(self.kind, moment) {
+            self.report_guard.clone().report(RunReport::new(RunEnd::Aborted));
+            std::panic::resume_unwind(Box::new("a crash test has interrupted the run"));
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! The points at which a crash test interrupts a job.
+#![cfg_attr(
+    not(all(feature = "testing", feature = "driver")),
+    allow(dead_code, reason = "only the test kit plans crashes")
+)]
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use parking_lot::Mutex;
+
+/// A moment in a run, with the name of its step.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Moment {
+    BeforeStep(String),
+    BeforeStore(String),
+    AfterStore(String),
+    BeforeCommit(String),
+    BeforeCompletion,
+    /// With the result in words.
+    BeforeResult(String),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Point {
+    kind: &'static str,
+    pub(crate) moment: Moment,
+    /// Counts the jobs and runs that come to it, from 1.
+    pub(crate) nth: usize,
+}
+
+/// Records the points that the workers of one schema pass, and lets them crash at one.
+#[derive(Default)]
+pub(crate) struct Crashes {
+    target: Option<Point>,
+    passed: Mutex<Passed>,
+}
+
+#[derive(Default)]
+struct Passed {
+    counts: BTreeMap<(&'static str, Moment), usize>,
+    in_order: Vec<Point>,
+}
+
+// A panic leaves the locked data complete.
+impl std::panic::RefUnwindSafe for Crashes {}
+
+impl Crashes {
+    pub(crate) fn at(target: Option<Point>) -> Self {
+        Self { target, passed: Mutex::default() }
+    }
+
+    /// True if the run has to crash here.
+    pub(crate) fn pass(&self, kind: &'static str, moment: Moment) -> bool {
+        let mut passed = self.passed.lock();
+        let nth = passed.counts.entry((kind, moment.clone())).or_default();
+        *nth += 1;
+        let point = Point { kind, moment, nth: *nth };
+        let is_target = self.target.as_ref() == Some(&point);
+        passed.in_order.push(point);
+        is_target
+    }
+
+    pub(crate) fn passed(&self) -> Vec<Point> {
+        self.passed.lock().in_order.clone()
+    }
+}
+
+impl fmt::Debug for Crashes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Crashes").field(&self.target).finish()
+    }
+}
+
+impl fmt::Display for Point {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: ", self.kind)?;
+        match &self.moment {
+            Moment::BeforeStep(name) => write!(f, "before the step {name:?}"),
+            Moment::BeforeStore(name) => write!(f, "after the work of the step {name:?}, before it is stored"),
+            Moment::AfterStore(name) => write!(f, "after the step {name:?} is stored"),
+            Moment::BeforeCommit(name) => write!(f, "before the commit of the step {name:?}"),
+            Moment::BeforeCompletion => write!(f, "before the commit of complete_in"),
+            Moment::BeforeResult(result) => write!(f, "after the handler, before its {result} is stored"),
+        }?;
+        if self.nth > 1 { write!(f, " (visit {})", self.nth) } else { Ok(()) }
+    }
+}

@@ -1,0 +1,109 @@
+//! What a paused job waits for, as it is stored with the pause.
+
+use std::time::Duration;
+
+use serde_json::{Map, Value};
+
+use crate::time::seconds;
+
+/// One thing that makes a paused job ready. The first one that happens does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Wait {
+    pub(crate) cause: Cause,
+    /// Of the signal, or of the step.
+    pub(crate) name: String,
+    pub(crate) limit: Limit,
+    /// One dead child is enough.
+    pub(crate) or_dead: bool,
+}
+
+/// The view `jobs` names the first one of a pause, in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Cause {
+    Signal,
+    Children,
+    Sleep,
+    /// The deadline of `first_of`.
+    Timeout,
+    /// The backoff before the next attempt of a step.
+    Attempt,
+}
+
+/// When a wait ends at the latest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Limit {
+    Never,
+    AfterPause(Duration),
+    /// From the claim of the run, which is its only time from the server's clock. This is never stored.
+    AfterClaim(Duration),
+    /// An older worker has stored the wait without its timeout.
+    Unknown,
+}
+
+impl Cause {
+    const ALL: [Self; 5] = [Self::Signal, Self::Children, Self::Sleep, Self::Timeout, Self::Attempt];
+
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::Signal => "signal",
+            Self::Children => "children",
+            Self::Sleep => "sleep",
+            Self::Timeout => "timeout",
+            Self::Attempt => "attempt",
+        }
+    }
+}
+
+impl Wait {
+    pub(crate) fn new(cause: Cause, name: &str, limit: Limit) -> Self {
+        Self { cause, name: name.to_owned(), limit, or_dead: false }
+    }
+
+    pub(crate) fn time(&self) -> Option<Duration> {
+        if let Limit::AfterPause(time) | Limit::AfterClaim(time) = self.limit { Some(time) } else { None }
+    }
+
+    /// True if a write of another session may end it.
+    pub(crate) fn needs_wake(&self) -> bool {
+        matches!(self.cause, Cause::Signal | Cause::Children)
+    }
+
+    /// The same wait, for a run that pauses this long after its claim.
+    pub(crate) fn paused_after(self, ran: Duration) -> Self {
+        let Limit::AfterClaim(time) = self.limit else { return self };
+        Self { limit: Limit::AfterPause(time.saturating_sub(ran)), ..self }
+    }
+
+    pub(crate) fn encode_all(waits: &[Self]) -> Value {
+        waits.iter().map(Self::encode).collect()
+    }
+
+    /// Leaves out what a newer release has written.
+    pub(crate) fn decode_all(waits: &Value) -> Vec<Self> {
+        waits.as_array().into_iter().flatten().filter_map(Self::decode).collect()
+    }
+
+    fn encode(&self) -> Value {
+        let mut fields = Map::new();
+        fields.insert("for".to_owned(), self.cause.as_str().into());
+        fields.insert("name".to_owned(), self.name.as_str().into());
+        fields.extend(self.time().map(|time| ("seconds".to_owned(), time.as_secs_f64().into())));
+        fields.extend(self.or_dead.then(|| ("or_dead".to_owned(), true.into())));
+        fields.into()
+    }
+
+    fn decode(wait: &Value) -> Option<Self> {
+        let cause = wait.get("for")?.as_str()?;
+        let limit = match wait.get("seconds").and_then(Value::as_f64) {
+            Some(time) => Limit::AfterPause(seconds(time)),
+            None if wait.get("old").is_some() => Limit::Unknown,
+            None => Limit::Never,
+        };
+        Some(Self {
+            cause: Cause::ALL.into_iter().find(|it| it.as_str() == cause)?,
+            name: wait.get("name")?.as_str()?.to_owned(),
+            limit,
+            or_dead: wait.get("or_dead").is_some(),
+        })
+    }
+}
