@@ -2,8 +2,14 @@
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster;
+mod crashing;
+mod family;
+mod flow;
 mod interrupted;
+mod joined;
 mod locked;
+mod results;
+mod waits;
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -240,6 +246,7 @@ impl Place {
                     .database(database)
                     .register::<Plan>()
                     .register::<Measure>()
+                    .register::<flow::Flow>()
                     .concurrency(1);
                 worker
                     .priority_ratio(None)
@@ -253,6 +260,8 @@ impl Place {
                     .database(database)
                     .register::<Plan>()
                     .register::<Measure>()
+                    .register::<flow::Flow>()
+                    .register::<joined::Joined>()
                     .concurrency(1);
                 worker.priority_ratio(None).backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain().await
             }),

@@ -161,7 +161,7 @@ pub(super) fn until(what: &str, is_true: impl Fn() -> bool) {
 }
 
 impl Notes {
-    fn wait_for(&self, what: &str) {
+    pub(super) fn wait_for(&self, what: &str) {
         until(what, || self.need(what).is_ok());
     }
 }

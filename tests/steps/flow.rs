@@ -1,0 +1,202 @@
+//! A task with all kinds of waits. Its handler is written once for both front-ends.
+
+use std::time::SystemTime;
+
+use venturi::{Attempts, Context, FirstOf};
+
+use super::*;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Flow(pub(super) Vec<Op>);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Op {
+    /// A step that notes its name.
+    Do(String),
+    /// A step whose result has this many bytes.
+    Fill(usize),
+    Nap(Duration),
+    Until(SystemTime),
+    /// Waits for a day, and notes what came.
+    Await(String),
+    /// The same, but it takes any error for a refusal.
+    AwaitCarelessly,
+    /// Notes how the children have ended.
+    Spawn(Vec<Flow>),
+    /// Waits for the signals "yes" and "no", these children if there are any, and a day. `true` cancels the losers.
+    Race(Vec<Flow>, bool),
+    /// A step with so many attempts, which fails until "open" is noted. `true` makes its error permanent.
+    Book(u32, bool),
+    /// Notes the bits of this float, and those of the results of steps.
+    Values(f64),
+    NotANumber,
+    /// A step in a transaction that is held until "go" is noted.
+    Hold,
+    /// A step whose transaction is rolled back in the first run.
+    Forget,
+    CompleteIn,
+    /// Dies until this was noted.
+    DieUntil(String),
+    /// Notes this outside of any step.
+    Careless(String),
+}
+
+impl Task for Flow {
+    const KIND: &'static str = "flow";
+    type Carry = ();
+}
+
+fn book(notes: &Notes, is_permanent: bool) -> Result<usize, TaskError> {
+    let attempt = notes.note("attempt");
+    let error = format!("sold out at note {attempt}");
+    notes
+        .need("open")
+        .map(|()| attempt)
+        .map_err(|_| if is_permanent { TaskError::permanent(error) } else { error.into() })
+}
+
+fn prices() -> anyhow::Result<Vec<f64>> {
+    Ok((1..1_000).map(|cents| f64::from(cents) / 100.0 * 1.19).collect())
+}
+
+fn race(children: &[Flow], cancels: bool) -> FirstOf<'_, String> {
+    let waits = FirstOf::new().timeout(DAY, "late".to_owned());
+    let waits = waits.signal("yes", |it: i32| format!("yes {it}")).signal("no", |it: i32| format!("no {it}"));
+    let waits = if children.is_empty() { waits } else { waits.children::<Flow, _>("spawn", children, |it| ends(&it)) };
+    if cancels { waits.cancel_losers() } else { waits }
+}
+
+fn ends(children: &[JobInfo]) -> String {
+    children.iter().map(|it| it.status.as_str()).collect::<Vec<_>>().join(" ")
+}
+
+/// `$work` makes the work of a step from an expression. `$transaction` makes a transaction, and `$mut` is how it is lent.
+macro_rules! handler {
+    ($front:ident, [$($async:tt)?], [$($await:tt)*], $work:ident, $transaction:ident, [$($mut:tt)?]) => {
+        impl venturi::$front::Handler<&'static Notes> for Flow {
+            $($async)? fn handle(&self, context: &mut Context<()>, notes: &&'static Notes) -> Result<Outcome, TaskError> {
+                use venturi::$front::{CompleteIn, Steps};
+                for (line, op) in self.0.iter().enumerate() {
+                    let name = &*format!("line {line}");
+                    match op {
+                        Op::Do(what) => _ = context.step(what, $work!(Ok(notes.note(what))))$($await)*?,
+                        Op::Fill(bytes) => _ = context.step(name, $work!(Ok("x".repeat(*bytes))))$($await)*?,
+                        Op::Nap(time) => context.sleep(name, *time)$($await)*?,
+                        Op::Until(time) => context.sleep_until(name, *time)$($await)*?,
+                        Op::Await(signal) => _ = notes.note(format!("{:?}", context.signal::<i32>(signal, DAY)$($await)*?)),
+                        Op::AwaitCarelessly => {
+                            let Ok(Some(1)) = context.signal("yes", DAY)$($await)* else { return Err(TaskError::permanent("refused")) };
+                        }
+                        Op::Spawn(flows) => {
+                            let children = context.children::<Self, _>("spawn", flows)$($await)*?;
+                            notes.note(ends(&children));
+                            notes.note(format!("# {children:?}"));
+                        }
+                        Op::Race(flows, cancels) => _ = notes.note(context.first_of(name, race(flows, *cancels))$($await)*?),
+                        Op::Book(most, is_permanent) => {
+                            let attempts = Attempts::at_most(*most).backoff(Backoff::new(DAY, DAY));
+                            let booked = context.step_with("book", attempts, $work!(book(notes, *is_permanent)))$($await)*?;
+                            notes.note(booked.map_or_else(|it| format!("{}: {}", it.attempts, it.error), |_| "booked".to_owned()));
+                        }
+                        Op::Values(float) => {
+                            let stored = context.try_step("prices", $work!(prices()))$($await)*?;
+                            let nested = context.step("nested", $work!(Ok(Some(None::<i32>))))$($await)*?;
+                            notes.note(format!("{:x} {} {nested:?}", float.to_bits(), stored == prices()?));
+                        }
+                        Op::NotANumber => _ = context.step(name, $work!(Ok(f64::NAN)))$($await)*?,
+                        Op::Hold | Op::Forget => {
+                            $transaction!(transaction, notes);
+                            context.step_in(&$($mut)? transaction, name, $work!(_, Ok(notes.note("effect"))))$($await)*?;
+                            if let Op::Hold = op {
+                                tokio::task::block_in_place(|| notes.wait_for("go"));
+                            } else if context.run_count() == 1 {
+                                transaction.rollback()$($await)*?;
+                                continue;
+                            }
+                            transaction.commit()$($await)*?;
+                        }
+                        Op::CompleteIn => {
+                            $transaction!(transaction, notes);
+                            context.complete_in(&$($mut)? transaction)$($await)*?;
+                            transaction.commit()$($await)*?;
+                        }
+                        Op::DieUntil(what) => notes.need(what).map_err(|_| TaskError::permanent("it dies"))?,
+                        Op::Careless(what) => _ = notes.note(what),
+                    }
+                }
+                Ok(Outcome::completed())
+            }
+        }
+    };
+}
+
+macro_rules! closure {
+    (_, $result:expr) => {
+        |_| $result
+    };
+    ($result:expr) => {
+        || $result
+    };
+}
+
+macro_rules! async_closure {
+    (_, $result:expr) => {
+        || async { $result }
+    };
+    ($result:expr) => {
+        || async { $result }
+    };
+}
+
+macro_rules! transaction {
+    ($name:ident, $notes:ident) => {
+        let mut client = Client::connect(&$notes.url, NoTls)?;
+        let mut $name = client.transaction()?;
+    };
+}
+
+macro_rules! async_transaction {
+    ($name:ident, $notes:ident) => {
+        let (mut client, connection) = tokio_postgres::connect(&$notes.url, NoTls).await?;
+        tokio::spawn(connection);
+        let $name = client.transaction().await?;
+    };
+}
+
+handler!(blocking, [], [], closure, transaction, [mut]);
+handler!(r#async, [async], [.await], async_closure, async_transaction, []);
+
+pub(super) fn step(name: &str) -> Op {
+    Op::Do(name.to_owned())
+}
+
+impl Place {
+    pub(super) fn start(&self, ops: &[Op]) -> JobId {
+        self.queue.enqueue(Flow(ops.to_vec())).expect("enqueued").id
+    }
+
+    pub(super) fn job(&self, job: JobId) -> JobInfo {
+        self.queue.job(job).expect("an answer").expect("it is there")
+    }
+
+    /// The notes since the last call, without those that begin with `#`.
+    pub(super) fn take_notes(&self) -> Vec<String> {
+        let mut notes = std::mem::take(&mut *self.notes.notes.lock().expect("no panic"));
+        notes.retain(|note| !note.starts_with('#'));
+        notes
+    }
+
+    /// The first value of this query, as text. The schema is on its search path.
+    pub(super) fn value(&self, sql: &str) -> String {
+        let rows = self.session().simple_query(sql).expect("an answer");
+        let row =
+            rows.iter().find_map(|it| if let postgres::SimpleQueryMessage::Row(row) = it { Some(row) } else { None });
+        row.and_then(|row| row.get(0)).unwrap_or("NULL").to_owned()
+    }
+
+    pub(super) fn session(&self) -> Client {
+        let mut client = self.client();
+        client.batch_execute(&format!("SET search_path = {}", self.schema.name())).expect("an answer");
+        client
+    }
+}

@@ -1,0 +1,74 @@
+//! Each replay gets the result of the first run, or its last error.
+
+use venturi::JournalEvent::{Completed, Dead, Paused, Retried};
+
+use super::flow::{Op, step};
+use super::*;
+
+#[test]
+fn the_first_run_gets_the_values_that_each_replay_gets() {
+    both(|place| {
+        let float = 0.07 * 1.19;
+        place.start(&[Op::Values(float), Op::Nap(Duration::ZERO)]);
+        assert_eq!(place.work(), [Paused, Completed]);
+        assert_eq!(place.take_notes(), vec![format!("{:x} true None", float.to_bits()); 2]);
+        let job = place.start(&[Op::NotANumber, step("next")]);
+        assert_eq!((place.work(), place.take_notes()), (vec![Dead], vec![]));
+        assert!(place.status(job).1.contains("JSON has no NaN"), "{:?}", place.status(job));
+    });
+}
+
+#[test]
+fn a_step_that_was_not_committed_fails_the_run_before_anything_follows() {
+    both(|place| {
+        for next in [vec![], vec![step("next")], vec![Op::CompleteIn]] {
+            let job = place.start(&[&[Op::Forget], &*next].concat());
+            assert_eq!(place.work(), [Retried, Completed], "{next:?}");
+            assert_eq!(place.take_notes().get(..2).expect("two notes"), ["effect", "effect"]);
+            let journal = place.queue.journal(job, None).expect("an answer").entries;
+            assert!(journal.iter().any(|it| it.note.as_deref().is_some_and(|it| it.contains("was not committed"))));
+        }
+    });
+}
+
+#[test]
+fn attempts_are_no_failures_of_the_job_and_the_last_error_stays_after_an_undo() {
+    both(|place| {
+        let job = place.start(&[Op::Book(4, false), step("undo"), Op::DieUntil("open".to_owned())]);
+        assert_eq!((place.work(), place.take_notes().len()), (vec![Paused; 3], 3), "two retries come at once");
+        assert_eq!(place.job(job).failure_count, 0);
+        assert_eq!(place.queue.run_now_all(JobFilter::new()).expect("an answer").ready, 1);
+        assert_eq!(place.work(), [Dead]);
+        assert_eq!(place.take_notes(), ["attempt", "4: sold out at note 1", "undo"]);
+        place.notes.note("open");
+        place.queue.requeue(job).expect("an answer");
+        assert_eq!(place.work(), [Completed]);
+        assert_eq!(place.take_notes(), ["open", "4: sold out at note 1"]);
+    });
+}
+
+#[test]
+fn a_permanent_error_is_the_last_attempt_and_a_requeue_gives_new_ones_before_an_undo() {
+    both(|place| {
+        let job = place.start(&[Op::Book(4, true), Op::DieUntil("open".to_owned())]);
+        assert_eq!(place.work(), [Dead]);
+        assert_eq!(place.take_notes(), ["attempt", "1: sold out at note 1"]);
+        place.notes.note("open");
+        place.queue.requeue(job).expect("an answer");
+        assert_eq!(place.work(), [Completed]);
+        assert_eq!(place.take_notes(), ["open", "attempt", "booked"]);
+    });
+}
+
+#[test]
+fn a_full_journal_ends_the_job_before_the_next_work() {
+    let place = Place::new(Front::Threads);
+    let job = place.start(&[Op::Nap(DAY), Op::Fill(1), step("one too many")]);
+    place.work();
+    let fill = format!("INSERT INTO journal (job_id, run_no, event, note, attachment) SELECT {job}, 1, 13, n, '1'");
+    place.value(&format!("{fill} FROM generate_series(1, 99998) n"));
+    place.pass(DAY);
+    assert_eq!((place.work(), place.take_notes()), (vec![Dead], vec![]));
+    let note = place.status(job).1;
+    assert!(note.contains("no room for the step \"one too many\": it has 100000 steps"), "{note}");
+}
