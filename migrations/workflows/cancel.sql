@@ -55,7 +55,8 @@ $venturi_cancel_rows$;
 
 -- Cancels these jobs as `cancel_rows` does, and then each generation of their descendants, whatever its state. A generation is read
 -- after its parents are locked, so no child is missed. A busy descendant gets a row in `wake`, and the answer 7.
--- `are_descendants` treats the given jobs in the same way. Its caller then asks for those with a 7 again, so no worker is notified.
+-- In a very large family, so do the parents of those that are left, with the answer 8.
+-- `are_descendants` treats the given jobs in the same way. Its caller then asks for those two again, so no worker is notified.
 -- A given job that was not cancelled may come again as a descendant, with a higher `generation`.
 CREATE OR REPLACE FUNCTION {schema}.cancel_jobs(ids bigint[], pending boolean, claimed boolean, by_user text, are_descendants boolean)
 RETURNS TABLE (job bigint, answer int, held_up text, parent bigint, generation int)
@@ -71,6 +72,8 @@ DECLARE
   roots   bigint[];
   parents bigint[] := '{}';
   is_due  boolean := are_descendants;
+  -- How many more descendants this call takes. So many take about a second.
+  room    int := 20000;
 BEGIN
   generation := 0;
   LOOP
@@ -85,19 +88,33 @@ BEGIN
       RETURN NEXT;
     END LOOP;
     roots := coalesce(roots, parents);
-    -- A child that has ended may have left children.
-    SELECT array_agg(c.id) FILTER (WHERE c.is_live), coalesce(array_agg(c.id) FILTER (WHERE NOT c.is_live), '{}') INTO ids, parents
-    FROM unnest(parents) p (id)
-    CROSS JOIN LATERAL (
-      (SELECT c.id, true FROM live c, generate_series(1, (SELECT 1)) in_order
-       WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT (SELECT NULL::int))
-      UNION ALL
-      (SELECT c.id, false FROM finished c, generate_series(1, (SELECT 1)) in_order
-       WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT (SELECT NULL::int))) c (id, is_live)
-    WHERE c.id NOT IN (SELECT unnest(roots));
-    EXIT WHEN ids IS NULL AND parents = '{}';
+    EXIT WHEN room < 0;
+    ids := ARRAY(
+      SELECT c.id FROM unnest(parents) p (id)
+      CROSS JOIN LATERAL (
+        SELECT c.id FROM live c, generate_series(1, (SELECT 1)) in_order
+        WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c
+      WHERE c.id NOT IN (SELECT unnest(roots)) LIMIT room + 1);
+    room := room - cardinality(ids);
+    IF room >= 0 THEN
+      -- A child that has ended may have left children.
+      parents := ARRAY(
+        SELECT c.id FROM unnest(parents) p (id)
+        CROSS JOIN LATERAL (
+          SELECT c.id FROM finished c, generate_series(1, (SELECT 1)) in_order
+          WHERE c.parent BETWEEN p.id AND p.id AND c.run_count > 0 ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c
+        WHERE c.id NOT IN (SELECT unnest(roots)));
+    END IF;
+    EXIT WHEN ids = '{}' AND parents = '{}';
     generation := generation + 1;
     is_due     := true;
+  END LOOP;
+  FOR job, answer, held_up, parent IN
+    SELECT p.id, 8, NULL, NULL FROM unnest(parents) p (id)
+    WHERE EXISTS (SELECT FROM journal e WHERE e.job_id = p.id AND e.event = 15 OFFSET 0)
+  LOOP
+    PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
+    RETURN NEXT;
   END LOOP;
 END
 $venturi_cancel_jobs$;

@@ -166,7 +166,7 @@ BEGIN
     CROSS JOIN LATERAL (
       SELECT c.job, 0, c.held_up WHERE c.answer = 0 AND c.held_up IS NOT NULL
       UNION ALL SELECT c.parent, 1, NULL WHERE c.parent IS NOT NULL
-      UNION ALL SELECT c.job, CASE c.answer WHEN 1 THEN 2 ELSE 1 END, NULL WHERE c.answer IN (1, 7)) r;
+      UNION ALL SELECT c.job, CASE c.answer WHEN 1 THEN 2 ELSE 1 END, NULL WHERE c.answer IN (1, 7, 8)) r;
   END LOOP;
   RETURN QUERY SELECT * FROM resume_jobs(ids, is_patient);
 END

@@ -12,9 +12,13 @@ pub(crate) struct Crasher {
 }
 
 impl Crasher {
-    /// The job is given back as it is stored, and the handler unwinds without a message. So its open transactions roll back.
     pub(crate) fn pass(&self, moment: Moment) {
-        if self.crashes.pass(self.kind, moment) {
+        self.pass_beside(moment, false);
+    }
+
+    /// The job is given back as it is stored, and the handler unwinds without a message. So its open transactions roll back.
+    pub(crate) fn pass_beside(&self, moment: Moment, drops_work: bool) {
+        if self.crashes.pass(self.kind, moment, drops_work) {
             self.report_guard.clone().report(RunReport::new(RunEnd::Aborted));
             std::panic::resume_unwind(Box::new("a crash test has interrupted the run"));
         }

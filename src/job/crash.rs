@@ -24,15 +24,16 @@ pub(crate) enum Moment {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Point {
     kind: &'static str,
-    pub(crate) moment: Moment,
+    moment: Moment,
     /// Counts the jobs and runs that come to it, from 1.
     pub(crate) nth: usize,
 }
 
 /// Records the points that the workers of one schema pass, and lets them crash at one.
-#[derive(Default)]
 pub(crate) struct Crashes {
     target: Option<Point>,
+    /// Leave out the points at which the work of a step is not stored.
+    has_atomic_steps: bool,
     passed: Mutex<Passed>,
 }
 
@@ -46,12 +47,15 @@ struct Passed {
 impl std::panic::RefUnwindSafe for Crashes {}
 
 impl Crashes {
-    pub(crate) fn at(target: Option<Point>) -> Self {
-        Self { target, passed: Mutex::default() }
+    pub(crate) fn at(target: Option<Point>, has_atomic_steps: bool) -> Self {
+        Self { target, has_atomic_steps, passed: Mutex::default() }
     }
 
-    /// True if the run has to crash here.
-    pub(crate) fn pass(&self, kind: &'static str, moment: Moment) -> bool {
+    /// True if the run has to crash here. `drops_work` means that another step is running.
+    pub(crate) fn pass(&self, kind: &'static str, moment: Moment, drops_work: bool) -> bool {
+        if self.has_atomic_steps && (drops_work || matches!(moment, Moment::BeforeStore(_))) {
+            return false;
+        }
         let mut passed = self.passed.lock();
         let nth = passed.counts.entry((kind, moment.clone())).or_default();
         *nth += 1;

@@ -482,7 +482,8 @@ mod tests {
         files.sort();
         let steps = MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name));
         let others =
-            ["citus.sql", "from_4", "functions.sql", "grants.sql", "lanes", "worker_functions.sql"].map(str::to_owned);
+            ["citus.sql", "from_4", "functions.sql", "grants.sql", "lanes", "worker_functions.sql", "workflows"]
+                .map(str::to_owned);
         let listed: Vec<String> = steps.chain(others).collect();
         assert_eq!(files, listed);
         for (migration, version) in MIGRATIONS.iter().zip(first()..) {

@@ -64,7 +64,7 @@ pub(crate) trait Operation: Debug + Send + Sync + 'static {
         None
     }
 
-    /// True if a queue sends it again, because another transaction held a row.
+    /// True if it is sent again, because another transaction held a row.
     fn should_retry(&self, _: &Self::Output) -> bool {
         false
     }

@@ -9,7 +9,7 @@ use super::schema::TestSchema;
 use crate::connection::database::Database;
 use crate::error::Error;
 use crate::handler::outcome::TaskError;
-use crate::job::crash::{Crashes, Moment, Point};
+use crate::job::crash::{Crashes, Point};
 use crate::panic_boundary::GuardedFuture;
 
 /// Many jobs and runs may come to the same point. Later visits seldom show anything new.
@@ -93,7 +93,7 @@ impl CrashTest {
         Self { database: database.clone(), has_atomic_steps: false }
     }
 
-    /// Interrupts no `step` between its work and its storing.
+    /// Interrupts no run while the work of a `step` has begun and is not stored.
     ///
     /// A real crash there repeats the work, so the work needs an idempotency key. Leave the point out if your fake doesn't know such keys.
     pub fn atomic_steps(self) -> Self {
@@ -124,9 +124,8 @@ impl CrashTest {
             let message = "the scenario has run no job; give its workers `schema.database()`".to_owned();
             return Err(CrashFailure { point: None, message });
         }
-        let is_left_out = |point: &Point| self.has_atomic_steps && matches!(point.moment, Moment::BeforeStore(_));
         let mut report = CrashReport::default();
-        for point in points.iter().filter(|point| point.nth <= VISITS && !is_left_out(point)) {
+        for point in points.iter().filter(|point| point.nth <= VISITS) {
             let has_crashed = self.play(Some(point), &mut scenario).await?.contains(point);
             if has_crashed { &mut report.crashed } else { &mut report.not_reached }.push(point.to_string());
         }
@@ -139,7 +138,8 @@ impl CrashTest {
         target: Option<&Point>,
         scenario: &mut impl AsyncFnMut(&TestSchema) -> Result<(), TaskError>,
     ) -> Result<Vec<Point>, CrashFailure> {
-        let (crashes, mut database) = (Arc::new(Crashes::at(target.cloned())), self.database.clone());
+        let (crashes, mut database) =
+            (Arc::new(Crashes::at(target.cloned(), self.has_atomic_steps)), self.database.clone());
         database.crashes = Some(Arc::clone(&crashes));
         let result = match TestSchema::within(&database) {
             Ok(schema) => {

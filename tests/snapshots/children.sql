@@ -4,7 +4,7 @@
 --   $5 room bigint    how many bytes of notes and attachments to return, at most. The first job always comes.
 --   $6 rest bool      also return the ids of those that have not ended.
 -- Rows: the jobs by id, with the columns of the view jobs, but without payload and carry;
---   waits bool   some have not ended, and then no job comes
+--   is_open bool   some have not ended, and then no job comes
 --   dead bool    one is dead, and others have not ended
 --   rest bigint[]  the ids of the others
 --   more bool    some jobs did not fit
@@ -13,9 +13,9 @@ WITH open AS MATERIALIZED (
   SELECT (
     SELECT l.id FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
     WHERE l.parent BETWEEN $1::bigint AND $1::bigint AND l.id BETWEEN $2::bigint AND $3::bigint
-    ORDER BY l.parent, l.id LIMIT 1) IS NOT NULL AS waits),
+    ORDER BY l.parent, l.id LIMIT 1) IS NOT NULL AS is_open),
 family AS MATERIALIZED (
-  SELECT o.waits, o.waits AND (
+  SELECT o.is_open, o.is_open AND (
     SELECT f.id FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
     WHERE f.status > 3 AND f.id BETWEEN $2::bigint AND $3::bigint AND f.status + 0 = 4 AND f.parent + 0 = $1::bigint
     ORDER BY f.id LIMIT 1) IS NOT NULL AS dead
@@ -23,7 +23,7 @@ family AS MATERIALIZED (
 ended AS MATERIALIZED (
   SELECT f.id FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
   WHERE f.parent BETWEEN $1::bigint AND $1::bigint AND f.id BETWEEN $2::bigint AND $3::bigint AND f.id > $4::bigint
-    AND NOT (SELECT waits FROM open)
+    AND NOT (SELECT is_open FROM open)
   ORDER BY f.parent, f.id LIMIT (SELECT 1000)),
 found AS (
   SELECT j.id AS place, $5::bigint AS room, coalesce(octet_length(j.note), 0) + coalesce(octet_length(j.attachment::text), 0) AS bytes,
@@ -38,8 +38,8 @@ sized AS (
   SELECT f.*, count(f.bytes) OVER earlier <= 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
   FROM found f
   WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
-SELECT s.*, o.waits, o.dead,
-  CASE WHEN o.waits AND $6::bool THEN ARRAY(
+SELECT s.*, o.is_open, o.dead,
+  CASE WHEN o.is_open AND $6::bool THEN ARRAY(
     SELECT l.id FROM "venturi".live l WHERE l.parent = $1::bigint AND l.id + 0 BETWEEN $2::bigint AND $3::bigint) END AS rest,
   (SELECT coalesce(NOT bool_and(a.has_room), false) OR count(*) >= 1000 FROM sized a) AS more
 FROM family o

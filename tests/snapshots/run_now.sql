@@ -7,10 +7,10 @@
 --   5 busy: another transaction holds the row, or has just changed it; try again later
 --   6 left alone
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: live_pkey, finished_pkey, journal_run.
--- Writes journal: the end of each sleep, as a step.
+-- Writes journal: the end of each sleep, and of the backoff of each step.
 -- Trap: "state + 0" keeps the planner off live_scheduled.
 WITH asked AS MATERIALIZED (
-  SELECT i.id, l.run_count, p.waits, $2::bool OR coalesce(p.waits = '[]' OR p.waits @> '[{"for": "attempt"}]', true) AS is_meant
+  SELECT i.id, l.run_count, p.waits, $2::bool OR coalesce(p.waits = '[]' OR p.waits @? '$[*].for ? (@ == "attempt")', true) AS is_meant
   FROM (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id)) i
   LEFT JOIN LATERAL (SELECT l.run_count FROM "venturi".live l WHERE l.id = i.id OFFSET 0) l ON true
   LEFT JOIN LATERAL (
@@ -24,10 +24,14 @@ held AS MATERIALIZED (
     SELECT l.* FROM "venturi".live l
     WHERE l.id = a.id AND a.is_meant AND l.run_count = a.run_count AND l.state + 0 = 1
     FOR NO KEY UPDATE SKIP LOCKED) l),
-slept AS (
-  INSERT INTO "venturi".journal (job_id, run_no, event, note, attachment)
-  SELECT h.id, h.run_count, 13, w.wait ->> 'name', 'null' FROM held h, jsonb_array_elements(h.waits) w (wait)
-  WHERE $2::bool AND w.wait ->> 'for' = 'sleep'
+waits AS MATERIALIZED (
+  SELECT h.id, h.run_count, w.wait ->> 'for' AS cause, w.wait ->> 'name' AS name FROM held h, jsonb_array_elements(h.waits) w (wait)),
+ended AS (
+  INSERT INTO "venturi".journal (job_id, run_no, event, note, attachment, part_of)
+  SELECT w.id, w.run_count, 13, w.name, 'null'::json, NULL FROM waits w WHERE $2::bool AND w.cause = 'sleep'
+  UNION ALL
+  SELECT w.id, w.run_count, 13, format('%s (due, run %s)', w.name, w.run_count), json_build_object('due', true), w.name
+  FROM waits w WHERE w.cause = 'attempt'
   ON CONFLICT DO NOTHING),
 woken AS (
   UPDATE "venturi".live j SET state = CASE WHEN lane > '' THEN -1 ELSE 0 END, visible_at = least(j.visible_at, now())

@@ -58,6 +58,18 @@ fn a_right_handler_is_interrupted_before_and_after_each_step_and_commit() {
 }
 
 #[test]
+fn atomic_steps_drop_no_step_that_runs_beside_another() {
+    let place = Place::new(Front::Futures);
+    let report = CrashTest::within(&place.schema.database()).atomic_steps().run(|schema| {
+        venturi::blocking::Queue::connect(&schema.database())?.enqueue(joined::Joined::TwoSteps)?;
+        place.work_with(schema.database(), place.notes);
+        assert_eq!(place.take_notes(), ["mail"]);
+        Ok(())
+    });
+    assert!(report.expect("it passes").crashed.contains(&"joined: after the step \"mail\" is stored".to_owned()));
+}
+
+#[test]
 fn a_scenario_without_jobs_or_with_an_error_of_its_own_fails() {
     let test = CrashTest::within(&Database::new(&cluster::shared_url().expect("a server")).expect("a DSN"));
     assert!(test.run(|_| Ok(())).expect_err("it fails").message.contains("has run no job"));

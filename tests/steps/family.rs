@@ -175,3 +175,17 @@ fn an_answer_of_several_pages_is_replayed_whole() {
     let answers: Vec<_> = place.notes().into_iter().filter(|it| it.starts_with('#')).collect();
     assert!(matches!(&*answers, [first, replay] if first == replay));
 }
+
+#[test]
+fn workers_cancel_the_rest_of_a_very_large_family() {
+    let place = Place::new(Front::Threads);
+    let parent = place.start(&[spawn(&[&[spawn(&[&[Op::Nap(DAY)]])]])]);
+    place.work();
+    place.value(&format!(
+        "INSERT INTO live (kind, payload, parent) SELECT 'other', '0', {parent} FROM generate_series(1, 20010)"
+    ));
+    assert_eq!(place.queue.cancel(parent).expect("an answer"), CancelOutcome::Cancelled);
+    assert_eq!(place.value("SELECT count(*) FROM live"), "11");
+    place.work();
+    assert_eq!(place.value("SELECT count(*) FROM live"), "0");
+}

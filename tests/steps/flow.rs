@@ -27,12 +27,14 @@ pub(super) enum Op {
     Race(Vec<Flow>, bool),
     /// A step with so many attempts, which fails until "open" is noted. `true` makes its error permanent.
     Book(u32, bool),
+    /// A step with attempts, which waits until "go" is noted and then fails for good.
+    Decline,
     /// Notes the bits of this float, and those of the results of steps.
     Values(f64),
     NotANumber,
     /// A step in a transaction that is held until "go" is noted.
     Hold,
-    /// A step whose transaction is rolled back in the first run.
+    /// A step whose transaction is dropped in the first run.
     Forget,
     CompleteIn,
     /// Dies until this was noted.
@@ -53,6 +55,12 @@ fn book(notes: &Notes, is_permanent: bool) -> Result<usize, TaskError> {
         .need("open")
         .map(|()| attempt)
         .map_err(|_| if is_permanent { TaskError::permanent(error) } else { error.into() })
+}
+
+fn decline(notes: &Notes) -> Result<(), TaskError> {
+    notes.note("held");
+    tokio::task::block_in_place(|| notes.wait_for("go"));
+    Err(TaskError::permanent("declined"))
 }
 
 fn prices() -> anyhow::Result<Vec<f64>> {
@@ -98,6 +106,7 @@ macro_rules! handler {
                             let booked = context.step_with("book", attempts, $work!(book(notes, *is_permanent)))$($await)*?;
                             notes.note(booked.map_or_else(|it| format!("{}: {}", it.attempts, it.error), |_| "booked".to_owned()));
                         }
+                        Op::Decline => _ = context.step_with(name, Attempts::at_most(3), $work!(decline(notes)))$($await)*?,
                         Op::Values(float) => {
                             let stored = context.try_step("prices", $work!(prices()))$($await)*?;
                             let nested = context.step("nested", $work!(Ok(Some(None::<i32>))))$($await)*?;
@@ -110,7 +119,6 @@ macro_rules! handler {
                             if let Op::Hold = op {
                                 tokio::task::block_in_place(|| notes.wait_for("go"));
                             } else if context.run_count() == 1 {
-                                transaction.rollback()$($await)*?;
                                 continue;
                             }
                             transaction.commit()$($await)*?;

@@ -7,6 +7,7 @@ use futures_lite::future::{or, try_zip, zip};
 use tokio::task::{block_in_place, spawn_blocking};
 use venturi::{CancellationToken, Context};
 
+use super::flow::{Flow, Op, step};
 use super::*;
 
 /// Reserves, charges, ships and completes its job. It ignores all errors. Its first run is held until "go" is noted.
@@ -116,6 +117,8 @@ enum Concurrent {
     Nested,
     /// The charge is not polled while it ships, as in a loop over a stream.
     InTurns,
+    /// The charge ends with a sleep.
+    Sleeps,
 }
 
 impl Task for Concurrent {
@@ -130,7 +133,8 @@ impl venturi::r#async::Handler<&'static Notes> for Concurrent {
         let charge = context.step("charge", || async {
             notes.note("charge");
             notes.note("held");
-            Ok(spawn_blocking(|| notes.wait_for("may end")).await?)
+            spawn_blocking(|| notes.wait_for("may end")).await?;
+            if let Self::Sleeps = self { context.sleep("nap", Duration::ZERO).await } else { Ok(()) }
         });
         let ship = async {
             spawn_blocking(|| notes.wait_for("go")).await?;
@@ -175,12 +179,14 @@ impl Place {
             let run = || match front {
                 Front::Threads => {
                     let worker = venturi::blocking::Worker::builder(notes).register::<Order>().register::<Measure>();
+                    let worker = worker.register::<Flow>();
                     let worker = worker.database(database).concurrency(1).timeout(Some(timeout)).build()?;
                     if let Some(stop) = stop { worker.run(stop).map(drop) } else { worker.drain().map(drop) }
                 }
                 Front::Futures => tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
                     let worker = venturi::r#async::Worker::builder(notes).register::<Order>().register::<Measure>();
-                    let worker = worker.register::<Concurrent>().spawner(tokio::spawn).abort_grace(DAY);
+                    let worker =
+                        worker.register::<Concurrent>().register::<Flow>().spawner(tokio::spawn).abort_grace(DAY);
                     let worker = worker.database(database).concurrency(1).timeout(Some(timeout)).build()?;
                     if let Some(stop) = stop {
                         worker.run(stop).await.map(drop)
@@ -296,6 +302,16 @@ fn at_shutdown_a_running_step_finishes_with_its_nested_steps() {
 }
 
 #[test]
+fn at_shutdown_a_permanent_error_is_still_the_last_attempt_of_its_step() {
+    both(|place| {
+        let job = place.interrupt(Flow(vec![Op::Decline, step("undo")]), DAY, drop);
+        assert_eq!(job.status, JobStatus::Pending);
+        place.complete_elsewhere(job.id);
+        assert_eq!(place.notes(), ["held", "go", "undo"]);
+    });
+}
+
+#[test]
 fn the_pause_at_shutdown_drops_no_concurrent_step() {
     let place = Place::new(Front::Futures);
     let job = place.interrupt(Concurrent::Joined, DAY, drop);
@@ -317,6 +333,16 @@ fn a_cancel_drops_no_concurrent_step() {
         place.complete_elsewhere(job.id);
         assert_eq!(place.effects(), ["charge", "ship"]);
     }
+}
+
+#[test]
+fn a_refused_step_and_a_wait_within_another_step_do_not_wait_for_each_other() {
+    let place = Place::new(Front::Futures);
+    let job = place.interrupt(Concurrent::Sleeps, DAY, |job| {
+        place.queue.cancel(job).expect("an answer");
+        place.end_first_run();
+    });
+    assert_eq!((place.effects(), job.status), (vec!["charge".to_owned()], JobStatus::Cancelled));
 }
 
 #[test]

@@ -13,6 +13,7 @@ use super::*;
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, Task)]
 #[task(kind = "joined")]
 pub(super) enum Joined {
+    TwoSteps,
     TwoSleeps,
     ManySleeps,
     TwoSignals,
@@ -26,6 +27,12 @@ pub(super) enum Joined {
     SleepInStepAndMail,
     AttemptsOrSignal,
     SleepBesideUnpolledStep,
+    /// One deadline stays for all rounds of a loop.
+    Rounds,
+    DeadChildOrSignal,
+    FailingStepBeforeSleep,
+    AttemptsAndNap,
+    TwoTimeouts,
 }
 
 /// Lets other futures go on for some milliseconds.
@@ -42,6 +49,7 @@ impl venturi::r#async::Handler<&'static Notes> for Joined {
         let fail = || context.step::<(), _>("fail", || async { Err(TaskError::permanent("it fails")) });
         let mut winner = None;
         match self {
+            Self::TwoSteps => _ = try_zip(mail, context.step("quick", || async { Ok(()) })).await?,
             Self::TwoSleeps => _ = try_zip(nap("a"), nap("b")).await?,
             Self::ManySleeps => {
                 _ = try_join_all((0..200).map(|nth| async move { context.sleep(&nth.to_string(), DAY).await })).await?
@@ -64,6 +72,10 @@ impl venturi::r#async::Handler<&'static Notes> for Joined {
                     context.step_with("book", attempts, || async { Err::<(), _>(notes.note("attempt").to_string()) });
                 winner = Some(or(async { book.await.map(|_| "book") }, signal("a")).await?);
             }
+            Self::Rounds | Self::DeadChildOrSignal | Self::AttemptsAndNap | Self::TwoTimeouts => {
+                winner = self.race(context, notes).await?
+            }
+            Self::FailingStepBeforeSleep => zip(async { mail.await.and(nap("a").await) }, fail()).await.0?,
             Self::SleepBesideUnpolledStep => {
                 let mut mail = pin!(
                     context.step("mail", || async { Ok((notes.note("mail"), std::future::pending::<()>().await).0) })
@@ -78,6 +90,38 @@ impl venturi::r#async::Handler<&'static Notes> for Joined {
             nap("replay").await?;
         }
         Ok(Outcome::completed())
+    }
+}
+
+impl Joined {
+    async fn race(self, context: &Context<()>, notes: &'static Notes) -> Result<Option<&'static str>, TaskError> {
+        let signal = |name: &'static str, time| async move { context.signal::<i32>(name, time).await.map(|_| name) };
+        Ok(match self {
+            Self::Rounds => {
+                let mut deadline = pin!(signal("deadline", DAY));
+                for round in ["a", "b", "c"] {
+                    notes.note(or(&mut deadline, signal(round, 9 * DAY)).await?);
+                    if notes.need("deadline").is_ok() {
+                        break;
+                    }
+                }
+                Some("settled")
+            }
+            Self::DeadChildOrSignal => {
+                let children =
+                    async { context.children("measure", [Measure(String::new())]).await.map(|_| "children") };
+                let winner = or(children, signal("a", 9 * DAY)).await?;
+                notes.need("repaired").map_err(|_| TaskError::permanent("a child is dead"))?;
+                Some(winner)
+            }
+            Self::AttemptsAndNap => {
+                let attempts = Attempts::at_most(9).backoff(Backoff::new(9 * DAY, 9 * DAY));
+                let book =
+                    context.step_with("book", attempts, || async { Err::<(), _>(notes.note("attempt").to_string()) });
+                try_zip(book, context.sleep("nap", DAY)).await.map(|_| None)?
+            }
+            _ => Some(or(signal("a", DAY / 24), signal("b", DAY)).await?),
+        })
     }
 }
 
@@ -131,7 +175,12 @@ fn a_wait_drops_no_running_step() {
 
 #[test]
 fn a_wait_hides_no_error_beside_it() {
-    for task in [Joined::FailingStepAndSleep, Joined::OwnErrorAndSleep, Joined::LateErrorAndSleep] {
+    for task in [
+        Joined::FailingStepAndSleep,
+        Joined::FailingStepBeforeSleep,
+        Joined::OwnErrorAndSleep,
+        Joined::LateErrorAndSleep,
+    ] {
         let (place, job) = started(task);
         assert_eq!((place.work(), place.status(job).1), (vec![Dead], "it fails".to_owned()), "{task:?}");
     }
@@ -154,4 +203,55 @@ fn a_wait_that_would_drop_an_unpolled_step_fails_in_the_first_run() {
     let (place, job) = started(Joined::SleepBesideUnpolledStep);
     assert_eq!(place.work(), [Dead]);
     assert!(place.status(job).1.contains("the step \"mail\" has begun and is not polled"), "{:?}", place.status(job));
+}
+
+#[test]
+fn a_wait_that_stays_for_all_rounds_of_a_loop_lets_each_new_one_go_first() {
+    let (place, job) = started(Joined::Rounds);
+    place.signal(job, "a", 1);
+    assert_eq!(place.work(), [Paused]);
+    assert_eq!(place.job(job).waits().map(|(_, name)| name).collect::<Vec<_>>(), ["deadline", "b"]);
+    place.signal(job, "b", 1);
+    for end in [Paused, Completed] {
+        place.take_notes();
+        place.pass(2 * DAY);
+        assert_eq!((place.work(), place.take_notes()), (vec![end], names(["a", "b", "deadline", "settled"]).into()));
+    }
+}
+
+#[test]
+fn a_signal_that_has_won_against_a_requeued_child_stays_the_winner() {
+    let (place, job) = started(Joined::DeadChildOrSignal);
+    assert_eq!(place.work(), [Paused, Dead, Dead]);
+    place.notes.note("repaired");
+    place.queue.pause_kind(Measure::KIND).expect("an answer");
+    place.queue.requeue_all(JobFilter::new()).expect("an answer");
+    place.signal(job, "a", 1);
+    place.work();
+    place.queue.resume_kind(Measure::KIND).expect("an answer");
+    place.work();
+    place.pass(DAY);
+    assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["repaired", "a", "a"]).into()));
+}
+
+#[test]
+fn the_end_of_another_wait_shortens_no_backoff() {
+    let (place, _) = started(Joined::AttemptsAndNap);
+    place.work();
+    place.pass(DAY);
+    assert_eq!((place.work(), place.take_notes().len()), (vec![Paused], 3));
+    place.pass(9 * DAY);
+    assert_eq!((place.work(), place.take_notes().len()), (vec![Paused], 1));
+}
+
+#[test]
+fn a_late_signal_does_not_move_the_timeout_of_its_wait() {
+    let (place, job) = started(Joined::TwoTimeouts);
+    place.work();
+    for signal in ["b", "a"] {
+        place.pass(DAY / 12);
+        place.signal(job, signal, 1);
+    }
+    place.work();
+    assert_eq!(place.take_notes(), ["a"]);
 }

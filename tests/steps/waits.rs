@@ -248,3 +248,29 @@ fn the_view_and_lists_name_waits_and_the_family() {
         [(parent, None, None), (parent, Some(WaitsFor::Signal), Some("yes")), (parent, Some(WaitsFor::Sleep), None)]
     );
 }
+
+#[test]
+fn the_name_of_children_in_a_race_is_free_for_no_step() {
+    both(|place| {
+        let race = Op::Race(vec![Flow(vec![])], false);
+        for ops in [[race.clone(), step("spawn")], [step("spawn"), race]] {
+            let job = place.start(&ops);
+            place.work();
+            assert!(place.status(job).1.contains("was used before in this run"), "{:?}", place.status(job));
+        }
+    });
+}
+
+#[test]
+fn a_late_signal_does_not_count_after_a_new_version_has_added_a_sleep_before_its_wait() {
+    let place = Place::new(Front::Threads);
+    let job = place.start(&[wait_for("yes")]);
+    place.work();
+    let payload = serde_json::to_string(&Flow(vec![Op::Nap(MONTH), wait_for("yes")])).expect("JSON");
+    place.value(&format!("UPDATE live SET payload = '{payload}'"));
+    place.pass(2 * DAY);
+    place.work();
+    place.signal(job, "yes", 1);
+    place.pass(MONTH);
+    assert_eq!((place.work(), place.take_notes()), (vec![Completed], vec!["None".to_owned()]));
+}

@@ -205,7 +205,7 @@ fn inquiries() -> Vec<Statement> {
         }
         .into(),
         ReadSignals { job: 1, names: vec!["s".into()] }.into(),
-        FindSteps { job: 1, steps: vec![("s".into(), 3)] }.into(),
+        FindSteps { job: 1, steps: vec![("s".into(), 3)], is_patient: false }.into(),
         CancelChildren(vec![2]).into(),
         RefuseSignal { worker: ME.into(), id, name: "s".into() }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),

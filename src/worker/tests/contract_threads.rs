@@ -176,6 +176,16 @@ fn a_timed_out_thread_is_waited_for_when_the_shutdown_is_forced() {
     assert_eq!(world.states(node), ["draining", "forced", "grace", "waiting_for_thread", "stopped"]);
 }
 
+#[test]
+fn the_retry_of_a_thread_that_hangs_goes_to_an_idle_worker_when_it_is_due() {
+    let timed = || KindRule { timeout: Some(S(2)), ..threads("a") };
+    let hangs_once = |_: &str, id: RunId| Behaviour::takes(if id.run == 1 { S(600) } else { ms(1) });
+    let (mut world, _, job) = running(config(1), timed(), hangs_once);
+    world.add(config(1), vec![timed()]);
+    world.run_until(S(3));
+    assert!(world.server.finished.contains_key(&job));
+}
+
 /// A thread that times out this long after the end of the drain. Returns how its run ended, and how many runs the
 /// worker counts as timed out and as late.
 fn tie(gap_ms: i64) -> (Vec<&'static str>, u64, u64) {

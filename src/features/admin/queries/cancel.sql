@@ -12,6 +12,7 @@
 -- Locks: SKIP LOCKED; never waits.  Index: live_pkey, finished_pkey, live_children, finished_children.
 WITH done AS MATERIALIZED (
   SELECT DISTINCT ON (c.job) c.* FROM {schema}.cancel_jobs($1::bigint[], $2::bool, $3::bool, $4::text, false) c
+  WHERE c.answer < 8
   ORDER BY c.job, c.generation DESC)
 SELECT d.job, d.answer::smallint AS answer, d.held_up FROM done d
 UNION ALL

@@ -5,8 +5,8 @@ use std::time::SystemTime;
 use super::steps::{admit, store_part, watch};
 use super::waits::{Standing, wait};
 use crate::features::workflow::queries::children::ChildrenPage;
-use crate::features::workflow::steps::Step;
 use crate::features::workflow::steps::children::{check_all_there, new_jobs};
+use crate::features::workflow::steps::{Part, Step};
 use crate::handler::outcome::TaskError;
 use crate::job::crash::Moment;
 use crate::job::info::JobInfo;
@@ -56,6 +56,8 @@ pub(super) async fn ends(
     let ends = step.read_ends(range, rest).await?;
     if !ends.wait {
         check_all_there(name, range, &ends.jobs)?;
+    } else if step.has_ends(name) {
+        store_part(step, name, Part::Reopened).await?;
     }
     Ok(ends)
 }

@@ -18,7 +18,10 @@ pub(crate) trait Session {
 }
 
 /// The result that an earlier run has stored. The open transaction may keep the worker from reaching the server.
-pub(crate) async fn result<T: DeserializeOwned>(step: &Step, session: &mut impl Session) -> Result<Option<T>, Error> {
+pub(crate) async fn result<T: DeserializeOwned>(
+    step: &Step,
+    session: &mut impl Session,
+) -> Result<Option<T>, TaskError> {
     if let Some(answer) = step.read_beside_transaction() {
         let (mut entries, mut next) = answer.await.map_or((Vec::new(), Some(0)), |all| (all, None));
         while let Some(after) = next {

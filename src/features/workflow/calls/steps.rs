@@ -2,6 +2,7 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
+use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -9,7 +10,9 @@ use serde::de::DeserializeOwned;
 use super::turns::{POLLS, block, take_turn, yield_now};
 use crate::error::Error;
 use crate::features::workflow::attempts::{Attempts, StepFailed};
+use crate::features::workflow::queries::steps::FindSteps;
 use crate::features::workflow::steps::company::Rank;
+use crate::features::workflow::steps::waits::Timing;
 use crate::features::workflow::steps::{Part, Running, Step, Steps};
 use crate::handler::outcome::TaskError;
 use crate::handler::request::{Answer, HandlerRequest, Verdict};
@@ -48,13 +51,17 @@ where
         Err(last) => return Ok(Err(last)),
     };
     if attempt > 1 {
+        let backoff = step.end(Cause::Attempt, Timing::After(Duration::ZERO));
+        if !backoff.is_now() {
+            return Err(block(step, vec![Wait::new(Cause::Attempt, &step.name, backoff.limit)]).await);
+        }
         // A wait beside it may have won against it.
         take_turn(step, Rank::Retries, Vec::new()).await;
         step.line_up(Rank::Busy, Vec::new());
     }
     let error = match perform(step, admit(step).await?, work).await {
         Ok((running, result)) => return store(step, &running, result).await.map(Ok),
-        Err(error) if error.is_wait() || step.has_to_end() => return Err(error),
+        Err(error) if error.is_wait() || step.has_to_end() && !error.is_permanent() => return Err(error),
         Err(error) => error,
     };
     let delay = attempts.delay(attempt, step.job()).filter(|_| !error.is_permanent());
@@ -88,7 +95,10 @@ async fn store<T: Serialize + DeserializeOwned>(step: &Step, running: &Running<'
 /// Fails if a step of this run was not committed.
 pub(crate) async fn check_commits(steps: &Steps, completes: bool) -> Result<(), Error> {
     let Some(find) = steps.find_uncommitted(None) else { return Ok(()) };
-    steps.judge_commits(steps.ask(|sender| HandlerRequest::FindSteps(find, sender)).await?, completes)
+    let find = FindSteps { is_patient: find.is_patient && !completes, ..find };
+    let found = steps.ask(|sender| HandlerRequest::FindSteps(find, sender)).await?;
+    steps.has_waited_for_commits();
+    steps.judge_commits(found, completes)
 }
 
 /// Lets new work begin, or ends the run.
@@ -115,7 +125,11 @@ pub(super) async fn admit_by(step: &Step, check: fn(&Step) -> Answer<Verdict>) -
 async fn let_others_finish(step: &Step) -> bool {
     for _ in 0..POLLS {
         match step.others_finished() {
-            Some(finished) => return finished.await.is_ok(),
+            Some(finished) => {
+                // One of them may have a wait in its work, which must not wait for this step.
+                step.line_up(Rank::Blocked, Vec::new());
+                return finished.await.is_ok();
+            }
             None => yield_now().await,
         }
     }

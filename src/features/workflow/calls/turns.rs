@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::task::Poll;
 
 use crate::features::workflow::steps::Step;
-use crate::features::workflow::steps::company::{Rank, Ticket};
+use crate::features::workflow::steps::company::{Ahead, Rank, Ticket};
 use crate::handler::outcome::TaskError;
 use crate::job::wait::Wait;
 
@@ -32,19 +32,33 @@ pub(super) async fn take_turn(step: &Step, rank: Rank, blocked_on: Vec<Wait>) ->
         return stuck;
     }
     step.line_up(rank, blocked_on);
-    // The others may not have been polled yet.
-    yield_now().await;
-    'line: while let Some(ahead) = step.wake_first_ahead(&stuck) {
-        for _ in 0..POLLS {
-            yield_now().await;
-            if step.was_polled(&ahead) {
-                poll_fn(|_| if step.line_has_changed(&ahead) { Poll::Ready(()) } else { Poll::Pending }).await;
-                continue 'line;
+    let mut changes = None;
+    // After a pause, nothing goes on.
+    while rank != Rank::Blocked || !step.steps.pauses() {
+        if let Some(ahead) = step.follow(&stuck) {
+            if is_polled(step, &ahead).await {
+                poll_fn(|_| if step.follows(&ahead) { Poll::Pending } else { Poll::Ready(()) }).await;
+            } else {
+                stuck.insert(ahead.ticket);
             }
+        } else if changes.replace(step.changes()) == changes {
+            break;
+        } else {
+            // A future beside this one may be new, and not polled yet. So a whole round has to pass without a change.
+            yield_now().await;
         }
-        stuck.insert(ahead.ticket);
     }
     stuck
+}
+
+async fn is_polled(step: &Step, ahead: &Ahead) -> bool {
+    for _ in 0..POLLS {
+        yield_now().await;
+        if step.was_polled(ahead) {
+            return true;
+        }
+    }
+    false
 }
 
 /// Pauses the job for these waits when nothing else can go on. Returns the error for the handler.

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::steps::{read, store_part};
 use super::turns::{block, take_turn};
@@ -54,7 +54,9 @@ pub(super) async fn wait<T>(
 pub(crate) async fn until(step: &Step, timing: Timing) -> Result<(), TaskError> {
     let check = async {
         let end = step.end(Cause::Sleep, timing);
-        Ok(match end.passed().or(step.was_woken().then(|| step.claimed_at())) {
+        // `run_now` ends a sleep with a step.
+        let woken = step.result::<IgnoredAny>()?.map(|_| step.claimed_at());
+        Ok(match end.passed().or(woken) {
             Some(since) => Standing::Over((), since),
             None => Standing::Blocked(vec![Wait::new(Cause::Sleep, &step.name, end.limit)]),
         })
@@ -76,7 +78,11 @@ pub(crate) async fn signal<T: DeserializeOwned>(step: &Step, timeout: Duration) 
             }
             None => return Ok(Standing::Blocked(vec![Wait::new(Cause::Signal, name, end.limit)])),
         };
-        let Some(value) = value else { return Ok(Standing::Over(None, at)) };
+        let timeout = end.at.filter(|timeout| *timeout < at);
+        // An older worker may have taken a late signal, unless the timeout was stored.
+        let Some(value) = value.filter(|_| timeout.is_none() || !end.is_stored) else {
+            return Ok(Standing::Over(None, timeout.unwrap_or(at)));
+        };
         let value = take_signal(step, name, &value, |value| decode_value(&what_of_signal(name), value)).await?;
         Ok(Standing::Over(Some(value), at))
     };

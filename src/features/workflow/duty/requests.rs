@@ -34,6 +34,9 @@ const PAUSE: Duration = Duration::from_millis(25);
 /// How long a request is tried against a lock, even if there is no time left for it.
 const LAST_CHANCE: Duration = Duration::from_millis(300);
 
+/// How long a request is repeated whose reply asks for that.
+const PATIENCE: Duration = Duration::from_secs(2);
+
 #[derive(Default)]
 pub(crate) struct Requests {
     waiting: VecDeque<Waiting>,
@@ -126,7 +129,11 @@ fn ask<O: Operation + Clone, T: 'static>(
     then: impl FnOnce(&Context, &O, O::Output, AnswerSender<T>) -> Option<Request> + 'static,
 ) -> Request {
     Box::new(move |id| {
-        let call = Call::new(operation, move |requests: &mut Requests, cx, sent, reply| {
+        let call = Call::new(operation, move |requests: &mut Requests, cx, sent: &O, reply| {
+            if reply.as_ref().is_ok_and(|output| sent.should_retry(output)) && requests.repeats(cx, id) {
+                requests.waiting.push_front(Waiting::Single(id, ask(sent.clone(), doing, sender, then)));
+                return Ok(());
+            }
             let retry_in = requests.retry_in(cx, id, reply.as_ref().err().copied());
             let handled = if reply.is_ok() { Ok(()) } else { Err(Resend::In(retry_in.unwrap_or_default())) };
             let next = match reply {
@@ -240,6 +247,17 @@ impl Requests {
             }
         }
         Resend::In(retry_in.unwrap_or_default())
+    }
+
+    /// Lets this run back off, unless it has waited long enough.
+    fn repeats(&mut self, cx: &Context, id: RunId) -> bool {
+        let (timer, retry, since) = self.failing.entry(id).or_insert((
+            Timer::default(),
+            Retry::between(cx.rules.seed, PAUSE, LAST_CHANCE),
+            cx.now,
+        ));
+        timer.set(cx.after(retry.next_delay()));
+        cx.since(*since) < PATIENCE && !cx.shutdown.is_forced() && !has_ended(cx, id)
     }
 
     /// When a request of this run is sent again, which does no harm. It fails only if the server rejects its content, or if there is

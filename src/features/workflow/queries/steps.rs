@@ -138,6 +138,8 @@ pub(super) fn step_answer(row: &Row) -> Result<StepAnswer, ReadError> {
 pub(crate) struct FindSteps {
     pub(crate) job: i64,
     pub(crate) steps: Vec<(Arc<str>, i64)>,
+    /// A worker asks again for a while if one is open. The rollback of a dropped transaction may be on its way.
+    pub(crate) is_patient: bool,
 }
 
 #[derive(Debug)]
@@ -162,5 +164,9 @@ impl Operation for FindSteps {
         each(rows, |row| {
             Ok(FoundStep { name: get(row, "name")?, is_there: get(row, "is_there")?, is_open: get(row, "is_open")? })
         })
+    }
+
+    fn should_retry(&self, found: &Self::Output) -> bool {
+        self.is_patient && found.iter().any(|step| step.is_open)
     }
 }

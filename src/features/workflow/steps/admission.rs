@@ -32,6 +32,10 @@ pub(super) struct Admission {
 }
 
 impl Admission {
+    pub(super) fn runs_other_than(&self, step: &str) -> bool {
+        self.running.len() > usize::from(self.is_running(step))
+    }
+
     pub(super) fn is_running(&self, step: &str) -> bool {
         self.running.contains_key(step)
     }

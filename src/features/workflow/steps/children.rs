@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::value::to_raw_value;
 
-use super::{Part, Step};
+use super::{Part, Step, used_twice};
 use crate::error::{Error, ErrorKind};
 use crate::features::workflow::queries::children::ChildrenPage;
 use crate::features::workflow::queries::steps::StepAnswer;
@@ -56,10 +56,12 @@ pub(crate) fn new_jobs<'a, T: Task>(
 /// The children have a name of their own in `first_of`.
 impl Step {
     /// The children that were enqueued under this name.
-    pub(crate) fn children(&self, name: &str) -> Result<Option<Range>, Error> {
-        self.steps.state().has_children = true;
-        let stored = self.steps.state().past.result(name);
-        stored.map(|json| range(name, &json)).transpose()
+    pub(crate) fn children(&self, name: &str) -> Result<Option<Range>, TaskError> {
+        let mut state = self.steps.state();
+        if state.children.insert(name.to_owned()) && name != &*self.name && state.used.contains(name) {
+            return Err(used_twice(name));
+        }
+        Ok(state.past.result(name).map(|json| range(name, &json)).transpose()?)
     }
 
     pub(crate) fn enqueue(&self, name: &str, jobs: Vec<NewJob>) -> Answer<StepAnswer> {
@@ -83,6 +85,10 @@ impl Step {
             return Answer::known(Ok(()));
         }
         self.steps.ask(|sender| HandlerRequest::Cancel { jobs, sender })
+    }
+
+    pub(crate) fn has_ends(&self, name: &str) -> bool {
+        self.steps.state().past.ends(name).is_some()
     }
 
     /// The ends that a later step or wait has fixed.

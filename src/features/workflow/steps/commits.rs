@@ -9,15 +9,23 @@ use crate::features::workflow::queries::steps::{FindSteps, FoundStep, StepAnswer
 
 /// The steps that are not known to be committed, with their transactions.
 #[derive(Default)]
-pub(super) struct Commits(BTreeMap<Arc<str>, i64>);
+pub(super) struct Commits {
+    steps: BTreeMap<Arc<str>, i64>,
+    /// A step has been stored since the worker last waited for open transactions.
+    has_new: bool,
+}
 
 impl Steps {
     /// The question about those steps, apart from the ones of this transaction. `None` means that there are none.
     pub(crate) fn find_uncommitted(&self, apart_from: Option<i64>) -> Option<FindSteps> {
         let state = self.state();
-        let steps = state.commits.0.iter().filter(|(_, xid)| Some(**xid) != apart_from);
+        let steps = state.commits.steps.iter().filter(|(_, xid)| Some(**xid) != apart_from);
         let steps: Vec<_> = steps.map(|(name, xid)| (Arc::clone(name), *xid)).collect();
-        (!steps.is_empty()).then(|| FindSteps { job: self.0.facts.id.job, steps })
+        (!steps.is_empty()).then(|| FindSteps { job: self.0.facts.id.job, steps, is_patient: state.commits.has_new })
+    }
+
+    pub(crate) fn has_waited_for_commits(&self) {
+        self.state().commits.has_new = false;
     }
 
     /// A step may begin beside an open transaction, which may still be committed. The job can't complete beside one.
@@ -29,7 +37,7 @@ impl Steps {
                 );
                 return Err(Error::new(ErrorKind::Conflict, what));
             } else if !is_open {
-                self.state().commits.0.remove(&*name);
+                self.state().commits.steps.remove(&*name);
             }
         }
         Ok(())
@@ -41,7 +49,9 @@ impl Step {
     pub(crate) fn stored_in_transaction(&self, doing: &str, answer: Option<&StepAnswer>) -> Result<i64, Error> {
         match answer {
             Some(&StepAnswer::Stored(xid)) => {
-                self.steps.state().commits.0.insert(Arc::clone(&self.name), xid);
+                let commits = &mut self.steps.state().commits;
+                commits.steps.insert(Arc::clone(&self.name), xid);
+                commits.has_new = true;
                 Ok(xid)
             }
             Some(StepAnswer::Lost) | None => {

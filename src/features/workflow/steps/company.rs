@@ -27,7 +27,7 @@ pub(super) struct Company {
     changes: usize,
     /// How many members may pause the job.
     waits: usize,
-    /// The errors of members beside a wait: whether the handler still has one, and its copy.
+    /// The errors of members beside others: whether the handler still has one, and its copy.
     failures: Vec<(Weak<()>, TaskError)>,
 }
 
@@ -41,6 +41,8 @@ struct Member {
     guests: usize,
     polls: usize,
     waker: Option<Waker>,
+    /// The members that wait until it changes.
+    followers: BTreeSet<Ticket>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -59,7 +61,6 @@ pub(crate) enum Rank {
 pub(crate) struct Ahead {
     pub(crate) ticket: Ticket,
     polls: usize,
-    changes: usize,
 }
 
 impl Company {
@@ -71,7 +72,7 @@ impl Company {
         self.failures.drain(..).find(|(error, _)| error.strong_count() > 0).map(|(_, copy)| copy)
     }
 
-    /// Gives a member another rank, or none. Returns the wakers of all that stand in line.
+    /// Gives a member another rank, or none. Returns the wakers of those that this concerns.
     fn rank(&mut self, ticket: Ticket, rank: Option<Rank>) -> Vec<Waker> {
         let Some(mut member) = self.members.remove(&ticket) else { return Vec::new() };
         self.line.remove(&(member.rank, ticket));
@@ -79,10 +80,13 @@ impl Company {
         for host in take(&mut member.hosts) {
             self.members.entry(host).and_modify(|it| it.guests -= 1);
         }
+        let mut followers = take(&mut member.followers);
         for host in &hosts {
-            self.members.entry(*host).and_modify(|it| it.guests += 1);
+            self.members.entry(*host).and_modify(|it| {
+                it.guests += 1;
+                followers.append(&mut it.followers);
+            });
         }
-        let mut wakers = Vec::new();
         match rank {
             Some(rank) => {
                 self.line.insert((rank, ticket));
@@ -91,10 +95,7 @@ impl Company {
             None => self.waits -= usize::from(member.is_wait),
         }
         self.changes += 1;
-        for (_, other) in self.line.range((Rank::Replayed(0), 0)..).filter(|(_, other)| *other != ticket) {
-            wakers.extend(self.members.get_mut(other).and_then(|it| it.waker.take()));
-        }
-        wakers
+        followers.iter().filter_map(|it| self.members.get_mut(it)?.waker.take()).collect()
     }
 }
 
@@ -118,8 +119,10 @@ impl Step {
         company.changes += 1;
         company.waits += usize::from(is_wait);
         let (ticket, name, rank) = (company.changes, Arc::clone(&self.name), Rank::Busy);
-        let (blocked_on, hosts, guests, polls, waker) = Default::default();
-        company.members.insert(ticket, Member { name, is_wait, rank, blocked_on, hosts, guests, polls, waker });
+        let (blocked_on, hosts, guests, polls, waker, followers) = Default::default();
+        company
+            .members
+            .insert(ticket, Member { name, is_wait, rank, blocked_on, hosts, guests, polls, waker, followers });
         company.line.insert((rank, ticket));
         drop(state);
         self.ticket = Some(ticket);
@@ -146,15 +149,16 @@ impl Step {
         self.rank(ticket, Some(rank));
     }
 
-    /// Wakes the first member that has to go before this one, apart from those that the handler doesn't poll.
-    pub(crate) fn wake_first_ahead(&self, stuck: &BTreeSet<Ticket>) -> Option<Ahead> {
+    /// Follows and wakes the last member that has to go before this one, apart from those that the handler doesn't poll.
+    pub(crate) fn follow(&self, stuck: &BTreeSet<Ticket>) -> Option<Ahead> {
         let mut state = self.steps.state();
-        let Company { members, line, changes, .. } = &mut state.company;
+        let Company { members, line, .. } = &mut state.company;
         let own = self.ticket.and_then(|ticket| Some((members.get(&ticket)?.rank, ticket)))?;
-        let mut ahead = line.range(..own.min((Rank::Blocked, 0))).map(|(_, ticket)| *ticket);
+        let mut ahead = line.range(..own.min((Rank::Blocked, 0))).rev().map(|(_, ticket)| *ticket);
         let ticket = ahead.find(|it| !stuck.contains(it) && members.get(it).is_some_and(|it| it.guests == 0))?;
         let member = members.get_mut(&ticket)?;
-        let (ahead, waker) = (Ahead { ticket, polls: member.polls, changes: *changes }, member.waker.take());
+        let (ahead, waker) = (Ahead { ticket, polls: member.polls }, member.waker.take());
+        member.followers.extend(self.ticket);
         drop(state);
         waker.into_iter().for_each(Waker::wake);
         Some(ahead)
@@ -164,8 +168,14 @@ impl Step {
         self.steps.state().company.members.get(&ahead.ticket).is_none_or(|it| it.polls != ahead.polls)
     }
 
-    pub(crate) fn line_has_changed(&self, ahead: &Ahead) -> bool {
-        self.steps.state().company.changes != ahead.changes
+    /// False when that member has changed or left.
+    pub(crate) fn follows(&self, ahead: &Ahead) -> bool {
+        let company = &self.steps.state().company;
+        company.members.get(&ahead.ticket).zip(self.ticket).is_some_and(|(it, own)| it.followers.contains(&own))
+    }
+
+    pub(crate) fn changes(&self) -> usize {
+        self.steps.state().company.changes
     }
 
     /// True if another wait runs beside this member.
@@ -189,7 +199,11 @@ impl Step {
 
     /// Remembers the error of this member, in case the handler returns that of a wait instead.
     pub(crate) fn note_failure(&self, error: &mut TaskError) {
-        if self.has_rival() && !error.is_wait() {
+        let has_company = {
+            let company = &self.steps.state().company;
+            company.members.len() > company.polled.len() + 1
+        };
+        if has_company && !error.is_wait() {
             let failure = (error.watch(), error.copy());
             self.steps.state().company.failures.push(failure);
         }

@@ -48,6 +48,13 @@ pub(crate) fn check_name(name: &str) -> Result<(), Error> {
     Err(Error::new(ErrorKind::Config, format!("the name {name:?} of a step or signal {problem}; choose another one")))
 }
 
+fn used_twice(name: &str) -> TaskError {
+    let what = format!(
+        "the step {name:?} was used before in this run, so its result could not be told from the other one; choose another name"
+    );
+    TaskError::permanent(Error::new(ErrorKind::Config, what))
+}
+
 /// The steps of one run. All clones share them.
 #[derive(Clone)]
 pub(crate) struct Steps(Arc<StepsOfRun>);
@@ -67,7 +74,8 @@ pub(crate) struct State {
     reading: Reading,
     /// The names that this run has used.
     used: BTreeSet<String>,
-    has_children: bool,
+    /// The names of children. Several waits may have the same ones.
+    children: BTreeSet<String>,
     admission: Admission,
     commits: Commits,
     company: Company,
@@ -84,17 +92,13 @@ impl Steps {
         check_name(name).map_err(TaskError::permanent)?;
         self.check_goes_on()?;
         if !self.state().used.insert(name.to_owned()) {
-            let what = format!(
-                "the step {name:?} was used before in this run, so its result could not be told from the other one; choose \
-                 another name"
-            );
-            return Err(TaskError::permanent(Error::new(ErrorKind::Config, what)));
+            return Err(used_twice(name));
         }
         Ok(Step { steps: self.clone(), name: name.into(), ticket: None })
     }
 
     pub(crate) fn has_children(&self) -> bool {
-        self.state().has_children
+        !self.state().children.is_empty()
     }
 
     pub(crate) fn ask<T>(&self, request: impl FnOnce(AnswerSender<T>) -> HandlerRequest) -> Answer<T> {
@@ -125,13 +129,18 @@ impl Step {
 
     /// A crash test may end the run here.
     pub(crate) fn pass(&self, moment: fn(String) -> Moment) {
-        self.steps.0.crasher.iter().for_each(|crasher| crasher.pass(moment(self.name.to_string())));
+        let Some(crasher) = &self.steps.0.crasher else { return };
+        let drops_work = self.steps.state().admission.runs_other_than(&self.name);
+        crasher.pass_beside(moment(self.name.to_string()), drops_work);
     }
 
     /// The result that an earlier run has stored.
-    pub(crate) fn result<T: DeserializeOwned>(&self) -> Result<Option<T>, Error> {
+    pub(crate) fn result<T: DeserializeOwned>(&self) -> Result<Option<T>, TaskError> {
+        if self.steps.state().children.contains(&*self.name) {
+            return Err(used_twice(&self.name));
+        }
         let stored = self.steps.state().past.result(&self.name);
-        stored.map(|json| self.decode(&json)).transpose()
+        Ok(stored.map(|json| self.decode(&json)).transpose()?)
     }
 
     /// Encodes the result of this run, and reads it back as each replay will. If that fails, another try would do the work again and

@@ -73,6 +73,10 @@ pub(crate) enum Part {
     },
     /// The wait has returned before others that ran beside it.
     Turn,
+    /// A child was requeued before the stored ends were fixed.
+    Reopened,
+    /// `run_now` has ended the backoff.
+    Due,
 }
 
 impl Past {
@@ -133,8 +137,8 @@ impl Past {
     fn add_wait(&mut self, Wait { cause, name, limit, .. }: Wait, paused_at: SystemTime) {
         self.last_step = self.entries;
         if cause == Cause::Children {
-            // One of them was requeued.
-            self.ends.remove(&name);
+            // An older worker stores no other entry for that.
+            self.reopen(&name);
         }
         let deadline = match limit {
             Limit::AfterPause(time) => Deadline::At(paused_at.checked_add(time).unwrap_or(paused_at)),
@@ -144,6 +148,12 @@ impl Past {
         let first = self.deadlines.entry((cause, name)).or_insert(deadline);
         if let (Deadline::Since(_), Deadline::At(_)) = (*first, deadline) {
             *first = deadline;
+        }
+    }
+
+    fn reopen(&mut self, children: &str) {
+        if self.ends.remove(children).is_some() {
+            self.turns.remove(children);
         }
     }
 
@@ -157,9 +167,12 @@ impl Past {
             }
             Part::Failed { attempt, is_last, error } => {
                 self.last_step = entry;
+                self.deadlines.remove(&(Cause::Attempt, step.clone()));
                 self.failures.insert(step, Failure { attempt, last_error: is_last.then_some(error), entry });
             }
             Part::Turn => _ = self.turns.entry(step).or_insert(entry),
+            Part::Reopened => self.reopen(&step),
+            Part::Due => _ = self.deadlines.remove(&(Cause::Attempt, step)),
         }
     }
 
@@ -212,6 +225,8 @@ impl Part {
             Self::Ends { nth, of, .. } => format!("ends {nth} of {of}"),
             Self::Failed { attempt, .. } => format!("attempt {attempt}"),
             Self::Turn => "went first".to_owned(),
+            Self::Reopened => "reopened".to_owned(),
+            Self::Due => "due".to_owned(),
         }
     }
 
@@ -223,6 +238,8 @@ impl Part {
             Self::Ends { nth, of, page } => tagged("ends", (nth, of, page)),
             Self::Failed { attempt, is_last, error } => tagged("failed", (attempt, is_last, error)),
             Self::Turn => tagged("turn", true),
+            Self::Reopened => tagged("reopened", true),
+            Self::Due => tagged("due", true),
         };
         json.map_err(|error| Error::new(ErrorKind::Internal, format!("encoding an entry of the journal: {error}")))
     }
@@ -239,6 +256,8 @@ impl Part {
                 error,
             }),
             "turn" => Some(Self::Turn),
+            "reopened" => Some(Self::Reopened),
+            "due" => Some(Self::Due),
             _ => None,
         }
     }

@@ -25,6 +25,7 @@ pub(crate) struct End {
     /// `None` means that the time begins with the pause.
     pub(crate) at: Option<SystemTime>,
     pub(crate) limit: Limit,
+    pub(crate) is_stored: bool,
 }
 
 impl End {
@@ -52,15 +53,16 @@ impl Step {
             (Some(Deadline::Since(since)), Timing::After(time)) => {
                 since.checked_add(time.min(MAX_DELAY)).unwrap_or(since)
             }
-            (None, Timing::After(time)) => return End { at: None, limit: Limit::AfterPause(time.min(MAX_DELAY)) },
+            (None, Timing::After(time)) => {
+                return End { at: None, limit: Limit::AfterPause(time.min(MAX_DELAY)), is_stored: false };
+            }
         };
         let left = at.duration_since(self.claimed_at()).unwrap_or_default();
-        End { at: Some(at), limit: Limit::AfterClaim(left.min(MAX_DELAY)) }
-    }
-
-    /// True if `run_now` has ended this sleep. It stores a step for that.
-    pub(crate) fn was_woken(&self) -> bool {
-        self.steps.state().past.result(&self.name).is_some()
+        End {
+            at: Some(at),
+            limit: Limit::AfterClaim(left.min(MAX_DELAY)),
+            is_stored: matches!(stored, Some(Deadline::At(_))),
+        }
     }
 
     /// The rank of a wait that is over since this time.
