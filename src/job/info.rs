@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use serde::de::DeserializeOwned;
 use serde::ser::{Serialize, SerializeStruct, Serializer};
@@ -13,7 +13,11 @@ use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
 use crate::job::task::Priority;
 use crate::job::wait::{Cause, Wait};
+use crate::limits::MAX_DELAY;
 use crate::text::Json;
+
+/// A pause of this length stands for one without an end. The day is for clocks that were set back.
+const ENDLESS: Duration = MAX_DELAY.saturating_sub(Duration::from_secs(86_400));
 
 /// The state of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -282,6 +286,15 @@ impl JobInfo {
     /// [`WaitsFor::DueTime`] stands for the deadline of `first_of`, or for the next attempt of a step.
     pub fn waits(&self) -> impl Iterator<Item = (WaitsFor, &str)> {
         self.waits.iter().map(|wait| (WaitsFor::of(wait.cause), &*wait.name))
+    }
+
+    /// [`due_at`](Self::due_at), to show it to a person. `None` means that it has paused without a known end, as for children.
+    #[must_use]
+    pub fn due_time(&self) -> Option<SystemTime> {
+        let is_open = !self.waits.is_empty() && self.waits.iter().all(|wait| wait.time().is_none());
+        // A job that is cancelled in such a pause keeps its due time, but not its waits.
+        let is_far = self.due_at.duration_since(self.created_at).is_ok_and(|time| time >= ENDLESS);
+        (!(is_open || is_far && self.run_count > 0)).then_some(self.due_at)
     }
 
     /// The payload as the stored JSON text. `None` means that the filter left it out with
