@@ -20,13 +20,15 @@ CREATE TABLE {schema}.wake (
         vacuum_index_cleanup = on, vacuum_truncate = off);
 COMMENT ON TABLE {schema}.wake IS 'Jobs whose wait may be over, or that a cancel could not lock. Workers delete the rows. Never change it.';
 
--- The wait of a worker of version 14 or older, which wrote it into the note of a pause. `seconds` is the length of that pause.
+-- The wait of a worker of version 14 or older, which wrote it into the note of a pause. `seconds` is the length of that pause,
+-- or NULL if that is not known. A wait with "old" takes its length from the handler.
 CREATE FUNCTION {schema}.waits_in_note(note text, seconds numeric) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 AS $venturi_waits_in_note$
 DECLARE
-  wait CONSTANT jsonb := CASE split_part(note, ': ', 1)
-    WHEN 'sleeps' THEN jsonb_build_object('for', 'sleep', 'seconds', least(greatest(seconds, 0), 3153600000))
+  wait CONSTANT jsonb := CASE left(note, greatest(strpos(note, ': ') - 1, 0))
+    WHEN 'sleeps' THEN CASE WHEN seconds IS NULL THEN '{"for": "sleep", "old": true}'
+      ELSE jsonb_build_object('for', 'sleep', 'seconds', least(greatest(seconds, 0), 3153600000)) END
     -- Such a pause lasts an hour at most, so only the handler knows the timeout.
     WHEN 'waits for signal' THEN '{"for": "signal", "old": true}'
     WHEN 'waits for children' THEN '{"for": "children"}'
@@ -52,7 +54,8 @@ DECLARE
   data  jsonb;
 BEGIN
   FOR pause IN
-    SELECT p.* FROM (
+    SELECT p.*, EXISTS (SELECT FROM {schema}.journal r WHERE r.job_id = p.job_id AND r.id > p.id AND r.event = 11) AS is_requeued
+    FROM (
       SELECT e.job_id, e.id, e.note, e.run_no = j.run_count AS is_last, e.at, j.visible_at,
         row_number() OVER (PARTITION BY e.job_id, e.note ORDER BY e.id) AS nth
       FROM (SELECT l.id, l.run_count, l.visible_at FROM {schema}.live l WHERE l.run_count > 0
@@ -63,9 +66,14 @@ BEGIN
         AND NOT EXISTS (SELECT FROM {schema}.journal c WHERE c.job_id = e.job_id AND c.id > e.id AND c.event = 3)) p
     WHERE p.nth = 1 OR p.is_last
   LOOP
-    data := {schema}.waits_in_note(pause.note,
-      CASE WHEN pause.is_last THEN extract(epoch FROM pause.visible_at) - extract(epoch FROM pause.at) END);
+    -- A later run has gone past a sleep. A requeue has overwritten its end.
+    data := {schema}.waits_in_note(pause.note, CASE WHEN NOT pause.is_last THEN 0
+      WHEN NOT pause.is_requeued THEN extract(epoch FROM pause.visible_at) - extract(epoch FROM pause.at) END);
     UPDATE {schema}.journal SET waits = data WHERE job_id = pause.job_id AND id = pause.id;
+    -- An older process may have stored the signal or the last child, and died before it woke the job.
+    IF pause.is_last AND data -> 0 ->> 'for' <> 'sleep' THEN
+      INSERT INTO {schema}.wake (job_id, xid, at, cancels) VALUES (pause.job_id, 0, pause.at, false) ON CONFLICT DO NOTHING;
+    END IF;
   END LOOP;
 END
 $venturi_waits$;

@@ -9,7 +9,7 @@ use futures_lite::future::block_on;
 use postgres::{Client, NoTls};
 use sha2::{Digest, Sha256};
 use venturi::blocking::{Queue, pending_migrations};
-use venturi::{Cleanup, ErrorKind, JobFilter, JobStatus, Submit, r#async, blocking};
+use venturi::{Cleanup, ErrorKind, JobFilter, JobInfo, JobStatus, Submit, r#async, blocking};
 
 use super::frozen::{Frozen, file, recorded, releases};
 use super::tasks::{Chore, HOUR, Hand, Held, chore};
@@ -190,6 +190,148 @@ fn each_job_is_finished_once_and_none_early() {
         assert_eq!(Vec::from_iter(rest), ["(cancelled,cancelled)", "(cancelling,cancelled)"]);
         operator.cleanup(Cleanup::new().completed(HOUR)).expect("old jobs are deleted");
     }
+}
+
+const MINUTE: Duration = Duration::from_secs(60);
+
+/// Stores the pauses of the orders anew, in the way of a worker of schema 10.
+const PAUSE_AGAIN: &str = "SET search_path = frozen_schema;
+    CREATE TEMP TABLE pause AS SELECT job_id, run_no, claimed_by, note FROM journal WHERE waits <> '[]';
+    DELETE FROM journal WHERE waits <> '[]';
+    UPDATE live SET visible_at = created_at WHERE kind = 'order';
+    WITH back AS (
+      UPDATE live j SET visible_at = clock_timestamp() + interval '1 hour' FROM pause p WHERE j.id = p.job_id RETURNING p.*)
+    INSERT INTO journal (job_id, run_no, event, claimed_by, note) SELECT job_id, run_no, 7, claimed_by, note FROM back";
+
+/// Runs all that is due, and returns what the orders have done.
+fn work_on_orders(frozen: &Frozen) -> Vec<String> {
+    let mut effects = work(frozen, false);
+    effects.retain(|effect| effect.contains("charge"));
+    effects.sort();
+    effects
+}
+
+fn orders() -> JobFilter {
+    JobFilter::new().kind("order")
+}
+
+/// The orders have waited for half an hour. Their sleeps and the last child take an hour, and the timeout is 1,000 hours.
+#[track_caller]
+fn assert_orders_end_on_time(frozen: &Frozen, is_child_cancelled: bool) {
+    let after = |time| {
+        frozen.schema.advance(time).expect("time passes");
+        work_on_orders(frozen)
+    };
+    let mut woken = vec!["EarlySignal: charged before true, got early", "Sleep: charged before true, got nothing"];
+    let mut at_once = Vec::new();
+    if is_child_cancelled {
+        at_once.push("Children: charged before true, got [Completed, Cancelled]");
+    } else {
+        woken.insert(0, "Children: charged before true, got [Completed, Completed]");
+    }
+    assert_eq!(work_on_orders(frozen), at_once);
+    assert_eq!(after(20 * MINUTE), [""; 0]);
+    assert_eq!(after(11 * MINUTE), woken);
+    assert_eq!(after(998 * HOUR + 49 * MINUTE), [""; 0]);
+    assert_eq!(after(11 * MINUTE), ["Signal: charged before true, got "]);
+}
+
+/// A migrated database whose orders have waited for half an hour.
+fn with_old_waits(are_stored_after_the_migration: bool) -> (Frozen, Queue) {
+    let mut frozen = Frozen::of(10);
+    frozen.migrate();
+    if are_stored_after_the_migration {
+        frozen.run(PAUSE_AGAIN);
+    }
+    frozen.schema.advance(30 * MINUTE).expect("time passes");
+    let operator = Queue::lazy(&frozen.database("operator"));
+    (frozen, operator)
+}
+
+#[test]
+fn old_waits_are_named_and_outlast_run_now_all() {
+    for is_after in [false, true] {
+        let (frozen, operator) = with_old_waits(is_after);
+        assert_eq!(operator.run_now_all(orders()).expect("an answer").ready, 0);
+        let jobs = operator.jobs(orders()).expect("jobs").jobs;
+        let waits: Vec<_> = jobs.iter().flat_map(JobInfo::waits).map(|(what, name)| (what.as_str(), name)).collect();
+        assert_eq!(
+            waits,
+            [("sleep", "delivery"), ("children", "parts"), ("signal", "approval"), ("sleep", "delivery")]
+        );
+        assert!(jobs.iter().map(|job| job.due_time().is_some()).eq([true, false, false, true]), "{jobs:?}");
+        assert_orders_end_on_time(&frozen, false);
+    }
+}
+
+#[test]
+fn old_waits_outlast_a_cancel_and_a_requeue() {
+    for is_after in [false, true] {
+        let (frozen, operator) = with_old_waits(is_after);
+        operator.cancel_all(orders()).expect("they are cancelled");
+        assert_eq!(operator.requeue_all(orders().status(JobStatus::Cancelled)).expect("an answer").requeued, 4);
+        assert_orders_end_on_time(&frozen, true);
+    }
+}
+
+#[test]
+fn waits_that_the_release_has_cancelled_or_requeued_keep_their_ends() {
+    let cancel = "WITH gone AS (DELETE FROM live WHERE kind = 'order' RETURNING *)
+        INSERT INTO finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, kind, payload)
+        SELECT id, created_at, visible_at, run_count, 0, priority, 5, 5, kind, payload FROM gone";
+    let requeue = "WITH back AS (UPDATE live SET state = 0, visible_at = now() WHERE kind = 'order' RETURNING *)
+        INSERT INTO journal (job_id, run_no, event) SELECT id, run_count, event FROM back, unnest('{5,11}'::int[]) event";
+    for change in [cancel, requeue] {
+        let mut frozen = Frozen::of(10);
+        frozen.run(&format!("SET search_path = frozen_schema; {change}"));
+        frozen.migrate();
+        frozen.schema.advance(30 * MINUTE).expect("time passes");
+        let operator = Queue::lazy(&frozen.database("operator"));
+        operator.requeue_all(orders().status(JobStatus::Cancelled)).expect("they are requeued");
+        assert_orders_end_on_time(&frozen, false);
+    }
+}
+
+#[test]
+fn a_signal_whose_old_sender_died_before_the_wake_is_noticed_at_once() {
+    let signal = "INSERT INTO frozen_schema.journal (job_id, run_no, event, note, attachment)
+        SELECT id, 1, 14, 'approval', '\"yes\"' FROM frozen_schema.live WHERE payload::text = '\"Signal\"'";
+    for (before, after) in [(signal, ""), ("", signal)] {
+        let mut frozen = Frozen::of(10);
+        frozen.run_as("producer", before);
+        frozen.migrate();
+        frozen.run_as("producer", after);
+        assert_eq!(work_on_orders(&frozen), ["Signal: charged before true, got yes"]);
+        assert!(frozen.rows("TABLE frozen_schema.wake").is_empty());
+    }
+}
+
+#[test]
+fn only_the_notes_of_old_waits_become_waits() {
+    let mut frozen = Frozen::fresh();
+    let waits = frozen.rows(
+        "SELECT w ->> 'for', w ->> 'name', w ->> 'or_dead'
+         FROM unnest(ARRAY['sleeps', 'waits for children', 'waits for Ada: soon', ': ', '', NULL, 'sleeps: a:_b', 'sleeps: a: b',
+                           'waits for children or a dead one: c']) note,
+           jsonb_array_elements(frozen_schema.waits_in_note(note, 1)) w",
+    );
+    assert_eq!(Vec::from_iter(waits), ["(children,c,true)", "(sleep,\"a: b\",)", "(sleep,a:_b,)"]);
+}
+
+/// Old workers replay and wake a job by these entries alone. `scripts/check-upgrade` tries it with real ones.
+#[test]
+fn new_workers_write_steps_and_pauses_in_the_words_of_the_release() {
+    let mut frozen = Frozen::of(10);
+    let entries = "SELECT j.payload::text, e.event, e.note FROM frozen_schema.journal e
+        JOIN frozen_schema.live j ON j.id = e.job_id WHERE j.kind = 'order' AND e.event <> 14";
+    let old = frozen.rows(entries);
+    frozen.migrate();
+    let operator = Queue::lazy(&frozen.database("operator"));
+    operator.cancel_all(orders()).expect("they are cancelled");
+    operator.pause_kind("chore").expect("children wait");
+    operator.enqueue_many([Order::Sleep, Order::Signal, Order::Children, Order::EarlySignal]).expect("new orders");
+    work(&frozen, false);
+    assert_same(&frozen.rows(entries), &old, 10);
 }
 
 #[test]
