@@ -66,7 +66,7 @@ pub(crate) enum Command {
         #[arg(long, default_value = "2s", value_parser = pause)]
         interval: Duration,
     },
-    /// Lists, shows, cancels, starts, requeues and deletes jobs.
+    /// Lists, shows, signals, cancels, starts, requeues and deletes jobs.
     #[command(subcommand)]
     Jobs(Jobs),
     /// Lists and requeues dead jobs.
@@ -112,13 +112,15 @@ pub(crate) enum Command {
 }
 
 impl Command {
-    /// `true` if it is about one job, lane or schedule. Each is in one schema only.
+    /// `true` if it is about one job, its children, one lane or one schedule. Each is in one schema only.
     pub(crate) fn is_about_one(&self) -> bool {
         match self {
-            Self::Enqueue(_) | Self::Jobs(Jobs::Show { .. } | Jobs::Signal { .. }) => true,
+            Self::Enqueue(_) | Self::Jobs(Jobs::Show { .. } | Jobs::Signal { .. } | Jobs::SignalKey { .. }) => true,
             Self::Jobs(
                 Jobs::Cancel { target } | Jobs::Run { target } | Jobs::Requeue { target } | Jobs::Delete { target },
-            ) => target.id.is_some(),
+            ) => target.id.is_some() || target.which.parent.is_some(),
+            Self::Jobs(Jobs::List { which, .. }) => which.parent.is_some(),
+            Self::Dead(Dead::List { which, .. } | Dead::Requeue { which, .. }) => which.parent.is_some(),
             Self::Lanes(command) => !matches!(command, Lanes::List),
             Self::Schedules(command) => !matches!(command, Schedules::List),
             _ => false,
@@ -228,7 +230,21 @@ pub(crate) enum Jobs {
         #[arg(default_value = "null")]
         value: String,
     },
+    /// Sends a signal to the job that was enqueued with a once key.
+    SignalKey {
+        /// The kind of the job.
+        kind: String,
+        /// Its once key, as in `enqueue --once`.
+        key: String,
+        /// The name that the handler uses.
+        name: String,
+        /// The value for the handler, as JSON. Text needs quotes: '"yes"'.
+        #[arg(default_value = "null")]
+        value: String,
+    },
     /// Runs a job now that waits for its due time or its next try, or with --all every job that fits.
+    ///
+    /// For one job, this also ends a sleep. --all skips workflows that sleep, or wait for a signal or children.
     Run {
         #[command(flatten)]
         target: Target,
@@ -249,16 +265,16 @@ pub(crate) enum Jobs {
 pub(crate) enum Dead {
     /// Lists dead jobs, newest first.
     List {
-        #[arg(long)]
-        kind: Option<String>,
+        #[command(flatten)]
+        which: WhichDead,
         /// The largest number of jobs to list, 1 to 1000.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=1_000))]
         limit: u32,
     },
-    /// Runs all dead jobs again, or those of one kind.
+    /// Runs all dead jobs again, or those of one kind or parent.
     Requeue {
-        #[arg(long)]
-        kind: Option<String>,
+        #[command(flatten)]
+        which: WhichDead,
         #[command(flatten)]
         consent: Consent,
     },
@@ -444,12 +460,25 @@ pub(crate) struct Which {
     /// Only finished jobs whose note or last error contains this text.
     #[arg(long, value_name = "TEXT")]
     pub(crate) note: Option<String>,
+    /// Only the children of this job.
+    #[arg(long, value_name = "ID")]
+    pub(crate) parent: Option<i64>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct WhichDead {
+    /// Only jobs of this kind.
+    #[arg(long)]
+    pub(crate) kind: Option<String>,
+    /// Only the children of this job.
+    #[arg(long, value_name = "ID")]
+    pub(crate) parent: Option<i64>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Target {
     /// The job's number. Without it, add --all.
-    #[arg(required_unless_present = "all", conflicts_with_all = ["kind", "status", "key", "lane", "note"])]
+    #[arg(required_unless_present = "all", conflicts_with_all = ["kind", "status", "key", "lane", "note", "parent"])]
     pub(crate) id: Option<i64>,
     /// Every job that fits.
     #[arg(long, conflicts_with = "id")]

@@ -4,19 +4,22 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use venturi::blocking::Queue;
 use venturi::{
-    CancelOutcome, DeleteOutcome, JobFilter, JobId, JobInfo, JobStatus, RequeueOutcome, RunNowOutcome, SignalOutcome,
+    CancelOutcome, DeleteOutcome, JobFilter, JobId, JobInfo, JobStatus, Recipient, RequeueOutcome, RunNowOutcome,
+    SignalOutcome, WaitsFor,
 };
 
 use crate::answer::{Answer, answer};
-use crate::args::{Consent, Dead, Jobs, Status, Target, Which};
+use crate::args::{Consent, Dead, Jobs, Status, Target, Which, WhichDead};
 use crate::failure::Failure;
 use crate::schemas::Schemas;
 use crate::show;
 
+const NOT_NEEDED: &str = "the job has this signal already, or has stopped waiting for it";
+
 pub(crate) fn on_dead_jobs(queues: &Schemas<Queue>, command: &Dead, json: bool) -> Result<u8, Failure> {
     match command {
-        Dead::List { kind, limit } => queues.each(|queue| list(queue, dead(kind), *limit, json)),
-        Dead::Requeue { kind, consent } => requeue_all(queues, &dead(kind), consent, json),
+        Dead::List { which, limit } => queues.each(|queue| list(queue, dead(which), *limit, json)),
+        Dead::Requeue { which, consent } => requeue_all(queues, &dead(which), consent, json),
     }
 }
 
@@ -25,6 +28,9 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         Jobs::List { which, limit } => queues.each(|queue| list(queue, filter(which), *limit, json)),
         Jobs::Show { id } => queues.each(|queue| show_job(queue, *id, json)),
         Jobs::Signal { id, name, value } => queues.each(|queue| signal(queue, *id, name, value, json)),
+        Jobs::SignalKey { kind, key, name, value } => {
+            queues.each(|queue| signal_key(queue, kind, key, name, value, json))
+        }
         Jobs::Cancel { target } => match target.id {
             Some(id) => queues.each(|queue| cancel(queue, id, json)),
             None => cancel_all(queues, target, json),
@@ -58,21 +64,40 @@ fn cancel(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
 }
 
 fn signal(queue: &Queue, id: i64, name: &str, value: &str, json: bool) -> Result<Answer, Failure> {
-    let value: Box<RawValue> = serde_json::from_str(value)
-        .map_err(|error| Failure::Usage(format!("the value is no JSON: {error}; put text into quotes: '\"yes\"'")))?;
-    match queue.signal(JobId::from(id), name, &value)? {
+    match queue.signal(JobId::from(id), name, &value_of(value)?)? {
         SignalOutcome::Sent => {
             let job = queue.job(JobId::from(id)).ok().flatten();
-            let other = job.as_ref().and_then(JobInfo::awaited_signal).filter(|awaited| *awaited != name);
-            let but = other.map(|other| format!(", but the job waits for the signal {other:?} now"));
+            let but = job.and_then(|job| other_signals(&job, name));
             became(id, "sent", &format!("sent{}", but.unwrap_or_default()), json)
         }
-        SignalOutcome::NotNeeded => {
-            became(id, "not_needed", "the job has this signal already, or has stopped waiting for it", json)
-        }
+        SignalOutcome::NotNeeded => became(id, "not_needed", NOT_NEEDED, json),
         SignalOutcome::AlreadyFinished => Err(has_ended(id)),
         _ => Err(no_such(id)),
     }
+}
+
+/// A hint at a misspelt name: the job waits for signals, and this is none of them.
+fn other_signals(job: &JobInfo, sent: &str) -> Option<String> {
+    let awaited: Vec<&str> = job.waits().filter(|(what, _)| *what == WaitsFor::Signal).map(|(_, name)| name).collect();
+    let names: Vec<String> = awaited.iter().map(|name| format!("{name:?}")).collect();
+    let is_other = !awaited.is_empty() && !awaited.contains(&sent);
+    is_other.then(|| format!(", but the job waits for the signal {} now", names.join(" or ")))
+}
+
+fn signal_key(queue: &Queue, kind: &str, key: &str, name: &str, value: &str, json: bool) -> Result<Answer, Failure> {
+    let job = format!("job of the kind {kind:?} with the once key {key:?}");
+    let (outcome, said) = match queue.signal_to(Recipient::raw_key(kind, key), name, &value_of(value)?)? {
+        SignalOutcome::Sent => ("sent", "sent"),
+        SignalOutcome::NotNeeded => ("not_needed", NOT_NEEDED),
+        SignalOutcome::AlreadyFinished => return Err(Failure::Failed(format!("the {job} has already ended"))),
+        _ => return Err(Failure::Failed(format!("there is no {job}"))),
+    };
+    answer(json, || json!({ "kind": kind, "key": key, "outcome": outcome }), || said.to_owned())
+}
+
+fn value_of(signal: &str) -> Result<Box<RawValue>, Failure> {
+    serde_json::from_str(signal)
+        .map_err(|error| Failure::Usage(format!("the value is no JSON: {error}; put text into quotes: '\"yes\"'")))
 }
 
 fn run(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
@@ -168,8 +193,9 @@ fn no_such(id: i64) -> Failure {
     Failure::Failed(format!("there is no job {id}"))
 }
 
-fn dead(kind: &Option<String>) -> JobFilter {
-    kind.iter().fold(JobFilter::new().status(JobStatus::Dead), |filter, kind| filter.kind(kind))
+fn dead(which: &WhichDead) -> JobFilter {
+    let filter = which.kind.iter().fold(JobFilter::new().status(JobStatus::Dead), |filter, kind| filter.kind(kind));
+    which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent)
 }
 
 fn filter(which: &Which) -> JobFilter {
@@ -177,6 +203,7 @@ fn filter(which: &Which) -> JobFilter {
     let filter = which.kind.iter().fold(filter, |filter, kind| filter.kind(kind));
     let filter = which.key.iter().fold(filter, |filter, key| filter.dedup_key(key));
     let filter = which.lane.iter().fold(filter, |filter, lane| filter.lane(lane));
+    let filter = which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent);
     which.note.iter().fold(filter, |filter, note| filter.note(note))
 }
 

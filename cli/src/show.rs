@@ -4,8 +4,8 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json, value::RawValue};
 use venturi::{
-    Finding, JobInfo, JournalEntry, KindStats, LaneStats, MigrationStep, PendingMigrations, Severity, Stats, WaitsFor,
-    WorkerClaims,
+    Finding, JobId, JobInfo, JournalEntry, KindStats, LaneStats, MigrationStep, PendingMigrations, Severity, Stats,
+    WaitsFor, WorkerClaims,
 };
 
 use crate::answer::Table;
@@ -132,17 +132,23 @@ pub(crate) fn lanes_json(lanes: &[LaneStats]) -> Value {
 
 pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
     let row = |job: &JobInfo| {
-        let note = job.note.clone().unwrap_or_default().chars().take(80).collect();
+        // The note of a workflow's pause only repeats its waits.
+        let note = job.note.as_deref().filter(|_| job.waits().next().is_none());
+        let note = note.unwrap_or_default().chars().take(80).collect();
         let (lane, claimed) = (job.lane.clone().unwrap_or_default(), optional(job.claimed_at));
         let (id, status, created) = (job.id.to_string(), job.status.to_string(), instant(job.created_at));
         let (runs, failures) = (job.run_count.to_string(), job.failure_count.to_string());
-        vec![id, job.kind.clone(), lane, status, created, claimed, runs, failures, note]
+        let waits = waits(job).unwrap_or_default();
+        vec![id, job.kind.clone(), lane, parent(job), status, waits, created, claimed, runs, failures, note]
     };
-    let head = ["ID", "KIND", "LANE", "STATUS", "CREATED", "CLAIMED", "RUNS", "FAILURES", "NOTE"];
-    Table::new(&head, jobs.iter().map(row)).optional(&["LANE", "CLAIMED"])
+    let head =
+        ["ID", "KIND", "LANE", "PARENT", "STATUS", "WAITS FOR", "CREATED", "CLAIMED", "RUNS", "FAILURES", "NOTE"];
+    Table::new(&head, jobs.iter().map(row)).optional(&["LANE", "PARENT", "WAITS FOR", "CLAIMED"])
 }
 
 pub(crate) fn job_json(job: &JobInfo) -> Value {
+    let waits: Vec<Value> = job.waits().map(|(what, name)| json!({ "for": what.as_str(), "name": name })).collect();
+    let until = job.due_time().filter(|_| !waits.is_empty());
     json!({
         "id": job.id.get(), "kind": job.kind, "lane": job.lane, "status": job.status.as_str(),
         "waits_for": job.waits_for.map(|what| what.as_str()), "priority": job.priority.as_str(),
@@ -152,10 +158,21 @@ pub(crate) fn job_json(job: &JobInfo) -> Value {
         "cancel_requested_at": job.cancel_requested_at.map(instant),
         "finished_at": job.finished_at.map(instant), "claimed_by": job.claimed_by,
         "run_count": job.run_count, "failure_count": job.failure_count, "dedup_key": job.dedup_key, "note": job.note,
-        "trace": job.trace,
+        "trace": job.trace, "parent": job.parent.map(JobId::get), "children": job.children,
+        "waits": waits, "waits_until": until.map(instant),
         "payload": parsed(job.payload_json()), "carry": parsed(job.carry_json()),
         "attachment": parsed(job.attachment_json()),
     })
+}
+
+fn parent(job: &JobInfo) -> String {
+    job.parent.map_or_else(|| "-".to_owned(), |id| id.to_string())
+}
+
+/// All waits of a workflow, such as `signal "paid" or sleep "reminder"`. `None` means that it has none.
+fn waits(job: &JobInfo) -> Option<String> {
+    let each: Vec<String> = job.waits().map(|(what, name)| format!("{} {name:?}", what.as_str())).collect();
+    (!each.is_empty()).then(|| each.join(" or "))
 }
 
 fn waits_for(what: WaitsFor) -> String {
@@ -173,17 +190,16 @@ fn parsed(text: Option<&str>) -> Value {
 }
 
 pub(crate) fn job(job: &JobInfo, journal: &[JournalEntry]) -> String {
-    // A job that waits for something else looks again at its due time, which says nothing to the reader.
-    let waits = matches!(job.waits_for, Some(WaitsFor::Signal | WaitsFor::Children));
-    let due = if waits { "-".to_owned() } else { instant(job.due_at) };
     let facts = [
         ("id", job.id.to_string()),
         ("kind", job.kind.clone()),
         ("lane", job.lane.clone().unwrap_or_else(|| "-".to_owned())),
         ("status", job.status.to_string()),
-        ("waits for", job.waits_for.map_or_else(|| "-".to_owned(), waits_for)),
+        ("waits for", waits(job).or_else(|| job.waits_for.map(waits_for)).unwrap_or_else(|| "-".to_owned())),
+        ("parent", parent(job)),
+        ("children", job.children.to_string()),
         ("created", instant(job.created_at)),
-        ("due", due),
+        ("due", optional(job.due_time())),
         ("start by", optional(job.start_by)),
         ("finished", optional(job.finished_at)),
         ("claimed", optional(job.claimed_at)),

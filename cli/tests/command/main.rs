@@ -16,3 +16,4 @@ mod terminal;
 mod tls;
 mod ui;
 mod watching;
+mod workflows;

@@ -102,11 +102,15 @@ fn migrations_and_changes_are_reported_for_each_schema() {
 #[test]
 fn a_command_about_one_job_refuses_several_schemas() {
     let both = Place { url: Place::empty("one").url.clone(), schema: "north,south".to_owned() };
-    let commands: [&[&str]; 6] = [
+    let commands: [&[&str]; 10] = [
         &["enqueue", "mail"],
         &["jobs", "show", "1"],
         &["jobs", "cancel", "1"],
         &["jobs", "signal", "1", "paid"],
+        &["jobs", "signal-key", "order", "7", "paid"],
+        &["jobs", "list", "--parent", "1"],
+        &["jobs", "cancel", "--all", "--parent", "1", "--yes"],
+        &["dead", "requeue", "--parent", "1", "--yes"],
         &["lanes", "resume", "mail", "7"],
         &["schedules", "run", "nightly"],
     ];

@@ -1,0 +1,96 @@
+//! Shows the families and waits of workflows, and sends them signals.
+
+use serde_json::{Value, json};
+
+use super::place::Place;
+
+fn family(name: &str) -> Place {
+    let place = Place::new(name);
+    place.run(include_str!("family.sql"));
+    place
+}
+
+/// The value of a line of `jobs show`.
+fn fact(place: &Place, id: &str, name: &str) -> String {
+    let shown = place.venturi(&["jobs", "show", id]).out;
+    shown.lines().find_map(|line| line.strip_prefix(name)).expect(&shown).trim().to_owned()
+}
+
+fn ids(place: &Place, arguments: &[&str]) -> Value {
+    let listed = place.venturi(&[arguments, &["--json"]].concat()).json();
+    listed.as_array().expect("a list").iter().map(|job| job["id"].clone()).collect()
+}
+
+#[test]
+fn a_job_is_shown_with_its_family_and_all_its_waits() {
+    let place = family("family");
+    let waits = r#"signal "paid" or signal "no\u{202e}" or children "parts""#;
+    assert_eq!(["waits for", "parent", "children"].map(|name| fact(&place, "1", name)), [waits, "-", "2"]);
+    assert_eq!(["waits for", "parent", "children"].map(|name| fact(&place, "2", name)), ["due time", "1", "0"]);
+    let listed = place.venturi(&["jobs", "list"]).out;
+    assert!([waits, r#"sleep "night""#, "PARENT"].iter().all(|text| listed.contains(text)), "{listed}");
+    let plain = place.venturi(&["jobs", "list", "--kind", "part", "--limit", "1"]).out;
+    assert!(!plain.contains("PARENT") && !plain.contains("WAITS FOR"), "{plain}");
+
+    let jobs = place.venturi(&["jobs", "list", "--json"]).json();
+    let fields = |nth: usize| json!(["parent", "children", "waits_for", "waits_until"].map(|name| &jobs[nth][name]));
+    assert_eq!(fields(4), json!([null, 2, "signal", null]));
+    assert_eq!(fields(3), json!([1, 0, null, null]));
+    assert_eq!(fields(1), json!([null, 0, "sleep", jobs[1]["due_at"]]));
+    assert_eq!(jobs[4]["waits"][2], json!({ "for": "children", "name": "parts" }));
+    assert_eq!(jobs[3]["waits"], json!([]));
+    assert_eq!(place.venturi(&["jobs", "show", "1", "--json"]).json()["job"], jobs[4]);
+}
+
+#[test]
+fn a_wait_without_an_end_has_no_due_time_even_after_a_cancel() {
+    let place = family("endless");
+    assert_eq!(fact(&place, "1", "due"), "-");
+    assert!(fact(&place, "4", "due").ends_with('Z'));
+    assert_eq!(place.venturi(&["jobs", "cancel", "1"]).code, 0);
+    assert_eq!(fact(&place, "1", "due"), "-");
+}
+
+#[test]
+fn each_filter_can_choose_the_children_of_a_job() {
+    let place = family("parent");
+    assert_eq!(ids(&place, &["jobs", "list", "--parent", "1"]), json!([3, 2]));
+    assert_eq!(ids(&place, &["jobs", "list", "--parent", "4"]), json!([]));
+    assert_eq!(place.venturi(&["jobs", "cancel", "5", "--parent", "1"]).code, 2);
+    let all = |words: &[&str]| place.venturi(&[&["jobs"], words, &["--all", "--parent", "1", "--yes"]].concat()).out;
+    assert_eq!(all(&["run"]), "2 ready now, 0 skipped\n");
+    assert_eq!(all(&["cancel"]), "2 cancelled, 0 asked to end, 0 skipped\n");
+    assert_eq!(place.venturi(&["jobs", "cancel", "5"]).code, 0);
+    assert_eq!(all(&["requeue", "--status", "cancelled"]), "2 requeued, 0 in conflict, 0 skipped\n");
+    all(&["cancel"]);
+    place.run("UPDATE {schema}.finished SET status = 4, outcome = 4, run_count = 1, claimed_by = 'ada' WHERE id > 2");
+    assert_eq!(ids(&place, &["dead", "list", "--parent", "1"]), json!([3]));
+    assert!(place.venturi(&["dead", "requeue", "--parent", "1", "--yes"]).out.starts_with("1 requeued"));
+    assert_eq!(all(&["delete", "--status", "dead"]), "0 deleted, 0 skipped\n");
+    assert_eq!(ids(&place, &["dead", "list"]), json!([5]));
+}
+
+#[test]
+fn a_signal_with_another_name_lists_all_that_are_awaited() {
+    let place = family("several");
+    let signal = |name: &str| place.venturi(&["jobs", "signal", "1", name]).out;
+    assert_eq!(signal("payed"), "sent, but the job waits for the signal \"paid\" or \"no\\u{202e}\" now\n");
+    assert_eq!(signal("no\u{202e}"), "sent\n");
+}
+
+#[test]
+fn a_signal_finds_its_job_by_kind_and_once_key() {
+    let place = Place::new("signal_key");
+    assert_eq!(place.venturi(&["enqueue", "order", "--once", "o-7", "--for", "1d"]).code, 0);
+    let signal = |words: &[&str]| place.venturi(&[&["jobs", "signal-key"], words].concat());
+    let sent = signal(&["order", "o-7", "paid", "12", "--json"]).json();
+    assert_eq!(sent, json!({ "kind": "order", "key": "o-7", "outcome": "sent" }));
+    assert_eq!(place.value::<String>("SELECT note || attachment::text FROM {schema}.journal"), "paid12");
+    assert!(signal(&["order", "o-7", "paid"]).out.starts_with("the job has this signal already"));
+    assert_eq!(signal(&["order", "o-7", "who", "ada"]).code, 2);
+    let missing = signal(&["mail", "o-7", "paid"]);
+    assert!(missing.code == 1 && missing.err.contains("no job of the kind \"mail\""), "{}", missing.err);
+    assert_eq!(place.venturi(&["jobs", "cancel", "1"]).code, 0);
+    let ended = signal(&["order", "o-7", "packed"]);
+    assert!(ended.code == 1 && ended.err.contains("has already ended"), "{}", ended.err);
+}
