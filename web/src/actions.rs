@@ -8,14 +8,16 @@ use axum::http::StatusCode;
 use axum::response::Redirect;
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use venturi::{CancelOutcome, DeleteOutcome, Effect, JobFilter, RequeueOutcome, RunNowOutcome, SignalOutcome};
+use venturi::{
+    CancelOutcome, DeleteOutcome, Effect, JobFilter, Recipient, RequeueOutcome, RunNowOutcome, SignalOutcome,
+};
 
 use crate::Site;
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::pages::change::What;
 use crate::pages::job::{id_of, signal_form};
-use crate::pages::{enqueue, limits, schedule};
+use crate::pages::{enqueue, limits, schedule, signal_key};
 
 type Done = Result<Redirect, Failure>;
 
@@ -86,10 +88,7 @@ pub(crate) async fn signal(
     axum::Form(SendSignal { id, name, value }): axum::Form<SendSignal>,
 ) -> Done {
     let id = id_of(&id)?;
-    let json: Box<RawValue> = serde_json::from_str(value.trim()).map_err(|error| {
-        let what = format!("{value:?} is no JSON: {error}. Put text into double quotes.");
-        Failure::of_input(what).with(signal_form(id, &name, &value))
-    })?;
+    let json = value_of(&value).map_err(|failure| failure.with(signal_form(id, &name, &value)))?;
     let done = match site.queue.signal(id, &name, &json).await? {
         SignalOutcome::Sent => "signalled",
         SignalOutcome::NotNeeded => "none",
@@ -98,6 +97,31 @@ pub(crate) async fn signal(
     };
     site.note(&access, &format!("sent the signal {name:?} to job {id} ({done})"));
     Ok(Redirect::to(&format!("job?id={id}&done={done}")))
+}
+
+pub(crate) async fn signal_by_key(
+    State(site): State<Arc<Site>>,
+    Extension(access): Extension<Access>,
+    axum::Form(form): axum::Form<signal_key::Fields>,
+) -> Done {
+    let again = |failure: Failure| failure.with(signal_key::form(&form));
+    let signal_key::Fields { kind, key, name, value } = &form;
+    let json = value_of(value).map_err(again)?;
+    let job = format!("job of the kind {kind:?} with the once key {key:?}");
+    let sent = site.queue.signal_to(Recipient::raw_key(kind, key.as_str()), name, &json).await;
+    let done = match sent.map_err(|error| again(error.into()))? {
+        SignalOutcome::Sent => "signalled_key",
+        SignalOutcome::NotNeeded => "not_needed",
+        SignalOutcome::AlreadyFinished => "ended",
+        _ => return Err(again(Failure::new(StatusCode::NOT_FOUND, format!("There is no {job}.")))),
+    };
+    site.note(&access, &format!("sent the signal {name:?} to the {job} ({done})"));
+    Ok(Redirect::to(&format!("signal_key?done={done}")))
+}
+
+fn value_of(signal: &str) -> Result<Box<RawValue>, Failure> {
+    let wrong = |error| Failure::of_input(format!("{signal:?} is no JSON: {error}. Put text into double quotes."));
+    serde_json::from_str(signal.trim()).map_err(wrong)
 }
 
 #[derive(Deserialize)]

@@ -145,7 +145,8 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/doctor", get(pages::doctor::show))
         .route("/kind", post(actions::change_kind))
         .route("/lane", post(actions::resume_lane))
-        .route("/signal", post(actions::signal));
+        .route("/signal", post(actions::signal))
+        .route("/signal_key", get(pages::signal_key::show).post(actions::signal_by_key));
     framed(pages.with_state(Arc::new(Site { queue, name })), frame)
 }
 

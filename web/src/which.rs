@@ -2,9 +2,10 @@
 
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
-use venturi::{JobFilter, JobStatus};
+use venturi::{JobFilter, JobId, JobStatus};
 
 use crate::failure::Failure;
+use crate::pages::job::id_of;
 
 pub(crate) const STATUSES: [JobStatus; 5] =
     [JobStatus::Pending, JobStatus::Claimed, JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
@@ -23,6 +24,9 @@ pub(crate) struct Which {
     /// A part of the last note or error.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) note: String,
+    /// The number of the job whose children they are.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) parent: String,
     /// Where the page begins.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) after: String,
@@ -32,6 +36,10 @@ impl Which {
     pub(crate) fn of(kind: &str, status: Option<JobStatus>) -> Self {
         let status = status.map_or("", JobStatus::as_str).to_owned();
         Self { kind: kind.to_owned(), status, ..Self::default() }
+    }
+
+    pub(crate) fn children_of(parent: JobId) -> Self {
+        Self { parent: parent.to_string(), ..Self::default() }
     }
 
     pub(crate) fn link(&self, page: &str) -> String {
@@ -57,14 +65,24 @@ impl Which {
         if !self.note.is_empty() {
             filter = filter.note(&self.note);
         }
+        if !self.parent.is_empty() {
+            filter = filter.parent(id_of(&self.parent)?);
+        }
         Ok(if self.after.is_empty() { filter } else { filter.after(self.after.parse()?) })
     }
 
     /// The same choice as fields of a form.
     pub(crate) fn hidden(&self) -> Markup {
-        let Self { kind, status, lane, key, note, after } = self;
-        let fields =
-            [("kind", kind), ("status", status), ("lane", lane), ("key", key), ("note", note), ("after", after)];
+        let Self { kind, status, lane, key, note, parent, after } = self;
+        let fields = [
+            ("kind", kind),
+            ("status", status),
+            ("lane", lane),
+            ("key", key),
+            ("note", note),
+            ("parent", parent),
+            ("after", after),
+        ];
         html! {
             @for (name, value) in fields {
                 @if !value.is_empty() { input type="hidden" name=(name) value=(value); }
@@ -78,6 +96,7 @@ impl Which {
         let part = |before: &str, text: &str| if text.is_empty() { String::new() } else { format!("{before}{text}") };
         let (kind, lane) = (part(" of ", &self.kind), part(" in lane ", &self.lane));
         let (key, note) = (part(" with key ", &self.key), part(" with the note ", &self.note));
-        format!("{status}jobs{kind}{lane}{key}{note}")
+        let parent = part(" whose parent is job ", &self.parent);
+        format!("{status}jobs{kind}{lane}{key}{note}{parent}")
     }
 }

@@ -353,3 +353,87 @@ async fn the_form_for_a_new_job_keeps_a_pending_job_with_the_same_key() {
     let page = place.get("ada", &second.to).await.text;
     assert!(page.contains("first payload") && page.contains("Nothing was stored"), "{page}");
 }
+
+async fn family(name: &str) -> Place {
+    let place = Place::new(name).await;
+    place.execute(include_str!("family.sql"));
+    place
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_workflow_shows_its_family_and_all_its_waits_as_text() {
+    let place = family("family").await;
+    let waits = "the signal <code>paid</code>, or the signal <code>&quot;&gt;&lt;script&gt;alert(1)&lt;/script&gt;</code>, \
+                 or the children <code>parts</code>";
+    for (page, says) in [
+        ("job?id=1", waits),
+        ("job?id=1", "<a href=\"jobs?parent=1\">2 jobs</a>"),
+        ("job?id=2", "<a href=\"job?id=1\">Job 1</a>"),
+        ("job?id=4", "End the sleep"),
+        ("job?id=4", "<dt>Due</dt>"),
+        ("jobs", waits),
+        ("jobs", "Waits for the end of the sleep <code>night</code>"),
+        ("jobs?parent=1", "<td><a href=\"job?id=1\">1</a></td>"),
+    ] {
+        let shown = place.get("ada", page).await.text;
+        assert!(shown.contains(says) && !shown.contains("<script>alert"), "{page}: {says}: {shown}");
+    }
+    assert!(!place.get("ada", "job?id=1").await.text.contains("<dt>Due</dt>"));
+    place.post("ada", "job", &[("id", "1"), ("what", "cancel")]).await;
+    assert!(!place.get("ada", "job?id=1").await.text.contains("<dt>Due</dt>"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_awaited_signal_has_a_form() {
+    let place = family("forms").await;
+    let forms = async |user| place.get(user, "job?id=1").await.text.matches("action=\"signal\"").count();
+    assert_eq!((forms("ada").await, forms("viewer").await), (2, 0));
+    let second = [("id", "1"), ("name", "\"><script>alert(1)</script>"), ("value", "true")];
+    assert_eq!(place.post("ada", "signal", &second).await.to, "job?id=1&done=signalled");
+    assert_eq!(forms("ada").await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_of_many_children_keeps_their_parent() {
+    let place = family("children").await;
+    let list = place.get("ada", "jobs?parent=1").await.text;
+    assert!(list.contains("change?parent=1&amp;what=cancel") && !list.contains("job?id=5"), "{list}");
+    let question = place.get("ada", "change?parent=1&what=cancel").await.text;
+    assert!(question.contains("<strong>2</strong>") && question.contains("whose parent is job 1"), "{question}");
+    let (newest, parent) = (hidden(&question, "newest"), hidden(&question, "parent"));
+    let cancel = async |parent: &str| {
+        place.post("ada", "change", &[("what", "cancel"), ("newest", &newest), ("parent", parent)]).await
+    };
+    for odd in ["one", " ", "1.0"] {
+        assert_eq!(cancel(odd).await.status, StatusCode::BAD_REQUEST, "{odd:?}");
+    }
+    let done = cancel(&parent).await.text;
+    assert!(done.contains("<strong>2</strong> cancelled") && done.contains("jobs?parent=1"), "{done}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_signal_is_sent_by_kind_and_once_key() {
+    let place = Place::new("signal_key").await;
+    let job =
+        RawJob::new("order", "1").expect("a job").once(EVIL, std::time::Duration::from_secs(3_600)).expect("a key");
+    place.queue.enqueue_raw(job).await.expect("it is stored");
+    let send = async |user: &str, kind: &str, value: &str| {
+        place.post(user, "signal_key", &[("kind", kind), ("key", EVIL), ("name", "paid"), ("value", value)]).await
+    };
+    assert_eq!(send("viewer", "order", "1").await.status, StatusCode::FORBIDDEN);
+    assert_eq!(place.get("viewer", "signal_key").await.status, StatusCode::FORBIDDEN);
+    for (kind, value, status) in [("mail", "1", 404), ("order", "yes", 400)] {
+        let refused = send("ada", kind, value).await;
+        assert_eq!(refused.status, status);
+        assert!(
+            refused.text.contains("value=\"&lt;script") && !refused.text.contains("<script>alert"),
+            "{}",
+            refused.text
+        );
+    }
+    for done in ["signalled_key", "not_needed"] {
+        let to = send("ada", "order", "1").await.to;
+        assert_eq!(to, format!("signal_key?done={done}"));
+        assert!(place.get("ada", &to).await.text.contains("role=\"status\""));
+    }
+}

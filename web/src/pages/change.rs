@@ -59,9 +59,13 @@ impl What {
 
     /// More to know before the answer.
     fn warning(self) -> Option<&'static str> {
-        (self == Self::Delete).then_some(
-            "This can't be undone. Their payloads and journals go, too. If one of them has stopped its lane, the lane goes on.",
-        )
+        match self {
+            Self::Delete => Some(
+                "This can't be undone. Their payloads and journals go, too. If one of them has stopped its lane, the lane goes on.",
+            ),
+            Self::Run => Some("Workflows that sleep, or wait for a signal or children, go on waiting."),
+            Self::Requeue | Self::Cancel => None,
+        }
     }
 
     /// The statuses of the jobs that it is about, if this one was chosen. Empty means that it does not fit.

@@ -14,7 +14,7 @@ use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
-use crate::text::{none, pretty, when, when_known};
+use crate::text::{none, number, pretty, when, when_known};
 use crate::which::Which;
 
 #[derive(serde::Deserialize)]
@@ -39,7 +39,7 @@ pub(crate) async fn show(
         (notice(asked.done.as_deref()))
         (facts(&job))
         (actions(&access, &job))
-        (signal(&access, &job))
+        (signals(&access, &job))
         @if access.shows_payloads() {
             @for (title, json) in
                 [("Payload", job.payload_json()), ("Carry", job.carry_json()), ("Attachment", job.attachment_json())]
@@ -69,17 +69,23 @@ fn facts(job: &JobInfo) -> Markup {
     html! {
         dl.facts {
             dt { "Status" } dd { (badge(job.status)) }
-            @if let Some(what) = job.waits_for { dt { "Waits for" } dd { (waits_for(what, job)) } }
+            @if let Some(words) = waits(job).or_else(|| job.waits_for.map(|what| waits_for(what, job))) {
+                dt { "Waits for" } dd { (words) }
+            }
             dt { "Kind" } dd { a href=(of_kind.link("jobs")) { (job.kind) } }
             @if let Some(lane) = &job.lane {
                 dt { "Lane" } dd { a href=(Which { lane: lane.clone(), ..of_kind }.link("jobs")) { (lane) } }
             }
+            @if let Some(parent) = job.parent { dt { "Parent" } dd { a href={ "job?id=" (parent) } { "Job " (parent) } } }
+            @if job.children > 0 {
+                dt { "Children" }
+                dd { a href=(Which::children_of(job.id).link("jobs")) {
+                    (number(job.children.into())) @if job.children == 1 { " job" } @else { " jobs" }
+                } }
+            }
             dt { "Priority" } dd { (job.priority.as_str()) }
             dt { "Enqueued" } dd { (when(job.created_at)) }
-            // A job that waits for something else looks again at its due time, which says nothing to the reader.
-            @if !matches!(job.waits_for, Some(WaitsFor::Signal | WaitsFor::Children)) {
-                dt { "Due" } dd { (when(job.due_at)) }
-            }
+            @if let Some(due) = job.due_time() { dt { "Due" } dd { (when(due)) } }
             @if job.start_by.is_some() { dt { "Must start by" } dd { (when_known(job.start_by)) } }
             @if job.claimed_at.is_some() { dt { "Running since" } dd { (when_known(job.claimed_at)) } }
             @if job.lease_expires_at.is_some() { dt { "Lease until" } dd { (when_known(job.lease_expires_at)) } }
@@ -94,9 +100,24 @@ fn facts(job: &JobInfo) -> Markup {
     }
 }
 
+/// All waits of a workflow. `None` means that it has none.
+pub(super) fn waits(job: &JobInfo) -> Option<Markup> {
+    let words = |what| match what {
+        WaitsFor::Signal => "the signal ",
+        WaitsFor::Children => "the children ",
+        WaitsFor::Sleep => "the end of the sleep ",
+        _ => "the time of ",
+    };
+    job.waits().next().map(|_| {
+        html! {
+            @for (nth, (what, name)) in job.waits().enumerate() { @if nth > 0 { ", or " } (words(what)) code { (name) } }
+        }
+    })
+}
+
 fn waits_for(what: WaitsFor, job: &JobInfo) -> Markup {
     match what {
-        WaitsFor::DueTime => html! { "its time, " (when(job.due_at)) },
+        WaitsFor::DueTime => html! { "its time" @if let Some(due) = job.due_time() { ", " (when(due)) } },
         WaitsFor::PausedKind => html! { "its kind, which is paused" },
         WaitsFor::NewerWorker => html! { "a worker with a newer version of venturi" },
         WaitsFor::FullKind => html! { "the end of another job: as many of its kind run as may run" },
@@ -105,18 +126,17 @@ fn waits_for(what: WaitsFor, job: &JobInfo) -> Markup {
         WaitsFor::RateOfLane(until) => html! { "the rate of its lane, until " (when(until)) },
         WaitsFor::EarlierJob => html! { "an earlier job of its lane, which runs in order" },
         WaitsFor::DeadJob => html! { "a decision: a dead job has stopped its lane. See " a href="limits" { "Limits" } },
-        WaitsFor::Signal => html! { "a signal, as its last note says. Send it below" },
-        WaitsFor::Children => html! { "its children, which it has enqueued" },
         WaitsFor::FreeWorker => html! { "a worker for its kind that has a free slot" },
         other => html! { (other.as_str()) },
     }
 }
 
-/// The form for the signal that the job waits for.
-fn signal(access: &Access, job: &JobInfo) -> Markup {
-    match job.awaited_signal().filter(|_| access.user().is_some()) {
-        Some(name) => signal_form(job.id, name, ""),
-        None => html! {},
+/// A form for each signal that the job waits for.
+fn signals(access: &Access, job: &JobInfo) -> Markup {
+    html! {
+        @for (what, name) in job.waits() {
+            @if what == WaitsFor::Signal && access.user().is_some() { (signal_form(job.id, name, "")) }
+        }
     }
 }
 
@@ -134,10 +154,13 @@ pub(crate) fn signal_form(id: JobId, name: &str, value: &str) -> Markup {
 fn actions(access: &Access, job: &JobInfo) -> Markup {
     let id = job.id.to_string();
     let action = |what: &str, text: &str| button(access, "job", &[("id", &id), ("what", what)], text);
+    let sleeps = job.waits().any(|(what, _)| what == WaitsFor::Sleep);
     html! {
         div.actions {
             @match job.status {
-                JobStatus::Pending => { (action("run", "Run now")) (action("cancel", "Cancel")) }
+                JobStatus::Pending => {
+                    (action("run", if sleeps { "End the sleep" } else { "Run now" })) (action("cancel", "Cancel"))
+                }
                 JobStatus::Claimed => { (action("cancel", "Ask it to end")) }
                 _ => {
                     (action("requeue", "Run it again"))

@@ -8,6 +8,7 @@ use maud::{Markup, html};
 use venturi::{JobFilter, JobInfo, JobPage, JobStatus};
 
 use super::change::What;
+use super::job::waits;
 use super::{After, notice};
 use crate::Site;
 use crate::access::Access;
@@ -48,7 +49,10 @@ pub(crate) async fn show(
             @if !which.after.is_empty() { a href=(Which { after: String::new(), ..which.clone() }.link("jobs")) { "Newest" } }
             @if let Some(next) = next { a href=(next.link("jobs")) rel="next" { "Older" } }
         }
-        @if access.user().is_some() { (changes(&which)) }
+        @if access.user().is_some() {
+            (changes(&which))
+            p { a href="signal_key" { "Send a signal by once key…" } }
+        }
     };
     Ok(Page { name: "jobs", title: "Jobs".to_owned(), refreshes: which.after.is_empty(), body })
 }
@@ -82,6 +86,7 @@ fn filters(which: &Which) -> Markup {
             label { "Lane" input name="lane" value=(which.lane); }
             label { "Dedup key" input name="key" value=(which.key); }
             label { "Note or error" input name="note" value=(which.note); }
+            label { "Parent" input name="parent" value=(which.parent) inputmode="numeric"; }
             button { "Filter" }
         }
     }
@@ -89,11 +94,13 @@ fn filters(which: &Which) -> Markup {
 
 fn table(jobs: &[JobInfo]) -> Markup {
     let has_lanes = jobs.iter().any(|job| job.lane.is_some());
+    let has_parents = jobs.iter().any(|job| job.parent.is_some());
     html! {
         div.table {
             table {
                 thead { tr {
                     th scope="col" { "Job" } th scope="col" { "Kind" } @if has_lanes { th scope="col" { "Lane" } }
+                    @if has_parents { th scope="col" { "Parent" } }
                     th scope="col" { "Status" } th scope="col" { "Enqueued" } th.number scope="col" { "Runs" }
                     th scope="col" { "Last note or error" }
                 } }
@@ -103,15 +110,26 @@ fn table(jobs: &[JobInfo]) -> Markup {
                             th scope="row" { a href={ "job?id=" (job.id) } { (job.id) } }
                             td { (job.kind) }
                             @if has_lanes { td { @if let Some(lane) = &job.lane { (lane) } @else { (none()) } } }
+                            @if has_parents {
+                                td { @if let Some(id) = job.parent { a href={ "job?id=" (id) } { (id) } } @else { (none()) } }
+                            }
                             td { (badge(job.status)) }
                             td { (when(job.created_at)) }
                             td.number { (job.run_count) }
-                            td.note { (job.note.as_deref().unwrap_or_default().chars().take(SHORT).collect::<String>()) }
+                            td.note { (note(job)) }
                         }
                     }
                 }
             }
         }
+    }
+}
+
+/// The note of a workflow's pause only repeats its waits.
+fn note(job: &JobInfo) -> Markup {
+    match waits(job) {
+        Some(waits) => html! { "Waits for " (waits) },
+        None => html! { (job.note.as_deref().unwrap_or_default().chars().take(SHORT).collect::<String>()) },
     }
 }
 

@@ -10,6 +10,7 @@ pub(crate) mod limits;
 pub(crate) mod overview;
 pub(crate) mod schedule;
 pub(crate) mod schedules;
+pub(crate) mod signal_key;
 pub(crate) mod workers;
 
 use std::time::Duration;
@@ -80,6 +81,8 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "cancelled" => "The job is cancelled.",
         "requested" => "The handler of the job has been asked to end.",
         "signalled" => "The signal is sent. The job goes on.",
+        "signalled_key" => "The signal is sent.",
+        "not_needed" => "The job has this signal already, or has stopped waiting for it.",
         "requeued" => "The job is pending again.",
         "ready" => "The job is ready now.",
         "already_ready" => "The job was ready before. See below what it waits for.",

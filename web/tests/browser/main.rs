@@ -28,6 +28,14 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("", &[], "Run it again", "The job is pending again."),
     ("job?id=1", &[], "Ask it to end", "The handler of the job has been asked to end."),
     ("job?id=2", &[("value", "7")], "Send signal", "The signal is sent."),
+    ("jobs", &[("parent", "2")], "Filter", "Change all jobs whose parent is job 2"),
+    ("", &[], "Send a signal by once key…", "Name of the signal"),
+    (
+        "",
+        &[("kind", "waiting"), ("key", "w-2"), ("name", "paid"), ("value", "7")],
+        "Send signal",
+        "The signal is sent.",
+    ),
     ("overview", &[], "Pause", "It is paused now."),
     ("", &[], "Resume", "It goes on now."),
     ("jobs", &[("kind", "mail"), ("status", "pending")], "Filter", "Change all pending jobs of mail"),
@@ -83,6 +91,7 @@ async fn take_all_steps(tab: &mut Tab, name: &str) {
          UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = 'w', claimed_at = now(), claim_expires_at = 'infinity'
          WHERE id = 1;
          UPDATE {schema}.live SET run_count = 1 WHERE id = 2;
+         INSERT INTO {schema}.once (kind, key, job_id, expires_at) VALUES ('waiting', 'w-2', 2, 'infinity');
          INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) VALUES (2, 1, 7, 'w', 'waits for signal: approved')",
     );
     visit(tab, &place, "ada").await;
@@ -137,6 +146,21 @@ async fn each_link_leads_to_a_page_that_fits_a_phone_and_runs_no_text_of_a_job()
     assert!(follow_all_links(&tab) > 10);
     visit(&mut tab, &place, "viewer").await;
     assert_eq!(follow_all_links(&tab), 0, "a viewer has no buttons");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_pages_of_a_workflow_fit_a_phone_and_run_no_name_of_a_signal() {
+    let Some(mut tab) = Tab::open() else { return };
+    let place = Place::new("family").await;
+    place.execute(&include_str!("../family.sql").replace("paid", &"M".repeat(60)));
+    tab.tell(
+        "Emulation.setDeviceMetricsOverride",
+        json!({ "width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": false }),
+    );
+    visit(&mut tab, &place, "ada").await;
+    tab.go("job?id=1");
+    assert_eq!(tab.run(include_str!("follow.js"), json!([]))["faults"], json!([]));
+    tab.has_no_complaints();
 }
 
 #[tokio::test(flavor = "multi_thread")]
