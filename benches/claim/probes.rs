@@ -108,6 +108,7 @@ impl Probe {
                 Box::new(Vec::<i64>::new()),
                 Box::new(true),
                 Box::new(true),
+                Box::new(true),
             ],
         }
     }
