@@ -20,8 +20,8 @@ CREATE TABLE {schema}.wake (
         vacuum_index_cleanup = on, vacuum_truncate = off);
 COMMENT ON TABLE {schema}.wake IS 'Jobs whose wait may be over, or that a cancel could not lock. Workers delete the rows. Never change it.';
 
--- The wait of a worker of version 14 or older, which wrote it into the note of a pause. `seconds` is the length of that pause,
--- or NULL if that is not known. A wait with "old" takes its length from the handler.
+-- The wait of a worker of version 14 or older, which wrote it into the note of a pause.
+-- `seconds` is the length of that pause, if it is known. A wait with "old" takes its length from the handler.
 CREATE FUNCTION {schema}.waits_in_note(note text, seconds numeric) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 AS $venturi_waits_in_note$
