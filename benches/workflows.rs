@@ -1,7 +1,8 @@
-//! Measures the price of a step and of a child.
+//! Measures the price of a step, of a child, of a replay and of waiting.
 //!
 //! ```sh
 //! cargo bench --features blocking,async --bench workflows
+//! cargo bench --features blocking,async --bench workflows -- wakes
 //! ```
 //!
 //! `steps` runs `JOBS` jobs with `STEPS` steps on a worker with `SLOTS` slots, and the same jobs without steps. The difference is
@@ -10,7 +11,10 @@
 //! `children` is one job with `CHILDREN` children on `WORKERS` workers, from its start until it has their results. The reference is
 //! the same number of jobs without a parent, from the first call until the last one has run.
 //!
-//! Settings: `JOBS`, `STEPS`, `SLOTS`, `CHILDREN`, `WORKERS`, `ROUNDS`. The server is private, with `fsync = on`, unless
+//! The files in `workflows/` describe `replays`, `waiting` and `wakes`. A word after `--` chooses one of these, or `prices` for the
+//! two above.
+//!
+//! Settings: `JOBS`, `STEPS`, `SLOTS`, `CHILDREN`, `WORKERS`, `TURNS`, `WAITING`, `POLLS`, `ENDED`, `ROUNDS`. The server is private, with `fsync = on`, unless
 //! `DATABASE_URL` names another one. The last line is JSON. Without `--bench`, which cargo adds, it is a short trial that only shows
 //! that it works.
 #![allow(
@@ -23,7 +27,13 @@
 
 #[path = "../tests/cluster/mod.rs"]
 mod cluster;
+#[path = "workflows/replays.rs"]
+mod replays;
 mod support;
+#[path = "workflows/waiting.rs"]
+mod waiting;
+#[path = "workflows/wakes.rs"]
+mod wakes;
 
 use std::process::ExitCode;
 use std::sync::Mutex;
@@ -32,7 +42,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 use venturi::blocking::{Handler, Queue, Steps, Worker};
 use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
 
@@ -95,16 +105,49 @@ impl Handler<Done> for Parent {
     }
 }
 
+#[derive(Serialize)]
+struct Settings {
+    jobs: usize,
+    steps: usize,
+    slots: usize,
+    children: usize,
+    workers: usize,
+    turns: Vec<usize>,
+    waiting: usize,
+    polls: usize,
+    ended: usize,
+    rounds: usize,
+}
+
+type Part = fn(&Server, &Settings) -> Result<Vec<Value>>;
+
 fn run() -> Result<()> {
     let options = Options::new();
-    let (jobs, steps) = (options.count("JOBS", 5_000, 20)?, options.count("STEPS", 10, 2)?);
-    let (slots, rounds) = (options.count("SLOTS", 16, 4)?, options.count("ROUNDS", 3, 1)?);
-    let (children, workers) = (options.count("CHILDREN", 10_000, 50)?, options.count("WORKERS", 8, 2)?);
+    let settings = Settings {
+        jobs: options.count("JOBS", 5_000, 20)?,
+        steps: options.count("STEPS", 10, 2)?,
+        slots: options.count("SLOTS", 16, 4)?,
+        children: options.count("CHILDREN", 10_000, 50)?,
+        workers: options.count("WORKERS", 8, 2)?,
+        turns: options.counts("TURNS", &[100, 1_000], &[2, 5])?,
+        waiting: options.count("WAITING", 100_000, 30)?,
+        polls: options.count("POLLS", 20, 1)?,
+        ended: options.count("ENDED", 50_000, 50)?,
+        rounds: options.count("ROUNDS", 3, 1)?,
+    };
     let server = Server::start()?;
-    let settings = json!({
-        "jobs": jobs, "steps": steps, "slots": slots, "children": children, "workers": workers, "rounds": rounds,
-    });
-    let head = Head::print("workflows", &server, settings)?;
+    let head = Head::print("workflows", &server, serde_json::to_value(&settings)?)?;
+    let parts: [(&str, Part); 4] =
+        [("prices", prices), ("replays", replays::run), ("waiting", waiting::run), ("wakes", wakes::run)];
+    let mut cases = Vec::new();
+    for (_, part) in parts.into_iter().filter(|(name, _)| name.contains(&options.filter)) {
+        cases.extend(part(&server, &settings)?);
+    }
+    head.finish(&cases)
+}
+
+fn prices(server: &Server, settings: &Settings) -> Result<Vec<Value>> {
+    let Settings { jobs, steps, slots, children, workers, rounds, .. } = *settings;
     let mut times = [const { Vec::new() }; 4];
     for _ in 0..rounds {
         let case = |workers, enqueue: &dyn Fn(&Queue) -> Result<()>, is_last: &dyn Fn(usize, usize) -> bool| {
@@ -123,11 +166,22 @@ fn run() -> Result<()> {
     let step = (stepped - plain) / (jobs * steps) as f64;
     println!("steps: {:.0} µs for each, and {:.0} µs for a job without", step * 1e6, plain / jobs as f64 * 1e6);
     println!("children: {:.0} ms for {children}, and {:.0} ms without a parent", family * 1e3, alone * 1e3);
-    let cases = [
+    Ok(vec![
         json!({ "case": "steps", "step_us": rounded(step * 1e6), "job_us": rounded(plain / jobs as f64 * 1e6) }),
         json!({ "case": "children", "ms": rounded(family * 1e3), "alone_ms": rounded(alone * 1e3), "ratio": rounded(family / alone) }),
-    ];
-    head.finish(&cases)
+    ])
+}
+
+/// Runs a worker until `meanwhile` returns.
+fn beside<S: Send + Sync + 'static>(worker: Worker<S>, meanwhile: impl FnOnce() -> Result<()>) -> Result<()> {
+    let stop = CancellationToken::new();
+    thread::scope(|scope| {
+        let running = scope.spawn(|| worker.run(stop.clone()));
+        let done = meanwhile();
+        stop.cancel();
+        running.join().map_err(|_| "a worker has panicked")??;
+        done
+    })
 }
 
 /// Runs workers until a job reports that all is done. Returns the time since the jobs were enqueued.

@@ -36,6 +36,12 @@ pub(crate) fn time_of_threads() -> Option<Duration> {
     Some(Duration::from_nanos(nanoseconds))
 }
 
+/// The time of a process with one thread, such as a backend, in nanoseconds.
+pub(crate) fn exact_time(pid: i32) -> Option<Duration> {
+    let text = fs::read_to_string(format!("/proc/{pid}/schedstat")).ok()?;
+    text.split(' ').next()?.parse().ok().map(Duration::from_nanos)
+}
+
 /// The memory that this process uses now, in bytes.
 pub(crate) fn resident_bytes() -> Option<u64> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
