@@ -1,7 +1,10 @@
 //! One side of an upgrade. It is built with an earlier venturi and with this one, so it uses only calls that both have.
 //!
 //! The commands are `migrate`, `enqueue FROM TO` with numbers of jobs, and `work FRONT NAME`, which ends on SIGTERM.
-//! Each job leaves a row in the table `effect`.
+//! Each job leaves a row in the table `effect`. `trips.rs` has the commands for workflows.
+
+#[cfg(feature = "workflows")]
+mod trips;
 
 use std::error::Error;
 use std::sync::Mutex;
@@ -73,6 +76,8 @@ fn main() -> Result<(), Box<dyn Error>> {
             let client = Mutex::new(Client::connect(&dsn, NoTls)?);
             work(front, Hand { client, name: name.to_owned() }, database)?;
         }
+        #[cfg(feature = "workflows")]
+        ["trips", ref command @ ..] => trips::run(command, &dsn)?,
         _ => return Err("migrate, enqueue FROM TO, or work FRONT NAME".into()),
     }
     Ok(())
