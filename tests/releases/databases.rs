@@ -194,7 +194,7 @@ fn each_job_is_finished_once_and_none_early() {
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// Stores the pauses of the orders anew, in the way of a worker of schema 10.
+/// Stores the pauses of the orders again, in the way of a worker of schema 10.
 const PAUSE_AGAIN: &str = "SET search_path = frozen_schema;
     CREATE TEMP TABLE pause AS SELECT job_id, run_no, claimed_by, note FROM journal WHERE waits <> '[]';
     DELETE FROM journal WHERE waits <> '[]';
