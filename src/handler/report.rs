@@ -21,7 +21,7 @@ pub(crate) struct RunReport {
     /// The job has children.
     pub(crate) has_children: bool,
     /// What its pause is for.
-    pub(crate) waits: Vec<Wait>,
+    pub(crate) waits: Box<[Wait]>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -54,7 +54,7 @@ pub(crate) enum RunEnd {
 
 impl RunReport {
     pub(crate) fn new(end: RunEnd) -> Self {
-        Self { end, carry: None, attachment: None, degraded: None, has_children: false, waits: Vec::new() }
+        Self { end, carry: None, attachment: None, degraded: None, has_children: false, waits: Box::default() }
     }
 }
 

@@ -120,6 +120,7 @@ pub(crate) fn samples() -> Vec<Statement> {
     ]
     .into_iter()
     .chain(inquiries())
+    .chain(workflows())
     .chain(samples_inside())
     .collect()
 }
@@ -188,6 +189,12 @@ fn inquiries() -> Vec<Statement> {
         ReadThroughput.into(),
         CountJobsUpTo(1).into(),
         ListLanes.into(),
+    ]
+}
+
+fn workflows() -> Vec<Statement> {
+    let id = RunId { job: 1, run: 1 };
+    vec![
         CheckClaims { worker: ME.into(), runs: vec![id] }.into(),
         ReadSteps { job: 1, after: 0 }.into(),
         StoreSteps {

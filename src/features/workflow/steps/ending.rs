@@ -65,10 +65,10 @@ impl Steps {
     }
 
     /// What the pause is for, and a warning about the handler's result.
-    pub(crate) fn take_waits(&self) -> (Vec<Wait>, Option<String>) {
+    pub(crate) fn take_waits(&self) -> (Box<[Wait]>, Option<String>) {
         let ending = &mut self.state().ending;
         let waits = if ending.interruption.is_some() { Vec::new() } else { ending.waits.clone() };
-        (waits, ending.ignored.take())
+        (waits.into(), ending.ignored.take())
     }
 }
 
