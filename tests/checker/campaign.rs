@@ -1,6 +1,5 @@
 //! Plays many seeds side by side, and reports on them.
 
-use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::thread;
@@ -28,14 +27,12 @@ pub(super) fn check(server: &Server, seeds: impl Iterator<Item = u64> + Send, re
         Ok((seed, verdict))
     });
     let played = played.into_iter().collect::<Outcomes<Vec<_>>>()?;
-    let (mut pairs, mut known) = (Pairs::default(), BTreeMap::<_, usize>::new());
-    for (seed, verdict) in played.iter().filter(|(_, verdict)| verdict.failure.is_none()) {
+    let mut pairs = Pairs::default();
+    for (seed, _) in played.iter().filter(|(_, verdict)| verdict.failure.is_none()) {
         pairs.add(&generate(*seed).1);
-        verdict.known.iter().for_each(|name| *known.entry(name).or_default() += 1);
     }
     let runs: usize = played.iter().map(|(_, verdict)| verdict.runs).sum();
     eprintln!("{} seeds with {runs} runs in {:.0?}\n{}", played.len(), began.elapsed(), pairs.summary());
-    known.iter().for_each(|(name, seeds)| eprintln!("known fault in {seeds} of them: {name}"));
 
     let Some((seed, (breach, _))) = played.iter().find_map(|(seed, it)| Some((seed, it.failure.as_ref()?))) else {
         return Ok(());

@@ -22,7 +22,7 @@ features! {
     Kills 8, Cuts 10, Restarts 20, NoNotifications 15, RowLocks 20, Maintenance 20;
     Cancels 40, Requeues 25, RunNow 20, Deletes 15, Pauses 15, Retention 15, Inspections 15, Races 30;
     Carries 40, Merges 50, MixedDelays 40, SharedSlots 25, DeclaredSchedules 50, HeldSnapshots 10, MixedKeys 50,
-    FormerNames 20;
+    FormerNames 20, Workflows 45, FirstOf 55, Attempts 45, Dates 40, SignalRoutes 55, SideBySide 25;
 }
 
 pub(super) type Features = BTreeSet<Feature>;

@@ -1,14 +1,17 @@
 //! Both front-ends behind one face, so that the handler and the operator are written once.
 
+use std::thread;
 use std::time::Duration;
 
 use futures_lite::future::block_on;
 use postgres::NoTls;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use venturi::{Context, JobInfo, Outcome, Submit, Task, TaskError, r#async, blocking};
+use smol::Timer;
+use venturi::{Attempts, Context, FirstOf, JobInfo, Outcome, StepFailed, Submit, Task, TaskError, r#async, blocking};
 
 use super::handler::{State, handle};
+use super::history::Time;
 use super::server::connect;
 use super::task::{Carry, Job};
 
@@ -49,7 +52,16 @@ impl<T: Serialize + DeserializeOwned + Send + Sync> Value for T {}
 
 /// The methods of `Steps` and `CompleteIn`. Those with a transaction execute `sql` in it, and commit.
 pub(super) trait Front {
-    async fn step<T: Value>(run: &Run, name: &str, work: impl FnOnce() -> T + Send) -> Tried<T>;
+    /// The step goes on for `time` after `work`.
+    async fn step<T: Value>(run: &Run, name: &str, time: Duration, work: impl FnOnce() -> T + Send) -> Tried<T>;
+    async fn step_with(
+        run: &Run,
+        name: &str,
+        attempts: Attempts,
+        work: impl FnOnce() -> Tried<String> + Send,
+    ) -> Tried<Result<String, StepFailed>>;
+    async fn sleep_until(run: &Run, name: &str, time: Time) -> Tried<()>;
+    async fn first_of<R: Send>(run: &Run, name: &str, waits: FirstOf<'_, R>) -> Tried<R>;
     async fn step_in<T: Value>(
         run: &Run,
         state: &State,
@@ -71,8 +83,29 @@ pub(super) trait Front {
 struct Threads;
 
 impl Front for Threads {
-    async fn step<T: Value>(run: &Run, name: &str, work: impl FnOnce() -> T + Send) -> Tried<T> {
-        blocking::Steps::step(run, name, || Ok(work()))
+    async fn step<T: Value>(run: &Run, name: &str, time: Duration, work: impl FnOnce() -> T + Send) -> Tried<T> {
+        blocking::Steps::step(run, name, || {
+            let value = work();
+            thread::sleep(time);
+            Ok(value)
+        })
+    }
+
+    async fn step_with(
+        run: &Run,
+        name: &str,
+        attempts: Attempts,
+        work: impl FnOnce() -> Tried<String> + Send,
+    ) -> Tried<Result<String, StepFailed>> {
+        blocking::Steps::step_with(run, name, attempts, work)
+    }
+
+    async fn sleep_until(run: &Run, name: &str, time: Time) -> Tried<()> {
+        blocking::Steps::sleep_until(run, name, time)
+    }
+
+    async fn first_of<R: Send>(run: &Run, name: &str, waits: FirstOf<'_, R>) -> Tried<R> {
+        blocking::Steps::first_of(run, name, waits)
     }
 
     async fn step_in<T: Value>(
@@ -120,8 +153,32 @@ impl Front for Threads {
 struct Futures;
 
 impl Front for Futures {
-    async fn step<T: Value>(run: &Run, name: &str, work: impl FnOnce() -> T + Send) -> Tried<T> {
-        r#async::Steps::step(run, name, || async { Ok(work()) }).await
+    async fn step<T: Value>(run: &Run, name: &str, time: Duration, work: impl FnOnce() -> T + Send) -> Tried<T> {
+        let work = || async {
+            let value = work();
+            if !time.is_zero() {
+                Timer::after(time).await;
+            }
+            Ok(value)
+        };
+        r#async::Steps::step(run, name, work).await
+    }
+
+    async fn step_with(
+        run: &Run,
+        name: &str,
+        attempts: Attempts,
+        work: impl FnOnce() -> Tried<String> + Send,
+    ) -> Tried<Result<String, StepFailed>> {
+        r#async::Steps::step_with(run, name, attempts, || async { work() }).await
+    }
+
+    async fn sleep_until(run: &Run, name: &str, time: Time) -> Tried<()> {
+        r#async::Steps::sleep_until(run, name, time).await
+    }
+
+    async fn first_of<R: Send>(run: &Run, name: &str, waits: FirstOf<'_, R>) -> Tried<R> {
+        r#async::Steps::first_of(run, name, waits).await
     }
 
     async fn step_in<T: Value>(

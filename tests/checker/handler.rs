@@ -1,22 +1,27 @@
 //! The one handler. It follows the program of its task, and records each line.
 
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use futures_lite::future::or;
+use futures_util::future::{join_all, select_all, try_join_all};
 use smol::Timer;
 use tokio::runtime::Handle;
-use venturi::{CancelReason, Context, Outcome, TaskError};
+use venturi::{Attempts, Backoff, CancelReason, Context, FirstOf, JobInfo, Outcome, TaskError};
 
 use super::fronts::Front;
 use super::history::{History, Line, Run, now};
 use super::lock;
 use super::oracle::Check;
-use super::task::{Carry, Origin, Payload, with_kind};
+use super::task::{Carry, Job, Origin, Payload, with_kind};
 use super::views::{Claim, Views};
-use super::workload::{Kind, Op, ms};
+use super::workload::{Combinator, Kind, Op, Race, Tries, ms};
 
-/// The value of a wait whose signal has not come.
-pub(super) const NO_SIGNAL: &str = "no signal";
+/// The value of a wait whose time has run out.
+pub(super) const TIMED_OUT: &str = "timed out";
+/// How the values of children and of a step without attempts left begin.
+pub(super) const CHILDREN: &str = "children";
+pub(super) const FAILED: &str = "failed";
 
 /// The state that the handlers of one worker share.
 pub(super) struct State {
@@ -28,8 +33,8 @@ pub(super) struct State {
     pub(super) dsn: String,
 }
 
-pub(super) fn signal_name(line: usize) -> String {
-    format!("signal {line}")
+pub(super) fn signal_name(line: usize, nth: usize) -> String {
+    format!("signal {nth} of line {line}")
 }
 
 pub(super) async fn handle<F: Front>(
@@ -39,38 +44,69 @@ pub(super) async fn handle<F: Front>(
     state: &State,
 ) -> Result<Outcome, TaskError> {
     let recorder = Recorder::begin(kind, payload, context, state).await?;
-    for (place, op) in payload.program.iter().enumerate() {
-        // A merge may bring another program, whose steps need other names.
-        let name = format!("line {place} of {:?}", payload.origin);
-        let told = context.cancel_reason();
-        let line = Line { op: op.clone(), name: name.clone(), reached: now(), told, worked: false, passed: None };
-        recorder.run(|run| run.lines.push(line));
-        lock(&state.history).advance(payload.origin);
-        let value = follow::<F>(op, place, &name, context, &recorder).await?;
-        // A run without its job may have read what a later one has stored.
-        if !matches!(context.cancel_reason(), Some(CancelReason::TimedOut | CancelReason::ClaimLost)) {
-            recorder.run(|run| run.lines[place].passed = Some((now(), value)));
-        }
+    let result = follow_all::<F>(context, &recorder).await;
+    let error = result.as_ref().err().filter(|_| context.cancel_reason().is_none()).map(ToString::to_string);
+    recorder.run(|run| (run.completes, run.error) = (run.completes || result.is_ok(), error));
+    result.map(|()| Outcome::completed())
+}
+
+async fn follow_all<F: Front>(context: &mut Context<Carry>, recorder: &Recorder<'_>) -> Result<(), TaskError> {
+    let (program, mut place) = (&recorder.payload.program, 0);
+    let only_futures = lock(&recorder.state.history).setup.only_futures;
+    while let Some(op) = program.get(place) {
+        let mut next = place + 1;
+        recorder.reach(place..next, context);
+        let value = match *op {
+            Op::Together(how, most) if only_futures => {
+                next += program[next..].iter().take(most).take_while(|it| how.takes(it)).count();
+                recorder.reach(place + 1..next, context);
+                together::<F>(how, place + 1..next, context, recorder).await?
+            }
+            _ if op.is_step() || op.is_wait() => step_or_wait::<F>(place, context, recorder).await?,
+            _ => follow::<F>(place, context, recorder).await?,
+        };
+        recorder.pass(place, value, context);
+        recorder.run(|run| run.front = next);
+        place = next;
     }
-    recorder.run(|run| run.completes = true);
-    Ok(Outcome::completed())
+    Ok(())
+}
+
+/// The value of a selection is that of its winner, and which line that is.
+async fn together<F: Front>(
+    how: Combinator,
+    places: Range<usize>,
+    context: &Context<Carry>,
+    recorder: &Recorder<'_>,
+) -> Result<String, TaskError> {
+    let mut lines = Vec::new();
+    for place in places {
+        lines.push(Box::pin(async move {
+            let value = step_or_wait::<F>(place, context, recorder).await?;
+            recorder.pass(place, value.clone(), context);
+            Ok::<_, TaskError>(format!("{value} in line {place}"))
+        }));
+    }
+    // `select!` may poll its futures in another order each time.
+    let Some(first) = (recorder.id.1 as usize).checked_rem(lines.len()) else { return Ok(String::new()) };
+    lines.rotate_left(first);
+    match how {
+        Combinator::Join => join_all(lines).await.into_iter().try_for_each(|it| it.map(drop))?,
+        Combinator::TryJoin => _ = try_join_all(lines).await?,
+        Combinator::Select => return select_all(lines).await.0,
+    }
+    Ok(String::new())
 }
 
 /// Returns what the handler has learned from this line. Each replay must learn the same.
 async fn follow<F: Front>(
-    op: &Op,
     line: usize,
-    name: &str,
     context: &mut Context<Carry>,
     recorder: &Recorder<'_>,
 ) -> Result<String, TaskError> {
-    let Recorder { state, id: (job, number), ref claim } = *recorder;
+    let (Recorder { state, id: (job, number), claim, payload }, name) = (recorder, recorder.name(line));
     let effect = format!("INSERT INTO public.effect VALUES ({job}, {}, '{name}')", claim.life);
-    let work = || {
-        recorder.run(|run| run.lines[line].worked = true);
-        format!("the work of run {number}")
-    };
-    match op {
+    match &payload.program[line] {
         Op::Work(time) => _ = Timer::after(ms(*time)).await,
         // Otherwise a job under a time-out would never get past it.
         Op::Gate if context.failure_count() == 0 => {
@@ -82,45 +118,90 @@ async fn follow<F: Front>(
         Op::Fail(times) if context.failure_count() < *times => return Err("it fails".into()),
         Op::Panic if context.failure_count() == 0 => std::panic::resume_unwind(Box::new("it panics")),
         Op::Die if claim.requeues == 0 => return Err(TaskError::permanent("it dies")),
-        Op::Gate | Op::Fail(_) | Op::Panic | Op::Die => {}
-        Op::Carry => *context.carry_mut() = Some((number, line)),
+        Op::Carry => *context.carry_mut() = Some((*number, line)),
         Op::Checkpoint => {
-            *context.carry_mut() = Some((number, line));
+            *context.carry_mut() = Some((*number, line));
             context.checkpoint().await?;
         }
-        Op::Step(bytes) => {
-            let (value, padding) = F::step(context, name, || (work(), "x".repeat(*bytes))).await?;
-            return Ok(format!("{value}, {} bytes", padding.len()));
-        }
-        Op::Prices => {
-            let prices = || (work(), (1..100).map(|cents| f64::from(cents) / 100.0 * 1.19).collect::<Vec<_>>());
-            let (value, prices) = F::step(context, name, prices).await?;
-            return Ok(format!(
-                "{value}, bits {:x}",
-                prices.iter().fold(0, |all: u64, it| all.rotate_left(1) ^ it.to_bits())
-            ));
-        }
-        Op::StepIn => return F::step_in(context, state, name, &effect, work).await,
-        Op::Sleep(time) => F::sleep(context, name, ms(*time)).await?,
-        Op::Signal(time) => {
-            return Ok(F::signal(context, &signal_name(line), ms(*time)).await?.unwrap_or(NO_SIGNAL.to_owned()));
-        }
-        Op::Children(batch) | Op::ChildrenOrCancel(batch) => {
-            let origin = |nth| Origin::Child { parent: job, life: claim.life, line, nth };
-            let or_cancel = matches!(op, Op::ChildrenOrCancel(_));
-            let ends =
-                with_kind!(K = batch.kind, F::children(context, name, batch.tasks::<K>(origin), or_cancel).await?);
-            if ends.len() != batch.count || ends.iter().any(|child| child.finished_at.is_none()) {
-                lock(&state.history).breaches.push(Check::ChildrenEndFirst.of(job, format!("{name} got {ends:?}")));
-            }
-            return Ok(ends.iter().map(|child| format!("{} {}; ", child.id, child.status)).collect());
-        }
+        Op::StepIn => return F::step_in(context, state, &name, &effect, || recorder.work(line)).await,
         Op::CompleteIn => {
             recorder.run(|run| run.completes = true);
             F::complete_in(context, state, &effect).await?;
         }
+        _ => {}
     }
     Ok(String::new())
+}
+
+/// As [`follow`], for the lines that can run beside others.
+async fn step_or_wait<F: Front>(
+    line: usize,
+    context: &Context<Carry>,
+    recorder: &Recorder<'_>,
+) -> Result<String, TaskError> {
+    let (op, name) = (&recorder.payload.program[line], &recorder.name(line));
+    Ok(match op {
+        Op::Step(bytes) => {
+            let (value, padding) = F::step(context, name, ms(0), || (recorder.work(line), "x".repeat(*bytes))).await?;
+            format!("{value}, {} bytes", padding.len())
+        }
+        Op::SlowStep(time) => F::step(context, name, ms(*time), || recorder.work(line)).await?,
+        Op::Prices => {
+            let (value, got) = F::step(context, name, ms(0), || (recorder.work(line), prices())).await?;
+            if got != prices() {
+                recorder.report(Check::SameValue, format!("{name} got other floats than its work has returned"));
+            }
+            value
+        }
+        Op::Try(tries) => {
+            let attempts = Attempts::at_most(tries.most).backoff(Backoff::new(ms(20), ms(200)));
+            let result = F::step_with(context, name, attempts, || recorder.attempt(line, *tries)).await?;
+            result.unwrap_or_else(|it| format!("{FAILED} {} times: {}", it.attempts, it.error))
+        }
+        Op::Sleep(time) => F::sleep(context, name, ms(*time)).await.map(|()| TIMED_OUT.to_owned())?,
+        Op::SleepUntil(time) => {
+            F::sleep_until(context, name, context.scheduled_for() + ms(*time)).await.map(|()| TIMED_OUT.to_owned())?
+        }
+        Op::Signal(time) => F::signal(context, &signal_name(line, 0), ms(*time)).await?.unwrap_or(TIMED_OUT.to_owned()),
+        Op::Children(batch) | Op::ChildrenOrCancel(batch) => {
+            let (origin, or_cancel) = (|nth| recorder.child(line, nth), matches!(op, Op::ChildrenOrCancel(_)));
+            let ends =
+                with_kind!(K = batch.kind, F::children(context, name, batch.tasks::<K>(origin), or_cancel).await?);
+            recorder.ends(line, &ends)
+        }
+        Op::FirstOf(race) => match F::first_of(context, name, waits(race, line, context, recorder)).await? {
+            Winner::Value(value) => value,
+            Winner::Children(ends) => recorder.ends(line, &ends),
+        },
+        _ => String::new(),
+    })
+}
+
+fn prices() -> Vec<f64> {
+    (1..100).map(|cents| f64::from(cents) / 100.0 * 1.19).collect()
+}
+
+enum Winner {
+    Value(String),
+    Children(Vec<JobInfo>),
+}
+
+fn waits(race: &Race, line: usize, context: &Context<Carry>, recorder: &Recorder<'_>) -> FirstOf<'static, Winner> {
+    let mut waits =
+        (1..=race.signals).fold(FirstOf::new(), |it, nth| it.signal(&signal_name(line, nth), Winner::Value));
+    if let Some(batch) = &race.children {
+        let (name, origin) = (format!("children of {}", recorder.name(line)), |nth| recorder.child(line, nth));
+        waits = with_kind!(K = batch.kind, {
+            waits.children::<Job<K>, _>(&name, batch.tasks::<K>(origin), Winner::Children)
+        });
+    }
+    let timed_out = Winner::Value(TIMED_OUT.to_owned());
+    waits = match race.timeout {
+        Some(time) if race.is_deadline => waits.deadline(context.scheduled_for() + ms(time), timed_out),
+        Some(time) => waits.timeout(ms(time), timed_out),
+        None => waits,
+    };
+    if race.cancels_losers { waits.cancel_losers() } else { waits }
 }
 
 /// Writes one run into the history. Its drop is the end of the run, also of a future that is aborted.
@@ -128,12 +209,13 @@ struct Recorder<'a> {
     state: &'a State,
     id: (i64, u32),
     claim: Claim,
+    payload: &'a Payload,
 }
 
 impl<'a> Recorder<'a> {
     async fn begin(
         kind: Kind,
-        payload: &Payload,
+        payload: &'a Payload,
         context: &Context<Carry>,
         state: &'a State,
     ) -> Result<Self, TaskError> {
@@ -161,16 +243,77 @@ impl<'a> Recorder<'a> {
             began,
             held_until: began,
             lines: Vec::new(),
+            front: 0,
+            error: None,
             gate: None,
             completes: false,
             ended: None,
             settled: None,
         };
         history.advance(payload.origin);
+        history.pauses.extend(claim.pauses.iter().map(|&(run, at)| ((job, run.unsigned_abs()), at)));
         if history.runs.insert((job, number), run).is_some() {
             history.breaches.push(Check::OneOwner.of(job, format!("run {number} began twice")));
         }
-        Ok(Self { state, id: (job, number), claim })
+        Ok(Self { state, id: (job, number), claim, payload })
+    }
+
+    /// A merge may bring another program, whose steps need other names.
+    fn name(&self, line: usize) -> String {
+        format!("line {line} of {:?}", self.payload.origin)
+    }
+
+    fn child(&self, line: usize, nth: usize) -> Origin {
+        Origin::Child { parent: self.id.0, life: self.claim.life, line, nth }
+    }
+
+    fn reach(&self, places: Range<usize>, context: &Context<Carry>) {
+        self.run(|run| run.front = places.start);
+        for place in places {
+            let (op, name, told) = (self.payload.program[place].clone(), self.name(place), context.cancel_reason());
+            let line = Line { op, place, name, reached: now(), told, worked: false, passed: None, last_end: None };
+            self.run(|run| run.lines.push(line));
+            lock(&self.state.history).advance(self.payload.origin);
+        }
+    }
+
+    fn pass(&self, line: usize, value: String, context: &Context<Carry>) {
+        // A run without its job may have read what a later one has stored.
+        if !matches!(context.cancel_reason(), Some(CancelReason::TimedOut | CancelReason::ClaimLost)) {
+            self.run(|run| run.lines[line].passed = Some((now(), value)));
+        }
+    }
+
+    /// The work of a step.
+    fn work(&self, line: usize) -> String {
+        self.run(|run| run.lines[line].worked = true);
+        format!("the work of run {}", self.id.1)
+    }
+
+    fn attempt(&self, line: usize, tries: Tries) -> Result<String, TaskError> {
+        let (work, name) = (self.work(line), self.name(line));
+        let has_tried =
+            |run: &&Run| run.claim.life == self.claim.life && run.lines.iter().any(|it| it.worked && it.name == name);
+        if lock(&self.state.history).runs_of(self.id.0).filter(has_tried).count() > tries.fails {
+            Ok(work)
+        } else {
+            Err(if tries.is_permanent { TaskError::permanent(work) } else { work.into() })
+        }
+    }
+
+    /// The value of children.
+    fn ends(&self, line: usize, ends: &[JobInfo]) -> String {
+        let count = self.payload.program[line].children().map_or(0, |batch| batch.count);
+        let has_ended = |it: &JobInfo| it.finished_at.is_some() && it.parent == Some(self.id.0.into());
+        if ends.len() != count || !ends.iter().all(has_ended) {
+            self.report(Check::ChildrenEndFirst, format!("{} got {ends:?}", self.name(line)));
+        }
+        self.run(|run| run.lines[line].last_end = ends.iter().filter_map(|it| it.finished_at).max());
+        ends.iter().fold(CHILDREN.to_owned(), |all, child| format!("{all}; {} {}", child.id, child.status))
+    }
+
+    fn report(&self, check: Check, what: String) {
+        lock(&self.state.history).breaches.push(check.of(self.id.0, what));
     }
 
     fn run(&self, change: impl FnOnce(&mut Run)) {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use venturi::{CancelReason, CancellationToken, JournalEvent, Priority};
+use venturi::{CancelReason, CancellationToken, JournalEvent, Priority, SignalOutcome};
 
 use super::oracle::Breach;
 use super::policy::Policies;
@@ -24,8 +24,6 @@ pub(super) struct History {
     pub(super) setup: Setup,
     /// The actions so far, and when each began.
     pub(super) actions: Vec<(Time, Action)>,
-    /// The places of the actions that came when the workers owed nothing.
-    pub(super) calm: BTreeSet<usize>,
     /// By kind.
     pub(super) policies: Vec<Policies>,
     /// By the number in their names.
@@ -35,11 +33,12 @@ pub(super) struct History {
     /// The jobs that a later task was merged into.
     pub(super) merged: BTreeSet<i64>,
     pub(super) calls: Vec<Call>,
-    /// The signals that were accepted.
     pub(super) signals: Vec<Signal>,
     pub(super) schedule: ScheduleLog,
     /// By job and number.
     pub(super) runs: BTreeMap<(i64, u32), Run>,
+    /// When runs have paused for a wait, by job and number. Each is known once a later run has begun.
+    pub(super) pauses: BTreeMap<(i64, u32), Time>,
     /// How many runs and lines have begun.
     pub(super) progress: usize,
     /// Each job as it was last seen.
@@ -87,8 +86,13 @@ pub(super) struct Call {
 #[derive(Debug)]
 pub(super) struct Signal {
     pub(super) job: i64,
+    pub(super) life: i64,
     pub(super) line: usize,
+    /// Which of the signals of that line it is.
+    pub(super) nth: usize,
     pub(super) value: String,
+    pub(super) answer: SignalOutcome,
+    pub(super) is_rolled_back: bool,
     pub(super) began: Time,
     pub(super) ended: Time,
 }
@@ -124,9 +128,13 @@ pub(super) struct Run {
     /// The job was certainly still claimed at this time.
     pub(super) held_until: Time,
     pub(super) lines: Vec<Line>,
+    /// The run has left the lines before this one behind.
+    pub(super) front: usize,
     pub(super) gate: Option<CancellationToken>,
     /// The handler has come to the end of its program.
     pub(super) completes: bool,
+    /// The error that the handler has returned, unless the run was told to end.
+    pub(super) error: Option<String>,
     pub(super) ended: Option<Time>,
     pub(super) settled: Option<(Time, JournalEvent)>,
 }
@@ -135,6 +143,7 @@ pub(super) struct Run {
 #[derive(Debug)]
 pub(super) struct Line {
     pub(super) op: Op,
+    pub(super) place: usize,
     pub(super) name: String,
     pub(super) reached: Time,
     /// The run was told to end before it came here.
@@ -143,6 +152,8 @@ pub(super) struct Line {
     pub(super) worked: bool,
     /// When the handler went on, and with which value.
     pub(super) passed: Option<(Time, String)>,
+    /// When the last of its children has ended, as the handler was told.
+    pub(super) last_end: Option<Time>,
 }
 
 pub(super) type Visit<'a> = (&'a Run, &'a Line);
@@ -213,6 +224,18 @@ impl History {
         self.tasks.get(task).filter(|_| run.claim.requeues == 0 && !self.merged.contains(&run.job))
     }
 
+    /// The signals for this line that were sent and committed.
+    pub(super) fn signals_for(&self, run: &Run, line: &Line) -> impl Iterator<Item = &Signal> {
+        let (key, numbers) = ((run.job, run.claim.life, line.place), line.op.signals());
+        self.signals
+            .iter()
+            .filter(move |it| it.counts() && (it.job, it.life, it.line) == key && numbers.contains(&it.nth))
+    }
+
+    pub(super) fn pause_of(&self, run: &Run) -> Option<Time> {
+        self.pauses.get(&(run.job, run.number)).copied()
+    }
+
     /// Each time that a run came to a line, by the job, its life and the name of the line.
     pub(super) fn visits(&self) -> BTreeMap<(i64, i64, &str), Vec<Visit<'_>>> {
         let all = self.runs.values().flat_map(|run| run.lines.iter().map(move |line| (run, line)));
@@ -240,9 +263,32 @@ impl Run {
         self.settled.is_some_and(|(_, it)| it == outcome)
     }
 
-    /// The line that the run has not passed.
+    /// The lines at which the run is, or has ended. There are several if they run side by side.
+    pub(super) fn open_lines(&self) -> impl Iterator<Item = &Line> {
+        self.lines.iter().skip(self.front).filter(|line| line.passed.is_none())
+    }
+
+    pub(super) fn is_open(&self, line: &Line) -> bool {
+        line.place >= self.front && line.passed.is_none()
+    }
+
     pub(super) fn stopped_at(&self) -> Option<&Op> {
-        self.lines.last().filter(|line| line.passed.is_none()).map(|line| &line.op)
+        self.open_lines().next().map(|line| &line.op)
+    }
+
+    /// The nth child of this line.
+    pub(super) fn child(&self, line: &Line, nth: usize) -> Origin {
+        Origin::Child { parent: self.job, life: self.claim.life, line: line.place, nth }
+    }
+
+    pub(super) fn has_child(&self, line: &Line, origin: Origin) -> bool {
+        matches!(origin, Origin::Child { nth, .. } if origin == self.child(line, nth))
+    }
+}
+
+impl Signal {
+    pub(super) fn counts(&self) -> bool {
+        self.answer == SignalOutcome::Sent && !self.is_rolled_back
     }
 }
 

@@ -1,7 +1,7 @@
 //! Random workloads on real workers and a real server, judged by an oracle. `scripts/check-random` plays new seeds.
 //!
 //! ```text
-//! seed ─ generate ─► workload ─ play ─► history ─ oracle ─► breaches ─ known ─► failure ─ reduce ─► report
+//! seed ─ generate ─► workload ─ play ─► history ─ oracle ─► breaches ─ reduce ─► report
 //! ```
 //!
 //! A seed fixes the workload, but not the order of threads. The oracle only reports what is wrong in each order.
@@ -29,12 +29,12 @@ mod producer;
 mod proxy;
 mod rest;
 mod server;
+mod signals;
 mod stage;
 mod worker;
 
 // Judging it
 mod history;
-mod known;
 mod oracle;
 mod policy;
 mod views;
@@ -66,27 +66,11 @@ fn the_fixed_seeds_break_no_rule() -> Outcomes {
 }
 
 #[test]
-fn each_known_fault_still_shows_and_no_fixed_one() -> Outcomes {
+fn no_fixed_fault_is_back() -> Outcomes {
     let server = Server::start()?;
-    let known = known::FAULTS.iter().map(|fault| (fault.name, fault.workload, true));
-    let fixed = regressions::WORKLOADS.iter().map(|&(name, workload)| (name, workload, false));
-    let results = side_by_side(known.chain(fixed), |(name, workload, is_known)| -> Outcomes {
-        let workload = serde_json::from_str(workload)?;
-        let mut verdict = play(&server, &workload)?;
-        // On a busy machine, a worker's timer may come in time to hide a missed wake-up.
-        for _ in 0..3 {
-            if is_known && verdict.failure.is_none() && !verdict.known.contains(name) {
-                verdict = play(&server, &workload)?;
-            }
-        }
-        match verdict.failure {
-            Some((breach, story)) => Err(format!("{name:?}: {breach}\n{story}").into()),
-            None if is_known && !verdict.known.contains(name) => {
-                Err(format!("{name:?} no longer fails; move its workload to regressions.rs").into())
-            }
-            None if !is_known && !verdict.known.is_empty() => Err(format!("{name:?}: {:?}", verdict.known).into()),
-            None => Ok(()),
-        }
+    let results = side_by_side(regressions::WORKLOADS.iter(), |(name, workload)| -> Outcomes {
+        let failure = play(&server, &serde_json::from_str(workload)?)?.failure;
+        failure.map_or(Ok(()), |(breach, story)| Err(format!("{name:?}: {breach}\n{story}").into()))
     });
     let errors: Vec<_> = results.into_iter().filter_map(Result::err).map(|error| error.to_string()).collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));

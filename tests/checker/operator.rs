@@ -1,17 +1,16 @@
 //! Makes admin calls, and records what they have promised.
 
 use futures_lite::future::block_on;
-use venturi::{CancelOutcome, Cleanup, JobFilter, Missed, Overlap, Schedule, SignalOutcome};
+use venturi::{CancelOutcome, Cleanup, JobFilter, Missed, Overlap, Schedule};
 
 use super::Outcomes;
 use super::crew::Crew;
 use super::fronts::{Queue, ask};
-use super::handler::signal_name;
-use super::history::{Call, Signal, now};
+use super::history::{Call, now};
 use super::oracle::Check;
 use super::stage::{Stage, until};
 use super::task::{Origin, with_kind};
-use super::workload::{Caps, FORMER, KINDS, Kind, Op, ScheduleCall, Status, Verb, ms};
+use super::workload::{Caps, FORMER, KINDS, Kind, ScheduleCall, Status, Verb, ms};
 
 const SCHEDULE: &str = "each second";
 
@@ -44,17 +43,6 @@ pub(super) fn call_all(stage: &Stage<'_>, verb: Verb, kind: Kind, status: Option
         }
     }
     stage.history().calls.push(Call { verb, kind, job: None, has_cancelled, began, ended: now() });
-    Ok(())
-}
-
-/// Sends all signals of the job's program.
-pub(super) fn signal(stage: &Stage<'_>, job: i64) -> Outcomes {
-    for (line, _) in stage.views.program(job)?.iter().enumerate().filter(|(_, op)| matches!(op, Op::Signal(_))) {
-        let (began, value) = (now(), format!("value {}", stage.history().signals.len()));
-        if ask!(stage.queue, signal(job.into(), &signal_name(line), &value))? == SignalOutcome::Sent {
-            stage.history().signals.push(Signal { job, line, value, began, ended: now() });
-        }
-    }
     Ok(())
 }
 

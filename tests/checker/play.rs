@@ -11,8 +11,8 @@ use super::rest::{Workers, idle, rest};
 use super::server::Server;
 use super::stage::Stage;
 use super::worker::Worker;
-use super::workload::{Action, Caps, KINDS, SOON, ScheduleCall, Status, Verb, WorkerSpec, Workload, ms};
-use super::{Outcomes, known, operator, producer, report};
+use super::workload::{Action, Caps, KINDS, Route, SOON, ScheduleCall, Status, Verb, WorkerSpec, Workload, ms};
+use super::{Outcomes, operator, producer, report, signals};
 
 /// More waits than any family of jobs has in a row.
 const MOST_WAITS: usize = 100;
@@ -23,9 +23,8 @@ const TRIES: usize = 3;
 
 #[derive(Debug, Default)]
 pub(super) struct Verdict {
-    /// The first breach that is no known fault, and the story of its job.
+    /// The first breach, and the story of its job.
     pub(super) failure: Option<(Breach, String)>,
-    pub(super) known: BTreeSet<&'static str>,
     pub(super) runs: usize,
 }
 
@@ -94,7 +93,12 @@ impl Play<'_> {
             Action::All(verb, status, kind) => operator::call_all(stage, verb, kind, status)?,
             Action::Signal(nth) => {
                 if let Some((job, _)) = stage.views.nth_job(Some(Status::Pending), nth)? {
-                    operator::signal(stage, job)?;
+                    signals::send(stage, job, Route::default())?;
+                }
+            }
+            Action::Send(route, nth) => {
+                if let Some(job) = stage.views.nth_recipient(nth)? {
+                    signals::send(stage, job, route)?;
                 }
             }
             Action::Pause(kind) => operator::pause(stage, kind, true)?,
@@ -155,7 +159,7 @@ impl Play<'_> {
             let parents: BTreeSet<_> = left.unfinished().filter_map(|job| job.origin.parent()).collect();
             for job in left.unfinished().filter(|job| job.due > left.at + ms(SOON) && !parents.contains(&job.id)) {
                 if job.runs > 0 {
-                    operator::signal(&self.stage, job.id)?;
+                    signals::send(&mut self.stage, job.id, Route::default())?;
                 }
                 operator::call_one(&self.stage, Verb::RunNow, job.kind, job.id)?;
             }
@@ -163,17 +167,13 @@ impl Play<'_> {
         Ok(())
     }
 
-    /// Ends the play with an error at the first breach that is no known fault.
+    /// Ends the play with an error at the first breach.
     fn judge(&mut self) -> Outcomes {
-        let mut history = self.stage.history();
-        for breach in std::mem::take(&mut history.breaches).into_iter().chain(oracle::judge(&history)) {
-            let Some(fault) = known::FAULTS.iter().find(|fault| fault.explains(&breach, &history)) else {
-                let story = report::story(&history, &breach);
-                self.verdict.failure = Some((breach, story));
-                return Err("a rule is broken".into());
-            };
-            self.verdict.known.insert(fault.name);
-        }
-        Ok(())
+        let history = self.stage.history();
+        let first = history.breaches.first().cloned().or_else(|| oracle::judge(&history).into_iter().next());
+        let Some(breach) = first else { return Ok(()) };
+        let story = report::story(&history, &breach);
+        self.verdict.failure = Some((breach, story));
+        Err("a rule is broken".into())
     }
 }

@@ -2,6 +2,66 @@
 
 pub(super) const WORKLOADS: &[(&str, &str)] = &[
     (
+        "a cancel reaches the children that its filter leaves out",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Children": {"count": 1, "program": ["Gate"]}}]}}, "Rest",
+                {"All": ["Cancel", "pending", 0]}, "Rest"]}"#,
+    ),
+    (
+        "run_now_all ends no sleep",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Sleep": 3600000}]}}, "Rest",
+                {"All": ["RunNow", "pending", 0]}]}"#,
+    ),
+    (
+        "the answer of children stays when a child is requeued",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1,
+                    "program": [{"Children": {"count": 1, "program": ["Die"]}}, {"Step": 0}, {"Sleep": 3600000}]}},
+                "Rest", {"All": ["Requeue", "dead", 0]}]}"#,
+    ),
+    (
+        "retention keeps the children of a parent that can be requeued",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Children": {"count": 1}}, "Die"]}}, "Rest",
+                {"Cleanup": "completed"}, {"All": ["Requeue", "dead", 0]}]}"#,
+    ),
+    (
+        "each run gets the floats that the work has returned",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1, "program": ["Prices", {"Sleep": 1}]}}]}"#,
+    ),
+    (
+        "a cancel reaches a locked grandchild through a child that has ended",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Children": {"count": 1, "program": [
+                    {"FirstOf": {"children": {"count": 1, "delay": 3600000}, "timeout": 1}}]}}, {"Sleep": 3600000}]}},
+                "Rest", {"LockRows": [3, 1000]}, {"One": ["Cancel", "pending", 1]}, "Rest"]}"#,
+    ),
+    (
+        "of the signals that have come before the job runs, the first one wins, and one after the timeout doesn't count",
+        r#"{"workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "once_keys": 1,
+                    "program": [{"FirstOf": {"signals": 2}}, {"Signal": 1000}]}},
+                "Rest", {"Pause": 0}, {"Send": [{"via": "Rollback", "only": 1}, 0]},
+                {"Send": [{"by_key": true, "via": "Sql", "only": 2}, 0]}, {"Send": [{"only": 1}, 0]}, {"Resume": 0},
+                {"Wait": 500}, {"Pause": 0}, {"Wait": 1000}, {"Send": [{"by_key": true, "via": "Commit"}, 0]}]}"#,
+    ),
+    (
+        "a requeue gives a step new attempts, unless a later one is stored",
+        r#"{"workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Try": {"most": 2, "fails": 3}}, "Die"]}},
+                {"Enqueue": {"count": 1, "program": [{"Try": {"most": 2, "fails": 3}}, {"Step": 0}, "Die"]}},
+                "Rest", {"All": ["Requeue", "dead", 0]}]}"#,
+    ),
+    (
+        "a wait drops no step beside it, and select keeps its winner",
+        r#"{"setup": {"only_futures": true}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Together": ["TryJoin", 2]}, {"SlowStep": 100}, {"Sleep": 1},
+                    {"Together": ["Select", 2]}, {"Signal": 3600000}, {"Sleep": 50}, {"Sleep": 3600000}]}},
+                "Rest", {"Signal": 0}]}"#,
+    ),
+    (
         "the stricter limit holds in a deployment, and the new one after it",
         r#"{"setup": {"declared": [{"in_all": 1}, {}, {}]}, "workers": [{"kinds": [0], "slots": 8}],
             "actions": [{"Deploy": [0, {"in_all": 3}]}, {"Enqueue": {"count": 6, "program": ["Gate"]}}, "Rest",

@@ -12,12 +12,12 @@ pub(super) fn story(history: &History, breach: &Breach) -> String {
     let seconds = |time: Time| time.duration_since(start).unwrap_or_default().as_secs_f64();
     let tell = |run: &Run| {
         let Run { job, number, kind, worker, .. } = run;
-        let (lane, lines) = (&run.claim.lane, run.lines.len());
+        let (lane, open) = (&run.claim.lane, Vec::from_iter(run.open_lines().map(|line| line.place)));
         let end =
             run.settled.map_or("no result".to_owned(), |(at, outcome)| format!("{outcome} at {:.3}", seconds(at)));
         (
             run.began,
-            format!("worker {worker}: run {number} of job {job}, kind {kind}, lane {lane:?}: {lines} lines, {end}"),
+            format!("worker {worker}: run {number} of job {job}, kind {kind}, lane {lane:?}: at lines {open:?}, {end}"),
         )
     };
     let mut runs: Vec<_> = history.runs.values().collect();

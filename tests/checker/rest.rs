@@ -36,8 +36,6 @@ pub(super) fn rest(stage: &Stage<'_>) -> Outcomes<Workers> {
         }
         let debts = debts(stage, since)?;
         if debts.is_empty() {
-            let next = stage.history().actions.len();
-            stage.history().calm.insert(next);
             return Ok(Workers::Idle);
         }
         ages = debts.iter().map(|debt| (debt.key(), ages.get(&debt.key()).unwrap_or(&0) + 1)).collect();

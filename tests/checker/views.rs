@@ -38,6 +38,17 @@ pub(super) struct JobRow {
     pub(super) cancel_requested: bool,
     pub(super) dedup_key: Option<String>,
     pub(super) note: String,
+    pub(super) parent: Option<i64>,
+    /// Only a whole snapshot has this count.
+    pub(super) children: Option<i64>,
+}
+
+/// Why the view says that a job waits.
+pub(super) struct Said {
+    pub(super) job: i64,
+    pub(super) waits_for: Option<String>,
+    /// The causes in the column `waits`, sorted.
+    pub(super) waits: Vec<String>,
 }
 
 /// The facts that a run reads about itself when it begins.
@@ -53,6 +64,8 @@ pub(super) struct Claim {
     pub(super) ends: i64,
     pub(super) recorded_runs: i64,
     pub(super) stored_steps: Vec<String>,
+    /// The earlier runs that have paused for a wait, and when.
+    pub(super) pauses: Vec<(i32, Time)>,
 }
 
 /// The server's work for all workers so far.
@@ -69,15 +82,19 @@ const CLAIM: &str = "
     FROM venturi.jobs j, (
       SELECT count(*) FILTER (WHERE event = 'completed'), count(*) FILTER (WHERE event = 'requeued'),
              count(*) FILTER (WHERE event IN ('completed', 'dead', 'cancelled')), count(claimed_by),
-             coalesce(array_agg(note) FILTER (WHERE event = 'step'), '{}')
-      FROM venturi.journal_entries WHERE job_id = $1) e
+             coalesce(array_agg(note) FILTER (WHERE event = 'step'), '{}'),
+             coalesce(array_agg(run_no) FILTER (WHERE waits), '{}'), coalesce(array_agg(at) FILTER (WHERE waits), '{}')
+      FROM venturi.journal_entries, LATERAL (SELECT event = 'paused' AND note ~ '^(sleeps|waits for)' AS waits) w
+      WHERE job_id = $1) e
     WHERE j.id = $1 AND j.run_count = $2 AND j.status = 'claimed'";
 
 const JOBS: &str = "
     SELECT id, kind, lane, payload ->> 'origin', status, created_at, visible_at, finished_at, run_count,
-           split_part(claimed_by, ':', 1), cancel_requested_at IS NOT NULL, dedup_key, coalesce(note, '')
+           split_part(claimed_by, ':', 1), cancel_requested_at IS NOT NULL, dedup_key, coalesce(note, ''), parent,
+           CASE WHEN $1 THEN children END
     FROM venturi.jobs
-    WHERE kind <> 'ballast' AND ($1 OR status <> 'completed' AND (status <> 'cancelled' OR run_count > 0))
+    WHERE kind <> 'ballast' AND ($1 OR status <> 'completed' AND (status <> 'cancelled' OR run_count > 0)
+      OR parent IS NOT NULL AND payload ->> 'program' ILIKE '%children%')
     ORDER BY id";
 
 const BUSY: &str = "
@@ -109,10 +126,12 @@ impl Views {
             ends: row.get(5),
             recorded_runs: row.get(6),
             stored_steps: row.get(7),
+            pauses: row.get::<_, Vec<_>>(8).into_iter().zip(row.get::<_, Vec<_>>(9)).collect(),
         }))
     }
 
-    /// Unless it is `whole`, it leaves out completed jobs, and those that were cancelled before their first run.
+    /// Unless it is `whole`, it leaves out completed jobs, and those that were cancelled before their first run. But it has
+    /// each child that may be a parent.
     pub(super) fn snapshot(&self, whole: bool) -> Outcomes<Snapshot> {
         let at = now();
         let rows = block_on(self.client.query(&self.jobs, &[&whole]))?;
@@ -132,9 +151,25 @@ impl Views {
         Ok(serde_json::from_str(rows.first().map_or("[]", |row| row.get(0)))?)
     }
 
-    pub(super) fn waits_for(&self, jobs: &[i64]) -> Outcomes<Vec<(i64, Option<String>)>> {
-        let rows = self.query("SELECT id, waits_for FROM venturi.jobs WHERE id = ANY ($1)", &[&jobs])?;
-        Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
+    /// The nth unfinished job that asks for signals, counted round and round from the newest.
+    pub(super) fn nth_recipient(&self, nth: usize) -> Outcomes<Option<i64>> {
+        let sql = "SELECT id FROM venturi.jobs WHERE kind <> 'ballast' AND finished_at IS NULL
+                   AND payload ->> 'program' ~ '\"(Signal|signals)\": ?[1-9]' ORDER BY id DESC LIMIT 50";
+        Ok(self.query(sql, &[])?.iter().cycle().nth(nth).map(|row| row.get(0)))
+    }
+
+    /// How often the job has completed before. `None` means that it has ended.
+    pub(super) fn life(&self, job: i64) -> Outcomes<Option<i64>> {
+        let sql = "SELECT (SELECT count(*) FROM venturi.journal_entries WHERE job_id = $1 AND event = 'completed')
+                   FROM venturi.jobs WHERE id = $1 AND finished_at IS NULL";
+        Ok(self.query(sql, &[&job])?.first().map(|row| row.get(0)))
+    }
+
+    pub(super) fn waits_for(&self, jobs: &[i64]) -> Outcomes<Vec<Said>> {
+        let sql = "SELECT id, waits_for, ARRAY(SELECT w ->> 'for' FROM jsonb_array_elements(waits) w ORDER BY 1)
+                   FROM venturi.jobs WHERE id = ANY ($1)";
+        let said = |row: &Row| Said { job: row.get(0), waits_for: row.get(1), waits: row.get(2) };
+        Ok(self.query(sql, &[&jobs])?.iter().map(said).collect())
     }
 
     pub(super) fn ballast(&self) -> Outcomes<usize> {
@@ -176,6 +211,8 @@ fn job_row(row: &Row) -> Outcomes<JobRow> {
         cancel_requested: row.get(10),
         dedup_key: row.get(11),
         note: row.get(12),
+        parent: row.get(13),
+        children: row.get(14),
     })
 }
 

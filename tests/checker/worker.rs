@@ -105,7 +105,7 @@ impl Worker {
         }
         let shutdown = CancellationToken::new();
         let token = shutdown.clone();
-        let thread = if spec.futures {
+        let thread = if spec.futures || setup.only_futures {
             let worker = build!(r#async);
             thread::spawn(move || block_on(worker.run(token)))
         } else {

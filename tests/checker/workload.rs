@@ -1,5 +1,6 @@
 //! The workload of a seed. It is plain data, so it can be printed, reduced and read back. Times are in milliseconds.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -39,8 +40,10 @@ pub(super) struct Setup {
     pub(super) renamed: bool,
     pub(super) silent_queue: bool,
     pub(super) async_queue: bool,
+    /// All workers have the async front-end. Only then do lines run side by side.
+    pub(super) only_futures: bool,
     pub(super) short_leases: bool,
-    /// Rests also wait for what workers only look for every 30 or 45 seconds.
+    /// Rests also wait for the changes of a schedule that workers have not heard of.
     pub(super) patient: bool,
     /// The slots that the workers with `shares_slots` have together.
     pub(super) shared_slots: usize,
@@ -88,6 +91,8 @@ pub(super) enum Action {
     All(Verb, Option<Status>, Kind),
     /// Sends the nth pending job the signals that it will ask for.
     Signal(usize),
+    /// Sends signals to the nth unfinished job that asks for some, even while it runs.
+    Send(Route, usize),
     Pause(Kind),
     Resume(Kind),
     /// Sets or resets the limits of a kind, or of one lane.
@@ -125,6 +130,17 @@ pub(super) enum Verb {
     Requeue,
     RunNow,
     Delete,
+}
+
+/// How signals are sent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Route {
+    /// By the job's once key, if it has one.
+    pub(super) by_key: bool,
+    pub(super) via: Option<Via>,
+    /// Only the nth of the job's signals is sent, counted from 1. With 0 all are.
+    pub(super) only: usize,
 }
 
 /// There is one schedule. Its times are the full seconds.
@@ -165,6 +181,7 @@ pub(super) struct Batch {
     /// The tasks go round so many keys.
     pub(super) dedup_keys: usize,
     pub(super) once_keys: usize,
+    pub(super) first_once_key: usize,
     /// Each nth task has no keys. With 0 all have them.
     pub(super) keyless: usize,
     pub(super) merging: Option<Merging>,
@@ -172,7 +189,7 @@ pub(super) struct Batch {
     pub(super) program: Vec<Op>,
 }
 
-/// Other ways than one `enqueue` for each task.
+/// Other ways than one call of the queue for each task or signal.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum Via {
     Bulk,
@@ -207,14 +224,51 @@ pub(super) enum Op {
     Checkpoint,
     /// A step with a result of so many bytes.
     Step(usize),
+    /// A step whose work takes this long.
+    SlowStep(u64),
+    Try(Tries),
     /// A step whose result is a list of floats.
     Prices,
     StepIn,
     Sleep(u64),
+    /// Sleeps until this time after the job was created.
+    SleepUntil(u64),
     Signal(u64),
     Children(Batch),
     ChildrenOrCancel(Batch),
+    FirstOf(Race),
+    /// Runs the next so many lines side by side, as far as they can.
+    Together(Combinator, usize),
     CompleteIn,
+}
+
+/// A step with attempts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Tries {
+    pub(super) most: u32,
+    /// Its work fails so often.
+    pub(super) fails: usize,
+    pub(super) is_permanent: bool,
+}
+
+/// The waits of `first_of`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Race {
+    pub(super) signals: usize,
+    pub(super) children: Option<Batch>,
+    pub(super) timeout: Option<u64>,
+    /// The timeout counts from the creation of the job.
+    pub(super) is_deadline: bool,
+    pub(super) cancels_losers: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Combinator {
+    Join,
+    TryJoin,
+    Select,
 }
 
 /// The oracle's own form of [`Limits`].
@@ -307,7 +361,8 @@ impl Batch {
     }
 
     pub(super) fn once_key(&self, nth: usize) -> Option<String> {
-        nth.checked_rem(self.once_keys).filter(|_| nth.checked_rem(self.keyless) != Some(0)).map(|key| key.to_string())
+        let key = nth.checked_rem(self.once_keys).filter(|_| nth.checked_rem(self.keyless) != Some(0))?;
+        Some((self.first_once_key + key).to_string())
     }
 }
 
@@ -317,7 +372,49 @@ pub(super) fn is_shared(lane: &str) -> bool {
 
 impl Op {
     pub(super) fn children(&self) -> Option<&Batch> {
-        if let Self::Children(batch) | Self::ChildrenOrCancel(batch) = self { Some(batch) } else { None }
+        match self {
+            Self::Children(batch) | Self::ChildrenOrCancel(batch) => Some(batch),
+            Self::FirstOf(race) => race.children.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// The numbers of the signals that this line asks for.
+    pub(super) fn signals(&self) -> Range<usize> {
+        match self {
+            Self::Signal(_) => 0..1,
+            Self::FirstOf(race) => 1..race.signals + 1,
+            _ => 0..0,
+        }
+    }
+
+    /// The time after which this wait ends by itself.
+    pub(super) fn timeout(&self) -> Option<u64> {
+        match self {
+            Self::Sleep(time) | Self::SleepUntil(time) | Self::Signal(time) => Some(*time),
+            Self::FirstOf(race) => race.timeout,
+            _ => None,
+        }
+    }
+
+    /// True if the timeout counts from the creation of the job.
+    pub(super) fn has_date(&self) -> bool {
+        matches!(self, Self::SleepUntil(_) | Self::FirstOf(Race { is_deadline: true, .. }))
+    }
+
+    pub(super) fn is_wait(&self) -> bool {
+        self.timeout().is_some() || self.children().is_some() || !self.signals().is_empty()
+    }
+
+    /// True for a step without a transaction of the handler.
+    pub(super) fn is_step(&self) -> bool {
+        matches!(self, Self::Step(_) | Self::SlowStep(_) | Self::Prices | Self::Try(_))
+    }
+}
+
+impl Combinator {
+    pub(super) fn takes(self, op: &Op) -> bool {
+        op.is_wait() || op.is_step() && self != Self::Select
     }
 }
 

@@ -1,6 +1,7 @@
 //! Makes the workload of a seed.
 
 mod variations;
+mod workflows;
 
 use super::dice::Dice;
 use super::features::{Feature as F, Features, switch_on};
@@ -82,6 +83,7 @@ impl Generator {
         let limited = if self.on.contains(&F::Deployments) { 40 } else { 85 };
         let setup = Setup {
             renamed: false,
+            only_futures: false,
             declared: std::array::from_fn(|kind| {
                 if kind < self.kinds && self.chance(limited) { self.caps() } else { Caps::default() }
             }),

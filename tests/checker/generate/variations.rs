@@ -5,6 +5,7 @@ use super::{F, Generator};
 
 impl Generator {
     pub(super) fn vary(&mut self, workload: &mut Workload) {
+        self.add_workflows(workload);
         workload.actions.iter_mut().for_each(|action| self.vary_action(action));
         if self.uses(F::HeldSnapshots, 100) {
             workload.actions.insert(self.below(workload.actions.len() / 2), Action::HoldSnapshot);
@@ -21,6 +22,7 @@ impl Generator {
         match action {
             Action::Repeat(_, actions) => actions.iter_mut().for_each(|it| self.vary_action(it)),
             Action::Enqueue(batch) => self.vary_batch(batch),
+            Action::Signal(nth) if self.uses(F::SignalRoutes, 70) => *action = Action::Send(self.route(), *nth),
             Action::Schedule(ScheduleCall::Set { task, overlaps }) if self.uses(F::DeclaredSchedules, 60) => {
                 *action = Action::Schedule(ScheduleCall::Declare { task: task.clone(), overlaps: *overlaps });
             }
@@ -43,12 +45,14 @@ impl Generator {
             batch.undelayed = self.pick(&[1, batch.count / 2]);
         }
         // A carry only shows if the job runs again.
-        let may_end_run = |op: &Op| matches!(op, Op::Fail(_) | Op::Panic | Op::Die | Op::Sleep(_) | Op::Signal(_));
+        let may_end_run = |op: &Op| matches!(op, Op::Fail(_) | Op::Panic | Op::Die) || op.timeout().is_some();
+        let mut beside = 0_usize;
         for op in std::mem::take(&mut batch.program) {
-            if may_end_run(&op) && self.uses(F::Carries, 80) {
+            if may_end_run(&op) && beside == 0 && self.uses(F::Carries, 80) {
                 let ways: [&[Op]; 3] = [&[Op::Carry], &[Op::Checkpoint], &[Op::Checkpoint, Op::Carry]];
                 batch.program.extend_from_slice(self.pick(&ways));
             }
+            beside = if let Op::Together(_, count) = op { count } else { beside.saturating_sub(1) };
             batch.program.push(op);
         }
     }

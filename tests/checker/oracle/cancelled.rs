@@ -2,9 +2,10 @@
 
 use venturi::CancelReason;
 
-use super::history::{Call, History, Line, Run};
+use super::handler::CHILDREN;
+use super::history::{Call, History, Line, Run, Time};
 use super::views::{JobRow, Snapshot};
-use super::workload::{Status, Verb};
+use super::workload::{Op, Race, Status, Verb};
 use super::{Breach, Check, Debt, PATIENCE};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
@@ -41,17 +42,39 @@ fn forbids(history: &History, cancel: &Call, run: &Run) -> bool {
 }
 
 pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt>) {
-    let is_cancelled = |job: &&JobRow| job.status == Status::Cancelled || job.cancel_requested;
     for job in snapshot.unfinished() {
         if job.cancel_requested {
             if history.runs.get(&(job.id, job.runs)).is_some_and(Run::is_at_gate) {
                 debts.push(Check::RunIsTold.of(job.id, "its run has not heard of the cancel").after(PATIENCE));
             }
-        } else if !history.was_called(Verb::Requeue, job.kind, job.id) {
-            let parent = job.origin.parent().and_then(|id| snapshot.job(id)).filter(is_cancelled);
-            debts.extend(
-                parent.map(|it| Check::Family.of(job.id, format!("it outlives its parent {}", it.id)).after(PATIENCE)),
-            );
+        } else if let Some(why) = reason_to_cancel(history, snapshot, job) {
+            debts.push(Check::Family.of(job.id, why).after(PATIENCE));
         }
     }
+}
+
+/// A cancel goes down through all generations, also through jobs that have ended. A requeue undoes it from there on.
+fn reason_to_cancel(history: &History, snapshot: &Snapshot, job: &JobRow) -> Option<String> {
+    let (mut child, mut requeued) = (job, None);
+    loop {
+        requeued = history.calls_for(Verb::Requeue, child.kind, child.id).map(|it| it.ended).max().max(requeued);
+        let parent = child.origin.parent()?;
+        let is_later = |run: &&Run| requeued < Some(run.claim.at);
+        // Children that have ended are no losers, so this reaches none of their descendants.
+        if child.id == job.id && has_lost(history, parent, child, requeued) {
+            return Some(format!("it outlives the race that it has lost in job {parent}"));
+        }
+        child = snapshot.job(parent)?;
+        let is_cancelled = child.status == Status::Cancelled || child.cancel_requested;
+        if is_cancelled && history.runs_of(parent).next_back().filter(is_later).is_some() {
+            return Some(format!("it outlives its ancestor {parent}"));
+        }
+    }
+}
+
+fn has_lost(history: &History, parent: i64, child: &JobRow, requeued: Option<Time>) -> bool {
+    let visits = history.runs_of(parent).flat_map(|run| run.lines.iter().filter(|it| run.has_child(it, child.origin)));
+    let mut races = visits.filter(|it| matches!(it.op, Op::FirstOf(Race { cancels_losers: true, .. }))).peekable();
+    races.peek().is_some_and(|first| requeued < Some(first.reached))
+        && races.any(|it| it.passed.as_ref().is_some_and(|(_, value)| !value.starts_with(CHILDREN)))
 }

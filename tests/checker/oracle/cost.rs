@@ -1,7 +1,5 @@
 //! Nothing costs more than its work, and idle workers rest. Costs are counts. A slow play only gets a larger budget.
 
-use venturi::JournalEvent;
-
 use super::history::{History, Time};
 use super::views::Cost;
 use super::worker::POLL;
@@ -13,20 +11,6 @@ const EACH: Cost = Cost { statements: 5.0, rows: 50.0, buffers: 300.0 };
 /// A worker's new sessions read the catalog, which counts as this much work.
 const START: usize = 30;
 const STATEMENTS_OF_AN_IDLE_LOOK: f64 = 10.0;
-
-/// A job stops at a line once for each thing that it waits for there, and once more for each call that wakes it.
-pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
-    for ((job, _, name), visits) in history.visits() {
-        let stops = visits
-            .iter()
-            .filter(|(run, line)| line.passed.is_none() && run.is_settled_as(JournalEvent::Paused))
-            .count();
-        let most = 3 + history.workers.len() + history.calls.len();
-        if stops > most {
-            found.push(Check::Runs.of(job, format!("{stops} runs have paused at {name}")));
-        }
-    }
-}
 
 pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut Vec<Breach>) {
     // Each worker may look after each action and each commit. It also promotes or cancels jobs that never run.

@@ -1,11 +1,10 @@
-//! Nothing is early: no job starts before its due time, the end of its wait, or its place in the order.
+//! Nothing is early: no job starts before its due time or its place in the order.
 
 use venturi::JournalEvent;
 
-use super::handler::NO_SIGNAL;
-use super::history::{History, Line, Run, Time, group};
+use super::history::{History, Run, Time, group};
 use super::task::Origin;
-use super::workload::{Action, Caps, Kind, Op, Verb, ms};
+use super::workload::{Action, Caps, Kind, Verb, ms};
 use super::{Breach, Check};
 
 /// With so many slots, a worker may have two claims on their way.
@@ -13,7 +12,6 @@ const SLOTS_FOR_TWO_LINKS: usize = 128;
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     found.extend(history.runs.values().filter_map(|run| starts_in_time(history, run)));
-    found.extend(history.visits().values().filter_map(|visits| waits_in_full(history, visits)));
     for mut lane in group(history.runs.values(), |run| Some((run.kind, run.claim.lane.clone()?))).into_values() {
         lane.sort_by_key(|run| (run.origin, run.number));
         keeps_order(history, &lane, found);
@@ -37,21 +35,6 @@ fn starts_in_time(history: &History, run: &Run) -> Option<Breach> {
     }
     let is_late = run.number == 1 && run.claim.at > task.ended + delay + ms(task.batch.start_within?);
     is_late.then(|| Check::Deadline.of(run.job, "it began after its latest start"))
-}
-
-/// Only `run_now` for this very job shortens a sleep, and only its signal shortens a wait for one.
-fn waits_in_full(history: &History, visits: &[(&Run, &Line)]) -> Option<Breach> {
-    let (run, line) = visits.first()?;
-    let (passed, value) = visits.iter().find_map(|(_, line)| line.passed.as_ref())?;
-    let mut hurries = history.calls_for(Verb::RunNow, run.kind, run.job);
-    let time = match line.op {
-        Op::Sleep(time) if !hurries.any(|it| it.job.is_some() && it.ended > line.reached && it.began < *passed) => time,
-        // A merged task takes over the wait of the one before it.
-        Op::Signal(time) if value == NO_SIGNAL && !history.merged.contains(&run.job) => time,
-        _ => return None,
-    };
-    (*passed < run.claim.at + ms(time))
-        .then(|| Check::FullWait.of(run.job, format!("{:?} in {} ended early", line.op, line.name)))
 }
 
 /// `lane` has the runs in the order in which their jobs were enqueued.

@@ -2,14 +2,14 @@
 
 use venturi::JournalEvent;
 
-use super::handler::NO_SIGNAL;
-use super::history::{History, Run, group};
+use super::history::{History, Line, Run, group};
 use super::task::Origin;
 use super::views::{JobRow, Snapshot};
-use super::workload::{Batch, Kind, Merging, NEVER, Op, Status, Verb, ms};
+use super::workload::{Batch, Kind, Merging, NEVER, Op, Race, Status, Verb, ms};
 use super::{Breach, Check, Debt, LONG_PATIENCE};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    steps_keep_their_task(history, found);
     for run in history.runs.values() {
         let Run { job, number, ref claim, .. } = *run;
         if claim.ends > claim.requeues || claim.requeues > 0 && !history.was_called(Verb::Requeue, run.kind, job) {
@@ -19,7 +19,6 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
             found
                 .push(Check::RunRecorded.of(job, format!("run {number} found {} in the journal", claim.recorded_runs)));
         }
-        signals_arrive(history, run, found);
         found.extend(carry_is_kept(history, run));
         found.extend(merges_are_kept(history, run));
         found.extend(schedule_is_kept(history, run));
@@ -70,28 +69,27 @@ fn merges_are_kept(history: &History, run: &Run) -> Option<Breach> {
         .then(|| Check::MergeKept.of(run.job, format!("it has {:?}, not {expected:?}", run.absorbed)))
 }
 
+/// A dedup key doesn't find a job that has steps or signals. A job that completes and is requeued has none again.
+fn steps_keep_their_task(history: &History, found: &mut Vec<Breach>) {
+    for task in history.tasks.iter().filter(|task| task.has_met) {
+        let Some(job) = task.job else { continue };
+        let has_stored = |line: &&Line| line.worked || line.op.children().is_some();
+        let steps = history.runs_of(job).flat_map(|run| &run.lines).filter(has_stored);
+        let signals = history.signals.iter().filter(|it| it.job == job && it.counts()).map(|it| it.ended);
+        let last =
+            steps.filter_map(|line| Some(line.passed.as_ref()?.0)).chain(signals).filter(|it| *it < task.began).max();
+        let mut requeues = history.calls_for(Verb::Requeue, task.batch.kind, job);
+        if last.is_some_and(|last| !requeues.any(|it| it.ended > last && it.began < task.began)) {
+            found.push(Check::MergeKept.of(job, "a dedup key has found it, although it has steps or signals"));
+        }
+    }
+}
+
 /// No worker brings an old definition back when it starts.
 fn schedule_is_kept(history: &History, run: &Run) -> Option<Breach> {
     let Origin::Schedule(nth) = run.origin else { return None };
     (run.created > *history.schedule.stored.get(nth + 1)?)
         .then(|| Check::ScheduleKept.of(run.job, format!("definition {nth} was replaced before its time")))
-}
-
-/// A wait returns the signal that was accepted for it.
-fn signals_arrive(history: &History, run: &Run, found: &mut Vec<Breach>) {
-    for (place, line) in run.lines.iter().enumerate() {
-        let (Op::Signal(time), Some((_, value))) = (&line.op, &line.passed) else { continue };
-        let mut sent = history.signals.iter().filter(|it| it.job == run.job && it.line == place);
-        let is_right = if value == NO_SIGNAL {
-            let first_claim = history.runs_of(run.job).next().unwrap_or(run).claim.at;
-            run.claim.life > 0 || sent.all(|it| it.ended > first_claim + ms(*time))
-        } else {
-            sent.any(|it| it.value == *value)
-        };
-        if !is_right {
-            found.push(Check::SignalArrives.of(run.job, format!("{} got {value}", line.name)));
-        }
-    }
 }
 
 /// Each claim ends, unless its handler is held at the gate.
@@ -107,22 +105,41 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt
 
 pub(super) fn judge_end(history: &History, last: &Snapshot, found: &mut Vec<Breach>) {
     found.extend(last.jobs.iter().filter_map(|job| end_has_cause(history, job)));
+    found.extend(last.jobs.iter().filter_map(|job| family_is_shown(history, job)));
     tasks_have_run(history, last, found);
     times_have_jobs(history, last, found);
 }
 
 fn end_has_cause(history: &History, job: &JobRow) -> Option<Breach> {
     let run = history.runs.get(&(job.id, job.runs));
+    let children = || run.into_iter().flat_map(Run::open_lines).filter_map(|line| line.op.children());
     let (check, has_cause) = match (job.status, run.and_then(Run::stopped_at)) {
         (Status::Pending | Status::Claimed, _) => (Check::EndsOnce, false),
         (Status::Completed, _) => (Check::EndHasCause, run.is_some_and(|run| run.completes)),
         (Status::Cancelled, _) => (Check::EndHasCause, may_be_cancelled(history, job.kind, job.id, job.origin)),
-        (Status::Dead, Some(Op::Children(batch) | Op::ChildrenOrCancel(batch))) => {
-            (Check::ChildrenKept, history.calls.iter().any(|it| it.verb == Verb::Delete && it.kind == batch.kind))
+        (Status::Dead, _) if children().next().is_some() => {
+            let is_deleted =
+                |batch: &Batch| history.calls.iter().any(|it| it.verb == Verb::Delete && it.kind == batch.kind);
+            (Check::ChildrenKept, children().any(is_deleted))
         }
         (Status::Dead, op) => (Check::EndHasCause, op == Some(&Op::Die)),
     };
     (!has_cause).then(|| check.of(job.id, format!("it is {:?} in the end: {}", job.status, job.note)))
+}
+
+/// The view names the parent, and counts the children since the job has last begun.
+fn family_is_shown(history: &History, job: &JobRow) -> Option<Breach> {
+    let life = history.runs_of(job.id).next_back().map(|run| run.claim.life);
+    let lines = history.runs_of(job.id).filter(|run| Some(run.claim.life) == life).flat_map(|run| &run.lines);
+    let (mut least, mut most) = (0, 0);
+    for lines in group(lines, |&line| Some(&line.name)).values() {
+        let count = lines[0].op.children().map_or(0, |batch| batch.count);
+        most += count;
+        least += if job.status == Status::Completed && lines.iter().any(|it| it.passed.is_some()) { count } else { 0 };
+    }
+    let children = usize::try_from(job.children?).ok()?;
+    (job.parent != job.origin.parent() || !(least..=most).contains(&children))
+        .then(|| Check::FamilyShown.of(job.id, format!("it has the parent {:?} and {children} children", job.parent)))
 }
 
 fn may_be_cancelled(history: &History, kind: Kind, job: i64, origin: Origin) -> bool {
@@ -134,7 +151,7 @@ fn may_be_cancelled(history: &History, kind: Kind, job: i64, origin: Origin) -> 
             Origin::Schedule(_) => false,
             Origin::Child { parent, line, .. } => history.runs_of(parent).any(|run| {
                 let op = run.lines.get(line).map(|line| &line.op);
-                matches!(op, Some(Op::ChildrenOrCancel(_)))
+                matches!(op, Some(Op::ChildrenOrCancel(_) | Op::FirstOf(Race { cancels_losers: true, .. })))
                     || op.and_then(Op::children).is_some_and(may_expire)
                     || may_be_cancelled(history, run.kind, parent, run.origin)
             }),
@@ -148,7 +165,7 @@ fn tasks_have_run(history: &History, last: &Snapshot, found: &mut Vec<Breach>) {
         let (Some(job), kind, origin) = (task.job, task.batch.kind, Origin::Producer(number)) else { continue };
         let stands_for_it = |run: &Run| run.origin == origin || run.origin > origin && task.batch.dedup_keys > 0;
         let ends =
-            |run: &Run| run.completes || run.stopped_at().is_some_and(|op| *op == Op::Die || op.children().is_some());
+            |run: &Run| run.completes || run.open_lines().any(|it| it.op == Op::Die || it.op.children().is_some());
         if !history.runs_of(job).any(|run| stands_for_it(run) && ends(run))
             && !may_be_cancelled(history, kind, job, origin)
         {

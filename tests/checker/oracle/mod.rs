@@ -1,4 +1,5 @@
-//! The seven rules, each in its file. The oracle knows the documents, and shares no code with the product.
+//! The seven rules, each in its file. `steps.rs` and `waits.rs` apply them to workflows.
+//! The oracle knows the documents, and shares no code with the product.
 //!
 //! A [`Breach`] is wrong however slow the machine is. A [`Debt`] is only wrong if it stays.
 
@@ -9,19 +10,21 @@ mod limits;
 mod lost;
 mod obstacles;
 mod repeated;
+mod steps;
 mod waiting;
+mod waits;
 
 use std::fmt;
 
 pub(super) use self::cost::judge_idle;
 use super::history::{self, History, Time};
 use super::task::{self, Origin};
-use super::views::{self, Cost, Snapshot};
+use super::views::{self, Cost, Said, Snapshot};
 use super::{handler, worker, workload};
 
 /// The beats for what is promised at once, within a second or at the next poll.
 const PATIENCE: u32 = 50;
-/// The beats for what needs a recovery, or a look that workers make every 30 or 45 seconds.
+/// The beats for what needs a recovery, or a look that workers make now and then.
 const LONG_PATIENCE: u32 = 600;
 
 macro_rules! rules {
@@ -39,9 +42,9 @@ macro_rules! rules {
 
 rules! {
     "Nothing is lost": TaskRuns EndsOnce EndHasCause ChildrenKept RunRecorded ClaimEnds ListedOnce SignalArrives TimeHasJob
-        CarryKept MergeKept ScheduleKept;
+        CarryKept MergeKept ScheduleKept SignalAnswer StepFinishes Attempts FamilyShown;
     "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
-    "Nothing is early": DueTime Deadline FullWait ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
+    "Nothing is early": DueTime Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
     "Nothing exceeds a limit": Width Rate Slots Paused Overlap;
     "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn;
     "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family;
@@ -65,8 +68,16 @@ pub(super) struct Debt {
 
 /// Judges the history so far.
 pub(super) fn judge(history: &History) -> Vec<Breach> {
-    let rules =
-        [lost::judge, repeated::judge, early::judge, limits::judge, waiting::judge, cancelled::judge, cost::judge];
+    let rules = [
+        lost::judge,
+        repeated::judge,
+        early::judge,
+        limits::judge,
+        waiting::judge,
+        cancelled::judge,
+        steps::judge,
+        waits::judge,
+    ];
     let mut found = Vec::new();
     rules.iter().for_each(|rule| rule(history, &mut found));
     found
@@ -95,11 +106,12 @@ pub(super) fn judge_end(
     found
 }
 
-/// The debts of the workers in a rest that began at `since`. `said` is the column `waits_for` of some jobs.
-pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[(i64, Option<String>)], since: Time) -> Vec<Debt> {
+/// The debts of the workers in a rest that began at `since`.
+pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[Said], since: Time) -> Vec<Debt> {
     let mut debts = Vec::new();
     lost::debts(history, snapshot, &mut debts);
     waiting::debts(history, snapshot, said, &mut debts);
+    waits::debts(history, snapshot, &mut debts);
     cancelled::debts(history, snapshot, &mut debts);
     // The schedule would bring new debts forever.
     let is_new =

@@ -1,40 +1,15 @@
-//! Nothing is repeated: no stored step, no transactional effect, no job. Each replay sees the same values.
+//! Nothing is repeated: no transactional effect, and no job.
 
 use std::collections::BTreeMap;
 
-use super::history::{History, Line, Run, group};
+use super::history::{History, group};
 use super::task::Origin;
 use super::views::Snapshot;
 use super::workload::{Merging, Op, Status};
 use super::{Breach, Check};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
-    for visits in history.visits().values() {
-        found.extend(step_runs_once(visits));
-        found.extend(value_stays(visits));
-    }
     tasks_have_one_job(history, found);
-}
-
-fn step_runs_once(visits: &[(&Run, &Line)]) -> Option<Breach> {
-    let first_pass = visits.iter().find(|(_, line)| line.passed.is_some()).map_or(u32::MAX, |(run, _)| run.number);
-    let is_stored = |run: &Run, line: &Line| run.number > first_pass || run.claim.stored_steps.contains(&line.name);
-    let (run, line) = visits.iter().find(|(run, line)| line.worked && is_stored(run, line))?;
-    Some(Check::StepOnce.of(run.job, format!("run {} did {} again", run.number, line.name)))
-}
-
-fn value_stays(visits: &[(&Run, &Line)]) -> Option<Breach> {
-    // A child may be requeued, so the answer of `children` is only fixed once a later step is stored.
-    let is_fixed = |run: &Run, line: &Line| {
-        line.op.children().is_none()
-            || run.lines.iter().any(|it| it.reached > line.reached && it.worked && it.passed.is_some())
-    };
-    let passes = visits.iter().filter_map(|(run, line)| Some((run, line, &line.passed.as_ref()?.1)));
-    let mut passes = passes.skip_while(|(run, line, _)| !is_fixed(run, line));
-    let (_, _, first) = passes.next()?;
-    let (run, line, other) = passes.find(|(_, _, value)| *value != first)?;
-    let op = if line.op.children().is_some() { "Children".to_owned() } else { format!("{:?}", line.op) };
-    Some(Check::SameValue.of(run.job, format!("{op} in {} gave {first:?}, then {other:?}", line.name)))
 }
 
 /// A task, a once key, a child and a time of the schedule have one job each. A rollback leaves none.
@@ -63,8 +38,9 @@ pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut
     for pair in snapshot.jobs.windows(2).filter(|pair| pair[0].id == pair[1].id) {
         found.push(Check::OneJob.of(pair[0].id, "it is in the view twice"));
     }
-    let new =
-        snapshot.with(Status::Pending).filter(|job| job.runs == 0 && history.signals.iter().all(|it| it.job != job.id));
+    let new = snapshot
+        .with(Status::Pending)
+        .filter(|job| job.runs == 0 && history.signals.iter().all(|it| it.job != job.id || !it.counts()));
     let independent = history.tasks.iter().filter(|it| it.batch.merging == Some(Merging::Independent));
     let independent: Vec<_> = independent.filter_map(|it| it.job).collect();
     let new = new.filter(|job| !independent.contains(&job.id));

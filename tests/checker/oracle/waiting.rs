@@ -3,11 +3,11 @@
 use super::history::{History, Run, group};
 use super::obstacles::{Holds, Obstacles};
 use super::task::Origin;
-use super::views::{JobRow, Snapshot};
-use super::workload::{Action, Caps, KINDS, Op, SOON, Status, Verb, ms};
-use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE};
+use super::views::{JobRow, Said, Snapshot};
+use super::workload::{Action, Caps, KINDS, Status};
+use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE, waits};
 
-pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[(i64, Option<String>)], debts: &mut Vec<Debt>) {
+pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[Said], debts: &mut Vec<Debt>) {
     let obstacles = Obstacles::new(history, snapshot);
     for kind in 0..KINDS.len() {
         let Some(worker) = obstacles.free_worker(kind) else { continue };
@@ -18,38 +18,25 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[(i64, Option
             debts.push(Check::Starts.of(job.id, what).after(PATIENCE));
         }
     }
-    debts.extend(snapshot.with(Status::Pending).filter_map(|job| wakes(history, snapshot, job)));
-    debts.extend(
-        said.iter().filter_map(|(job, said)| says_why(history, &obstacles, snapshot.job(*job)?, said.as_ref()?)),
-    );
+    debts.extend(said.iter().filter_map(|said| says_why(history, snapshot, &obstacles, said)));
     debts.extend(fires(history, snapshot));
 }
 
-/// A job is due once its signal has come, or its children have ended.
-fn wakes(history: &History, snapshot: &Snapshot, job: &JobRow) -> Option<Debt> {
-    let run = history
-        .runs
-        .get(&(job.id, job.runs))
-        .filter(|run| job.due > snapshot.at + ms(SOON) && run.origin == job.origin)?;
-    let (op, place) = (run.stopped_at()?, run.lines.len() - 1);
-    let is_child = |it: &&JobRow| matches!(it.origin, Origin::Child { parent, life, line, .. } if (parent, life, line) == (job.id, run.claim.life, place));
-    let children = || snapshot.jobs.iter().filter(is_child);
-    let is_over = match op {
-        Op::Signal(_) => history
-            .signals
-            .iter()
-            .any(|it| (it.job, it.line) == (job.id, place) && (run.claim.life == 0 || it.began > run.began)),
-        Op::Children(_) | Op::ChildrenOrCancel(_) => children().all(|child| child.finished.is_some()),
-        _ => false,
-    };
-    let may_be_missed = history.has_outages()
-        || op.children().is_some() && history.calls.iter().any(|call| call.verb == Verb::Cancel)
-        || children().any(|child| child.status == Status::Cancelled);
-    let patience = patience(history, !may_be_missed)?;
-    is_over.then(|| Check::Wakes.of(job.id, format!("its wait is over: {}", job.note)).after(patience))
-}
-
-fn says_why(history: &History, obstacles: &Obstacles<'_>, job: &JobRow, said: &str) -> Option<Debt> {
+fn says_why(history: &History, snapshot: &Snapshot, obstacles: &Obstacles<'_>, said: &Said) -> Option<Debt> {
+    let (job, waits, said) = (snapshot.job(said.job)?, &said.waits, said.waits_for.as_deref()?);
+    let causes = waits::causes(history, snapshot, job);
+    if causes.as_ref().is_some_and(|causes| causes != waits) {
+        return Some(
+            Check::WaitsFor
+                .of(job.id, format!("the view has the waits {waits:?}, the oracle {causes:?}"))
+                .after(PATIENCE),
+        );
+    }
+    // After a merge, the view may still name the waits of the earlier task.
+    if let Some(first) = ["signal", "children", "sleep"].into_iter().find(|it| waits.iter().any(|wait| wait == it)) {
+        return (said != first)
+            .then(|| Check::WaitsFor.of(job.id, format!("the view says {said:?} for {waits:?}")).after(PATIENCE));
+    }
     // The server knows no limits of code that has never run.
     history.workers.iter().find(|worker| worker.spec.kinds.contains(&job.kind))?;
     let reasons = obstacles.of(job);
@@ -72,13 +59,8 @@ fn fires(history: &History, snapshot: &Snapshot) -> Option<Debt> {
             .any(|job| is_ours(job.origin) && (job.created > *changed || log.overlaps.last() == Some(&false)));
     let is_heard =
         !history.has_outages() && history.workers.iter().any(|it| !(it.gone || it.spec.deaf || it.spec.pooled));
-    let patience = patience(history, is_heard)?;
+    let patience = if is_heard { PATIENCE } else { history.setup.patient.then_some(LONG_PATIENCE)? };
     (!has_fired).then(|| Check::Fires.broken("the schedule stores no job").after(patience))
-}
-
-/// `None` means that this play does not wait for it.
-fn patience(history: &History, is_prompt: bool) -> Option<u32> {
-    if is_prompt { Some(PATIENCE) } else { history.setup.patient.then_some(LONG_PATIENCE) }
 }
 
 /// While a lane without limits waits, a lone worker takes only a few claims' worth from another lane of that priority.

@@ -1,0 +1,107 @@
+//! A stored step never runs again, and each replay sees the same values. A step has the attempts that it asks for.
+
+use venturi::JournalEvent;
+
+use super::handler::{CHILDREN, FAILED};
+use super::history::{History, Line, Run, Visit, group};
+use super::workload::{Op, Tries};
+use super::{Breach, Check};
+
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    for visits in history.visits().values() {
+        found.extend(runs_once(visits));
+        found.extend(value_stays(history, visits));
+        if let (_, Line { op: Op::Try(tries), .. }) = visits[0] {
+            found.extend(has_its_attempts(history, visits, *tries));
+            found.extend(requeue_gives_attempts(visits));
+        } else {
+            found.extend(is_not_dropped(visits));
+        }
+    }
+    found.extend(history.runs.values().filter_map(|run| is_no_failure(history, run)));
+}
+
+fn value(line: &Line) -> Option<&str> {
+    line.passed.as_ref().map(|(_, value)| value.as_str())
+}
+
+fn has_failed(line: &Line) -> bool {
+    value(line).is_some_and(|it| it.starts_with(FAILED))
+}
+
+fn runs_once(visits: &[Visit<'_>]) -> Option<Breach> {
+    let is_over = |run: &Run| {
+        let mut passes = visits.iter().filter(|(earlier, line)| earlier.number < run.number && line.passed.is_some());
+        passes.any(|(earlier, line)| !has_failed(line) || earlier.claim.requeues == run.claim.requeues)
+    };
+    let is_stored = |run: &Run, line: &Line| run.claim.stored_steps.contains(&line.name) || is_over(run);
+    let (run, line) = visits.iter().find(|(run, line)| line.worked && is_stored(run, line))?;
+    Some(Check::StepOnce.of(run.job, format!("run {} did {} again", run.number, line.name)))
+}
+
+/// A run pauses only when its running steps are stored.
+fn is_not_dropped(visits: &[Visit<'_>]) -> Option<Breach> {
+    let mut works = visits.iter().filter(|(_, line)| line.worked && line.op.is_step());
+    let (paused, line) = works.find(|(run, _)| run.is_settled_as(JournalEvent::Paused))?;
+    works.next()?;
+    Some(Check::StepFinishes.of(paused.job, format!("run {} has paused and dropped {}", paused.number, line.name)))
+}
+
+fn value_stays(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
+    // A requeue may change the ends of children and the last error, until a later step or wait is stored.
+    let is_fixed = |run: &Run, line: &Line| {
+        let Some((passed, value)) = &line.passed else { return false };
+        matches!(line.op, Op::FirstOf(_))
+            || !(value.starts_with(CHILDREN) || value.starts_with(FAILED))
+            || history.pause_of(run).is_some()
+            || run.lines.iter().any(|it| it.reached > *passed && it.worked && it.passed.is_some())
+    };
+    let passes: Vec<_> = visits.iter().filter(|(_, line)| line.passed.is_some()).collect();
+    let mut has_been_fixed = false;
+    passes.windows(2).find_map(|pair| {
+        let ((earlier, first), (run, line)) = (pair[0], pair[1]);
+        has_been_fixed |= is_fixed(earlier, first);
+        let stays = has_been_fixed || has_failed(first) && earlier.claim.requeues == run.claim.requeues;
+        (stays && value(first) != value(line)).then(|| {
+            Check::SameValue.of(run.job, format!("{} gave {:?}, then {:?}", line.name, value(first), value(line)))
+        })
+    })
+}
+
+fn has_its_attempts(history: &History, visits: &[Visit<'_>], tries: Tries) -> Option<Breach> {
+    let most = if tries.is_permanent { 1 } else { tries.most as usize };
+    let works: Vec<_> = visits.iter().filter(|(_, line)| line.worked).collect();
+    let stored = works.iter().filter(|(run, line)| run.is_open(line) && history.pause_of(run).is_some());
+    if let Some(many) = group(stored, |(run, _)| Some(run.claim.requeues)).values().find(|it| it.len() >= most) {
+        let (run, line) = many[0];
+        return Some(Check::Attempts.of(run.job, format!("{} has paused after {} attempts", line.name, many.len())));
+    }
+    let is_last_error = |line: &Line| {
+        let mut last = works.iter().skip(most - 1);
+        last.any(|(run, _)| value(line) == Some(&format!("{FAILED} {most} times: the work of run {}", run.number)))
+    };
+    let (run, line) = visits.iter().find(|(_, line)| has_failed(line) && !is_last_error(line))?;
+    Some(Check::Attempts.of(run.job, format!("{} gave {:?} after {} attempts", line.name, value(line), works.len())))
+}
+
+/// The last error is not given again after a requeue, if no later step or wait can be stored.
+fn requeue_gives_attempts(visits: &[Visit<'_>]) -> Option<Breach> {
+    let may_store = |op: &Op| op.is_step() || op.is_wait() || *op == Op::StepIn;
+    let is_last = |(run, line): &&Visit<'_>| {
+        run.lines.iter().all(|it| !(matches!(it.op, Op::Together(..)) || it.place > line.place && may_store(&it.op)))
+    };
+    let (run, line) = visits.iter().enumerate().find_map(|(place, (run, line))| {
+        let (before, mut same) = (&visits[..place], visits[..place].iter().filter(|(_, it)| value(it) == value(line)));
+        let is_old = has_failed(line) && same.any(|(earlier, _)| earlier.claim.requeues < run.claim.requeues);
+        (is_old && before.iter().all(|it| is_last(&it))).then_some((run, line))
+    })?;
+    Some(Check::Attempts.of(run.job, format!("{} has no new attempts after a requeue", line.name)))
+}
+
+/// Neither a wait nor a failed attempt is a failure of the job.
+fn is_no_failure(history: &History, run: &Run) -> Option<Breach> {
+    let error = run.error.as_ref().filter(|_| run.is_settled_as(JournalEvent::Retried))?;
+    let is_undisturbed = !history.has_outages() && !history.workers[run.worker].spec.times_out;
+    (is_undisturbed && run.stopped_at().is_some_and(|op| op.is_step() || op.is_wait()))
+        .then(|| Check::Attempts.of(run.job, format!("run {} counts as a failure: {error}", run.number)))
+}

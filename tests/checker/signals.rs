@@ -1,0 +1,103 @@
+//! Sends signals in each way, and records the answers.
+
+use futures_lite::future::block_on;
+use venturi::{JobId, Recipient, SignalOutcome};
+
+use super::Outcomes;
+use super::fronts::{Queue, ask};
+use super::handler::signal_name;
+use super::history::{Signal, now};
+use super::oracle::Check;
+use super::stage::Stage;
+use super::task::{Job, with_kind};
+use super::workload::{KINDS, Kind, Route, Via};
+
+/// A job by its id, or by its kind and once key.
+type Address = (i64, Option<(Kind, String)>);
+
+/// Sends the signals of the job's program.
+pub(super) fn send(stage: &mut Stage<'_>, job: i64, route: Route) -> Outcomes {
+    let (program, Some(life)) = (stage.views.program(job)?, stage.views.life(job)?) else { return Ok(()) };
+    let mut all: Vec<_> =
+        program.iter().enumerate().flat_map(|(line, op)| op.signals().map(move |nth| (line, nth))).collect();
+    if let Some(only) = route.only.checked_sub(1).and_then(|it| it.checked_rem(all.len())) {
+        all = vec![all[only]];
+    }
+    let to = (job, key_of(stage, job).filter(|_| route.by_key));
+    for (line, nth) in all {
+        let (began, name, value) = (now(), signal_name(line, nth), format!("value {}", stage.history().signals.len()));
+        let answer = match route.via {
+            None | Some(Via::Bulk) if to.1.is_none() => ask!(stage.queue, signal(job.into(), &name, &value))?,
+            None | Some(Via::Bulk) => ask!(stage.queue, signal_to(recipient(&to), &name, &value))?,
+            Some(Via::Sql) => by_sql(stage, &to, &name, &value)?,
+            Some(end) => in_transaction(&mut stage.queue, recipient(&to), &name, &value, end == Via::Commit)?,
+        };
+        let is_rolled_back = route.via == Some(Via::Rollback);
+        stage.history().signals.push(Signal {
+            job,
+            life,
+            line,
+            nth,
+            value,
+            answer,
+            is_rolled_back,
+            began,
+            ended: now(),
+        });
+        // Only this thread requeues jobs.
+        if !matches!(answer, SignalOutcome::Sent | SignalOutcome::NotNeeded) && stage.views.life(job)?.is_some() {
+            let what = format!("it has not ended, and the answer for {to:?} is {answer:?}");
+            stage.history().breaches.push(Check::SignalAnswer.of(job, what));
+        }
+    }
+    Ok(())
+}
+
+fn key_of(stage: &Stage<'_>, job: i64) -> Option<(Kind, String)> {
+    let history = stage.history();
+    let mut tasks = history.tasks.iter().filter(|task| task.job == Some(job));
+    tasks.find_map(|task| Some((task.batch.kind, task.batch.once_key(task.nth)?)))
+}
+
+fn recipient((job, key): &Address) -> Recipient {
+    match key {
+        None => JobId::from(*job).into(),
+        Some((kind, key)) => with_kind!(K = *kind, Recipient::key::<Job<K>>(key.clone())),
+    }
+}
+
+fn in_transaction(queue: &mut Queue, to: Recipient, name: &str, value: &str, commits: bool) -> Outcomes<SignalOutcome> {
+    match queue {
+        Queue::Threads(queue, client) => {
+            let mut transaction = client.transaction()?;
+            let answer = queue.signal_with(&mut transaction, to, name, &value)?;
+            if commits { transaction.commit() } else { transaction.rollback() }?;
+            Ok(answer)
+        }
+        Queue::Futures(queue, client) => block_on(async {
+            let mut transaction = client.transaction().await?;
+            let answer = queue.signal_with(&mut transaction, to, name, &value).await?;
+            if commits { transaction.commit().await } else { transaction.rollback().await }?;
+            Ok(answer)
+        }),
+    }
+}
+
+fn by_sql(stage: &Stage<'_>, (job, key): &Address, name: &str, value: &str) -> Outcomes<SignalOutcome> {
+    let (client, value) = (stage.site.connect()?, serde_json::Value::from(value));
+    let notify = !stage.history().setup.silent_queue;
+    let row = match key {
+        None => block_on(client.query_one("SELECT venturi.signal($1, $2, $3, $4)", &[job, &name, &value, &notify])),
+        Some((kind, key)) => {
+            let sql = "SELECT venturi.signal_key($1, $2, $3, $4, $5)";
+            block_on(client.query_one(sql, &[&KINDS[*kind], key, &name, &value, &notify]))
+        }
+    }?;
+    Ok(match row.get(0) {
+        "sent" => SignalOutcome::Sent,
+        "not needed" => SignalOutcome::NotNeeded,
+        "already finished" => SignalOutcome::AlreadyFinished,
+        "not found" => SignalOutcome::NotFound,
+        other => return Err(format!("the function signal has answered {other:?}").into()),
+    })
+}
