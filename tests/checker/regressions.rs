@@ -62,6 +62,14 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 "Rest", {"Signal": 0}]}"#,
     ),
     (
+        "select keeps the winner that has taken the place of requeued children",
+        r#"{"setup": {"only_futures": true}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Together": ["Select", 2]},
+                    {"Children": {"count": 1, "program": ["Die", {"Sleep": 3600000}]}}, {"Signal": 3600000},
+                    "Die", {"Step": 0}, {"Sleep": 3600000}]}},
+                "Rest", {"All": ["Requeue", "dead", 0]}, "Rest", {"Send": [{}, 0]}]}"#,
+    ),
+    (
         "the stricter limit holds in a deployment, and the new one after it",
         r#"{"setup": {"declared": [{"in_all": 1}, {}, {}]}, "workers": [{"kinds": [0], "slots": 8}],
             "actions": [{"Deploy": [0, {"in_all": 3}]}, {"Enqueue": {"count": 6, "program": ["Gate"]}}, "Rest",

@@ -5,8 +5,8 @@ use std::time::SystemTime;
 use super::steps::{admit, store_part, watch};
 use super::waits::{Standing, wait};
 use crate::features::workflow::queries::children::ChildrenPage;
-use crate::features::workflow::steps::Step;
 use crate::features::workflow::steps::children::{check_all_there, new_jobs};
+use crate::features::workflow::steps::{Part, Step};
 use crate::handler::outcome::TaskError;
 use crate::job::crash::Moment;
 use crate::job::info::JobInfo;
@@ -54,6 +54,10 @@ pub(super) async fn ends(
         return Ok(ChildrenPage { jobs, ..ChildrenPage::default() });
     }
     let ends = step.read_ends(range, rest).await?;
+    if step.is_reopened(name, range, &ends) {
+        // A wait beside them may win now, and then has to win in each replay.
+        store_part(step, name, Part::Reopened).await?;
+    }
     if !ends.wait {
         check_all_there(name, range, &ends.jobs)?;
     }

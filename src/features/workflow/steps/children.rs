@@ -97,6 +97,11 @@ impl Step {
         Ok(Some(jobs))
     }
 
+    /// True if the journal has ends of these children, and they are no longer all there.
+    pub(crate) fn is_reopened(&self, name: &str, (_, _, count): Range, ends: &ChildrenPage) -> bool {
+        (ends.wait || ends.jobs.len() != count) && self.steps.state().past.ends(name).is_some()
+    }
+
     /// The entries that store these ends. There are none if the journal has the same.
     pub(crate) fn parts_of_ends(&self, name: &str, jobs: &[JobInfo]) -> Result<Vec<Part>, Error> {
         let pages = pages(jobs).map_err(|error| Error::new(ErrorKind::Internal, format!("encoding ends: {error}")))?;

@@ -73,6 +73,8 @@ pub(crate) enum Part {
     },
     /// The wait has returned before others that ran beside it.
     Turn,
+    /// Children that had ended are requeued or deleted. So their ends and their turn no longer count.
+    Reopened,
 }
 
 impl Past {
@@ -160,6 +162,10 @@ impl Past {
                 self.failures.insert(step, Failure { attempt, last_error: is_last.then_some(error), entry });
             }
             Part::Turn => _ = self.turns.entry(step).or_insert(entry),
+            Part::Reopened => {
+                self.ends.remove(&step);
+                self.turns.remove(&step);
+            }
         }
     }
 
@@ -212,6 +218,7 @@ impl Part {
             Self::Ends { nth, of, .. } => format!("ends {nth} of {of}"),
             Self::Failed { attempt, .. } => format!("attempt {attempt}"),
             Self::Turn => "went first".to_owned(),
+            Self::Reopened => "reopened".to_owned(),
         }
     }
 
@@ -223,6 +230,7 @@ impl Part {
             Self::Ends { nth, of, page } => tagged("ends", (nth, of, page)),
             Self::Failed { attempt, is_last, error } => tagged("failed", (attempt, is_last, error)),
             Self::Turn => tagged("turn", true),
+            Self::Reopened => tagged("reopened", true),
         };
         json.map_err(|error| Error::new(ErrorKind::Internal, format!("encoding an entry of the journal: {error}")))
     }
@@ -239,6 +247,7 @@ impl Part {
                 error,
             }),
             "turn" => Some(Self::Turn),
+            "reopened" => Some(Self::Reopened),
             _ => None,
         }
     }
