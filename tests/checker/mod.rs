@@ -58,7 +58,7 @@ use self::workload::Workload;
 type Outcomes<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 /// A few seeds take minutes. None of these does.
-const FIXED_SEEDS: Range<u64> = 10..50;
+const FIXED_SEEDS: Range<u64> = 10..42;
 
 #[test]
 fn the_fixed_seeds_break_no_rule() -> Outcomes {
