@@ -1,6 +1,6 @@
 //! What a paused job waits for, as it is stored with the pause.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use serde_json::{Map, Value};
 
@@ -13,8 +13,6 @@ pub(crate) struct Wait {
     /// Of the signal, or of the step.
     pub(crate) name: String,
     pub(crate) limit: Limit,
-    /// Its end by the server's clock, if the run knows that. `limit` ends later by the time that the pause is on its way.
-    pub(crate) until: Option<SystemTime>,
     /// One dead child is enough.
     pub(crate) or_dead: bool,
 }
@@ -58,7 +56,7 @@ impl Cause {
 
 impl Wait {
     pub(crate) fn new(cause: Cause, name: &str, limit: Limit) -> Self {
-        Self { cause, name: name.to_owned(), limit, until: None, or_dead: false }
+        Self { cause, name: name.to_owned(), limit, or_dead: false }
     }
 
     pub(crate) fn time(&self) -> Option<Duration> {
@@ -90,8 +88,6 @@ impl Wait {
         fields.insert("for".to_owned(), self.cause.as_str().into());
         fields.insert("name".to_owned(), self.name.as_str().into());
         fields.extend(self.time().map(|time| ("seconds".to_owned(), time.as_secs_f64().into())));
-        let until = self.until.and_then(|it| it.duration_since(SystemTime::UNIX_EPOCH).ok());
-        fields.extend(until.map(|time| ("until".to_owned(), time.as_secs_f64().into())));
         fields.extend(self.or_dead.then(|| ("or_dead".to_owned(), true.into())));
         fields.into()
     }
@@ -103,12 +99,10 @@ impl Wait {
             None if wait.get("old").is_some() => Limit::Unknown,
             None => Limit::Never,
         };
-        let until = wait.get("until").and_then(Value::as_f64).and_then(|it| Duration::try_from_secs_f64(it).ok());
         Some(Self {
             cause: Cause::ALL.into_iter().find(|it| it.as_str() == cause)?,
             name: wait.get("name")?.as_str()?.to_owned(),
             limit,
-            until: until.and_then(|it| SystemTime::UNIX_EPOCH.checked_add(it)),
             or_dead: wait.get("or_dead").is_some(),
         })
     }

@@ -56,7 +56,7 @@ pub(crate) async fn until(step: &Step, timing: Timing) -> Result<(), TaskError> 
         let end = step.end(Cause::Sleep, timing);
         Ok(match end.passed().or(step.was_woken().then(|| step.claimed_at())) {
             Some(since) => Standing::Over((), since),
-            None => Standing::Blocked(vec![end.wait(Cause::Sleep, &step.name)]),
+            None => Standing::Blocked(vec![Wait::new(Cause::Sleep, &step.name, end.limit)]),
         })
     };
     wait(step, check).await
@@ -74,7 +74,7 @@ pub(crate) async fn signal<T: DeserializeOwned>(step: &Step, timeout: Duration) 
                 let value = step.earlier(step.store(step.entry(None)).await?)?;
                 Signal { value, at: end.at.unwrap_or(step.claimed_at()) }
             }
-            None => return Ok(Standing::Blocked(vec![end.wait(Cause::Signal, name)])),
+            None => return Ok(Standing::Blocked(vec![Wait::new(Cause::Signal, name, end.limit)])),
         };
         let Some(value) = value else { return Ok(Standing::Over(None, at)) };
         let value = take_signal(step, name, &value, |value| decode_value(&what_of_signal(name), value)).await?;
