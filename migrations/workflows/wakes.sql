@@ -46,6 +46,12 @@ BEGIN
     IF NEW.waits IS NULL THEN
       NEW.waits := waits_in_note(NEW.note,
         (SELECT extract(epoch FROM l.visible_at) - extract(epoch FROM NEW.at) FROM live l WHERE l.id = NEW.job_id));
+    ELSIF NEW.waits @? '$[*].until' THEN
+      -- The pause may have been on its way for long. That must not move a known end.
+      NEW.waits := (
+        SELECT jsonb_agg(CASE WHEN w.wait ? 'until' THEN w.wait - 'until' || jsonb_build_object('seconds',
+          least((w.wait ->> 'until')::numeric - extract(epoch FROM NEW.at), 3153600000)) ELSE w.wait END ORDER BY w.nth)
+        FROM jsonb_array_elements(NEW.waits) WITH ORDINALITY w (wait, nth));
     END IF;
     IF NEW.waits @> '[{"for": "signal"}]' OR NEW.waits @> '[{"for": "children"}]' THEN
       PERFORM note_wake(NEW.job_id);

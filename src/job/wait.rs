@@ -1,6 +1,6 @@
 //! What a paused job waits for, as it is stored with the pause.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use serde_json::{Map, Value};
 
@@ -13,6 +13,8 @@ pub(crate) struct Wait {
     /// Of the signal, or of the step.
     pub(crate) name: String,
     pub(crate) limit: Limit,
+    /// Its end by the server's clock, if that is known. The trigger `entry_added` turns it into exact seconds from the pause.
+    pub(crate) until: Option<SystemTime>,
     /// One dead child is enough.
     pub(crate) or_dead: bool,
 }
@@ -56,7 +58,7 @@ impl Cause {
 
 impl Wait {
     pub(crate) fn new(cause: Cause, name: &str, limit: Limit) -> Self {
-        Self { cause, name: name.to_owned(), limit, or_dead: false }
+        Self { cause, name: name.to_owned(), limit, until: None, or_dead: false }
     }
 
     pub(crate) fn time(&self) -> Option<Duration> {
@@ -78,9 +80,9 @@ impl Wait {
         waits.iter().map(Self::encode).collect()
     }
 
-    /// Leaves out what a newer release has written.
-    pub(crate) fn decode_all(waits: &Value) -> Vec<Self> {
-        waits.as_array().into_iter().flatten().filter_map(Self::decode).collect()
+    /// Leaves out what a newer release has written. Only with the time of the pause do they get their `until`.
+    pub(crate) fn decode_all(waits: &Value, paused_at: Option<SystemTime>) -> Vec<Self> {
+        waits.as_array().into_iter().flatten().filter_map(|wait| Self::decode(wait, paused_at)).collect()
     }
 
     fn encode(&self) -> Value {
@@ -88,21 +90,28 @@ impl Wait {
         fields.insert("for".to_owned(), self.cause.as_str().into());
         fields.insert("name".to_owned(), self.name.as_str().into());
         fields.extend(self.time().map(|time| ("seconds".to_owned(), time.as_secs_f64().into())));
+        let until = self.until.and_then(|it| it.duration_since(SystemTime::UNIX_EPOCH).ok());
+        fields.extend(until.map(|time| ("until".to_owned(), time.as_secs_f64().into())));
         fields.extend(self.or_dead.then(|| ("or_dead".to_owned(), true.into())));
         fields.into()
     }
 
-    fn decode(wait: &Value) -> Option<Self> {
+    fn decode(wait: &Value, paused_at: Option<SystemTime>) -> Option<Self> {
         let cause = wait.get("for")?.as_str()?;
-        let limit = match wait.get("seconds").and_then(Value::as_f64) {
+        let time = wait.get("seconds").and_then(Value::as_f64);
+        let limit = match time {
             Some(time) => Limit::AfterPause(seconds(time)),
             None if wait.get("old").is_some() => Limit::Unknown,
             None => Limit::Never,
         };
+        // The time is negative if the pause was stored after the end.
+        let until =
+            paused_at.zip(time).and_then(|(at, time)| at.checked_add(seconds(time))?.checked_sub(seconds(-time)));
         Some(Self {
             cause: Cause::ALL.into_iter().find(|it| it.as_str() == cause)?,
             name: wait.get("name")?.as_str()?.to_owned(),
             limit,
+            until,
             or_dead: wait.get("or_dead").is_some(),
         })
     }

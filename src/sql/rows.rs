@@ -1,5 +1,7 @@
 //! Reading rows. The rules of the tables are checked again here, because a person may have changed a row.
 
+use std::time::SystemTime;
+
 use tokio_postgres::Row;
 use tokio_postgres::types::{FromSql, Json as AsJson};
 
@@ -54,8 +56,8 @@ pub(crate) fn payload(row: &Row, name: &str) -> Result<Json, ReadError> {
 }
 
 /// What a paused job waits for.
-pub(crate) fn waits(row: &Row) -> Result<Vec<Wait>, ReadError> {
-    Ok(get::<Option<serde_json::Value>>(row, "waits")?.iter().flat_map(Wait::decode_all).collect())
+pub(crate) fn waits(row: &Row, paused_at: Option<SystemTime>) -> Result<Vec<Wait>, ReadError> {
+    Ok(get::<Option<serde_json::Value>>(row, "waits")?.iter().flat_map(|it| Wait::decode_all(it, paused_at)).collect())
 }
 
 pub(crate) fn json(row: &Row, name: &str) -> Result<Option<Json>, ReadError> {

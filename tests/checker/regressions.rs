@@ -70,6 +70,13 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 "Rest", {"All": ["Requeue", "dead", 0]}, "Rest", {"Send": [{}, 0]}]}"#,
     ),
     (
+        "a pause that is stored late moves no deadline",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1,
+                    "program": ["Gate", {"FirstOf": {"signals": 1, "timeout": 1000, "is_deadline": true}}]}},
+                {"Wait": 200}, {"Pause": 0}, {"LockRows": [1, 1000]}, "OpenGate", {"Wait": 1000}, {"Send": [{}, 0]}]}"#,
+    ),
+    (
         "the stricter limit holds in a deployment, and the new one after it",
         r#"{"setup": {"declared": [{"in_all": 1}, {}, {}]}, "workers": [{"kinds": [0], "slots": 8}],
             "actions": [{"Deploy": [0, {"in_all": 3}]}, {"Enqueue": {"count": 6, "program": ["Gate"]}}, "Rest",

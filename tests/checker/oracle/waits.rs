@@ -31,8 +31,8 @@ fn timeout(history: &History, visits: &[Visit<'_>]) -> Option<(Time, Time)> {
     let waiting = visits.iter().filter(|(run, line)| run.is_open(line));
     let pauses: Vec<_> = waiting.filter_map(|(run, _)| Some((run.claim.at, history.pause_of(run)?))).collect();
     let since = if line.op.has_date() { first.created } else { pauses.first()?.1 };
-    // A pause stores the time that is left. The worker can't know how long its claim and its pause are on their way.
-    let known = pauses.iter().skip(usize::from(!line.op.has_date()));
+    // The server refuses late signals by the time that was left at the last pause. That ends later by the way of the pause.
+    let known = pauses.iter().skip(1).filter(|_| matches!(line.op, Op::Signal(_)));
     let delays: Duration = known.map(|(claimed, paused)| paused.duration_since(*claimed).unwrap_or_default()).sum();
     let end = since + ms(line.op.timeout()?);
     Some((end - ROUNDING, end + delays + ROUNDING))

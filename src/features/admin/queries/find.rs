@@ -111,7 +111,7 @@ fn waits_for(row: &Row) -> Result<Option<WaitsFor>, ReadError> {
 pub(crate) fn job_info(row: &Row) -> Result<JobInfo, ReadError> {
     let status: &str = get(row, "status")?;
     let outcome: Option<&str> = get(row, "outcome")?;
-    let waits = waits(row)?;
+    let waits = waits(row, None)?;
     Ok(JobInfo {
         id: JobId(get(row, "id")?),
         kind: get(row, "kind")?,

@@ -81,7 +81,7 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
             (Cause::Children, name, then(jobs), at)
         }
         (deadline, ..) => {
-            blocked.extend(deadline.map(|(end, _)| Wait::new(Cause::Timeout, &step.name, end.limit)));
+            blocked.extend(deadline.map(|(end, _)| end.wait(Cause::Timeout, &step.name)));
             return if blocked.is_empty() { Err(hopeless(step)) } else { Ok(Standing::Blocked(blocked)) };
         }
     };

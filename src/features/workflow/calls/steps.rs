@@ -53,7 +53,7 @@ where
     if attempt > 1 {
         let backoff = step.end(Cause::Attempt, Timing::After(Duration::ZERO));
         if !backoff.is_now() {
-            return Err(block(step, vec![Wait::new(Cause::Attempt, &step.name, backoff.limit)]).await);
+            return Err(block(step, vec![backoff.wait(Cause::Attempt, &step.name)]).await);
         }
         // A wait beside it may have won against it.
         take_turn(step, Rank::Retries, Vec::new()).await;

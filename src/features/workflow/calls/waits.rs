@@ -58,7 +58,7 @@ pub(crate) async fn until(step: &Step, timing: Timing) -> Result<(), TaskError> 
         let woken = step.result::<IgnoredAny>()?.map(|_| step.claimed_at());
         Ok(match end.passed().or(woken) {
             Some(since) => Standing::Over((), since),
-            None => Standing::Blocked(vec![Wait::new(Cause::Sleep, &step.name, end.limit)]),
+            None => Standing::Blocked(vec![end.wait(Cause::Sleep, &step.name)]),
         })
     };
     wait(step, check).await
@@ -76,7 +76,7 @@ pub(crate) async fn signal<T: DeserializeOwned>(step: &Step, timeout: Duration) 
                 let value = step.earlier(step.store(step.entry(None)).await?)?;
                 Signal { value, at: end.at.unwrap_or(step.claimed_at()) }
             }
-            None => return Ok(Standing::Blocked(vec![Wait::new(Cause::Signal, name, end.limit)])),
+            None => return Ok(Standing::Blocked(vec![end.wait(Cause::Signal, name)])),
         };
         let timeout = end.at.filter(|timeout| *timeout < at);
         // An older worker may have taken a late signal, unless the timeout was stored.

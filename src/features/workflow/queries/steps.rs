@@ -66,7 +66,7 @@ pub(super) fn step_entry(row: &Row) -> Result<StepEntry, ReadError> {
         result: json(row, "result")?,
         at: get(row, "at")?,
         part_of: get(row, "part_of")?,
-        waits: waits(row)?,
+        waits: waits(row, get(row, "at")?)?,
     })
 }
 

@@ -134,14 +134,14 @@ impl Past {
         self.bytes += result.map_or(0, |json| json.get().len());
     }
 
-    fn add_wait(&mut self, Wait { cause, name, limit, .. }: Wait, paused_at: SystemTime) {
+    fn add_wait(&mut self, Wait { cause, name, limit, until, .. }: Wait, paused_at: SystemTime) {
         self.last_step = self.entries;
         if cause == Cause::Children {
             // An older worker stores no other entry for that.
             self.reopen(&name);
         }
         let deadline = match limit {
-            Limit::AfterPause(time) => Deadline::At(paused_at.checked_add(time).unwrap_or(paused_at)),
+            Limit::AfterPause(_) => Deadline::At(until.unwrap_or(paused_at)),
             Limit::Unknown => Deadline::Since(paused_at),
             Limit::Never | Limit::AfterClaim(_) => return,
         };

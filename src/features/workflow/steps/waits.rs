@@ -9,7 +9,7 @@ use super::past::Deadline;
 pub(crate) use super::past::Signal;
 use crate::features::workflow::queries::steps::StepEntry;
 use crate::handler::request::{Answer, HandlerRequest};
-use crate::job::wait::{Cause, Limit};
+use crate::job::wait::{Cause, Limit, Wait};
 use crate::limits::MAX_DELAY;
 
 /// The time that the handler gives for a wait.
@@ -32,6 +32,10 @@ impl End {
     /// The end, if it was before this run.
     pub(crate) fn passed(self) -> Option<SystemTime> {
         self.at.filter(|_| self.limit == Limit::AfterClaim(Duration::ZERO))
+    }
+
+    pub(crate) fn wait(self, cause: Cause, name: &str) -> Wait {
+        Wait { until: self.at, ..Wait::new(cause, name, self.limit) }
     }
 
     /// True if there is no time to wait.
