@@ -92,13 +92,16 @@ CREATE TYPE {schema}.claim_request AS (
   suspect boolean    -- take one job that was lost with its worker twice in a row
 );
 
--- Where the next claim of a worker can begin to read. Times are seconds since 1970. All but `open` have an element for each queue.
+-- Where the next claim of a worker can begin to read. Times are seconds since 1970. All arrays but `open` are indexed by queue.
 CREATE TYPE {schema}.claim_cursor AS (
-  changes  bigint[],             -- all changes of earlier transactions are gone,
-  open     bigint[],             -- except for those of these transactions
-  turns    double precision[],
-  jobs     double precision[],   -- the jobs without a lane
-  laneless double precision[]    -- when those last had their turn
+  changes   bigint[],            -- all changes of earlier transactions are gone,
+  open      bigint[],            -- except for those of these transactions
+  turns     double precision[],
+  jobs      double precision[],  -- the jobs without a lane
+  laneless  double precision[],  -- when those last had their turn
+  old_ages  double precision[],  -- the age of the oldest lane, if it waits behind younger ones
+  old_turns double precision[],  -- its turn
+  unpaid    int                  -- the turns that were read to find those, less what slots have paid since
 );
 
 -- The jobs of one kind and priority. The queues of the nth kind have the places from 3n - 2 to 3n.

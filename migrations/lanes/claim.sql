@@ -22,7 +22,7 @@ BEGIN
     turns[queue.place]   := least(recent, date_part('epoch', queue.first_turn));
     jobs[queue.place]    := least(recent, date_part('epoch', queue.first_job));
   END LOOP;
-  reached := (changes, open[:3], turns, jobs, reached.laneless);
+  reached := (changes, open[:3], turns, jobs, reached.laneless, reached.old_ages, reached.old_turns, reached.unpaid);
 END
 $venturi_advance_cursor$;
 
@@ -141,7 +141,10 @@ BEGIN
     RETURN;
   END IF;
 
-  opened  := open_queues(claim, survey.queues, reached.laneless, began, changed.quotas, changed.lanes);
+  IF cardinality(survey.queues) > 1 THEN
+    reached := find_old_lanes(reached, survey.queues, claim.want, began);
+  END IF;
+  opened  := open_queues(claim, survey.queues, reached, began, changed.quotas, changed.lanes);
   visits  := CASE WHEN opened.lanes <> '{}' THEN visit_lanes(opened.lanes, claim.kinds, reached, clock_timestamp()) END || opened.visits;
   result  := serve_lanes(claim, visits, opened.quotas, opened.crowded, opened.holds_kind, opened.kinds, reached);
 
@@ -240,7 +243,7 @@ DECLARE
   choice record;
 BEGIN
   IF NOT bounded THEN
-    known := (NULL, NULL, NULL, NULL, known.laneless);
+    known := (NULL, NULL, NULL, NULL, known.laneless, known.old_ages, known.old_turns, known.unpaid);
   END IF;
   choice := choose_by_turns(
     claim, CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated(vacated_kinds, vacated_lanes, 100, clock_timestamp()) END, known);

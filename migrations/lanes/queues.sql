@@ -41,20 +41,51 @@ BEGIN
 END
 $venturi_survey_queues$;
 
--- Orders queues by their oldest job that may start, although younger lanes have their turns first. It reads 500 turns at most.
--- The names of one kind have one round.
-CREATE OR REPLACE FUNCTION {schema}.rank_queues(queues {schema}.claim_queue[], at timestamptz) RETURNS {schema}.claim_queue[]
+-- Looks for the oldest lane of each queue in the next 500 turns, and keeps it in the cursor. Each slot pays for 10 turns, and the
+-- next search waits until the last one is paid. So short rounds are searched by each claim, and long ones once in 50 slots.
+CREATE OR REPLACE FUNCTION {schema}.find_old_lanes(
+  INOUT reached {schema}.claim_cursor, queues {schema}.claim_queue[], want int, at timestamptz)
+LANGUAGE plpgsql STABLE
+AS $venturi_find_old_lanes$
+DECLARE
+  oldest record;
+BEGIN
+  IF coalesce(reached.unpaid, 0) <= 0 THEN
+    reached.unpaid    := 0;
+    reached.old_ages  := NULL;
+    reached.old_turns := NULL;
+    FOR oldest IN
+      SELECT q.place, q.age, t.* FROM unnest(queues) q, LATERAL (
+        SELECT t.since, t.due, count(*) OVER () AS turns FROM (
+          SELECT t.since, t.due FROM turn t WHERE t.kind = q.kind AND t.priority = q.priority AND t.due BETWEEN q.first_turn AND at
+          ORDER BY t.due LIMIT 500 / cardinality(queues)) t
+        ORDER BY t.since, t.due DESC LIMIT 1) t
+      WHERE q.age IS NOT NULL
+    LOOP
+      reached.unpaid := reached.unpaid + oldest.turns;
+      IF oldest.since < oldest.age THEN
+        reached.old_ages[oldest.place]  := date_part('epoch', oldest.since);
+        reached.old_turns[oldest.place] := date_part('epoch', oldest.due);
+      END IF;
+    END LOOP;
+  END IF;
+  reached.unpaid := reached.unpaid - 10 * least(want, 50);
+END
+$venturi_find_old_lanes$;
+
+-- Orders queues by their oldest job that may start, although younger lanes have their turns first. An old lane counts until the round
+-- has passed it. The names of one kind have one round.
+CREATE OR REPLACE FUNCTION {schema}.rank_queues(queues {schema}.claim_queue[], reached {schema}.claim_cursor, at timestamptz)
+RETURNS {schema}.claim_queue[]
 LANGUAGE plpgsql STABLE
 AS $venturi_rank_queues$
 BEGIN
   RETURN ARRAY(
     SELECT (q.place, q.kind, q.priority, q.names, q.limited, q.first_change, q.first_turn, q.first_job, q.oldest)::claim_queue
     FROM (
-      SELECT q.*, least(q.age, min(t.since) OVER kind) AS oldest
+      SELECT q.*, least(q.age, min(least(q.age, o.since)) FILTER (WHERE q.first_turn <= at) OVER kind) AS oldest
       FROM unnest(queues) q, LATERAL (
-        SELECT min(t.since) AS since FROM (
-          SELECT t.since FROM turn t WHERE t.kind = q.kind AND t.priority = q.priority AND t.due BETWEEN q.first_turn AND at
-          ORDER BY t.due LIMIT 500 / cardinality(queues)) t) t
+        SELECT CASE WHEN q.first_turn <= to_timestamp(reached.old_turns[q.place]) THEN to_timestamp(reached.old_ages[q.place]) END) o (since)
       WHERE q.age IS NOT NULL
       WINDOW kind AS (PARTITION BY q.priority, coalesce(q.names[1], q.kind))) q
     ORDER BY q.priority, q.oldest, q.first_turn);
@@ -103,7 +134,7 @@ $venturi_hold_kind$;
 --   visits   those that need no lock
 --   crowded  the age of each queue that may have more lanes than are locked
 CREATE OR REPLACE FUNCTION {schema}.open_queues(
-  claim {schema}.claim_request, queues {schema}.claim_queue[], laneless double precision[], at timestamptz,
+  claim {schema}.claim_request, queues {schema}.claim_queue[], reached {schema}.claim_cursor, at timestamptz,
   INOUT quotas int[], INOUT lanes {schema}.held_lane[],
   OUT kinds {schema}.held_kind[], OUT holds_kind boolean, OUT visits {schema}.lane_visit[], OUT crowded timestamptz[])
 LANGUAGE plpgsql VOLATILE
@@ -118,7 +149,7 @@ DECLARE
 BEGIN
   holds_kind := false;
   IF cardinality(queues) > 1 THEN
-    queues := rank_queues(queues, at);
+    queues := rank_queues(queues, reached, at);
   END IF;
   FOREACH queue IN ARRAY queues LOOP
     CONTINUE WHEN queue.age IS NULL;
@@ -149,7 +180,7 @@ BEGIN
       END IF;
     END IF;
     IF queue.first_job IS NOT NULL THEN
-      visits := visits || unlocked_visit(queue, '', coalesce(to_timestamp(laneless[queue.place]), '-infinity'), queue.first_job);
+      visits := visits || unlocked_visit(queue, '', coalesce(to_timestamp(reached.laneless[queue.place]), '-infinity'), queue.first_job);
     END IF;
   END LOOP;
 END

@@ -41,7 +41,7 @@ impl Db {
 
 /// A cursor that has passed nothing.
 fn first_cursor() -> Option<String> {
-    Some("({},,,,)".to_owned())
+    Some("({},,,,,,,)".to_owned())
 }
 
 fn from(cursor: Option<String>, want: i32) -> Claim {
@@ -364,6 +364,52 @@ fn young_lanes_put_no_old_one_behind_another_kind() {
             let jobs = db.claim(Claim { want, ..of_both() }).jobs;
             assert!(jobs.iter().any(|job| job.kind == "a"), "{want}: {jobs:?}");
         }
+    }
+}
+
+#[test]
+fn many_young_lanes_put_no_old_one_behind_another_kind_for_a_worker_with_a_cursor() {
+    let mut db = Db::new();
+    db.enqueue(vec![in_lane("old"); 30]);
+    db.enqueue(vec![job("b"); 200]);
+    db.enqueue((0..200).map(|nth| in_lane(&(nth % 100).to_string())).collect());
+    let (mut cursor, mut lanes) = (None, Vec::new());
+    for _ in 0..120 {
+        let reply = db.claim(Claim { want: 1, round: Some(Round { cursor, bounded: false }), ..of_both() });
+        lanes.extend(reply.jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()));
+        cursor = reply.lanes.unwrap().cursor;
+    }
+    let count = |lane| lanes.iter().filter(|it| *it == lane).count();
+    assert!(count("old") == 2 && count("") <= 11, "{lanes:?}");
+}
+
+#[test]
+fn a_choice_between_queues_reads_few_turns_for_each_slot() {
+    for rival in [NewJob { priority: Priority::Low, ..job("a") }, job("b")] {
+        let mut db = Db::new();
+        let lanes = || (0..400).map(|nth| Some(nth.to_string()));
+        db.enqueue(
+            lanes()
+                .flat_map(|lane| [job("a"), rival.clone()].map(|job| NewJob { lane: lane.clone(), ..job }))
+                .collect(),
+        );
+        while db.value("SELECT EXISTS (TABLE {schema}.lane_change)") {
+            db.claim(Claim { want: 1, ..of_both() });
+        }
+        // Deleted rows don't count here, because the snapshots of other tests may keep them.
+        let read = "SELECT pg_stat_get_xact_tuples_fetched(to_regclass(E'{schema_in_text}.turn_due'))";
+        db.run("BEGIN");
+        let (before, mut cursor) = (db.value::<i64>(read), None);
+        for _ in 0..100 {
+            let claim = Some(Claim { want: 1, round: Some(Round { cursor, bounded: false }), ..of_both() });
+            let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
+            let reply = reply.unwrap().claim.unwrap();
+            assert_eq!(reply.size(), 1);
+            cursor = reply.lanes.unwrap().cursor;
+        }
+        let reads = db.value::<i64>(read) - before;
+        db.run("COMMIT");
+        assert!((100..2_000).contains(&reads), "{reads} turns for 100 jobs");
     }
 }
 
