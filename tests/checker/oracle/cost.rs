@@ -1,5 +1,8 @@
 //! Nothing costs more than its work, and idle workers rest. Costs are counts. A slow play only gets a larger budget.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use venturi::JournalEvent;
 
 use super::history::{History, Time};
@@ -43,13 +46,14 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     let units = work(history, since) + (news + passed + START * history.workers.len()) as f64 + looks(history, since);
     // Claims must step over the index entries that a snapshot keeps.
     let buffers = if history.has(|it| *it == Action::HoldSnapshot) { f64::INFINITY } else { EACH.buffers };
+    let reads = units + lanes_without_runs(history) / 2.0;
     let counts = [
-        (Check::Statements, cost.statements, EACH.statements),
-        (Check::Rows, cost.rows, EACH.rows),
-        (Check::Buffers, cost.buffers, buffers),
+        (Check::Statements, cost.statements, EACH.statements * units),
+        (Check::Rows, cost.rows, EACH.rows * reads),
+        (Check::Buffers, cost.buffers, buffers * reads),
     ];
-    for (check, count, each) in counts.into_iter().filter(|(_, count, each)| *count > each * units) {
-        found.push(check.broken(format!("the workers needed {count}, with a budget of {:.0}", each * units)));
+    for (check, count, budget) in counts.into_iter().filter(|(_, count, budget)| count > budget) {
+        found.push(check.broken(format!("the workers needed {count}, with a budget of {budget:.0}")));
     }
 }
 
@@ -64,6 +68,14 @@ fn work(history: &History, since: Time) -> f64 {
         |op: &Op| if let Op::Step(bytes) = op { bytes / 100_000 } else { op.children().map_or(0, |it| it.count) };
     let runs = history.runs.values().filter(|run| run.began >= since);
     runs.map(|run| 1 + run.lines.iter().map(|line| 1 + size(&line.op)).sum::<usize>()).sum::<usize>() as f64
+}
+
+/// The lanes of each batch with a job that never ran. Claims check such a lane when the job comes and when it goes, and no run pays
+/// for that. A check reads about 12 rows.
+fn lanes_without_runs(history: &History) -> f64 {
+    let unrun = history.tasks.iter().filter(|task| task.job.is_some_and(|job| !history.runs.contains_key(&(job, 1))));
+    let lanes = unrun.filter_map(|task| Some((Arc::as_ptr(&task.batch), task.batch.lane(task.nth)?)));
+    lanes.collect::<BTreeSet<_>>().len() as f64
 }
 
 /// Polls, and once a second the other duties of each worker.
