@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use venturi::JournalEvent;
 
-use super::history::{History, Time};
+use super::history::{History, Run, Time};
 use super::views::Cost;
 use super::worker::POLL;
 use super::workload::{Action, Batch, Op, Via};
@@ -16,6 +16,8 @@ const EACH: Cost = Cost { statements: 5.0, rows: 50.0, buffers: 300.0 };
 /// A worker's new sessions read the catalog, which counts as this much work.
 const START: usize = 30;
 const STATEMENTS_OF_AN_IDLE_LOOK: f64 = 10.0;
+/// A claim checks at least so many lanes that have changed.
+const LANES_OF_A_CLAIM: usize = 100;
 
 /// A job stops at a line once for each thing that it waits for there, and once more for each call that wakes it.
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
@@ -58,7 +60,7 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
 }
 
 pub(in super::super) fn judge_idle(history: &History, since: Time, statements: f64) -> Option<Breach> {
-    let most = STATEMENTS_OF_AN_IDLE_LOOK * (looks(history, since) + work(history, since));
+    let most = STATEMENTS_OF_AN_IDLE_LOOK * (looks(history, since) + work(history, since) + lane_checks(history));
     (statements > most).then(|| Check::Idle.broken(format!("{statements} statements, with a budget of {most:.0}")))
 }
 
@@ -76,6 +78,18 @@ fn lanes_without_runs(history: &History) -> f64 {
     let unrun = history.tasks.iter().filter(|task| task.job.is_some_and(|job| !history.runs.contains_key(&(job, 1))));
     let lanes = unrun.filter_map(|task| Some((Arc::as_ptr(&task.batch), task.batch.lane(task.nth)?)));
     lanes.collect::<BTreeSet<_>>().len() as f64
+}
+
+/// The claims that check changed lanes. No job waits for these if the lanes are blocked, so they may go on when the workers owe nothing.
+/// A measurement that follows another one gets no such budget.
+fn lane_checks(history: &History) -> f64 {
+    if matches!(history.actions[..], [.., (_, Action::Idle), _]) {
+        return 0.0;
+    }
+    let batches = history.tasks.iter().filter(|task| task.nth == 0).map(|task| &*task.batch);
+    let stops = history.runs.values().filter_map(Run::stopped_at);
+    let children = stops.filter_map(Op::children);
+    (batches.chain(children).map(|batch| batch.count.min(batch.lanes)).sum::<usize>() / LANES_OF_A_CLAIM) as f64
 }
 
 /// Polls, and once a second the other duties of each worker.
