@@ -293,8 +293,9 @@ BEGIN
       answer := 'kept';
     ELSE
       due    := least(due, pending.visible_at);
+      -- Workers claim only after their own promotion, so they must hear of another change of the state.
       wakes  := due < pending.visible_at OR enqueue_keyed.priority < pending.priority
-                OR coalesce(enqueue_keyed.lane, '') <> coalesce(pending.lane, '');
+                OR coalesce(enqueue_keyed.lane, '') <> coalesce(pending.lane, '') OR (pending.state = 1) <> (due > at);
       answer := CASE enqueue_keyed.decision WHEN 'replace' THEN 'replaced' ELSE 'merged' END;
       UPDATE live j SET
           visible_at    = due,

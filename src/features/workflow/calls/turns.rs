@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::future::poll_fn;
-use std::pin::pin;
 use std::task::Poll;
 
 use crate::features::workflow::steps::Step;
@@ -14,8 +13,9 @@ use crate::job::wait::Wait;
 pub(super) const POLLS: usize = 64;
 
 /// Runs all that a future does for this step.
+#[cfg(feature = "async")]
 pub(crate) async fn attend<T>(step: &Step, call: impl Future<Output = Result<T, TaskError>>) -> Result<T, TaskError> {
-    let mut call = pin!(call);
+    let mut call = std::pin::pin!(call);
     let mut result = poll_fn(|context| {
         let _polled = step.enter(context.waker().clone());
         call.as_mut().poll(context)

@@ -134,6 +134,7 @@ impl Step {
     }
 
     /// Notes a poll of this member, which lasts until the guard is dropped.
+    #[cfg(feature = "async")]
     pub(crate) fn enter(&self, waker: Waker) -> impl Drop {
         let company = &mut self.steps.state().company;
         if let Some(member) = self.ticket.and_then(|ticket| company.members.get_mut(&ticket)) {
@@ -198,6 +199,7 @@ impl Step {
     }
 
     /// Remembers the error of this member, in case the handler returns that of a wait instead.
+    #[cfg(feature = "async")]
     pub(crate) fn note_failure(&self, error: &mut TaskError) {
         let has_company = {
             let company = &self.steps.state().company;
@@ -222,8 +224,10 @@ impl Drop for Step {
     }
 }
 
+#[cfg(feature = "async")]
 struct Polled<'a>(&'a Step);
 
+#[cfg(feature = "async")]
 impl Drop for Polled<'_> {
     fn drop(&mut self) {
         self.0.steps.state().company.polled.retain(|ticket| Some(*ticket) != self.0.ticket);

@@ -39,6 +39,7 @@ impl Steps {
     }
 
     /// The future of the handler is pending.
+    #[cfg(feature = "async")]
     pub(crate) fn handler_is_pending(&self) {
         self.state().ending.has_gone_on = true;
     }

@@ -252,6 +252,16 @@ fn only_pending_jobs_of_the_same_kind_and_key_are_candidates() {
 }
 
 #[test]
+fn a_round_that_makes_a_due_job_ready_before_a_worker_does_wakes_workers() {
+    let mut db = Db::new();
+    db.first(Round { delay: 50.0, ..FIRST });
+    db.run("UPDATE {schema}.live SET visible_at = now() - interval '1 s'");
+    let replace = Round { delay: 50.0, decision: Some("replace"), expected: Some("*"), ..FIRST };
+    assert_eq!([db.round(replace).wakes, db.round(replace).wakes], [Some(true), Some(false)]);
+    assert_eq!(db.stored(), [("1".into(), 1, 0)]);
+}
+
+#[test]
 fn a_round_that_finds_what_it_did_not_expect_writes_nothing_and_shows_it() {
     let mut db = Db::new();
     let (id, version) = db.first(Round { delay: 50.0, ..FIRST });
