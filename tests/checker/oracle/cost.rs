@@ -1,6 +1,9 @@
 //! Nothing costs more than its work, and idle workers rest. Costs are counts. A slow play only gets a larger budget.
 
-use super::history::{History, Time};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::history::{History, Run, Time};
 use super::views::Cost;
 use super::worker::POLL;
 use super::workload::{Action, Batch, Op, Via};
@@ -11,6 +14,8 @@ const EACH: Cost = Cost { statements: 5.0, rows: 50.0, buffers: 300.0 };
 /// A worker's new sessions read the catalog, which counts as this much work.
 const START: usize = 30;
 const STATEMENTS_OF_AN_IDLE_LOOK: f64 = 10.0;
+/// A claim checks at least so many lanes that have changed.
+const LANES_OF_A_CLAIM: usize = 100;
 
 pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut Vec<Breach>) {
     // Each worker may look after each action and each commit. It also promotes or cancels jobs that never run.
@@ -27,18 +32,19 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     let units = work(history, since) + (news + passed + START * history.workers.len()) as f64 + looks(history, since);
     // Claims must step over the index entries that a snapshot keeps.
     let buffers = if history.has(|it| *it == Action::HoldSnapshot) { f64::INFINITY } else { EACH.buffers };
+    let reads = units + lanes_without_runs(history) / 2.0;
     let counts = [
-        (Check::Statements, cost.statements, EACH.statements),
-        (Check::Rows, cost.rows, EACH.rows),
-        (Check::Buffers, cost.buffers, buffers),
+        (Check::Statements, cost.statements, EACH.statements * units),
+        (Check::Rows, cost.rows, EACH.rows * reads),
+        (Check::Buffers, cost.buffers, buffers * reads),
     ];
-    for (check, count, each) in counts.into_iter().filter(|(_, count, each)| *count > each * units) {
-        found.push(check.broken(format!("the workers needed {count}, with a budget of {:.0}", each * units)));
+    for (check, count, budget) in counts.into_iter().filter(|(_, count, budget)| count > budget) {
+        found.push(check.broken(format!("the workers needed {count}, with a budget of {budget:.0}")));
     }
 }
 
 pub(in super::super) fn judge_idle(history: &History, since: Time, statements: f64) -> Option<Breach> {
-    let most = STATEMENTS_OF_AN_IDLE_LOOK * (looks(history, since) + work(history, since));
+    let most = STATEMENTS_OF_AN_IDLE_LOOK * (looks(history, since) + work(history, since) + lane_checks(history));
     (statements > most).then(|| Check::Idle.broken(format!("{statements} statements, with a budget of {most:.0}")))
 }
 
@@ -48,6 +54,26 @@ fn work(history: &History, since: Time) -> f64 {
         |op: &Op| if let Op::Step(bytes) = op { bytes / 100_000 } else { op.children().map_or(0, |it| it.count) };
     let runs = history.runs.values().filter(|run| run.began >= since);
     runs.map(|run| 1 + run.lines.iter().map(|line| 1 + size(&line.op)).sum::<usize>()).sum::<usize>() as f64
+}
+
+/// The lanes of each batch with a job that never ran. Claims check such a lane when the job comes and when it goes, and no run pays
+/// for that. A check reads about 12 rows.
+fn lanes_without_runs(history: &History) -> f64 {
+    let unrun = history.tasks.iter().filter(|task| task.job.is_some_and(|job| !history.runs.contains_key(&(job, 1))));
+    let lanes = unrun.filter_map(|task| Some((Arc::as_ptr(&task.batch), task.batch.lane(task.nth)?)));
+    lanes.collect::<BTreeSet<_>>().len() as f64
+}
+
+/// The claims that check changed lanes. No job waits for these if the lanes are blocked, so they may go on when the workers owe nothing.
+/// A measurement that follows another one gets no such budget.
+fn lane_checks(history: &History) -> f64 {
+    if matches!(history.actions[..], [.., (_, Action::Idle), _]) {
+        return 0.0;
+    }
+    let batches = history.tasks.iter().filter(|task| task.nth == 0).map(|task| &*task.batch);
+    let stops = history.runs.values().filter_map(Run::stopped_at);
+    let children = stops.filter_map(Op::children);
+    (batches.chain(children).map(|batch| batch.count.min(batch.lanes)).sum::<usize>() / LANES_OF_A_CLAIM) as f64
 }
 
 /// Polls, and once a second the other duties of each worker.
