@@ -207,4 +207,10 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Enqueue": {"count": 1, "lanes": 1, "program": ["Die"]}}, "Rest", {"Cleanup": "dead"},
                 {"Enqueue": {"count": 1, "lanes": 1}}]}"#,
     ),
+    (
+        "late jobs do not use up the cap of their kind",
+        r#"{"setup": {"renamed": true}, "workers": [{"kinds": [0, 1, 2], "share": "AtMostOne", "slots": 4}],
+            "actions": [{"Enqueue": {"count": 12, "lanes": 2, "priorities": [1, 1, 0], "start_within": 1, "via": "Commit"}},
+                {"Limit": [0, "1", {"per_lane": 5}]}]}"#,
+    ),
 ];

@@ -249,6 +249,10 @@ impl Claimer {
         if reply.has_lanes {
             self.use_lanes();
         }
+        // Late and unreadable jobs may have filled the room of their kind. They get no run, whose end would ask for the next job.
+        if got < sent.size() && (reply.jobs.iter().any(|job| job.expired) || !reply.malformed.is_empty()) {
+            self.wake();
+        }
         let may_be_more = self.plain.is_wanted();
         self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
         if got > 0 {

@@ -92,3 +92,26 @@ fn jobs_that_have_expired_take_no_slots_from_others() {
     assert!(world.run_while(S(25), |world| world.starts.len() < 2), "{} expired", world.expired(node));
     assert_eq!((world.starts[1].1.job, world.expired(node)), (last, 1_000));
 }
+
+#[test]
+fn jobs_that_have_expired_do_not_use_up_the_share_of_their_kind() {
+    let capped = || KindRule { cap: Some(1), ..kind("a") };
+    for lane in [None, Some("x")] {
+        let cases = [
+            ("capped", "a", [capped(), kind("b")]),
+            ("renamed", "a", [KindRule { formerly: &["former"], ..capped() }, kind("b")]),
+            ("renamed", "former", [KindRule { formerly: &["former"], ..capped() }, kind("b")]),
+            ("reserved", "a", [KindRule { reserved: 1, ..kind("a") }, KindRule { reserved: 3, ..kind("b") }]),
+        ];
+        for (case, name, rules) in cases {
+            let mut world = World::new(1);
+            let job = |start_within| NewJob { start_within, lane: lane.map(str::to_owned), ..new_job(name) };
+            (0..10).for_each(|_| _ = world.server.enqueue_new(&job(Some(1.0))));
+            world.server.enqueue_new(&job(None));
+            world.run_until(S(20));
+            let node = world.add(config(4), rules.into());
+            world.run_until(S(20) + ms(500));
+            assert_eq!((world.expired(node), world.starts.len()), (10, 1), "{case} {name} {lane:?}");
+        }
+    }
+}
