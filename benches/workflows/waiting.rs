@@ -1,4 +1,4 @@
-//! What waiting jobs cost an idle worker.
+//! The cost of waiting jobs for an idle worker.
 //!
 //! `WAITING` jobs of the worker's kind wait in equal parts for a signal, a sleep and a child. The worker runs one job, which
 //! shows that it has started. Then it is idle for `POLLS` times its `poll_max`. The server counts its statements, and the buffers of

@@ -54,7 +54,7 @@ BEGIN
 END
 $venturi_store_signal$;
 
--- What both forms of `signal` do.
+-- The body of `signal` and `signal_key`.
 CREATE OR REPLACE FUNCTION {schema}.send_signal(id bigint, kind text, key text, name text, value json, notify boolean) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp

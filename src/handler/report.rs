@@ -20,7 +20,7 @@ pub(crate) struct RunReport {
     pub(crate) degraded: Option<String>,
     /// The job has children.
     pub(crate) has_children: bool,
-    /// What its pause is for.
+    /// The waits of its pause.
     pub(crate) waits: Box<[Wait]>,
 }
 

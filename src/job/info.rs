@@ -275,7 +275,7 @@ impl Serialize for JobInfo {
 }
 
 impl JobInfo {
-    /// The name of the signal that it waits for, if [`waits_for`](Self::waits_for) says that. Of several, it is the first.
+    /// The name of the signal that it waits for, if [`waits_for`](Self::waits_for) says that. If there are several, this is the first.
     #[must_use]
     pub fn awaited_signal(&self) -> Option<&str> {
         self.waits().find(|(what, _)| *what == WaitsFor::Signal).map(|(_, name)| name)

@@ -1,4 +1,4 @@
-//! What a paused job waits for, as it is stored with the pause.
+//! The waits of a paused job, as they are stored with the pause.
 
 use std::time::{Duration, SystemTime};
 
@@ -10,7 +10,7 @@ use crate::time::seconds;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Wait {
     pub(crate) cause: Cause,
-    /// Of the signal, or of the step.
+    /// The name of the signal, or of the step.
     pub(crate) name: String,
     pub(crate) limit: Limit,
     /// Its end by the server's clock, if that is known. The trigger `entry_added` turns it into exact seconds from the pause.

@@ -55,7 +55,7 @@ pub(crate) fn payload(row: &Row, name: &str) -> Result<Json, ReadError> {
     json(row, name)?.ok_or_else(|| ReadError::new("there is no payload"))
 }
 
-/// What a paused job waits for.
+/// The waits of a paused job.
 pub(crate) fn waits(row: &Row, paused_at: Option<SystemTime>) -> Result<Vec<Wait>, ReadError> {
     Ok(get::<Option<serde_json::Value>>(row, "waits")?.iter().flat_map(|it| Wait::decode_all(it, paused_at)).collect())
 }

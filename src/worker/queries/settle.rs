@@ -50,7 +50,7 @@ pub(crate) struct Settlement {
     pub(crate) carry: Option<Json>,
     /// The handler never began. So the job keeps the deadline for its start.
     pub(crate) unstarted: bool,
-    /// What a paused job waits for.
+    /// The waits of a paused job.
     pub(crate) waits: Vec<Wait>,
 }
 

@@ -1,4 +1,4 @@
-//! A wait ends when it is over, and not before. Of several waits, the first one wins. Meanwhile the job makes no runs.
+//! A wait ends when it is over, and not before. The first of several waits wins. Meanwhile the job makes no runs.
 
 use std::time::Duration;
 

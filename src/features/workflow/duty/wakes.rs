@@ -1,7 +1,7 @@
 //! Wakes jobs whose signal has come or whose children have ended, and finishes cancels that have met a lock.
 //!
 //! The table `wake` names these jobs. A worker asks for one when it has stored its pause or the end of its child, or when a
-//! notification names it. A poll finds the rows that nobody has asked for.
+//! notification names it. A poll finds the other rows.
 
 use std::collections::BTreeSet;
 use std::mem::take;

@@ -65,7 +65,7 @@ impl Steps {
         ending.failure.take().map_or_else(|| Ok(Outcome::pause_in_with(time, note(&ending.waits))), Err)
     }
 
-    /// What the pause is for, and a warning about the handler's result.
+    /// The waits of the pause, and a warning about the handler's result.
     pub(crate) fn take_waits(&self) -> (Box<[Wait]>, Option<String>) {
         let ending = &mut self.state().ending;
         let waits = if ending.interruption.is_some() { Vec::new() } else { ending.waits.clone() };

@@ -179,7 +179,7 @@ impl Step {
         self.steps.ask(|sender| HandlerRequest::StoreStep(StoreStep { step, sender }))
     }
 
-    /// What was stored under this name before, if anything was.
+    /// The result that was stored under this name before, if there is one.
     pub(crate) fn earlier(&self, answer: StepAnswer) -> Result<Option<Json>, Error> {
         match answer {
             StepAnswer::Stored(_) => Ok(None),

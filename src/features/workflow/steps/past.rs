@@ -1,4 +1,4 @@
-//! What the journal of a job says about its steps and waits. A replay depends on nothing else.
+//! The steps and waits in the journal of a job. A replay depends on nothing else.
 //!
 //! Two answers are provisional until a later step or wait is stored, so that an operator can repair their cause. The ends of
 //! children are read again until then. A requeue gives a failed step new attempts.

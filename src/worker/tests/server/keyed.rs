@@ -94,7 +94,8 @@ impl Server {
         let row = self.live.get_mut(&id).unwrap();
         let start_by = start_by(&it.job, due);
         let due = due.min(row.visible);
-        let wakes = due < row.visible || it.job.priority < row.priority;
+        let changes_state = (row.state == State::Scheduled) != (due > now);
+        let wakes = due < row.visible || it.job.priority < row.priority || changes_state;
         row.visible = due;
         row.version = version;
         row.state = if due > now { State::Scheduled } else { State::Ready };
