@@ -54,14 +54,14 @@ BEGIN
 END
 $venturi_store_signal$;
 
--- The body of `signal` and `signal_key`.
-CREATE OR REPLACE FUNCTION {schema}.send_signal(id bigint, kind text, key text, name text, value json, notify boolean) RETURNS text
+-- The body of `signal` and `signal_key`. `Queue::signal_with` calls it, too.
+CREATE OR REPLACE FUNCTION {schema}.send_signal(id bigint, kinds text[], key text, name text, value json, notify boolean) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_send_signal$
 DECLARE
   problem CONSTANT text := CASE
-    WHEN id IS NULL AND (kind IS NULL OR key IS NULL) THEN 'the job, or its kind or key, is NULL'
+    WHEN id IS NULL AND (kinds[1] IS NULL OR key IS NULL) THEN 'the job, or its kind or key, is NULL'
     WHEN name IS NULL OR name = '' THEN 'the name of the signal is empty'
     WHEN octet_length(name) > 200 THEN format('the name of the signal has %s bytes, at most 200 are stored', octet_length(name))
     WHEN name COLLATE "C" ~ E'[\\u0001-\\u001f\\u007f-\\u009f]' THEN 'the name of the signal has a control character'
@@ -72,10 +72,10 @@ BEGIN
   IF problem IS NOT NULL THEN
     RAISE EXCEPTION 'venturi: %', problem USING ERRCODE = '22023';
   ELSIF to_regproc('signal_from_coordinator') IS NULL THEN
-    SELECT * INTO sent FROM store_signal(id, ARRAY[kind], key, name, value);
+    SELECT * INTO sent FROM store_signal(id, kinds, key, name, value);
   ELSE
     -- citus.sql makes it, because on Citus the tables are on another server.
-    SELECT * INTO sent FROM signal_from_coordinator(id, ARRAY[kind], key, name, value);
+    SELECT * INTO sent FROM signal_from_coordinator(id, kinds, key, name, value);
   END IF;
   IF sent.answer = 'sent' AND coalesce(notify, true) THEN
     PERFORM announce_wake(sent.kind, sent.job);
@@ -95,6 +95,6 @@ COMMENT ON FUNCTION {schema}.signal(bigint, text, json, boolean) IS
 CREATE OR REPLACE FUNCTION {schema}.signal_key(kind text, once_key text, name text, value json, notify boolean DEFAULT true) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_signal_key$ SELECT send_signal(NULL, kind, once_key, name, value, notify) $venturi_signal_key$;
+AS $venturi_signal_key$ SELECT send_signal(NULL, ARRAY[kind], once_key, name, value, notify) $venturi_signal_key$;
 
 COMMENT ON FUNCTION {schema}.signal_key(text, text, text, json, boolean) IS 'As signal, for the job of this kind with this once key.';

@@ -37,7 +37,7 @@ const JOB: &str = "job=";
 /// Says that someone has changed a schedule. `schedule_changed` in `migrations/functions.sql` sends it.
 const SCHEDULES: &str = "schedules";
 
-/// Begins the part that names a job whose wait may be over. `signal.sql` and `announce_wake` send it.
+/// Begins the part that names a job whose wait may be over. The SQL function `announce_wake` sends it.
 const WAKE: &str = "wake=";
 
 /// Begins the part that names jobs that a worker has taken.

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use crate::error::Error;
-use crate::features::workflow::queries::signals::{SendSignal, SignalOutcome};
+use crate::features::workflow::queries::signals::{SendSignalInside, SignalOutcome};
 use crate::features::workflow::recipient::Recipient;
 use crate::job::id::JobId;
 use crate::queue::runner::Runner;
@@ -38,7 +38,7 @@ impl crate::r#async::Queue {
         name: &str,
         value: &(impl Serialize + Sync),
     ) -> Result<SignalOutcome, Error> {
-        Ok(self.handle.run(signal(job.into(), name, value, None)?).await?.0)
+        Ok(self.handle.run(signal(job.into(), name, value)?).await?.0)
     }
 
     #[doc = include_str!("docs/signal_with.md")]
@@ -49,9 +49,10 @@ impl crate::r#async::Queue {
         name: &str,
         value: &(impl Serialize + Sync),
     ) -> Result<SignalOutcome, Error> {
-        let signal = signal(job.into(), name, value, self.handle.channel())?;
+        let signal =
+            SendSignalInside { signal: signal(job.into(), name, value)?, notifies: self.handle.channel().is_some() };
         let sent = crate::r#async::in_transaction::ask(client, &self.handle.texts, &signal).await;
-        Ok(sent.map_err(|fault| fault.to_callers_error(SendSignal::DOING))?.0)
+        sent.map_err(|fault| fault.to_callers_error(SendSignalInside::DOING))
     }
 }
 
@@ -79,7 +80,7 @@ impl crate::blocking::Queue {
         name: &str,
         value: &(impl Serialize + Sync),
     ) -> Result<SignalOutcome, Error> {
-        Ok(block_on(self.handle.run(signal(job.into(), name, value, None)?))?.0)
+        Ok(block_on(self.handle.run(signal(job.into(), name, value)?))?.0)
     }
 
     #[doc = include_str!("docs/signal_with.md")]
@@ -90,8 +91,9 @@ impl crate::blocking::Queue {
         name: &str,
         value: &(impl Serialize + Sync),
     ) -> Result<SignalOutcome, Error> {
-        let signal = signal(job.into(), name, value, self.handle.channel())?;
+        let signal =
+            SendSignalInside { signal: signal(job.into(), name, value)?, notifies: self.handle.channel().is_some() };
         let sent = crate::blocking::in_transaction::ask(client, &self.handle.texts, &signal);
-        Ok(sent.map_err(|fault| fault.to_callers_error(SendSignal::DOING))?.0)
+        sent.map_err(|fault| fault.to_callers_error(SendSignalInside::DOING))
     }
 }

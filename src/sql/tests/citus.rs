@@ -2,8 +2,9 @@
 
 use super::*;
 
-/// Workers listen on the coordinator, and hold their locks there. The others of these only need the catalogues or a sequence.
-const FOR_COORDINATOR: [&str; 6] = ["check", "interest", "inventory", "listen", "notify", "reserve"];
+/// Workers listen on the coordinator, and hold their locks there. The others of these only need the catalogues or a sequence,
+/// or call a function that passes its work on.
+const FOR_COORDINATOR: [&str; 7] = ["check", "interest", "inventory", "listen", "notify", "reserve", "signal_inside"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
 const WRITES: [&str; 11] = [
@@ -31,7 +32,8 @@ fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {
             .texts
             .sql(named(name))
             .replace(&format!("{tables}migration"), "")
-            .replace(&format!("{tables}job_id"), "");
+            .replace(&format!("{tables}job_id"), "")
+            .replace(&format!("{tables}send_signal("), "");
         assert!(!sql.contains(&tables), "{name}");
     }
 }

@@ -193,6 +193,7 @@ fn inquiries() -> Vec<Statement> {
 }
 
 fn workflows() -> Vec<Statement> {
+    let signal = SendSignal { job: Some(1), kinds: vec!["a".into()], key: None, name: "t".into(), value: json("1") };
     let id = RunId { job: 1, run: 1 };
     vec![
         CheckClaims { worker: ME.into(), runs: vec![id] }.into(),
@@ -202,15 +203,8 @@ fn workflows() -> Vec<Statement> {
             steps: vec![StepResult { id, name: "s".into(), result: Some(json("1")), part_of: None }],
         }
         .into(),
-        SendSignal {
-            job: Some(1),
-            kinds: vec!["a".into()],
-            key: None,
-            name: "t".into(),
-            value: json("1"),
-            channel: None,
-        }
-        .into(),
+        SendSignalInside { signal: signal.clone(), notifies: true }.into(),
+        signal.into(),
         ReadSignals { job: 1, names: vec!["s".into()] }.into(),
         FindSteps { job: 1, steps: vec![("s".into(), 3)], is_patient: false }.into(),
         CancelChildren(vec![2]).into(),

@@ -151,7 +151,8 @@ fn of_application() -> Vec<Statement> {
     let of_workflow = |it: &Statement| {
         it.is::<CheckClaims>() || it.is::<StoreSteps>() || it.is::<FindSteps>() || it.is::<ReadSteps>()
     };
-    let shared = samples().into_iter().filter(|it| of_workflow(it) || it.is::<SendSignal>() || it.is::<ReadJob>());
+    let shared =
+        samples().into_iter().filter(|it| of_workflow(it) || it.is::<SendSignalInside>() || it.is::<ReadJob>());
     shared.chain(samples_inside()).collect()
 }
 

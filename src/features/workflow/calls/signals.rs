@@ -10,13 +10,7 @@ use crate::job::task::check_kind;
 use crate::limits::MAX_RESULT;
 use crate::text;
 
-/// With a channel, the statement notifies workers by itself.
-pub(crate) fn signal(
-    Recipient(to): Recipient,
-    name: &str,
-    value: &impl Serialize,
-    channel: Option<String>,
-) -> Result<SendSignal, Error> {
+pub(crate) fn signal(Recipient(to): Recipient, name: &str, value: &impl Serialize) -> Result<SendSignal, Error> {
     check_name(name)?;
     let value = text::to_json(&format!("the value of the signal {name:?}"), value, MAX_RESULT)?;
     let (job, kinds, key) = match to {
@@ -27,5 +21,5 @@ pub(crate) fn signal(
             (None, kinds, Some(key))
         }
     };
-    Ok(SendSignal { job, kinds, key, name: name.to_owned(), value, channel })
+    Ok(SendSignal { job, kinds, key, name: name.to_owned(), value })
 }

@@ -17,8 +17,6 @@ pub(crate) struct SendSignal {
     pub(crate) key: Option<String>,
     pub(crate) name: String,
     pub(crate) value: Json,
-    /// Where the statement notifies workers, because no wake follows it.
-    pub(crate) channel: Option<String>,
 }
 
 /// The result of [`signal`](crate::blocking::Queue::signal).
@@ -43,28 +41,50 @@ impl Operation for SendSignal {
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        let Self { job, kinds, key, name, value, channel } = self;
-        vec![param(*job), param(kinds), param(key), param(name), param(AsJson(&**value)), param(channel)]
+        let Self { job, kinds, key, name, value } = self;
+        vec![param(*job), param(kinds), param(key), param(name), param(AsJson(&**value))]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;
-        let outcome = match get(row, "answer")? {
-            "sent" => SignalOutcome::Sent,
-            "not needed" => SignalOutcome::NotNeeded,
-            "already finished" => SignalOutcome::AlreadyFinished,
-            "not found" => SignalOutcome::NotFound,
-            other => return Err(ReadError::new(format!("answer {other:?} of a signal"))),
-        };
-        Ok((outcome, get(row, "job")?))
+        Ok((outcome(row)?, get(row, "job")?))
     }
 
     fn announce(&self, (outcome, job): &Self::Output, news: &mut News) {
         news.may_go_on.extend(job.filter(|_| matches!(outcome, SignalOutcome::Sent | SignalOutcome::NotNeeded)));
     }
+}
 
-    fn notified_kinds(&self) -> Option<Vec<&str>> {
-        self.channel.as_ref().map(|_| Vec::new())
+/// The same in a transaction of the application's.
+#[derive(Clone, Debug)]
+pub(crate) struct SendSignalInside {
+    pub(crate) signal: SendSignal,
+    pub(crate) notifies: bool,
+}
+
+impl Operation for SendSignalInside {
+    type Output = SignalOutcome;
+    /// Its function passes the signal on to the node by itself, and notifies where workers listen.
+    const TEXT: Text = sql!("signal_inside").on_coordinator();
+    const DOING: &'static str = SendSignal::DOING;
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        self.signal.params().into_iter().chain([param(self.notifies)]).collect()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        outcome(only(rows)?)
+    }
+}
+
+fn outcome(row: &Row) -> Result<SignalOutcome, ReadError> {
+    match get(row, "answer")? {
+        "sent" => Ok(SignalOutcome::Sent),
+        "not needed" => Ok(SignalOutcome::NotNeeded),
+        "already finished" => Ok(SignalOutcome::AlreadyFinished),
+        "not found" => Ok(SignalOutcome::NotFound),
+        other => Err(ReadError::new(format!("answer {other:?} of a signal"))),
     }
 }
 
