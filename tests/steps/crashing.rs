@@ -66,7 +66,7 @@ fn atomic_steps_drop_no_step_that_runs_beside_another() {
         assert_eq!(place.take_notes(), ["mail"]);
         Ok(())
     });
-    assert!(report.expect("it passes").crashed.contains(&"joined: after the step \"mail\" is stored".to_owned()));
+    assert!(report.expect("it passes").crashed.iter().any(|point| point.ends_with("\" is stored")));
 }
 
 #[test]

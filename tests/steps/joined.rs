@@ -35,6 +35,13 @@ pub(super) enum Joined {
     TwoTimeouts,
 }
 
+/// Stays pending for longer than a wait that asks the server nothing.
+async fn outlast() {
+    for _ in 0..20 {
+        futures_lite::future::yield_now().await;
+    }
+}
+
 /// Lets other futures go on for some milliseconds.
 async fn linger() {
     tokio::time::sleep(Duration::from_millis(50)).await;
@@ -64,7 +71,7 @@ impl venturi::r#async::Handler<&'static Notes> for Joined {
             Self::FailingStepAndSleep => zip(nap("a"), fail()).await.0?,
             Self::HandledErrorAndSleep => zip(nap("a"), async { fail().await.is_ok() }).await.0?,
             Self::OwnErrorAndSleep => zip(nap("a"), async { Err::<(), _>(TaskError::permanent("it fails")) }).await.1?,
-            Self::LateErrorAndSleep => return Err((zip(nap("a"), linger()).await, TaskError::permanent("it fails")).1),
+            Self::LateErrorAndSleep => return Err((zip(nap("a"), outlast()).await, TaskError::permanent("it fails")).1),
             Self::SleepInStepAndMail => _ = try_zip(context.step("outer", || nap("a")), mail).await?,
             Self::AttemptsOrSignal => {
                 let attempts = Attempts::at_most(9).backoff(Backoff::new(DAY, DAY));
