@@ -66,7 +66,9 @@ fn atomic_steps_drop_no_step_that_runs_beside_another() {
         assert_eq!(place.take_notes(), ["mail"]);
         Ok(())
     });
-    assert!(report.expect("it passes").crashed.iter().any(|point| point.ends_with("\" is stored")));
+    // Either step may be stored first, and only the other one is a point.
+    let CrashReport { crashed, not_reached, .. } = report.expect("it passes");
+    assert_eq!(crashed.iter().chain(&not_reached).filter(|point| point.ends_with("\" is stored")).count(), 1);
 }
 
 #[test]
