@@ -1,8 +1,8 @@
 -- Cancelling jobs with their descendants. No function here waits for a lock.
 
--- Ends pending jobs, and asks the runs of claimed ones to end. `pending` and `claimed` say which of the two it may touch.
--- `held_up` is the kind of a cancelled job that may have held up its lane, and `parent` its parent. The answers are:
---   0 cancelled  1 requested  2 finished already  3 not there  4 busy  5 not touched, because of its state
+-- Ends pending jobs, and asks the runs of claimed ones to end. The flags `pending` and `claimed` say which it may touch.
+-- A cancelled job comes with its `parent`. If it may have held up its lane, `held_up` is its kind. The answers are:
+--   0 cancelled  1 requested  2 finished already  3 not there  4 busy  5 not touched, because of its state.
 -- A claimed row gets the weaker lock, so the open transaction of a step is not in the way.
 -- Trap: a job may move to finished between snapshot and lock. Its old row still shows in live, hence busy.
 -- Trap: a job may be claimed between snapshot and lock. The UPDATE checks live_valid on the version in the snapshot first, so what it

@@ -1,5 +1,5 @@
--- Each write that may end a wait stores a row in `wake`, in its own transaction: a signal, the end of a child, and the pause itself.
--- `wake_jobs` deletes such a row before it checks the job. So the check for the last of these writes sees all of them.
+-- Each write that may end a wait stores a row in `wake`, in its own transaction. These are signals, ends of children and pauses.
+-- The function `wake_jobs` deletes such a row before it checks the job. So the check for the last of these writes sees all of them.
 -- The triggers run with the rights of their owner, so writers need none on `wake`.
 
 CREATE OR REPLACE FUNCTION {schema}.note_wake(job bigint, cancels boolean DEFAULT false, cancelled_by text DEFAULT NULL) RETURNS void

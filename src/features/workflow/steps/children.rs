@@ -27,8 +27,7 @@ const MAX_CHILDREN_BYTES: usize = 8_000_000;
 /// The lowest and the highest id of the children of a step, and their number.
 pub(crate) type Range = (i64, i64, usize);
 
-/// A child that has ended, as it is stored: id, kind, [priority, status, outcome], microseconds [created, due, finished], worker,
-/// [runs, failures, children], note, trace, lane, and the attachment if there is one.
+/// A child that has ended, as it is stored. The function `row` names the fields. Times are in microseconds.
 type Row = (i64, String, [i16; 3], [u64; 3], Text, [u32; 3], Text, Text, Text, Vec<Json>);
 type Text = Option<String>;
 
