@@ -80,6 +80,14 @@ fn statements_are_cheap_after_a_vacuum_has_seen_only_plain_jobs() {
     check(|db| [plain, "VACUUM ANALYZE"].into_iter().for_each(|sql| db.run(sql)), true);
 }
 
+/// The planner then rates an index that begins with the kind as cheaper than one that begins with the id.
+#[test]
+fn statements_are_cheap_after_a_vacuum_has_seen_only_jobs_in_a_lane_in_no_order() {
+    let shuffled = "INSERT INTO {schema}.live (id, kind, state, lane) \
+         SELECT -n, 'Y', -1, 'y' FROM generate_series(1, 200) n ORDER BY md5(n::text)";
+    check(|db| [shuffled, "VACUUM ANALYZE"].into_iter().for_each(|sql| db.run(sql)), true);
+}
+
 /// Fills the tables, and lets a vacuum find this many rows in each.
 fn drain(db: &mut Db, left: i32) {
     db.run(CROWD);
