@@ -65,9 +65,9 @@ fn a_full_journal_ends_the_job_before_the_next_work() {
     let place = Place::new(Front::Threads);
     let job = place.start(&[Op::Nap(DAY), Op::Fill(1), step("one too many")]);
     place.work();
+    place.pass(DAY);
     let fill = format!("INSERT INTO journal (job_id, run_no, event, note, attachment) SELECT {job}, 1, 13, n, '1'");
     place.value(&format!("{fill} FROM generate_series(1, 99998) n"));
-    place.pass(DAY);
     assert_eq!((place.work(), place.take_notes()), (vec![Dead], vec![]));
     let note = place.status(job).1;
     assert!(note.contains("no room for the step \"one too many\": it has 100000 steps"), "{note}");

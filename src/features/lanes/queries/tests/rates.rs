@@ -1,5 +1,7 @@
 //! Rates of lanes and of kinds.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use super::*;
 use crate::schema::migration;
 
@@ -93,14 +95,19 @@ fn no_period_sees_more_starts_than_its_rate_however_many_workers_there_are() {
     db.limit("a", "", Limits::none().rate_per_lane(10, PERIOD).burst(4));
     db.enqueue(vec![in_lane("x"); 200]);
     let texts = db.texts.clone();
-    let end = Instant::now() + 5 * PERIOD;
+    let started = AtomicUsize::new(0);
+    let deadline = Instant::now() + 120 * SECOND;
     thread::scope(|scope| {
         for worker in 0..4 {
-            let texts = &texts;
+            let (texts, started) = (&texts, &started);
             scope.spawn(move || {
                 let (mut client, worker) = (session(), format!("w{worker}"));
-                while Instant::now() < end {
-                    ask(&mut client, texts, &SettleAndClaim { settle: None, claim: Some(in_lanes(&worker)) });
+                while started.load(Ordering::Relaxed) < 40 && Instant::now() < deadline {
+                    let claim = SettleAndClaim { settle: None, claim: Some(in_lanes(&worker)) };
+                    started.fetch_add(
+                        ask(&mut client, texts, &claim).claim.map_or(0, |it| it.jobs.len()),
+                        Ordering::Relaxed,
+                    );
                 }
             });
         }
@@ -110,7 +117,7 @@ fn no_period_sees_more_starts_than_its_rate_however_many_workers_there_are() {
     // To the microsecond, as times are stored.
     let most = starts.windows(11).map(|some| some[10] - some[0]).fold(f64::MAX, f64::min);
     assert!(most > PERIOD.as_secs_f64() - 0.000_002, "11 starts within {most} s");
-    assert!(starts.len() > 10, "only {} jobs started in 5 periods", starts.len());
+    assert!(starts.len() >= 40, "only {} jobs started", starts.len());
 }
 
 #[test]
