@@ -68,7 +68,7 @@ BEGIN
     OFFSET 0) t
   CROSS JOIN LATERAL (
     SELECT j.ctid, j.id, j.losses FROM live j
-    WHERE j.state = -1 AND j.kind = queue.kind AND j.priority = queue.priority AND j.lane = t.lane AND j.created_at >= t.since
+    WHERE j.state = -1 AND j.kind = queue.kind AND j.priority = queue.priority AND j.lane = t.lane AND j.created_at BETWEEN t.since AND t.since
     ORDER BY j.created_at, j.id LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED) j
   WHERE j.id <> ALL (claim.skip) AND j.losses < 2;
   IF cardinality(taken) IS DISTINCT FROM jobs OR most <= ANY (runs) THEN

@@ -29,11 +29,11 @@ BEGIN
     LEFT JOIN LATERAL (SELECT c.xid FROM changes_behind(q.kind, q.priority, start.changes[q.place], start.open) c LIMIT 1) c ON true
     LEFT JOIN LATERAL (
       SELECT t.due, t.since FROM turn t
-      WHERE t.kind = q.kind AND t.priority = q.priority AND t.due >= coalesce(to_timestamp(start.turns[q.place]), '-infinity')
+      WHERE q.kind > '' AND t.kind = q.kind AND t.priority = q.priority AND t.due >= coalesce(to_timestamp(start.turns[q.place]), '-infinity')
       ORDER BY t.due LIMIT 1) t ON true
     LEFT JOIN LATERAL (
       SELECT j.created_at FROM live j
-      WHERE j.state = 0 AND j.kind = q.kind AND j.priority = q.priority
+      WHERE q.kind > '' AND j.state = 0 AND j.kind = q.kind AND j.priority = q.priority
         AND j.created_at >= coalesce(to_timestamp(start.jobs[q.place]), '-infinity')
         AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
       ORDER BY j.created_at, j.id LIMIT 1) j ON true
