@@ -1,9 +1,6 @@
 //! The changes that forms ask for. `frame::around` has checked the rights of the user.
 
-use std::sync::Arc;
-
-use axum::Extension;
-use axum::extract::State;
+use axum::Form;
 use axum::http::StatusCode;
 use axum::response::Redirect;
 use serde::Deserialize;
@@ -12,12 +9,11 @@ use venturi::{
     CancelOutcome, DeleteOutcome, Effect, JobFilter, Recipient, RequeueOutcome, RunNowOutcome, SignalOutcome,
 };
 
-use crate::Site;
-use crate::access::Access;
 use crate::failure::Failure;
 use crate::pages::change::What;
 use crate::pages::job::{id_of, signal_form};
 use crate::pages::{enqueue, limits, schedule, signal_key};
+use crate::visit::Visit;
 
 type Done = Result<Redirect, Failure>;
 
@@ -31,12 +27,8 @@ pub(crate) struct ChangeJob {
     what: What,
 }
 
-pub(crate) async fn change_job(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    axum::Form(ChangeJob { id, what }): axum::Form<ChangeJob>,
-) -> Done {
-    let (queue, id) = (site.queue_of(&access), id_of(&id)?);
+pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what }): Form<ChangeJob>) -> Done {
+    let (queue, id) = (visit.queue_as_user(), id_of(&id)?);
     let gone = || Failure::no_job(id);
     let done = match what {
         What::Cancel => match queue.cancel(id).await? {
@@ -64,14 +56,14 @@ pub(crate) async fn change_job(
         },
         What::Delete => match queue.delete(id).await? {
             DeleteOutcome::Deleted => {
-                site.note(&access, &format!("deleted job {id}"));
+                visit.note(&format!("deleted job {id}"));
                 return Ok(Redirect::to("jobs?done=deleted"));
             }
             DeleteOutcome::NotFinished => "not_ended",
             _ => return Err(gone()),
         },
     };
-    site.note(&access, &format!("asked to {} job {id} ({done})", what.name()));
+    visit.note(&format!("asked to {} job {id} ({done})", what.name()));
     Ok(Redirect::to(&format!("job?id={id}&done={done}")))
 }
 
@@ -82,40 +74,32 @@ pub(crate) struct SendSignal {
     value: String,
 }
 
-pub(crate) async fn signal(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    axum::Form(SendSignal { id, name, value }): axum::Form<SendSignal>,
-) -> Done {
+pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value }): Form<SendSignal>) -> Done {
     let id = id_of(&id)?;
     let json = value_of(&value).map_err(|failure| failure.with(signal_form(id, &name, &value)))?;
-    let done = match site.queue.signal(id, &name, &json).await? {
+    let done = match visit.queue().signal(id, &name, &json).await? {
         SignalOutcome::Sent => "signalled",
         SignalOutcome::NotNeeded => "none",
         SignalOutcome::AlreadyFinished => "ended",
         _ => return Err(Failure::no_job(id)),
     };
-    site.note(&access, &format!("sent the signal {name:?} to job {id} ({done})"));
+    visit.note(&format!("sent the signal {name:?} to job {id} ({done})"));
     Ok(Redirect::to(&format!("job?id={id}&done={done}")))
 }
 
-pub(crate) async fn signal_by_key(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    axum::Form(form): axum::Form<signal_key::Fields>,
-) -> Done {
+pub(crate) async fn signal_by_key(visit: Visit, Form(form): Form<signal_key::Fields>) -> Done {
     let again = |failure: Failure| failure.with(signal_key::form(&form));
     let signal_key::Fields { kind, key, name, value } = &form;
     let json = value_of(value).map_err(again)?;
     let job = format!("job of the kind {kind:?} with the once key {key:?}");
-    let sent = site.queue.signal_to(Recipient::raw_key(kind, key.as_str()), name, &json).await;
+    let sent = visit.queue().signal_to(Recipient::raw_key(kind, key.as_str()), name, &json).await;
     let done = match sent.map_err(|error| again(error.into()))? {
         SignalOutcome::Sent => "signalled_key",
         SignalOutcome::NotNeeded => "not_needed",
         SignalOutcome::AlreadyFinished => "ended",
         _ => return Err(again(Failure::new(StatusCode::NOT_FOUND, format!("There is no {job}.")))),
     };
-    site.note(&access, &format!("sent the signal {name:?} to the {job} ({done})"));
+    visit.note(&format!("sent the signal {name:?} to the {job} ({done})"));
     Ok(Redirect::to(&format!("signal_key?done={done}")))
 }
 
@@ -130,29 +114,25 @@ pub(crate) struct ChangeKind {
     to: String,
 }
 
-pub(crate) async fn change_kind(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    axum::Form(ChangeKind { kind, to }): axum::Form<ChangeKind>,
-) -> Done {
+pub(crate) async fn change_kind(visit: Visit, Form(ChangeKind { kind, to }): Form<ChangeKind>) -> Done {
     let done = match to.as_str() {
         "pause" => {
-            site.queue.pause_kind(&kind).await?;
-            if is_unknown(&site, &kind).await { "paused_unknown" } else { "paused" }
+            visit.queue().pause_kind(&kind).await?;
+            if is_unknown(&visit, &kind).await { "paused_unknown" } else { "paused" }
         }
         "resume" => {
-            site.queue.resume_kind(&kind).await?;
+            visit.queue().resume_kind(&kind).await?;
             "resumed"
         }
         other => return Err(unknown(other)),
     };
-    site.note(&access, &format!("has {to}d the kind {kind:?}"));
+    visit.note(&format!("has {to}d the kind {kind:?}"));
     Ok(Redirect::to(&format!("overview?done={done}")))
 }
 
 /// `true` if there is certainly no job of this kind.
-async fn is_unknown(site: &Site, kind: &str) -> bool {
-    let found = site.queue.jobs(JobFilter::new().kind(kind).without_content().limit(1)).await;
+async fn is_unknown(visit: &Visit, kind: &str) -> bool {
+    let found = visit.queue().jobs(JobFilter::new().kind(kind).without_content().limit(1)).await;
     found.is_ok_and(|it| it.jobs.is_empty() && it.unreadable.is_empty() && it.next.is_none())
 }
 
@@ -162,36 +142,28 @@ pub(crate) struct ResumeLane {
     lane: String,
 }
 
-pub(crate) async fn resume_lane(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    axum::Form(ResumeLane { kind, lane }): axum::Form<ResumeLane>,
-) -> Done {
-    let done = if site.queue.resume_lane(&kind, &lane).await? { "resumed" } else { "none" };
-    site.note(&access, &format!("let the lane {lane:?} of {kind:?} go on ({done})"));
+pub(crate) async fn resume_lane(visit: Visit, Form(ResumeLane { kind, lane }): Form<ResumeLane>) -> Done {
+    let done = if visit.queue().resume_lane(&kind, &lane).await? { "resumed" } else { "none" };
+    visit.note(&format!("let the lane {lane:?} of {kind:?} go on ({done})"));
     Ok(Redirect::to(&format!("limits?done={done}")))
 }
 
-pub(crate) async fn change_limits(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    axum::Form(form): axum::Form<limits::Fields>,
-) -> Done {
+pub(crate) async fn change_limits(visit: Visit, Form(form): Form<limits::Fields>) -> Done {
     let lane = Some(form.lane.as_str()).filter(|lane| !lane.is_empty());
     let done = match form.what.as_str() {
-        "reset" if site.queue.reset_limits(&form.kind, lane).await? => "changed",
+        "reset" if visit.queue().reset_limits(&form.kind, lane).await? => "changed",
         "reset" => "none",
         "set" => {
             let set = async {
-                let limits = form.applied_to(&site.queue.limits().await?)?;
-                Ok(site.queue.set_limits(&form.kind, lane, limits).await?)
+                let limits = form.applied_to(&visit.queue().limits().await?)?;
+                Ok(visit.queue().set_limits(&form.kind, lane, limits).await?)
             };
             set.await.map_err(|failure: Failure| failure.with(limits::form(&form)))?;
             "changed"
         }
         other => return Err(unknown(other)),
     };
-    site.note(&access, &format!("asked to {} the limits of {:?}, lane {:?} ({done})", form.what, form.kind, form.lane));
+    visit.note(&format!("asked to {} the limits of {:?}, lane {:?} ({done})", form.what, form.kind, form.lane));
     Ok(Redirect::to(&format!("limits?done={done}")))
 }
 
@@ -201,55 +173,43 @@ pub(crate) struct ChangeSchedule {
     what: String,
 }
 
-pub(crate) async fn change_schedule(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    axum::Form(ChangeSchedule { name, what }): axum::Form<ChangeSchedule>,
-) -> Done {
+pub(crate) async fn change_schedule(visit: Visit, Form(ChangeSchedule { name, what }): Form<ChangeSchedule>) -> Done {
     let done = match what.as_str() {
         "run" => {
-            let job = site.queue.run_schedule_now(&name).await?;
-            site.note(&access, &format!("ran the schedule {name:?} as job {job}"));
+            let job = visit.queue().run_schedule_now(&name).await?;
+            visit.note(&format!("ran the schedule {name:?} as job {job}"));
             return Ok(Redirect::to(&format!("job?id={job}&done=enqueued")));
         }
-        "pause" => site.queue.pause_schedule(&name).await.map(|_| "paused")?,
-        "resume" => site.queue.resume_schedule(&name).await.map(|_| "resumed")?,
-        "remove" if site.queue.remove_schedule(&name).await? => "removed",
+        "pause" => visit.queue().pause_schedule(&name).await.map(|_| "paused")?,
+        "resume" => visit.queue().resume_schedule(&name).await.map(|_| "resumed")?,
+        "remove" if visit.queue().remove_schedule(&name).await? => "removed",
         "remove" => "none",
         other => return Err(unknown(other)),
     };
-    site.note(&access, &format!("asked to {what} the schedule {name:?} ({done})"));
+    visit.note(&format!("asked to {what} the schedule {name:?} ({done})"));
     Ok(Redirect::to(&format!("schedules?done={done}")))
 }
 
-pub(crate) async fn set_schedule(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    axum::Form(form): axum::Form<schedule::Fields>,
-) -> Done {
-    store(&site, &access, &form).await.map_err(|failure| failure.with(schedule::form(&access, &form)))?;
-    site.note(&access, &format!("stored the schedule {:?}: {:?} {:?}", form.name, form.times, form.zone));
+pub(crate) async fn set_schedule(visit: Visit, Form(form): Form<schedule::Fields>) -> Done {
+    store(&visit, &form).await.map_err(|failure| failure.with(schedule::form(&visit.access, &form)))?;
+    visit.note(&format!("stored the schedule {:?}: {:?} {:?}", form.name, form.times, form.zone));
     Ok(Redirect::to("schedules?done=stored"))
 }
 
-async fn store(site: &Site, access: &Access, form: &schedule::Fields) -> Result<(), Failure> {
-    let all = site.queue.schedules().await?;
+async fn store(visit: &Visit, form: &schedule::Fields) -> Result<(), Failure> {
+    let all = visit.queue().schedules().await?;
     let before = all.iter().find(|it| it.name == form.name);
     if form.is_new() && before.is_some() {
         return Err(Failure::of_input(format!("There is a schedule {:?} already. Choose another name.", form.name)));
     }
-    Ok(site.queue.set_schedule(&form.schedule(before, access)?).await?)
+    Ok(visit.queue().set_schedule(&form.schedule(before, &visit.access)?).await?)
 }
 
-pub(crate) async fn enqueue(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    axum::Form(form): axum::Form<enqueue::Fields>,
-) -> Done {
+pub(crate) async fn enqueue(visit: Visit, Form(form): Form<enqueue::Fields>) -> Done {
     let again = |failure: Failure| failure.with(enqueue::form(&form));
     let job = form.job().map_err(again)?;
-    let stored = site.queue.enqueue_raw(job).await.map_err(|error| again(error.into()))?;
+    let stored = visit.queue().enqueue_raw(job).await.map_err(|error| again(error.into()))?;
     let done = if stored.effect == Effect::Inserted { "enqueued" } else { "kept" };
-    site.note(&access, &format!("enqueued job {} of {:?} ({done})", stored.id, form.kind));
+    visit.note(&format!("enqueued job {} of {:?} ({done})", stored.id, form.kind));
     Ok(Redirect::to(&format!("job?id={}&done={done}", stored.id)))
 }

@@ -1,22 +1,18 @@
 //! Changes many jobs, part by part.
 
-use std::sync::Arc;
-
-use axum::extract::State;
-use axum::{Extension, Form};
+use axum::Form;
 use maud::{Markup, html};
 use serde::Deserialize;
 use venturi::r#async::Queue;
 use venturi::{Cursor, Error, JobFilter};
 
-use crate::Site;
-use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
 use crate::pages::change::What;
 use crate::part::{Part, next_part};
 use crate::text::number;
+use crate::visit::Visit;
 use crate::which::Which;
 
 /// Jobs that one call changes. The time of a request is looked at after each.
@@ -37,15 +33,11 @@ pub(crate) struct Change {
     which: Which,
 }
 
-pub(crate) async fn change(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    Form(mut change): Form<Change>,
-) -> Shown {
-    let (queue, part) = (site.queue_of(&access), Part::begin());
+pub(crate) async fn change(visit: Visit, Form(mut change): Form<Change>) -> Shown {
+    let (queue, part) = (visit.queue_as_user(), Part::begin());
     let asked = format!("asked to {} all {:?}", change.what.name(), change.what.words(&change.which));
     if change.which.after.is_empty() {
-        site.note(&access, &asked);
+        visit.note(&asked);
     }
     loop {
         let filter = change.what.filter(&change.which)?.up_to(change.newest.into()).limit(AT_ONCE);
@@ -61,7 +53,7 @@ pub(crate) async fn change(
             return Ok(change.so_far());
         }
     }
-    site.note(&access, &format!("{asked}, which is done: {:?}", change.counts()));
+    visit.note(&format!("{asked}, which is done: {:?}", change.counts()));
     Ok(change.done())
 }
 

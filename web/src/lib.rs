@@ -25,9 +25,7 @@
 //!     Some(_) => Access::look(),
 //!     None => Access::nothing(),
 //! });
-//! # let application =
-//! axum::Router::new().nest("/queue", dashboard)
-//! # ;
+//! let application = axum::Router::new().nest("/queue", dashboard);
 //! # Ok(application)
 //! # }
 //! ```
@@ -45,7 +43,9 @@ mod page;
 mod pages;
 mod part;
 mod places;
+mod table;
 mod text;
+mod visit;
 mod which;
 
 use std::sync::Arc;
@@ -59,27 +59,7 @@ use venturi::r#async::Queue;
 pub use access::Access;
 
 use frame::Frame;
-
-/// All requests to the pages of a queue share this.
-pub(crate) struct Site {
-    pub(crate) queue: Queue,
-    /// The name of the queue, if there are several.
-    name: Option<String>,
-}
-
-impl Site {
-    /// The queue for changes, whose journal names the user.
-    pub(crate) fn queue_of(&self, access: &Access) -> Queue {
-        self.queue.as_user(access.user().unwrap_or_default())
-    }
-
-    /// Writes who did it. Text from a form is quoted, so that it can't begin a line of its own.
-    pub(crate) fn note(&self, access: &Access, what: &str) {
-        let user = access.user().unwrap_or_default();
-        let place = self.name.as_ref().map(|name| format!(" of {name:?}")).unwrap_or_default();
-        log::info!(target: "venturi", "{user:?} {what} in the dashboard{place}");
-    }
-}
+use visit::Site;
 
 /// The pages of the dashboard. Nest them under any path of your application.
 ///

@@ -1,7 +1,7 @@
 //! A choice of jobs, as forms and links carry it.
 
 use maud::{Markup, html};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use venturi::{JobFilter, JobId, JobStatus};
 
 use crate::failure::Failure;
@@ -11,24 +11,18 @@ pub(crate) const STATUSES: [JobStatus; 5] =
     [JobStatus::Pending, JobStatus::Claimed, JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
 
 /// The jobs that a form or a link names. A field that was left empty means any.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
 pub(crate) struct Which {
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) kind: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) status: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) lane: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) key: String,
     /// A part of the last note or error.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) note: String,
     /// The number of the job whose children they are.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) parent: String,
     /// Where the page begins.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) after: String,
 }
 
@@ -43,7 +37,7 @@ impl Which {
     }
 
     pub(crate) fn link(&self, page: &str) -> String {
-        format!("{page}?{}", serde_urlencoded::to_string(self).unwrap_or_default())
+        format!("{page}?{}", serde_urlencoded::to_string(self.fields()).unwrap_or_default())
     }
 
     pub(crate) fn filter(&self) -> Result<JobFilter, Failure> {
@@ -73,6 +67,10 @@ impl Which {
 
     /// The same choice as fields of a form.
     pub(crate) fn hidden(&self) -> Markup {
+        html! { @for (name, value) in self.fields() { input type="hidden" name=(name) value=(value); } }
+    }
+
+    fn fields(&self) -> Vec<(&'static str, &String)> {
         let Self { kind, status, lane, key, note, parent, after } = self;
         let fields = [
             ("kind", kind),
@@ -83,11 +81,7 @@ impl Which {
             ("parent", parent),
             ("after", after),
         ];
-        html! {
-            @for (name, value) in fields {
-                @if !value.is_empty() { input type="hidden" name=(name) value=(value); }
-            }
-        }
+        fields.into_iter().filter(|(_, value)| !value.is_empty()).collect()
     }
 
     /// The words for these jobs, such as `dead jobs of mail`.

@@ -14,6 +14,8 @@ use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
 use crate::places::Place;
+use crate::table::Column::{Number, Text};
+use crate::table::table;
 use crate::text::{age, none, when};
 use crate::which::Which;
 
@@ -31,17 +33,13 @@ pub(crate) async fn show(State(queues): State<Arc<Queues>>) -> Shown {
             (sums(whole))
             (LastHour::of(whole.at, numbers.iter().flatten().flat_map(|(_, throughput)| throughput)).large())
         }
-        div.table {
-            table {
-                caption { "Queues" }
-                thead { tr {
-                    th scope="col" { "Queue" } th.number scope="col" { "Ready" } th.number scope="col" { "Running" }
-                    th.number scope="col" { "Scheduled" } th.number scope="col" { "Dead" } th scope="col" { "Oldest ready" }
-                    th scope="col" { "Last hour" }
-                } }
-                tbody { @for ((place, _), numbers) in queues.iter().zip(numbers) { (row(place, numbers)) } }
-            }
-        }
+        @let columns = [
+            Text("Queue"), Number("Ready"), Number("Running"), Number("Scheduled"), Number("Dead"),
+            Text("Oldest ready"), Text("Last hour"),
+        ];
+        (table(Some("Queues"), columns, html! {
+            @for ((place, _), numbers) in queues.iter().zip(numbers) { (row(place, numbers)) }
+        }))
         @if let Some(whole) = whole { p.small { "Counted at " (when(whole.at)) " UTC." } }
     };
     Ok(Page { name: "overview", title: "All queues".to_owned(), refreshes: true, body })

@@ -1,20 +1,16 @@
 //! Asks before many jobs are changed, with their number.
 
-use std::sync::Arc;
-
-use axum::Extension;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use maud::{Markup, html};
 use serde::Deserialize;
 use venturi::{JobFilter, JobId, JobStatus};
 
-use crate::Site;
-use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
 use crate::part::{Part, next_part};
 use crate::text::number;
+use crate::visit::Visit;
 use crate::which::Which;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -115,17 +111,13 @@ pub(crate) struct Asked {
     which: Which,
 }
 
-pub(crate) async fn show(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    Query(Asked { what, counted, newest, which }): Query<Asked>,
-) -> Shown {
+pub(crate) async fn show(visit: Visit, Query(Asked { what, counted, newest, which }): Query<Asked>) -> Shown {
     let filter = what.filter(&which)?;
     let newest = match newest {
         Some(newest) => newest,
-        None => newest_of(&site).await?,
+        None => newest_of(&visit).await?,
     };
-    let (jobs, next) = count(&site, filter.up_to(newest.into()), counted).await?;
+    let (jobs, next) = count(&visit, filter.up_to(newest.into()), counted).await?;
     let all = Which { after: String::new(), ..which };
     let (question, button) = what.question();
     let fields = [("what", what.name().to_owned()), ("newest", newest.to_string())];
@@ -143,7 +135,7 @@ pub(crate) async fn show(
         }
         @if jobs == 0 && next.is_none() {
             p.empty { "There is nothing to change." }
-        } @else if access.user().is_some() {
+        } @else if visit.access.user().is_some() {
             (confirm(what, button, &fields, &all))
         }
         p { a href=(all.link("jobs")) { "Back to the jobs" } }
@@ -163,16 +155,16 @@ fn confirm(what: What, button: &str, fields: &[(&str, String)], which: &Which) -
     }
 }
 
-async fn newest_of(site: &Site) -> Result<i64, Failure> {
-    let page = site.queue.jobs(JobFilter::new().without_content().limit(1)).await?;
+async fn newest_of(visit: &Visit) -> Result<i64, Failure> {
+    let page = visit.queue().jobs(JobFilter::new().without_content().limit(1)).await?;
     Ok(page.jobs.first().map(|job| job.id).or(page.unreadable.first().copied()).map_or(0, JobId::get))
 }
 
 /// Counts on for a moment. Returns the number so far, and where to go on if there may be more.
-async fn count(site: &Site, filter: JobFilter, counted: u64) -> Result<(u64, Option<String>), Failure> {
+async fn count(visit: &Visit, filter: JobFilter, counted: u64) -> Result<(u64, Option<String>), Failure> {
     let (mut filter, mut jobs, part) = (filter.limit(1_000), counted, Part::begin());
     loop {
-        let page = site.queue.jobs(filter.clone()).await?;
+        let page = visit.queue().jobs(filter.clone()).await?;
         jobs += (page.jobs.len() + page.unreadable.len()) as u64;
         match page.next {
             // The first number comes at once.

@@ -1,16 +1,13 @@
 //! The findings of the doctor.
 
-use std::sync::Arc;
-
-use axum::extract::State;
 use maud::html;
 
-use crate::Site;
 use crate::frame::Shown;
 use crate::page::Page;
+use crate::visit::Visit;
 
-pub(crate) async fn show(State(site): State<Arc<Site>>) -> Shown {
-    let findings = site.queue.doctor().await?;
+pub(crate) async fn show(visit: Visit) -> Shown {
+    let findings = visit.queue().doctor().await?;
     let body = html! {
         @if findings.is_empty() {
             p.notice { "Nothing is wrong." }

@@ -1,20 +1,19 @@
 //! One job: what it is, what it waits for, and each of its runs.
 
-use std::sync::Arc;
-
-use axum::Extension;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use maud::{Markup, html};
 use venturi::{JobId, JobInfo, JobStatus, JournalEntry, WaitsFor};
 
 use super::jobs::badge;
 use super::{button, notice, question};
-use crate::Site;
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
+use crate::table::Column::{Number, Text};
+use crate::table::table;
 use crate::text::{none, number, pretty, when, when_known};
+use crate::visit::Visit;
 use crate::which::Which;
 
 #[derive(serde::Deserialize)]
@@ -26,21 +25,17 @@ pub(crate) struct Asked {
     after: Option<String>,
 }
 
-pub(crate) async fn show(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    Query(asked): Query<Asked>,
-) -> Shown {
+pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let id = id_of(&asked.id)?;
-    let job = site.queue.job(id).await?.ok_or_else(|| Failure::no_job(id))?;
+    let job = visit.queue().job(id).await?.ok_or_else(|| Failure::no_job(id))?;
     let after = asked.after.as_deref().map(str::parse).transpose()?;
-    let journal = site.queue.journal(id, after).await?;
+    let journal = visit.queue().journal(id, after).await?;
     let body = html! {
         (notice(asked.done.as_deref()))
         (facts(&job))
-        (actions(&access, &job))
-        (signals(&access, &job))
-        @if access.shows_payloads() {
+        (actions(&visit.access, &job))
+        (signals(&visit.access, &job))
+        @if visit.access.shows_payloads() {
             @for (title, json) in
                 [("Payload", job.payload_json()), ("Carry", job.carry_json()), ("Attachment", job.attachment_json())]
             {
@@ -184,25 +179,18 @@ fn runs(entries: &[JournalEntry]) -> Markup {
         @if entries.is_empty() {
             p.empty { "No run has ended yet." }
         } @else {
-            div.table {
-                table {
-                    thead { tr {
-                        th.number scope="col" { "Run" } th scope="col" { "At" } th scope="col" { "Event" }
-                        th scope="col" { "Worker" } th scope="col" { "Note or error" }
-                    } }
-                    tbody {
-                        @for entry in entries {
-                            tr {
-                                td.number { (entry.run_count) }
-                                td { (when(entry.at)) }
-                                td { span class={ "badge " (entry.event.as_str()) } { (entry.event.as_str()) } }
-                                td { @if let Some(worker) = &entry.claimed_by { (worker) } @else { (none()) } }
-                                td.note.whole { (entry.note.as_deref().unwrap_or_default()) }
-                            }
-                        }
+            @let columns = [Number("Run"), Text("At"), Text("Event"), Text("Worker"), Text("Note or error")];
+            (table(None, columns, html! {
+                @for entry in entries {
+                    tr {
+                        td.number { (entry.run_count) }
+                        td { (when(entry.at)) }
+                        td { span class={ "badge " (entry.event.as_str()) } { (entry.event.as_str()) } }
+                        td { @if let Some(worker) = &entry.claimed_by { (worker) } @else { (none()) } }
+                        td.note.whole { (entry.note.as_deref().unwrap_or_default()) }
                     }
                 }
-            }
+            }))
         }
     }
 }

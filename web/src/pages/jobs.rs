@@ -1,22 +1,20 @@
 //! A list of jobs, newest first.
 
-use std::sync::Arc;
-
-use axum::Extension;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use maud::{Markup, html};
 use venturi::{JobFilter, JobInfo, JobPage, JobStatus};
 
 use super::change::What;
 use super::job::waits;
 use super::{After, notice};
-use crate::Site;
-use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
 use crate::part::Part;
+use crate::table::Column::{Number, Text};
+use crate::table::table;
 use crate::text::{none, when};
+use crate::visit::Visit;
 use crate::which::{STATUSES, Which};
 
 const ON_A_PAGE: u32 = 50;
@@ -24,13 +22,8 @@ const ON_A_PAGE: u32 = 50;
 /// The first letters of an error, as much as fits into a line.
 const SHORT: usize = 120;
 
-pub(crate) async fn show(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    Query(which): Query<Which>,
-    Query(after): Query<After>,
-) -> Shown {
-    let mut page = find(&site, which.filter()?.limit(ON_A_PAGE)).await?;
+pub(crate) async fn show(visit: Visit, Query(which): Query<Which>, Query(after): Query<After>) -> Shown {
+    let mut page = find(&visit, which.filter()?.limit(ON_A_PAGE)).await?;
     let next = page.next.take().map(|next| Which { after: next.to_string(), ..which.clone() });
     let body = html! {
         (notice(after.done.as_deref()))
@@ -40,7 +33,7 @@ pub(crate) async fn show(
                 @if next.is_some() { "No job fits so far. There are older ones." } @else { "No job fits." }
             }
         } @else {
-            (table(&page.jobs))
+            (list(&page.jobs))
         }
         @for id in &page.unreadable {
             p.failure { "The row of job " (id) " can't be read, because its values make no sense." }
@@ -49,7 +42,7 @@ pub(crate) async fn show(
             @if !which.after.is_empty() { a href=(Which { after: String::new(), ..which.clone() }.link("jobs")) { "Newest" } }
             @if let Some(next) = next { a href=(next.link("jobs")) rel="next" { "Older" } }
         }
-        @if access.user().is_some() {
+        @if visit.access.user().is_some() {
             (changes(&which))
             p { a href="signal_key" { "Send a signal by once key…" } }
         }
@@ -58,10 +51,10 @@ pub(crate) async fn show(
 }
 
 /// The first page that has a job, if there is one soon.
-async fn find(site: &Site, mut filter: JobFilter) -> Result<JobPage, Failure> {
+async fn find(visit: &Visit, mut filter: JobFilter) -> Result<JobPage, Failure> {
     let part = Part::begin();
     loop {
-        let page = site.queue.jobs(filter.clone()).await?;
+        let page = visit.queue().jobs(filter.clone()).await?;
         match page.next {
             Some(next) if page.jobs.is_empty() && page.unreadable.is_empty() && !part.is_over() => {
                 filter = filter.after(next);
@@ -92,36 +85,30 @@ fn filters(which: &Which) -> Markup {
     }
 }
 
-fn table(jobs: &[JobInfo]) -> Markup {
+fn list(jobs: &[JobInfo]) -> Markup {
     let has_lanes = jobs.iter().any(|job| job.lane.is_some());
     let has_parents = jobs.iter().any(|job| job.parent.is_some());
+    let mut columns = vec![Text("Job"), Text("Kind")];
+    columns.extend(has_lanes.then_some(Text("Lane")));
+    columns.extend(has_parents.then_some(Text("Parent")));
+    columns.extend([Text("Status"), Text("Enqueued"), Number("Runs"), Text("Last note or error")]);
     html! {
-        div.table {
-            table {
-                thead { tr {
-                    th scope="col" { "Job" } th scope="col" { "Kind" } @if has_lanes { th scope="col" { "Lane" } }
-                    @if has_parents { th scope="col" { "Parent" } }
-                    th scope="col" { "Status" } th scope="col" { "Enqueued" } th.number scope="col" { "Runs" }
-                    th scope="col" { "Last note or error" }
-                } }
-                tbody {
-                    @for job in jobs {
-                        tr {
-                            th scope="row" { a href={ "job?id=" (job.id) } { (job.id) } }
-                            td { (job.kind) }
-                            @if has_lanes { td { @if let Some(lane) = &job.lane { (lane) } @else { (none()) } } }
-                            @if has_parents {
-                                td { @if let Some(id) = job.parent { a href={ "job?id=" (id) } { (id) } } @else { (none()) } }
-                            }
-                            td { (badge(job.status)) }
-                            td { (when(job.created_at)) }
-                            td.number { (job.run_count) }
-                            td.note { (note(job)) }
-                        }
+        (table(None, columns, html! {
+            @for job in jobs {
+                tr {
+                    th scope="row" { a href={ "job?id=" (job.id) } { (job.id) } }
+                    td { (job.kind) }
+                    @if has_lanes { td { @if let Some(lane) = &job.lane { (lane) } @else { (none()) } } }
+                    @if has_parents {
+                        td { @if let Some(id) = job.parent { a href={ "job?id=" (id) } { (id) } } @else { (none()) } }
                     }
+                    td { (badge(job.status)) }
+                    td { (when(job.created_at)) }
+                    td.number { (job.run_count) }
+                    td.note { (note(job)) }
                 }
             }
-        }
+        }))
     }
 }
 

@@ -1,20 +1,19 @@
 //! Limits of kinds and lanes, and the largest lanes.
 
-use std::sync::Arc;
-
-use axum::Extension;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
 use venturi::{LaneStats, Limits, LimitsInfo, OnDead};
 
 use super::{button, notice};
-use crate::Site;
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
+use crate::table::Column::{Number, Text};
+use crate::table::table;
 use crate::text::{age, none, number, when};
+use crate::visit::Visit;
 use crate::which::Which;
 
 /// The limits to change, and the result of the last change.
@@ -25,56 +24,45 @@ pub(crate) struct Asked {
     done: Option<String>,
 }
 
-pub(crate) async fn show(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    Query(asked): Query<Asked>,
-) -> Shown {
-    let all = site.queue.limits().await?;
-    let lanes = site.queue.lanes().await?;
+pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
+    let all = visit.queue().limits().await?;
+    let lanes = visit.queue().lanes().await?;
     let body = html! {
         (notice(asked.done.as_deref()))
-        @if all.is_empty() { p.empty { "No kind has limits." } } @else { (table(&access, &all)) }
-        @if access.user().is_some() { (form(&Fields::of(&asked, &all))) }
+        @if all.is_empty() { p.empty { "No kind has limits." } } @else { (list(&visit.access, &all)) }
+        @if visit.access.user().is_some() { (form(&Fields::of(&asked, &all))) }
         section {
             h2 { "Largest lanes" }
-            @if lanes.is_empty() { p.empty { "No job has a lane." } } @else { (largest(&access, &lanes, &all)) }
+            @if lanes.is_empty() { p.empty { "No job has a lane." } } @else { (largest(&visit.access, &lanes, &all)) }
         }
     };
     Ok(Page { name: "limits", title: "Limits".to_owned(), refreshes: asked.kind.is_none(), body })
 }
 
-fn table(access: &Access, all: &[LimitsInfo]) -> Markup {
+fn list(access: &Access, all: &[LimitsInfo]) -> Markup {
     html! {
-        div.table {
-            table {
-                thead { tr {
-                    th scope="col" { "Kind" } th scope="col" { "Lane" } th scope="col" { "Limits" } th scope="col" { "From" }
-                    th scope="col" { "Since" } th scope="col" { "" }
-                } }
-                tbody {
-                    @for it in all {
-                        @let lane = it.lane.as_deref().unwrap_or_default();
-                        tr {
-                            th scope="row" { (it.kind) }
-                            td { @if lane.is_empty() { (none()) } @else { (lane) } }
-                            td { (it.limits) }
-                            td { (if it.declared { "code" } else { "an operator" }) }
-                            td { (when(it.changed_at)) }
-                            td {
-                                @if access.user().is_some() {
-                                    @let place = serde_urlencoded::to_string([("kind", &*it.kind), ("lane", lane)]);
-                                    a.action href={ "limits?" (place.unwrap_or_default()) "#change" } { "Change…" }
-                                }
-                                @if !it.declared {
-                                    (button(access, "limits", &[("what", "reset"), ("kind", &it.kind), ("lane", lane)], "Reset"))
-                                }
-                            }
+        @let columns = [Text("Kind"), Text("Lane"), Text("Limits"), Text("From"), Text("Since"), Text("")];
+        (table(None, columns, html! {
+            @for it in all {
+                @let lane = it.lane.as_deref().unwrap_or_default();
+                tr {
+                    th scope="row" { (it.kind) }
+                    td { @if lane.is_empty() { (none()) } @else { (lane) } }
+                    td { (it.limits) }
+                    td { (if it.declared { "code" } else { "an operator" }) }
+                    td { (when(it.changed_at)) }
+                    td {
+                        @if access.user().is_some() {
+                            @let place = serde_urlencoded::to_string([("kind", &*it.kind), ("lane", lane)]);
+                            a.action href={ "limits?" (place.unwrap_or_default()) "#change" } { "Change…" }
+                        }
+                        @if !it.declared {
+                            (button(access, "limits", &[("what", "reset"), ("kind", &it.kind), ("lane", lane)], "Reset"))
                         }
                     }
                 }
             }
-        }
+        }))
     }
 }
 
@@ -190,30 +178,23 @@ fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
     // Only such a lane can need it.
     let may_stop = |kind: &str| all.iter().any(|it| it.kind == kind && it.limits.on_dead == OnDead::Stop);
     html! {
-        div.table {
-            table {
-                thead { tr {
-                    th scope="col" { "Kind" } th scope="col" { "Lane" } th.number scope="col" { "Ready" }
-                    th.number scope="col" { "Running" } th scope="col" { "Oldest ready" } th scope="col" { "" }
-                } }
-                tbody {
-                    @for it in lanes {
-                        @let jobs = Which { lane: it.lane.clone(), ..Which::of(&it.kind, None) };
-                        tr {
-                            th scope="row" { (it.kind) }
-                            td { a href=(jobs.link("jobs")) { (it.lane) } }
-                            td.number { (number(it.ready)) }
-                            td.number { (number(it.claimed)) }
-                            td { @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) } }
-                            td {
-                                @if may_stop(&it.kind) {
-                                    (button(access, "lane", &[("kind", &it.kind), ("lane", &it.lane)], "Go on after a dead job"))
-                                }
-                            }
+        @let columns = [Text("Kind"), Text("Lane"), Number("Ready"), Number("Running"), Text("Oldest ready"), Text("")];
+        (table(None, columns, html! {
+            @for it in lanes {
+                @let jobs = Which { lane: it.lane.clone(), ..Which::of(&it.kind, None) };
+                tr {
+                    th scope="row" { (it.kind) }
+                    td { a href=(jobs.link("jobs")) { (it.lane) } }
+                    td.number { (number(it.ready)) }
+                    td.number { (number(it.claimed)) }
+                    td { @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) } }
+                    td {
+                        @if may_stop(&it.kind) {
+                            (button(access, "lane", &[("kind", &it.kind), ("lane", &it.lane)], "Go on after a dead job"))
                         }
                     }
                 }
             }
-        }
+        }))
     }
 }

@@ -1,30 +1,25 @@
 //! The numbers of all kinds, and a chart of the last hour.
 
-use std::sync::Arc;
-
-use axum::Extension;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use maud::{Markup, html};
 use venturi::{JobStatus, KindStats, Stats, Throughput};
 
 use super::{After, button, notice};
-use crate::Site;
 use crate::access::Access;
 use crate::chart::LastHour;
 use crate::frame::Shown;
 use crate::page::Page;
+use crate::table::Column::{Number, Text};
+use crate::table::table;
 use crate::text::{age, count, none, number, when};
+use crate::visit::Visit;
 use crate::which::Which;
 
 /// Counting the jobs of a kind stops here, so that the page is quick and harmless.
 pub(crate) const MOST: u32 = 1_000;
 
-pub(crate) async fn show(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    Query(after): Query<After>,
-) -> Shown {
-    let (stats, throughput) = (site.queue.stats_up_to(MOST).await?, site.queue.throughput().await?);
+pub(crate) async fn show(visit: Visit, Query(after): Query<After>) -> Shown {
+    let (stats, throughput) = (visit.queue().stats_up_to(MOST).await?, visit.queue().throughput().await?);
     let body = html! {
         (notice(after.done.as_deref()))
         (sums(&stats))
@@ -32,18 +27,13 @@ pub(crate) async fn show(
         @if stats.kinds.is_empty() {
             p.empty { "There are no jobs yet. Enqueue one, and it shows up here." }
         } @else {
-            div.table {
-                table {
-                    caption { "Kinds" }
-                    thead { tr {
-                        th scope="col" { "Kind" } th.number scope="col" { "Ready" } th.number scope="col" { "Running" }
-                        th.number scope="col" { "Scheduled" } th.number scope="col" { "Dead" }
-                        th scope="col" { "Oldest ready" } th.number scope="col" { "Last minute" } th scope="col" { "Last hour" }
-                        th scope="col" { "" }
-                    } }
-                    tbody { @for (kind, it) in &stats.kinds { (row(&access, kind, it, &stats, &throughput)) } }
-                }
-            }
+            @let columns = [
+                Text("Kind"), Number("Ready"), Number("Running"), Number("Scheduled"), Number("Dead"),
+                Text("Oldest ready"), Number("Last minute"), Text("Last hour"), Text(""),
+            ];
+            (table(Some("Kinds"), columns, html! {
+                @for (kind, it) in &stats.kinds { (row(&visit.access, kind, it, &stats, &throughput)) }
+            }))
         }
         p.small { "Counted at " (when(stats.at)) " UTC. “Last minute” is the number of jobs that ended then." }
     };

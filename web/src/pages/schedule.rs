@@ -1,21 +1,18 @@
 //! A form for one schedule, new or stored.
 
-use std::sync::Arc;
-
-use axum::Extension;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use axum::http::StatusCode;
 use maud::{Markup, html};
 use serde::Deserialize;
 use venturi::{Missed, Overlap, RawJob, Schedule, ScheduleInfo};
 
 use super::{button, duration, priorities, priority, question};
-use crate::Site;
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
 use crate::text::when;
+use crate::visit::Visit;
 
 /// The fields, as the user typed them.
 #[derive(Default, Deserialize)]
@@ -41,19 +38,15 @@ pub(crate) struct Asked {
     name: Option<String>,
 }
 
-pub(crate) async fn show(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    Query(asked): Query<Asked>,
-) -> Shown {
-    if access.user().is_none() {
+pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
+    if visit.access.user().is_none() {
         return Err(Failure::new(StatusCode::FORBIDDEN, "You may look, but not change schedules."));
     }
     let Some(name) = asked.name else {
         let title = "New schedule".to_owned();
-        return Ok(Page { name: "schedules", title, refreshes: false, body: form(&access, &Fields::new()) });
+        return Ok(Page { name: "schedules", title, refreshes: false, body: form(&visit.access, &Fields::new()) });
     };
-    let all = site.queue.schedules().await?;
+    let all = visit.queue().schedules().await?;
     let gone =
         || Failure::new(StatusCode::NOT_FOUND, format!("There is no schedule {name:?}. It may have been removed."));
     let it = all.iter().find(|it| it.name == name).ok_or_else(gone)?;
@@ -64,9 +57,9 @@ pub(crate) async fn show(
                 "that code changes. A pause also outlasts that."
             }
         }
-        (form(&access, &Fields::of(it, &access)))
-        (question(&access, "Remove this schedule", removing(it), button(
-            &access, "schedules", &[("name", &name), ("what", "remove")], "Remove it",
+        (form(&visit.access, &Fields::of(it, &visit.access)))
+        (question(&visit.access, "Remove this schedule", removing(it), button(
+            &visit.access, "schedules", &[("name", &name), ("what", "remove")], "Remove it",
         )))
     };
     Ok(Page { name: "schedules", title: format!("Schedule {name}"), refreshes: false, body })

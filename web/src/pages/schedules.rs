@@ -1,41 +1,29 @@
 //! Schedules, with their next times.
 
-use std::sync::Arc;
-
-use axum::Extension;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use maud::{Markup, html};
 use venturi::ScheduleInfo;
 
 use super::{After, button, notice};
-use crate::Site;
 use crate::access::Access;
 use crate::frame::Shown;
 use crate::page::Page;
+use crate::table::Column::Text;
+use crate::table::table;
 use crate::text::{none, when, when_known};
+use crate::visit::Visit;
 
-pub(crate) async fn show(
-    State(site): State<Arc<Site>>,
-    Extension(access): Extension<Access>,
-    Query(after): Query<After>,
-) -> Shown {
-    let all = site.queue.schedules().await?;
+pub(crate) async fn show(visit: Visit, Query(after): Query<After>) -> Shown {
+    let all = visit.queue().schedules().await?;
     let body = html! {
         (notice(after.done.as_deref()))
         @if all.is_empty() {
             p.empty { "There are no schedules. Declare them where you build your worker, or store one here." }
         } @else {
-            div.table {
-                table {
-                    thead { tr {
-                        th scope="col" { "Name" } th scope="col" { "Kind" } th scope="col" { "Times" } th scope="col" { "Next" }
-                        th scope="col" { "Last" } th scope="col" { "" }
-                    } }
-                    tbody { @for it in &all { (row(&access, it)) } }
-                }
-            }
+            @let columns = [Text("Name"), Text("Kind"), Text("Times"), Text("Next"), Text("Last"), Text("")];
+            (table(None, columns, html! { @for it in &all { (row(&visit.access, it)) } }))
         }
-        @if access.user().is_some() { p { a.action href="schedule" { "New schedule…" } } }
+        @if visit.access.user().is_some() { p { a.action href="schedule" { "New schedule…" } } }
     };
     Ok(Page { name: "schedules", title: "Schedules".to_owned(), refreshes: true, body })
 }

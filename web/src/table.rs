@@ -1,0 +1,25 @@
+//! The tables of all pages.
+
+use maud::{Markup, html};
+
+/// A column, with its title.
+pub(crate) enum Column {
+    Text(&'static str),
+    Number(&'static str),
+}
+
+pub(crate) fn table(caption: Option<&str>, columns: impl IntoIterator<Item = Column>, rows: Markup) -> Markup {
+    let head = |column| match column {
+        Column::Text(title) => html! { th scope="col" { (title) } },
+        Column::Number(title) => html! { th.number scope="col" { (title) } },
+    };
+    html! {
+        div.table {
+            table {
+                @if let Some(caption) = caption { caption { (caption) } }
+                thead { tr { @for column in columns { (head(column)) } } }
+                tbody { (rows) }
+            }
+        }
+    }
+}
