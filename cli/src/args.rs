@@ -6,6 +6,7 @@ use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
 use axum::http::HeaderName;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use venturi::{JobStatus, Missed, OnDuplicate, Priority, Rate};
@@ -116,9 +117,9 @@ impl Command {
     pub(crate) fn is_about_one(&self) -> bool {
         match self {
             Self::Enqueue(_) | Self::Jobs(Jobs::Show { .. } | Jobs::Signal { .. } | Jobs::SignalKey { .. }) => true,
-            Self::Jobs(
-                Jobs::Cancel { target } | Jobs::Run { target } | Jobs::Requeue { target } | Jobs::Delete { target },
-            ) => target.id.is_some() || target.which.parent.is_some(),
+            Self::Jobs(Jobs::Cancel(target) | Jobs::Run(target) | Jobs::Requeue(target) | Jobs::Delete(target)) => {
+                target.id.is_some() || target.which.parent.is_some()
+            }
             Self::Jobs(Jobs::List { which, .. }) => which.parent.is_some(),
             Self::Dead(Dead::List { which, .. } | Dead::Requeue { which, .. }) => which.parent.is_some(),
             Self::Lanes(command) => !matches!(command, Lanes::List),
@@ -216,10 +217,7 @@ pub(crate) enum Jobs {
     /// Shows one job and its journal.
     Show { id: i64 },
     /// Cancels a job, or with --all every job that fits.
-    Cancel {
-        #[command(flatten)]
-        target: Target,
-    },
+    Cancel(Target),
     /// Sends a signal to a job, whose handler waits for it with `signal`.
     Signal {
         /// The number of the job.
@@ -245,20 +243,11 @@ pub(crate) enum Jobs {
     /// Runs a job now that waits for its due time or its next try, or with --all every job that fits.
     ///
     /// For one job, this also ends a sleep. --all skips workflows that sleep, or wait for a signal or children.
-    Run {
-        #[command(flatten)]
-        target: Target,
-    },
+    Run(Target),
     /// Runs a finished job again, or with --all every job that fits. Without --status these are the dead ones.
-    Requeue {
-        #[command(flatten)]
-        target: Target,
-    },
+    Requeue(Target),
     /// Deletes a finished job, or with --all every job that fits. --all needs a --status, such as dead.
-    Delete {
-        #[command(flatten)]
-        target: Target,
-    },
+    Delete(Target),
 }
 
 #[derive(Debug, Subcommand)]
@@ -449,8 +438,8 @@ pub(crate) struct Which {
     #[arg(long)]
     pub(crate) kind: Option<String>,
     /// Only jobs with this status. Can be repeated.
-    #[arg(long, value_enum)]
-    pub(crate) status: Vec<Status>,
+    #[arg(long, value_parser = status())]
+    pub(crate) status: Vec<JobStatus>,
     /// Only jobs with this dedup key.
     #[arg(long)]
     pub(crate) key: Option<String>,
@@ -496,25 +485,8 @@ pub(crate) struct Consent {
     pub(crate) yes: bool,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-pub(crate) enum Status {
-    Pending,
-    Claimed,
-    Completed,
-    Dead,
-    Cancelled,
-}
-
-impl From<Status> for JobStatus {
-    fn from(status: Status) -> Self {
-        match status {
-            Status::Pending => Self::Pending,
-            Status::Claimed => Self::Claimed,
-            Status::Completed => Self::Completed,
-            Status::Dead => Self::Dead,
-            Status::Cancelled => Self::Cancelled,
-        }
-    }
+fn status() -> impl TypedValueParser<Value = JobStatus> {
+    PossibleValuesParser::new(["pending", "claimed", "completed", "dead", "cancelled"]).try_map(|word| word.parse())
 }
 
 /// Reads a time in the years 0 to 9999. The parser knows none before 1970. So we add 400 years, after which the

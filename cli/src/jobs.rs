@@ -9,7 +9,7 @@ use venturi::{
 };
 
 use crate::answer::{Answer, answer};
-use crate::args::{Consent, Dead, Jobs, Status, Target, Which, WhichDead};
+use crate::args::{Consent, Dead, Jobs, Target, Which, WhichDead};
 use crate::failure::Failure;
 use crate::schemas::Schemas;
 use crate::show;
@@ -31,19 +31,19 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         Jobs::SignalKey { kind, key, name, value } => {
             queues.each(|queue| signal_key(queue, kind, key, name, value, json))
         }
-        Jobs::Cancel { target } => match target.id {
+        Jobs::Cancel(target) => match target.id {
             Some(id) => queues.each(|queue| cancel(queue, id, json)),
             None => cancel_all(queues, target, json),
         },
-        Jobs::Run { target } => match target.id {
+        Jobs::Run(target) => match target.id {
             Some(id) => queues.each(|queue| run(queue, id, json)),
             None => run_all(queues, target, json),
         },
-        Jobs::Requeue { target } => match target.id {
+        Jobs::Requeue(target) => match target.id {
             Some(id) => queues.each(|queue| requeue(queue, id, json)),
             None => requeue_all(queues, &filter(&target.which), &target.consent, json),
         },
-        Jobs::Delete { target } => match target.id {
+        Jobs::Delete(target) => match target.id {
             Some(id) => queues.each(|queue| delete(queue, id, json)),
             None => delete_all(queues, target, json),
         },
@@ -147,7 +147,7 @@ fn cancel_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8
 }
 
 fn run_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
-    if !target.which.status.iter().all(|status| matches!(status, Status::Pending)) {
+    if !target.which.status.iter().all(|status| *status == JobStatus::Pending) {
         return Err(Failure::Usage(
             "only pending jobs wait; to run finished jobs again, use `venturi jobs requeue`".to_owned(),
         ));
@@ -173,7 +173,7 @@ fn requeue_all(queues: &Schemas<Queue>, which: &JobFilter, consent: &Consent, js
 
 fn delete_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
     let statuses = &target.which.status;
-    if statuses.is_empty() || !statuses.iter().all(|status| JobStatus::from(*status).is_finished()) {
+    if statuses.is_empty() || !statuses.iter().all(|status| status.is_finished()) {
         let what = "say which jobs to delete: add --status completed, dead or cancelled, and no other";
         return Err(Failure::Usage(what.to_owned()));
     }
@@ -199,7 +199,7 @@ fn dead(which: &WhichDead) -> JobFilter {
 }
 
 fn filter(which: &Which) -> JobFilter {
-    let filter = which.status.iter().fold(JobFilter::new(), |filter, status| filter.status((*status).into()));
+    let filter = which.status.iter().fold(JobFilter::new(), |filter, status| filter.status(*status));
     let filter = which.kind.iter().fold(filter, |filter, kind| filter.kind(kind));
     let filter = which.key.iter().fold(filter, |filter, key| filter.dedup_key(key));
     let filter = which.lane.iter().fold(filter, |filter, lane| filter.lane(lane));

@@ -17,7 +17,7 @@ pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answ
             answer(as_json, || Value::from_iter(all.iter().map(to_json)), || list(&all))
         }
         Limits::Set(new) => {
-            let limits = changed(new, &queue.limits()?)?;
+            let limits = changed(new, &queue.limits()?);
             queue.set_limits(&new.kind, new.lane.as_deref(), limits.clone())?;
             if is_unknown(queue, &new.kind) {
                 complain(&Failure::Failed(format!("note: there is no job of the kind {:?} yet", new.kind)));
@@ -34,15 +34,14 @@ pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answ
 }
 
 /// The limits with the given changes.
-fn changed(new: &NewLimits, all: &[LimitsInfo]) -> Result<venturi::Limits, Failure> {
+fn changed(new: &NewLimits, all: &[LimitsInfo]) -> venturi::Limits {
     let find = |lane: Option<&str>| all.iter().find(|it| it.kind == new.kind && it.lane.as_deref() == lane);
     let of_kind = || find(None).map(|it| it.limits.clone()).unwrap_or_default();
-    let before = match new.lane.as_deref() {
+    let mut limits = match new.lane.as_deref() {
         _ if new.replace => venturi::Limits::none(),
         None => of_kind(),
         Some(lane) => find(Some(lane)).map_or_else(|| of_kind().of_one_lane(), |it| it.limits.clone()),
     };
-    let mut limits = before;
     limits.per_lane = new.per_lane.or(limits.per_lane);
     limits.in_all = new.in_all.or(limits.in_all);
     limits.rate_per_lane = new.rate_per_lane.or(limits.rate_per_lane);
@@ -54,7 +53,7 @@ fn changed(new: &NewLimits, all: &[LimitsInfo]) -> Result<venturi::Limits, Failu
         None if !limits.ordered => OnDead::default(),
         None => limits.on_dead,
     };
-    Ok(limits)
+    limits
 }
 
 fn list(all: &[LimitsInfo]) -> Table {
