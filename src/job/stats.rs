@@ -3,27 +3,18 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
-use serde::ser::{Serialize, SerializeStruct, Serializer};
+use serde::Serialize;
 
 use crate::job::id::JobId;
 
 /// The numbers of jobs at one moment.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Stats {
     /// The moment, by the database's clock.
     pub at: SystemTime,
     /// The numbers of each kind. A kind is missing when all its numbers are zero and it is not paused.
     pub kinds: BTreeMap<String, KindStats>,
-}
-
-impl Serialize for Stats {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut fields = serializer.serialize_struct("Stats", 2)?;
-        fields.serialize_field("at", &self.at)?;
-        fields.serialize_field("kinds", &self.kinds)?;
-        fields.end()
-    }
 }
 
 /// The numbers of jobs of one lane.
@@ -43,7 +34,7 @@ pub struct LaneStats {
 }
 
 /// The numbers of jobs of one kind.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct KindStats {
     /// Pending jobs that are due.
@@ -60,20 +51,6 @@ pub struct KindStats {
     pub oldest_ready: Option<Duration>,
     /// `true` when the kind is paused.
     pub paused: bool,
-}
-
-impl Serialize for KindStats {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut fields = serializer.serialize_struct("KindStats", 7)?;
-        fields.serialize_field("ready", &self.ready)?;
-        fields.serialize_field("scheduled", &self.scheduled)?;
-        fields.serialize_field("claimed", &self.claimed)?;
-        fields.serialize_field("dead", &self.dead)?;
-        fields.serialize_field("finished_last_minute", &self.finished_last_minute)?;
-        fields.serialize_field("oldest_ready", &self.oldest_ready)?;
-        fields.serialize_field("paused", &self.paused)?;
-        fields.end()
-    }
 }
 
 impl Stats {

@@ -57,6 +57,13 @@ pub(crate) use super::statement::{self, Reply, Statement};
 pub(crate) use super::text::*;
 pub(crate) use super::{Command, Operation};
 
+/// For the messages of all tests.
+impl std::fmt::Display for RunId {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}/{}", self.job, self.run)
+    }
+}
+
 /// A schema of its own in the shared database, and a session as the front-ends open them.
 pub(crate) struct Db {
     pub(crate) client: Client,
