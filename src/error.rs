@@ -134,6 +134,11 @@ impl Error {
         Self { inner: Box::new(ErrorParts { kind, message: message.into(), source: None, partial: None, job: None }) }
     }
 
+    /// The error for something that can't happen.
+    pub(crate) fn defect(what: &str) -> Self {
+        Self::new(ErrorKind::Internal, format!("{what}; this is a defect in venturi, please report it"))
+    }
+
     pub(crate) fn with_source(mut self, source: Box<dyn StdError + Send + Sync>) -> Self {
         self.inner.source = Some(Source::Any(source));
         self

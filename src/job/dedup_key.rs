@@ -44,16 +44,19 @@ impl DedupKey {
     }
 
     fn checked_as(self, use_of_it: &str, kind: &str) -> Result<String, Error> {
-        let problem = if self.0.is_empty() {
-            "is empty; leave it out if the job has none".to_owned()
-        } else if self.0.len() > MAX_KEY {
-            format!("has {} bytes, but the limit is {MAX_KEY}; use a hash of it", self.0.len())
-        } else if self.0.chars().any(char::is_control) {
-            format!("has a control character: {:?}; remove it", self.0)
-        } else {
-            return Ok(self.0);
-        };
+        let Some(problem) = problem_of_key(&self.0) else { return Ok(self.0) };
         Err(Error::new(ErrorKind::DedupKey, format!("the {use_of_it} key of a {kind} {problem}")))
+    }
+}
+
+/// The reason why this can't be a dedup key, a once key or a lane.
+pub(super) fn problem_of_key(key: &str) -> Option<String> {
+    if key.is_empty() {
+        Some("is empty; leave it out if the job has none".to_owned())
+    } else if key.len() > MAX_KEY {
+        Some(format!("has {} bytes, but the limit is {MAX_KEY}; use a hash of it", key.len()))
+    } else {
+        key.contains(char::is_control).then(|| format!("has a control character: {key:?}; remove it"))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::error::{Error, ErrorKind};
-use crate::limits::MAX_KEY;
+use crate::job::dedup_key::problem_of_key;
 
 /// The customer, account or API key that a job belongs to.
 ///
@@ -49,12 +49,8 @@ impl Lane {
         let is_nameless = || {
             self.0.strip_prefix('/').is_some_and(|rest| rest.split_once('/').map_or(rest, |(_, name)| name).is_empty())
         };
-        let problem = if self.0.is_empty() {
-            "is empty; leave it out if the job has none".to_owned()
-        } else if self.0.len() > MAX_KEY {
-            format!("has {} bytes, but the limit is {MAX_KEY}; use a hash of it", self.0.len())
-        } else if self.0.chars().any(char::is_control) {
-            format!("has a control character: {:?}; remove it", self.0)
+        let problem = if let Some(problem) = problem_of_key(&self.0) {
+            problem
         } else if is_nameless() {
             format!("has no name behind {:?}; leave it out if the job has none", self.0)
         } else {

@@ -23,7 +23,6 @@ const CALL: &str = "SELECT {schema}.enqueue(kind => $1::text, payload => $2::tex
 /// # #[derive(Serialize, Deserialize)]
 /// # struct Remind { who: String }
 /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-/// # fn main() -> Result<(), venturi::Error> {
 /// use venturi::{Database, Submit};
 ///
 /// let database = Database::new("postgres://localhost/app")?;
@@ -36,8 +35,7 @@ const CALL: &str = "SELECT {schema}.enqueue(kind => $1::text, payload => $2::tex
 /// // let id: i64 = sqlx::query_scalar(&job.sql(&database)).bind(job.kind()).bind(job.payload())
 /// //     .bind(job.priority()).bind(job.delay()).bind(job.dedup_key()).bind(job.due_at())
 /// //     .fetch_one(&mut *transaction).await?;
-/// # Ok(())
-/// # }
+/// # Ok::<(), venturi::Error>(())
 /// ```
 ///
 /// A pending job with the same dedup key is replaced by the new one. The task's own `merge` is not called, because the

@@ -21,15 +21,12 @@ use crate::queue::call::{KeyedRequest, KeyedResponse, Request, Response};
 /// Enqueue the task itself if there is a type. Here nothing checks that the kind's handler can read the payload. If it
 /// can't, the job's journal says so.
 ///
-/// ```no_run
-/// # fn example(queue: &impl Fn(venturi::RawJob) -> Result<venturi::Enqueued, venturi::Error>) -> Result<(), venturi::Error> {
+/// ```
 /// use venturi::{OnDuplicate, RawJob};
 ///
+/// // For `enqueue_raw` of a `Queue`:
 /// let job = RawJob::new("index_page", r#"{"page": 7}"#)?.dedup_key("7")?.on_duplicate(OnDuplicate::Keep);
-/// # let _ =
-/// queue(job)?; // `enqueue_raw` of a `Queue`
-/// # Ok(())
-/// # }
+/// # Ok::<(), venturi::Error>(())
 /// ```
 ///
 /// [`Task`]: crate::Task
@@ -172,12 +169,7 @@ impl RawJob {
             Response::Keyed(KeyedResponse::Stored(stored)) => Some(stored),
             _ => None,
         }
-        .ok_or_else(|| {
-            Error::new(
-                ErrorKind::Internal,
-                "enqueueing: the answer does not fit; this is a defect in venturi, please report it",
-            )
-        })
+        .ok_or_else(|| Error::defect("enqueueing: the answer does not fit"))
     }
 }
 

@@ -1,6 +1,6 @@
 //! A queue, as the calls of features see it.
 
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 use crate::sql::Operation;
 use crate::sql::statement::{Reply, Statement};
 
@@ -39,10 +39,7 @@ pub(crate) fn partly_done(jobs: u64, error: &Error) -> Error {
 }
 
 pub(crate) fn unexpected_answer() -> Error {
-    Error::new(
-        ErrorKind::Internal,
-        "asking the database: the answer does not fit the question; this is a defect in venturi, please report it",
-    )
+    Error::defect("asking the database: the answer does not fit the question")
 }
 
 #[cfg(test)]

@@ -123,6 +123,10 @@ impl fmt::Display for Piece {
     }
 }
 
+pub(crate) fn listed<'a>(pieces: impl IntoIterator<Item = &'a Piece>) -> String {
+    pieces.into_iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+}
+
 /// What there is in the schema of the things that the migrations make.
 #[derive(Clone, Debug)]
 pub(crate) struct TakeInventory;

@@ -14,7 +14,7 @@ use tokio_postgres::Row;
 use crate::connection::database::{Database, SchemaName};
 use crate::error::{Error, ErrorKind};
 use crate::panic_boundary::log_safely;
-use crate::schema::inventory::{self, Piece, TakeInventory};
+use crate::schema::inventory::{self, Piece, TakeInventory, listed};
 use crate::sql::Operation;
 use crate::sql::param::Param;
 use crate::sql::text::render;
@@ -321,10 +321,6 @@ fn check_free(version: i32, pieces: &[Piece]) -> Result<(), Error> {
     ))
 }
 
-fn listed<'a>(pieces: impl IntoIterator<Item = &'a Piece>) -> String {
-    pieces.into_iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
-}
-
 fn last(applied: &[(i32, i32)]) -> (i32, i32) {
     applied.iter().copied().max().unwrap_or((0, 0))
 }
@@ -364,11 +360,9 @@ impl Database {
     /// if the schema does not have the version `from`; `pending_migrations` tells which one it has.
     ///
     /// ```
-    /// # fn main() -> Result<(), venturi::Error> {
     /// let script = venturi::Database::new("host=localhost")?.schema("jobs")?.migration_script(0)?;
     /// assert!(script.contains(r#"CREATE TABLE "jobs".live"#) && script.ends_with("COMMIT;\n"));
-    /// # Ok(())
-    /// # }
+    /// # Ok::<(), venturi::Error>(())
     /// ```
     ///
     /// # Errors

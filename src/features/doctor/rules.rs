@@ -39,6 +39,11 @@ pub(super) fn of(facts: &Facts, wall: SystemTime) -> Vec<Finding> {
     groups.into_iter().flatten().collect()
 }
 
+/// `None` means that there is nothing to report.
+fn joined(items: &[String], separator: &str) -> Option<String> {
+    (!items.is_empty()).then(|| items.join(separator))
+}
+
 fn by_age(seconds: f64) -> Severity {
     if seconds >= VERY_OLD { Severity::Error } else { Severity::Warning }
 }
@@ -132,11 +137,9 @@ fn lazy(facts: &Facts) -> Option<Finding> {
     if facts.naptime > LONGEST_NAP {
         why.push(format!("autovacuum_naptime is {} s", facts.naptime));
     }
-    (!why.is_empty()).then(|| {
-        let remedy = "ALTER TABLE live SET (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000); \
-                      autovacuum_naptime is 1 min by default.";
-        found(Severity::Warning, "autovacuum_lazy", why.join("; "), remedy)
-    })
+    let remedy = "ALTER TABLE live SET (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000); \
+                  autovacuum_naptime is 1 min by default.";
+    Some(found(Severity::Warning, "autovacuum_lazy", joined(&why, "; ")?, remedy))
 }
 
 /// Sequences whose next ids are taken by jobs or journal entries.
@@ -200,11 +203,9 @@ fn connections(facts: &Facts) -> Option<Finding> {
     let scarce = |it: &&Taken| it.taken.saturating_mul(10) >= it.room.saturating_mul(9);
     let words = |it: &Taken| format!("{} of {} connections of {} are taken", it.taken, it.room, it.whose);
     let scarce: Vec<String> = facts.connections.iter().filter(scarce).map(words).collect();
-    (!scarce.is_empty()).then(|| {
-        let remedy = "Raise the limit (max_connections, or CONNECTION LIMIT of the role or database), or put a pooler \
-                      before the server.";
-        found(Severity::Warning, "connections", scarce.join("; "), remedy)
-    })
+    let remedy = "Raise the limit (max_connections, or CONNECTION LIMIT of the role or database), or put a pooler \
+                  before the server.";
+    Some(found(Severity::Warning, "connections", joined(&scarce, "; ")?, remedy))
 }
 
 fn work(facts: &Facts) -> Vec<Finding> {
@@ -217,7 +218,7 @@ fn work(facts: &Facts) -> Vec<Finding> {
                       help.";
         found(Severity::Warning, "expired_leases", evidence, remedy)
     });
-    let unserved = (!facts.unserved.is_empty()).then(|| facts.unserved.join(", ")).map(|kinds| {
+    let unserved = joined(&facts.unserved, ", ").map(|kinds| {
         let evidence = format!(
             "no worker seems to run these kinds (inferred: their jobs are due for over a minute, none is claimed, and \
              none has ended a run in 10 minutes): {kinds}"
@@ -231,7 +232,7 @@ fn work(facts: &Facts) -> Vec<Finding> {
             found(Severity::Warning, "kind_unserved", evidence, remedy)
         }
     });
-    let paused = (!facts.paused.is_empty()).then(|| facts.paused.join(", ")).map(|kinds| {
+    let paused = joined(&facts.paused, ", ").map(|kinds| {
         let evidence = format!("paused, with jobs that are due: {kinds}");
         found(
             Severity::Note,
@@ -254,42 +255,35 @@ fn long_run(facts: &Facts) -> Option<Finding> {
 }
 
 fn failing(facts: &Facts) -> Option<Finding> {
-    (!facts.failing.is_empty()).then(|| {
-        let evidence = format!(
-            "jobs of these kinds have failed 5 times or more, and wait for their next try: {}",
-            facts.failing.join(", ")
-        );
-        let remedy = "`venturi jobs show ID` lists the runs of a job with their errors. When the cause is gone, \
-                      `venturi jobs run --all --kind KIND` starts the jobs at once.";
-        found(Severity::Warning, "failing", evidence, remedy)
-    })
+    let kinds = joined(&facts.failing, ", ")?;
+    let evidence = format!("jobs of these kinds have failed 5 times or more, and wait for their next try: {kinds}");
+    let remedy = "`venturi jobs show ID` lists the runs of a job with their errors. When the cause is gone, \
+                  `venturi jobs run --all --kind KIND` starts the jobs at once.";
+    Some(found(Severity::Warning, "failing", evidence, remedy))
 }
 
 fn waiting_lanes(facts: &Facts) -> Option<Finding> {
-    (!facts.waiting_lanes.is_empty()).then(|| {
-        let evidence = format!("these lanes have started no job for 10 minutes: {}", facts.waiting_lanes.join("; "));
-        let remedy = "If a dead job has stopped a lane, requeue that job, or let the lane go on with `venturi lanes resume`. \
-                      `venturi limits list` shows the limits.";
-        found(Severity::Warning, "lane_waits", evidence, remedy)
-    })
+    let evidence = format!("these lanes have started no job for 10 minutes: {}", joined(&facts.waiting_lanes, "; ")?);
+    let remedy = "If a dead job has stopped a lane, requeue that job, or let the lane go on with `venturi lanes resume`. \
+                  `venturi limits list` shows the limits.";
+    Some(found(Severity::Warning, "lane_waits", evidence, remedy))
 }
 
 fn schedules(facts: &Facts) -> [Option<Finding>; 3] {
-    let stopped = (!facts.stopped_schedules.is_empty()).then(|| {
-        let evidence = format!("these schedules store no jobs: {}", facts.stopped_schedules.join("; "));
+    let stopped = joined(&facts.stopped_schedules, "; ").map(|schedules| {
+        let evidence = format!("these schedules store no jobs: {schedules}");
         let remedy = "Correct them with `venturi schedules set`, or start a worker that was built with the feature \
                       `schedules`.";
         found(Severity::Error, "schedule_stopped", evidence, remedy)
     });
-    let odd = (!facts.odd_schedules.is_empty()).then(|| {
-        let evidence = format!("the definitions of these schedules need a look: {}", facts.odd_schedules.join("; "));
+    let odd = joined(&facts.odd_schedules, "; ").map(|schedules| {
+        let evidence = format!("the definitions of these schedules need a look: {schedules}");
         let remedy = "Raise `revision` in the newer code, or choose another name. Remove what is not needed with \
                       `venturi schedules remove`.";
         found(Severity::Warning, "schedule_odd", evidence, remedy)
     });
-    let misleading = (!facts.misleading_schedules.is_empty()).then(|| {
-        let evidence =
-            format!("these schedules may run at other times than meant: {}", facts.misleading_schedules.join("; "));
+    let misleading = joined(&facts.misleading_schedules, "; ").map(|schedules| {
+        let evidence = format!("these schedules may run at other times than meant: {schedules}");
         let remedy = "Rewrite them in your code, or with `venturi schedules set`, which prints the next times.";
         found(Severity::Warning, "schedule_misleading", evidence, remedy)
     });
@@ -297,15 +291,12 @@ fn schedules(facts: &Facts) -> [Option<Finding>; 3] {
 }
 
 fn slots_taken(facts: &Facts) -> Option<Finding> {
-    (!facts.full_workers.is_empty()).then(|| {
-        let evidence = format!(
-            "these workers run only jobs that they claimed over a minute ago, while others wait: {}",
-            facts.full_workers.join(", ")
-        );
-        let remedy = "Most likely all their slots are taken. `venturi workers` shows the oldest run of each. If it \
-                      hangs, give its kind a time-out. Otherwise raise `concurrency`, or start more workers.";
-        found(Severity::Warning, "slots_taken", evidence, remedy)
-    })
+    let workers = joined(&facts.full_workers, ", ")?;
+    let evidence =
+        format!("these workers run only jobs that they claimed over a minute ago, while others wait: {workers}");
+    let remedy = "Most likely all their slots are taken. `venturi workers` shows the oldest run of each. If it \
+                  hangs, give its kind a time-out. Otherwise raise `concurrency`, or start more workers.";
+    Some(found(Severity::Warning, "slots_taken", evidence, remedy))
 }
 
 #[cfg(test)]

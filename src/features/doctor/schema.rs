@@ -1,6 +1,6 @@
 //! Finds problems in the schema, by comparing it with what the migrations make.
 
-use crate::schema::inventory::{Class, Differences, Piece};
+use crate::schema::inventory::{Class, Differences, Piece, listed};
 
 use super::{Finding, Severity, found};
 
@@ -128,10 +128,6 @@ fn weight(piece: &Piece) -> Option<Severity> {
 /// Whether the piece's shape has this word.
 fn has(piece: &Piece, word: &str) -> bool {
     piece.shape.split(' ').any(|it| it == word)
-}
-
-fn listed(pieces: Vec<&Piece>) -> String {
-    pieces.into_iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]

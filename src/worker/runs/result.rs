@@ -75,24 +75,15 @@ impl RunResult {
             _ => CountsAs::Settled,
         };
         let kept = run.parent.is_some() && rules.config.discard_completed;
-        Box::new(Self {
-            settlement: of_report(rules, id, run, report),
-            kind: Some(run.kind),
-            counts_as,
-            kept,
-            parent: run.parent,
-        })
+        Box::new(Self { kept, ..Self::of_run(run, of_report(rules, id, run, report), counts_as) })
     }
 
     pub(super) fn timed_out(rules: &Rules, id: RunId, run: &Run) -> Box<Self> {
-        let settlement = of_timeout(rules, id, run.kind, run.failure_count);
-        Box::new(Self {
-            settlement,
-            kind: Some(run.kind),
-            counts_as: CountsAs::TimedOut,
-            kept: false,
-            parent: run.parent,
-        })
+        Box::new(Self::of_run(run, of_timeout(rules, id, run.kind, run.failure_count), CountsAs::TimedOut))
+    }
+
+    fn of_run(run: &Run, settlement: Settlement, counts_as: CountsAs) -> Self {
+        Self { settlement, kind: Some(run.kind), counts_as, kept: false, parent: run.parent }
     }
 }
 
