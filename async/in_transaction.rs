@@ -24,33 +24,17 @@ use crate::sql::{Command, Operation};
 /// trait. Bring it into scope to call its methods.
 ///
 /// ```
-/// # use serde::{Deserialize, Serialize};
-/// # use venturi::{Outcome, Task, TaskError};
-/// use venturi::r#async::{CompleteIn, Context, Handler};
+/// # use venturi::{Context, Outcome, TaskError};
+/// # async fn handle(context: &mut Context<()>, client: &mut tokio_postgres::Client) -> Result<Outcome, TaskError> {
+/// use venturi::r#async::CompleteIn;
 ///
-/// #[derive(Serialize, Deserialize)]
-/// struct Pay {
-///     account: i64,
-///     cents: i64,
-/// }
-/// # impl Task for Pay { const KIND: &'static str = "pay"; type Carry = (); }
-///
-/// # struct App;
-/// # impl App {
-/// #     async fn client(&self) -> Result<tokio_postgres::Client, TaskError> { Err("a connection of the pool".into()) }
+/// // In a handler, with a client from the application's pool:
+/// let transaction = client.transaction().await?;
+/// transaction.execute("UPDATE account SET cents = cents + 500 WHERE id = 7", &[]).await?;
+/// context.complete_in(&transaction).await?;
+/// transaction.commit().await?;
+/// Ok(Outcome::completed())
 /// # }
-/// /// `App` is what the handlers share; it has a connection pool.
-/// impl Handler<App> for Pay {
-///     async fn handle(&self, context: &mut Context<()>, app: &App) -> Result<Outcome, TaskError> {
-///         let mut client = app.client().await?;
-///         let transaction = client.transaction().await?;
-///         let pay = "UPDATE account SET cents = cents + $1 WHERE id = $2";
-///         transaction.execute(pay, &[&self.cents, &self.account]).await?;
-///         context.complete_in(&transaction).await?;
-///         transaction.commit().await?;
-///         Ok(Outcome::completed())
-///     }
-/// }
 /// ```
 #[doc = include_str!("../src/driver/complete_in.md")]
 pub trait CompleteIn {

@@ -15,17 +15,13 @@ use crate::queue::settings::{QueueSettings, queue_knobs};
 /// then the connection is closed.
 ///
 /// ```no_run
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Serialize, Deserialize)]
-/// # struct Remind { who: String }
-/// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-/// # async fn remind() -> Result<(), venturi::Error> {
+/// # async fn example(remind: impl venturi::Task) -> Result<(), venturi::Error> {
 /// use std::time::Duration;
 /// use venturi::r#async::Queue;
 ///
 /// let database = venturi::Database::from_env()?;
 /// let queue = Queue::builder(&database).timeout(Duration::from_secs(2)).connect().await?;
-/// queue.enqueue(&Remind { who: "Ada".into() }).await?;
+/// queue.enqueue(&remind).await?;
 /// # Ok(())
 /// # }
 /// ```

@@ -146,16 +146,10 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// Use it for jobs that must not wait behind many others, such as receipts behind charges.
     ///
     /// ```
-    /// # use serde::{Deserialize, Serialize};
-    /// # use venturi::{Context, Outcome, TaskError};
     /// # use venturi::r#async::{Handler, Worker};
-    /// # #[derive(Serialize, Deserialize)] struct Charge;
-    /// # #[derive(Serialize, Deserialize)] struct SendReceipt;
-    /// # impl venturi::Task for Charge { const KIND: &'static str = "charge"; type Carry = (); }
-    /// # impl venturi::Task for SendReceipt { const KIND: &'static str = "send_receipt"; type Carry = (); }
-    /// # impl Handler<()> for Charge { async fn handle(&self, _: &mut Context<()>, _: &()) -> Result<Outcome, TaskError> { Ok(Outcome::completed()) } }
-    /// # impl Handler<()> for SendReceipt { async fn handle(&self, _: &mut Context<()>, _: &()) -> Result<Outcome, TaskError> { Ok(Outcome::completed()) } }
+    /// # fn example<Charge: Handler<()>, SendReceipt: Handler<()>>() {
     /// let worker = Worker::builder(()).concurrency(16).register::<Charge>().register_reserved::<SendReceipt>(4);
+    /// # }
     /// ```
     #[must_use]
     pub fn register_reserved<T: AsyncHandler<S>>(mut self, slots: usize) -> Self {

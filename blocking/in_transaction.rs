@@ -25,33 +25,17 @@ use crate::sql::{Command, Operation};
 /// trait. Bring it into scope to call its methods.
 ///
 /// ```
-/// # use serde::{Deserialize, Serialize};
-/// # use venturi::{Outcome, Task, TaskError};
-/// use venturi::blocking::{CompleteIn, Context, Handler};
+/// # use venturi::{Context, Outcome, TaskError};
+/// # fn handle(context: &mut Context<()>, client: &mut postgres::Client) -> Result<Outcome, TaskError> {
+/// use venturi::blocking::CompleteIn;
 ///
-/// #[derive(Serialize, Deserialize)]
-/// struct Pay {
-///     account: i64,
-///     cents: i64,
-/// }
-/// # impl Task for Pay { const KIND: &'static str = "pay"; type Carry = (); }
-///
-/// /// What the handlers share. A real application has a connection pool here.
-/// struct App {
-///     dsn: String,
-/// }
-///
-/// impl Handler<App> for Pay {
-///     fn handle(&self, context: &mut Context<()>, app: &App) -> Result<Outcome, TaskError> {
-///         let mut client = postgres::Client::connect(&app.dsn, postgres::NoTls)?;
-///         let mut transaction = client.transaction()?;
-///         let pay = "UPDATE account SET cents = cents + $1 WHERE id = $2";
-///         transaction.execute(pay, &[&self.cents, &self.account])?;
-///         context.complete_in(&mut transaction)?;
-///         transaction.commit()?;
-///         Ok(Outcome::completed())
-///     }
-/// }
+/// // In a handler, with a client from the application's pool:
+/// let mut transaction = client.transaction()?;
+/// transaction.execute("UPDATE account SET cents = cents + 500 WHERE id = 7", &[])?;
+/// context.complete_in(&mut transaction)?;
+/// transaction.commit()?;
+/// Ok(Outcome::completed())
+/// # }
 /// ```
 #[doc = include_str!("../src/driver/complete_in.md")]
 pub trait CompleteIn {

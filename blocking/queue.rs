@@ -16,17 +16,13 @@ use crate::queue::settings::{QueueSettings, queue_knobs};
 /// When the last handle is dropped, waiting calls are still answered, and then the connection is closed.
 ///
 /// ```no_run
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Serialize, Deserialize)]
-/// # struct Remind { who: String }
-/// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-/// # fn main() -> Result<(), venturi::Error> {
+/// # fn example(remind: impl venturi::Task) -> Result<(), venturi::Error> {
 /// use std::time::Duration;
 /// use venturi::blocking::Queue;
 ///
 /// let database = venturi::Database::from_env()?;
 /// let queue = Queue::builder(&database).timeout(Duration::from_secs(2)).connect()?;
-/// queue.enqueue(&Remind { who: "Ada".into() })?;
+/// queue.enqueue(&remind)?;
 /// # Ok(())
 /// # }
 /// ```

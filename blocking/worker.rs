@@ -35,16 +35,9 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// Sets up a worker whose handlers share `state`.
     ///
     /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # use venturi::blocking::{Context, Handler, Worker};
-    /// # use venturi::{CancellationToken, Outcome, Task, TaskError};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Resize;
-    /// # impl Task for Resize { const KIND: &'static str = "resize"; type Carry = (); }
-    /// # impl Handler<String> for Resize {
-    /// #     fn handle(&self, _: &mut Context<()>, _: &String) -> Result<Outcome, TaskError> { Ok(Outcome::completed()) }
-    /// # }
-    /// # fn main() -> Result<(), venturi::Error> {
+    /// # use venturi::CancellationToken;
+    /// # use venturi::blocking::{Handler, Worker};
+    /// # fn example<Resize: Handler<String>>() -> Result<(), venturi::Error> {
     /// let shutdown = CancellationToken::new();
     /// let worker = Worker::builder("images/".to_owned()).register_capped::<Resize>(2).build()?;
     /// worker.run(shutdown)?;
@@ -130,16 +123,10 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// Use it for jobs that must not wait behind many others, such as receipts behind charges.
     ///
     /// ```
-    /// # use serde::{Deserialize, Serialize};
-    /// # use venturi::{Context, Outcome, TaskError};
     /// # use venturi::blocking::{Handler, Worker};
-    /// # #[derive(Serialize, Deserialize)] struct Charge;
-    /// # #[derive(Serialize, Deserialize)] struct SendReceipt;
-    /// # impl venturi::Task for Charge { const KIND: &'static str = "charge"; type Carry = (); }
-    /// # impl venturi::Task for SendReceipt { const KIND: &'static str = "send_receipt"; type Carry = (); }
-    /// # impl Handler<()> for Charge { fn handle(&self, _: &mut Context<()>, _: &()) -> Result<Outcome, TaskError> { Ok(Outcome::completed()) } }
-    /// # impl Handler<()> for SendReceipt { fn handle(&self, _: &mut Context<()>, _: &()) -> Result<Outcome, TaskError> { Ok(Outcome::completed()) } }
+    /// # fn example<Charge: Handler<()>, SendReceipt: Handler<()>>() {
     /// let worker = Worker::builder(()).concurrency(16).register::<Charge>().register_reserved::<SendReceipt>(4);
+    /// # }
     /// ```
     #[must_use]
     pub fn register_reserved<T: BlockingHandler<S>>(mut self, slots: usize) -> Self {

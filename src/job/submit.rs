@@ -19,15 +19,12 @@ use crate::text::Json;
 /// You rarely need one: every method that enqueues also takes a plain `task` or `&task`.
 ///
 /// ```
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Serialize, Deserialize)]
-/// # struct Remind { who: String }
-/// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
+/// # fn example(remind: impl venturi::Task) {
 /// use std::time::Duration;
 /// use venturi::{Priority, Submit};
 ///
-/// let remind = Remind { who: "Ada".into() };
 /// let job = Submit::new(&remind).delay(Duration::from_secs(60)).priority(Priority::High);
+/// # }
 /// ```
 #[derive(Debug)]
 pub struct Submit<'a, T> {
@@ -188,18 +185,6 @@ impl<'a, T: Task> Submit<'a, T> {
     /// not matter. Times after the year 9999 are cut to its end.
     ///
     /// This replaces a delay that was set with [`delay`](Self::delay).
-    ///
-    /// ```
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Remind { who: String }
-    /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-    /// use std::time::{Duration, UNIX_EPOCH};
-    /// use venturi::Submit;
-    ///
-    /// let remind = Remind { who: "Ada".into() };
-    /// let job = Submit::new(&remind).due_at(UNIX_EPOCH + Duration::from_secs(4_102_444_800));
-    /// ```
     #[must_use]
     pub fn due_at(mut self, instant: impl Into<SystemTime>) -> Self {
         self.due_at = Some(stored_due_time(instant.into()));
@@ -236,18 +221,12 @@ impl<'a, T: Task> Submit<'a, T> {
     /// In a transaction of your own, the setting `venturi.trace` is the default for jobs without a context.
     ///
     /// ```
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Remind { who: String }
-    /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-    /// use venturi::{Context, Submit};
-    ///
-    /// let remind = Remind { who: "Ada".into() };
+    /// # use venturi::{Context, Submit, Task};
+    /// # fn example(remind: impl Task, context: &Context<()>) {
     /// let job = Submit::new(&remind).trace("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01");
     ///
     /// // In a handler, for a job that belongs to the same trace:
-    /// # fn handle(context: &Context<()>, remind: &Remind) {
-    /// let next = Submit::new(remind).trace(context.trace());
+    /// let next = Submit::new(&remind).trace(context.trace());
     /// # }
     /// ```
     #[must_use]
@@ -268,15 +247,12 @@ impl<'a, T: Task> Submit<'a, T> {
     /// 100 years are cut to 100 years. Each kind has its own keys, with the limits of dedup keys.
     ///
     /// ```
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Ship { order: u64 }
-    /// # impl venturi::Task for Ship { const KIND: &'static str = "ship"; type Carry = (); }
+    /// # fn example(ship_order: impl venturi::Task, delivery: &str) {
     /// use std::time::Duration;
     /// use venturi::Submit;
     ///
-    /// # let (order, delivery) = (7, "evt_1Pq");
-    /// let job = Submit::from(Ship { order }).once(delivery, Duration::from_secs(86_400));
+    /// let job = Submit::new(&ship_order).once(delivery, Duration::from_secs(86_400));
+    /// # }
     /// ```
     #[must_use]
     #[doc(alias = "idempotency key")]
@@ -293,17 +269,6 @@ impl<'a, T: Task> Submit<'a, T> {
     ///
     /// When a task is merged into a pending job, [`Merge::Replace`](crate::Merge::Replace) gives the job the deadline of
     /// the new task. Otherwise the later deadline of both counts.
-    ///
-    /// ```
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct SendCode { to: String }
-    /// # impl venturi::Task for SendCode { const KIND: &'static str = "send_code"; type Carry = (); }
-    /// use std::time::Duration;
-    /// use venturi::Submit;
-    ///
-    /// let job = Submit::from(SendCode { to: "Ada".into() }).start_within(Duration::from_secs(600));
-    /// ```
     #[must_use]
     pub fn start_within(mut self, duration: Duration) -> Self {
         self.start_within = Some(stored_delay(duration));
@@ -311,16 +276,6 @@ impl<'a, T: Task> Submit<'a, T> {
     }
 
     /// Replaces the lane that [`Task::lane`] gives: the customer, account or API key that the job belongs to.
-    ///
-    /// ```
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Export { table: String }
-    /// # impl venturi::Task for Export { const KIND: &'static str = "export"; type Carry = (); }
-    /// use venturi::Submit;
-    ///
-    /// let job = Submit::from(Export { table: "orders".into() }).lane("customer-42");
-    /// ```
     #[must_use]
     pub fn lane(mut self, lane: impl Into<Lane>) -> Self {
         self.lane = Some(lane.into());

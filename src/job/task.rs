@@ -1,8 +1,7 @@
 //! A task: the kind and data of a job, and the policies of its kind.
 
 use std::fmt;
-use std::time::Duration;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -77,37 +76,7 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     }
 
     /// The key of this job. If a job of this kind with the same key is pending, the task is merged into it. Default: no
-    /// key, so every task becomes a job of its own.
-    ///
-    /// ```
-    /// use serde::{Deserialize, Serialize};
-    /// use venturi::{DedupKey, Merge, Pending, Task};
-    ///
-    /// /// Adds to a counter, however often it is asked to, in one run.
-    /// #[derive(Serialize, Deserialize)]
-    /// struct Add {
-    ///     counter: String,
-    ///     amount: u64,
-    /// }
-    ///
-    /// impl Task for Add {
-    ///     const KIND: &'static str = "add";
-    ///     type Carry = ();
-    ///
-    ///     fn dedup_key(&self) -> Option<DedupKey> {
-    ///         Some(self.counter.as_str().into())
-    ///     }
-    ///
-    ///     fn merge(&self, pending: &Pending<Self>) -> Merge<Self> {
-    ///         let amount = self.amount + pending.task.amount;
-    ///         Merge::with(Self { counter: self.counter.clone(), amount })
-    ///     }
-    /// }
-    ///
-    /// let pending = Pending::of(Add { counter: "visits".into(), amount: 1 });
-    /// let Merge::With { task, .. } = Add { counter: "visits".into(), amount: 2 }.merge(&pending) else { panic!() };
-    /// assert_eq!(task.amount, 3);
-    /// ```
+    /// key, so every task becomes a job of its own. The [guide](crate::guide#one-job-for-many-tasks) has an example.
     fn dedup_key(&self) -> Option<DedupKey> {
         None
     }
@@ -115,30 +84,7 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// The customer, account or API key that this job belongs to. Default: none.
     ///
     /// Workers go round the lanes of a kind, so that no customer has to wait behind all jobs of another one. See
-    /// [`limits`](Self::limits) for how many jobs of a lane may run.
-    ///
-    /// ```
-    /// # use serde::{Deserialize, Serialize};
-    /// use venturi::{Lane, Limits, Task};
-    ///
-    /// #[derive(Serialize, Deserialize)]
-    /// struct SyncAccount {
-    ///     customer: u64,
-    /// }
-    ///
-    /// impl Task for SyncAccount {
-    ///     const KIND: &'static str = "sync_account";
-    ///     type Carry = ();
-    ///
-    ///     fn lane(&self) -> Option<Lane> {
-    ///         Some(self.customer.into())
-    ///     }
-    ///
-    ///     fn limits() -> Limits {
-    ///         Limits::none().per_lane(3)
-    ///     }
-    /// }
-    /// ```
+    /// [`limits`](Self::limits) for how many jobs of a lane may run. The [guide](crate::guide#limits) has an example.
     fn lane(&self) -> Option<Lane> {
         None
     }

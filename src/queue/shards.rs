@@ -12,14 +12,12 @@ use crate::job::backoff::mix;
 /// the names, so each process chooses the same one:
 ///
 /// ```
-/// # fn main() -> Result<(), venturi::Error> {
 /// use venturi::Shards;
 ///
 /// let shards = Shards::new([("north", "postgres://north/app"), ("south", "postgres://south/app")])?;
 /// assert_eq!(shards.of("customer 7"), shards.of("customer 7"));
 /// assert_eq!(shards.of(7_u64.to_be_bytes()), shards.of(7_u64.to_be_bytes()));
-/// # Ok(())
-/// # }
+/// # Ok::<(), venturi::Error>(())
 /// ```
 ///
 /// A new part takes over its share of the keys from all others. No other key moves. So old jobs stay where they are, and new

@@ -40,7 +40,6 @@ const VISITS: usize = 3;
 ///     }
 /// }
 ///
-/// # fn main() -> Result<(), venturi::Error> {
 /// let failure = CrashTest::new()?.run(|schema| {
 ///     let charges = Arc::new(AtomicU32::new(0));
 ///     Queue::connect(&schema.database())?.enqueue(Checkout)?;
@@ -49,8 +48,7 @@ const VISITS: usize = 3;
 ///     Ok(())
 /// });
 /// assert_eq!(failure.unwrap_err().point.unwrap(), r#"checkout: before the step "mail""#);
-/// # Ok(())
-/// # }
+/// # Ok::<(), venturi::Error>(())
 /// ```
 #[derive(Clone, Debug)]
 #[must_use]

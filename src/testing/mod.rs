@@ -10,14 +10,11 @@
 //! # #[task(kind = "remind")]
 //! # struct Remind { who: String }
 //!
-//! # fn a_reminder_waits_for_a_day() -> Result<(), venturi::Error> {
 //! let schema = TestSchema::new()?; // in the database that DATABASE_URL names
 //! let day = Duration::from_secs(86_400);
 //! Queue::connect(&schema.database())?.enqueue(Submit::new(Remind { who: "Ada".into() }).delay(day))?;
 //! schema.assert_enqueued(&Expected::<Remind>::new().matching(|it| it.who == "Ada").due_in(day));
-//! # Ok(())
-//! # }
-//! # fn main() {}
+//! # Ok::<(), venturi::Error>(())
 //! ```
 //!
 //! * [`TestSchema`] creates the tables in a schema of the test's own, and drops the schema at the test's end. It can

@@ -1,19 +1,4 @@
-//! Decides how a worker stops.
-//!
-//! ```text
-//! RUNNING --shutdown--> DRAINING --nothing left--> STOPPED
-//!                          |
-//!                          +--shutdown_timeout--> FORCED --nothing left--> STOPPED
-//!                               |
-//!                               |  futures:  dropped, then their jobs are released; what does not stop within
-//!                               |            abort_grace is left claimed
-//!                               |  threads:  not started: taken back and released
-//!                               |
-//!                               +--threads that have started--> GRACE --they return--> STOPPED
-//!                                                                 |
-//!                                                                 +--handler_grace--> WAITING_FOR_THREAD
-//!                                                                       --they return--> STOPPED
-//! ```
+//! Decides how a worker stops. [`ShutdownReport`] has the diagram of the states.
 //!
 //! The worker waits for each started thread, however long it takes, and never releases its job. GRACE and
 //! WAITING_FOR_THREAD only tell the operator how far the shutdown has come. During this wait nothing is given up, also

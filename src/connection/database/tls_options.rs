@@ -51,12 +51,10 @@ impl Database {
     /// use rustls::{ClientConfig, RootCertStore};
     /// use venturi::Database;
     ///
-    /// # fn main() -> Result<(), venturi::Error> {
     /// let trusted = RootCertStore::empty(); // and the certificates of the authorities that you trust
     /// let settings = ClientConfig::builder().with_root_certificates(trusted).with_no_client_auth();
     /// let database = Database::new("postgres://worker@db.example.org/app?sslmode=require")?.tls(settings);
-    /// # Ok(())
-    /// # }
+    /// # Ok::<(), venturi::Error>(())
     /// ```
     #[must_use]
     pub fn tls(mut self, settings: impl Into<Arc<ClientConfig>>) -> Self {
@@ -70,11 +68,9 @@ impl Database {
     /// provider is the one that the process has installed, or else the one that rustls was built with.
     ///
     /// ```no_run
-    /// # fn main() -> Result<(), venturi::Error> {
     /// let database = venturi::Database::new("postgres://worker@db.example.org/app?sslmode=require")?
     ///     .tls_root_file("/etc/ssl/db-ca.pem")?;
-    /// # Ok(())
-    /// # }
+    /// # Ok::<(), venturi::Error>(())
     /// ```
     ///
     /// # Errors

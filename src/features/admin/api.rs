@@ -25,8 +25,7 @@ impl crate::r#async::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// # let id = venturi::JobId::from(7);
+    /// # async fn example(queue: &venturi::r#async::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
     /// use venturi::CancelOutcome;
     ///
     /// match queue.cancel(id).await? {
@@ -42,22 +41,6 @@ impl crate::r#async::Queue {
     }
 
     #[doc = include_str!("docs/cancel_all.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::JobFilter;
-    ///
-    /// let mut filter = JobFilter::new().kind("remind").limit(1_000);
-    /// loop {
-    ///     let done = queue.cancel_all(filter.clone()).await?;
-    ///     println!("{} more jobs are cancelled", done.cancelled);
-    ///     let Some(next) = done.next else { break };
-    ///     filter = filter.after(next);
-    /// }
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn cancel_all(&self, filter: JobFilter) -> Result<CancelledAll, Error> {
         calls::cancel_all(&self.handle, filter).await
     }
@@ -68,35 +51,11 @@ impl crate::r#async::Queue {
     }
 
     #[doc = include_str!("docs/requeue_all.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::{JobFilter, JobStatus};
-    ///
-    /// let filter = JobFilter::new().kind("remind").status(JobStatus::Dead);
-    /// println!("{} jobs run again", queue.requeue_all(filter).await?.requeued);
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn requeue_all(&self, filter: JobFilter) -> Result<RequeuedAll, Error> {
         calls::requeue_all(&self.handle, filter).await
     }
 
     #[doc = include_str!("docs/run_now.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// # let id = venturi::JobId::from(7);
-    /// use venturi::RunNowOutcome;
-    ///
-    /// if queue.run_now(id).await? == RunNowOutcome::AlreadyFinished {
-    ///     queue.requeue(id).await?;
-    /// }
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
         calls::run_now(&self.handle, id).await
     }
@@ -112,17 +71,6 @@ impl crate::r#async::Queue {
     }
 
     #[doc = include_str!("docs/delete_all.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::{JobFilter, JobStatus};
-    ///
-    /// let filter = JobFilter::new().kind("remind").status(JobStatus::Dead).note("no such user");
-    /// println!("{} jobs deleted", queue.delete_all(filter).await?.deleted);
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn delete_all(&self, filter: JobFilter) -> Result<DeletedAll, Error> {
         calls::delete_all(&self.handle, filter).await
     }
@@ -131,8 +79,7 @@ impl crate::r#async::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// # let id = venturi::JobId::from(7);
+    /// # async fn example(queue: &venturi::r#async::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
     /// queue.as_user("ada").requeue(id).await?; // the note of this entry is `by ada`
     /// # Ok(())
     /// # }
@@ -161,12 +108,9 @@ impl crate::r#async::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
+    /// # #[derive(serde::Deserialize)]
     /// # struct Remind { who: String }
-    /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// # let id = venturi::JobId::from(7);
+    /// # async fn example(queue: &venturi::r#async::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
     /// if let Some(job) = queue.job(id).await? {
     ///     println!("{:?}, for {}", job.status, job.payload::<Remind>()?.who);
     /// }
@@ -226,8 +170,7 @@ impl crate::blocking::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// # let id = venturi::JobId::from(7);
+    /// # fn example(queue: &venturi::blocking::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
     /// use venturi::CancelOutcome;
     ///
     /// match queue.cancel(id)? {
@@ -243,22 +186,6 @@ impl crate::blocking::Queue {
     }
 
     #[doc = include_str!("docs/cancel_all.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::JobFilter;
-    ///
-    /// let mut filter = JobFilter::new().kind("remind").limit(1_000);
-    /// loop {
-    ///     let done = queue.cancel_all(filter.clone())?;
-    ///     println!("{} more jobs are cancelled", done.cancelled);
-    ///     let Some(next) = done.next else { break };
-    ///     filter = filter.after(next);
-    /// }
-    /// # Ok(())
-    /// # }
-    /// ```
     pub fn cancel_all(&self, filter: JobFilter) -> Result<CancelledAll, Error> {
         block_on(calls::cancel_all(&self.handle, filter))
     }
@@ -269,35 +196,11 @@ impl crate::blocking::Queue {
     }
 
     #[doc = include_str!("docs/requeue_all.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::{JobFilter, JobStatus};
-    ///
-    /// let filter = JobFilter::new().kind("remind").status(JobStatus::Dead);
-    /// println!("{} jobs run again", queue.requeue_all(filter)?.requeued);
-    /// # Ok(())
-    /// # }
-    /// ```
     pub fn requeue_all(&self, filter: JobFilter) -> Result<RequeuedAll, Error> {
         block_on(calls::requeue_all(&self.handle, filter))
     }
 
     #[doc = include_str!("docs/run_now.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// # let id = venturi::JobId::from(7);
-    /// use venturi::RunNowOutcome;
-    ///
-    /// if queue.run_now(id)? == RunNowOutcome::AlreadyFinished {
-    ///     queue.requeue(id)?;
-    /// }
-    /// # Ok(())
-    /// # }
-    /// ```
     pub fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
         block_on(calls::run_now(&self.handle, id))
     }
@@ -313,17 +216,6 @@ impl crate::blocking::Queue {
     }
 
     #[doc = include_str!("docs/delete_all.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::{JobFilter, JobStatus};
-    ///
-    /// let filter = JobFilter::new().kind("remind").status(JobStatus::Dead).note("no such user");
-    /// println!("{} jobs deleted", queue.delete_all(filter)?.deleted);
-    /// # Ok(())
-    /// # }
-    /// ```
     pub fn delete_all(&self, filter: JobFilter) -> Result<DeletedAll, Error> {
         block_on(calls::delete_all(&self.handle, filter))
     }
@@ -332,8 +224,7 @@ impl crate::blocking::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// # let id = venturi::JobId::from(7);
+    /// # fn example(queue: &venturi::blocking::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
     /// queue.as_user("ada").requeue(id)?; // the note of this entry is `by ada`
     /// # Ok(())
     /// # }
@@ -362,12 +253,9 @@ impl crate::blocking::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
+    /// # #[derive(serde::Deserialize)]
     /// # struct Remind { who: String }
-    /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// # let id = venturi::JobId::from(7);
+    /// # fn example(queue: &venturi::blocking::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
     /// if let Some(job) = queue.job(id)? {
     ///     println!("{:?}, for {}", job.status, job.payload::<Remind>()?.who);
     /// }

@@ -23,15 +23,10 @@ impl crate::r#async::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Remind { who: String }
-    /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
+    /// # async fn example(queue: &venturi::r#async::Queue, remind: impl venturi::Task) -> Result<(), venturi::Error> {
     /// use std::time::Duration;
     /// use venturi::Submit;
     ///
-    /// let remind = Remind { who: "Ada".into() };
     /// queue.enqueue(&remind).await?;
     /// queue.enqueue(Submit::new(&remind).delay(Duration::from_secs(3600))).await?;
     /// # Ok(())
@@ -48,19 +43,12 @@ impl crate::r#async::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Thumbnail { picture: u64 }
-    /// # impl venturi::Task for Thumbnail { const KIND: &'static str = "thumbnail"; type Carry = (); }
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
+    /// # use venturi::{Attaches, Error, r#async::Queue};
+    /// # async fn example(queue: &Queue, thumbnail: impl Attaches<Attachment = String>) -> Result<(), Error> {
     /// use std::time::Duration;
-    /// use venturi::{Attaches, Ended};
+    /// use venturi::Ended;
     ///
-    /// impl Attaches for Thumbnail {
-    ///     type Attachment = String; // the handler calls `context.set_attachment(&url)`
-    /// }
-    ///
-    /// match queue.call(Thumbnail { picture: 7 }, Duration::from_secs(10)).await? {
+    /// match queue.call(thumbnail, Duration::from_secs(10)).await? {
     ///     Ended::Completed(url) => println!("{url}"),
     ///     Ended::Dead(note) | Ended::Cancelled(note) => println!("there is none: {note:?}"),
     ///     Ended::Gone => println!("it was deleted"),
@@ -82,25 +70,6 @@ impl crate::r#async::Queue {
     }
 
     #[doc = include_str!("docs/wait.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Thumbnail { picture: u64 }
-    /// # impl venturi::Task for Thumbnail { const KIND: &'static str = "thumbnail"; type Carry = (); }
-    /// # impl venturi::Attaches for Thumbnail { type Attachment = String; }
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// # let job = venturi::JobId::from(7);
-    /// use std::time::Duration;
-    /// use venturi::Ended;
-    ///
-    /// if let Ended::Completed(url) = queue.wait::<Thumbnail>(job, Duration::from_secs(60)).await? {
-    ///     println!("{url}");
-    /// }
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn wait<T: Attaches>(&self, job: JobId, timeout: Duration) -> Result<Ended<T::Attachment>, Error> {
         self.handle.wait_for::<T>(job, timeout).await
     }
@@ -109,17 +78,12 @@ impl crate::r#async::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Remind { who: String }
-    /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// # let names: Vec<String> = Vec::new();
-    /// let tasks = |from| names[from..].iter().map(|who| Remind { who: who.clone() });
-    /// if let Err(error) = queue.enqueue_many(tasks(0)).await {
+    /// # use venturi::{Error, Task, r#async::Queue};
+    /// # async fn example(queue: &Queue, tasks: &[impl Task]) -> Result<(), Error> {
+    /// if let Err(error) = queue.enqueue_many(tasks).await {
     ///     match error.partial() {
     ///         Some(partial) if partial.in_doubt == 0 => {
-    ///             queue.enqueue_many(tasks(partial.enqueued.len())).await?;
+    ///             queue.enqueue_many(&tasks[partial.enqueued.len()..]).await?;
     ///         }
     ///         _ => return Err(error),
     ///     }
@@ -192,15 +156,10 @@ impl crate::blocking::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Remind { who: String }
-    /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
+    /// # fn example(queue: &venturi::blocking::Queue, remind: impl venturi::Task) -> Result<(), venturi::Error> {
     /// use std::time::Duration;
     /// use venturi::Submit;
     ///
-    /// let remind = Remind { who: "Ada".into() };
     /// queue.enqueue(&remind)?;
     /// queue.enqueue(Submit::new(&remind).delay(Duration::from_secs(3600)))?;
     /// # Ok(())
@@ -217,19 +176,12 @@ impl crate::blocking::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Thumbnail { picture: u64 }
-    /// # impl venturi::Task for Thumbnail { const KIND: &'static str = "thumbnail"; type Carry = (); }
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
+    /// # use venturi::{Attaches, Error, blocking::Queue};
+    /// # fn example(queue: &Queue, thumbnail: impl Attaches<Attachment = String>) -> Result<(), Error> {
     /// use std::time::Duration;
-    /// use venturi::{Attaches, Ended};
+    /// use venturi::Ended;
     ///
-    /// impl Attaches for Thumbnail {
-    ///     type Attachment = String; // the handler calls `context.set_attachment(&url)`
-    /// }
-    ///
-    /// match queue.call(Thumbnail { picture: 7 }, Duration::from_secs(10))? {
+    /// match queue.call(thumbnail, Duration::from_secs(10))? {
     ///     Ended::Completed(url) => println!("{url}"),
     ///     Ended::Dead(note) | Ended::Cancelled(note) => println!("there is none: {note:?}"),
     ///     Ended::Gone => println!("it was deleted"),
@@ -251,25 +203,6 @@ impl crate::blocking::Queue {
     }
 
     #[doc = include_str!("docs/wait.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Thumbnail { picture: u64 }
-    /// # impl venturi::Task for Thumbnail { const KIND: &'static str = "thumbnail"; type Carry = (); }
-    /// # impl venturi::Attaches for Thumbnail { type Attachment = String; }
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// # let job = venturi::JobId::from(7);
-    /// use std::time::Duration;
-    /// use venturi::Ended;
-    ///
-    /// if let Ended::Completed(url) = queue.wait::<Thumbnail>(job, Duration::from_secs(60))? {
-    ///     println!("{url}");
-    /// }
-    /// # Ok(())
-    /// # }
-    /// ```
     pub fn wait<T: Attaches>(&self, job: JobId, timeout: Duration) -> Result<Ended<T::Attachment>, Error> {
         block_on(self.handle.wait_for::<T>(job, timeout))
     }
@@ -278,17 +211,11 @@ impl crate::blocking::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Remind { who: String }
-    /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// # let names: Vec<String> = Vec::new();
-    /// let tasks = |from| names[from..].iter().map(|who| Remind { who: who.clone() });
-    /// if let Err(error) = queue.enqueue_many(tasks(0)) {
+    /// # fn example(queue: &venturi::blocking::Queue, tasks: &[impl venturi::Task]) -> Result<(), venturi::Error> {
+    /// if let Err(error) = queue.enqueue_many(tasks) {
     ///     match error.partial() {
     ///         Some(partial) if partial.in_doubt == 0 => {
-    ///             queue.enqueue_many(tasks(partial.enqueued.len()))?;
+    ///             queue.enqueue_many(&tasks[partial.enqueued.len()..])?;
     ///         }
     ///         _ => return Err(error),
     ///     }

@@ -15,19 +15,6 @@ use crate::driver::block_on;
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
     #[doc = include_str!("docs/cleanup.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// use std::time::Duration;
-    /// use venturi::Cleanup;
-    ///
-    /// let week = Duration::from_secs(7 * 86_400);
-    /// let deleted = queue.cleanup(Cleanup::new().completed(week).dead(4 * week)).await?;
-    /// println!("{} jobs deleted", deleted.total());
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn cleanup(&self, criteria: Cleanup) -> Result<Cleaned, Error> {
         calls::cleanup(&self.handle, criteria).await
     }
@@ -51,19 +38,6 @@ impl crate::r#async::Queue {
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
     #[doc = include_str!("docs/cleanup.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// use std::time::Duration;
-    /// use venturi::Cleanup;
-    ///
-    /// let week = Duration::from_secs(7 * 86_400);
-    /// let deleted = queue.cleanup(Cleanup::new().completed(week).dead(4 * week))?;
-    /// println!("{} jobs deleted", deleted.total());
-    /// # Ok(())
-    /// # }
-    /// ```
     pub fn cleanup(&self, criteria: Cleanup) -> Result<Cleaned, Error> {
         block_on(calls::cleanup(&self.handle, criteria))
     }

@@ -16,21 +16,6 @@ use crate::driver::block_on;
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 impl crate::r#async::Queue {
     #[doc = include_str!("docs/set_schedule.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Report;
-    /// # impl venturi::Task for Report { const KIND: &'static str = "report"; type Carry = (); }
-    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::Schedule;
-    ///
-    /// let daily = Schedule::cron("daily-report", "0 7 * * mon-fri")?.zone("Europe/Berlin")?.of(Report);
-    /// queue.set_schedule(&daily).await?;
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn set_schedule(&self, schedule: &Schedule) -> Result<(), Error> {
         calls::set(&self.handle, schedule).await
     }
@@ -66,21 +51,6 @@ impl crate::r#async::Queue {
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 impl crate::blocking::Queue {
     #[doc = include_str!("docs/set_schedule.md")]
-    ///
-    /// # Example
-    /// ```no_run
-    /// # use serde::{Deserialize, Serialize};
-    /// # #[derive(Serialize, Deserialize)]
-    /// # struct Report;
-    /// # impl venturi::Task for Report { const KIND: &'static str = "report"; type Carry = (); }
-    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::Schedule;
-    ///
-    /// let daily = Schedule::cron("daily-report", "0 7 * * mon-fri")?.zone("Europe/Berlin")?.of(Report);
-    /// queue.set_schedule(&daily)?;
-    /// # Ok(())
-    /// # }
-    /// ```
     pub fn set_schedule(&self, schedule: &Schedule) -> Result<(), Error> {
         block_on(calls::set(&self.handle, schedule))
     }

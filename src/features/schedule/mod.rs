@@ -35,16 +35,12 @@ const DAY: Duration = Duration::from_secs(86_400);
 /// time makes one job, however many workers there are.
 ///
 /// ```
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Default, Serialize, Deserialize)]
-/// # struct Report;
-/// # impl venturi::Task for Report { const KIND: &'static str = "report"; type Carry = (); }
+/// # fn example(report: impl venturi::Task) -> Result<(), venturi::Error> {
 /// use std::time::Duration;
 /// use venturi::Schedule;
 ///
-/// # fn main() -> Result<(), venturi::Error> {
-/// let daily = Schedule::cron("daily-report", "0 7 * * mon-fri")?.zone("Europe/Berlin")?.of(Report);
-/// let often = Schedule::every("often", Duration::from_secs(15 * 60))?.of(Report);
+/// let daily = Schedule::cron("daily-report", "0 7 * * mon-fri")?.zone("Europe/Berlin")?.of(&report);
+/// let often = Schedule::every("often", Duration::from_secs(15 * 60))?.of(&report);
 /// # Ok(())
 /// # }
 /// ```
