@@ -5,9 +5,7 @@ use std::any::{Any, type_name};
 use std::fmt;
 use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-#[cfg(feature = "driver")]
 use std::pin::Pin;
-#[cfg(feature = "driver")]
 use std::task::{Context, Poll};
 
 use log::Level;
@@ -56,13 +54,11 @@ impl<T> Drop for Contained<T> {
 
 /// A future of the user. It is created by the first poll and dropped when it is complete. Neither polling nor dropping
 /// it panics.
-#[cfg(feature = "driver")]
 pub(crate) struct GuardedFuture<M, F> {
     make: Option<M>,
     future: Contained<Pin<Box<F>>>,
 }
 
-#[cfg(feature = "driver")]
 impl<F: Future, M: FnOnce() -> F> GuardedFuture<M, F> {
     pub(crate) fn new(make: M) -> Self {
         Self { make: Some(make), future: Contained(None) }
@@ -70,7 +66,6 @@ impl<F: Future, M: FnOnce() -> F> GuardedFuture<M, F> {
 }
 
 /// The error is the message of the first panic.
-#[cfg(feature = "driver")]
 impl<F: Future, M: FnOnce() -> F + Unpin> Future for GuardedFuture<M, F> {
     type Output = Result<F::Output, String>;
 

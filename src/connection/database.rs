@@ -58,10 +58,8 @@ const MAX_SCHEMA: usize = 63;
 /// ```
 /// use venturi::Database;
 ///
-/// # fn main() -> Result<(), venturi::Error> {
 /// let database = Database::new("postgres://worker@localhost/app")?.schema("jobs")?;
-/// # Ok(())
-/// # }
+/// # Ok::<(), venturi::Error>(())
 /// ```
 #[derive(Clone)]
 pub struct Database {
@@ -93,11 +91,9 @@ impl Database {
     /// * `sslrootcert` and similar options are refused. Use `Database::tls_root_file` or `Database::tls`.
     ///
     /// ```
-    /// # fn main() -> Result<(), venturi::Error> {
     /// let by_url = venturi::Database::new("postgres://worker:secret@db1,db2:5433/app?connect_timeout=3")?;
     /// let by_pairs = venturi::Database::new("host=/var/run/postgresql dbname=app")?;
-    /// # Ok(())
-    /// # }
+    /// # Ok::<(), venturi::Error>(())
     /// ```
     ///
     /// # Errors
@@ -113,15 +109,6 @@ impl Database {
     }
 
     /// Creates a database from a configuration of the client. `postgres::Config` becomes this type with `into()`.
-    ///
-    /// ```
-    /// # fn main() -> Result<(), venturi::Error> {
-    /// let mut config = tokio_postgres::Config::new();
-    /// config.host("localhost").dbname("app");
-    /// let database = venturi::Database::from_config(config)?;
-    /// # Ok(())
-    /// # }
-    /// ```
     ///
     /// # Errors
     /// [`ErrorKind::Config`] when no host is named, when hosts and ports don't match, or when it asks for TLS and the
@@ -149,13 +136,6 @@ impl Database {
     }
 
     /// Creates a database from the environment variable `DATABASE_URL`.
-    ///
-    /// ```no_run
-    /// # fn main() -> Result<(), venturi::Error> {
-    /// let database = venturi::Database::from_env()?;
-    /// # Ok(())
-    /// # }
-    /// ```
     ///
     /// # Errors
     /// [`ErrorKind::Config`] when the variable is missing or empty. Otherwise the errors of [`new`](Self::new).
@@ -214,11 +194,9 @@ impl Database {
     /// `Database::require_tls` overrules that too.
     ///
     /// ```
-    /// # fn main() -> Result<(), venturi::Error> {
     /// let database = venturi::Database::new("postgres://worker@pooler:6432/app")?
     ///     .listen_on("postgres://worker@server:5432/app")?;
-    /// # Ok(())
-    /// # }
+    /// # Ok::<(), venturi::Error>(())
     /// ```
     ///
     /// # Errors
@@ -470,14 +448,6 @@ pub(crate) struct SchemaName {
     /// True if Citus has put the schema onto one of its nodes. Empty until a connection has found out. All clones share it.
     pub(crate) is_distributed: Arc<OnceLock<bool>>,
 }
-
-impl PartialEq for SchemaName {
-    fn eq(&self, other: &Self) -> bool {
-        self.name == other.name
-    }
-}
-
-impl Eq for SchemaName {}
 
 impl SchemaName {
     pub(crate) fn new(name: &str) -> Result<Self, Error> {

@@ -48,8 +48,6 @@ impl fmt::Display for ReadError {
     }
 }
 
-impl std::error::Error for ReadError {}
-
 #[derive(Clone, Debug)]
 pub(crate) struct Fault {
     pub(crate) kind: FaultKind,

@@ -1,11 +1,10 @@
 //! A connection to the server, with our session settings. It sends and receives only while it is polled.
 
-use std::fmt;
 use std::future::poll_fn;
 use std::io;
 use std::pin::pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures_util::future::try_join;
@@ -28,7 +27,6 @@ use super::{pool_mode, process_id};
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// An open connection. The client sends statements, and the traffic carries them.
-#[derive(Debug)]
 pub(super) struct Connection {
     pub(super) client: Client,
     pub(super) traffic: Traffic,
@@ -80,7 +78,7 @@ struct HostConnector<'a> {
 impl<'a> HostConnector<'a> {
     fn new(host: &'a Host, database: &'a Database, reading: bool) -> Self {
         let (mut config, encryption) = (database.config().clone(), Encryption::of(database));
-        config.ssl_mode(host.ssl_mode());
+        config.ssl_mode(host.ssl_mode);
         let patience = config.get_connect_timeout().copied().unwrap_or(PATIENCE);
         Self { host, config, encryption, database, reading, patience }
     }
@@ -133,7 +131,7 @@ impl<'a> HostConnector<'a> {
     /// Sends no statement. The session counts as shared until we know better.
     async fn log_in(&self, address: &Address) -> Result<Connection, Fault> {
         let stream = Stream::connect(address, &self.config).await.map_err(|error| unreachable(&error))?;
-        let connector = self.encryption.connector(self.host.server_name());
+        let connector = self.encryption.connector(&self.host.server_name);
         let login = self.config.connect_raw(stream, connector).await;
         let (client, raw) = login.map_err(|error| Fault::from_postgres(error).not_sent())?;
         check_engine(|name| raw.parameter(name)).map_err(|error| Fault::of_settings(&error))?;
@@ -146,7 +144,7 @@ impl<'a> HostConnector<'a> {
             address: address.clone(),
             config: self.config.clone(),
             encryption: self.encryption.clone(),
-            server_name: self.host.server_name().to_owned(),
+            server_name: self.host.server_name.clone(),
         }
     }
 }
@@ -226,14 +224,11 @@ impl Traffic {
         };
         let end = loop {
             // Polled as a future, the connection would drop notifications.
-            match raw.poll_message(cx) {
-                Poll::Ready(Some(Ok(AsyncMessage::Notification(it)))) => {
-                    return Poll::Ready(Ok(it.payload().to_owned()));
-                }
-                Poll::Ready(Some(Ok(_))) => {}
-                Poll::Ready(Some(Err(error))) => break Fault::from_postgres(error),
-                Poll::Ready(None) => break Fault::link("the connection was closed"),
-                Poll::Pending => return Poll::Pending,
+            match ready!(raw.poll_message(cx)) {
+                Some(Ok(AsyncMessage::Notification(it))) => return Poll::Ready(Ok(it.payload().to_owned())),
+                Some(Ok(_)) => {}
+                Some(Err(error)) => break Fault::from_postgres(error),
+                None => break Fault::link("the connection was closed"),
             }
         };
         // Statements that wait for answers fail when the raw connection is dropped.
@@ -277,11 +272,5 @@ impl Traffic {
             }
         })
         .await
-    }
-}
-
-impl fmt::Debug for Traffic {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Traffic").field(&self.raw.as_ref().map(|_| "up")).finish()
     }
 }

@@ -27,9 +27,9 @@ const DEFAULT_PORT: u16 = 5432;
 pub(super) struct Host {
     name: Name,
     port: u16,
-    ssl_mode: SslMode,
+    pub(super) ssl_mode: SslMode,
     /// The name that the server's certificate must have.
-    server_name: String,
+    pub(super) server_name: String,
 }
 
 #[derive(Debug)]
@@ -70,14 +70,6 @@ impl Host {
             Some(Self { name: name(nth)?, port: port(nth), ssl_mode, server_name: server_name(nth) })
         };
         (0..names.len().max(numbers.len())).filter_map(host).collect()
-    }
-
-    pub(super) fn ssl_mode(&self) -> SslMode {
-        self.ssl_mode
-    }
-
-    pub(super) fn server_name(&self) -> &str {
-        &self.server_name
     }
 
     /// Looks the name up, on another thread, because the system's resolver can block for many seconds.
@@ -266,7 +258,7 @@ mod tests {
     fn a_certificate_has_to_be_for_the_name_and_only_without_one_for_the_number() {
         let names = |dsn: &str| {
             let hosts = Host::all(&Database::new(dsn).unwrap());
-            hosts.iter().map(|host| host.server_name().to_owned()).collect::<Vec<_>>()
+            hosts.iter().map(|host| host.server_name.clone()).collect::<Vec<_>>()
         };
         assert_eq!(names("host=db1,10.0.0.9 hostaddr=10.0.0.1,10.0.0.2"), ["db1", "10.0.0.9"]);
         assert_eq!(names("hostaddr=10.0.0.1,::1"), ["10.0.0.1", "::1"]);

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::mem;
 use std::pin::Pin;
 use std::rc::Rc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use blocking::Task;
 use futures_util::FutureExt;
@@ -117,28 +117,19 @@ impl LinkDriver {
 
     /// Returns the next news. Poll it until it is pending.
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<LinkNews> {
-        match &mut self.state {
-            ConnectionState::Down => Poll::Pending,
-            ConnectionState::Connecting(connecting) => match connecting.as_mut().poll(cx) {
-                Poll::Ready(Ok(connection)) => {
-                    let route = connection.route;
-                    self.state = ConnectionState::Up(Box::new(Up::new(connection, self.texts.clone(), &self.database)));
-                    Poll::Ready(LinkNews::Connected(self.epoch, route))
-                }
-                Poll::Ready(Err(fault)) => self.lost(fault),
-                Poll::Pending => Poll::Pending,
-            },
-            ConnectionState::Up(up) => match up.poll(cx) {
-                Poll::Ready(Ok(news)) => Poll::Ready(news),
-                Poll::Ready(Err(fault)) => self.lost(fault),
-                Poll::Pending => Poll::Pending,
-            },
-        }
-    }
-
-    fn lost(&mut self, fault: Fault) -> Poll<LinkNews> {
-        self.state = ConnectionState::Down;
-        Poll::Ready(LinkNews::Lost(self.epoch, fault))
+        let news = match &mut self.state {
+            ConnectionState::Down => return Poll::Pending,
+            ConnectionState::Connecting(connecting) => ready!(connecting.as_mut().poll(cx)).map(|connection| {
+                let route = connection.route;
+                self.state = ConnectionState::Up(Box::new(Up::new(connection, self.texts.clone(), &self.database)));
+                LinkNews::Connected(self.epoch, route)
+            }),
+            ConnectionState::Up(up) => ready!(up.poll(cx)),
+        };
+        Poll::Ready(news.unwrap_or_else(|fault| {
+            self.disconnect();
+            LinkNews::Lost(self.epoch, fault)
+        }))
     }
 }
 

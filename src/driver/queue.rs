@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 
 use crate::connection::batch_size::BatchSize;
 use crate::connection::database::Database;
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 use crate::events::observer::Observers;
 use crate::job::ended::{Attaches, Ended};
 use crate::job::enqueued::Enqueued;
@@ -236,8 +236,7 @@ async fn wait(answers: Receiver<CallResult>) -> CallResult {
 }
 
 fn has_ended() -> Error {
-    let what = "calling the queue: its thread has ended; this is a defect in venturi, please report it";
-    Error::new(ErrorKind::Internal, what)
+    Error::defect("calling the queue: its thread has ended")
 }
 
 /// The link of the engine, and the one of the watcher.
@@ -330,6 +329,7 @@ mod tests {
     use futures_lite::future::block_on;
 
     use super::*;
+    use crate::error::ErrorKind;
 
     #[test]
     fn a_lazy_queue_starts_its_thread_at_the_first_call_for_all_clones() {

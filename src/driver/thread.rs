@@ -31,10 +31,7 @@ where
 
 fn defect(thread: &str, panic: &str) -> Error {
     log_safely(Level::Error, format_args!("the thread {thread} {panic}"));
-    Error::new(
-        ErrorKind::Internal,
-        format!("the thread {thread} {panic}; this is a defect in venturi, please report it"),
-    )
+    Error::defect(&format!("the thread {thread} {panic}"))
 }
 
 pub(crate) fn now() -> Instant {

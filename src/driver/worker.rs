@@ -8,7 +8,7 @@ use async_channel::{Receiver, Sender};
 use log::Level;
 
 use crate::connection::database::Database;
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 use crate::features;
 use crate::features::doctor::listening::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::handler::cancellation::{CancelHook, CancellationToken};
@@ -66,8 +66,7 @@ impl Channels {
 
 /// The error if the thread ended without a result.
 pub(crate) fn vanished() -> Error {
-    let what = "running the worker: its thread ended without a result; this is a defect in venturi, please report it";
-    Error::new(ErrorKind::Internal, what)
+    Error::defect("running the worker: its thread ended without a result")
 }
 
 /// The handlers that run on threads.

@@ -11,7 +11,7 @@ use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;
 use crate::job::stats::KindStats;
 
-use super::event::Event;
+use super::observer::{Event, Observed};
 
 const TARGET: &str = "venturi";
 
@@ -22,7 +22,7 @@ impl Event {
         if level > log::STATIC_MAX_LEVEL || level > log::max_level() {
             return;
         }
-        let fields = EventFields { worker, event: self };
+        let fields = EventFields(Observed { worker, event: self });
         log::logger().log(
             &Record::builder()
                 .level(level)
@@ -200,17 +200,7 @@ impl fmt::Display for OneLine<'_> {
 }
 
 /// The key-values of an event.
-pub(crate) struct EventFields<'a> {
-    worker: Option<&'a str>,
-    event: &'a Event,
-}
-
-#[cfg(feature = "tracing")]
-impl<'a> EventFields<'a> {
-    pub(crate) fn new(observed: &super::observer::Observed<'a>) -> Self {
-        Self { worker: observed.worker, event: observed.event }
-    }
-}
+pub(crate) struct EventFields<'a>(pub(crate) Observed<'a>);
 
 impl Source for EventFields<'_> {
     fn visit<'kvs>(&'kvs self, visitor: &mut dyn VisitSource<'kvs>) -> Result<(), kv::Error> {
@@ -218,9 +208,9 @@ impl Source for EventFields<'_> {
             Some(value) => visitor.visit_pair(Key::from_str(key), value),
             None => Ok(()),
         };
-        let event = self.event;
+        let Observed { worker: sender, event } = self.0;
         pair("event", Some(event.name().into()))?;
-        pair("worker", self.worker.map(Value::from))?;
+        pair("worker", sender.map(Value::from))?;
         pair("job", event.job().map(|job| job.get().into()))?;
         pair("run", event.run().map(Value::from))?;
         pair("kind", event.kind().map(Value::from))?;
@@ -276,7 +266,7 @@ impl Source for EventFields<'_> {
             }
             Event::Missed { events } => pair("events", Some((*events).into())),
             Event::WorkerStarted { worker, slots } => {
-                pair("worker", Some(worker.as_str().into()).filter(|_| self.worker.is_none()))?;
+                pair("worker", Some(worker.as_str().into()).filter(|_| sender.is_none()))?;
                 pair("slots", Some((*slots).into()))
             }
             _ => Ok(()),
@@ -306,7 +296,7 @@ pub(crate) mod tests {
 
     fn pairs(event: &Event) -> BTreeMap<String, String> {
         let mut pairs = TextFields::default();
-        EventFields { worker: None, event }.visit(&mut pairs).unwrap();
+        EventFields(Observed { worker: None, event }).visit(&mut pairs).unwrap();
         pairs.0
     }
 

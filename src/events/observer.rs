@@ -50,13 +50,6 @@ pub struct Observed<'a> {
     pub event: &'a Event,
 }
 
-impl<'a> Observed<'a> {
-    #[cfg_attr(not(feature = "driver"), allow(dead_code, reason = "front-ends observe"))]
-    pub(crate) fn new(worker: Option<&'a str>, event: &'a Event) -> Self {
-        Self { worker, event }
-    }
-}
-
 /// Contained, because observers may be dropped late and together. A panic in one `drop` must not disturb the others.
 impl<O: Observer> Observer for Contained<O> {
     fn observe(&self, observed: &Observed<'_>) {

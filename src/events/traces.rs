@@ -218,7 +218,7 @@ macro_rules! tell {
 
 impl Observer for Tracing {
     fn observe(&self, observed: &Observed<'_>) {
-        let fields = EventFields::new(observed);
+        let fields = EventFields(*observed);
         let mut pairs = FieldValues::default();
         if fields.visit(&mut pairs).is_err() {
             return; // `FieldValues` never fails.

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::future::Future;
 use std::mem;
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
@@ -332,12 +331,6 @@ impl Drop for CancelHook {
         let callback = node.waiting.lock().hooks.remove(&key);
         // Drop the callback after the lock is released, because its captured values may use this token.
         drop(callback);
-    }
-}
-
-impl fmt::Debug for CancelHook {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("CancelHook").finish_non_exhaustive()
     }
 }
 

@@ -14,7 +14,6 @@ use crate::job::id::JobId;
 use crate::job::task::Priority;
 #[cfg(feature = "async")]
 use crate::panic_boundary::GuardedFuture;
-#[cfg(feature = "driver")]
 use crate::panic_boundary::{Contained, guarded};
 
 /// One run of a job, as middleware sees it.
@@ -294,7 +293,6 @@ impl fmt::Debug for AsyncNext<'_> {
 }
 
 /// Turns a panic into an error for the layers.
-#[cfg(feature = "driver")]
 pub(crate) fn unpanicked(result: Result<Result<Outcome, TaskError>, String>) -> Result<Outcome, TaskError> {
     result.unwrap_or_else(|panic| Err(TaskError::panicked(panic)))
 }

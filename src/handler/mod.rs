@@ -14,11 +14,8 @@ pub(crate) mod report;
 pub(crate) mod request;
 pub(crate) mod run;
 
-#[cfg(feature = "driver")]
 use crate::job::task::Task;
-#[cfg(feature = "driver")]
 use context::Context;
-#[cfg(feature = "driver")]
 use outcome::{Outcome, TaskError};
 
 /// Does the work of a task on a thread.

@@ -99,7 +99,6 @@ impl TaskError {
     }
 
     /// A panic, as the layers around the handler see it.
-    #[cfg(feature = "driver")]
     pub(crate) fn panicked(text: String) -> Self {
         Self { panicked: true, ..Self::retryable(text) }
     }

@@ -30,6 +30,7 @@ pub(crate) struct Point {
 }
 
 /// Records the points that the workers of one schema pass, and lets them crash at one.
+#[derive(Debug)]
 pub(crate) struct Crashes {
     target: Option<Point>,
     /// Leave out the points at which the work of a step is not stored.
@@ -37,7 +38,7 @@ pub(crate) struct Crashes {
     passed: Mutex<Passed>,
 }
 
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Passed {
     counts: BTreeMap<(&'static str, Moment), usize>,
     in_order: Vec<Point>,
@@ -67,12 +68,6 @@ impl Crashes {
 
     pub(crate) fn passed(&self) -> Vec<Point> {
         self.passed.lock().in_order.clone()
-    }
-}
-
-impl fmt::Debug for Crashes {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Crashes").field(&self.target).finish()
     }
 }
 

@@ -66,14 +66,6 @@ pub(crate) enum Response {
     Ended(Ended<Option<Json>>),
 }
 
-/// Stored JSON has no equality, so tests compare the debug output.
-#[cfg(test)]
-impl PartialEq for Response {
-    fn eq(&self, other: &Self) -> bool {
-        format!("{self:?}") == format!("{other:?}")
-    }
-}
-
 /// A request to answer when a job has ended.
 #[derive(Debug)]
 pub(crate) struct WaitForEnd {

@@ -30,6 +30,13 @@ use super::*;
 mod keyed;
 mod waiting;
 
+/// Stored JSON has no equality, so tests compare the debug output.
+impl PartialEq for Response {
+    fn eq(&self, other: &Self) -> bool {
+        format!("{self:?}") == format!("{other:?}")
+    }
+}
+
 /// An engine with its clock, its answers and the statement in flight.
 struct TestQueue {
     engine: QueueEngine,

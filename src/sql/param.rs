@@ -34,26 +34,6 @@ impl<T: Value + ToSql + Send + Sync> Parameter for T {
     }
 }
 
-impl<T: Value + ToSql + Send + Sync> Parameter for Vec<T> {
-    fn ty(&self) -> Type {
-        T::MANY
-    }
-
-    fn as_sql(&self) -> &(dyn ToSql + Sync) {
-        self
-    }
-}
-
-impl<T: Value + ToSql + Send + Sync> Parameter for &Vec<T> {
-    fn ty(&self) -> Type {
-        T::MANY
-    }
-
-    fn as_sql(&self) -> &(dyn ToSql + Sync) {
-        self
-    }
-}
-
 macro_rules! values {
     ($($value:ty: $one:ident, $many:ident;)*) => {
         $(impl Value for $value {
@@ -119,6 +99,12 @@ impl<T: Value> Value for &T {
 
 impl<T: Value> Value for Option<T> {
     const ONE: Type = T::ONE;
+    const MANY: Type = T::MANY;
+}
+
+/// PostgreSQL has one type for arrays of any dimension.
+impl<T: Value> Value for Vec<T> {
+    const ONE: Type = T::MANY;
     const MANY: Type = T::MANY;
 }
 

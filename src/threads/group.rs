@@ -29,7 +29,7 @@ impl Threads {
     /// Starts a thread. It also drops the values that `body` owns.
     pub(crate) fn spawn(&mut self, name: String, body: impl FnOnce() + Send + 'static) -> io::Result<()> {
         let alive = self.alive.clone();
-        let handle = spawn(name, move || {
+        let handle = thread::Builder::new().name(name).spawn(move || {
             let alive = alive;
             contained(body);
             drop(alive);
@@ -50,10 +50,6 @@ impl Threads {
             }
         }
     }
-}
-
-fn spawn(name: String, body: impl FnOnce() + Send + 'static) -> io::Result<JoinHandle<()>> {
-    thread::Builder::new().name(name).spawn(|| contained(body))
 }
 
 fn contained(body: impl FnOnce()) {

@@ -80,7 +80,7 @@ impl EventSink {
 fn tell_all(observers: &Observers, worker: Option<&str>, events: &Receiver<Event>) {
     for event in events {
         for observer in &observers.0 {
-            if let Err(panic) = guarded(|| observer.observe(&Observed::new(worker, &event))) {
+            if let Err(panic) = guarded(|| observer.observe(&Observed { worker, event: &event })) {
                 log_safely(Level::Error, format_args!("an observer {panic}"));
             }
         }

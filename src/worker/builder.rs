@@ -267,8 +267,8 @@ pub(crate) fn assemble<R>(
     let database = database.map_or_else(Database::from_env, Ok)?;
     database.check_tls()?;
     database.watched().check_tls()?;
-    let seed = random_seed();
-    let worker = worker_name(config.claimed_by.as_deref(), &host(), std::process::id(), seed);
+    let (seed, host) = (random_seed(), whoami::hostname().unwrap_or_default());
+    let worker = worker_name(config.claimed_by.as_deref(), &host, std::process::id(), seed);
     let rules = Rules {
         kinds,
         worker: worker.into(),
@@ -278,10 +278,6 @@ pub(crate) fn assemble<R>(
         config,
     };
     Ok((rules, database))
-}
-
-fn host() -> String {
-    whoami::hostname().unwrap_or_else(|_| "unknown".to_owned())
 }
 
 /// The standard library seeds its hash maps from the system. This is random enough for a suffix.

@@ -71,7 +71,7 @@ impl SharedSlots {
 
     /// Adds a worker. `wake` is called on any thread when the worker should look for free slots again.
     pub(super) fn join(&self, wake: impl Fn() + Send + Sync + 'static) -> Membership {
-        let id = self.lock().join(Wake(Arc::new(wake)));
+        let id = self.lock().join(Arc::new(wake));
         Membership { slots: self.clone(), id, told: None }
     }
 
@@ -133,7 +133,7 @@ impl Membership {
         if self.told != Some(usage) {
             self.told = Some(usage);
             let woken = self.slots.lock().report(self.id, usage);
-            woken.iter().for_each(Wake::call);
+            woken.iter().for_each(|wake| wake());
         }
     }
 }
@@ -141,19 +141,12 @@ impl Membership {
 impl Drop for Membership {
     fn drop(&mut self) {
         let woken = self.slots.lock().leave(self.id);
-        woken.iter().for_each(Wake::call);
+        woken.iter().for_each(|wake| wake());
     }
 }
 
 /// Tells a worker that it should look again.
-#[derive(Clone)]
-struct Wake(Arc<dyn Fn() + Send + Sync>);
-
-impl Wake {
-    fn call(&self) {
-        (self.0)();
-    }
-}
+type Wake = Arc<dyn Fn() + Send + Sync>;
 
 /// Divides the slots between the workers. It has no clock and does not wait.
 struct Division {

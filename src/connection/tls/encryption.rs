@@ -86,7 +86,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Future for Handshake<S> {
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         match self.get_mut() {
             Self::Refused(error) => error.take().map_or(Poll::Pending, |error| Poll::Ready(Err(error))),
-            Self::Going(connect) => Pin::new(connect).poll(cx).map_ok(Encrypted::new).map_err(explained),
+            Self::Going(connect) => Pin::new(connect).poll(cx).map_ok(Encrypted).map_err(explained),
         }
     }
 }

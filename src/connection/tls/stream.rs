@@ -10,13 +10,7 @@ use tokio_rustls::client;
 
 use super::certificate;
 
-pub(crate) struct Encrypted<S>(client::TlsStream<S>);
-
-impl<S> Encrypted<S> {
-    pub(super) fn new(stream: client::TlsStream<S>) -> Self {
-        Self(stream)
-    }
-}
+pub(crate) struct Encrypted<S>(pub(super) client::TlsStream<S>);
 
 impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Encrypted<S> {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<Result<()>> {

@@ -110,7 +110,7 @@ fn told(events: &[Event]) -> KeptMetrics {
     let kept = KeptMetrics::default();
     with_local_recorder(&kept, || {
         let metrics = Metrics::new();
-        events.iter().for_each(|event| metrics.observe(&Observed::new(Some(WORKER), event)));
+        events.iter().for_each(|event| metrics.observe(&Observed { worker: Some(WORKER), event }));
     });
     kept
 }

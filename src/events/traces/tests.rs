@@ -48,13 +48,13 @@ impl Subscriber for KeptEvents {
 fn each_event_is_told_once_with_the_fields_of_its_record_in_the_log() {
     let kept = KeptEvents::default();
     tracing::subscriber::with_default(kept.clone(), || {
-        one_of_each().iter().for_each(|event| Tracing::new().observe(&Observed::new(Some("here"), event)));
+        one_of_each().iter().for_each(|event| Tracing::new().observe(&Observed { worker: Some("here"), event }));
     });
     let told = kept.0.lock().unwrap();
     assert_eq!(told.len(), one_of_each().len());
     for (event, recorded) in one_of_each().iter().zip(told.iter()) {
-        let observed = Observed::new(Some("here"), event);
-        let fields = EventFields::new(&observed);
+        let observed = Observed { worker: Some("here"), event };
+        let fields = EventFields(observed);
         let mut pairs = FieldValues::default();
         fields.visit(&mut pairs).unwrap();
         let expected: BTreeSet<_> = pairs.0.keys().map(String::as_str).chain(["level", "message"]).collect();
