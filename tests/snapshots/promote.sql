@@ -24,7 +24,8 @@ promoted AS (
 astray AS (
   UPDATE "venturi".live j SET state = -1
   WHERE j.id = ANY (ARRAY(
-    SELECT s.id FROM "venturi".live s WHERE s.state = 0 AND s.lane > '' ORDER BY s.id LIMIT $3::int FOR NO KEY UPDATE SKIP LOCKED)))
+    SELECT s.id FROM "venturi".live s, generate_series(1, (SELECT 1)) in_order
+    WHERE s.state = 0 AND s.lane > '' ORDER BY s.id LIMIT $3::int FOR NO KEY UPDATE OF s SKIP LOCKED)))
 SELECT (SELECT count(*) FROM promoted) AS promoted,
        EXISTS (
          SELECT 1 FROM unnest($1::text[]) k (kind)
