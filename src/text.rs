@@ -1,6 +1,10 @@
 //! Prepares text for the database: notes, error chains and the messages of panics.
 #![deny(clippy::disallowed_methods)]
 
+// `tests/simulation.rs` includes this file by its path, and would look elsewhere.
+#[path = "text/finite.rs"]
+mod finite;
+
 use std::any::Any;
 use std::error::Error;
 
@@ -9,6 +13,8 @@ use serde_json::value::{RawValue, to_raw_value};
 
 use crate::error::{self, ErrorKind};
 use crate::limits::MAX_NOTE;
+
+pub(crate) use finite::NOT_FINITE;
 
 /// JSON text that is never decoded or changed on its way.
 pub(crate) type Json = Box<RawValue>;
@@ -22,11 +28,19 @@ const MAX_CHAIN: usize = 32;
 /// PostgreSQL can't store this character.
 const NUL: char = '\0';
 
+/// Encodes a value of the application. It fails for a float that would not be read back.
+pub(crate) fn encode(value: &impl Serialize) -> serde_json::Result<Json> {
+    to_raw_value(&finite::Finite(value))
+}
+
+/// The error of [`encode`], for the caller. `what` names the value.
+pub(crate) fn not_encoded(what: &str, cause: serde_json::Error) -> error::Error {
+    error::Error::new(ErrorKind::Payload, format!("cannot encode {what} as JSON: {cause}")).with_source(cause.into())
+}
+
 /// Encodes a value as JSON of at most `most` bytes. `what` names it in errors.
 pub(crate) fn to_json(what: &str, value: &impl Serialize, most: usize) -> Result<Json, error::Error> {
-    let json = to_raw_value(value).map_err(|cause| {
-        error::Error::new(ErrorKind::Payload, format!("cannot encode {what} as JSON")).with_source(cause.into())
-    })?;
+    let json = encode(value).map_err(|cause| not_encoded(what, cause))?;
     let size = json.get().len();
     if size <= most {
         return Ok(json);

@@ -5,7 +5,6 @@ use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
 use serde::Serialize;
-use serde_json::value::to_raw_value;
 
 use crate::connection::database::Database;
 use crate::connection::fault::Fault;
@@ -337,12 +336,9 @@ impl<C: Serialize> Context<C> {
                         call checkpoint before complete_in";
             return Answer::known(Err(Error::new(ErrorKind::Conflict, what)));
         }
-        let carry = match to_raw_value(&self.carry) {
+        let carry = match text::encode(&self.carry) {
             Ok(carry) => carry,
-            Err(error) => {
-                let what = "storing a checkpoint: cannot encode the carry as JSON";
-                return Answer::known(Err(Error::new(ErrorKind::Payload, what).with_source(error.into())));
-            }
+            Err(cause) => return Answer::known(Err(text::not_encoded("the carry of a checkpoint", cause))),
         };
         ask(&self.worker.send_request, self.facts.id, |sender| HandlerRequest::Checkpoint { carry, sender })
     }

@@ -5,7 +5,7 @@
 //! panic must not unwind through other user values.
 
 use serde::Serialize;
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 
 use crate::features::workflow::steps::Steps;
 use crate::handler::context::{Context, WorkerHandle};
@@ -15,6 +15,7 @@ use crate::job::claimed::{ClaimedJob, JobFacts};
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
+use crate::text::{NOT_FINITE, encode, not_encoded};
 
 /// A decoded job.
 pub(crate) struct DecodedJob<T: Task> {
@@ -56,8 +57,12 @@ pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Ou
     }
     // A run that waits is repeated from its beginning, so it must find the carry as it was.
     if stores_carry(&report.end) && !context.steps().is_some_and(Steps::pauses) {
-        match to_raw_value(context.carry()) {
+        match encode(context.carry()) {
             Ok(json) => report.carry = Some(json),
+            // The next run would compute the same float from the stored carry, and pauses have no limit.
+            Err(error) if matches!(report.end, RunEnd::Paused { .. }) && error.to_string().contains(NOT_FINITE) => {
+                report.end = RunEnd::Failed { message: not_encoded("the carry", error).to_string(), permanent: true };
+            }
             Err(error) => {
                 report.degraded =
                     Some(format!("cannot encode the carry as JSON ({error}), so the stored one was kept"));

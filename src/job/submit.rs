@@ -4,15 +4,13 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use serde_json::value::to_raw_value;
-
 use crate::error::{Error, ErrorKind};
 use crate::job::dedup_key::DedupKey;
 use crate::job::lane::Lane;
 use crate::job::task::{Priority, Task, check_kind};
 use crate::limits::{MAX_DELAY, MAX_DUE, MAX_TRACE};
 use crate::panic_boundary::{Contained, guarded};
-use crate::text::Json;
+use crate::text::{Json, encode, not_encoded};
 
 /// A task with options for its job. An option takes precedence over what the task itself says.
 ///
@@ -346,7 +344,7 @@ impl<'a, T: Task> Submit<'a, T> {
         check_kind(T::KIND)?;
         let Self { task: held, delay, due_at, priority, dedup_key, trace, start_within, once, lane } = self;
         let read = |task: &T| {
-            let payload = to_raw_value(task);
+            let payload = encode(task);
             let priority = priority.unwrap_or_else(|| task.priority());
             (payload, priority, dedup_key.or_else(|| task.dedup_key()), lane.or_else(|| task.lane()))
         };
@@ -387,9 +385,7 @@ pub(crate) fn checked_trace(kind: &str, trace: String) -> Result<String, Error> 
 
 /// Returns the payload if it was encoded and is not too large.
 pub(crate) fn checked_payload<T: Task>(payload: serde_json::Result<Json>, most: usize) -> Result<Json, Error> {
-    let payload = payload.map_err(|error| {
-        Error::new(ErrorKind::Payload, format!("cannot encode the task {} as JSON", T::KIND)).with_source(error.into())
-    })?;
+    let payload = payload.map_err(|cause| not_encoded(&format!("the task {}", T::KIND), cause))?;
     let size = payload.get().len();
     if size <= most { Ok(payload) } else { Err(payload_too_large(T::KIND, size, most)) }
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use log::Level;
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 
 use crate::error::{Error, ErrorKind};
 use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found, KeyedJob, Stance};
@@ -20,6 +20,7 @@ use crate::job::id::JobId;
 use crate::job::submit::{MaybeOwned, NewJob, checked_payload};
 use crate::job::task::{Merge, Pending, Task};
 use crate::panic_boundary::{Contained, guarded, log_safely};
+use crate::text::{encode, not_encoded};
 
 use super::call::{KeyedRequest, KeyedResponse};
 
@@ -176,11 +177,9 @@ impl<'a, T: Task> KeyedTask<'a, T> {
             Merge::Replace => (Decision::Replace, own()),
             Merge::Independent => (Decision::Independent, own()),
             Merge::With { task, carry } => {
-                let payload = checked_payload::<T>(to_raw_value(task), self.max_payload)?;
-                let carry = carry.as_ref().map(to_raw_value).transpose().map_err(|error| {
-                    Error::new(ErrorKind::Payload, format!("the merged carry of {} cannot be written as JSON", T::KIND))
-                        .with_source(error.into())
-                })?;
+                let payload = checked_payload::<T>(encode(task), self.max_payload)?;
+                let carry = carry.as_ref().map(encode).transpose();
+                let carry = carry.map_err(|cause| not_encoded(&format!("the merged carry of {}", T::KIND), cause))?;
                 let priority = self.own.priority.min(task.priority());
                 (Decision::With(carry), Arc::new(self.own.with(priority, payload)))
             }

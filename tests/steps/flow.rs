@@ -32,6 +32,8 @@ pub(super) enum Op {
     /// Notes the bits of this float, and those of the results of steps.
     Values(f64),
     NotANumber,
+    /// A step that fails, and whose error is ignored.
+    Shrug,
     /// A step in a transaction that is held until "go" is noted.
     Hold,
     /// A step whose transaction is dropped in the first run.
@@ -112,7 +114,8 @@ macro_rules! handler {
                             let nested = context.step("nested", $work!(Ok(Some(None::<i32>))))$($await)*?;
                             notes.note(format!("{:x} {} {nested:?}", float.to_bits(), stored == prices()?));
                         }
-                        Op::NotANumber => _ = context.step(name, $work!(Ok(f64::NAN)))$($await)*?,
+                        Op::NotANumber => _ = context.step(name, $work!(Ok(Some(f64::NAN))))$($await)*?,
+                        Op::Shrug => _ = context.step(name, $work!(notes.need("luck")))$($await)*,
                         Op::Hold | Op::Forget => {
                             $transaction!(transaction, notes);
                             context.step_in(&$($mut)? transaction, name, $work!(_, Ok(notes.note("effect"))))$($await)*?;

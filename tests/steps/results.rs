@@ -1,6 +1,7 @@
 //! Each replay gets the result of the first run, or its last error.
 
 use venturi::JournalEvent::{Completed, Dead, Paused, Retried};
+use venturi::{Context, ErrorKind, Merge, Pending, Submit};
 
 use super::flow::{Op, step};
 use super::*;
@@ -16,6 +17,52 @@ fn the_first_run_gets_the_values_that_each_replay_gets() {
         assert_eq!((place.work(), place.take_notes()), (vec![Dead], vec![]));
         assert!(place.status(job).1.contains("JSON has no NaN"), "{:?}", place.status(job));
     });
+}
+
+/// Its merge and its handler divide by zero.
+#[derive(Serialize, Deserialize)]
+struct Ratio(Option<f64>, bool);
+
+impl Task for Ratio {
+    const KIND: &'static str = "ratio";
+    type Carry = Option<f32>;
+
+    fn merge(&self, _: &Pending<Self>) -> Merge<Self> {
+        let Self(ratio, in_carry) = *self;
+        let task = Self(ratio.map(|it| if in_carry { it } else { it / 0.0 }), false);
+        Merge::With { task, carry: in_carry.then_some(Some(f32::NAN)) }
+    }
+}
+
+impl venturi::blocking::Handler<()> for Ratio {
+    fn handle(&self, context: &mut Context<Option<f32>>, (): &()) -> Result<Outcome, TaskError> {
+        *context.carry_mut() = Some(f32::INFINITY);
+        assert_not_finite(context.set_attachment(&[f64::NAN]));
+        assert_not_finite(context.checkpoint().wait());
+        Ok(Outcome::pause_in(DAY))
+    }
+}
+
+#[track_caller]
+fn assert_not_finite<T>(result: Result<T, venturi::Error>) {
+    let error = result.err().expect("an error");
+    assert!(error.kind() == ErrorKind::Payload && error.to_string().contains("JSON has no NaN"), "{error}");
+}
+
+#[test]
+fn a_float_that_json_lacks_is_an_error_at_once() {
+    let Place { queue, schema, .. } = &Place::new(Front::Threads);
+    let keyed = |ratio, in_carry| Submit::new(Ratio(Some(ratio), in_carry)).dedup_key("key");
+    assert_not_finite(queue.enqueue(keyed(f64::NAN, false)));
+    assert_not_finite(queue.enqueue_many([Ratio(Some(f64::NEG_INFINITY), false)]));
+    let job = queue.enqueue(keyed(1.0, false)).expect("enqueued").id;
+    assert_not_finite(queue.enqueue(keyed(1.0, false)));
+    assert_not_finite(queue.enqueue(keyed(1.0, true)));
+    assert_not_finite(queue.signal(job, "ratio", &f64::NAN));
+    let worker = venturi::blocking::Worker::builder(()).database(schema.database()).register::<Ratio>().build();
+    assert_eq!(worker.and_then(venturi::blocking::Worker::drain).expect("it ends").outcomes_of(job), [Dead]);
+    let note = queue.job(job).expect("an answer").and_then(|job| job.note).expect("a note");
+    assert!(note.starts_with("cannot encode the carry as JSON: it has the float inf"), "{note}");
 }
 
 #[test]

@@ -148,7 +148,7 @@ impl Step {
     pub(crate) fn encode<T: Serialize + DeserializeOwned>(&self, result: T) -> Result<(T, Json), TaskError> {
         let what = format!("result of the step {:?}", self.name);
         let json = text::to_json(&format!("the {what}"), &result, MAX_RESULT).map_err(TaskError::permanent)?;
-        let what = format!("{what} back as a replay would (JSON has no NaN or infinity)");
+        let what = format!("{what} back as a replay would");
         Ok((decode_value(&what, &json).map_err(TaskError::permanent)?, json))
     }
 
