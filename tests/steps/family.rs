@@ -161,6 +161,26 @@ fn retention_keeps_the_children_of_a_dead_parent_for_its_repair() {
 }
 
 #[test]
+fn children_that_have_won_stay_the_winner_and_can_be_repaired_until_a_later_wait() {
+    both(|place| {
+        let child = Flow(vec![die_until("repaired"), Op::Nap(2 * DAY)]);
+        let parent = place.start(&[Op::Race(vec![child], false), die_until("repaired"), Op::Nap(DAY)]);
+        place.work();
+        place.notes.note("repaired");
+        place.queue.requeue_all(JobFilter::new()).expect("an answer");
+        place.signal(parent, "yes", 1);
+        place.work();
+        assert_eq!(place.job(parent).waits().collect::<Vec<_>>(), [(WaitsFor::Children, "spawn")]);
+        place.pass(3 * DAY);
+        place.work();
+        place.queue.delete_all(JobFilter::new().parent(parent).status(JobStatus::Completed)).expect("an answer");
+        place.pass(DAY);
+        assert_eq!(place.work(), [JournalEvent::Completed]);
+        assert_eq!(place.take_notes(), ["dead", "repaired", "completed", "completed"]);
+    });
+}
+
+#[test]
 fn an_answer_of_several_pages_is_replayed_whole() {
     let place = Place::new(Front::Threads);
     place.start(&[Op::Spawn(vec![Flow(vec![]); 40]), Op::Nap(DAY)]);

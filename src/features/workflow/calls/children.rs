@@ -68,6 +68,7 @@ pub(super) async fn store_ends(step: &Step, name: &str, jobs: &[JobInfo]) -> Res
         step.check_room()?;
         store_part(step, name, part).await?;
     }
+    step.keep_ends(name);
     Ok(())
 }
 

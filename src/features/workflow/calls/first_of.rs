@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use super::children::{ends, last_end, store_ends};
+use super::steps::store_part;
 use super::waits::{Standing, find_signals, take_signal, wait};
 use crate::error::{Error, ErrorKind};
 use crate::features::workflow::steps::first_of::{Children, FirstOf};
 use crate::features::workflow::steps::waits::Signal;
-use crate::features::workflow::steps::{Step, check_name};
+use crate::features::workflow::steps::{Part, Step, check_name};
 use crate::handler::outcome::TaskError;
 use crate::job::crash::Moment;
 use crate::job::wait::{Cause, Limit, Wait};
@@ -20,7 +21,7 @@ pub(crate) async fn first_of<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<R,
     let check = async {
         check_names(step, &waits).map_err(TaskError::permanent)?;
         match step.result()? {
-            Some(winner) => Ok(Standing::Over(replay(step, waits, winner).await?, SystemTime::UNIX_EPOCH)),
+            Some(winner) => replay(step, waits, winner).await,
             None => race(step, waits).await,
         }
     };
@@ -77,36 +78,60 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
             (Cause::Signal, name, result, at)
         }
         (_, _, Some((at, name, jobs, then))) => {
+            // In this order, because the winner would fix ends that are stored before it.
+            store_winner(step, Cause::Children, &name, losers).await?;
             store_ends(step, &name, &jobs).await?;
-            (Cause::Children, name, then(jobs), at)
+            return Ok(Standing::Over(then(jobs), at));
         }
         (deadline, ..) => {
             blocked.extend(deadline.map(|(end, _)| end.wait(Cause::Timeout, &step.name)));
             return if blocked.is_empty() { Err(hopeless(step)) } else { Ok(Standing::Blocked(blocked)) };
         }
     };
-    // Before the winner is stored, because a replay cancels nothing. Their ends are too late to win.
-    step.cancel(losers).await?;
-    step.check_room()?;
-    let (_, winner) = step.encode::<Winner>((cause.as_str().to_owned(), name))?;
-    step.earlier(step.store(step.entry(Some(winner))).await?)?;
-    step.pass(Moment::AfterStore);
+    store_winner(step, cause, &name, losers).await?;
     Ok(Standing::Over(result, since))
 }
 
-async fn replay<R>(step: &Step, waits: FirstOf<'_, R>, (cause, name): Winner) -> Result<R, TaskError> {
+async fn store_winner(step: &Step, cause: Cause, name: &str, losers: Vec<i64>) -> Result<(), TaskError> {
+    // Before the winner is stored, because a replay cancels nothing. Their ends are too late to win.
+    step.cancel(losers).await?;
+    step.check_room()?;
+    let (_, winner) = step.encode::<Winner>((cause.as_str().to_owned(), name.to_owned()))?;
+    step.earlier(step.store(step.entry(Some(winner))).await?)?;
+    step.pass(Moment::AfterStore);
+    Ok(())
+}
+
+async fn replay<R>(step: &Step, waits: FirstOf<'_, R>, (cause, name): Winner) -> Result<Standing<R>, TaskError> {
     let FirstOf { signals, children, deadline, .. } = waits;
     let signal = signals.into_iter().find(|(it, _)| *it == name && cause == Cause::Signal.as_str());
     if let Some(((_, read), value)) = signal.zip(step.signal(&name).and_then(|it| it.value)) {
-        return Ok(read(&value)?);
+        return Ok(Standing::Over(read(&value)?, SystemTime::UNIX_EPOCH));
     }
     if let Some(it) = children.into_iter().find(|it| it.name == name && cause == Cause::Children.as_str()) {
-        return Ok((it.then)(ends(step, &name, it.jobs, false).await?.jobs));
+        return replay_children(step, it).await;
     }
-    deadline.filter(|_| cause == Cause::Timeout.as_str()).map(|(_, result)| result).ok_or_else(|| {
+    let deadline = deadline.filter(|_| cause == Cause::Timeout.as_str());
+    deadline.map(|(_, result)| Standing::Over(result, SystemTime::UNIX_EPOCH)).ok_or_else(|| {
         let what = format!("first_of {:?} no longer has the {cause} {name:?} that has won; add it again", step.name);
         Error::new(ErrorKind::Config, what).into()
     })
+}
+
+/// They stay the winner. If one was requeued before their ends were fixed, the job waits for them alone.
+async fn replay_children<R>(step: &Step, children: Children<'_, R>) -> Result<Standing<R>, TaskError> {
+    let Children { name, jobs, then } = children;
+    let ends = ends(step, &name, jobs, false).await?;
+    if ends.wait {
+        // A wait beside this one may go first now.
+        if step.has_turn() {
+            store_part(step, &step.name, Part::Reopened).await?;
+        }
+        return Ok(Standing::Blocked(vec![Wait::new(Cause::Children, &name, Limit::Never)]));
+    }
+    store_ends(step, &name, &ends.jobs).await?;
+    let since = last_end(&ends.jobs);
+    Ok(Standing::Over(then(ends.jobs), since))
 }
 
 fn hopeless(step: &Step) -> TaskError {

@@ -90,6 +90,11 @@ impl Step {
         self.steps.state().past.ends(name).is_some()
     }
 
+    /// Gives each later wait of this run the stored ends of these children.
+    pub(crate) fn keep_ends(&self, name: &str) {
+        self.steps.state().past.keep_ends(name);
+    }
+
     /// The ends that a later step or wait has fixed.
     pub(crate) fn fixed_ends(&self, name: &str) -> Result<Option<Vec<JobInfo>>, Error> {
         let state = self.steps.state();

@@ -121,6 +121,11 @@ impl Past {
         self.add_part(step.to_owned(), part);
     }
 
+    /// Fixes them for this run only.
+    pub(super) fn keep_ends(&mut self, name: &str) {
+        self.ends.get_mut(name).into_iter().for_each(|ends| ends.entry = 0);
+    }
+
     pub(super) fn add_signal(&mut self, name: String, signal: Signal) {
         self.signals.insert(name, signal);
     }
@@ -136,9 +141,9 @@ impl Past {
 
     fn add_wait(&mut self, Wait { cause, name, limit, until, .. }: Wait, paused_at: SystemTime) {
         self.last_step = self.entries;
-        if cause == Cause::Children {
-            // An older worker stores no other entry for that.
-            self.reopen(&name);
+        // An older worker stores no other entry for a requeued child.
+        if cause == Cause::Children && self.ends.remove(&name).is_some() {
+            self.turns.remove(&name);
         }
         let deadline = match limit {
             Limit::AfterPause(_) => Deadline::At(until.unwrap_or(paused_at)),
@@ -148,12 +153,6 @@ impl Past {
         let first = self.deadlines.entry((cause, name)).or_insert(deadline);
         if let (Deadline::Since(_), Deadline::At(_)) = (*first, deadline) {
             *first = deadline;
-        }
-    }
-
-    fn reopen(&mut self, children: &str) {
-        if self.ends.remove(children).is_some() {
-            self.turns.remove(children);
         }
     }
 
@@ -171,7 +170,10 @@ impl Past {
                 self.failures.insert(step, Failure { attempt, last_error: is_last.then_some(error), entry });
             }
             Part::Turn => _ = self.turns.entry(step).or_insert(entry),
-            Part::Reopened => self.reopen(&step),
+            Part::Reopened => {
+                self.ends.remove(&step);
+                self.turns.remove(&step);
+            }
             Part::Due => _ = self.deadlines.remove(&(Cause::Attempt, step)),
         }
     }

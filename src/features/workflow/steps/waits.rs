@@ -74,6 +74,10 @@ impl Step {
         self.steps.state().past.turn(&self.name).map_or(Rank::OverSince(since), Rank::Replayed)
     }
 
+    pub(crate) fn has_turn(&self) -> bool {
+        self.steps.state().past.turn(&self.name).is_some()
+    }
+
     pub(crate) fn signal(&self, name: &str) -> Option<Signal> {
         self.steps.state().past.signal(name)
     }
