@@ -130,7 +130,8 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        block_on(steps::step(&self.begin_step(name)?, || ready(work())))
+        let step = self.begin_step(name)?;
+        step.returns(block_on(steps::step(&step, || ready(work()))))
     }
 
     fn step_with<T, E>(
@@ -156,11 +157,14 @@ impl<C> Steps for Context<C> {
         T: Serialize + DeserializeOwned,
     {
         let (step, mut session) = (self.begin_step(name)?, InTransaction(transaction, self.texts()));
-        if let Some(result) = block_on(in_transaction::result(&step, &mut session))? {
-            return Ok(result);
-        }
-        let done = block_on(in_transaction::work(&step, || ready(work(session.0))))?;
-        block_on(in_transaction::store(&step, done, &mut session))
+        let call = || {
+            if let Some(result) = block_on(in_transaction::result(&step, &mut session))? {
+                return Ok(result);
+            }
+            let done = block_on(in_transaction::work(&step, || ready(work(session.0))))?;
+            block_on(in_transaction::store(&step, done, &mut session))
+        };
+        step.returns(call())
     }
 
     fn sleep(&self, name: &str, time: Duration) -> Result<(), TaskError> {

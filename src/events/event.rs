@@ -153,7 +153,7 @@ pub enum Event {
         /// `Cancelled` that a caller had asked for that.
         status: JobStatus,
     },
-    /// A result was stored, but without some of its content.
+    /// A result was stored, but without some of its content. Or the handler has not returned the error of a step before a wait.
     #[non_exhaustive]
     Degraded {
         /// The job.

@@ -131,7 +131,6 @@ impl TaskError {
     }
 
     /// An error that ends the job in the same way, with the same message.
-    #[cfg(feature = "async")]
     pub(crate) fn copy(&self) -> Self {
         Self::new(self.to_string().into(), self.permanent)
     }

@@ -16,7 +16,7 @@ pub(crate) struct RunReport {
     /// The carry, if it has to be stored.
     pub(crate) carry: Option<Json>,
     pub(crate) attachment: Option<Json>,
-    /// A warning when the handler's carry could not be stored.
+    /// A warning about a carry that could not be stored, or about an error beside a wait.
     pub(crate) degraded: Option<String>,
     /// The job has children.
     pub(crate) has_children: bool,

@@ -6,7 +6,7 @@ use futures_lite::future::{or, try_zip, zip};
 use futures_util::future::try_join_all;
 use venturi::JournalEvent::{Completed, Dead, Paused, Retried};
 use venturi::r#async::Steps;
-use venturi::{Attempts, Context};
+use venturi::{Attempts, Context, FirstOf};
 
 use super::*;
 
@@ -21,7 +21,11 @@ pub(super) enum Joined {
     MailAndSignal,
     /// The handler returns the error of the wait first.
     FailingStepAndSleep,
+    ReplacedErrorAndSleep,
+    /// The branch goes on to another step.
     HandledErrorAndSleep,
+    /// The work of a step handles the error of another one.
+    NestedErrorAndSleep,
     OwnErrorAndSleep,
     LateErrorAndSleep,
     SleepInStepAndMail,
@@ -30,6 +34,7 @@ pub(super) enum Joined {
     /// One deadline stays for all rounds of a loop.
     Rounds,
     DeadChildOrSignal,
+    DeadChildOfRaceOrSignal,
     FailingStepBeforeSleep,
     AttemptsAndNap,
     TwoTimeouts,
@@ -69,7 +74,11 @@ impl venturi::r#async::Handler<&'static Notes> for Joined {
             }
             Self::MailAndSignal => _ = try_zip(signal("a"), mail).await?,
             Self::FailingStepAndSleep => zip(nap("a"), fail()).await.0?,
-            Self::HandledErrorAndSleep => zip(nap("a"), async { fail().await.is_ok() }).await.0?,
+            Self::ReplacedErrorAndSleep => zip(nap("a"), async { fail().await.map_err(|_| "other") }).await.0?,
+            Self::HandledErrorAndSleep => zip(nap("a"), async { (fail().await.is_ok(), mail.await) }).await.0?,
+            Self::NestedErrorAndSleep => {
+                zip(nap("a"), context.step("outer", || async { Ok(fail().await.is_ok()) })).await.0?
+            }
             Self::OwnErrorAndSleep => zip(nap("a"), async { Err::<(), _>(TaskError::permanent("it fails")) }).await.1?,
             Self::LateErrorAndSleep => return Err((zip(nap("a"), outlast()).await, TaskError::permanent("it fails")).1),
             Self::SleepInStepAndMail => _ = try_zip(context.step("outer", || nap("a")), mail).await?,
@@ -79,9 +88,11 @@ impl venturi::r#async::Handler<&'static Notes> for Joined {
                     context.step_with("book", attempts, || async { Err::<(), _>(notes.note("attempt").to_string()) });
                 winner = Some(or(async { book.await.map(|_| "book") }, signal("a")).await?);
             }
-            Self::Rounds | Self::DeadChildOrSignal | Self::AttemptsAndNap | Self::TwoTimeouts => {
-                winner = self.race(context, notes).await?
-            }
+            Self::Rounds
+            | Self::DeadChildOrSignal
+            | Self::DeadChildOfRaceOrSignal
+            | Self::AttemptsAndNap
+            | Self::TwoTimeouts => winner = self.race(context, notes).await?,
             Self::FailingStepBeforeSleep => zip(async { mail.await.and(nap("a").await) }, fail()).await.0?,
             Self::SleepBesideUnpolledStep => {
                 let mut mail = pin!(
@@ -114,9 +125,14 @@ impl Joined {
                 }
                 Some("settled")
             }
-            Self::DeadChildOrSignal => {
-                let children =
-                    async { context.children("measure", [Measure(String::new())]).await.map(|_| "children") };
+            Self::DeadChildOrSignal | Self::DeadChildOfRaceOrSignal => {
+                let children = async {
+                    let tasks = [Measure(String::new())];
+                    if let Self::DeadChildOrSignal = self {
+                        return context.children("measure", tasks).await.map(|_| "children");
+                    }
+                    context.first_of("race", FirstOf::new().children("measure", tasks, |_| "children")).await
+                };
                 let winner = or(children, signal("a", 9 * DAY)).await?;
                 notes.need("repaired").map_err(|_| TaskError::permanent("a child is dead"))?;
                 Some(winner)
@@ -182,16 +198,25 @@ fn a_wait_drops_no_running_step() {
 
 #[test]
 fn a_wait_hides_no_error_beside_it() {
+    let place = Place::new(Front::Futures);
     for task in [
         Joined::FailingStepAndSleep,
         Joined::FailingStepBeforeSleep,
         Joined::OwnErrorAndSleep,
         Joined::LateErrorAndSleep,
     ] {
-        let (place, job) = started(task);
+        let job = place.queue.enqueue(task).expect("enqueued").id;
         assert_eq!((place.work(), place.status(job).1), (vec![Dead], "it fails".to_owned()), "{task:?}");
     }
-    assert_eq!(started(Joined::HandledErrorAndSleep).0.work(), [Paused]);
+    for (task, end) in [
+        (Joined::ReplacedErrorAndSleep, Dead),
+        (Joined::HandledErrorAndSleep, Paused),
+        (Joined::NestedErrorAndSleep, Paused),
+    ] {
+        let job = place.queue.enqueue(task).expect("enqueued").id;
+        assert_eq!(place.work(), [end], "{task:?}");
+        assert!(place.status(job).1.contains("it fails"), "{task:?}: {:?}", place.status(job));
+    }
 }
 
 #[test]
@@ -228,17 +253,23 @@ fn a_wait_that_stays_for_all_rounds_of_a_loop_lets_each_new_one_go_first() {
 
 #[test]
 fn a_signal_that_has_won_against_a_requeued_child_stays_the_winner() {
-    let (place, job) = started(Joined::DeadChildOrSignal);
-    assert_eq!(place.work(), [Paused, Dead, Dead]);
-    place.notes.note("repaired");
-    place.queue.pause_kind(Measure::KIND).expect("an answer");
-    place.queue.requeue_all(JobFilter::new()).expect("an answer");
-    place.signal(job, "a", 1);
-    place.work();
-    place.queue.resume_kind(Measure::KIND).expect("an answer");
-    place.work();
-    place.pass(DAY);
-    assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["repaired", "a", "a"]).into()));
+    for task in [Joined::DeadChildOrSignal, Joined::DeadChildOfRaceOrSignal] {
+        let (place, job) = started(task);
+        assert_eq!(place.work(), [Paused, Dead, Dead]);
+        place.notes.note("repaired");
+        place.queue.pause_kind(Measure::KIND).expect("an answer");
+        place.queue.requeue_all(JobFilter::new()).expect("an answer");
+        place.signal(job, "a", 1);
+        place.work();
+        place.queue.resume_kind(Measure::KIND).expect("an answer");
+        place.work();
+        place.pass(DAY);
+        assert_eq!(
+            (place.work(), place.take_notes()),
+            (vec![Completed], names(["repaired", "a", "a"]).into()),
+            "{task:?}"
+        );
+    }
 }
 
 #[test]

@@ -33,6 +33,15 @@ fn only_its_time_or_run_now_for_its_job_ends_a_sleep() {
 }
 
 #[test]
+fn a_pause_names_the_step_that_has_failed_before_it() {
+    both(|place| {
+        let job = place.start(&[Op::Shrug, Op::Nap(DAY)]);
+        assert_eq!(place.work(), [Paused]);
+        assert!(place.status(job).1.contains("\"line 0\" has failed: luck is missing"), "{:?}", place.status(job));
+    });
+}
+
+#[test]
 fn sleep_until_waits_for_a_time_ahead_and_passes_one_behind() {
     both(|place| {
         let now = place.job(place.start(&[])).created_at;

@@ -16,13 +16,12 @@ pub(super) const POLLS: usize = 64;
 #[cfg(feature = "async")]
 pub(crate) async fn attend<T>(step: &Step, call: impl Future<Output = Result<T, TaskError>>) -> Result<T, TaskError> {
     let mut call = std::pin::pin!(call);
-    let mut result = poll_fn(|context| {
+    let result = poll_fn(|context| {
         let _polled = step.enter(context.waker().clone());
         call.as_mut().poll(context)
     })
     .await;
-    result.as_mut().err().into_iter().for_each(|error| step.note_failure(error));
-    result
+    step.returns(result)
 }
 
 /// Returns when all before it have gone, apart from those that are stuck. Returns these.

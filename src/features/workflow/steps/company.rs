@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::task::Waker;
 use std::time::SystemTime;
 
@@ -27,8 +27,6 @@ pub(super) struct Company {
     changes: usize,
     /// How many members may pause the job.
     waits: usize,
-    /// The errors of members beside others: whether the handler still has one, and its copy.
-    failures: Vec<(Weak<()>, TaskError)>,
 }
 
 struct Member {
@@ -68,8 +66,14 @@ impl Company {
         self.members.values_mut().flat_map(|member| take(&mut member.blocked_on))
     }
 
-    pub(super) fn unhandled_failure(&mut self) -> Option<TaskError> {
-        self.failures.drain(..).find(|(error, _)| error.strong_count() > 0).map(|(_, copy)| copy)
+    /// For a member that has returned: true if others run beside it, apart from those that have it in their work.
+    pub(super) fn has_others(&self) -> bool {
+        self.members.len() > self.polled.len() + 1
+    }
+
+    /// For the same member: true if it is in the work of another one.
+    pub(super) fn is_nested(&self) -> bool {
+        !self.polled.is_empty()
     }
 
     /// Gives a member another rank, or none. Returns the wakers of those that this concerns.
@@ -196,19 +200,6 @@ impl Step {
             self.name, running.name
         );
         Err(TaskError::permanent(Error::new(ErrorKind::Config, what)))
-    }
-
-    /// Remembers the error of this member, in case the handler returns that of a wait instead.
-    #[cfg(feature = "async")]
-    pub(crate) fn note_failure(&self, error: &mut TaskError) {
-        let has_company = {
-            let company = &self.steps.state().company;
-            company.members.len() > company.polled.len() + 1
-        };
-        if has_company && !error.is_wait() {
-            let failure = (error.watch(), error.copy());
-            self.steps.state().company.failures.push(failure);
-        }
     }
 
     /// Wakers are the application's code, so they are called without the lock.

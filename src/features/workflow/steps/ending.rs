@@ -2,7 +2,12 @@
 //!
 //! A wait ends the run with a pause, and the handler gets an error to return. It may return another one. If that only follows from
 //! the wait, as in `let Ok(..) = wait else { .. }`, the pause counts. Any other error fails the run, so that no wait hides it.
+//!
+//! The handler may also return the error of the wait instead of that of a step beside it. That step fails the run if the handler
+//! still has its error at the pause. If the error is gone, it was handled or replaced. Only a later step or wait suggests that it was
+//! handled, and nothing says in which branch that one is. So the pause counts then, and a warning names the failure.
 
+use std::sync::Weak;
 use std::time::Duration;
 
 use super::{Step, Steps};
@@ -20,15 +25,21 @@ pub(super) struct Ending {
     first_error: Option<u64>,
     /// The handler has awaited something else since the last of them.
     has_gone_on: bool,
-    /// The error of a step beside the wait, which the handler has not handled.
-    failure: Option<TaskError>,
-    /// An error of the handler that the pause replaces.
-    ignored: Option<String>,
+    /// The errors of steps beside others: whether the handler still has one, and its copy.
+    failures: Vec<(Weak<()>, TaskError)>,
+    /// The first of them that the handler still had at the pause.
+    held: Option<TaskError>,
+    /// The first of them after which no step or wait has begun.
+    unanswered: Option<TaskError>,
+    /// Names the last step that has failed.
+    last_failure: Option<String>,
+    warning: Option<String>,
 }
 
 impl Steps {
-    /// Fails if a wait or a refused step has ended the run.
-    pub(crate) fn check_goes_on(&self) -> Result<(), TaskError> {
+    /// Notes that the handler begins a step or a wait. Fails if a wait or a refused step has ended the run.
+    pub(super) fn go_on(&self) -> Result<(), TaskError> {
+        self.state().ending.unanswered = None;
         self.refusal().map_or(Ok(()), |refusal| Err(TaskError::from(refusal)))?;
         if self.pauses() { Err(self.state().ending.error()) } else { Ok(()) }
     }
@@ -53,23 +64,34 @@ impl Steps {
         let Some(first_error) = self.state().ending.first_error else { return returned };
         let other = returned.err().filter(|error| !error.is_wait());
         let text = other.as_ref().map(ToString::to_string);
-        let has_gone_on = self.state().ending.has_gone_on;
-        if let Some(error) = other.filter(|error| has_gone_on || error.is_from_step() || error.serial() < first_error) {
+        let counts = self.state().ending.counts_any_error();
+        if let Some(error) = other.filter(|error| counts || error.is_from_step() || error.serial() < first_error) {
             return Err(error);
         }
         let ending = &mut self.state().ending;
-        ending.ignored = text
+        if let Some(error) = ending.held.take() {
+            return Err(error);
+        }
+        if let Some(error) = ending.unanswered.take() {
+            let hint =
+                "a step has failed beside a wait, and no step or wait has followed; to ignore its error, use step_with";
+            ending.warning = Some(hint.to_owned());
+            return Err(error);
+        }
+        let ignored = text
             .map(|text| format!("the handler turned the error of a wait into another one, which was ignored: {text}"));
+        ending.warning =
+            ending.last_failure.take().into_iter().chain(ignored).reduce(|all, next| format!("{all}; {next}"));
         ending.waits.sort_by_key(|wait| wait.cause);
         let time = ending.waits.iter().filter_map(Wait::time).min().unwrap_or(MAX_DELAY);
-        ending.failure.take().map_or_else(|| Ok(Outcome::pause_in_with(time, note(&ending.waits))), Err)
+        Ok(Outcome::pause_in_with(time, note(&ending.waits)))
     }
 
     /// The waits of the pause, and a warning about the handler's result.
     pub(crate) fn take_waits(&self) -> (Box<[Wait]>, Option<String>) {
         let ending = &mut self.state().ending;
         let waits = if ending.interruption.is_some() { Vec::new() } else { ending.waits.clone() };
-        (waits.into(), ending.ignored.take())
+        (waits.into(), ending.warning.take())
     }
 }
 
@@ -79,8 +101,24 @@ impl Step {
         let state = &mut *self.steps.state();
         let ending = &mut state.ending;
         ending.waits.extend(waits.into_iter().chain(state.company.take_blocked()));
-        ending.failure = ending.failure.take().or_else(|| state.company.unhandled_failure());
+        let held = ending.failures.drain(..).find(|(error, _)| error.strong_count() > 0);
+        ending.held = ending.held.take().or(held.map(|(_, copy)| copy));
         ending.error()
+    }
+
+    /// Remembers a failure of this step, in case the handler returns the error of a wait instead.
+    pub(crate) fn returns<T>(&self, mut result: Result<T, TaskError>) -> Result<T, TaskError> {
+        let Some(error) = result.as_mut().err().filter(|error| !error.is_wait()) else { return result };
+        // The text of an error is the application's code, so it is made without the lock.
+        let copy = error.copy();
+        let super::State { ending, company, .. } = &mut *self.steps.state();
+        ending.last_failure = Some(format!("the job pauses although the step {:?} has failed: {copy}", self.name));
+        if company.has_others() {
+            // The step around it answers for a nested one.
+            ending.unanswered = ending.unanswered.take().or_else(|| (!company.is_nested()).then(|| copy.copy()));
+            ending.failures.push((error.watch(), copy));
+        }
+        result
     }
 
     /// True if an error of the work may only say that the run has to end.
@@ -95,6 +133,11 @@ impl Ending {
         if matches!(reason, CancelReason::Shutdown | CancelReason::Requested) {
             self.interruption = Some(format!("{reason} before the step {step:?}"));
         }
+    }
+
+    /// True if an error that the handler has made after that of a wait may have another cause.
+    fn counts_any_error(&self) -> bool {
+        self.has_gone_on || self.held.is_none() && self.unanswered.is_some()
     }
 
     fn error(&mut self) -> TaskError {

@@ -90,7 +90,7 @@ impl Steps {
     /// Begins a step, or a wait.
     pub(crate) fn begin(&self, name: &str) -> Result<Step, TaskError> {
         check_name(name).map_err(TaskError::permanent)?;
-        self.check_goes_on()?;
+        self.go_on()?;
         if !self.state().used.insert(name.to_owned()) {
             return Err(used_twice(name));
         }
