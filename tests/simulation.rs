@@ -27,7 +27,7 @@ mod schema;
 mod sql;
 #[path = "../src/sync.rs"]
 mod sync;
-#[path = "../src/text.rs"]
+#[path = "../src/text/mod.rs"]
 mod text;
 #[path = "../src/time.rs"]
 mod time;

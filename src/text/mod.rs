@@ -1,8 +1,6 @@
 //! Prepares text for the database: notes, error chains and the messages of panics.
 #![deny(clippy::disallowed_methods)]
 
-// `tests/simulation.rs` includes this file by its path, and would look elsewhere.
-#[path = "text/finite.rs"]
 mod finite;
 
 use std::any::Any;
