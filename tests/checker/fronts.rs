@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use smol::Timer;
 use venturi::{Attempts, Context, FirstOf, JobInfo, Outcome, StepFailed, Submit, Task, TaskError, r#async, blocking};
 
-use super::handler::{State, handle};
+use super::handler::{Recorder, Sent, State, handle, step_or_wait};
 use super::history::Time;
 use super::server::connect;
 use super::task::{Carry, Job};
@@ -70,13 +70,15 @@ pub(super) trait Front {
         work: impl FnOnce() -> T + Send,
     ) -> Tried<T>;
     async fn sleep(run: &Run, name: &str, time: Duration) -> Tried<()>;
-    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<String>>;
+    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<Sent>>;
     async fn children<T: Task>(
         run: &Run,
         name: &str,
         tasks: Vec<Submit<'_, T>>,
         or_cancel: bool,
     ) -> Tried<Vec<JobInfo>>;
+    /// A step whose work is this line.
+    async fn nest(run: &Run, name: &str, line: usize, recorder: &Recorder<'_>) -> Tried<String>;
     async fn complete_in(run: &mut Run, state: &State, sql: &str) -> Tried<()>;
 }
 
@@ -127,7 +129,7 @@ impl Front for Threads {
         blocking::Steps::sleep(run, name, time)
     }
 
-    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<String>> {
+    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<Sent>> {
         blocking::Steps::signal(run, name, time)
     }
 
@@ -139,6 +141,13 @@ impl Front for Threads {
     ) -> Tried<Vec<JobInfo>> {
         use blocking::Steps;
         if or_cancel { run.children_or_cancel::<T, _>(name, tasks) } else { run.children::<T, _>(name, tasks) }
+    }
+
+    async fn nest(run: &Run, name: &str, line: usize, recorder: &Recorder<'_>) -> Tried<String> {
+        blocking::Steps::step(run, name, || {
+            recorder.enter(line, name);
+            block_on(step_or_wait::<Self>(line, run, recorder))
+        })
     }
 
     async fn complete_in(run: &mut Run, state: &State, sql: &str) -> Tried<()> {
@@ -200,7 +209,7 @@ impl Front for Futures {
         r#async::Steps::sleep(run, name, time).await
     }
 
-    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<String>> {
+    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<Sent>> {
         r#async::Steps::signal(run, name, time).await
     }
 
@@ -216,6 +225,14 @@ impl Front for Futures {
         } else {
             run.children::<T, _>(name, tasks).await
         }
+    }
+
+    async fn nest(run: &Run, name: &str, line: usize, recorder: &Recorder<'_>) -> Tried<String> {
+        r#async::Steps::step(run, name, || {
+            recorder.enter(line, name);
+            step_or_wait::<Self>(line, run, recorder)
+        })
+        .await
     }
 
     async fn complete_in(run: &mut Run, state: &State, sql: &str) -> Tried<()> {

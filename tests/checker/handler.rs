@@ -13,9 +13,9 @@ use super::fronts::Front;
 use super::history::{History, Line, Run, now};
 use super::lock;
 use super::oracle::Check;
-use super::task::{Carry, Job, Origin, Payload, with_kind};
+use super::task::{Carry, Job, Origin, Payload, float, with_kind};
 use super::views::{Claim, Views};
-use super::workload::{Combinator, Kind, Op, Race, Tries, ms};
+use super::workload::{Combinator, Kind, Op, Race, Tries, ms, owner, signals_of};
 
 /// The value of a wait whose time has run out.
 pub(super) const TIMED_OUT: &str = "timed out";
@@ -35,6 +35,14 @@ pub(super) struct State {
 
 pub(super) fn signal_name(line: usize, nth: usize) -> String {
     format!("signal {nth} of line {line}")
+}
+
+/// The value of a signal: its number, and a float.
+pub(super) type Sent = (usize, f64);
+
+/// Two values have the same text if they have the same bits.
+pub(super) fn signal_text((number, float): Sent) -> String {
+    format!("value {number} with {:x}", float.to_bits())
 }
 
 pub(super) async fn handle<F: Front>(
@@ -62,7 +70,7 @@ async fn follow_all<F: Front>(context: &mut Context<Carry>, recorder: &Recorder<
                 recorder.reach(place + 1..next, context);
                 together::<F>(how, place + 1..next, context, recorder).await?
             }
-            _ if op.is_step() || op.is_wait() => step_or_wait::<F>(place, context, recorder).await?,
+            _ if op.is_step() || op.is_wait() => maybe_nested::<F>(place, true, context, recorder).await?,
             _ => follow::<F>(place, context, recorder).await?,
         };
         recorder.pass(place, value, context);
@@ -82,7 +90,8 @@ async fn together<F: Front>(
     let mut lines = Vec::new();
     for place in places {
         lines.push(Box::pin(async move {
-            let value = step_or_wait::<F>(place, context, recorder).await?;
+            // A selection may drop a step.
+            let value = maybe_nested::<F>(place, how != Combinator::Select, context, recorder).await?;
             recorder.pass(place, value.clone(), context);
             Ok::<_, TaskError>(format!("{value} in line {place}"))
         }));
@@ -118,9 +127,9 @@ async fn follow<F: Front>(
         Op::Fail(times) if context.failure_count() < *times => return Err("it fails".into()),
         Op::Panic if context.failure_count() == 0 => std::panic::resume_unwind(Box::new("it panics")),
         Op::Die if claim.requeues == 0 => return Err(TaskError::permanent("it dies")),
-        Op::Carry => *context.carry_mut() = Some((*number, line)),
+        Op::Carry => *context.carry_mut() = Some((*number, line, float((job, number, line)))),
         Op::Checkpoint => {
-            *context.carry_mut() = Some((*number, line));
+            *context.carry_mut() = Some((*number, line, float((job, number, line))));
             context.checkpoint().await?;
         }
         Op::StepIn => return F::step_in(context, state, &name, &effect, || recorder.work(line)).await,
@@ -133,8 +142,22 @@ async fn follow<F: Front>(
     Ok(String::new())
 }
 
+async fn maybe_nested<F: Front>(
+    line: usize,
+    may_nest: bool,
+    context: &Context<Carry>,
+    recorder: &Recorder<'_>,
+) -> Result<String, TaskError> {
+    if may_nest && recorder.payload.nested.contains(&line) && recorder.payload.program[line].is_wait() {
+        recorder.run(|run| run.lines[line].is_nested = true);
+        F::nest(context, &format!("around {}", recorder.name(line)), line, recorder).await
+    } else {
+        step_or_wait::<F>(line, context, recorder).await
+    }
+}
+
 /// As [`follow`], for the lines that can run beside others.
-async fn step_or_wait<F: Front>(
+pub(super) async fn step_or_wait<F: Front>(
     line: usize,
     context: &Context<Carry>,
     recorder: &Recorder<'_>,
@@ -162,9 +185,14 @@ async fn step_or_wait<F: Front>(
         Op::SleepUntil(time) => {
             F::sleep_until(context, name, context.scheduled_for() + ms(*time)).await.map(|()| TIMED_OUT.to_owned())?
         }
-        Op::Signal(time) => F::signal(context, &signal_name(line, 0), ms(*time)).await?.unwrap_or(TIMED_OUT.to_owned()),
+        Op::Signal(time) => {
+            let (owner, nth) = signals_of(&recorder.payload.program, line)[0];
+            F::signal(context, &signal_name(owner, nth), ms(*time)).await?.map_or(TIMED_OUT.to_owned(), signal_text)
+        }
         Op::Children(batch) | Op::ChildrenOrCancel(batch) => {
-            let (origin, or_cancel) = (|nth| recorder.child(line, nth), matches!(op, Op::ChildrenOrCancel(_)));
+            let owner = owner(&recorder.payload.program, line);
+            let name = &if owner == line { name.clone() } else { recorder.name_in_race(owner) };
+            let (origin, or_cancel) = (|nth| recorder.child(owner, nth), matches!(op, Op::ChildrenOrCancel(_)));
             let ends =
                 with_kind!(K = batch.kind, F::children(context, name, batch.tasks::<K>(origin), or_cancel).await?);
             recorder.ends(line, &ends)
@@ -187,10 +215,10 @@ enum Winner {
 }
 
 fn waits(race: &Race, line: usize, context: &Context<Carry>, recorder: &Recorder<'_>) -> FirstOf<'static, Winner> {
-    let mut waits =
-        (1..=race.signals).fold(FirstOf::new(), |it, nth| it.signal(&signal_name(line, nth), Winner::Value));
+    let then = |sent| Winner::Value(signal_text(sent));
+    let mut waits = (1..=race.signals).fold(FirstOf::new(), |it, nth| it.signal(&signal_name(line, nth), then));
     if let Some(batch) = &race.children {
-        let (name, origin) = (format!("children of {}", recorder.name(line)), |nth| recorder.child(line, nth));
+        let (name, origin) = (recorder.name_in_race(line), |nth| recorder.child(line, nth));
         waits = with_kind!(K = batch.kind, {
             waits.children::<Job<K>, _>(&name, batch.tasks::<K>(origin), Winner::Children)
         });
@@ -205,7 +233,7 @@ fn waits(race: &Race, line: usize, context: &Context<Carry>, recorder: &Recorder
 }
 
 /// Writes one run into the history. Its drop is the end of the run, also of a future that is aborted.
-struct Recorder<'a> {
+pub(super) struct Recorder<'a> {
     state: &'a State,
     id: (i64, u32),
     claim: Claim,
@@ -236,6 +264,7 @@ impl<'a> Recorder<'a> {
             priority: context.priority(),
             origin: payload.origin,
             absorbed: payload.absorbed.clone(),
+            float: payload.float,
             carry: *context.carry(),
             created: context.scheduled_for(),
             worker: state.worker,
@@ -263,6 +292,11 @@ impl<'a> Recorder<'a> {
         format!("line {line} of {:?}", self.payload.origin)
     }
 
+    /// The name of the children of a `first_of`.
+    fn name_in_race(&self, line: usize) -> String {
+        format!("children of {}", self.name(line))
+    }
+
     fn child(&self, line: usize, nth: usize) -> Origin {
         Origin::Child { parent: self.id.0, life: self.claim.life, line, nth }
     }
@@ -271,7 +305,21 @@ impl<'a> Recorder<'a> {
         self.run(|run| run.front = places.start);
         for place in places {
             let (op, name, told) = (self.payload.program[place].clone(), self.name(place), context.cancel_reason());
-            let line = Line { op, place, name, reached: now(), told, worked: false, passed: None, last_end: None };
+            let (owner, signals) = (owner(&self.payload.program, place), signals_of(&self.payload.program, place));
+            let line = Line {
+                op,
+                place,
+                name,
+                owner,
+                signals,
+                host: None,
+                is_nested: false,
+                reached: now(),
+                told,
+                worked: false,
+                passed: None,
+                last_end: None,
+            };
             self.run(|run| run.lines.push(line));
             lock(&self.state.history).advance(self.payload.origin);
         }
@@ -288,6 +336,11 @@ impl<'a> Recorder<'a> {
     fn work(&self, line: usize) -> String {
         self.run(|run| run.lines[line].worked = true);
         format!("the work of run {}", self.id.1)
+    }
+
+    /// The work of the step around a wait.
+    pub(super) fn enter(&self, line: usize, host: &str) {
+        self.run(|run| run.lines[line].host = Some(host.to_owned()));
     }
 
     fn attempt(&self, line: usize, tries: Tries) -> Result<String, TaskError> {

@@ -119,6 +119,8 @@ pub(super) struct Run {
     pub(super) priority: Priority,
     pub(super) origin: Origin,
     pub(super) absorbed: Vec<Origin>,
+    /// The float in its payload.
+    pub(super) float: f64,
     /// The carry that it began with.
     pub(super) carry: Carry,
     pub(super) created: Time,
@@ -145,6 +147,13 @@ pub(super) struct Line {
     pub(super) op: Op,
     pub(super) place: usize,
     pub(super) name: String,
+    /// The line that has enqueued its children. It is an earlier one if the name is used again.
+    pub(super) owner: usize,
+    /// The line and the number of each signal that it asks for.
+    pub(super) signals: Vec<(usize, usize)>,
+    /// The name of the step that has this wait in its work, once that work has begun.
+    pub(super) host: Option<String>,
+    pub(super) is_nested: bool,
     pub(super) reached: Time,
     /// The run was told to end before it came here.
     pub(super) told: Option<CancelReason>,
@@ -226,10 +235,10 @@ impl History {
 
     /// The signals for this line that were sent and committed.
     pub(super) fn signals_for(&self, run: &Run, line: &Line) -> impl Iterator<Item = &Signal> {
-        let (key, numbers) = ((run.job, run.claim.life, line.place), line.op.signals());
+        let (key, wanted) = ((run.job, run.claim.life), line.signals.clone());
         self.signals
             .iter()
-            .filter(move |it| it.counts() && (it.job, it.life, it.line) == key && numbers.contains(&it.nth))
+            .filter(move |it| it.counts() && (it.job, it.life) == key && wanted.contains(&(it.line, it.nth)))
     }
 
     pub(super) fn pause_of(&self, run: &Run) -> Option<Time> {
@@ -272,13 +281,18 @@ impl Run {
         line.place >= self.front && line.passed.is_none()
     }
 
+    /// True for a `first_of` whose winner an earlier run has stored. It can only wait for children that have won.
+    pub(super) fn is_decided(&self, line: &Line) -> bool {
+        matches!(line.op, Op::FirstOf(_)) && self.claim.stored_steps.contains(&line.name)
+    }
+
     pub(super) fn stopped_at(&self) -> Option<&Op> {
         self.open_lines().next().map(|line| &line.op)
     }
 
     /// The nth child of this line.
     pub(super) fn child(&self, line: &Line, nth: usize) -> Origin {
-        Origin::Child { parent: self.job, life: self.claim.life, line: line.place, nth }
+        Origin::Child { parent: self.job, life: self.claim.life, line: line.owner, nth }
     }
 
     pub(super) fn has_child(&self, line: &Line, origin: Origin) -> bool {

@@ -220,4 +220,15 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Enqueue": {"count": 12, "lanes": 2, "priorities": [1, 1, 0], "start_within": 1, "via": "Commit"}},
                 {"Limit": [0, "1", {"per_lane": 5}]}]}"#,
     ),
+    (
+        "children that have won are repaired, and nested waits use the names of the race again",
+        r#"{"workers": [{"kinds": [0, 1], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "nested": [2, 3], "program": [
+                    {"FirstOf": {"signals": 1, "children": {"kind": 1, "count": 1, "program": ["Die", {"Sleep": 3600000}]},
+                        "lends_names": true}},
+                    "Die", {"Children": {"kind": 1, "count": 1, "program": ["Die", {"Sleep": 3600000}]}},
+                    {"Signal": 3600000}, {"Sleep": 1}]}},
+                "Rest", {"All": ["Requeue", "dead", 1]}, {"All": ["Requeue", "dead", 0]}, "Rest", {"Signal": 1}, "Rest",
+                {"One": ["RunNow", "pending", 0]}, "Rest"]}"#,
+    ),
 ];

@@ -5,12 +5,12 @@ use venturi::{JobId, Recipient, SignalOutcome};
 
 use super::Outcomes;
 use super::fronts::{Queue, ask};
-use super::handler::signal_name;
+use super::handler::{Sent, signal_name, signal_text};
 use super::history::{Signal, now};
 use super::oracle::Check;
 use super::stage::Stage;
-use super::task::{Job, with_kind};
-use super::workload::{KINDS, Kind, Route, Via};
+use super::task::{Job, float, with_kind};
+use super::workload::{KINDS, Kind, Route, Via, signals_of};
 
 /// A job by its id, or by its kind and once key.
 type Address = (i64, Option<(Kind, String)>);
@@ -18,19 +18,19 @@ type Address = (i64, Option<(Kind, String)>);
 /// Sends the signals of the job's program.
 pub(super) fn send(stage: &mut Stage<'_>, job: i64, route: Route) -> Outcomes {
     let (program, Some(life)) = (stage.views.program(job)?, stage.views.life(job)?) else { return Ok(()) };
-    let mut all: Vec<_> =
-        program.iter().enumerate().flat_map(|(line, op)| op.signals().map(move |nth| (line, nth))).collect();
+    let mut all: Vec<_> = (0..program.len()).flat_map(|line| signals_of(&program, line)).collect();
     if let Some(only) = route.only.checked_sub(1).and_then(|it| it.checked_rem(all.len())) {
         all = vec![all[only]];
     }
     let to = (job, key_of(stage, job).filter(|_| route.by_key));
     for (line, nth) in all {
-        let (began, name, value) = (now(), signal_name(line, nth), format!("value {}", stage.history().signals.len()));
+        let number = stage.history().signals.len();
+        let (began, name, value) = (now(), signal_name(line, nth), (number, float((job, number))));
         let answer = match route.via {
             None | Some(Via::Bulk) if to.1.is_none() => ask!(stage.queue, signal(job.into(), &name, &value))?,
             None | Some(Via::Bulk) => ask!(stage.queue, signal_to(recipient(&to), &name, &value))?,
-            Some(Via::Sql) => by_sql(stage, &to, &name, &value)?,
-            Some(end) => in_transaction(&mut stage.queue, recipient(&to), &name, &value, end == Via::Commit)?,
+            Some(Via::Sql) => by_sql(stage, &to, &name, value)?,
+            Some(end) => in_transaction(&mut stage.queue, recipient(&to), &name, value, end == Via::Commit)?,
         };
         let is_rolled_back = route.via == Some(Via::Rollback);
         stage.history().signals.push(Signal {
@@ -38,7 +38,7 @@ pub(super) fn send(stage: &mut Stage<'_>, job: i64, route: Route) -> Outcomes {
             life,
             line,
             nth,
-            value,
+            value: signal_text(value),
             answer,
             is_rolled_back,
             began,
@@ -66,7 +66,7 @@ fn recipient((job, key): &Address) -> Recipient {
     }
 }
 
-fn in_transaction(queue: &mut Queue, to: Recipient, name: &str, value: &str, commits: bool) -> Outcomes<SignalOutcome> {
+fn in_transaction(queue: &mut Queue, to: Recipient, name: &str, value: Sent, commits: bool) -> Outcomes<SignalOutcome> {
     match queue {
         Queue::Threads(queue, client) => {
             let mut transaction = client.transaction()?;
@@ -83,8 +83,8 @@ fn in_transaction(queue: &mut Queue, to: Recipient, name: &str, value: &str, com
     }
 }
 
-fn by_sql(stage: &Stage<'_>, (job, key): &Address, name: &str, value: &str) -> Outcomes<SignalOutcome> {
-    let (client, value) = (stage.site.connect()?, serde_json::Value::from(value));
+fn by_sql(stage: &Stage<'_>, (job, key): &Address, name: &str, value: Sent) -> Outcomes<SignalOutcome> {
+    let (client, value) = (stage.site.connect()?, serde_json::to_value(value)?);
     let notify = !stage.history().setup.silent_queue;
     let row = match key {
         None => block_on(client.query_one("SELECT venturi.signal($1, $2, $3, $4)", &[job, &name, &value, &notify])),

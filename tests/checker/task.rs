@@ -1,26 +1,39 @@
 //! The tasks of all kinds. Each carries the program of its handler.
 
 use std::cell::Cell;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 use serde::{Deserialize, Serialize};
 use venturi::{Lane, Limits, Merge, Pending, Priority, Submit, Task};
 
+use super::dice::Dice;
 use super::workload::{Batch, Caps, FORMER, KINDS, Merging, NEVER, Op, ms};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Payload {
     pub(super) origin: Origin,
     pub(super) program: Vec<Op>,
+    pub(super) nested: Vec<usize>,
+    /// The [`float`] of its origin.
+    pub(super) float: f64,
     /// The earlier tasks that were merged into this one.
     pub(super) absorbed: Vec<Origin>,
     merging: Option<Merging>,
     padding: String,
 }
 
-/// The run and the line that have written it.
-pub(super) type Carry = Option<(u32, usize)>;
+/// The run and the line that have written it, and the [`float`] of these and the job.
+pub(super) type Carry = Option<(u32, usize, f64)>;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// Any finite float, and always the same one for a key. Some are those that a conversion easily changes.
+pub(super) fn float(key: impl Hash) -> f64 {
+    let mut dice = Dice::new(BuildHasherDefault::<DefaultHasher>::default().hash_one(key));
+    let (any, price) = (f64::from_bits(dice.roll(u64::MAX)), dice.roll(100_000) as f64 / 100.0 * 1.19);
+    let edge = dice.pick(&[-0.0, 1.0, 1e22, 5e-324, f64::MIN_POSITIVE, f64::MAX, f64::MIN]);
+    dice.pick(&[if any.is_finite() { any } else { edge }, price, edge])
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) enum Origin {
     /// The nth task that was enqueued.
     Producer(usize),
@@ -100,6 +113,8 @@ impl Batch {
         Payload {
             origin,
             program: self.program.clone(),
+            nested: self.nested.clone(),
+            float: float(origin),
             absorbed: Vec::new(),
             merging: self.merging,
             padding: "x".repeat(self.padding),

@@ -187,6 +187,8 @@ pub(super) struct Batch {
     pub(super) merging: Option<Merging>,
     pub(super) padding: usize,
     pub(super) program: Vec<Op>,
+    /// The waits in these lines are in the work of a step, unless they are in a selection.
+    pub(super) nested: Vec<usize>,
 }
 
 /// Other ways than one call of the queue for each task or signal.
@@ -262,6 +264,8 @@ pub(super) struct Race {
     /// The timeout counts from the creation of the job.
     pub(super) is_deadline: bool,
     pub(super) cancels_losers: bool,
+    /// The next `Signal` has the name of its first signal. The next line with the same children has their name.
+    pub(super) lends_names: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -368,6 +372,26 @@ impl Batch {
 
 pub(super) fn is_shared(lane: &str) -> bool {
     lane.starts_with('/')
+}
+
+/// The line whose signal or children this one waits for.
+pub(super) fn owner(program: &[Op], place: usize) -> usize {
+    let op = &program[place];
+    let lends = |race: &Race| match op {
+        Op::Signal(_) => race.signals > 0,
+        Op::Children(batch) => race.children.as_ref() == Some(batch),
+        _ => false,
+    };
+    let is_lender = |it: &Op| matches!(it, Op::FirstOf(race) if race.lends_names && lends(race));
+    let is_rival = |it: &Op| it == op || matches!((it, op), (Op::Signal(_), Op::Signal(_)));
+    let nearest = program[..place].iter().rposition(|it| is_lender(it) || is_rival(it));
+    nearest.filter(|it| is_lender(&program[*it])).unwrap_or(place)
+}
+
+/// The line and the number of each signal that this line asks for.
+pub(super) fn signals_of(program: &[Op], place: usize) -> Vec<(usize, usize)> {
+    let owner = owner(program, place);
+    program[place].signals().map(|nth| (owner, if owner == place { nth } else { 1 })).collect()
 }
 
 impl Op {

@@ -16,6 +16,7 @@ impl Generator {
             workload.setup.shared_slots = self.pick(&[1, 3, 8]);
             workload.workers.iter_mut().for_each(|it| it.shares_slots = it.share != Some(Share::AtLeastOne));
         }
+        workload.actions.iter_mut().for_each(|action| self.vary_waits(action));
     }
 
     fn vary_action(&mut self, action: &mut Action) {

@@ -32,6 +32,37 @@ impl Generator {
         Route { by_key: self.chance(60), via, only }
     }
 
+    /// Puts waits into steps, and lets later waits use the names of a `first_of` again.
+    pub(super) fn vary_waits(&mut self, action: &mut Action) {
+        match action {
+            Action::Repeat(_, actions) => actions.iter_mut().for_each(|it| self.vary_waits(it)),
+            Action::Enqueue(batch) => self.vary_waits_of(batch),
+            _ => {}
+        }
+    }
+
+    fn vary_waits_of(&mut self, batch: &mut Batch) {
+        let mut later = Vec::new();
+        for op in &mut batch.program {
+            if let Op::Children(children)
+            | Op::ChildrenOrCancel(children)
+            | Op::FirstOf(Race { children: Some(children), .. }) = op
+            {
+                self.vary_waits_of(children);
+            }
+            let Op::FirstOf(race) = op else { continue };
+            if later.is_empty() && self.chance(60) {
+                race.lends_names = true;
+                later.extend(race.children.clone().map(Op::Children));
+                later.extend((race.signals > 0).then(|| Op::Signal(self.pick(&[30, 100, NEVER]))));
+            }
+        }
+        let end = batch.program.len() - usize::from(batch.program.last() == Some(&Op::CompleteIn));
+        batch.program.splice(end..end, later);
+        let waits = (0..batch.program.len()).filter(|line| batch.program[*line].is_wait());
+        batch.nested = waits.filter(|_| self.uses(F::Workflows, 25)).collect();
+    }
+
     fn story(&mut self, nth: usize) -> Action {
         let mut batch = Batch { count: self.pick(&[1, 1, 2]), program: self.program(0), ..self.placed() };
         if self.uses(F::DedupKeys, 50) {
@@ -123,6 +154,7 @@ impl Generator {
             is_deadline: self.uses(F::Dates, 50),
             cancels_losers: children.is_some() && self.chance(50),
             children,
+            lends_names: false,
         }
     }
 

@@ -10,7 +10,7 @@ use super::{Breach, Check, Debt, PATIENCE};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     for run in history.runs.values() {
-        for line in run.lines.iter().filter(|line| line.worked) {
+        for line in run.lines.iter().filter(|line| line.worked || line.host.is_some()) {
             if let Some(reason) = reason_to_end(history, run, line) {
                 found.push(
                     Check::NoStep.of(run.job, format!("run {} began {} after {reason:?}", run.number, line.name)),

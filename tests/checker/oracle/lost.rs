@@ -3,7 +3,7 @@
 use venturi::JournalEvent;
 
 use super::history::{History, Line, Run, group};
-use super::task::Origin;
+use super::task::{Origin, float};
 use super::views::{JobRow, Snapshot};
 use super::workload::{Batch, Kind, Merging, NEVER, Op, Race, Status, Verb, ms};
 use super::{Breach, Check, Debt, LONG_PATIENCE};
@@ -18,6 +18,11 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         if claim.recorded_runs + 1 != i64::from(number) {
             found
                 .push(Check::RunRecorded.of(job, format!("run {number} found {} in the journal", claim.recorded_runs)));
+        }
+        if run.float.to_bits() != float(run.origin).to_bits() {
+            found.push(
+                Check::SameValue.of(job, format!("its payload has {:?}, not {:?}", run.float, float(run.origin))),
+            );
         }
         found.extend(carry_is_kept(history, run));
         found.extend(merges_are_kept(history, run));
@@ -40,7 +45,7 @@ fn carry_is_kept(history: &History, run: &Run) -> Option<Breach> {
             && !history.workers[earlier.worker].spec.times_out;
         let drops_changes = earlier.stopped_at() == Some(&Op::Panic) || earlier.is_settled_as(JournalEvent::Paused);
         for (place, line) in earlier.lines.iter().enumerate() {
-            let carry = Some((earlier.number, place));
+            let carry = Some((earlier.number, place, float((run.job, earlier.number, place)).to_bits()));
             match line.op {
                 Op::Checkpoint if line.passed.is_some() => allowed = vec![carry],
                 Op::Carry if has_failed => allowed = vec![carry],
@@ -50,8 +55,9 @@ fn carry_is_kept(history: &History, run: &Run) -> Option<Breach> {
             }
         }
     }
-    let what = || format!("run {} began with the carry {:?}, not with one of {allowed:?}", run.number, run.carry);
-    (!allowed.contains(&run.carry)).then(|| Check::CarryKept.of(run.job, what()))
+    let carry = run.carry.map(|(number, place, float)| (number, place, float.to_bits()));
+    let what = || format!("run {} began with the carry {carry:?}, not with one of {allowed:?}", run.number);
+    (!allowed.contains(&carry)).then(|| Check::CarryKept.of(run.job, what()))
 }
 
 /// A task that is made of both has all tasks of its job since the last replacement.
@@ -132,7 +138,7 @@ fn family_is_shown(history: &History, job: &JobRow) -> Option<Breach> {
     let life = history.runs_of(job.id).next_back().map(|run| run.claim.life);
     let lines = history.runs_of(job.id).filter(|run| Some(run.claim.life) == life).flat_map(|run| &run.lines);
     let (mut least, mut most) = (0, 0);
-    for lines in group(lines, |&line| Some(&line.name)).values() {
+    for lines in group(lines, |&line| (line.owner == line.place).then_some(&line.name)).values() {
         let count = lines[0].op.children().map_or(0, |batch| batch.count);
         most += count;
         least += if job.status == Status::Completed && lines.iter().any(|it| it.passed.is_some()) { count } else { 0 };

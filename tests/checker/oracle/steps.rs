@@ -10,6 +10,7 @@ use super::{Breach, Check};
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     for visits in history.visits().values() {
         found.extend(runs_once(visits));
+        found.extend(host_runs_once(visits));
         found.extend(value_stays(history, visits));
         if let (_, Line { op: Op::Try(tries), .. }) = visits[0] {
             found.extend(has_its_attempts(history, visits, *tries));
@@ -39,6 +40,16 @@ fn runs_once(visits: &[Visit<'_>]) -> Option<Breach> {
     Some(Check::StepOnce.of(run.job, format!("run {} did {} again", run.number, line.name)))
 }
 
+/// The work of a step with a wait in it begins again, but only until the step is stored.
+fn host_runs_once(visits: &[Visit<'_>]) -> Option<Breach> {
+    let has_passed =
+        |run: &Run| visits.iter().any(|(earlier, line)| earlier.number < run.number && line.passed.is_some());
+    visits.iter().find_map(|(run, line)| {
+        let host = line.host.as_ref().filter(|host| run.claim.stored_steps.contains(host) || has_passed(run))?;
+        Some(Check::StepOnce.of(run.job, format!("run {} did {host} again", run.number)))
+    })
+}
+
 /// A run pauses only when its running steps are stored.
 fn is_not_dropped(visits: &[Visit<'_>]) -> Option<Breach> {
     let mut works = visits.iter().filter(|(_, line)| line.worked && line.op.is_step());
@@ -51,17 +62,23 @@ fn value_stays(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
     // A requeue may change the ends of children and the last error, until a later step or wait is stored.
     let is_fixed = |run: &Run, line: &Line| {
         let Some((passed, value)) = &line.passed else { return false };
-        matches!(line.op, Op::FirstOf(_))
+        line.is_nested
             || !(value.starts_with(CHILDREN) || value.starts_with(FAILED))
             || history.pause_of(run).is_some()
-            || run.lines.iter().any(|it| it.reached > *passed && it.worked && it.passed.is_some())
+            || run
+                .lines
+                .iter()
+                .any(|it| it.reached > *passed && (it.worked || it.host.is_some()) && it.passed.is_some())
     };
     let passes: Vec<_> = visits.iter().filter(|(_, line)| line.passed.is_some()).collect();
     let mut has_been_fixed = false;
     passes.windows(2).find_map(|pair| {
         let ((earlier, first), (run, line)) = (pair[0], pair[1]);
         has_been_fixed |= is_fixed(earlier, first);
-        let stays = has_been_fixed || has_failed(first) && earlier.claim.requeues == run.claim.requeues;
+        let has_other_winner =
+            matches!(line.op, Op::FirstOf(_)) && !value(line).is_some_and(|it| it.starts_with(CHILDREN));
+        let stays =
+            has_been_fixed || has_other_winner || has_failed(first) && earlier.claim.requeues == run.claim.requeues;
         (stays && value(first) != value(line)).then(|| {
             Check::SameValue.of(run.job, format!("{} gave {:?}, then {:?}", line.name, value(first), value(line)))
         })

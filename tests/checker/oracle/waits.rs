@@ -7,7 +7,7 @@ use venturi::{JournalEvent, SignalOutcome};
 use super::handler::{CHILDREN, TIMED_OUT};
 use super::history::{History, Line, Run, Signal, Time, Visit};
 use super::views::{JobRow, Snapshot};
-use super::workload::{Op, SOON, Status, Verb, ms};
+use super::workload::{Batch, Op, SOON, Status, Verb, ms};
 use super::{Breach, Check, Debt, PATIENCE};
 
 /// Times travel as seconds in a float.
@@ -70,7 +70,8 @@ fn signal_arrives(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
 fn is_answered(history: &History, nth: usize) -> Option<Breach> {
     let (signal, key) = (&history.signals[nth], |it: &Signal| (it.job, it.life, it.line, it.nth));
     let is_second = history.signals[..nth].iter().any(|it| it.counts() && key(it) == key(signal));
-    let mut lines = history.runs_of(signal.job).filter_map(|run| run.lines.get(signal.line));
+    let lines = history.runs_of(signal.job).flat_map(|run| &run.lines);
+    let mut lines = lines.filter(|line| line.signals.contains(&(signal.line, signal.nth)));
     let is_late = |line: &Line| matches!(line.op, Op::Signal(time) if line.reached + ms(time) < signal.ended);
     let is_wrong = match signal.answer {
         SignalOutcome::Sent => is_second,
@@ -87,7 +88,9 @@ fn first_wins(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
     let won = if value == TIMED_OUT {
         timeout?.0
     } else if value.starts_with(CHILDREN) {
-        line.last_end?
+        // Their ends may be those of a repair after they have won.
+        let is_repaired = |batch: &Batch| run.is_decided(line) && has_requeues(history, batch.kind, Time::UNIX_EPOCH);
+        line.last_end.filter(|_| !line.op.children().is_some_and(is_repaired))?
     } else if let Some(signal) = history.signals_for(run, line).find(|it| it.value == *value) {
         signal.began
     } else {
@@ -147,9 +150,10 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt
     for job in snapshot.with(Status::Pending).filter(is_served) {
         let Some(run) = waiting_run(history, snapshot, job) else { continue };
         let is_over = |line: &&Line| {
+            let has_come =
+                line.op.timeout().is_some_and(|time| time <= SOON) || history.signals_for(run, line).next().is_some();
             matches!(line.op, Op::Try(_))
-                || line.op.timeout().is_some_and(|time| time <= SOON)
-                || history.signals_for(run, line).next().is_some()
+                || has_come && !run.is_decided(line)
                 || line.op.children().is_some() && !snapshot.unfinished().any(|it| run.has_child(line, it.origin))
         };
         if let Some(line) = run.open_lines().find(is_over) {
@@ -161,7 +165,12 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt
 /// The causes that the column `waits` must have, sorted. `None` means that the job is in no long wait.
 pub(super) fn causes(history: &History, snapshot: &Snapshot, job: &JobRow) -> Option<Vec<&'static str>> {
     let mut causes = Vec::new();
-    for Line { op, .. } in waiting_run(history, snapshot, job)?.open_lines() {
+    let run = waiting_run(history, snapshot, job)?;
+    for line @ Line { op, .. } in run.open_lines() {
+        if run.is_decided(line) {
+            causes.push("children");
+            continue;
+        }
         causes.extend(op.signals().map(|_| "signal").chain(op.children().map(|_| "children")));
         match op {
             Op::Sleep(_) | Op::SleepUntil(_) => causes.push("sleep"),
