@@ -6,7 +6,8 @@ use super::place::Place;
 
 fn family(name: &str) -> Place {
     let place = Place::new(name);
-    place.run(include_str!("family.sql"));
+    // The name that would harm a page makes way for one that would harm a terminal.
+    place.run(&include_str!("../../../web/tests/family.sql").replace(r#"\"><script>alert(1)</script>"#, r"no\u202e"));
     place
 }
 
