@@ -90,7 +90,7 @@ impl Steps {
     /// Begins a step, or a wait.
     pub(crate) fn begin(&self, name: &str) -> Result<Step, TaskError> {
         check_name(name).map_err(TaskError::permanent)?;
-        self.check_goes_on()?;
+        self.go_on()?;
         if !self.state().used.insert(name.to_owned()) {
             return Err(used_twice(name));
         }
@@ -148,7 +148,7 @@ impl Step {
     pub(crate) fn encode<T: Serialize + DeserializeOwned>(&self, result: T) -> Result<(T, Json), TaskError> {
         let what = format!("result of the step {:?}", self.name);
         let json = text::to_json(&format!("the {what}"), &result, MAX_RESULT).map_err(TaskError::permanent)?;
-        let what = format!("{what} back as a replay would (JSON has no NaN or infinity)");
+        let what = format!("{what} back as a replay would");
         Ok((decode_value(&what, &json).map_err(TaskError::permanent)?, json))
     }
 
