@@ -231,4 +231,10 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 "Rest", {"All": ["Requeue", "dead", 1]}, {"All": ["Requeue", "dead", 0]}, "Rest", {"Signal": 1}, "Rest",
                 {"One": ["RunNow", "pending", 0]}, "Rest"]}"#,
     ),
+    (
+        "a signal that has timed out beside first_of causes no run",
+        r#"{"setup": {"only_futures": true}, "workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Together": ["Join", 2]},
+                {"FirstOf": {"signals": 1, "timeout": 1000, "lends_names": true}}, {"Signal": 30}]}}]}"#,
+    ),
 ];

@@ -171,7 +171,8 @@ pub(super) fn causes(history: &History, snapshot: &Snapshot, job: &JobRow) -> Op
             causes.push("children");
             continue;
         }
-        causes.extend(op.signals().map(|_| "signal").chain(op.children().map(|_| "children")));
+        let signals = line.signals.iter().filter(|signal| !has_timed_out(run, signal));
+        causes.extend(signals.map(|_| "signal").chain(op.children().map(|_| "children")));
         match op {
             Op::Sleep(_) | Op::SleepUntil(_) => causes.push("sleep"),
             Op::FirstOf(race) => causes.extend(race.timeout.map(|_| "timeout")),
@@ -180,6 +181,12 @@ pub(super) fn causes(history: &History, snapshot: &Snapshot, job: &JobRow) -> Op
     }
     causes.sort_unstable();
     Some(causes)
+}
+
+/// Such a signal can't come any more.
+fn has_timed_out(run: &Run, signal: &(usize, usize)) -> bool {
+    let asks = |line: &&Line| matches!(line.op, Op::Signal(_)) && line.signals.contains(signal);
+    run.lines.iter().filter(asks).any(|line| line.passed.as_ref().is_some_and(|(_, value)| value == TIMED_OUT))
 }
 
 /// The last run of a job that is not due soon.

@@ -74,7 +74,11 @@ pub(crate) async fn signal<T: DeserializeOwned>(step: &Step, timeout: Duration) 
             // The end of the wait is stored, because the signal may come at this very moment.
             None if end.is_now() => {
                 let value = step.earlier(step.store(step.entry(None)).await?)?;
-                Signal { value, at: end.at.unwrap_or(step.claimed_at()) }
+                let signal = Signal { value, at: end.at.unwrap_or(step.claimed_at()) };
+                if signal.value.is_none() {
+                    step.learn_signal(name.to_owned(), signal.clone());
+                }
+                signal
             }
             None => return Ok(Standing::Blocked(vec![end.wait(Cause::Signal, name)])),
         };

@@ -62,8 +62,8 @@ pub(crate) struct Ahead {
 }
 
 impl Company {
-    pub(super) fn take_blocked(&mut self) -> impl Iterator<Item = Wait> {
-        self.members.values_mut().flat_map(|member| take(&mut member.blocked_on))
+    pub(super) fn take_blocked(&mut self) -> impl Iterator<Item = Vec<Wait>> {
+        self.members.values_mut().map(|member| take(&mut member.blocked_on))
     }
 
     /// For a member that has returned: true if others run beside it, apart from those that have it in their work.

@@ -100,7 +100,13 @@ impl Step {
     pub(crate) fn pause_for(&self, waits: Vec<Wait>) -> TaskError {
         let state = &mut *self.steps.state();
         let ending = &mut state.ending;
-        ending.waits.extend(waits.into_iter().chain(state.company.take_blocked()));
+        for waits in [waits].into_iter().chain(state.company.take_blocked()) {
+            // A wait beside `first_of` may have timed out on one of its signals. That would end the pause at once, which is
+            // only of use if nothing else can win.
+            let can_end = |wait: &Wait| !state.past.has_timed_out(wait);
+            let is_hopeless = !waits.iter().any(can_end);
+            ending.waits.extend(waits.into_iter().filter(|wait| is_hopeless || can_end(wait)));
+        }
         let held = ending.failures.drain(..).find(|(error, _)| error.strong_count() > 0);
         ending.held = ending.held.take().or(held.map(|(_, copy)| copy));
         ending.error()

@@ -186,6 +186,10 @@ impl Past {
         self.signals.get(name).cloned()
     }
 
+    pub(super) fn has_timed_out(&self, wait: &Wait) -> bool {
+        wait.cause == Cause::Signal && self.signals.get(&wait.name).is_some_and(|it| it.value.is_none())
+    }
+
     pub(super) fn deadline(&self, cause: Cause, name: &str) -> Option<Deadline> {
         self.deadlines.get(&(cause, name.to_owned())).copied()
     }
