@@ -58,9 +58,10 @@ use self::workload::Workload;
 type Outcomes<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 /// A few seeds take minutes. None of these does.
-const FIXED_SEEDS: Range<u64> = 10..42;
+const FIXED_SEEDS: Range<u64> = 10..50;
 
 #[test]
+#[ignore = "`.ci/run` plays them with scripts/check-random --fixed"]
 fn the_fixed_seeds_break_no_rule() -> Outcomes {
     check(&Server::start()?, FIXED_SEEDS, Duration::from_secs(60))
 }

@@ -118,7 +118,7 @@ const EXPECTED: [&str; 30] = [
 /// Only a few stories, because `.ci/run` plays thousands in an optimised build.
 #[test]
 fn whatever_goes_wrong_every_rule_holds() {
-    try_seeds(0, 40, false).unwrap_or_else(|failed| panic!("{failed}"));
+    try_seeds(0, 20, false).unwrap_or_else(|failed| panic!("{failed}"));
 }
 
 #[test]
