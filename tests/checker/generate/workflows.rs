@@ -54,7 +54,10 @@ impl Generator {
             if later.is_empty() && self.chance(60) {
                 race.lends_names = true;
                 later.extend(race.children.clone().map(Op::Children));
-                later.extend((race.signals > 0).then(|| Op::Signal(self.pick(&[30, 100, NEVER]))));
+                let timeout = (race.signals > 0).then(|| self.pick(&[30, 100, NEVER]));
+                // If its only signal timed out in a join, the race would rightly end the job as dead.
+                let has_other_end = race.signals > 1 || race.children.is_some() || race.timeout.is_some();
+                later.extend(timeout.map(|time| Op::Signal(if has_other_end { time } else { NEVER })));
             }
         }
         let end = batch.program.len() - usize::from(batch.program.last() == Some(&Op::CompleteIn));
