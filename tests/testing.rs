@@ -9,7 +9,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use venturi::testing::{Drained, Expected, TestSchema};
 use venturi::{
-    Backoff, Database, DedupKey, JobFilter, JobId, JobStatus, JournalEvent, Outcome, Submit, Task, TaskError,
+    Backoff, Database, DedupKey, ErrorKind, JobFilter, JobId, JobStatus, JournalEvent, Outcome, RawJob, Submit, Task,
+    TaskError,
 };
 
 const HOUR: Duration = Duration::from_secs(3_600);
@@ -278,4 +279,35 @@ fn a_schema_goes_with_its_test_also_by_a_panic() {
     });
     assert!(catch_unwind(dying).is_err());
     assert!(!exists(&name));
+}
+
+#[test]
+fn raw_jobs_are_stored_in_their_order_or_say_how_far_they_came() {
+    for is_async in [false, true] {
+        let schema = schema();
+        let enqueue = |jobs: Vec<RawJob>| {
+            if is_async {
+                futures_lite::future::block_on(async {
+                    venturi::r#async::Queue::connect(&schema.database()).await?.enqueue_raw_many(jobs).await
+                })
+            } else {
+                venturi::blocking::Queue::connect(&schema.database())?.enqueue_raw_many(jobs)
+            }
+        };
+        let plain = |kind: &str| RawJob::new(kind, "1").unwrap();
+        let keyed = || plain("b").dedup_key("k").unwrap();
+        let stored = enqueue(vec![plain("a"), plain("b"), keyed(), plain("a"), keyed()]).unwrap();
+        let ids: Vec<_> = stored.iter().map(|it| it.id).collect();
+        assert!(ids[..4].is_sorted_by(|one, next| one < next) && ids[4] == ids[2], "{stored:?}");
+
+        let large = RawJob::new("a", format!("\"{}\"", "x".repeat(1_000_000))).unwrap();
+        assert_eq!(enqueue(vec![plain("a"), keyed(), large]).unwrap_err().kind(), ErrorKind::Payload);
+        assert_eq!(schema.jobs(JobFilter::new()).unwrap().len(), 4);
+
+        let mut client = postgres::Client::connect(&cluster::shared_url().unwrap(), postgres::NoTls).unwrap();
+        client.batch_execute(&format!("ALTER TABLE {}.live ADD CHECK (kind <> 'c')", schema.name())).unwrap();
+        let error = enqueue(vec![plain("a"), keyed(), plain("a"), plain("c")]).unwrap_err();
+        assert_eq!(error.partial().map(|it| (it.enqueued.len(), it.in_doubt)), Some((2, 0)), "{error}");
+        assert_eq!((error.kind(), schema.jobs(JobFilter::new()).unwrap().len()), (ErrorKind::Partly, 5));
+    }
 }

@@ -142,7 +142,19 @@ impl QueueHandle {
     }
 
     pub(crate) async fn enqueue_raw(&self, job: RawJob) -> Result<Enqueued, Error> {
-        RawJob::stored(self.call(job.request(self.settings.max_payload)?).await?)
+        let stored = RawJob::stored(self.call(job.request(self.settings.max_payload)?).await?, 1)?;
+        stored.first().copied().ok_or_else(|| Error::defect("enqueueing: there was no job"))
+    }
+
+    pub(crate) async fn enqueue_raw_many(&self, jobs: Vec<RawJob>) -> Result<Vec<Enqueued>, Error> {
+        let mut enqueued = Vec::with_capacity(jobs.len());
+        for (request, size) in RawJob::requests(jobs, self.settings.max_payload, self.batch_size.get())? {
+            match self.call(request).await.and_then(|response| RawJob::stored(response, size)) {
+                Ok(stored) => enqueued.extend(stored),
+                Err(error) => return Err(RawJob::failed(error, enqueued, size)),
+            }
+        }
+        Ok(enqueued)
     }
 
     /// Stores a job, and waits until it has ended.

@@ -16,7 +16,7 @@ use crate::connection::batch_size::BatchSize;
 pub(super) const MAX_BATCH: usize = 10_000;
 
 /// Bytes that a row takes in a statement besides its payload. An estimate.
-const ROW: usize = 96;
+pub(super) const ROW: usize = 96;
 
 /// One call of `enqueue` or `enqueue_many`. Its driver repeats these steps:
 ///

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::value::RawValue;
 
-use crate::error::{Error, ErrorKind};
+use crate::error::{Error, ErrorKind, Partial};
 use crate::features::enqueue::queries::keyed::{Decision, KeyedJob, Stance};
 use crate::job::dedup_key::DedupKey;
 use crate::job::enqueued::{Effect, Enqueued};
@@ -14,6 +14,7 @@ use crate::job::lane::Lane;
 use crate::job::submit::{NewJob, NewJobs, Once, checked_trace, payload_too_large, stored_delay, stored_due_time};
 use crate::job::task::{Priority, check_kind};
 use crate::queue::call::{KeyedRequest, KeyedResponse, Request, Response};
+use crate::queue::enqueue_tasks::{MAX_BATCH, ROW};
 
 /// A job given by the name of its kind and its payload as JSON text, for tools and gateways that have no [`Task`] type
 /// for it.
@@ -163,13 +164,47 @@ impl RawJob {
         Ok(Request::Keyed(KeyedRequest { keyed, followers: Vec::new(), until: None }))
     }
 
-    pub(crate) fn stored(response: Response) -> Result<Enqueued, Error> {
-        match response {
-            Response::Enqueued(ids) => ids.first().map(|id| Enqueued { id: JobId(*id), effect: Effect::Inserted }),
-            Response::Keyed(KeyedResponse::Stored(stored)) => Some(stored),
-            _ => None,
+    /// The requests for these jobs in their order, each with the number of its jobs.
+    pub(crate) fn requests(
+        jobs: Vec<Self>,
+        max_payload: usize,
+        batch_bytes: usize,
+    ) -> Result<Vec<(Request, usize)>, Error> {
+        let (mut requests, mut jobs) = (Vec::new(), jobs.into_iter().peekable());
+        while let Some(first) = jobs.next() {
+            if first.job.has_key() {
+                requests.push((first.request(max_payload)?, 1));
+                continue;
+            }
+            let mut bytes = first.job.size() + ROW;
+            let mut batch = vec![first.into_job(max_payload)?];
+            while let Some(next) = jobs.next_if(|it| {
+                !it.job.has_key() && batch.len() < MAX_BATCH && bytes + it.job.size() + ROW <= batch_bytes
+            }) {
+                bytes += next.job.size() + ROW;
+                batch.push(next.into_job(max_payload)?);
+            }
+            let size = batch.len();
+            requests.push((Request::Enqueue(NewJobs::new(batch)), size));
         }
-        .ok_or_else(|| Error::defect("enqueueing: the answer does not fit"))
+        Ok(requests)
+    }
+
+    /// The jobs of a request for so many.
+    pub(crate) fn stored(response: Response, size: usize) -> Result<Vec<Enqueued>, Error> {
+        match response {
+            Response::Enqueued(ids) if ids.len() == size => {
+                Ok(ids.into_iter().map(|id| Enqueued { id: JobId(id), effect: Effect::Inserted }).collect())
+            }
+            Response::Keyed(KeyedResponse::Stored(stored)) => Ok(vec![stored]),
+            _ => Err(Error::defect("enqueueing: the answer does not fit")),
+        }
+    }
+
+    /// The error of a request for so many jobs, after earlier ones have stored these.
+    pub(crate) fn failed(error: Error, enqueued: Vec<Enqueued>, size: usize) -> Error {
+        let in_doubt = if matches!(error.kind(), ErrorKind::Unknown | ErrorKind::Internal) { size } else { 0 };
+        error.after(Partial { enqueued, in_doubt })
     }
 }
 

@@ -104,6 +104,11 @@ impl crate::r#async::Queue {
         self.handle.enqueue_raw(job).await
     }
 
+    #[doc = include_str!("docs/enqueue_raw_many.md")]
+    pub async fn enqueue_raw_many(&self, jobs: impl IntoIterator<Item = RawJob>) -> Result<Vec<Enqueued>, Error> {
+        self.handle.enqueue_raw_many(jobs.into_iter().collect()).await
+    }
+
     #[doc = include_str!("docs/enqueue_with.md")]
     ///
     /// # Example
@@ -234,6 +239,11 @@ impl crate::blocking::Queue {
     #[doc = include_str!("docs/enqueue_raw.md")]
     pub fn enqueue_raw(&self, job: RawJob) -> Result<Enqueued, Error> {
         block_on(self.handle.enqueue_raw(job))
+    }
+
+    #[doc = include_str!("docs/enqueue_raw_many.md")]
+    pub fn enqueue_raw_many(&self, jobs: impl IntoIterator<Item = RawJob>) -> Result<Vec<Enqueued>, Error> {
+        block_on(self.handle.enqueue_raw_many(jobs.into_iter().collect()))
     }
 
     #[doc = include_str!("docs/enqueue_with.md")]
