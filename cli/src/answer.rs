@@ -3,14 +3,14 @@
 use std::fmt;
 
 use comfy_table::{Attribute, Cell, Color, ContentArrangement, presets};
-use serde_json::Value;
 
 use crate::failure::Failure;
+use crate::json::Json;
 use crate::out;
 use crate::plain::plain;
 
 pub(crate) enum Answer {
-    Json(Value),
+    Json(Json),
     /// A table, and the text below it.
     Table(Table, String),
     Text(String),
@@ -29,12 +29,12 @@ impl From<String> for Answer {
 }
 
 /// Makes only the answer that is wanted.
-pub(crate) fn answer<T: Into<Answer>>(
+pub(crate) fn answer<D: Into<Json>, T: Into<Answer>>(
     as_json: bool,
-    document: impl FnOnce() -> Value,
+    document: impl FnOnce() -> D,
     text: impl FnOnce() -> T,
 ) -> Result<Answer, Failure> {
-    Ok(if as_json { Answer::Json(document()) } else { text().into() })
+    Ok(if as_json { Answer::Json(document().into()) } else { text().into() })
 }
 
 pub(crate) fn print(answer: &Answer) -> Result<(), Failure> {

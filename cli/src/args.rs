@@ -11,6 +11,8 @@ use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use venturi::{JobStatus, Missed, OnDuplicate, Priority, Rate};
 
+use crate::time::{duration, instant, pause};
+
 const CODES: &str = "Exit codes: 0 done; 1 it failed, or there is no such job; 2 the arguments are wrong, or a change of \
                      many jobs was not confirmed; 3 `doctor` has found an error. With --json, the answer is one JSON \
                      document on standard output, and `status --watch` prints one per line.";
@@ -56,7 +58,7 @@ pub(crate) enum Command {
         #[arg(long, value_name = "VERSION", default_value_t = 0, requires = "sql")]
         from: i32,
     },
-    /// Stores a job, and prints its number.
+    /// Stores a job and prints its number, or with --lines one for each line.
     Enqueue(Enqueue),
     /// Counts the jobs of each kind.
     Status {
@@ -136,12 +138,16 @@ pub(crate) struct Enqueue {
     /// The payload as JSON. `@FILE` reads a file, and `-` reads standard input.
     #[arg(long, default_value = "null", value_name = "JSON|@FILE|-", allow_hyphen_values = true)]
     pub(crate) payload: String,
+    /// Store a job for each line of this file, with the line as its payload. `-` reads standard input.
+    #[arg(long, value_name = "FILE|-", conflicts_with_all = ["payload", "key", "once"])]
+    pub(crate) lines: Option<PathBuf>,
     #[arg(long, value_enum, default_value = "normal")]
     pub(crate) priority: Urgency,
     /// Make the job due after this time, such as 90s or 2h. The limit is 36500 days.
-    #[arg(long, value_parser = humantime::parse_duration, conflicts_with = "due_at")]
+    #[arg(long, value_parser = duration, conflicts_with = "due_at")]
     pub(crate) delay: Option<Duration>,
-    /// Make the job due at this time in UTC, such as 2030-01-31T12:00:00Z. A time in the past means now.
+    /// Make the job due at this time, such as 2030-01-31T14:00:00+02:00. Without an offset it is in UTC. A time in the
+    /// past means now.
     #[arg(long, value_name = "INSTANT", value_parser = instant)]
     pub(crate) due_at: Option<SystemTime>,
     /// The lane of the job: the customer, account or API key that it belongs to.
@@ -154,13 +160,13 @@ pub(crate) struct Enqueue {
     #[arg(long, value_enum, default_value = "replace", requires = "key")]
     pub(crate) on_duplicate: Duplicate,
     /// Cancel the job if it has not started this long after it is due, such as 10m.
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "TIME", value_parser = duration)]
     pub(crate) start_within: Option<Duration>,
     /// Store only one job for repeated calls with this key. The others return the first job, even if it has ended.
     #[arg(long, value_name = "KEY", requires = "once_for", allow_hyphen_values = true)]
     pub(crate) once: Option<String>,
     /// How long the first call with the key of --once is remembered, such as 1d.
-    #[arg(long = "for", value_name = "TIME", value_parser = humantime::parse_duration, requires = "once")]
+    #[arg(long = "for", value_name = "TIME", value_parser = duration, requires = "once")]
     pub(crate) once_for: Option<Duration>,
     /// The context of the job's trace, such as a W3C traceparent. The limit is 512 bytes.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
@@ -225,7 +231,7 @@ pub(crate) enum Jobs {
         /// The name that the handler uses.
         name: String,
         /// The value for the handler, as JSON. Text needs quotes: '"yes"'.
-        #[arg(default_value = "null")]
+        #[arg(default_value = "null", allow_negative_numbers = true)]
         value: String,
     },
     /// Sends a signal to the job that was enqueued with a once key.
@@ -233,11 +239,12 @@ pub(crate) enum Jobs {
         /// The kind of the job.
         kind: String,
         /// Its once key, as in `enqueue --once`.
+        #[arg(allow_negative_numbers = true)]
         key: String,
         /// The name that the handler uses.
         name: String,
         /// The value for the handler, as JSON. Text needs quotes: '"yes"'.
-        #[arg(default_value = "null")]
+        #[arg(default_value = "null", allow_negative_numbers = true)]
         value: String,
     },
     /// Runs a job now that waits for its due time or its next try, or with --all every job that fits.
@@ -337,7 +344,11 @@ pub(crate) enum Lanes {
     /// Lists the 100 lanes with the most ready jobs.
     List,
     /// Lets a lane go on that a dead job has stopped. The dead job stays dead.
-    Resume { kind: String, lane: String },
+    Resume {
+        kind: String,
+        #[arg(allow_negative_numbers = true)]
+        lane: String,
+    },
 }
 
 #[derive(Debug, Subcommand)]
@@ -373,7 +384,7 @@ pub(crate) struct NewSchedule {
     #[arg(long, value_name = "EXPRESSION", conflicts_with = "every")]
     pub(crate) cron: Option<String>,
     /// The time between two jobs, such as 15m.
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "TIME", value_parser = duration)]
     pub(crate) every: Option<Duration>,
     /// The time zone of the expression, such as Europe/Berlin. New schedules have UTC.
     #[arg(long)]
@@ -422,11 +433,11 @@ pub(crate) struct Ages {
     /// Only jobs of this kind.
     #[arg(long)]
     pub(crate) kind: Option<String>,
-    #[arg(long, value_name = "AGE", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "AGE", value_parser = duration)]
     pub(crate) completed_older_than: Option<Duration>,
-    #[arg(long, value_name = "AGE", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "AGE", value_parser = duration)]
     pub(crate) cancelled_older_than: Option<Duration>,
-    #[arg(long, value_name = "AGE", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "AGE", value_parser = duration)]
     pub(crate) dead_older_than: Option<Duration>,
     #[command(flatten)]
     pub(crate) consent: Consent,
@@ -441,13 +452,13 @@ pub(crate) struct Which {
     #[arg(long, value_parser = status())]
     pub(crate) status: Vec<JobStatus>,
     /// Only jobs with this dedup key.
-    #[arg(long)]
+    #[arg(long, allow_hyphen_values = true)]
     pub(crate) key: Option<String>,
     /// Only jobs of this lane.
-    #[arg(long)]
+    #[arg(long, allow_hyphen_values = true)]
     pub(crate) lane: Option<String>,
     /// Only finished jobs whose note or last error contains this text.
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     pub(crate) note: Option<String>,
     /// Only the children of this job.
     #[arg(long, value_name = "ID")]
@@ -487,55 +498,4 @@ pub(crate) struct Consent {
 
 fn status() -> impl TypedValueParser<Value = JobStatus> {
     PossibleValuesParser::new(["pending", "claimed", "completed", "dead", "cancelled"]).try_map(|word| word.parse())
-}
-
-/// Reads a time in the years 0 to 9999. The parser knows none before 1970. So we add 400 years, after which the
-/// calendar repeats, and subtract them from the result.
-fn instant(text: &str) -> Result<SystemTime, String> {
-    const FIRST_YEAR: u32 = 1970;
-    const YEARS: u32 = 400;
-    const SECONDS: u64 = 146_097 * 86_400;
-    let parse = |text: &str| humantime::parse_rfc3339_weak(text).map_err(|error| error.to_string());
-    // A number may have a sign, but a year may not.
-    let digits = text.split_at_checked(4).filter(|(year, _)| year.bytes().all(|digit| digit.is_ascii_digit()));
-    let early = digits.and_then(|(year, rest)| Some((year.parse::<u32>().ok()?, rest)));
-    let Some((year, rest)) = early.filter(|(year, _)| *year < FIRST_YEAR) else { return parse(text) };
-    let times = (FIRST_YEAR - year).div_ceil(YEARS);
-    let later = parse(&format!("{:04}{rest}", year + times * YEARS))?;
-    later.checked_sub(Duration::from_secs(u64::from(times) * SECONDS)).ok_or_else(|| "too long ago".to_owned())
-}
-
-/// Refuses intervals that would keep the server busy.
-fn pause(text: &str) -> Result<Duration, String> {
-    let pause = humantime::parse_duration(text).map_err(|error| error.to_string())?;
-    if pause < Duration::from_millis(100) { Err("at least 100ms".to_owned()) } else { Ok(pause) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// The seconds from this time to 1970.
-    fn seconds_before(text: &str) -> u64 {
-        SystemTime::UNIX_EPOCH.duration_since(instant(text).unwrap()).unwrap().as_secs()
-    }
-
-    #[test]
-    fn instants_before_1970_are_read() {
-        assert_eq!(instant("1970-01-01T00:00:00Z"), Ok(SystemTime::UNIX_EPOCH));
-        assert_eq!(seconds_before("1969-12-31 23:59:59"), 1, "in UTC, as the one with a Z");
-        assert_eq!(seconds_before("1600-02-29T00:00:00Z"), 11_670_998_400);
-        assert_eq!(seconds_before("0000-01-01T00:00:00Z"), 62_167_219_200);
-        for nonsense in [
-            "1900-02-29T00:00:00Z",
-            "1969",
-            "",
-            "-001-01-01T00:00:00Z",
-            "+969-01-01T00:00:00Z",
-            "ä",
-            "2030-01-01T00:00:00+02:00",
-        ] {
-            assert!(instant(nonsense).is_err(), "{nonsense}");
-        }
-    }
 }

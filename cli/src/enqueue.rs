@@ -10,15 +10,19 @@ use venturi::{Effect, RawJob};
 use crate::answer::{Answer, answer};
 use crate::args::Enqueue;
 use crate::failure::Failure;
+use crate::{input, lines};
 
 /// The largest payload in bytes. It is the default of a queue, which this command does not change.
-const MOST: u64 = 1_000_000;
+pub(crate) const MOST: u64 = 1_000_000;
 
 /// White space around the payload is read but not stored. This many bytes of it are allowed.
-const AROUND: u64 = 1_000;
+pub(crate) const AROUND: u64 = 1_000;
 
 pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, as_json: bool) -> Result<Answer, Failure> {
-    let stored = queue.enqueue_raw(job(it)?)?;
+    if let Some(file) = &it.lines {
+        return lines::enqueue(queue, it, file, as_json);
+    }
+    let stored = queue.enqueue_raw(job(it, &payload(&it.payload)?)?)?;
     let said = match stored.effect {
         Effect::Kept => format!("job {} is pending with this key, and was kept", stored.id),
         Effect::Replaced => format!("job {} was pending with this key, and is replaced", stored.id),
@@ -28,8 +32,8 @@ pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, as_json: bool) -> Result<Answ
     answer(as_json, || json!({ "id": stored.id.get(), "effect": stored.effect.as_str() }), || said)
 }
 
-fn job(it: &Enqueue) -> Result<RawJob, Failure> {
-    let job = RawJob::new(&it.kind, payload(&it.payload)?)?.priority(it.priority.into());
+pub(crate) fn job(it: &Enqueue, payload: &str) -> Result<RawJob, Failure> {
+    let job = RawJob::new(&it.kind, payload)?.priority(it.priority.into());
     let job = it.delay.iter().fold(job, |job, delay| job.delay(*delay));
     let job = it.due_at.iter().fold(job, |job, instant| job.due_at(*instant));
     let job = it.start_within.iter().fold(job, |job, time| job.start_within(*time));
@@ -51,7 +55,7 @@ pub(crate) fn payload(given: &str) -> Result<String, Failure> {
     let read = if let Some(file) = given.strip_prefix('@') {
         File::open(file).and_then(beginning)
     } else if given == "-" {
-        beginning(io::stdin().lock())
+        beginning(io::stdin())
     } else {
         return Ok(given.trim().to_owned());
     };
@@ -60,13 +64,12 @@ pub(crate) fn payload(given: &str) -> Result<String, Failure> {
         let what = format!("the payload is too large: {given}: the limit is {MOST} bytes");
         return Err(Failure::Usage(format!("{what}; store the data elsewhere and enqueue its name")));
     }
-    let text = String::from_utf8(bytes).map_err(|error| unread(io::Error::new(io::ErrorKind::InvalidData, error)))?;
-    Ok(text.trim().to_owned())
+    Ok(input::text_of(bytes).map_err(unread)?.trim().to_owned())
 }
 
 /// Reads just enough to see if there is too much. The input may have no end.
-fn beginning(from: impl Read) -> io::Result<Vec<u8>> {
+fn beginning(from: impl Read + 'static) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    from.take(MOST + AROUND + 1).read_to_end(&mut bytes)?;
+    input::decode(from)?.take(MOST + AROUND + 1).read_to_end(&mut bytes)?;
     Ok(bytes)
 }

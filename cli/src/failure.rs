@@ -32,10 +32,15 @@ pub(crate) fn complain(failure: &Failure) {
     };
 }
 
+/// Prints the failure if there is one, and returns the exit code.
+pub(crate) fn code_of(result: Result<(), Failure>) -> u8 {
+    result.inspect_err(complain).err().map_or(0, |failure| failure.code())
+}
+
 impl From<venturi::Error> for Failure {
     fn from(error: venturi::Error) -> Self {
-        let text = std::iter::successors(std::error::Error::source(&error), |error| error.source())
-            .fold(error.to_string(), |text, source| format!("{text}: {source}"));
+        // This form adds only the causes that the message lacks.
+        let text = format!("{error:?}");
         match error.kind() {
             ErrorKind::Config | ErrorKind::Payload | ErrorKind::DedupKey => Self::Usage(text),
             _ => Self::Failed(text),

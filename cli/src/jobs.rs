@@ -1,7 +1,7 @@
 //! Lists, shows and changes jobs.
 
+use serde_json::json;
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
 use venturi::blocking::Queue;
 use venturi::{
     CancelOutcome, DeleteOutcome, JobFilter, JobId, JobInfo, JobStatus, Recipient, RequeueOutcome, RunNowOutcome,
@@ -11,6 +11,7 @@ use venturi::{
 use crate::answer::{Answer, answer};
 use crate::args::{Consent, Dead, Jobs, Target, Which, WhichDead};
 use crate::failure::Failure;
+use crate::json::Json;
 use crate::schemas::Schemas;
 use crate::show;
 
@@ -25,6 +26,11 @@ pub(crate) fn on_dead_jobs(queues: &Schemas<Queue>, command: &Dead, json: bool) 
 
 pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Result<u8, Failure> {
     match command {
+        Jobs::Cancel(it) | Jobs::Run(it) | Jobs::Requeue(it) | Jobs::Delete(it)
+            if it.which.note.as_deref() == Some("") =>
+        {
+            Err(Failure::Usage("--note is empty, and each note contains that; give a text, or leave it out".to_owned()))
+        }
         Jobs::List { which, limit } => queues.each(|queue| list(queue, filter(which), *limit, json)),
         Jobs::Show { id } => queues.each(|queue| show_job(queue, *id, json)),
         Jobs::Signal { id, name, value } => queues.each(|queue| signal(queue, *id, name, value, json)),
@@ -223,7 +229,7 @@ fn list(queue: &Queue, filter: JobFilter, limit: u32, json: bool) -> Result<Answ
         }
     }
     jobs.truncate(wanted);
-    answer(json, || Value::from_iter(jobs.iter().map(show::job_json)), || show::jobs(&jobs))
+    answer(json, || Json::from_iter(jobs.iter().map(show::job_json)), || show::jobs(&jobs))
 }
 
 fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
@@ -239,8 +245,8 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
         }
     }
     let document = || {
-        let entries = Value::from_iter(journal.iter().map(show::entry_json));
-        json!({ "job": show::job_json(&job), "journal": entries })
+        let entries = journal.iter().map(show::entry_json).collect();
+        Json::from(json!({})).with("job", show::job_json(&job)).with("journal", entries)
     };
     answer(json, document, || show::job(&job, &journal))
 }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use serde_json::{Value, json};
+use serde_json::json;
 use venturi::blocking::Queue;
 use venturi::{Overlap, Priority, RawJob, Schedule, ScheduleInfo};
 
@@ -10,6 +10,7 @@ use crate::answer::{Answer, Table, answer};
 use crate::args::{NewSchedule, Overlapping, Schedules};
 use crate::enqueue::payload;
 use crate::failure::Failure;
+use crate::json::Json;
 use crate::plain::plain;
 use crate::show::{age, instant, optional};
 
@@ -27,7 +28,7 @@ pub(crate) fn run(queue: &Queue, command: &Schedules, as_json: bool) -> Result<A
     match command {
         Schedules::List => {
             let all = queue.schedules()?;
-            answer(as_json, || Value::from_iter(all.iter().map(to_json)), || list(&all))
+            answer(as_json, || Json::from_iter(all.iter().map(to_json)), || list(&all))
         }
         Schedules::Set(new) => set(queue, new, as_json),
         Schedules::Pause { name } => changed(name, queue.pause_schedule(name)?, "paused", "it was already paused"),
@@ -118,15 +119,15 @@ fn list(schedules: &[ScheduleInfo]) -> Answer {
     Answer::Table(Table::new(&head, schedules.iter().map(row)), notes.collect())
 }
 
-fn to_json(it: &ScheduleInfo) -> Value {
-    json!({
+fn to_json(it: &ScheduleInfo) -> Json {
+    let facts = json!({
         "name": it.name, "kind": it.kind, "times": it.times, "zone": it.zone, "missed": it.missed.to_string(),
         "overlap": it.overlap == Overlap::Allow, "priority": it.priority.as_str(), "lane": it.lane,
-        "payload": serde_json::from_str::<Value>(&it.payload).unwrap_or_default(),
         "paused_at": it.paused_at.map(instant), "next_at": it.next_at.map(instant), "last_at": it.last_at.map(instant),
         "last_job": it.last_job.map(venturi::JobId::get), "problem": it.problem, "revision": it.revision,
         "declared_at": it.declared_at.map(instant), "warnings": it.warnings(),
-    })
+    });
+    Json::from(facts).with("payload", Json::stored(Some(&it.payload)))
 }
 
 /// The next times and the paused schedules, as lines. Nothing if there are none, or if they can't be read, because the rest

@@ -4,15 +4,19 @@ use serde_json::Value;
 
 use crate::answer::{Answer, Table, print};
 use crate::args::Consent;
-use crate::failure::{Failure, complain};
+use crate::failure::{Failure, code_of};
+use crate::json::Json;
 use crate::out::{confirm, say};
 use crate::plain::plain;
 
-/// Splits the values of `--schema` at commas. Two commas stand for one in a name.
+/// Splits the values of `--schema` at commas. Two commas stand for one in a name. Spaces beside a comma don't count.
 pub(crate) fn names(values: &[String]) -> Vec<String> {
     // No argument of a program can hold a NUL.
     let marked: Vec<String> = values.iter().map(|value| value.replace(",,", "\0")).collect();
-    marked.iter().flat_map(|value| value.split(',')).map(|name| name.replace('\0', ",")).collect()
+    let names = marked
+        .iter()
+        .flat_map(|value| value.split(',').map(|name| if value.contains(',') { name.trim() } else { name }));
+    names.map(|name| name.replace('\0', ",")).collect()
 }
 
 /// The database or the queue of each schema that was given.
@@ -38,26 +42,21 @@ impl<T> Schemas<T> {
         confirm(consent, &format!("{before}{question}"))
     }
 
-    /// Runs a command on one schema after the other, and returns the exit code. A failure does not stop the others.
+    /// Runs a command on one schema after the other, and returns the exit code. A failure does not stop the others, and
+    /// neither does a closed output.
     ///
     /// Text is printed at once, because the next schema may take a while. Tables and JSON are joined first.
     pub(crate) fn each(&self, mut run: impl FnMut(&T) -> Result<Answer, Failure>) -> Result<u8, Failure> {
-        if let [(_, only)] = self.0.as_slice() {
-            return print(&run(only)?).map(|()| 0);
-        }
         let (mut answers, mut code) = (Vec::new(), 0);
         for (schema, it) in self.iter() {
             match run(it) {
-                Ok(Answer::Text(text)) => say(&labelled(schema, &text))?,
+                Ok(Answer::Text(text)) if self.are_several() => code = code.max(code_of(say(&labelled(schema, &text)))),
                 Ok(answer) => answers.push((schema, answer)),
-                Err(failure) => {
-                    code = code.max(failure.code());
-                    complain(&self.named(schema, failure));
-                }
+                Err(failure) => code = code.max(code_of(Err(self.named(schema, failure)))),
             }
         }
         if !answers.is_empty() {
-            print(&self.join(answers))?;
+            code = code.max(code_of(print(&self.join(answers))));
         }
         Ok(code)
     }
@@ -77,7 +76,7 @@ impl<T> Schemas<T> {
         for (schema, answer) in answers {
             match answer {
                 only if !self.are_several() => return only,
-                Answer::Json(Value::Array(items)) => documents.extend(items.into_iter().map(|it| with(schema, it))),
+                Answer::Json(Json::List(items)) => documents.extend(items.into_iter().map(|it| with(schema, it))),
                 Answer::Json(document) => documents.push(with(schema, document)),
                 Answer::Text(text) => texts.push(labelled(schema, &text)),
                 Answer::Table(table, below) => {
@@ -90,17 +89,14 @@ impl<T> Schemas<T> {
         match tables.into_iter().reduce(Table::and) {
             Some(tables) if text.is_empty() => tables.into(),
             Some(tables) => Answer::Table(tables, format!("\n\n{text}")),
-            None if text.is_empty() => Answer::Json(Value::Array(documents)),
+            None if text.is_empty() => Answer::Json(Json::List(documents)),
             None => text.into(),
         }
     }
 }
 
-fn with(schema: &str, mut document: Value) -> Value {
-    if let Value::Object(fields) = &mut document {
-        fields.insert("schema".to_owned(), schema.into());
-    }
-    document
+fn with(schema: &str, document: Json) -> Json {
+    document.with("schema", Value::from(schema).into())
 }
 
 /// One line stands behind the name, and several below it.

@@ -9,6 +9,7 @@ use venturi::{
 };
 
 use crate::answer::Table;
+use crate::json::Json;
 use crate::out::{self, painted};
 use crate::plain::plain;
 
@@ -146,10 +147,10 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
     Table::new(&head, jobs.iter().map(row)).optional(&["LANE", "PARENT", "WAITS FOR", "CLAIMED"])
 }
 
-pub(crate) fn job_json(job: &JobInfo) -> Value {
+pub(crate) fn job_json(job: &JobInfo) -> Json {
     let waits: Vec<Value> = job.waits().map(|(what, name)| json!({ "for": what.as_str(), "name": name })).collect();
     let until = job.due_time().filter(|_| !waits.is_empty());
-    json!({
+    let facts = json!({
         "id": job.id.get(), "kind": job.kind, "lane": job.lane, "status": job.status.as_str(),
         "waits_for": job.waits_for.map(|what| what.as_str()), "priority": job.priority.as_str(),
         "created_at": instant(job.created_at), "due_at": instant(job.due_at), "start_by": job.start_by.map(instant),
@@ -160,9 +161,9 @@ pub(crate) fn job_json(job: &JobInfo) -> Value {
         "run_count": job.run_count, "failure_count": job.failure_count, "dedup_key": job.dedup_key, "note": job.note,
         "trace": job.trace, "parent": job.parent.map(JobId::get), "children": job.children,
         "waits": waits, "waits_until": until.map(instant),
-        "payload": parsed(job.payload_json()), "carry": parsed(job.carry_json()),
-        "attachment": parsed(job.attachment_json()),
-    })
+    });
+    let stored = [("payload", job.payload_json()), ("carry", job.carry_json()), ("attachment", job.attachment_json())];
+    stored.into_iter().fold(facts.into(), |job, (name, text)| job.with(name, Json::stored(text)))
 }
 
 fn parent(job: &JobInfo) -> String {
@@ -184,9 +185,10 @@ fn waits_for(what: WaitsFor) -> String {
     }
 }
 
-/// The JSON value, or the text itself if it is not valid JSON.
-fn parsed(text: Option<&str>) -> Value {
-    text.map_or(Value::Null, |text| serde_json::from_str(text).unwrap_or_else(|_| Value::String(text.to_owned())))
+/// Its further lines are indented like the first. In JSON, line ends and tabs stand only between values.
+fn json_lines(text: Option<&str>) -> String {
+    let lines = text.unwrap_or("-").lines().map(|line| plain(&line.replace('\t', "  ")));
+    lines.collect::<Vec<_>>().join("\n             ")
 }
 
 pub(crate) fn job(job: &JobInfo, journal: &[JournalEntry]) -> String {
@@ -211,10 +213,10 @@ pub(crate) fn job(job: &JobInfo, journal: &[JournalEntry]) -> String {
         ("dedup key", job.dedup_key.clone().unwrap_or_else(|| "-".to_owned())),
         ("note", job.note.clone().unwrap_or_else(|| "-".to_owned())),
         ("trace", job.trace.clone().unwrap_or_else(|| "-".to_owned())),
-        ("payload", job.payload_json().unwrap_or("-").to_owned()),
-        ("carry", job.carry_json().unwrap_or("-").to_owned()),
     ];
     let head = facts.map(|(name, value)| format!("{name:<12} {}", plain(&value))).join("\n");
+    let (payload, carry) = (json_lines(job.payload_json()), json_lines(job.carry_json()));
+    let head = format!("{head}\npayload      {payload}\ncarry        {carry}");
     let row = |entry: &JournalEntry| {
         let note = entry.note.clone().unwrap_or_default();
         vec![entry.run_count.to_string(), instant(entry.at), entry.event.to_string(), note]
@@ -222,12 +224,13 @@ pub(crate) fn job(job: &JobInfo, journal: &[JournalEntry]) -> String {
     format!("{head}\n\n{}", Table::new(&["RUN", "AT", "EVENT", "NOTE"], journal.iter().map(row)))
 }
 
-pub(crate) fn entry_json(entry: &JournalEntry) -> Value {
-    json!({
+pub(crate) fn entry_json(entry: &JournalEntry) -> Json {
+    let facts = json!({
         "run": entry.run_count, "at": instant(entry.at), "event": entry.event.as_str(),
         "claimed_by": entry.claimed_by, "note": entry.note,
-        "attachment": entry.attachment::<Box<RawValue>>().ok().flatten().map(|text| parsed(Some(text.get()))),
-    })
+    });
+    let attachment = entry.attachment::<Box<RawValue>>().ok().flatten();
+    Json::from(facts).with("attachment", Json::stored(attachment.as_deref().map(RawValue::get)))
 }
 
 pub(crate) fn workers(workers: &[WorkerClaims]) -> Table {

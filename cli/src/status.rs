@@ -7,7 +7,7 @@ use venturi::Stats;
 use venturi::blocking::Queue;
 
 use crate::answer::{Answer, print};
-use crate::failure::{Failure, complain};
+use crate::failure::{Failure, code_of, complain};
 use crate::out::redraw;
 use crate::schemas::Schemas;
 use crate::{schedules, show};
@@ -37,7 +37,8 @@ impl<'a> Look<'a> {
     }
 
     fn document(&self) -> Answer {
-        self.queues.join(self.seen.iter().map(|(schema, _, stats)| (*schema, Answer::Json(show::stats_json(stats)))))
+        self.queues
+            .join(self.seen.iter().map(|(schema, _, stats)| (*schema, Answer::Json(show::stats_json(stats).into()))))
     }
 
     /// The kinds of each schema, with text below. If there are several schemas, their sums come first.
@@ -68,11 +69,12 @@ impl<'a> Look<'a> {
 
 pub(crate) fn status(queues: &Schemas<Queue>, json: bool) -> Result<u8, Failure> {
     let look = Look::at(queues);
+    let mut code = 0;
     if !look.seen.is_empty() {
         let tables = || look.tables(|queue, stats| schedules::next(queue, stats.at));
-        print(&if json { look.document() } else { tables() })?;
+        code = code_of(print(&if json { look.document() } else { tables() }));
     }
-    Ok(look.complain())
+    Ok(code.max(look.complain()))
 }
 
 /// Repeats the counts until it is interrupted or its output is closed. It outlasts a server that is away for a while.

@@ -73,7 +73,8 @@ impl Rights {
 
 fn read(file: &Path) -> Result<String, Failure> {
     let unread = |error| Failure::Usage(format!("the password can't be read: {}: {error}", file.display()));
-    Ok(std::fs::read_to_string(file).map_err(unread)?.trim().to_owned())
+    let text = std::fs::File::open(file).and_then(crate::input::decode).and_then(std::io::read_to_string);
+    Ok(text.map_err(unread)?.trim().to_owned())
 }
 
 /// The name and the password of a user, from a header such as `Basic YWRhOnNlY3JldA==`.

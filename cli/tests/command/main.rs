@@ -4,9 +4,11 @@
 #[path = "../../../tests/cluster/mod.rs"]
 mod cluster;
 mod enqueueing;
+mod input;
 mod jobs;
 mod json;
 mod lanes;
+mod lines;
 mod migrating;
 mod page;
 mod place;

@@ -1,0 +1,147 @@
+//! Stores a job for each line of JSON Lines, in bounded memory.
+
+use std::io::{self, BufRead, Read};
+use std::mem::take;
+use std::path::Path;
+
+use indicatif::{ProgressBar, ProgressStyle};
+use serde_json::json;
+use venturi::blocking::Queue;
+use venturi::{Enqueued, JobId, RawJob};
+
+use crate::answer::{Answer, answer};
+use crate::args::Enqueue;
+use crate::enqueue::{AROUND, MOST, job};
+use crate::failure::Failure;
+use crate::input::{self, Text};
+
+/// A batch is stored when it has so many jobs or bytes, or when the input pauses.
+const BATCH_JOBS: usize = 10_000;
+const BATCH_BYTES: usize = 4_000_000;
+
+#[derive(Default)]
+struct Import {
+    batch: Vec<RawJob>,
+    /// The number of each line of the batch.
+    lines: Vec<u64>,
+    bytes: usize,
+    stored: u64,
+    first: Option<JobId>,
+    /// The last stored job, and its line.
+    last: Option<(JobId, u64)>,
+    /// The last line that may be stored, although the server has not said so.
+    in_doubt: Option<u64>,
+}
+
+pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, file: &Path, as_json: bool) -> Result<Answer, Failure> {
+    // A wrong option is not the fault of the first line.
+    job(it, "null").map(drop)?;
+    let unread = |error| Failure::Usage(format!("the lines cannot be read: {}: {error}", file.display()));
+    let mut text = input::open(file).map_err(unread)?;
+    // It goes to standard error, and only if that is a terminal.
+    let bar = ProgressBar::no_length().with_style(style());
+    let mut import = Import::default();
+    let result = import.run(queue, it, &mut text, &bar);
+    bar.finish_and_clear();
+    result.map_err(|failure| import.explain(&failure))?;
+    let (first, last) = (import.first.map(JobId::get), import.last.map(|(id, _)| id.get()));
+    answer(as_json, || json!({ "jobs": import.stored, "first_id": first, "last_id": last }), || import.jobs())
+}
+
+impl Import {
+    fn run(&mut self, queue: &Queue, it: &Enqueue, text: &mut Text, bar: &ProgressBar) -> Result<(), Failure> {
+        for number in 1.. {
+            match self.read(it, text, number) {
+                Ok(false) => break,
+                Ok(true) => {}
+                Err(failure) => {
+                    self.store(queue)?;
+                    // The parser has seen only this line.
+                    let what = failure.to_string().replace(" at line 1 column ", " at column ");
+                    return Err(Failure::Usage(format!("line {number}: {what}")));
+                }
+            }
+            if self.batch.len() >= BATCH_JOBS || self.bytes >= BATCH_BYTES || text.buffer().is_empty() {
+                self.store(queue)?;
+                bar.set_position(self.stored);
+            }
+        }
+        self.store(queue)
+    }
+
+    /// Adds the next line to the batch, unless it is blank. Returns false at the end.
+    fn read(&mut self, it: &Enqueue, text: &mut Text, number: u64) -> Result<bool, Failure> {
+        let Some(line) = next_line(text)? else { return Ok(false) };
+        let payload = line.trim();
+        if !payload.is_empty() {
+            self.batch.push(job(it, payload)?);
+            self.lines.push(number);
+            self.bytes += payload.len();
+        }
+        Ok(true)
+    }
+
+    fn store(&mut self, queue: &Queue) -> Result<(), Failure> {
+        let lines = take(&mut self.lines);
+        self.bytes = 0;
+        let error = match queue.enqueue_raw_many(take(&mut self.batch)) {
+            Ok(stored) => {
+                self.count(&stored, &lines);
+                return Ok(());
+            }
+            Err(error) => error,
+        };
+        if let Some(partial) = error.partial() {
+            self.count(&partial.enqueued, &lines);
+            self.in_doubt = lines.iter().skip(partial.enqueued.len()).take(partial.in_doubt).next_back().copied();
+        }
+        // The outer message counts the jobs of this batch alone.
+        let cause = std::error::Error::source(&error).and_then(|it| it.downcast_ref::<venturi::Error>());
+        Err(Failure::Failed(format!("{:?}", cause.unwrap_or(&error))))
+    }
+
+    fn count(&mut self, stored: &[Enqueued], lines: &[u64]) {
+        for (job, line) in stored.iter().zip(lines) {
+            self.stored += 1;
+            self.first.get_or_insert(job.id);
+            self.last = Some((job.id, *line));
+        }
+    }
+
+    /// Adds what was stored. The exit code for wrong arguments would promise that nothing was.
+    fn explain(&self, failure: &Failure) -> Failure {
+        let line = self.last.map_or(0, |(_, line)| line);
+        let stored = if line == 0 {
+            "no line is stored".to_owned()
+        } else {
+            format!("lines 1 to {line} are stored as {}", self.jobs())
+        };
+        match (self.in_doubt, failure) {
+            (Some(last), _) => {
+                Failure::Failed(format!("{failure}; {stored} for certain, and lines {} to {last} may be", line + 1))
+            }
+            (None, Failure::Usage(_)) if line == 0 => Failure::Usage(format!("{failure}; {stored}")),
+            (None, _) if line == 0 => Failure::Failed(format!("{failure}; {stored}")),
+            (None, _) => Failure::Failed(format!("{failure}; {stored}, and none after them")),
+        }
+    }
+
+    fn jobs(&self) -> String {
+        format!("{} job{}", self.stored, if self.stored == 1 { "" } else { "s" })
+    }
+}
+
+/// Reads just enough to see if a line is too long. It may have no end.
+fn next_line(text: &mut Text) -> io::Result<Option<String>> {
+    let mut bytes = Vec::new();
+    let length = text.take(MOST + AROUND + 1).read_until(b'\n', &mut bytes)?;
+    if length as u64 > MOST + AROUND || bytes.trim_ascii().len() as u64 > MOST {
+        return Err(io::Error::other(format!("the payload is too large; the limit is {MOST} bytes")));
+    }
+    (length > 0).then(|| input::text_of(bytes)).transpose()
+}
+
+fn style() -> ProgressStyle {
+    ProgressStyle::with_template("{spinner} {human_pos} jobs in {elapsed}")
+        .unwrap_or_else(|_| ProgressStyle::default_spinner())
+}
