@@ -1,5 +1,6 @@
 //! Makes the workload of a seed.
 
+mod scenes;
 mod variations;
 mod workflows;
 

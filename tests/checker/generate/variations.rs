@@ -17,6 +17,7 @@ impl Generator {
             workload.workers.iter_mut().for_each(|it| it.shares_slots = it.share != Some(Share::AtLeastOne));
         }
         workload.actions.iter_mut().for_each(|action| self.vary_waits(action));
+        self.add_scenes(workload);
     }
 
     fn vary_action(&mut self, action: &mut Action) {

@@ -1,6 +1,8 @@
 //! Adds workflows to a finished workload, each with some actions that aim at it.
 
-use super::super::workload::{Action, Batch, Combinator, NEVER, Op, Race, Route, Status, Tries, Verb, Via, Workload};
+use super::super::workload::{
+    Action, Batch, Combinator, NEVER, Op, Race, Route, Status, Tries, Verb, Via, Workload, owner,
+};
 use super::{CALLS, Choice, EVENTS, F, Generator, OPS};
 
 /// More than the keys of any other batch.
@@ -54,14 +56,19 @@ impl Generator {
             if later.is_empty() && self.chance(60) {
                 race.lends_names = true;
                 later.extend(race.children.clone().map(Op::Children));
-                let timeout = (race.signals > 0).then(|| self.pick(&[30, 100, NEVER]));
-                // If its only signal timed out in a join, the race would rightly end the job as dead.
-                let has_other_end = race.signals > 1 || race.children.is_some() || race.timeout.is_some();
-                later.extend(timeout.map(|time| Op::Signal(if has_other_end { time } else { NEVER })));
+                later.extend((race.signals > 0).then(|| Op::Signal(self.pick(&[30, 100, NEVER]))));
             }
         }
         let end = batch.program.len() - usize::from(batch.program.last() == Some(&Op::CompleteIn));
         batch.program.splice(end..end, later);
+        // If the only signal of a race timed out in a join, the job would rightly end as dead.
+        for line in 0..batch.program.len() {
+            let lender = &batch.program[owner(&batch.program, line)];
+            let is_only_end = matches!(lender, Op::FirstOf(Race { signals: 1, children: None, timeout: None, .. }));
+            if let (true, Op::Signal(timeout)) = (is_only_end, &mut batch.program[line]) {
+                *timeout = NEVER;
+            }
+        }
         let waits = (0..batch.program.len()).filter(|line| batch.program[*line].is_wait());
         batch.nested = waits.filter(|_| self.uses(F::Workflows, 25)).collect();
     }

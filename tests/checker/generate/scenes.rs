@@ -1,0 +1,39 @@
+//! Adds situations that need so many choices that chance alone would rarely make them.
+
+use super::super::workload::{Action, Batch, Caps, NEVER, Op, Race, Status, Verb, Via, Workload};
+use super::{F, Generator};
+
+impl Generator {
+    pub(super) fn add_scenes(&mut self, workload: &mut Workload) {
+        if self.on.contains(&F::Lanes) && self.uses(F::SlowHandlers, 25) {
+            let scene = self.lane_with_own_limit();
+            workload.actions.insert(self.below(workload.actions.len()), scene);
+        }
+        if self.on.contains(&F::Workflows) && self.uses(F::Cancels, 50) {
+            let scene = self.cancel_past_an_ended_child();
+            workload.actions.insert(self.below(workload.actions.len()), scene);
+        }
+    }
+
+    /// Runs end one by one, so most claims have a single slot for the next lane of the round.
+    fn lane_with_own_limit(&mut self) -> Action {
+        let (kind, lanes, program) = (self.kind(), self.pick(&[2, 3]), vec![Op::Work(self.pick(&[20, 100]))]);
+        let caps = Caps { per_lane: Some(self.pick(&[1, 2, 2])), ..Caps::default() };
+        let batch = Batch { kind, count: 20 * lanes, lanes, via: Some(Via::Bulk), program, ..Batch::default() };
+        Action::Repeat(
+            1,
+            vec![Action::Limit(kind, Some("0".to_owned()), Some(caps)), Action::Enqueue(batch), Action::Rest],
+        )
+    }
+
+    /// The child completes, and leaves a child of its own that has lost a race.
+    fn cancel_past_an_ended_child(&mut self) -> Action {
+        let mut job = |program| Batch { kind: self.kind(), count: 1, program, ..Batch::default() };
+        let children = Some(job(vec![Op::Sleep(NEVER)]));
+        let child = job(vec![Op::FirstOf(Race { children, timeout: Some(1), ..Race::default() })]);
+        let root = job(vec![Op::Children(child), Op::Signal(NEVER)]);
+        // The newest pending job is the grandchild.
+        let cancel = Action::One(Verb::Cancel, Some(Status::Pending), 1);
+        Action::Repeat(1, vec![Action::Enqueue(root), Action::Rest, cancel, Action::Rest])
+    }
+}
