@@ -2,6 +2,7 @@
 
 use std::io::{self, Read, Write};
 use std::net::Shutdown;
+use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
@@ -36,6 +37,8 @@ impl Proxy {
         static COUNT: AtomicUsize = AtomicUsize::new(0);
         let folder = target.with_file_name(format!("{:x}", COUNT.fetch_add(1, SeqCst)));
         fs::create_dir(&folder)?;
+        // After an interrupt the server's user removes it. Only that user can enter the folder above.
+        fs::set_permissions(&folder, fs::Permissions::from_mode(0o777))?;
         let listener = UnixListener::bind(folder.join(SOCKET))?;
         let shared = Arc::<Shared>::default();
         let ours = Arc::clone(&shared);
