@@ -61,10 +61,11 @@ impl Generator {
         }
         let end = batch.program.len() - usize::from(batch.program.last() == Some(&Op::CompleteIn));
         batch.program.splice(end..end, later);
-        // If the only signal of a race timed out in a join, the job would rightly end as dead.
+        // If the only signal of a race timed out in a join, the job would rightly end as dead, or wait for an hour.
         for line in 0..batch.program.len() {
             let lender = &batch.program[owner(&batch.program, line)];
-            let is_only_end = matches!(lender, Op::FirstOf(Race { signals: 1, children: None, timeout: None, .. }));
+            let is_only_end =
+                matches!(lender, Op::FirstOf(Race { signals: 1, children: None, timeout: None | Some(NEVER), .. }));
             if let (true, Op::Signal(timeout)) = (is_only_end, &mut batch.program[line]) {
                 *timeout = NEVER;
             }
