@@ -81,7 +81,8 @@ BEGIN
     ELSE
       opens    := CASE WHEN kind.starts IS NOT NULL THEN (room_in_rate(kind.names, '', kind.rate, at, at)).free_at END;
       has_rest := has_rest OR opens IS NULL AND queue.age IS NOT NULL;
-      free_at  := least(free_at, greatest(opens, CASE WHEN queue.first_turn > at AND (opens IS NULL OR queue.age IS NULL) THEN queue.first_turn END));
+      -- Without an age, the turn was not due at the survey. It may be by now.
+      free_at  := least(free_at, greatest(opens, CASE WHEN queue.age IS NULL OR opens IS NULL AND queue.first_turn > at THEN queue.first_turn END));
     END IF;
   END LOOP;
 END
