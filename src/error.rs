@@ -139,6 +139,11 @@ impl Error {
         Self::new(ErrorKind::Internal, format!("{what}; this is a defect in venturi, please report it"))
     }
 
+    /// True if the call may have taken effect in spite of this error.
+    pub(crate) fn is_in_doubt(&self) -> bool {
+        matches!(self.kind(), ErrorKind::Unknown | ErrorKind::Internal)
+    }
+
     pub(crate) fn with_source(mut self, source: Box<dyn StdError + Send + Sync>) -> Self {
         self.inner.source = Some(Source::Any(source));
         self
@@ -158,9 +163,8 @@ impl Error {
             (all, some) => Some(format!("the first {all} jobs are enqueued, and some of the next {some} may be")),
         };
         if let Some(how_far) = how_far {
-            // These kinds already say that the result is unknown.
-            let unknown = matches!(self.kind(), ErrorKind::Unknown | ErrorKind::Internal);
-            let kind = if partial.enqueued.is_empty() && unknown { self.kind() } else { ErrorKind::Partly };
+            // The kind may already say that the result is unknown.
+            let kind = if partial.enqueued.is_empty() && self.is_in_doubt() { self.kind() } else { ErrorKind::Partly };
             self = Self::new(kind, format!("{how_far}: {self}")).with_source(self.into());
         }
         self.inner.partial = Some(partial);

@@ -10,7 +10,7 @@ use venturi::{Effect, RawJob};
 use crate::answer::{Answer, answer};
 use crate::args::Enqueue;
 use crate::failure::Failure;
-use crate::{input, lines};
+use crate::input;
 
 /// The largest payload in bytes. It is the default of a queue, which this command does not change.
 pub(crate) const MOST: u64 = 1_000_000;
@@ -19,9 +19,6 @@ pub(crate) const MOST: u64 = 1_000_000;
 pub(crate) const AROUND: u64 = 1_000;
 
 pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, as_json: bool) -> Result<Answer, Failure> {
-    if let Some(file) = &it.lines {
-        return lines::enqueue(queue, it, file, as_json);
-    }
     let stored = queue.enqueue_raw(job(it, &payload(&it.payload)?)?)?;
     let said = match stored.effect {
         Effect::Kept => format!("job {} is pending with this key, and was kept", stored.id),

@@ -26,10 +26,14 @@ impl Failure {
 
 /// Prints a failure to standard error, as text even with `--json`. If that fails too, the exit code still tells.
 pub(crate) fn complain(failure: &Failure) {
-    let _ = match failure {
-        Failure::NobodyReads => Ok(()),
-        Failure::Failed(_) | Failure::Usage(_) => writeln!(io::stderr(), "venturi: {failure}"),
-    };
+    if let Failure::Failed(text) | Failure::Usage(text) = failure {
+        remark(text);
+    }
+}
+
+/// Prints a line to standard error.
+pub(crate) fn remark(text: &str) {
+    let _ = writeln!(io::stderr(), "venturi: {}", crate::plain::plain(text));
 }
 
 /// Prints the failure if there is one, and returns the exit code.

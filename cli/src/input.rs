@@ -6,7 +6,7 @@ use std::path::Path;
 
 pub(crate) type Text = BufReader<Box<dyn Read>>;
 
-/// An empty buffer counts as a pause of the input. With a large one, that is rare in a file.
+/// `--lines` stores its batch whenever the buffer is empty. A small buffer would make small batches.
 const BUFFER: usize = 1 << 20;
 
 /// `-` means standard input.
@@ -46,7 +46,7 @@ struct Utf16<R> {
     from: BufReader<R>,
     unit: fn([u8; 2]) -> u16,
     decoded: Cursor<Vec<u8>>,
-    /// It follows the decoded text.
+    /// It is returned after the text that was decoded before it.
     error: Option<io::Error>,
 }
 
@@ -89,6 +89,22 @@ impl<R: Read> Read for Utf16<R> {
         match self.decoded.read(into)? {
             0 => self.error.take().map_or(Ok(0), Err),
             length => Ok(length),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn utf16_may_arrive_in_pieces_that_end_within_a_character() {
+        let text = "ë🦀\n🦀a";
+        let bytes: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for cut in 0..bytes.len() {
+            let (first, rest) = bytes.split_at(cut);
+            let pieces = Cursor::new(first.to_vec()).chain(Cursor::new(rest.to_vec()));
+            assert_eq!(decode(pieces).and_then(io::read_to_string).unwrap(), text, "{cut}");
         }
     }
 }

@@ -6,7 +6,7 @@ use venturi::{LimitsInfo, OnDead, Rate};
 
 use crate::answer::{Answer, Table, answer};
 use crate::args::{AfterDeath, Limits, NewLimits};
-use crate::failure::{Failure, complain};
+use crate::failure::{Failure, remark};
 use crate::kinds::is_unknown;
 use crate::show::instant;
 
@@ -20,7 +20,7 @@ pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answ
             let limits = changed(new, &queue.limits()?);
             queue.set_limits(&new.kind, new.lane.as_deref(), limits.clone())?;
             if is_unknown(queue, &new.kind) {
-                complain(&Failure::Failed(format!("note: there is no job of the kind {:?} yet", new.kind)));
+                remark(&format!("note: there is no job of the kind {:?} yet", new.kind));
             }
             let document = || json!({ "kind": new.kind, "lane": new.lane, "limits": limits.to_string() });
             answer(as_json, document, || format!("now: {limits}"))

@@ -10,7 +10,7 @@ use crate::args::{Arguments, Command};
 use crate::connect::{databases, nowhere, queues};
 use crate::failure::Failure;
 use crate::out::raw;
-use crate::{cleanup, enqueue, jobs, kinds, lanes, limits, live_workers, schedules, show, status, ui};
+use crate::{cleanup, enqueue, jobs, kinds, lanes, limits, lines, live_workers, schedules, show, status, ui};
 
 /// The exit code of `doctor` when it has found an error.
 const FOUND_ERRORS: u8 = 3;
@@ -39,7 +39,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
         Command::Migrate { .. } => databases(arguments)?.each(|database| migrate(database, json)),
         Command::Status { watch: true, interval } => status::watch(&queues()?, json, *interval),
         Command::Status { .. } => status::status(&queues()?, json),
-        Command::Enqueue(job) => queues()?.each(|queue| enqueue::enqueue(queue, job, json)),
+        Command::Enqueue(job) => queues()?.each(|queue| match &job.lines {
+            Some(file) => lines::enqueue(queue, job, file, json),
+            None => enqueue::enqueue(queue, job, json),
+        }),
         Command::Jobs(command) => jobs::on_jobs(&queues()?, command, json),
         Command::Dead(command) => jobs::on_dead_jobs(&queues()?, command, json),
         Command::Kinds(command) => queues()?.each(|queue| kinds::run(queue, command, json)),

@@ -185,8 +185,8 @@ fn waits_for(what: WaitsFor) -> String {
     }
 }
 
-/// Its further lines are indented like the first. In JSON, line ends and tabs stand only between values.
-fn json_lines(text: Option<&str>) -> String {
+/// Stored JSON, with all lines below the first one. In JSON, line ends and tabs stand only between values.
+fn indented(text: Option<&str>) -> String {
     let lines = text.unwrap_or("-").lines().map(|line| plain(&line.replace('\t', "  ")));
     lines.collect::<Vec<_>>().join("\n             ")
 }
@@ -215,7 +215,7 @@ pub(crate) fn job(job: &JobInfo, journal: &[JournalEntry]) -> String {
         ("trace", job.trace.clone().unwrap_or_else(|| "-".to_owned())),
     ];
     let head = facts.map(|(name, value)| format!("{name:<12} {}", plain(&value))).join("\n");
-    let (payload, carry) = (json_lines(job.payload_json()), json_lines(job.carry_json()));
+    let (payload, carry) = (indented(job.payload_json()), indented(job.carry_json()));
     let head = format!("{head}\npayload      {payload}\ncarry        {carry}");
     let row = |entry: &JournalEntry| {
         let note = entry.note.clone().unwrap_or_default();

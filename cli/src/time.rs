@@ -6,7 +6,7 @@ use jiff::SignedDuration;
 use jiff::civil::{self, Time};
 use jiff::fmt::temporal::Pieces;
 
-use crate::failure::{Failure, complain};
+use crate::failure::remark;
 
 const FORMS: &str = "write it as 2030-01-31T12:00:00Z, as \"2030-01-31 14:00+02\" or as 2030-01-31";
 
@@ -26,17 +26,16 @@ pub(crate) fn instant(text: &str) -> Result<SystemTime, String> {
     at(&UNIX_EPOCH, since.unsigned_abs()).ok_or_else(|| "it is too far away".to_owned())
 }
 
-/// Units may be in capitals. Only `M` differs from `m`, so it gets a warning.
+/// Units may be in capitals. But `M` means months, not minutes, so it gets a warning.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    let is_unit = |letter: char| letter.is_alphabetic();
-    let has_months = text.split(|letter| !is_unit(letter)).any(|unit| unit == "M");
+    let has_months = text.split(|letter: char| !letter.is_alphabetic()).any(|unit| unit == "M");
     let parse = |text: &str| humantime::parse_duration(text).map_err(|error| error.to_string());
     if !has_months {
         return parse(&text.to_lowercase());
     }
     let time = parse(text).map_err(|error| format!("{error}; write m for minutes, or months"))?;
     let days = time.as_secs() / 86_400;
-    complain(&Failure::Usage(format!("warning: M means months, so {text} is {days} days; write m for minutes")));
+    remark(&format!("warning: M means months, so {text} is {days} days; write m for minutes"));
     Ok(time)
 }
 

@@ -1,6 +1,7 @@
 -- The first half of a claim: which kinds and priorities have work, and how much each may offer.
 
 -- The queues that have anything, the most urgent first. Changes in shared lanes have one of their own, behind those of the kinds.
+-- Its kind is empty, and it has neither turns nor jobs.
 --   room      for each queue, how many jobs the worker may take
 --   limited   some of the kinds have limits
 --   in_lanes  there is work that a claim without lanes would not do

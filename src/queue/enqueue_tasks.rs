@@ -154,9 +154,7 @@ where
 
     /// The job of a call with one task.
     pub(crate) fn finish_one(self) -> Result<Enqueued, Error> {
-        self.finish_whole()?
-            .pop()
-            .ok_or_else(|| Error::new(ErrorKind::Internal, "enqueueing: there was no task; please report this defect"))
+        self.finish_whole()?.pop().ok_or_else(|| Error::defect("enqueueing: there was no task"))
     }
 }
 

@@ -190,7 +190,7 @@ impl RawJob {
         Ok(requests)
     }
 
-    /// The jobs of a request for so many.
+    /// Reads the response to a request with `size` jobs.
     pub(crate) fn stored(response: Response, size: usize) -> Result<Vec<Enqueued>, Error> {
         match response {
             Response::Enqueued(ids) if ids.len() == size => {
@@ -201,9 +201,9 @@ impl RawJob {
         }
     }
 
-    /// The error of a request for so many jobs, after earlier ones have stored these.
+    /// Adds to the error of a request with `size` jobs what the earlier requests have stored.
     pub(crate) fn failed(error: Error, enqueued: Vec<Enqueued>, size: usize) -> Error {
-        let in_doubt = if matches!(error.kind(), ErrorKind::Unknown | ErrorKind::Internal) { size } else { 0 };
+        let in_doubt = if error.is_in_doubt() { size } else { 0 };
         error.after(Partial { enqueued, in_doubt })
     }
 }

@@ -183,7 +183,7 @@ impl<'a, T: Task> TaskBatch<'a, T> {
     }
 
     fn failed(&mut self, position: usize, error: &Error) {
-        if matches!(error.kind(), ErrorKind::Unknown | ErrorKind::Internal) {
+        if error.is_in_doubt() {
             self.set(position, TaskState::InDoubt);
         }
     }

@@ -7,7 +7,7 @@ use serde::ser::{self, Serialize, Serializer};
 /// Each error about such a float says this.
 pub(crate) const NOT_FINITE: &str = "JSON has no NaN or infinity";
 
-/// Wraps a value, its serializer and each of their parts. All but those floats is passed on, so one pass is enough.
+/// Wraps a value, its serializer and each of their parts. It checks floats while they are written, in one pass.
 pub(super) struct Finite<T>(pub(super) T);
 
 impl<T: Serialize + ?Sized> Serialize for Finite<&T> {

@@ -29,7 +29,6 @@ fn each_line_becomes_a_job_in_its_order() {
     assert_eq!(done.json(), serde_json::json!({ "jobs": 10_001, "first_id": 1, "last_id": 10_001 }), "{}", done.err);
     assert_eq!(place.value::<i64>("SELECT count(*) FROM {schema}.jobs WHERE priority = 2"), 10_001);
     assert_eq!(take(&place), many);
-    // Some characters lie across the ends of buffers.
     let crabs = vec!["\"ë🦀🦀🦀\"".to_owned(); 3_000];
     for bytes in encodings(&format!("\n{}\n \n", crabs.join("\n"))) {
         assert_eq!(enqueue(&bytes).code, 0);

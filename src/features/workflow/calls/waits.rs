@@ -75,6 +75,7 @@ pub(crate) async fn signal<T: DeserializeOwned>(step: &Step, timeout: Duration) 
             None if end.is_now() => {
                 let value = step.earlier(step.store(step.entry(None)).await?)?;
                 let signal = Signal { value, at: end.at.unwrap_or(step.claimed_at()) };
+                // For a `first_of` that waits for the same signal.
                 if signal.value.is_none() {
                     step.learn_signal(name.to_owned(), signal.clone());
                 }

@@ -101,8 +101,8 @@ impl Step {
         let state = &mut *self.steps.state();
         let ending = &mut state.ending;
         for waits in [waits].into_iter().chain(state.company.take_blocked()) {
-            // A wait beside `first_of` may have timed out on one of its signals. That would end the pause at once, which is
-            // only of use if nothing else can win.
+            // A signal of `first_of` may have timed out in another wait. It would wake the job at once, so it is left out.
+            // If nothing else can win, it stays, and the next run reports that.
             let can_end = |wait: &Wait| !state.past.has_timed_out(wait);
             let is_hopeless = !waits.iter().any(can_end);
             ending.waits.extend(waits.into_iter().filter(|wait| is_hopeless || can_end(wait)));

@@ -121,7 +121,7 @@ impl Past {
         self.add_part(step.to_owned(), part);
     }
 
-    /// Fixes them for this run only.
+    /// Treats the ends of these children as fixed for the rest of this run, as if a step had followed them.
     pub(super) fn keep_ends(&mut self, name: &str) {
         self.ends.get_mut(name).into_iter().for_each(|ends| ends.entry = 0);
     }
