@@ -18,6 +18,10 @@ pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
     let origin = |nth| Origin::Producer(first + nth);
     let jobs = match batch.via {
         Some(Via::Sql) => by_sql(stage, batch, origin)?,
+        _ if batch.is_raw => {
+            let jobs = (0..batch.count).map(|nth| batch.raw_job(nth, origin(nth))).collect::<Outcomes<Vec<_>>>()?;
+            ask!(stage.queue, enqueue_raw_many(jobs))?.iter().map(|it| it.id.get()).collect()
+        }
         via => with_kind!(K = batch.kind, by_queue(&mut stage.queue, via, batch.tasks::<K>(origin))?),
     };
     let (batch, ended, mut history) = (Arc::new(batch.clone()), now(), stage.history());

@@ -4,8 +4,9 @@ use std::cell::Cell;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 use serde::{Deserialize, Serialize};
-use venturi::{Lane, Limits, Merge, Pending, Priority, Submit, Task};
+use venturi::{Lane, Limits, Merge, Pending, Priority, RawJob, Submit, Task};
 
+use super::Outcomes;
 use super::dice::Dice;
 use super::workload::{Batch, Caps, FORMER, KINDS, Merging, NEVER, Op, ms};
 
@@ -126,14 +127,12 @@ impl Batch {
     }
 
     pub(super) fn task<const KIND: usize>(&self, nth: usize, origin: Origin) -> Submit<'static, Job<KIND>> {
-        let priority = [Priority::High, Priority::Normal, Priority::Low][self.priority(nth)];
-        let mut task = Submit::new(Job(self.payload(origin))).priority(priority);
+        let mut task = Submit::new(Job(self.payload(origin))).priority(PRIORITIES[self.priority(nth)]);
         if !self.delay(nth).is_zero() {
             task = task.delay(self.delay(nth));
         }
         if let Some(lane) = self.lane(nth) {
-            task =
-                task.lane(lane.strip_prefix("/customer/").map_or(Lane::new(&lane), |it| Lane::shared("customer", it)));
+            task = task.lane(lane_named(&lane));
         }
         if let Some(time) = self.start_within {
             task = task.start_within(ms(time));
@@ -146,4 +145,19 @@ impl Batch {
         }
         task
     }
+
+    pub(super) fn raw_job(&self, nth: usize, origin: Origin) -> Outcomes<RawJob> {
+        let job = RawJob::new(KINDS[self.kind], serde_json::to_string(&self.payload(origin))?)?;
+        let job = job.priority(PRIORITIES[self.priority(nth)]).delay(self.delay(nth));
+        let job = self.start_within.into_iter().fold(job, |job, time| job.start_within(ms(time)));
+        let job = self.lane(nth).iter().try_fold(job, |job, lane| job.lane(lane_named(lane)))?;
+        let job = self.dedup_key(nth).into_iter().try_fold(job, RawJob::dedup_key)?;
+        Ok(self.once_key(nth).into_iter().try_fold(job, |job, key| job.once(key, ms(NEVER)))?)
+    }
+}
+
+const PRIORITIES: [Priority; 3] = [Priority::High, Priority::Normal, Priority::Low];
+
+fn lane_named(name: &str) -> Lane {
+    name.strip_prefix("/customer/").map_or(Lane::new(name), |it| Lane::shared("customer", it))
 }

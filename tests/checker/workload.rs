@@ -189,6 +189,8 @@ pub(super) struct Batch {
     pub(super) program: Vec<Op>,
     /// The waits in these lines are in the work of a step, unless they are in a selection.
     pub(super) nested: Vec<usize>,
+    /// A bulk goes through `enqueue_raw_many`.
+    pub(super) is_raw: bool,
 }
 
 /// Other ways than one call of the queue for each task or signal.

@@ -18,6 +18,18 @@ impl Generator {
         }
         workload.actions.iter_mut().for_each(|action| self.vary_waits(action));
         self.add_scenes(workload);
+        workload.actions.iter_mut().for_each(|action| self.make_raw(action));
+    }
+
+    fn make_raw(&mut self, action: &mut Action) {
+        match action {
+            Action::Repeat(_, actions) => actions.iter_mut().for_each(|it| self.make_raw(it)),
+            // A raw job has no `merge`.
+            Action::Enqueue(batch) if batch.via == Some(Via::Bulk) && batch.merging.is_none() => {
+                batch.is_raw = self.chance(30);
+            }
+            _ => {}
+        }
     }
 
     fn vary_action(&mut self, action: &mut Action) {
