@@ -38,6 +38,8 @@ pub(super) enum Joined {
     FailingStepBeforeSleep,
     AttemptsAndNap,
     TwoTimeouts,
+    /// A step begins while the winner of two signals is being stored.
+    LateStepAndSignals,
 }
 
 /// Stays pending for longer than a wait that asks the server nothing.
@@ -50,6 +52,20 @@ async fn outlast() {
 /// Lets other futures go on for some milliseconds.
 async fn linger() {
     tokio::time::sleep(Duration::from_millis(50)).await;
+}
+
+async fn late_step_and_signals(context: &Context<()>, notes: &Notes) -> Result<(), TaskError> {
+    let (client, connection) = tokio_postgres::connect(&notes.url, NoTls).await?;
+    tokio::spawn(connection);
+    client.batch_execute(&format!("BEGIN; LOCK {}.journal IN SHARE MODE", notes.schema)).await?;
+    let slowly = || tokio::time::sleep(Duration::from_millis(500));
+    let late = async {
+        slowly().await;
+        let step = context.step("late", || async { Ok((slowly().await, notes.note("step")).1) });
+        try_zip(step, async { Ok(client.batch_execute("COMMIT").await?) }).await
+    };
+    let wait = or(context.signal::<i32>("a", DAY), context.signal::<i32>("b", DAY));
+    try_zip(late, async { wait.await.map(|_| notes.note("wait")) }).await.map(drop)
 }
 
 impl venturi::r#async::Handler<&'static Notes> for Joined {
@@ -94,6 +110,7 @@ impl venturi::r#async::Handler<&'static Notes> for Joined {
             | Self::AttemptsAndNap
             | Self::TwoTimeouts => winner = self.race(context, notes).await?,
             Self::FailingStepBeforeSleep => zip(async { mail.await.and(nap("a").await) }, fail()).await.0?,
+            Self::LateStepAndSignals => late_step_and_signals(context, notes).await?,
             Self::SleepBesideUnpolledStep => {
                 let mut mail = pin!(
                     context.step("mail", || async { Ok((notes.note("mail"), std::future::pending::<()>().await).0) })
@@ -194,6 +211,13 @@ fn a_wait_drops_no_running_step() {
         place.pass(DAY);
         assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["mail"]).into()), "{task:?}");
     }
+}
+
+#[test]
+fn a_wait_returns_after_a_step_that_began_while_its_turn_was_stored() {
+    let (place, job) = started(Joined::LateStepAndSignals);
+    place.signal(job, "a", 1);
+    assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["step", "wait"]).into()));
 }
 
 #[test]

@@ -40,6 +40,8 @@ pub(super) async fn wait<T>(
             if step.has_rival() && !matches!(rank, Rank::Replayed(_)) {
                 step.line_up(Rank::Busy, Vec::new());
                 store_part(step, &step.name, Part::Turn).await?;
+                // A step may have begun meanwhile. The turn is stored now, so this wait stays ahead of the others.
+                take_turn(step, Rank::Replayed(usize::MAX), Vec::new()).await;
             }
             Ok(value)
         }
