@@ -6,7 +6,7 @@ use std::path::Path;
 
 pub(crate) type Text = BufReader<Box<dyn Read>>;
 
-/// `--lines` stores its batch whenever the buffer is empty. A small buffer would make small batches.
+/// `--lines` stores its batch whenever the buffer has no whole line. A small buffer would make small batches.
 const BUFFER: usize = 1 << 20;
 
 /// `-` means standard input.

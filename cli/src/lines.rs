@@ -7,7 +7,7 @@ use std::path::Path;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use venturi::blocking::Queue;
-use venturi::{Enqueued, JobId, RawJob};
+use venturi::{Enqueued, ErrorKind, JobId, RawJob};
 
 use crate::answer::{Answer, answer};
 use crate::args::Enqueue;
@@ -15,7 +15,7 @@ use crate::enqueue::{AROUND, MOST, job};
 use crate::failure::Failure;
 use crate::input::{self, Text};
 
-/// A batch is stored when it has so many jobs or bytes, or when the input pauses.
+/// A batch is stored when it has so many jobs or bytes, or when no further line has arrived whole.
 const BATCH_JOBS: usize = 10_000;
 const BATCH_BYTES: usize = 4_000_000;
 
@@ -61,7 +61,7 @@ impl Import {
                     return Err(Failure::Usage(format!("line {number}: {what}")));
                 }
             }
-            if self.batch.len() >= BATCH_JOBS || self.bytes >= BATCH_BYTES || text.buffer().is_empty() {
+            if self.batch.len() >= BATCH_JOBS || self.bytes >= BATCH_BYTES || !text.buffer().contains(&b'\n') {
                 self.store(queue)?;
                 bar.set_position(self.stored);
             }
@@ -82,22 +82,37 @@ impl Import {
     }
 
     fn store(&mut self, queue: &Queue) -> Result<(), Failure> {
-        let lines = take(&mut self.lines);
+        let (jobs, lines) = (take(&mut self.batch), take(&mut self.lines));
         self.bytes = 0;
-        let error = match queue.enqueue_raw_many(take(&mut self.batch)) {
+        self.store_part(queue, &jobs, &lines)
+    }
+
+    /// If the server refuses a batch, its halves are tried, down to the line that is at fault.
+    fn store_part(&mut self, queue: &Queue, jobs: &[RawJob], lines: &[u64]) -> Result<(), Failure> {
+        let error = match queue.enqueue_raw_many(jobs.iter().cloned()) {
             Ok(stored) => {
-                self.count(&stored, &lines);
+                self.count(&stored, lines);
                 return Ok(());
             }
             Err(error) => error,
         };
-        if let Some(partial) = error.partial() {
-            self.count(&partial.enqueued, &lines);
-            self.in_doubt = lines.iter().skip(partial.enqueued.len()).take(partial.in_doubt).next_back().copied();
-        }
+        let (stored, in_doubt) = error.partial().map_or((&[][..], 0), |it| (&*it.enqueued, it.in_doubt));
+        self.count(stored, lines);
+        let jobs = jobs.get(stored.len()..).unwrap_or_default();
+        let lines = lines.get(stored.len()..).unwrap_or_default();
+        self.in_doubt = lines.iter().take(in_doubt).next_back().copied();
         // The outer message counts the jobs of this batch alone.
-        let cause = std::error::Error::source(&error).and_then(|it| it.downcast_ref::<venturi::Error>());
-        Err(Failure::Failed(format!("{:?}", cause.unwrap_or(&error))))
+        let cause = std::error::Error::source(&error).and_then(|it| it.downcast_ref()).unwrap_or(&error);
+        match lines {
+            [line] if cause.kind() == ErrorKind::Database => Err(Failure::Failed(format!("line {line}: {cause:?}"))),
+            [_, _, ..] if cause.kind() == ErrorKind::Database => {
+                let half = lines.len().div_ceil(2);
+                jobs.chunks(half)
+                    .zip(lines.chunks(half))
+                    .try_for_each(|(jobs, lines)| self.store_part(queue, jobs, lines))
+            }
+            _ => Err(Failure::Failed(format!("{cause:?}"))),
+        }
     }
 
     fn count(&mut self, stored: &[Enqueued], lines: &[u64]) {

@@ -59,18 +59,19 @@ fn a_failure_says_exactly_what_is_stored() {
     let stored = take(&place).len();
     let says = format!("lines 1 to {stored} are stored as {stored} jobs, and none after them");
     assert!(failed.code == 1 && failed.err.contains(&says), "{stored}: {}", failed.err);
+    assert!(stored == 10_499 && failed.err.contains("line 10500: "), "{stored}: {}", failed.err);
 }
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "it waits for another process")]
-fn a_line_is_stored_before_the_input_ends() {
+fn a_line_is_stored_while_the_input_pauses_within_the_next_one() {
     let place = Place::new("streamed");
     let mut child = place.command(&FROM_PIPE).stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
-    child.stdin.as_mut().unwrap().write_all(b"{\"to\": 1}\n").unwrap();
+    child.stdin.as_mut().unwrap().write_all(b"{\"to\": 1}\n2").unwrap();
     let is_stored = |_| {
         std::thread::sleep(std::time::Duration::from_millis(100));
         place.value::<bool>("SELECT EXISTS (SELECT FROM {schema}.live)")
     };
-    let has_come = (0..600).any(is_stored);
+    let has_come = (0..300).any(is_stored);
     assert!(child.wait().unwrap().success() && has_come);
 }
