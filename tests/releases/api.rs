@@ -27,6 +27,7 @@ frozen! {
     10: schema_10 = "schema_10/api.rs",
     11: schema_11 = "schema_11/api.rs",
     15: schema_15 = "schema_15/api.rs",
+    16: schema_16 = "schema_16/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

@@ -12,6 +12,7 @@ use venturi::blocking::{Queue, pending_migrations};
 use venturi::{Cleanup, ErrorKind, JobFilter, JobInfo, JobStatus, Submit, r#async, blocking};
 
 use super::frozen::{Frozen, file, recorded, releases};
+use super::policies::{Apology, Refund};
 use super::tasks::{Chore, HOUR, Hand, Held, chore};
 use super::workflows::{Booking, Order};
 
@@ -117,9 +118,11 @@ fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
         if is_async {
             let worker = r#async::Worker::builder(hand).register_blocking::<Chore>().register_blocking::<Held>();
             let worker = worker.register_blocking::<Order>().register_blocking::<Booking>();
+            let worker = worker.register_blocking::<Refund>().register_blocking::<Apology>();
             block_on(worker.database(database).build().expect("a worker").drain())
         } else {
             let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
+            let worker = worker.register::<Refund>().register::<Apology>();
             worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
         }
     };
@@ -151,6 +154,7 @@ fn each_job_is_finished_once_and_none_early() {
         let mut ready = vec!["ready: 1300 bytes, carry 0", "keyed: 3 bytes, carry 0"];
         // Releases with once keys have done this call.
         ready.extend((version == 4).then_some("once: 0 bytes, carry 0"));
+        ready.extend((version >= 16).then_some("apology: declined"));
         assert_effects(work(&frozen, is_async), version, &ready, &["booking 2.0", "booking 2.1"]);
 
         frozen.schema.advance(2 * HOUR).expect("time passes");
@@ -180,7 +184,9 @@ fn each_job_is_finished_once_and_none_early() {
         operator.resume_kind("held").expect("it is resumed");
         frozen.schema.advance(240 * HOUR).expect("time passes");
         let last = ["Signal: charged before true, got late", "scheduled: 0 bytes, carry 0"];
-        assert_effects(work(&frozen, is_async), version, &["held", "dead: 0 bytes, carry 0"], &last);
+        let mut requeued = vec!["held", "dead: 0 bytes, carry 0"];
+        requeued.extend((version >= 16).then_some("refund"));
+        assert_effects(work(&frozen, is_async), version, &requeued, &last);
 
         producer.enqueue(Order::Children).expect("a new workflow");
         let end = work(&frozen, is_async).pop();

@@ -7,5 +7,6 @@ use crate::cluster;
 mod api;
 mod databases;
 mod frozen;
+mod policies;
 mod tasks;
 mod workflows;

@@ -100,6 +100,9 @@ def declare(*all, more=()):
     for generics in all:
         for param in named(generics):
             tag, it = tagged(param["kind"])
+            if tag == "const":
+                params.append(f"const {param['name']}: {ty(it['type'])}")
+                continue
             limits = " + ".join(it["outlives"]) if tag == "lifetime" else bounds(it["bounds"])
             params.append(param["name"] + (limits and f": {limits}"))
         clauses += [f"{ty(it['type'])}: {bounds(it['bounds'])}" for _, it in map(tagged, generics["where_predicates"])]
@@ -113,7 +116,7 @@ def call(name, it, *outer, more=()):
         more, inputs[0] = [*more, "'s"], "&'s " + inputs[0][1:]
         output = re.sub("&(?!')", "&'s ", output).replace("'_", "'s")
     params, where = declare(*outer, it["generics"], more=more)
-    types = angled([param["name"] for param in named(it["generics"]) if "type" in param["kind"]])
+    types = angled([param["name"] for param in named(it["generics"]) if "lifetime" not in param["kind"]])
     body = f"{name}{types and '::' + types}({', '.join(f'a{n}' for n in range(len(inputs)))})"
     inputs = ", ".join(f"a{n}: {type}" for n, type in enumerate(inputs))
     if it["header"]["is_async"]:
@@ -205,9 +208,11 @@ def trait(name, it):
         where += f"{',' if where else ' where'} Self: {bounds(it['bounds'])}"
     defaults = {"function": "has_body", "assoc_const": "value", "assoc_type": "type"}
     required = [item for item in items for tag, inner in [tagged(item["inner"])] if not inner[defaults[tag]]]
-    for some in (required, items):
+    # Such a trait only names its bounds, and has one implementation for all types.
+    is_alias = f"<Self as {name}>" in bounds(it["bounds"])
+    for some in () if is_alias else (required, items):
         yield f"struct Own<T>(T); impl{params} {name} for Own<This>{where} {{ {' '.join(map(definition, some))} }}"
-    if it["is_dyn_compatible"]:
+    if it["is_dyn_compatible"] and not is_alias:
         yield f"fn f{declare(it['generics'])[0]}(_: &dyn {name}) {{}}"
     yield from implementations(it["implementations"])
 

@@ -1,6 +1,8 @@
 //! Fills a database. `scripts/freeze-release` builds it as an example of the release.
-#![allow(unexpected_cfgs, reason = "schema 4 lacks the feature `schedules`, and also workflows and lanes")]
+#![allow(unexpected_cfgs, reason = "`schedules` came with workflows and lanes, and `tls-ring` with policies")]
 
+#[cfg(feature = "tls-ring")]
+mod policies;
 mod tasks;
 #[cfg(feature = "schedules")]
 mod workflows;
@@ -37,6 +39,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         queue.signal(early, "approval", &"early")?;
         queue.enqueue_many((0..2).map(|number| Booking { account: 2, number }))?;
         queue.enqueue(Submit::new(&chore("once", 0)).once("call", HOUR))?;
+    }
+
+    #[cfg(feature = "tls-ring")]
+    {
+        queue.enqueue(policies::Refund)?;
+        worker().register::<policies::Refund>().build()?.drain()?;
     }
 
     // The process ends while these two fill the worker's slots.
