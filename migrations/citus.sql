@@ -107,7 +107,8 @@ BEGIN
   -- The function `enqueue` calls it. Workers listen on the coordinator, so it notifies them here.
   CREATE OR REPLACE FUNCTION {schema}.enqueue_from_coordinator(
     kind text, payload json, priority int, delay double precision, dedup_key text, on_duplicate text, due_at timestamptz,
-    notify boolean, start_within double precision, once_key text, once_for double precision, lane text)
+    notify boolean, start_within double precision, once_key text, once_for double precision, lane text,
+    debounce_at_most double precision, until_ended boolean)
   RETURNS bigint LANGUAGE plpgsql
   SET search_path = pg_catalog, {schema}, pg_temp
   AS $node$
@@ -119,7 +120,7 @@ BEGIN
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
     SELECT e.id INTO job FROM (SELECT count(*) FROM a) a, enqueue_keyed_on_node(
       kind, payload, priority, delay, due_at, dedup_key, on_duplicate, '*', NULL, NULL, true, false, trace, start_within,
-      once_key, once_for, NULL, lane) e;
+      once_key, once_for, NULL, lane, debounce_at_most, until_ended) e;
     IF coalesce(notify, true) THEN
       PERFORM pg_notify((current_schemas(false))[2], format('v1;%s;0', CASE WHEN kind COLLATE "C" ~ '[,;]' THEN '*' ELSE kind END));
     END IF;

@@ -3,7 +3,7 @@
 --
 -- To change a function, edit it here, and add a step so that `migrate` has something to do. The step's file may hold nothing
 -- but its first line. Workers and queues of the release before call the functions that they know. So if the parameters change,
--- keep the old function beside the new one, and drop it in a step of a later release. Comments name the parameters' types,
+-- rename the old function and let it call the new one, as step 17 does. Comments name the parameters' types,
 -- because the schema may hold functions of others with the same names.
 --
 --   enqueue        for people, triggers and other languages: SELECT venturi.enqueue('send_email', '{"to":"ada"}');
@@ -72,6 +72,8 @@ COMMENT ON FUNCTION {schema}.current_trace() IS
 --   created_at       when the job was meant to be stored, for the job of a schedule. NULL means now.
 --   lane             the customer, account or API key that the job belongs to. NULL or empty means none. 'replace' and 'with' give
 --                    it to the candidate.
+--   debounce_at_most NULL means no debounce. Otherwise the candidate is postponed by `delay`, up to so many seconds from its first call.
+--   until_ended      the once key also counts for as long as its job has not ended
 --
 -- Returns one row:
 --   answer 'inserted', 'kept', 'replaced' or 'merged' (by 'with'): done. `id` is the job that now stands for the task. due_in is
@@ -92,6 +94,7 @@ CREATE OR REPLACE FUNCTION {schema}.enqueue_keyed(
   trace text DEFAULT {schema}.current_trace(),
   start_within double precision DEFAULT NULL, once_key text DEFAULT NULL, once_for double precision DEFAULT NULL,
   created_at timestamptz DEFAULT NULL, lane text DEFAULT NULL,
+  debounce_at_most double precision DEFAULT NULL, until_ended boolean DEFAULT false,
   OUT answer text, OUT id bigint, OUT version text, OUT due_in double precision, OUT wakes boolean,
   OUT found_payload json, OUT found_carry json, OUT found_priority int, OUT found_created_at timestamptz,
   OUT found_visible_at timestamptz, OUT found_run_count int, OUT found_failure_count int)
@@ -113,6 +116,7 @@ DECLARE
   at          timestamptz;
   due         timestamptz;
   deadline    timestamptz;
+  is_recent   boolean;
   large       CONSTANT boolean := octet_length(enqueue_keyed.payload::text) > 1024;
   limits_wait CONSTANT boolean := enqueue_keyed.wait AND current_setting('lock_timeout') = '0';
 BEGIN
@@ -192,13 +196,14 @@ BEGIN
     END LOOP;
 
     IF enqueue_keyed.once_key IS NOT NULL THEN
-      SELECT o.job_id INTO id FROM once o
-        WHERE o.kind = (enqueue_keyed.kind COLLATE "C") AND o.key = (enqueue_keyed.once_key COLLATE "C")
-          AND o.expires_at > clock_timestamp() AND o.is_over IS NULL;
-      IF FOUND THEN
+      SELECT o.job_id, o.expires_at > clock_timestamp() AND o.is_over IS NULL INTO id, is_recent FROM once o
+        WHERE o.kind = (enqueue_keyed.kind COLLATE "C") AND o.key = (enqueue_keyed.once_key COLLATE "C");
+      IF FOUND AND (is_recent OR holds_key(id, enqueue_keyed.once_key, enqueue_keyed.until_ended)) THEN
         answer := 'repeated';
         due_in := 0;
         wakes  := false;
+      ELSIF FOUND THEN
+        id := NULL;
       END IF;
     END IF;
 
@@ -261,18 +266,21 @@ BEGIN
   -- Not now(), which is when the transaction began.
   at  := coalesce(enqueue_keyed.created_at, clock_timestamp());
   due := CASE
+    WHEN enqueue_keyed.debounce_at_most IS NOT NULL THEN
+      debounced_due(CASE WHEN enqueue_keyed.decision <> 'independent' THEN held END, enqueue_keyed.decision = 'keep' AND held IS NOT NULL,
+                    enqueue_keyed.delay, enqueue_keyed.debounce_at_most, at)
     WHEN enqueue_keyed.due_at IS NULL THEN
       at + make_interval(secs => least(greatest(coalesce(enqueue_keyed.delay, 0), 0), century))
     ELSE least(greatest(enqueue_keyed.due_at, at), end_of_9999) END;
   deadline := CASE WHEN enqueue_keyed.start_within IS NOT NULL THEN
-    due + make_interval(secs => least(greatest(enqueue_keyed.start_within, 0), century)) END;
+    greatest(due, at) + make_interval(secs => least(greatest(enqueue_keyed.start_within, 0), century)) END;
 
   IF held IS NULL OR enqueue_keyed.decision = 'independent' THEN
-    INSERT INTO live AS j (created_at, visible_at, state, lane, kind, priority, dedup_key, payload, trace, start_by)
+    INSERT INTO live AS j (created_at, visible_at, state, lane, kind, priority, dedup_key, payload, trace, start_by, unique_key)
       VALUES (at, due, CASE WHEN due > at THEN 1 WHEN enqueue_keyed.lane > '' THEN -1 ELSE 0 END,
               nullif(enqueue_keyed.lane, ''), enqueue_keyed.kind, enqueue_keyed.priority,
               enqueue_keyed.dedup_key, CASE WHEN NOT large THEN enqueue_keyed.payload END,
-              nullif(enqueue_keyed.trace, ''), deadline)
+              nullif(enqueue_keyed.trace, ''), deadline, CASE WHEN enqueue_keyed.until_ended THEN enqueue_keyed.once_key END)
       RETURNING j.id INTO id;
     IF large THEN
       INSERT INTO payload (job_id, body) VALUES (enqueue_keyed.id, enqueue_keyed.payload);
@@ -288,11 +296,16 @@ BEGIN
       IF deadline IS DISTINCT FROM pending.start_by THEN
         UPDATE live j SET start_by = deadline WHERE j.id = held;
       END IF;
-      due    := pending.visible_at;
-      wakes  := false;
       answer := 'kept';
+      IF enqueue_keyed.debounce_at_most IS NOT NULL AND due > greatest(pending.visible_at, at) THEN
+        UPDATE live j SET visible_at = due, state = 1 WHERE j.id = held;
+        wakes := pending.state <> 1;
+      ELSE
+        due   := pending.visible_at;
+        wakes := false;
+      END IF;
     ELSE
-      due    := least(due, pending.visible_at);
+      due    := least(due, CASE WHEN enqueue_keyed.debounce_at_most IS NULL THEN pending.visible_at END);
       -- Workers claim only after their own promotion, so they must hear of another change of the state.
       wakes  := due < pending.visible_at OR enqueue_keyed.priority < pending.priority
                 OR coalesce(enqueue_keyed.lane, '') <> coalesce(pending.lane, '') OR (pending.state = 1) <> (due > at);
@@ -324,6 +337,9 @@ BEGIN
       VALUES (enqueue_keyed.kind, enqueue_keyed.once_key, enqueue_keyed.id,
               at + make_interval(secs => least(greatest(enqueue_keyed.once_for, 0), century)))
       ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, expires_at = excluded.expires_at, is_over = NULL;
+    IF enqueue_keyed.until_ended THEN
+      UPDATE live j SET unique_key = enqueue_keyed.once_key WHERE j.id = enqueue_keyed.id AND j.unique_key IS NULL;
+    END IF;
   END IF;
 
   due_in := greatest(extract(epoch FROM due) - extract(epoch FROM at), 0);
@@ -336,7 +352,7 @@ BEGIN
 END
 $venturi_enqueue_keyed$;
 
-COMMENT ON FUNCTION {schema}.enqueue_keyed(text, json, int, double precision, timestamptz, text, text, text, json, bigint[], boolean, boolean, text, double precision, text, double precision, timestamptz, text) IS
+COMMENT ON FUNCTION {schema}.enqueue_keyed(text, json, int, double precision, timestamptz, text, text, text, json, bigint[], boolean, boolean, text, double precision, text, double precision, timestamptz, text, double precision, boolean) IS
   'One round of an enqueue whose caller decides how it is merged with a pending job that has the same dedup key.';
 
 -- Enqueues a job, and returns the id of the job that stands for it. Workers hear of it when the transaction commits. With
@@ -348,6 +364,9 @@ COMMENT ON FUNCTION {schema}.enqueue_keyed(text, json, int, double precision, ti
 --   start_within  seconds from the due time. If the job has not started by then, it is cancelled.
 --   once_key, once_for  for once_for seconds, a repeated call with the same kind and once_key returns the first job, even if
 --                 that has ended
+--   until_ended   a repeated call with the same kind and once_key returns the first job until that has ended. It needs no once_for.
+--   debounce, debounce_at_most  instead of a delay, with a dedup_key. The job is due `debounce` seconds after the last call, but at most
+--                 debounce_at_most seconds after the first.
 --   lane          the customer, account or API key that the job belongs to. A lane that begins with a slash belongs to all kinds.
 --                 NULL means none. '' and '/customer/' are refused, because the job would escape the limits of its customer.
 --
@@ -357,7 +376,8 @@ CREATE OR REPLACE FUNCTION {schema}.enqueue(
   kind text, payload json DEFAULT 'null', priority int DEFAULT 1, delay double precision DEFAULT 0,
   dedup_key text DEFAULT NULL, on_duplicate text DEFAULT 'replace', due_at timestamptz DEFAULT NULL,
   notify boolean DEFAULT true, start_within double precision DEFAULT NULL,
-  once_key text DEFAULT NULL, once_for double precision DEFAULT NULL, lane text DEFAULT NULL)
+  once_key text DEFAULT NULL, once_for double precision DEFAULT NULL, lane text DEFAULT NULL,
+  debounce double precision DEFAULT NULL, debounce_at_most double precision DEFAULT NULL, until_ended boolean DEFAULT false)
 RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -375,19 +395,32 @@ BEGIN
   IF lane COLLATE "C" ~ '^(/([^/]*/)?)?$' THEN
     RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(lane) USING ERRCODE = '22023';
   END IF;
+  IF num_nonnulls(debounce, debounce_at_most) > 0 OR until_ended THEN
+    IF until_ended AND once_key IS NULL THEN
+      RAISE EXCEPTION 'venturi: until_ended needs a once_key' USING ERRCODE = '22023';
+    ELSIF num_nonnulls(debounce, debounce_at_most) = 1 THEN
+      RAISE EXCEPTION 'venturi: debounce needs debounce_at_most, and the other way round' USING ERRCODE = '22023';
+    ELSIF debounce IS NOT NULL AND dedup_key IS NULL THEN
+      RAISE EXCEPTION 'venturi: debounce needs a dedup_key, which says what belongs together' USING ERRCODE = '22023';
+    ELSIF debounce IS NOT NULL AND (delay <> 0 OR due_at IS NOT NULL) THEN
+      RAISE EXCEPTION 'venturi: debounce sets the due time, so leave out delay and due_at' USING ERRCODE = '22023';
+    END IF;
+    delay    := coalesce(debounce, delay);
+    once_for := coalesce(once_for, CASE WHEN until_ended THEN 0 END);
+  END IF;
   IF to_regproc('enqueue_from_coordinator') IS NOT NULL THEN
     -- citus.sql makes it, because on Citus the tables are on another server.
     RETURN enqueue_from_coordinator(kind, payload, priority, delay, dedup_key, on_duplicate, due_at, notify, start_within, once_key,
-                                    once_for, lane);
+                                    once_for, lane, debounce_at_most, until_ended);
   END IF;
   RETURN (SELECT e.id FROM enqueue_keyed(kind, payload, priority, delay, due_at, dedup_key, on_duplicate, '*', NULL,
                                          NULL, true, coalesce(notify, true), current_trace(), start_within, once_key,
-                                         once_for, NULL, lane) e);
+                                         once_for, NULL, lane, debounce_at_most, until_ended) e);
 END
 $venturi_enqueue$;
 
-COMMENT ON FUNCTION {schema}.enqueue(text, json, int, double precision, text, text, timestamptz, boolean, double precision, text, double precision, text) IS
-  'Enqueues a job and returns its number. payload: json; cast jsonb with ::json. priority: 0 high, 1 normal, 2 low. delay: seconds. due_at: instead of a delay; past: now. on_duplicate: replace, keep or independent, when a job of the kind with the same dedup_key is pending. notify: false for a transaction that is to be prepared. start_within: seconds from the due time; if it has not started by then, it is cancelled. once_key: for once_for seconds, a call with the same kind and once_key returns this job. lane: the customer, account or API key that the job belongs to.';
+COMMENT ON FUNCTION {schema}.enqueue(text, json, int, double precision, text, text, timestamptz, boolean, double precision, text, double precision, text, double precision, double precision, boolean) IS
+  'Enqueues a job and returns its number. payload: json; cast jsonb with ::json. priority: 0 high, 1 normal, 2 low. delay: seconds. due_at: instead of a delay; past: now. on_duplicate: replace, keep or independent, when a job of the kind with the same dedup_key is pending. notify: false for a transaction that is to be prepared. start_within: seconds from the due time; if it has not started by then, it is cancelled. once_key: for once_for seconds, a call with the same kind and once_key returns this job. until_ended: it does so until the job has ended. debounce: seconds from the last call with the dedup_key, but at most debounce_at_most from the first. lane: the customer, account or API key that the job belongs to.';
 
 -- Each change of a schedule's times, zone or pause counts from now, so that it never makes up for times before it. A worker then
 -- calculates the next time. The notification wakes workers when the transaction commits, in the format that they parse.

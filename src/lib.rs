@@ -218,7 +218,7 @@ pub use job::info::{JobInfo, JobStatus, WaitsFor};
 pub use job::journal::{JournalEntry, JournalEvent};
 pub use job::lane::Lane;
 pub use job::limits::{Limits, LimitsInfo, OnDead, Rate};
-pub use job::stats::{KindStats, LaneStats, OldestRun, PausedKind, Stats, Throughput, WorkerClaims};
+pub use job::stats::{Cooldown, KindStats, LaneStats, OldestRun, PausedKind, Stats, Throughput, WorkerClaims};
 pub use job::submit::Submit;
 pub use job::task::{Merge, Pending, Priority, Task};
 pub use queue::call::RecoveredStale;

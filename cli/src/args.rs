@@ -90,6 +90,9 @@ pub(crate) enum Command {
     /// Lists the largest lanes, and resumes one that a dead job has stopped.
     #[command(subcommand)]
     Lanes(Lanes),
+    /// Lists the kinds and lanes that handlers hold back, as after a 429, and lets one go on.
+    #[command(subcommand)]
+    Cooldowns(Cooldowns),
     /// Lists, stores, pauses, resumes, runs and removes schedules.
     #[command(subcommand)]
     Schedules(Schedules),
@@ -131,6 +134,7 @@ impl Command {
             Self::Jobs(Jobs::List { which, .. }) => which.parent.is_some(),
             Self::Dead(Dead::List { which, .. } | Dead::Requeue { which, .. }) => which.parent.is_some(),
             Self::Lanes(command) => !matches!(command, Lanes::List),
+            Self::Cooldowns(command) => !matches!(command, Cooldowns::List),
             Self::Schedules(command) => !matches!(command, Schedules::List),
             _ => false,
         }
@@ -145,7 +149,7 @@ pub(crate) struct Enqueue {
     #[arg(long, default_value = "null", value_name = "JSON|@FILE|-", allow_hyphen_values = true)]
     pub(crate) payload: String,
     /// Store a job for each line of this file, with the line as its payload. `-` reads standard input.
-    #[arg(long, value_name = "FILE|-", conflicts_with_all = ["payload", "key", "once"])]
+    #[arg(long, value_name = "FILE|-", conflicts_with_all = ["payload", "key", "once", "debounce"])]
     pub(crate) lines: Option<PathBuf>,
     #[arg(long, value_enum, default_value = "normal")]
     pub(crate) priority: Urgency,
@@ -165,15 +169,24 @@ pub(crate) struct Enqueue {
     /// How to treat a pending job with this key. The task's own `merge` is not called.
     #[arg(long, value_enum, default_value = "replace", requires = "key")]
     pub(crate) on_duplicate: Duplicate,
+    /// Make the job due when no call with its --key has come for this time, such as 2s.
+    #[arg(long, value_name = "TIME", value_parser = duration, requires_all = ["key", "at_most"], conflicts_with_all = ["delay", "due_at"])]
+    pub(crate) debounce: Option<Duration>,
+    /// How long --debounce may postpone the job after the first call, such as 1m.
+    #[arg(long, value_name = "TIME", value_parser = duration, requires = "debounce")]
+    pub(crate) at_most: Option<Duration>,
     /// Cancel the job if it has not started this long after it is due, such as 10m.
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub(crate) start_within: Option<Duration>,
-    /// Store only one job for repeated calls with this key. The others return the first job, even if it has ended.
-    #[arg(long, value_name = "KEY", requires = "once_for", allow_hyphen_values = true)]
+    /// Store only one job for repeated calls with this key. The others return the first job. It needs --for or --until-ended.
+    #[arg(long, value_name = "KEY", requires = "memory", allow_hyphen_values = true)]
     pub(crate) once: Option<String>,
-    /// How long the first call with the key of --once is remembered, such as 1d.
-    #[arg(long = "for", value_name = "TIME", value_parser = duration, requires = "once")]
+    /// How long the first call with the key of --once is remembered, such as 1d. Its job may have ended by then.
+    #[arg(long = "for", value_name = "TIME", value_parser = duration, requires = "once", group = "memory")]
     pub(crate) once_for: Option<Duration>,
+    /// Remember the first call with the key of --once until its job has ended. So the job is unique.
+    #[arg(long, requires = "once", group = "memory")]
+    pub(crate) until_ended: bool,
     /// The context of the job's trace, such as a W3C traceparent. The limit is 512 bytes.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     pub(crate) trace: Option<String>,
@@ -354,6 +367,19 @@ pub(crate) enum Lanes {
         kind: String,
         #[arg(allow_negative_numbers = true)]
         lane: String,
+    },
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Cooldowns {
+    /// Lists the kinds and lanes that cool down now.
+    List,
+    /// Ends the cooldown of a kind, or of one of its lanes.
+    Lift {
+        /// For a shared lane, any kind will do.
+        kind: String,
+        #[arg(long, allow_hyphen_values = true)]
+        lane: Option<String>,
     },
 }
 

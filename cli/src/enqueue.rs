@@ -34,11 +34,13 @@ pub(crate) fn job(it: &Enqueue, payload: &str) -> Result<RawJob, Failure> {
     let job = it.delay.iter().fold(job, |job, delay| job.delay(*delay));
     let job = it.due_at.iter().fold(job, |job, instant| job.due_at(*instant));
     let job = it.start_within.iter().fold(job, |job, time| job.start_within(*time));
+    let job = it.debounce.zip(it.at_most).iter().fold(job, |job, (quiet, at_most)| job.debounce(*quiet, *at_most));
     let job = job.trace(it.trace.as_deref())?;
     let job = it.lane.iter().try_fold(job, |job, lane| job.lane(lane))?;
     let job = match (&it.once, it.once_for) {
         (Some(key), Some(period)) => job.once(key.as_str(), period)?,
-        _ => job,
+        (Some(key), None) => job.once_until_ended(key.as_str())?,
+        (None, _) => job,
     };
     match &it.key {
         Some(key) => Ok(job.dedup_key(key.as_str())?.on_duplicate(it.on_duplicate.into())),

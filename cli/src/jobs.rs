@@ -124,9 +124,9 @@ fn requeue(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     match queue.requeue(JobId::from(id))? {
         RequeueOutcome::Requeued => became(id, "requeued", "pending again", json),
         RequeueOutcome::NotFinished => Err(Failure::Failed(format!("job {id} has not ended yet"))),
-        RequeueOutcome::Conflict(other) => {
-            Err(Failure::Failed(format!("job {other} is pending with the same kind and dedup key")))
-        }
+        RequeueOutcome::Conflict(other) => Err(Failure::Failed(format!(
+            "job {other} is pending with the same kind and dedup key, or has its unique key"
+        ))),
         _ => Err(no_such(id)),
     }
 }

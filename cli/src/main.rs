@@ -4,6 +4,7 @@ mod answer;
 mod args;
 mod cleanup;
 mod connect;
+mod cooldowns;
 mod enqueue;
 mod failure;
 mod input;

@@ -10,7 +10,9 @@ use crate::args::{Arguments, Command};
 use crate::connect::{databases, nowhere, queues};
 use crate::failure::Failure;
 use crate::out::raw;
-use crate::{cleanup, enqueue, jobs, kinds, lanes, limits, lines, live_workers, schedules, show, status, ui};
+use crate::{
+    cleanup, cooldowns, enqueue, jobs, kinds, lanes, limits, lines, live_workers, schedules, show, status, ui,
+};
 
 /// The exit code of `doctor` when it has found an error.
 const FOUND_ERRORS: u8 = 3;
@@ -50,6 +52,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
         Command::Kinds(command) => queues()?.each(|queue| kinds::run(queue, command, json)),
         Command::Limits(command) => queues()?.each(|queue| limits::run(queue, command, json)),
         Command::Lanes(command) => queues()?.each(|queue| lanes::run(queue, command, json)),
+        Command::Cooldowns(command) => queues()?.each(|queue| cooldowns::run(queue, command, json)),
         Command::Schedules(command) => queues()?.each(|queue| schedules::run(queue, command, json)),
         Command::Cleanup(ages) => cleanup::cleanup(&queues()?, ages, json),
         Command::Recover => queues()?.each(|queue| recover(queue, json)),

@@ -178,7 +178,10 @@ fn waits(job: &JobInfo) -> Option<String> {
 
 fn waits_for(what: WaitsFor) -> String {
     match what {
-        WaitsFor::RateOfKind(until) | WaitsFor::RateOfLane(until) => {
+        WaitsFor::RateOfKind(until)
+        | WaitsFor::RateOfLane(until)
+        | WaitsFor::CooldownOfKind(until)
+        | WaitsFor::CooldownOfLane(until) => {
             format!("{}, until {}", what.as_str(), instant(until))
         }
         _ => what.as_str().to_owned(),

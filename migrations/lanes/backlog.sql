@@ -65,6 +65,7 @@ BEGIN
     FROM turn t, runs_in_own_lane(queue.kind, t.lane, t.running_since) r
     -- After the clock was set back, other turns of the lane need an earlier running_since.
     WHERE t.ctid = ANY (turns) AND greatest(t.checked_at) < at AND NOT t.lane ^@ '/' AND (NOT has_own OR ruling_name(ARRAY[t.kind], t.lane) IS NULL)
+      AND (NOT EXISTS (SELECT FROM cooling_lanes(ARRAY[queue.kind], at)) OR cooldown_of(ARRAY[t.kind], t.lane, at) IS NULL)
     OFFSET 0) t
   CROSS JOIN LATERAL (
     SELECT j.ctid, j.id, j.losses FROM live j

@@ -94,7 +94,7 @@ $venturi_look_ahead$;
 --   at        when the jobs start
 --   more      another claim should follow at once
 --   busy      other transactions hold what this claim has left
---   free_in   seconds until a claim may find more, if this one is short
+--   free_in   seconds until a claim may find more
 --   limited   some of the kinds have limits
 --   served    it has met work in kinds with lanes or limits
 --   wakes     kinds whose workers should hear of new turns
@@ -128,6 +128,8 @@ BEGIN
   wakes   := CASE WHEN settles AND survey.has_kin THEN '{*}' ELSE changed.wakes END;
   served  := survey.in_lanes;
   busy    := false;
+  -- Even after a full claim, because the next ones may not go through lanes.
+  free_in := date_part('epoch', survey.opens_at) - date_part('epoch', began);
 
   queue := CASE WHEN changed.lanes = '{}' THEN only_queue(survey.queues) END;
   IF queue.first_job IS NULL AND changed.quotas[queue.place] > 0 THEN
@@ -161,7 +163,8 @@ BEGIN
       claim.skip := claim.skip || result.ids;
       survey     := survey_queues(claim, reached, at);
     END IF;
-    SELECT a.has_rest AND more, a.has_rest AND NOT more, date_part('epoch', a.free_at) - date_part('epoch', clock_timestamp())
+    SELECT a.has_rest AND more, a.has_rest AND NOT more,
+      date_part('epoch', least(a.free_at, survey.opens_at)) - date_part('epoch', clock_timestamp())
     INTO more, busy, free_in
     FROM look_ahead(survey.queues, survey.room, result.kinds, result.taken, at) a;
   END IF;

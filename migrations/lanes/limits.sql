@@ -206,7 +206,7 @@ BEGIN
 END
 $venturi_mark_runs$;
 
--- Marks kinds with limits, so that claims without lanes leave them alone. Then wakes workers, because there may be more room now.
+-- Marks kinds with limits or a cooldown, so that claims without lanes leave them alone. Then wakes workers, because there may be more room now.
 -- Runs that have begun go on, and are counted.
 CREATE OR REPLACE FUNCTION {schema}.mark_limited(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -215,7 +215,10 @@ DECLARE
   name text;
 BEGIN
   FOREACH name IN ARRAY names LOOP
-    IF EXISTS (SELECT FROM limits l WHERE l.kind = ANY (names)) THEN
+    -- First the lock, or the end of a cooldown might remove the mark of limits that are being stored.
+    PERFORM FROM kind_state s WHERE s.kind = name FOR NO KEY UPDATE;
+    IF EXISTS (SELECT FROM limits l WHERE l.kind = ANY (names))
+        OR EXISTS (SELECT FROM kind_state s WHERE s.kind = name AND s.cools_until IS NOT NULL) THEN
       INSERT INTO kind_state AS s (kind, needs, unmarked) VALUES (name, 1, true)
         ON CONFLICT ON CONSTRAINT kind_state_pkey DO UPDATE SET needs = 1, unmarked = true WHERE s.needs < 1;
       IF FOUND THEN

@@ -6,23 +6,26 @@
 --   limited   some of the kinds have limits
 --   in_lanes  there is work that a claim without lanes would not do
 --   has_kin   some of the limits are shared with a name that the worker does not have
+--   opens_at  the next end of a cooldown, or the next turn that waits for its time
 CREATE OR REPLACE FUNCTION {schema}.survey_queues(
   claim {schema}.claim_request, start {schema}.claim_cursor, at timestamptz,
-  OUT queues {schema}.claim_queue[], OUT room int[], OUT limited boolean, OUT in_lanes boolean, OUT has_kin boolean)
+  OUT queues {schema}.claim_queue[], OUT room int[], OUT limited boolean, OUT in_lanes boolean, OUT has_kin boolean, OUT opens_at timestamptz)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_survey_queues$
 BEGIN
   SELECT coalesce(array_agg(q.queue ORDER BY (q.queue).priority, (q.queue).age) FILTER (WHERE q.has_any), '{}'),
-    array_agg(q.room), bool_or(q.limited), bool_or(q.in_lanes) IS TRUE, bool_or(q.limited AND NOT q.names <@ claim.kinds)
-  INTO queues, room, limited, in_lanes, has_kin
+    array_agg(q.room), bool_or(q.limited), bool_or(q.in_lanes) IS TRUE, bool_or(q.limited AND NOT q.names <@ claim.kinds), min(q.opens_at)
+  INTO queues, room, limited, in_lanes, has_kin, opens_at
   FROM (
     SELECT q.room, q.limited, q.names, num_nonnulls(c.xid, t.due, j.created_at) > 0 AS has_any,
       c.xid IS NOT NULL OR q.room > 0 AND (t.due <= at OR q.limited AND j.created_at IS NOT NULL) AS in_lanes,
+      CASE WHEN q.cools_until > at THEN q.cools_until WHEN t.due > at THEN t.due END AS opens_at,
       (q.place, q.kind, q.priority, q.names, q.limited, c.xid, t.due, j.created_at,
        CASE WHEN q.room > 0 THEN least(j.created_at, CASE WHEN t.due <= at THEN t.since END) END)::claim_queue AS queue
     FROM (
-      SELECT 3 * k.nth::int - 2 + p.priority AS place, k.kind, p.priority, s.names, coalesce(s.needs = 1, false) AS limited,
-        CASE WHEN s.paused_at IS NOT NULL OR s.needs > 1 OR p.priority < claim.floor THEN 0 ELSE least(claim.room[k.nth], claim.want) END AS room
+      SELECT 3 * k.nth::int - 2 + p.priority AS place, k.kind, p.priority, s.names, coalesce(s.needs = 1, false) AS limited, s.cools_until,
+        CASE WHEN s.paused_at IS NOT NULL OR s.cools_until > at OR s.needs > 1 OR p.priority < claim.floor THEN 0
+             ELSE least(claim.room[k.nth], claim.want) END AS room
       FROM unnest(claim.kinds || ''::text) WITH ORDINALITY k (kind, nth)
       LEFT JOIN LATERAL (SELECT * FROM kind_state s WHERE s.kind = k.kind OFFSET 0) s ON true
       CROSS JOIN LATERAL (SELECT unnest(CASE k.kind WHEN '' THEN '{0}'::smallint[] ELSE '{0,1,2}' END)) p (priority)

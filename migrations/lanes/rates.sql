@@ -38,6 +38,7 @@ AS $venturi_debt_of$
 $venturi_debt_of$;
 
 -- How many jobs may start now, or else when the next one may. `since` is the age of the first of them.
+-- A cooldown of the lane leaves no room. Without that and without a rate, both are NULL.
 CREATE OR REPLACE FUNCTION {schema}.room_in_rate(
   names text[], lane text, rate {schema}.rate, since timestamptz, at timestamptz, OUT room int, OUT free_at timestamptz)
 LANGUAGE plpgsql STABLE
@@ -56,7 +57,12 @@ BEGIN
   IF paced < 1 THEN
     free_at := greatest(free_at, at + make_interval(secs => (1 - paced) * rate.period / rate.starts + 0.000001));
   END IF;
-  room := greatest(least(unused, floor(paced)), 0);
+  IF state.cools_until > at OR names[2] IS NOT NULL AND cooldown_of(names, lane, at) IS NOT NULL THEN
+    room    := 0;
+    free_at := greatest(free_at, cooldown_of(names, lane, at));
+  ELSIF paced IS NOT NULL THEN
+    room := greatest(least(unused, floor(paced)), 0);
+  END IF;
 END
 $venturi_room_in_rate$;
 
@@ -83,6 +89,7 @@ BEGIN
       WHERE u.last >= at - make_interval(secs => memory)
       GROUP BY floor(date_part('epoch', u.last) * 50 / CASE WHEN u.last > at - period THEN rate.period ELSE memory END)) c
   ON CONFLICT ON CONSTRAINT lane_pkey DO UPDATE
-    SET debt = excluded.debt, memory = excluded.memory, times = excluded.times, starts = excluded.starts, next_start = excluded.next_start;
+    SET debt = excluded.debt, memory = excluded.memory, times = excluded.times, starts = excluded.starts,
+      next_start = greatest(excluded.next_start, s.cools_until);
 END
 $venturi_count_starts$;

@@ -1,4 +1,4 @@
--- The turns of lanes. A lane that may start a job has a place in the round. One that waits for its rate has it in the future. A blocked
+-- The turns of lanes. A lane that may start a job has a place in the round. One that waits for its rate or cools down has it in the future. A blocked
 -- lane has none, so no claim reads it until it changes.
 --
 -- Two claims that count at the same time would both find the last free place. So a claim locks a lane, takes its changes, and then
@@ -81,6 +81,7 @@ BEGIN
     SELECT unlocked_visit(queue, t.lane, at, t.since) FROM turn t
     WHERE t.kind = queue.kind AND t.priority = queue.priority AND t.due BETWEEN queue.first_turn AND at
       AND NOT t.lane ^@ '/' AND t.lane <> ALL (ARRAY(SELECT h.lane FROM unnest(held) h))
+      AND cooldown_of(coalesce(queue.names, ARRAY[queue.kind]), t.lane, at) IS NULL
     ORDER BY t.due LIMIT most);
 END
 $venturi_join_turns$;
@@ -153,7 +154,8 @@ BEGIN
       3 * array_position(kinds, t.kind) - 2 + t.priority,
       CASE WHEN r.ordered AND (o.kind = t.kind AND o.priority = t.priority) IS NOT TRUE THEN 0
            ELSE coalesce(r.most - cardinality(c.claims), 2147483647) END,
-      CASE WHEN r.rate IS NOT NULL THEN (room_in_rate(t.names, t.lane, r.rate, t.since, at)).room END,
+      CASE WHEN r.rate IS NOT NULL OR t.names[2] IS NOT NULL OR EXISTS (SELECT FROM cooling_lanes(kinds || ''::text, at))
+           THEN (room_in_rate(t.names, t.lane, r.rate, t.since, at)).room END,
       t.tid, t.priority, t.misses, t.kind, t.lane, t.names, r.rate)::lane_visit
     FROM (SELECT t.*, min(t.since) OVER (PARTITION BY t.lane) AS oldest FROM turns_of_lanes(held) t) t
     CROSS JOIN LATERAL rules_of_lane(t.names, t.lane) r

@@ -18,7 +18,10 @@ DECLARE
   rules record;
 BEGIN
   SELECT * INTO rules FROM rules_of_lane(names, lane);
-  IF rules.ordered THEN
+  free_at := cooldown_of(names, lane, at);
+  IF free_at IS NOT NULL THEN
+    reason := 'cooldown of lane';
+  ELSIF rules.ordered THEN
     SELECT o.reason, o.created_at, o.id INTO reason, next_at, next_id FROM next_in_order(names, lane, rules.stops, '-infinity') o;
   END IF;
   IF reason IS NULL AND rules.most IS NOT NULL THEN
@@ -35,7 +38,8 @@ $venturi_room_in_lane$;
 
 -- Why a pending job does not run yet, and until when if that is known. NULL: it is not pending.
 --
---   due time, paused kind, newer worker, full kind, rate of kind, full lane, rate of lane, earlier job, dead job, free worker
+--   due time, paused kind, newer worker, cooldown of kind, full kind, rate of kind, cooldown of lane, full lane, rate of lane, earlier job,
+--   dead job, free worker
 CREATE OR REPLACE FUNCTION {schema}.waits_for(job_id bigint, OUT reason text, OUT until timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -69,6 +73,9 @@ BEGIN
     reason := 'paused kind';
   ELSIF state.needs > 1 THEN
     reason := 'newer worker';
+  ELSIF state.cools_until > at THEN
+    reason := 'cooldown of kind';
+    until  := state.cools_until;
   ELSIF least(kind.places, kind.starts) <= 0 THEN
     reason := CASE WHEN kind.free_at IS NULL THEN 'full kind' ELSE 'rate of kind' END;
     until  := kind.free_at;

@@ -23,10 +23,10 @@ BEGIN
     RETURNING j.*),
   stored AS (
     INSERT INTO finished (id, created_at, visible_at, finished_at, run_count, failure_count, priority, status, outcome, claimed_by, carry,
-                          note, kind, dedup_key, payload, trace, lane, parent)
+                          note, kind, dedup_key, payload, trace, lane, parent, unique_key)
     SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, 0),
       greatest(least(failure_count, run_count), 0), greatest(least(priority, 2), 0), 5, 5, claimed_by, carry,
-      'by ' || by_user, kind, dedup_key, payload, trace, lane, parent
+      'by ' || by_user, kind, dedup_key, payload, trace, lane, parent, unique_key
     FROM gone
     ON CONFLICT DO NOTHING
     RETURNING id),

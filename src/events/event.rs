@@ -298,6 +298,16 @@ pub enum Event {
         /// The number of events that were dropped since the last one that was sent.
         events: u64,
     },
+    /// A handler has let its lane or its kind [cool down](crate::Context::cool_down_lane).
+    #[non_exhaustive]
+    Cooldown {
+        /// The kind of the handler's job.
+        kind: &'static str,
+        /// `None` means the whole kind.
+        lane: Option<String>,
+        /// For how long no job starts, at least.
+        time: Duration,
+    },
 }
 
 impl Event {
@@ -365,6 +375,7 @@ impl Event {
             | Self::Released { kind, .. }
             | Self::SpawnerLost { kind, .. }
             | Self::SlotsTaken { kind, .. }
+            | Self::Cooldown { kind, .. }
             | Self::LeftClaimed { kind, .. } => Some(kind),
             _ => None,
         }
@@ -399,6 +410,7 @@ impl Event {
             Self::SpawnerLost { .. } => "spawner_lost",
             Self::SlotsTaken { .. } => "slots_taken",
             Self::Orphan { .. } => "orphan",
+            Self::Cooldown { .. } => "cooldown",
             Self::ShutdownState { .. } => "shutdown_state",
             Self::LeftClaimed { .. } => "left_claimed",
         }

@@ -50,9 +50,11 @@ impl Event {
             | Self::StepStored { .. }
             | Self::Started { .. }
             | Self::Settled { .. } => Level::Debug,
-            Self::WorkerStarted { .. } | Self::Expired { .. } | Self::LinkUp { .. } | Self::ShutdownState { .. } => {
-                Level::Info
-            }
+            Self::WorkerStarted { .. }
+            | Self::Cooldown { .. }
+            | Self::Expired { .. }
+            | Self::LinkUp { .. }
+            | Self::ShutdownState { .. } => Level::Info,
             // The time-out or the lost claim has had its line.
             Self::LateResult { .. } => Level::Info,
             // A stopping worker gives back the jobs that it has not started. This is normal.
@@ -168,6 +170,10 @@ impl fmt::Display for Event {
             Self::Orphan { job, run } => {
                 write!(f, "job {job}, run {run}: this worker did not know of its claim, and releases it")
             }
+            Self::Cooldown { kind, lane: Some(lane), time } => {
+                write!(f, "the lane {} of {kind} cools down for {time:.1?}", OneLine(lane))
+            }
+            Self::Cooldown { kind, time, .. } => write!(f, "the kind {kind} cools down for {time:.1?}"),
             Self::ShutdownState { state, asynchronous, blocking } => {
                 write!(f, "shutdown: {state}, {asynchronous} async and {blocking} blocking handlers in flight")
             }
@@ -258,6 +264,10 @@ impl Source for EventFields<'_> {
                 pair("schedule", Some(schedule.as_str().into()))?;
                 pair("problem", Some(problem.as_str().into()))
             }
+            Event::Cooldown { lane, time, .. } => {
+                pair("lane", lane.as_deref().map(Value::from))?;
+                pair("retry_in_seconds", Some(time.as_secs_f64().into()))
+            }
             Event::LinkUp { link } => pair("link", Some((*link).into())),
             Event::ShutdownState { state, asynchronous, blocking } => {
                 pair("state", Some((*state).into()))?;
@@ -336,6 +346,7 @@ pub(crate) mod tests {
             Event::SpawnerLost { job, run, kind },
             Event::SlotsTaken { slots: 4, waited: retry_in, job, run, kind, ran: retry_in },
             Event::Orphan { job, run },
+            Event::Cooldown { kind, lane: Some("a\nb".to_owned()), time: retry_in },
             Event::ShutdownState { state: "draining", asynchronous: 1, blocking: 2 },
             Event::LeftClaimed { job, run, kind, reason: "not stopped" },
             Event::StepStored { job, run, kind, step: "charge".to_owned() },
@@ -383,7 +394,7 @@ pub(crate) mod tests {
     fn what_each_job_does_is_debug_and_what_needs_a_look_is_a_warning() {
         let levels: Vec<Level> = one_of_each().iter().map(Event::level).collect();
         let count = |level| levels.iter().filter(|it| **it == level).count();
-        assert_eq!((count(Level::Debug), count(Level::Info), count(Level::Warn)), (7, 5, 12));
+        assert_eq!((count(Level::Debug), count(Level::Info), count(Level::Warn)), (7, 6, 12));
     }
 
     #[test]

@@ -216,7 +216,10 @@ impl Observer for Metrics {
             | Event::SlotsTaken { .. }
             | Event::Orphan { .. }
             | Event::LeftClaimed { .. } => counter!(INCIDENTS, "event" => observed.event.name()).increment(1),
-            Event::WorkerStarted { .. } | Event::LinkUp { .. } | Event::ShutdownState { .. } => {}
+            Event::WorkerStarted { .. }
+            | Event::LinkUp { .. }
+            | Event::ShutdownState { .. }
+            | Event::Cooldown { .. } => {}
         }
     }
 }

@@ -187,6 +187,7 @@ macro_rules! tell {
             job = $pairs.number("job"),
             run = $pairs.number("run"),
             kind = $pairs.text("kind"),
+            lane = $pairs.text("lane"),
             outcome = $pairs.text("outcome"),
             effect = $pairs.text("effect"),
             waited_seconds = $pairs.seconds("waited_seconds"),

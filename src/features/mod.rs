@@ -5,6 +5,7 @@
 pub(crate) mod enqueue;
 
 pub(crate) mod admin;
+pub(crate) mod cooldown;
 pub(crate) mod doctor;
 pub(crate) mod fleet;
 pub(crate) mod lanes;
@@ -23,6 +24,7 @@ use crate::worker::duty::{Duties, Scheduled};
 pub(crate) fn duties(cx: &Context) -> Duties {
     let mut duties: Duties = vec![
         Scheduled::new(fleet::duty::presence::Presence::new(cx)),
+        Scheduled::new(cooldown::duty::Cooldowns::default()),
         Scheduled::new(workflow::duty::claim_checks::ClaimChecks::default()),
         Scheduled::new(workflow::duty::requests::Requests::default()),
         Scheduled::new(workflow::duty::patience::Patience::default()),

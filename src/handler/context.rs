@@ -2,12 +2,13 @@
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 
 use crate::connection::database::Database;
 use crate::error::{Error, ErrorKind};
+use crate::features::cooldown::queries::NewCooldown;
 use crate::features::workflow::steps::{Step, Steps, StepsOfRun};
 use crate::handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 use crate::handler::crash::Crasher;
@@ -21,7 +22,7 @@ use crate::job::crash::Crashes;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEntry;
 use crate::job::task::Priority;
-use crate::limits::{MAX_ATTACHMENT, MAX_HISTORY};
+use crate::limits::{MAX_ATTACHMENT, MAX_DELAY, MAX_HISTORY};
 use crate::sql::text::Texts;
 use crate::text::{self, Json};
 use crate::worker::queries::settle::Settled;
@@ -248,6 +249,37 @@ impl<C> Context<C> {
     #[must_use = "the run is held only as long as the guard lives"]
     pub fn hold(&self) -> Hold {
         self.worker.report_guard.hold()
+    }
+
+    /// Lets no worker start a job of this job's lane for this time. Use it when an API answers 429 with a `Retry-After`.
+    ///
+    /// The cooldown begins at once, however this run ends. Jobs that are claimed already go on. A shared lane cools down for all its
+    /// kinds. For a job without a lane, this is [`cool_down_kind`](Self::cool_down_kind).
+    ///
+    /// A later call can make a cooldown longer, but never shorter. The limit is 100 years.
+    /// [`lift_cooldown`](crate::blocking::Queue::lift_cooldown) ends it early.
+    ///
+    /// ```
+    /// # use {std::time::Duration, venturi::{Context, Outcome, TaskError}};
+    /// fn too_many_requests(context: &Context<()>, retry_after: Duration) -> Result<Outcome, TaskError> {
+    ///     context.cool_down_lane(retry_after);
+    ///     Err(TaskError::retryable("429 Too Many Requests").after(retry_after))
+    /// }
+    /// ```
+    #[doc(alias = "429", alias = "hold_lane")]
+    pub fn cool_down_lane(&self, time: Duration) {
+        self.cool_down(self.facts.lane.clone(), time);
+    }
+
+    /// As [`cool_down_lane`](Self::cool_down_lane), for all jobs of this kind.
+    #[doc(alias = "hold_kind")]
+    pub fn cool_down_kind(&self, time: Duration) {
+        self.cool_down(None, time);
+    }
+
+    fn cool_down(&self, lane: Option<Arc<str>>, time: Duration) {
+        let cooldown = NewCooldown { kind: self.facts.kind, lane, time: time.min(MAX_DELAY) };
+        (self.worker.send_request)(self.facts.id, HandlerRequest::CoolDown(cooldown));
     }
 
     /// Returns the statement that completes the job in the handler's own transaction.

@@ -112,6 +112,8 @@ impl TaskError {
     /// The failure counts as an attempt, and jitter does not shorten the time. In [`step_with`](crate::blocking::Steps::step_with) it
     /// holds for the step's next attempt. A permanent error stays permanent. The limit is 100 years.
     ///
+    /// It delays only this job. To hold back the others, too, call [`cool_down_lane`](crate::Context::cool_down_lane).
+    ///
     /// ```
     /// # use {std::time::Duration, venturi::TaskError};
     /// let error = TaskError::retryable("429 Too Many Requests").after(Duration::from_secs(30));

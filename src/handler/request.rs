@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, Waker};
 
 use crate::error::{Error, ErrorKind};
+use crate::features::cooldown::queries::NewCooldown;
 use crate::features::workflow::queries::children::ChildrenPage;
 use crate::features::workflow::queries::steps::{FindSteps, FoundStep, StepAnswer, StepEntry, StepResult};
 use crate::handler::cancellation::CancelReason;
@@ -23,6 +24,8 @@ pub(crate) enum HandlerRequest {
     Checkpoint { carry: Json, sender: AnswerSender<()> },
     /// Read the newest entries of the job's journal.
     History { most: u32, sender: AnswerSender<Vec<JournalEntry>> },
+    /// Hold back a lane or a kind on all workers.
+    CoolDown(NewCooldown),
     /// Read what the job has behind it.
     Steps(AnswerSender<Vec<StepEntry>>),
     /// Read the signals with these names.

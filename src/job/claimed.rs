@@ -55,6 +55,7 @@ pub(crate) struct JobFacts {
     pub(crate) claimed_at: SystemTime,
     pub(crate) failure_count: i32,
     pub(crate) trace: Option<Arc<str>>,
+    pub(crate) lane: Option<Arc<str>>,
 }
 
 impl JobFacts {
@@ -68,6 +69,7 @@ impl JobFacts {
             claimed_at: job.claimed_at,
             failure_count: job.failure_count,
             trace: job.trace.clone(),
+            lane: job.lane.clone().filter(|lane| !lane.is_empty()),
         }
     }
 

@@ -129,6 +129,10 @@ pub enum WaitsFor {
     Children,
     /// The end of its sleep, which is [`JobInfo::due_at`].
     Sleep,
+    /// Its kind [cools down](crate::Context::cool_down_kind) until this time.
+    CooldownOfKind(SystemTime),
+    /// Its lane [cools down](crate::Context::cool_down_lane) until this time.
+    CooldownOfLane(SystemTime),
 }
 
 impl WaitsFor {
@@ -155,6 +159,8 @@ impl WaitsFor {
             "rate of kind" => Self::RateOfKind(until?),
             "full lane" => Self::FullLane,
             "rate of lane" => Self::RateOfLane(until?),
+            "cooldown of kind" => Self::CooldownOfKind(until?),
+            "cooldown of lane" => Self::CooldownOfLane(until?),
             "earlier job" => Self::EarlierJob,
             "dead job" => Self::DeadJob,
             "free worker" => Self::FreeWorker,
@@ -179,6 +185,8 @@ impl WaitsFor {
             Self::Signal => "signal",
             Self::Children => "children",
             Self::Sleep => "sleep",
+            Self::CooldownOfKind(_) => "cooldown of kind",
+            Self::CooldownOfLane(_) => "cooldown of lane",
         }
     }
 }

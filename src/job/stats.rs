@@ -124,3 +124,15 @@ pub struct PausedKind {
     /// When it was paused, by the database's clock.
     pub since: SystemTime,
 }
+
+/// A kind or a lane that starts no job for some time: see [`cool_down_lane`](crate::Context::cool_down_lane).
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Cooldown {
+    /// The name of the kind. It is empty for a shared lane.
+    pub kind: String,
+    /// `None` means the whole kind.
+    pub lane: Option<String>,
+    /// Its end, by the database's clock.
+    pub until: SystemTime,
+}

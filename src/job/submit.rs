@@ -33,7 +33,9 @@ pub struct Submit<'a, T> {
     dedup_key: Option<DedupKey>,
     trace: Option<String>,
     start_within: Option<Duration>,
-    once: Option<(DedupKey, Duration)>,
+    /// Without a period, the key counts until the job has ended.
+    once: Option<(DedupKey, Option<Duration>)>,
+    debounce_at_most: Option<Duration>,
     lane: Option<Lane>,
 }
 
@@ -66,6 +68,8 @@ pub(crate) struct NewJob {
     /// Seconds from the due time until the job has to start. `None` means that it has no deadline.
     pub(crate) start_within: Option<f64>,
     pub(crate) once: Option<Once>,
+    /// Each call postpones the pending job by `delay`, up to so many seconds after the first one.
+    pub(crate) debounce_at_most: Option<f64>,
     pub(crate) lane: Option<String>,
 }
 
@@ -75,11 +79,15 @@ pub(crate) struct Once {
     pub(crate) key: String,
     /// For how many seconds the first call is remembered.
     pub(crate) period: f64,
+    /// It is also remembered until its job has ended.
+    pub(crate) until_ended: bool,
 }
 
 impl Once {
-    pub(crate) fn new(key: DedupKey, period: Duration, kind: &str) -> Result<Self, Error> {
-        Ok(Self { key: key.checked_as_once(kind)?, period: stored_delay(period).as_secs_f64() })
+    /// Without a period, the key counts until the job has ended.
+    pub(crate) fn new(key: DedupKey, period: Option<Duration>, kind: &str) -> Result<Self, Error> {
+        let (until_ended, period) = (period.is_none(), stored_delay(period.unwrap_or_default()).as_secs_f64());
+        Ok(Self { key: key.checked_as_once(kind)?, period, until_ended })
     }
 }
 
@@ -96,16 +104,30 @@ impl NewJob {
             trace: None,
             start_within: None,
             once: None,
+            debounce_at_most: None,
             lane: None,
         }
     }
 
     /// The same job with another priority and payload.
     pub(crate) fn with(&self, priority: Priority, payload: Json) -> Self {
-        let Self { kind, dedup_key, delay, due_at, trace, start_within, once, lane, .. } = self;
+        let Self { kind, dedup_key, trace, once, lane, .. } = self;
         let (kind, dedup_key, trace, once) = (kind.clone(), dedup_key.clone(), trace.clone(), once.clone());
-        let (delay, due_at, start_within, lane) = (*delay, *due_at, *start_within, lane.clone());
-        Self { kind, priority, payload, dedup_key, delay, due_at, trace, start_within, once, lane }
+        Self { kind, priority, payload, dedup_key, trace, once, lane: lane.clone(), ..*self }
+    }
+
+    /// Returns the job if its options fit together.
+    pub(crate) fn checked(self) -> Result<Self, Error> {
+        let problem = match self.debounce_at_most {
+            Some(_) if self.dedup_key.is_none() => {
+                "has no dedup key; give it one, which says what belongs together".to_owned()
+            }
+            Some(most) if most < self.delay => {
+                format!("waits for {} s of quiet, but at most {most} s; give the shorter time first", self.delay)
+            }
+            _ => return Ok(self),
+        };
+        Err(Error::new(ErrorKind::Config, format!("the debounced {} {problem}", self.kind)))
     }
 
     /// `true` when it must be looked for before it is stored.
@@ -169,11 +191,11 @@ impl<'a, T: Task> Submit<'a, T> {
 
     /// Makes the job due after this delay, by the database's clock. Delays over 100 years are cut to 100 years.
     ///
-    /// This replaces a time that was set with [`due_at`](Self::due_at).
+    /// This replaces a time that was set with [`due_at`](Self::due_at) or [`debounce`](Self::debounce).
     #[must_use]
     pub fn delay(mut self, delay: Duration) -> Self {
         self.delay = stored_delay(delay);
-        self.due_at = None;
+        (self.due_at, self.debounce_at_most) = (None, None);
         self
     }
 
@@ -182,12 +204,33 @@ impl<'a, T: Task> Submit<'a, T> {
     /// The time is stored to the microsecond. The database compares it with its own clock, so this program's clock does
     /// not matter. Times after the year 9999 are cut to its end.
     ///
-    /// This replaces a delay that was set with [`delay`](Self::delay).
+    /// This replaces a delay that was set with [`delay`](Self::delay) or [`debounce`](Self::debounce).
     #[must_use]
     pub fn due_at(mut self, instant: impl Into<SystemTime>) -> Self {
         self.due_at = Some(stored_due_time(instant.into()));
-        self.delay = Duration::ZERO;
+        (self.delay, self.debounce_at_most) = (Duration::ZERO, None);
         self
+    }
+
+    /// Makes the job due when no call with its [dedup key](Self::dedup_key) has come for the time `quiet`. It is due `at_most`
+    /// after the first call at the latest, so that endless calls can't starve it.
+    ///
+    /// [`Task::merge`] decides about the payload, as for any duplicate. A call that comes while the job runs stores a new job. So no
+    /// change is lost. This replaces a [`delay`](Self::delay) or a [`due_at`](Self::due_at).
+    ///
+    /// Enqueueing fails with [`ErrorKind::Config`] if the job has no dedup key, or if `at_most` is shorter than `quiet`.
+    ///
+    /// ```
+    /// # fn example(index_page: impl venturi::Task, page: u64) {
+    /// use std::time::Duration;
+    /// use venturi::Submit;
+    ///
+    /// let job = Submit::new(&index_page).dedup_key(page).debounce(Duration::from_secs(2), Duration::from_secs(60));
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn debounce(self, quiet: Duration, at_most: Duration) -> Self {
+        Self { debounce_at_most: Some(stored_delay(at_most)), ..self.delay(quiet) }
     }
 
     /// Replaces the priority that [`Task::priority`] gives.
@@ -255,7 +298,27 @@ impl<'a, T: Task> Submit<'a, T> {
     #[must_use]
     #[doc(alias = "idempotency key")]
     pub fn once(mut self, key: impl Into<DedupKey>, period: Duration) -> Self {
-        self.once = Some((key.into(), period));
+        self.once = Some((key.into(), Some(period)));
+        self
+    }
+
+    /// Makes the job unique: until it has ended, each further call with the same key returns it, with
+    /// [`Effect::Repeated`](crate::Effect::Repeated). That includes its runs, retries and waits.
+    ///
+    /// A call that comes while the job runs is dropped, although the job may have read its data already. If that matters, use a
+    /// [dedup key](Self::dedup_key). An ended job can't be requeued while another one has its key.
+    ///
+    /// The key is a [once key](Self::once), and replaces one that was set before.
+    ///
+    /// ```
+    /// # fn example(export: impl venturi::Task, customer: u64) {
+    /// let job = venturi::Submit::new(&export).once_until_ended(customer);
+    /// # }
+    /// ```
+    #[must_use]
+    #[doc(alias = "unique")]
+    pub fn once_until_ended(mut self, key: impl Into<DedupKey>) -> Self {
+        self.once = Some((key.into(), None));
         self
     }
 
@@ -290,6 +353,7 @@ impl<'a, T: Task> Submit<'a, T> {
             trace: None,
             start_within: None,
             once: None,
+            debounce_at_most: None,
             lane: None,
         }
     }
@@ -297,7 +361,8 @@ impl<'a, T: Task> Submit<'a, T> {
     /// Turns the task into a row to insert, and checks it. The payload may have at most `max_payload` bytes.
     pub(crate) fn into_job(self, max_payload: usize) -> Result<EncodedTask<'a, T>, Error> {
         check_kind(T::KIND)?;
-        let Self { task: held, delay, due_at, priority, dedup_key, trace, start_within, once, lane } = self;
+        let Self { task: held, delay, due_at, priority, dedup_key, trace, start_within, once, debounce_at_most, lane } =
+            self;
         let read = |task: &T| {
             let payload = encode(task);
             let priority = priority.unwrap_or_else(|| task.priority());
@@ -320,9 +385,11 @@ impl<'a, T: Task> Submit<'a, T> {
         let trace = trace.map(|trace| checked_trace(T::KIND, trace)).transpose()?;
         let once = once.map(|(key, period)| Once::new(key, period, T::KIND)).transpose()?;
         let lane = lane.map(|lane| lane.checked(T::KIND)).transpose()?;
-        let (delay, start_within) = (delay.as_secs_f64(), start_within.map(|it| it.as_secs_f64()));
+        let [start_within, debounce_at_most] = [start_within, debounce_at_most].map(|it| Some(it?.as_secs_f64()));
+        let delay = delay.as_secs_f64();
         let job = NewJob::new(T::KIND.into(), priority, payload);
-        Ok((NewJob { dedup_key, delay, due_at, trace, start_within, once, lane, ..job }, held))
+        let job = NewJob { dedup_key, delay, due_at, trace, start_within, once, debounce_at_most, lane, ..job };
+        Ok((job.checked()?, held))
     }
 }
 

@@ -21,11 +21,12 @@ FROM (
   SELECT j.before, {schema}.enqueue(
     kind => j.kind, payload => j.payload::json, priority => j.priority, delay => j.delay, due_at => j.due_at, lane => j.lane,
     dedup_key => j.dedup_key, on_duplicate => j.on_duplicate, start_within => j.start_within, once_key => j.once_key,
-    once_for => j.once_for) AS id
+    once_for => j.once_for, until_ended => j.until_ended, debounce => j.debounce, debounce_at_most => j.debounce_at_most) AS id
   FROM (
     SELECT j.*, s.before
     FROM json_to_record($1::text::json) j (kind text, payload text, priority int, delay float8, due_at timestamptz, lane text,
-           dedup_key text, on_duplicate text, start_within float8, once_key text, once_for float8, trace text),
+           dedup_key text, on_duplicate text, start_within float8, once_key text, once_for float8, trace text, until_ended bool,
+           debounce float8, debounce_at_most float8),
       (SELECT coalesce(current_setting('venturi.trace', true), '') OFFSET 0) s (before)
     WHERE set_config('venturi.trace', coalesce(j.trace, s.before), true) IS NOT NULL OFFSET 0) j
   OFFSET 0) e";
@@ -95,7 +96,19 @@ impl Prepared {
     /// # Errors
     /// [`ErrorKind::Merge`] when the job has a dedup key, and [`on_duplicate`](Self::on_duplicate) was not called.
     pub fn argument(&self) -> Result<String, Error> {
-        let NewJob { kind, priority, payload, dedup_key, delay, due_at, trace, start_within, once, lane } = &self.job;
+        let NewJob {
+            kind,
+            priority,
+            payload,
+            dedup_key,
+            delay,
+            due_at,
+            trace,
+            start_within,
+            once,
+            debounce_at_most,
+            lane,
+        } = &self.job;
         let on_duplicate = match self.on_duplicate {
             None if dedup_key.is_some() => {
                 let what = format!(
@@ -109,9 +122,11 @@ impl Prepared {
         };
         let argument = json!({
             "kind": kind, "payload": payload.get(), "priority": priority.code(), "lane": lane, "trace": trace,
-            "delay": delay, "due_at": due_at.map(|at| Stamp::from(at).to_string()), "start_within": start_within,
+            "delay": debounce_at_most.map_or(*delay, |_| 0.0), "due_at": due_at.map(|at| Stamp::from(at).to_string()), "start_within": start_within,
             "dedup_key": dedup_key, "on_duplicate": on_duplicate,
             "once_key": once.as_ref().map(|once| &once.key), "once_for": once.as_ref().map(|once| once.period),
+            "until_ended": once.as_ref().map(|once| once.until_ended),
+            "debounce": debounce_at_most.and(Some(delay)), "debounce_at_most": debounce_at_most,
         });
         Ok(argument.to_string())
     }
@@ -127,7 +142,7 @@ impl Prepared {
     #[must_use]
     #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
     pub fn sql(&self, database: &Database) -> String {
-        let NewJob { start_within, once, trace, lane, .. } = &self.job;
+        let NewJob { start_within, once, trace, lane, delay, debounce_at_most, .. } = &self.job;
         let mut sql = render(CALL, database.schema_name());
         if let Some(seconds) = start_within {
             sql.push_str(&format!(", start_within => {seconds}"));
@@ -135,6 +150,10 @@ impl Prepared {
         if let Some(once) = once {
             let nth = if trace.is_some() { 8 } else { 7 };
             sql.push_str(&format!(", once_key => ${nth}::text, once_for => {}", once.period));
+            sql.push_str(if once.until_ended { ", until_ended => true" } else { "" });
+        }
+        if let Some(most) = debounce_at_most {
+            sql.push_str(&format!(", debounce => {delay}, debounce_at_most => {most}"));
         }
         if lane.is_some() {
             let nth = 7 + usize::from(trace.is_some()) + usize::from(once.is_some());
@@ -173,7 +192,7 @@ impl Prepared {
     #[must_use]
     #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
     pub fn delay(&self) -> f64 {
-        self.job.delay
+        self.job.debounce_at_most.map_or(self.job.delay, |_| 0.0)
     }
 
     /// `$5`, text or NULL: the dedup key.

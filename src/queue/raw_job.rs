@@ -73,6 +73,7 @@ impl RawJob {
     /// Makes the job due after `delay`, as [`Submit::delay`](crate::Submit::delay). At most 100 years.
     pub fn delay(mut self, delay: Duration) -> Self {
         (self.job.delay, self.job.due_at) = (stored_delay(delay).as_secs_f64(), None);
+        self.job.debounce_at_most = None;
         self
     }
 
@@ -80,7 +81,15 @@ impl RawJob {
     /// [`delay`](Self::delay).
     pub fn due_at(mut self, instant: impl Into<SystemTime>) -> Self {
         (self.job.delay, self.job.due_at) = (0.0, Some(stored_due_time(instant.into())));
+        self.job.debounce_at_most = None;
         self
+    }
+
+    /// Postpones the job with each call, as [`Submit::debounce`](crate::Submit::debounce). It needs a [`dedup_key`](Self::dedup_key).
+    pub fn debounce(self, quiet: Duration, at_most: Duration) -> Self {
+        let mut this = self.delay(quiet);
+        this.job.debounce_at_most = Some(stored_delay(at_most).as_secs_f64());
+        this
     }
 
     /// The job's priority. Default: [`Priority::Normal`].
@@ -114,7 +123,17 @@ impl RawJob {
     /// [`ErrorKind::DedupKey`] when the key is empty, longer than 200 bytes or has a control character.
     #[doc(alias = "idempotency key")]
     pub fn once(mut self, key: impl Into<DedupKey>, period: Duration) -> Result<Self, Error> {
-        self.job.once = Some(Once::new(key.into(), period, &self.job.kind)?);
+        self.job.once = Some(Once::new(key.into(), Some(period), &self.job.kind)?);
+        Ok(self)
+    }
+
+    /// Makes the job unique until it has ended, as [`Submit::once_until_ended`](crate::Submit::once_until_ended).
+    ///
+    /// # Errors
+    /// As [`once`](Self::once).
+    #[doc(alias = "unique")]
+    pub fn once_until_ended(mut self, key: impl Into<DedupKey>) -> Result<Self, Error> {
+        self.job.once = Some(Once::new(key.into(), None, &self.job.kind)?);
         Ok(self)
     }
 
@@ -144,7 +163,7 @@ impl RawJob {
     /// The row to insert. The payload may have at most `max_payload` bytes.
     pub(crate) fn into_job(self, max_payload: usize) -> Result<NewJob, Error> {
         let size = self.job.size();
-        if size > max_payload { Err(payload_too_large(&self.job.kind, size, max_payload)) } else { Ok(self.job) }
+        if size > max_payload { Err(payload_too_large(&self.job.kind, size, max_payload)) } else { self.job.checked() }
     }
 
     pub(crate) fn request(self, max_payload: usize) -> Result<Request, Error> {

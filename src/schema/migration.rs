@@ -141,14 +141,22 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0016_add_policies.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 17,
+        name: "add_cooldowns_and_unique_jobs",
+        sql: include_str!("../../migrations/0017_add_cooldowns_and_unique_jobs.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
 const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/functions.sql"),
+    include_str!("../../migrations/key_functions.sql"),
     include_str!("../../migrations/worker_functions.sql"),
     include_str!("../../migrations/policy_functions.sql"),
     include_str!("../../migrations/lanes/rates.sql"),
+    include_str!("../../migrations/lanes/cooldowns.sql"),
     include_str!("../../migrations/lanes/limits.sql"),
     include_str!("../../migrations/lanes/changes.sql"),
     include_str!("../../migrations/lanes/turns.sql"),
@@ -504,6 +512,7 @@ mod tests {
             "from_4",
             "functions.sql",
             "grants.sql",
+            "key_functions.sql",
             "lanes",
             "policy_functions.sql",
             "worker_functions.sql",

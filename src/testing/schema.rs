@@ -77,7 +77,7 @@ impl TestSchema {
         self.database.schema_name().as_str()
     }
 
-    /// Lets time pass for the existing jobs. Scheduled jobs and retries become due, leases run out, jobs expire, and
+    /// Lets time pass for the existing jobs. Scheduled jobs and retries become due, leases run out, jobs expire, cooldowns end, and
     /// finished jobs grow old. Schedules come to their next time, which has moved, too. [Repeated calls](crate::Submit::once) are forgotten when their periods are over.
     ///
     /// It moves all times in the tables into the past. The database's clock does not change, and handlers see the real
@@ -90,7 +90,7 @@ impl TestSchema {
     /// When the server could not be reached, or refuses the statement, as it does for more than 1,000 years. Nothing
     /// has moved then.
     pub fn advance(&self, time: Duration) -> Result<(), Error> {
-        const TIMES: [(&str, &[&str]); 5] = [
+        const TIMES: [(&str, &[&str]); 7] = [
             (
                 "live",
                 &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"],
@@ -98,6 +98,8 @@ impl TestSchema {
             ("finished", &["created_at", "visible_at", "finished_at"]),
             ("journal", &["at"]),
             ("once", &["expires_at"]),
+            ("kind_state", &["cools_until"]),
+            ("lane", &["cools_until"]),
             ("schedule", &["counts_from", "next_at", "last_at", "declared_at"]),
         ];
         let (name, seconds) = (self.database.schema_name().quoted(), time.as_secs_f64());

@@ -1,7 +1,7 @@
 //! The messages between the parts of a worker. The engine delivers them, in order.
 
 use std::cell::RefCell;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -46,6 +46,8 @@ pub(crate) enum Notice {
     Joining,
     /// The limits and the policy that this kind has in the code are stored.
     Declared(usize),
+    /// The kinds with cooldowns that the server does not know yet. They must not be claimed.
+    Cooling(BTreeSet<usize>),
     ClaimSent,
     Claimed {
         jobs: usize,

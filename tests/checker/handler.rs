@@ -10,7 +10,7 @@ use tokio::runtime::Handle;
 use venturi::{Attempts, Backoff, CancelReason, Context, FirstOf, JobInfo, Outcome, TaskError};
 
 use super::fronts::Front;
-use super::history::{History, Line, Run, now};
+use super::history::{Cooldown, History, Line, Run, now};
 use super::lock;
 use super::oracle::Check;
 use super::task::{Carry, Job, Origin, Payload, float, with_kind};
@@ -129,6 +129,13 @@ async fn follow<F: Front>(
             return Err(after.into_iter().fold(TaskError::retryable("it fails"), |error, time| error.after(ms(time))));
         }
         Op::Panic if context.failure_count() == 0 => std::panic::resume_unwind(Box::new("it panics")),
+        op @ (Op::CoolLane(time) | Op::CoolKind(time)) if *number == 1 && job % 4 == 0 => {
+            // Under the lock, so that the history has them in the order in which the worker gets them.
+            let (mut history, asked, of_lane) = (lock(&state.history), now(), matches!(op, Op::CoolLane(_)));
+            let (kind, lane) = (context.kind().parse()?, claim.lane.clone().filter(|_| of_lane));
+            history.cooldowns.push(Cooldown { kind, lane, worker: state.worker, time: *time, asked, stored: None });
+            if of_lane { context.cool_down_lane(ms(*time)) } else { context.cool_down_kind(ms(*time)) }
+        }
         Op::Die if claim.requeues == 0 => return Err(TaskError::permanent("it dies")),
         Op::Carry => *context.carry_mut() = Some((*number, line, float((job, number, line)))),
         Op::Checkpoint => {

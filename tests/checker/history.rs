@@ -1,6 +1,7 @@
 //! The history of a play, as its handlers, its producer and its operator have recorded it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -10,7 +11,7 @@ use super::oracle::Breach;
 use super::policy::Policies;
 use super::task::{Carry, Origin};
 use super::views::{Claim, JobRow, Snapshot};
-use super::workload::{Action, Batch, Caps, Kind, Merging, Op, Setup, Status, Verb, WorkerSpec};
+use super::workload::{Action, Batch, Caps, Kind, Merging, Op, Setup, Status, Verb, WorkerSpec, is_shared};
 
 /// The server runs on this machine, so this is its clock.
 pub(super) type Time = SystemTime;
@@ -34,6 +35,9 @@ pub(super) struct History {
     pub(super) merged: BTreeSet<i64>,
     pub(super) calls: Vec<Call>,
     pub(super) signals: Vec<Signal>,
+    pub(super) cooldowns: Vec<Cooldown>,
+    /// When each [`Action::Lift`] began and ended.
+    pub(super) lifts: Vec<Range<Time>>,
     pub(super) schedule: ScheduleLog,
     /// By job and number.
     pub(super) runs: BTreeMap<(i64, u32), Run>,
@@ -95,6 +99,18 @@ pub(super) struct Signal {
     pub(super) is_rolled_back: bool,
     pub(super) began: Time,
     pub(super) ended: Time,
+}
+
+/// A handler has asked for it.
+#[derive(Debug)]
+pub(super) struct Cooldown {
+    pub(super) kind: Kind,
+    pub(super) lane: Option<String>,
+    pub(super) worker: usize,
+    pub(super) time: u64,
+    pub(super) asked: Time,
+    /// The server certainly had it at this time.
+    pub(super) stored: Option<Time>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -298,6 +314,15 @@ impl Run {
 
     pub(super) fn has_child(&self, line: &Line, origin: Origin) -> bool {
         matches!(origin, Origin::Child { nth, .. } if origin == self.child(line, nth))
+    }
+}
+
+impl Cooldown {
+    pub(super) fn covers(&self, kind: Kind, lane: &Option<String>) -> bool {
+        match &self.lane {
+            Some(own) => self.lane == *lane && (self.kind == kind || is_shared(own)),
+            None => self.kind == kind,
+        }
     }
 }
 

@@ -66,6 +66,15 @@ pub(super) fn pause(stage: &Stage<'_>, kind: Kind, paused: bool) -> Outcomes {
     )
 }
 
+pub(super) fn lift(stage: &Stage<'_>) -> Outcomes {
+    let began = now();
+    for cooldown in ask!(stage.queue, cooldowns())? {
+        ask!(stage.queue, lift_cooldown(&cooldown.kind, cooldown.lane.as_deref()))?;
+    }
+    stage.history().lifts.push(began..now());
+    Ok(())
+}
+
 pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: Option<Caps>) -> Outcomes {
     if let Some(caps) = caps {
         let call = || ask!(stage.queue, set_limits(KINDS[kind], lane.as_deref(), caps.limits()));

@@ -108,6 +108,7 @@ impl Play<'_> {
             Action::Resume(kind) => operator::pause(stage, kind, false)?,
             Action::Limit(kind, ref lane, caps) => operator::limit(stage, kind, lane, caps)?,
             Action::ResumeLane(kind, ref lane) => _ = ask!(stage.queue, resume_lane(KINDS[kind], lane))?,
+            Action::Lift => operator::lift(stage)?,
             Action::Cleanup(status) => operator::clean_up(stage, status)?,
             Action::RecoverStale => _ = ask!(stage.queue, recover_stale())?,
             Action::Inspect => operator::inspect(stage)?,
@@ -158,6 +159,9 @@ impl Play<'_> {
             let left = self.stage.look(false)?;
             if left.unfinished().next().is_none() {
                 break;
+            }
+            if !self.stage.history().cooldowns.is_empty() {
+                self.act(&Action::Lift)?;
             }
             let parents: BTreeSet<_> = left.unfinished().filter_map(|job| job.origin.parent()).collect();
             for job in left.unfinished().filter(|job| job.due > left.at + ms(SOON) && !parents.contains(&job.id)) {

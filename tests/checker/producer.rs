@@ -31,7 +31,7 @@ pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
         let repeats = batch.once_key(nth).and_then(|key| {
             let has_key =
                 |it: &Enqueue| it.batch.kind == batch.kind && it.batch.once_key(it.nth).as_ref() == Some(&key);
-            history.tasks.iter().position(|it| it.job.is_some() && has_key(it))
+            history.tasks.iter().position(|it| it.job.is_some() && has_key(it) && (it.job == job || !batch.until_ended))
         });
         let has_met = batch.dedup_keys > 0 && repeats.is_none() && history.tasks.iter().any(|it| it.job == job);
         if has_met {
@@ -96,21 +96,28 @@ fn in_transaction<T: Task>(
 
 fn by_sql(stage: &Stage<'_>, batch: &Batch, origin: impl Fn(usize) -> Origin) -> Outcomes<Vec<i64>> {
     let sql = "SELECT venturi.enqueue($1, $2, priority => $3, delay => $4, start_within => $5, lane => $6,
-                                      dedup_key => $7, once_key => $8, once_for => $9, notify => $10)";
+                                      dedup_key => $7, once_key => $8, once_for => $9, notify => $10,
+                                      until_ended => $11, debounce => $12, debounce_at_most => $13)";
     let client = stage.site.connect()?;
     let statement = block_on(client.prepare(sql))?;
     let seconds = |time| ms(time).as_secs_f64();
     let (renamed, within) = (stage.history().setup.renamed, batch.start_within.map(seconds));
-    let (once_for, notify) = ((batch.once_keys > 0).then(|| seconds(NEVER)), !stage.history().setup.silent_queue);
+    let (once_for, notify) =
+        ((batch.once_keys > 0 && !batch.until_ended).then(|| seconds(NEVER)), !stage.history().setup.silent_queue);
     let enqueue = |nth| {
         let (payload, priority) =
             (serde_json::to_value(batch.payload(origin(nth)))?, i32::try_from(batch.priority(nth))?);
         let (lane, dedup, once) = (batch.lane(nth), batch.dedup_key(nth), batch.once_key(nth));
         let is_former = renamed && nth % 2 == 0 && lane.is_some() && dedup.is_none() && once.is_none();
         let (kind, delay) = (if is_former { FORMER } else { KINDS }[batch.kind], batch.delay(nth).as_secs_f64());
+        let at_most = batch.debounce(nth).map(|it| it.as_secs_f64());
+        let (delay, quiet, unique) = (at_most.map_or(delay, |_| 0.0), at_most.and(Some(delay)), batch.until_ended);
         let row = block_on(client.query_one(
             &statement,
-            &[&kind, &payload, &priority, &delay, &within, &lane, &dedup, &once, &once_for, &notify],
+            &[
+                &kind, &payload, &priority, &delay, &within, &lane, &dedup, &once, &once_for, &notify, &unique, &quiet,
+                &at_most,
+            ],
         ))?;
         Ok(row.get(0))
     };

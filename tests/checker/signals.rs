@@ -56,7 +56,7 @@ pub(super) fn send(stage: &mut Stage<'_>, job: i64, route: Route) -> Outcomes {
 
 fn key_of(stage: &Stage<'_>, job: i64) -> Option<(Kind, String)> {
     let history = stage.history();
-    let mut tasks = history.tasks.iter().filter(|task| task.job == Some(job));
+    let mut tasks = history.tasks.iter().filter(|task| task.job == Some(job) && !task.batch.until_ended);
     tasks.find_map(|task| Some((task.batch.kind, task.batch.once_key(task.nth)?)))
 }
 

@@ -155,7 +155,10 @@ impl Batch {
             task = task.dedup_key(key);
         }
         if let Some(key) = self.once_key(nth) {
-            task = task.once(key, ms(NEVER));
+            task = if self.until_ended { task.once_until_ended(key) } else { task.once(key, ms(NEVER)) };
+        }
+        if let Some(at_most) = self.debounce(nth) {
+            task = task.debounce(self.delay(nth), at_most);
         }
         task
     }
@@ -166,7 +169,10 @@ impl Batch {
         let job = self.start_within.into_iter().fold(job, |job, time| job.start_within(ms(time)));
         let job = self.lane(nth).iter().try_fold(job, |job, lane| job.lane(lane_named(lane)))?;
         let job = self.dedup_key(nth).into_iter().try_fold(job, RawJob::dedup_key)?;
-        Ok(self.once_key(nth).into_iter().try_fold(job, |job, key| job.once(key, ms(NEVER)))?)
+        let job = self.debounce(nth).into_iter().fold(job, |job, at_most| job.debounce(self.delay(nth), at_most));
+        let once =
+            |job: RawJob, key| if self.until_ended { job.once_until_ended(key) } else { job.once(key, ms(NEVER)) };
+        Ok(self.once_key(nth).into_iter().try_fold(job, once)?)
     }
 }
 

@@ -11,7 +11,7 @@ use venturi::{
 
 use super::cluster::USER;
 use super::handler::State;
-use super::history::{History, WorkerLog, now};
+use super::history::{Cooldown, History, WorkerLog, now};
 use super::oracle::Check;
 use super::proxy::Proxy;
 use super::server::WORKER;
@@ -154,6 +154,13 @@ fn observe(history: &mut History, number: usize, event: &Event) {
         // Late jobs take time to cancel. But under a rate they must not take the starts of others.
         Event::Expired { kind, .. } if kind.parse().is_ok_and(|kind: Kind| !history.policies[kind].had_rate()) => {
             history.progress += 1
+        }
+        // One event may stand for several calls, but certainly for the first.
+        Event::Cooldown { kind, lane, .. } => {
+            let is_meant = |it: &&mut Cooldown| {
+                it.worker == number && it.stored.is_none() && kind.parse() == Ok(it.kind) && it.lane == *lane
+            };
+            history.cooldowns.iter_mut().find(is_meant).into_iter().for_each(|it| it.stored = Some(now()));
         }
         Event::Settled { job, run, outcome, .. } => {
             let Some(run) = history.runs.get_mut(&(job.get(), *run)) else { return };

@@ -17,6 +17,9 @@ pub(super) type Kind = usize;
 pub(super) const SOON: u64 = 1_000;
 pub(super) const NEVER: u64 = 3_600_000;
 
+/// With so many slots, a worker may have two claims on their way.
+pub(super) const SLOTS_FOR_TWO_LINKS: usize = 128;
+
 pub(super) const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
 }
@@ -111,6 +114,8 @@ pub(super) enum Action {
     /// Sets or resets the limits of a kind, or of one lane.
     Limit(Kind, Option<String>, Option<Caps>),
     ResumeLane(Kind, String),
+    /// Lifts each cooldown that is listed.
+    Lift,
     /// Deletes all jobs with this status, however young they are.
     Cleanup(Status),
     RecoverStale,
@@ -195,6 +200,10 @@ pub(super) struct Batch {
     pub(super) dedup_keys: usize,
     pub(super) once_keys: usize,
     pub(super) first_once_key: usize,
+    /// The once keys count until their jobs have ended. Such a batch has no dedup keys.
+    pub(super) until_ended: bool,
+    /// The delay of the tasks with dedup keys is their quiet time, and this is their bound.
+    pub(super) at_most: Option<u64>,
     /// Each nth task has no keys. With 0 all have them.
     pub(super) keyless: usize,
     pub(super) merging: Option<Merging>,
@@ -233,6 +242,9 @@ pub(super) enum Op {
     /// Fails until the job has so many failures.
     Fail(u32),
     Panic,
+    /// In the first run of each fourth job, holds back its lane or its kind for this time.
+    CoolLane(u64),
+    CoolKind(u64),
     /// Fails for good, unless the job was requeued.
     Die,
     /// Writes the run and this line into the carry.
@@ -381,7 +393,12 @@ impl Batch {
 
     pub(super) fn once_key(&self, nth: usize) -> Option<String> {
         let key = nth.checked_rem(self.once_keys).filter(|_| nth.checked_rem(self.keyless) != Some(0))?;
-        Some((self.first_once_key + key).to_string())
+        Some(format!("{}{}", if self.until_ended { "unique " } else { "" }, self.first_once_key + key))
+    }
+
+    /// The bound, if this task is debounced.
+    pub(super) fn debounce(&self, nth: usize) -> Option<Duration> {
+        self.dedup_key(nth).filter(|_| nth >= self.undelayed).and(self.at_most).map(ms)
     }
 }
 

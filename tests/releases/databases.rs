@@ -69,6 +69,7 @@ fn each_way_to_migrate_keeps_all_rows_and_leads_to_a_fresh_schema() {
         assert_same(&contents(&mut frozen), &before, version);
         // The manual allows this.
         frozen.run("DROP FUNCTION IF EXISTS frozen_schema.enqueue_4, frozen_schema.enqueue_keyed_4");
+        frozen.run("DROP FUNCTION IF EXISTS frozen_schema.enqueue_16, frozen_schema.enqueue_keyed_16");
         assert_same(&inventory(&mut frozen), &fresh, version);
         let refusing = frozen.rows(&format!("SELECT * FROM frozen_schema.migration WHERE compatible_from > {version}"));
         assert!(refusing.is_empty(), "workers of {version} could not start again: {refusing:?}");

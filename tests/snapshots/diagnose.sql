@@ -51,7 +51,8 @@ SELECT now() AS at,
         EXISTS (SELECT FROM "venturi".live r WHERE r.state = 0 AND r.kind = k.kind AND r.visible_at < now() - interval '1 minute' OFFSET 0)
         OR EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = k.kind AND w.visible_at < now() - interval '1 minute' OFFSET 0)
         OR EXISTS (SELECT FROM "venturi".live d WHERE d.state = 1 AND d.kind = k.kind AND d.visible_at < now() - interval '1 minute' OFFSET 0))
-      AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = k.kind AND s.paused_at IS NOT NULL)
+      AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = k.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now()))
+      AND NOT EXISTS (SELECT FROM "venturi".lane c WHERE c.kind = k.kind AND c.cools_until > now() OFFSET 0)
       AND NOT EXISTS (SELECT FROM "venturi".live h WHERE h.state = 2 AND h.kind = k.kind AND h.claim_expires_at >= now())
       AND NOT EXISTS (SELECT FROM "venturi".live b
         WHERE b.state = 1 AND b.kind = k.kind AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
@@ -59,6 +60,8 @@ SELECT now() AS at,
     ORDER BY k.kind) AS unserved,
   ARRAY(SELECT s.kind || s.remark FROM (
       SELECT p.kind, '' AS remark FROM "venturi".kind_state p WHERE p.paused_at IS NOT NULL
+      UNION ALL
+      SELECT p.kind, ' (it cools down)' FROM "venturi".kind_state p WHERE p.cools_until > now()
       UNION ALL
       SELECT c.kind, ' (its limit is 0)' FROM (
         SELECT DISTINCT ON (l.kind) l.kind, l.in_all FROM "venturi".limits l WHERE l.lane = '' ORDER BY l.kind, l.declared) c
@@ -73,7 +76,7 @@ SELECT now() AS at,
       FROM "venturi".live l WHERE l.state = 2 AND l.claim_expires_at >= now() GROUP BY l.claimed_by) w
     WHERE w.latest < now() - interval '1 minute'
       AND EXISTS (SELECT FROM "venturi".live r WHERE r.state = 0 AND r.visible_at < now() - interval '1 minute'
-        AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = r.kind AND s.paused_at IS NOT NULL))
+        AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = r.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now())))
     ORDER BY w.worker LIMIT 20) AS full_workers,
   -- Kinds whose jobs fail again and again, each with the last error of its newest one.
   ARRAY(SELECT format('%s (jobs: %s; the last error of job %s: %s)', g.kind, g.jobs, g.newest, (

@@ -48,8 +48,9 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what }): Form<
             RequeueOutcome::Requeued => "requeued",
             RequeueOutcome::NotFinished => "none",
             RequeueOutcome::Conflict(other) => {
-                let message =
-                    format!("Job {other} is pending with the same kind and dedup key, so nothing was changed.");
+                let message = format!(
+                    "Job {other} is pending with the same kind and dedup key, or has its unique key. Nothing was changed."
+                );
                 return Err(Failure::new(StatusCode::CONFLICT, message));
             }
             _ => return Err(gone()),
@@ -152,7 +153,8 @@ pub(crate) async fn change_limits(visit: Visit, Form(form): Form<limits::Fields>
     let lane = Some(form.lane.as_str()).filter(|lane| !lane.is_empty());
     let done = match form.what.as_str() {
         "reset" if visit.queue().reset_limits(&form.kind, lane).await? => "changed",
-        "reset" => "none",
+        "lift" if visit.queue().lift_cooldown(&form.kind, lane).await? => "resumed",
+        "reset" | "lift" => "none",
         "set" => {
             let set = async {
                 let limits = form.applied_to(&visit.queue().limits().await?)?;

@@ -105,6 +105,33 @@ fn a_repeated_call_stores_nothing_and_says_so() {
 }
 
 #[test]
+fn jobs_can_be_unique_or_debounced() {
+    let place = Place::new("unique");
+    let enqueue = |more: &[&str]| place.venturi(&[&["enqueue", "page", "--json"], more].concat());
+    let unique = || enqueue(&["--once", "7", "--until-ended"]).json()["id"].to_string();
+    let first = unique();
+    assert_eq!(unique(), first);
+    place.venturi(&["jobs", "cancel", &first]);
+    assert_ne!(unique(), first);
+    assert!(place.venturi(&["jobs", "requeue", &first]).err.contains("unique key"));
+
+    let hours =
+        "SELECT round(extract(epoch FROM visible_at - now()) / 3600)::bigint FROM {schema}.live WHERE dedup_key = '7'";
+    for (quiet, at_most, due_in) in [("1h", "9h", 1), ("3h", "9h", 3)] {
+        enqueue(&["--key", "7", "--debounce", quiet, "--at-most", at_most]);
+        assert_eq!(place.value::<i64>(hours), due_in);
+    }
+    let wrong: [&[&str]; 5] = [
+        &["--once", "7"],
+        &["--until-ended"],
+        &["--debounce", "1s", "--at-most", "2s"],
+        &["--key", "7", "--debounce", "1s"],
+        &["--key", "7", "--debounce", "2s", "--at-most", "1s"],
+    ];
+    assert_eq!(wrong.map(|more| enqueue(more).code), [2; 5]);
+}
+
+#[test]
 fn the_deadline_of_a_job_is_shown() {
     let place = Place::new("deadline");
     let id = place.venturi(&["enqueue", "code", "--due-at", "2999-01-31T12:00:00Z", "--start-within", "10m", "--json"]);

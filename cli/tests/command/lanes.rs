@@ -1,4 +1,4 @@
-//! `venturi limits` and `venturi lanes`, and the lanes of jobs.
+//! `venturi limits`, `venturi cooldowns` and `venturi lanes`, and the lanes of jobs.
 
 use super::place::Place;
 
@@ -34,6 +34,21 @@ fn limits_are_set_listed_changed_and_reset() {
         let failed = set(arguments);
         assert!(failed.code != 0 && failed.err.contains(says), "{arguments:?}: {}", failed.err);
     }
+}
+
+#[test]
+fn cooldowns_are_shown_listed_and_lifted() {
+    let place = Place::new("cooldowns");
+    let job = place.venturi(&["enqueue", "sync", "--lane", "acme", "--json"]).json()["id"].to_string();
+    let cool = "INSERT INTO {schema}.lane (kind, lane, cools_until) VALUES ('sync', 'acme', '2099-01-31T12:00:00Z') RETURNING lane";
+    place.value::<String>(cool);
+    assert!(place.venturi(&["jobs", "show", &job]).out.contains("cooldown of lane, until 2099-01-31T12:00:00Z"));
+    let listed = serde_json::json!([{ "kind": "sync", "lane": "acme", "until": "2099-01-31T12:00:00Z" }]);
+    assert_eq!(place.venturi(&["cooldowns", "list", "--json"]).json(), listed);
+    assert!(place.venturi(&["cooldowns", "list"]).out.contains("acme"));
+    assert!(place.venturi(&["cooldowns", "lift", "sync"]).out.starts_with("it had no cooldown"));
+    assert_eq!(place.venturi(&["cooldowns", "lift", "sync", "--lane", "acme"]).out, "lifted\n");
+    assert!(place.venturi(&["jobs", "show", &job]).out.contains("free worker"));
 }
 
 #[test]

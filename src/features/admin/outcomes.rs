@@ -26,7 +26,7 @@ pub enum RequeueOutcome {
     Requeued,
     /// The job is pending or running. Nothing was changed.
     NotFinished,
-    /// This other job with the same kind and dedup key is pending. Nothing was changed.
+    /// This other job with the same kind and dedup key is pending, or it has the key of a unique job. Nothing was changed.
     Conflict(JobId),
     /// There is no such job.
     NotFound,
@@ -81,7 +81,7 @@ pub struct CancelledAll {
 pub struct RequeuedAll {
     /// Jobs that are pending again.
     pub requeued: u64,
-    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key.
+    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, or has their unique key.
     pub conflicts: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,

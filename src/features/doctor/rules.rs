@@ -238,7 +238,8 @@ fn work(facts: &Facts) -> Vec<Finding> {
             Severity::Note,
             "kind_paused",
             evidence,
-            "To run them, call `venturi kinds resume` (`Queue::resume_kind`), or raise the limit with `venturi limits set`.",
+            "To run them, call `venturi kinds resume` (`Queue::resume_kind`), raise the limit with `venturi limits set`, \
+             or call `venturi cooldowns lift`.",
         )
     });
     let of_jobs = [expired, slots_taken(facts), unserved, failing(facts), paused, long_run(facts)];
@@ -265,7 +266,7 @@ fn failing(facts: &Facts) -> Option<Finding> {
 fn waiting_lanes(facts: &Facts) -> Option<Finding> {
     let evidence = format!("these lanes have started no job for 10 minutes: {}", joined(&facts.waiting_lanes, "; ")?);
     let remedy = "If a dead job has stopped a lane, requeue that job, or let the lane go on with `venturi lanes resume`. \
-                  `venturi limits list` shows the limits.";
+                  `venturi limits list` shows the limits, and `venturi cooldowns list` the cooldowns.";
     Some(found(Severity::Warning, "lane_waits", evidence, remedy))
 }
 

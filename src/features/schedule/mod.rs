@@ -263,7 +263,7 @@ impl ScheduleBuilder {
         let rule = Rule { times: timetable::portable(times), zone: zone.unwrap_or(&rule.zone).to_owned(), ..rule };
         let job = job.and_then(|job| match job {
             NewJob { once: Some(_), .. } => Err(refused(&name, "its job has a once key; leave that out")),
-            job if job.delay > 0.0 || job.due_at.is_some() => {
+            job if job.delay > 0.0 || job.due_at.is_some() || job.debounce_at_most.is_some() => {
                 Err(refused(&name, "its job has a time of its own; the schedule says when it is due"))
             }
             job => Ok(job),

@@ -50,7 +50,7 @@ fn produce(db: &mut Db) -> i64 {
     let numbers = db.ask(ReserveIds(1));
     db.ask(CopyJobs { jobs, numbers });
     db.ask(keyed(json("1"), None));
-    let once = Some(Once { key: "k".into(), period: 60.0 });
+    let once = Some(Once { key: "k".into(), period: 60.0, until_ended: true });
     let repeated = KeyedJob { job: Arc::new(NewJob { once, ..job("a") }), stance: None, skip: Vec::new() };
     db.ask(EnqueueKeyed { rows: vec![Arc::new(repeated)], wait: true, notify: true });
     for payload in [large(), large(), json("2")] {
@@ -83,6 +83,7 @@ fn read(db: &mut Db, id: i64) {
     db.ask(CountJobs);
     db.ask(CountJobsUpTo(10));
     db.ask(ListLanes);
+    db.ask(ListCooldowns);
     db.ask(ReadThroughput);
     db.ask(ListPausedKinds);
     db.ask(ListSchedules);
@@ -114,6 +115,8 @@ fn a_caller_of_the_function_needs_no_more_than_the_page_says() {
     }
     for _ in 0..2 {
         db.rows("SELECT {schema}.enqueue('a', once_key => 'k', once_for => 0)");
+        db.rows("SELECT {schema}.enqueue('a', once_key => 'u', until_ended => true, dedup_key => 'k')");
+        db.rows("SELECT {schema}.enqueue('a', dedup_key => 'k', debounce => 1, debounce_at_most => 2)");
     }
     end(&mut db, &["caller"]);
 }
@@ -170,6 +173,7 @@ fn a_worker_needs_no_more_than_the_page_says() {
     db.ask(FireSchedules([firing("s")].into()));
     db.ask(AddThroughput(vec![ended("a")]));
     db.ask(AddThroughput(vec![ended("a")]));
+    db.ask(cool_down(0));
     db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 100 });
     db.ask(declaration(ME, &["a", "former"], Limits::none().in_all(1)));
     db.ask(heartbeat(ME));
@@ -198,7 +202,9 @@ fn an_operator_needs_no_more_than_the_page_says() {
     db.settle_one(ME, bare(run, JournalEvent::Dead));
     let parts = ["producer", "reader", "operator"];
     db.ask(declaration(ME, &["b"], Limits::none().in_all(1)));
+    db.ask(cool_down(60));
     become_role(&mut db, "operator", &parts);
+    assert!([None, Some("x"), Some("/a/b")].iter().all(|lane| db.ask(LiftCooldown::new("a", *lane).unwrap())));
     db.run("DELETE FROM {schema}.limits");
     let id = produce(&mut db);
     control(&mut db, id);

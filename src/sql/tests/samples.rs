@@ -30,6 +30,7 @@ pub(crate) use crate::features::admin::queries::requeue::*;
 pub(crate) use crate::features::admin::queries::run_now::*;
 pub(crate) use crate::features::admin::queries::stats::*;
 pub(crate) use crate::features::admin::queries::touch::*;
+pub(crate) use crate::features::cooldown::queries::*;
 pub(crate) use crate::features::doctor::queries::*;
 pub(crate) use crate::features::enqueue::queries::ends::*;
 pub(crate) use crate::features::enqueue::queries::keyed::*;
@@ -189,6 +190,9 @@ fn inquiries() -> Vec<Statement> {
         ReadThroughput.into(),
         CountJobsUpTo(1).into(),
         ListLanes.into(),
+        cool_down(0).into(),
+        LiftCooldown::new("a", Some("x")).unwrap().into(),
+        ListCooldowns.into(),
     ]
 }
 
@@ -303,6 +307,14 @@ pub(crate) fn claim(worker: &str) -> Claim {
         past_locked: false,
         suspect: true,
     }
+}
+
+/// Cooldowns of the kind "a", of its lane "x" and of a shared lane.
+pub(crate) fn cool_down(seconds: u64) -> CoolDown {
+    let time = Duration::from_secs(seconds);
+    CoolDown(
+        [None, Some("x"), Some("/a/b")].map(|lane| NewCooldown { kind: "a", lane: lane.map(Into::into), time }).into(),
+    )
 }
 
 /// A claim of the kind "a" through lanes.

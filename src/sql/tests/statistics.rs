@@ -29,8 +29,9 @@ const TABLES: [&str; 14] = [
     "lane_change",
 ];
 
-/// These read a whole index by design. The first limits of a kind mark its running jobs.
-const SURVEYS: [&str; 11] = [
+/// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs.
+const SURVEYS: [&str; 12] = [
+    "cool_down",
     "cleanup_once",
     "declare",
     "set_limits",

@@ -47,6 +47,8 @@ pub(super) struct Claimer {
     last: Last,
     /// Kinds whose limits are not stored yet. They are not claimed.
     undeclared: BTreeSet<usize>,
+    /// The same for cooldowns.
+    cooling: BTreeSet<usize>,
     /// How many jobs one claim may take. It is halved after a failure.
     size: BatchSize,
     start: ClaimStart,
@@ -92,6 +94,7 @@ impl Claimer {
                 .filter(|(_, kind)| kind.needs_declaration())
                 .map(|(nth, _)| nth)
                 .collect(),
+            cooling: BTreeSet::new(),
             size: BatchSize::of_jobs(rules.config.concurrency),
             start: ClaimStart::new(rules.kinds.len()),
             contention: Contention::default(),
@@ -157,6 +160,12 @@ impl Claimer {
                 } else {
                     self.use_lanes()
                 }
+            }
+            Notice::Cooling(kinds) => {
+                if !self.cooling.is_subset(kinds) {
+                    self.wake();
+                }
+                self.cooling.clone_from(kinds);
             }
             // Without claims it doesn't learn of new limits, for which the job may have counted.
             Notice::Stored(result) if !cx.is_running() => {
@@ -427,7 +436,7 @@ impl Claimer {
 
     fn capacity<'a>(&self, cx: &'a Context, ending: &[usize], free: usize) -> Capacity<'a> {
         let mut capacity = Capacity::new(cx, ending, free);
-        capacity.kinds.retain(|kind| !self.undeclared.contains(&kind.index));
+        capacity.kinds.retain(|kind| !self.undeclared.contains(&kind.index) && !self.cooling.contains(&kind.index));
         capacity
     }
 

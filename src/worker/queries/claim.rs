@@ -208,7 +208,7 @@ pub(crate) struct ClaimReply {
 /// The lanes and limits that a claim has seen.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct LanesReply {
-    /// Seconds until a claim may find more, if this one is short.
+    /// Seconds until a claim may find more.
     pub(crate) free_in: Option<f64>,
     /// It is short, and another one should follow at once.
     pub(crate) more: bool,

@@ -7,6 +7,7 @@ use super::schedules::{fires, schedule};
 use super::server::{json, new_job};
 use super::world::{Behaviour, Obstacle, World, config, kind, ms};
 use crate::events::observer::Event;
+use crate::features::cooldown::queries::NewCooldown;
 use crate::features::fleet::queries::Declare;
 use crate::features::schedule::Missed;
 use crate::features::schedule::queries::DeclareSchedules;
@@ -197,4 +198,41 @@ fn a_drain_with_reserved_slots_waits_for_locked_schedules_and_finds_new_jobs_in_
     [65, 70].into_iter().for_each(|at| world.at(S(at), in_lane));
     world.run_until(S(80));
     assert_eq!(world.stopped(0).unwrap().1.settled, 3);
+}
+
+/// A worker whose handler of the kind "a" has asked for a cooldown of 30 seconds, which the server does not take.
+fn with_unstored_cooldown() -> World {
+    let mut world = World::new(1);
+    world.add(config(4), vec![kind("a"), kind("b")]);
+    world.run_until(S(1));
+    world.obstacle = Some(("cool_down", Obstacle::Lock));
+    let cooldown = NewCooldown { kind: "a", lane: None, time: S(30) };
+    world.tell(0, Input::Asked(RunId { job: 9, run: 1 }, HandlerRequest::CoolDown(cooldown)));
+    world.enqueue_many("a", 1);
+    world.enqueue_many("b", 1);
+    world.run_until(S(5));
+    assert_eq!(Vec::from_iter(world.server.finished.values().map(|(row, _)| row.kind)), ["b"]);
+    world
+}
+
+#[test]
+fn a_cooldown_that_can_t_be_stored_holds_back_its_kind_here_until_it_is_over() {
+    let mut world = with_unstored_cooldown();
+    world.run_until(S(30));
+    assert!(!world.all_finished());
+    world.run_until(S(32));
+    assert!(world.all_finished());
+    with_unstored_cooldown().stop(0, S(4));
+}
+
+#[test]
+fn a_cooldown_that_is_stored_late_keeps_its_end() {
+    let mut world = with_unstored_cooldown();
+    world.obstacle = None;
+    world.run_until(S(29));
+    assert!(
+        matches!(world.server.cooldowns[..], [end] if (S(31)..S(32)).contains(&end)),
+        "{:?}",
+        world.server.cooldowns
+    );
 }

@@ -141,6 +141,8 @@ pub(crate) struct Server {
     pub(crate) waiting: BTreeSet<i64>,
     /// Jobs whose signals were sent.
     pub(crate) signalled: BTreeSet<i64>,
+    /// The ends of the cooldowns that workers have sent. Claims ignore them here.
+    pub(crate) cooldowns: Vec<Duration>,
     /// The reports of ended runs.
     pub(crate) throughput: Vec<(Duration, EndedRuns)>,
     /// The live workers, with their declared kinds.

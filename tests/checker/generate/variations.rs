@@ -1,6 +1,6 @@
 //! Adds features to a finished workload. They have dice of their own, so one more changes nothing else in a seed.
 
-use super::super::workload::{Action, Batch, Merging, Op, Retries, ScheduleCall, Share, Via, Workload};
+use super::super::workload::{Action, Batch, Merging, NEVER, Op, Retries, ScheduleCall, Share, Via, Workload};
 use super::{F, Generator};
 
 impl Generator {
@@ -26,6 +26,29 @@ impl Generator {
             on_dead,
             on_cancel: on_dead && self.chance(60),
         };
+        workload.actions.iter_mut().for_each(|action| self.vary_keys_and_cool_down(action));
+        if self.used.contains(&F::Cooldowns) {
+            workload.actions.insert(self.below(workload.actions.len()), Action::Lift);
+        }
+    }
+
+    fn vary_keys_and_cool_down(&mut self, action: &mut Action) {
+        let batch = match action {
+            Action::Repeat(_, actions) => return actions.iter_mut().for_each(|it| self.vary_keys_and_cool_down(it)),
+            Action::Enqueue(batch) => batch,
+            _ => return,
+        };
+        if batch.dedup_keys > 0 && self.uses(F::Debounce, 80) {
+            batch.delay = self.pick(&[1, 50, 400]);
+            batch.at_most = Some(batch.delay + self.pick(&[0, 20, 600]));
+        } else if batch.dedup_keys + batch.once_keys == 0 && self.uses(F::UniqueKeys, 15) {
+            (batch.once_keys, batch.until_ended) = (self.pick(&[1, 3, 300]), true);
+        }
+        // Lines are known by their places, so it is the last one. Nothing may follow a completion.
+        if batch.count <= 60 && batch.program.last() != Some(&Op::CompleteIn) && self.uses(F::Cooldowns, 40) {
+            let time = self.pick(&[30, 30, 300, NEVER]);
+            batch.program.push(if self.chance(70) { Op::CoolLane(time) } else { Op::CoolKind(time) });
+        }
     }
 
     fn make_raw(&mut self, action: &mut Action) {

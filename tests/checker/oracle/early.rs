@@ -4,11 +4,8 @@ use venturi::JournalEvent;
 
 use super::history::{History, Run, Time, group};
 use super::task::Origin;
-use super::workload::{Action, Caps, Kind, Verb, ms};
+use super::workload::{Action, Caps, Kind, SLOTS_FOR_TWO_LINKS, Verb, ms};
 use super::{Breach, Check};
-
-/// With so many slots, a worker may have two claims on their way.
-const SLOTS_FOR_TWO_LINKS: usize = 128;
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     found.extend(history.runs.values().filter_map(|run| starts_in_time(history, run)));

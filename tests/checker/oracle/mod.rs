@@ -1,11 +1,14 @@
-//! The seven rules, each in its file. `steps.rs` and `waits.rs` apply them to workflows, and `retries.rs` to failures.
+//! The seven rules, each in its file. `steps.rs` and `waits.rs` apply them to workflows, `retries.rs` and `cooldowns.rs` to
+//! failures, and `keys.rs` to debounced and unique jobs.
 //! The oracle knows the documents, and shares no code with the product.
 //!
 //! A [`Breach`] is wrong however slow the machine is. A [`Debt`] is only wrong if it stays.
 
 mod cancelled;
+mod cooldowns;
 mod cost;
 mod early;
+mod keys;
 mod limits;
 mod lost;
 mod obstacles;
@@ -46,7 +49,7 @@ rules! {
     "Nothing is lost": TaskRuns EndsOnce EndHasCause ChildrenKept RunRecorded ClaimEnds ListedOnce SignalArrives TimeHasJob
         CarryKept MergeKept ScheduleKept SignalAnswer StepFinishes Attempts FamilyShown FollowUp;
     "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
-    "Nothing is early": DueTime RetryAfter Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
+    "Nothing is early": DueTime RetryAfter Cooldown Debounce Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
     "Nothing exceeds a limit": Width Rate Slots Paused Overlap;
     "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn;
     "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family;
@@ -78,6 +81,8 @@ pub(super) fn judge(history: &History) -> Vec<Breach> {
         waiting::judge,
         cancelled::judge,
         retries::judge,
+        cooldowns::judge,
+        keys::judge,
         steps::judge,
         waits::judge,
     ];
@@ -90,6 +95,7 @@ pub(super) fn judge(history: &History) -> Vec<Breach> {
 pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot) -> Vec<Breach> {
     let mut found = Vec::new();
     repeated::judge_snapshot(history, snapshot, &mut found);
+    keys::judge_snapshot(history, snapshot, &mut found);
     limits::judge_snapshot(history, snapshot, &mut found);
     found
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::cooldowns;
 use super::history::{History, group};
 use super::views::{JobRow, Snapshot};
 use super::workload::{Action, Caps, Kind, Rate, SOON, Status, is_shared, ms};
@@ -40,6 +41,8 @@ impl<'a> Obstacles<'a> {
             let all = [
                 ("due time", self.delay(job)),
                 ("paused kind", if policy.paused { Holds::Yes } else { Holds::No }),
+                ("cooldown of kind", cooldowns::holds(self.history, job, false, self.snapshot.at)),
+                ("cooldown of lane", cooldowns::holds(self.history, job, true, self.snapshot.at)),
                 ("full kind", self.full(caps.in_all, of_kind)),
                 ("full lane", self.full(caps.lane_width(), of_lane)),
                 ("rate of kind", rate(caps.kind_rate)),

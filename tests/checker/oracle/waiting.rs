@@ -5,7 +5,7 @@ use super::obstacles::{Holds, Obstacles};
 use super::task::Origin;
 use super::views::{JobRow, Said, Snapshot};
 use super::workload::{Action, Caps, KINDS, Status};
-use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE, waits};
+use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE, cooldowns, waits};
 
 pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[Said], debts: &mut Vec<Debt>) {
     let obstacles = Obstacles::new(history, snapshot);
@@ -15,7 +15,10 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[Said], debts
         for job in snapshot.with(Status::Pending).filter(|job| job.kind == kind).filter(may_start) {
             let what =
                 format!("it may start in lane {:?} of kind {kind}, and worker {worker} has a free slot", job.lane);
-            debts.push(Check::Starts.of(job.id, what).after(PATIENCE));
+            // One cooldown may follow another, so the patience for the start begins after each.
+            let cools = [false, true].iter().any(|it| cooldowns::holds(history, job, *it, snapshot.at) != Holds::No);
+            let (check, patience) = if cools { (Check::Cooldown, LONG_PATIENCE) } else { (Check::Starts, PATIENCE) };
+            debts.push(check.of(job.id, what).after(patience));
         }
     }
     debts.extend(said.iter().filter_map(|said| says_why(history, snapshot, &obstacles, said)));
@@ -77,7 +80,11 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         let most = 3 * worker.spec.slots + 3;
         let rivals: Vec<_> = lanes.values().filter(|runs| runs.len() > most).collect();
         for lane in lanes.values() {
-            if history.policies[kind].ever(&lane[0].claim.lane).iter().all(|caps| *caps == Caps::default()) {
+            let has_cooled =
+                history.cooldowns.iter().any(|it| it.lane.is_some() && it.covers(kind, &lane[0].claim.lane));
+            if !has_cooled
+                && history.policies[kind].ever(&lane[0].claim.lane).iter().all(|caps| *caps == Caps::default())
+            {
                 found.extend(gets_turns(history, lane, &rivals, most));
             }
         }

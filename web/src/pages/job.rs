@@ -119,6 +119,12 @@ fn waits_for(what: WaitsFor, job: &JobInfo) -> Markup {
         WaitsFor::FullLane => html! { "the end of another job: as many of its lane run as may run" },
         WaitsFor::RateOfKind(until) => html! { "the rate of its kind, until " (when(until)) },
         WaitsFor::RateOfLane(until) => html! { "the rate of its lane, until " (when(until)) },
+        WaitsFor::CooldownOfKind(until) => {
+            html! { "its kind, which cools down until " (when(until)) ". See " a href="limits" { "Limits" } }
+        }
+        WaitsFor::CooldownOfLane(until) => {
+            html! { "its lane, which cools down until " (when(until)) ". See " a href="limits" { "Limits" } }
+        }
         WaitsFor::EarlierJob => html! { "an earlier job of its lane, which runs in order" },
         WaitsFor::DeadJob => html! { "a decision: a dead job has stopped its lane. See " a href="limits" { "Limits" } },
         WaitsFor::FreeWorker => html! { "a worker for its kind that has a free slot" },

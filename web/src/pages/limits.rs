@@ -1,9 +1,9 @@
-//! Limits of kinds and lanes, and the largest lanes.
+//! Limits of kinds and lanes, cooldowns, and the largest lanes.
 
 use axum::extract::Query;
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
-use venturi::{LaneStats, Limits, LimitsInfo, OnDead};
+use venturi::{Cooldown, LaneStats, Limits, LimitsInfo, OnDead};
 
 use super::{button, notice};
 use crate::access::Access;
@@ -27,9 +27,11 @@ pub(crate) struct Asked {
 pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let all = visit.queue().limits().await?;
     let lanes = visit.queue().lanes().await?;
+    let cooldowns = visit.queue().cooldowns().await?;
     let body = html! {
         (notice(asked.done.as_deref()))
         @if all.is_empty() { p.empty { "No kind has limits." } } @else { (list(&visit.access, &all)) }
+        @if !cooldowns.is_empty() { section { h2 { "Cooldowns" } (cooling(&visit.access, &cooldowns)) } }
         @if visit.access.user().is_some() { (form(&Fields::of(&asked, &all))) }
         section {
             h2 { "Largest lanes" }
@@ -60,6 +62,22 @@ fn list(access: &Access, all: &[LimitsInfo]) -> Markup {
                             (button(access, "limits", &[("what", "reset"), ("kind", &it.kind), ("lane", lane)], "Reset"))
                         }
                     }
+                }
+            }
+        }))
+    }
+}
+
+fn cooling(access: &Access, all: &[Cooldown]) -> Markup {
+    html! {
+        (table(None, [Text("Kind"), Text("Lane"), Text("Until"), Text("")], html! {
+            @for it in all {
+                @let lane = it.lane.as_deref().unwrap_or_default();
+                tr {
+                    th scope="row" { @if it.kind.is_empty() { "All kinds" } @else { (it.kind) } }
+                    td { @if lane.is_empty() { (none()) } @else { (lane) } }
+                    td { (when(it.until)) }
+                    td { (button(access, "limits", &[("what", "lift"), ("kind", &it.kind), ("lane", lane)], "Lift")) }
                 }
             }
         }))

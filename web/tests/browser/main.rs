@@ -48,6 +48,7 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("enqueue", &[("kind", "sync"), ("priority", "low"), ("lane", "acme")], "Enqueue", "The job is stored."),
     ("limits", &[("kind", "sync"), ("ordered", "yes"), ("stops", "yes")], "Set", "The change holds from now on."),
     ("", &[], "Go on after a dead job", "There was nothing to change."),
+    ("", &[], "Lift", "It goes on now."),
     ("", &[], "Change…", "Set limits"),
     ("", &[("per_lane", "4")], "Set", "4 per lane"),
     ("", &[], "Reset", "No kind has limits."),
@@ -91,6 +92,7 @@ async fn take_all_steps(tab: &mut Tab, name: &str) {
          UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = 'w', claimed_at = now(), claim_expires_at = 'infinity'
          WHERE id = 1;
          UPDATE {schema}.live SET run_count = 1 WHERE id = 2;
+         INSERT INTO {schema}.lane (kind, lane, cools_until) VALUES ('', '/key/7', now() + interval '1 hour');
          INSERT INTO {schema}.once (kind, key, job_id, expires_at) VALUES ('waiting', 'w-2', 2, 'infinity');
          INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) VALUES (2, 1, 7, 'w', 'waits for signal: approved')",
     );

@@ -4,14 +4,14 @@
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
 -- Rows: one per id: job, kind, answer
 --   0 requeued   1 not finished   2 not there
---   3 conflict: the job `other` is pending with the same kind and dedup key, or comes back with this very statement
+--   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, or comes back with this very statement
 --   4 busy: another transaction holds the row or its key, or has just changed it; try again later
 --   5 not touched, because of its status
--- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup.
--- Writes live, and journal: the entry of the last run, and event 11.
+-- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey.
+-- Writes live, once, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id) ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT f.id, f.kind, f.dedup_key
+  SELECT f.id, f.kind, f.dedup_key, f.unique_key
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM {schema}.finished f
@@ -19,21 +19,32 @@ held AS MATERIALIZED (
       AND a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
       AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = f.id OFFSET 0)
     FOR UPDATE SKIP LOCKED) f),
-fit AS MATERIALIZED (
-  SELECT h.id, CASE WHEN h.dedup_key IS NOT NULL THEN coalesce(
+rivals AS MATERIALIZED (
+  SELECT h.*, coalesce(
+    (SELECT o.job_id FROM {schema}.once o
+     WHERE o.kind = h.kind AND o.key = h.unique_key AND EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = o.job_id OFFSET 0)),
     (SELECT l.id FROM {schema}.live l
      WHERE l.kind = h.kind AND l.dedup_key = h.dedup_key AND l.state < 2
        -- As in enqueue_keyed, the key doesn't find a job that has steps or signals.
        AND NOT EXISTS (SELECT 1 FROM {schema}.journal s WHERE s.job_id = l.id AND s.event > 12 OFFSET 0)
-     ORDER BY l.created_at, l.id LIMIT 1),
-    min(h.id) OVER (PARTITION BY h.kind, h.dedup_key)) ELSE h.id END AS heir
+     ORDER BY l.created_at, l.id LIMIT 1)) AS rival
   FROM held h),
+fit AS MATERIALIZED (
+  SELECT r.id, coalesce(r.rival, least(
+    r.id,
+    min(r.id) FILTER (WHERE r.rival IS NULL AND r.dedup_key IS NOT NULL) OVER (PARTITION BY r.kind, r.dedup_key),
+    min(r.id) FILTER (WHERE r.rival IS NULL AND r.unique_key IS NOT NULL) OVER (PARTITION BY r.kind, r.unique_key))) AS heir
+  FROM rivals r),
 gone AS (
   DELETE FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id)) RETURNING f.*),
 back AS (
   INSERT INTO {schema}.live (id, created_at, visible_at, state, run_count, priority, carry, {kept_columns})
   SELECT id, created_at, clock_timestamp(), {ready}, run_count, priority, CASE WHEN status > 3 THEN carry END, {kept_columns}
   FROM gone),
+keyed AS (
+  INSERT INTO {schema}.once (kind, key, job_id, expires_at)
+  SELECT g.kind, g.unique_key, g.id, clock_timestamp() FROM gone g WHERE g.unique_key IS NOT NULL
+  ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
   DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3)) AND e.event > 12),

@@ -129,7 +129,11 @@ impl Operation for EnqueueKeyed {
             column(&jobs, |job| job.once.as_ref().map(|once| &*once.key)),
             column(&jobs, |job| job.once.as_ref().map(|once| seconds(once.period))),
         ];
-        asked.into_iter().chain(columns(&jobs)).collect()
+        let options = [
+            column(&jobs, |job| job.debounce_at_most.map(seconds)),
+            column(&jobs, |job| job.once.as_ref().map(|once| once.until_ended)),
+        ];
+        asked.into_iter().chain(columns(&jobs)).chain(options).collect()
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

@@ -1,8 +1,8 @@
 -- cleanup_once: delete once keys whose time is over, the oldest first. Also delete what no lane needs any more, and the throughput
---   of more than an hour ago.
+--   of more than an hour ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again.
 --   $1 from float8   as cleanup  $2 most int  rows of each table
 -- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup.
--- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: once_age, lane_age, turn_idle and throughput_pkey, then TIDs.
+-- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: once_age, lane_age, turn_idle and throughput_pkey, then TIDs; kind_state_pkey, all of it.
 -- Signals find a job by its key. So the key of a job that has not ended stays for another day.
 WITH expired AS MATERIALIZED (
   SELECT e.ctid AS tid, e.expires_at, EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = e.job_id OFFSET 0) AS stays
@@ -32,6 +32,9 @@ empty AS (
     SELECT e.ctid FROM {schema}.turn e
     WHERE e.since IS NULL AND e.checked_at < now() - interval '1 minute' ORDER BY e.checked_at LIMIT $2::int FOR UPDATE SKIP LOCKED))
   RETURNING 1),
+cooled AS (
+  UPDATE {schema}.kind_state s SET cools_until = NULL
+  WHERE s.kind = ANY (ARRAY(SELECT e.kind FROM {schema}.kind_state e WHERE e.cools_until < now() ORDER BY e.kind FOR UPDATE SKIP LOCKED))),
 old AS (
   DELETE FROM {schema}.throughput t
   WHERE t.ctid = ANY (ARRAY(

@@ -79,7 +79,9 @@ impl Duty for Requests {
     fn on_request(&mut self, cx: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let worker = cx.rules.worker.clone();
         let request = match request {
-            HandlerRequest::CheckClaim { .. } | HandlerRequest::InTransaction(_) => return Some(request),
+            HandlerRequest::CheckClaim { .. } | HandlerRequest::InTransaction(_) | HandlerRequest::CoolDown(_) => {
+                return Some(request);
+            }
             HandlerRequest::StoreStep(step) => {
                 self.add_step(step);
                 return None;

@@ -230,7 +230,12 @@ impl Stage<'_> {
             delay: seconds(it.delay),
             due_at: it.by_instant.then_some(due_at),
             start_within: it.start_within.map(seconds),
-            once: it.once.map(|(key, period)| Once { key: format!("o{key}"), period: seconds(period) }),
+            once: it.once.map(|(key, period)| Once {
+                key: format!("o{key}"),
+                period: seconds(period),
+                until_ended: false,
+            }),
+            debounce_at_most: None,
             lane: None,
         }
     }

@@ -8,6 +8,7 @@ use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::features::cooldown::queries::CoolDown;
 use crate::features::fleet::queries::{Declare, Heartbeat, HeartbeatReply, Leave};
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
@@ -35,6 +36,9 @@ impl Server {
             Reply::new::<CleanupBatch>(self.cleanup(batch))
         } else if let Some(batch) = inquiry.get::<CleanupOnce>() {
             Reply::new::<CleanupOnce>(self.cleanup_once(batch))
+        } else if let Some(CoolDown(cooldowns)) = inquiry.get() {
+            self.cooldowns.extend(cooldowns.iter().map(|it| self.now + it.time));
+            Reply::new::<CoolDown>(())
         } else if let Some(AddThroughput(runs)) = inquiry.get() {
             self.throughput.extend(runs.iter().map(|runs| (self.now, *runs)));
             Reply::new::<AddThroughput>(())

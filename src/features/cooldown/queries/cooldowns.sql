@@ -1,0 +1,10 @@
+-- cooldowns: the kinds and lanes that cool down now.
+-- Rows: at most 1,000, first those that end last: kind text (empty: a shared lane), lane text (NULL: the kind), until timestamptz.
+-- Locks: none.  Index: kind_state_pkey and lane_cooling, all of them.
+SELECT c.kind, c.lane, least(c.cools_until, now() + interval '100 years') AS until
+FROM (
+  SELECT s.kind, NULL AS lane, s.cools_until FROM {schema}.kind_state s WHERE s.cools_until > now()
+  UNION ALL
+  SELECT s.kind, s.lane, s.cools_until FROM {schema}.lane s WHERE s.cools_until > now()) c
+ORDER BY c.cools_until DESC, c.kind, c.lane
+LIMIT 1000

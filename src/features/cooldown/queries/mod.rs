@@ -1,0 +1,97 @@
+//! Cooldowns: storing, listing and lifting them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::error::Error;
+use crate::job::lane::Lane;
+use crate::job::stats::Cooldown;
+use crate::job::task::check_kind;
+use crate::sql::notification::ALL;
+use crate::sql::prelude::*;
+
+/// The cooldown that a handler has asked for.
+#[derive(Clone, Debug)]
+pub(crate) struct NewCooldown {
+    pub(crate) kind: &'static str,
+    /// `None` means the whole kind.
+    pub(crate) lane: Option<Arc<str>>,
+    pub(crate) time: Duration,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct CoolDown(pub(crate) Vec<NewCooldown>);
+
+impl Operation for CoolDown {
+    type Output = ();
+    const TEXT: Text = sql!("cool_down");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let rows: Vec<&NewCooldown> = self.0.iter().collect();
+        vec![
+            column(&rows, |it| it.kind),
+            column(&rows, |it| it.lane.as_deref()),
+            column(&rows, |it| seconds(it.time.as_secs_f64())),
+        ]
+    }
+
+    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(())
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct LiftCooldown {
+    /// Empty for a shared lane.
+    kind: String,
+    lane: Option<String>,
+}
+
+impl LiftCooldown {
+    pub(crate) fn new(kind: &str, lane: Option<&str>) -> Result<Self, Error> {
+        let lane = lane.map(|lane| Lane::from(lane).checked(kind)).transpose()?;
+        if lane.as_ref().is_some_and(|lane| lane.starts_with('/')) {
+            return Ok(Self { kind: String::new(), lane });
+        }
+        check_kind(kind)?;
+        Ok(Self { kind: kind.to_owned(), lane })
+    }
+}
+
+impl Operation for LiftCooldown {
+    /// `true` means that the statement has changed something.
+    type Output = bool;
+    const TEXT: Text = sql!("lift_cooldown");
+    const DOING: &'static str = "lifting a cooldown";
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&*self.kind), param(self.lane.as_deref())]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        get(only(rows)?, "changed")
+    }
+
+    /// Even if nothing has changed: an earlier call may have done it and lost its reply.
+    fn announce(&self, _: &Self::Output, news: &mut News) {
+        news.add_job(if self.kind.is_empty() { ALL } else { &self.kind }, 0.0);
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct ListCooldowns;
+
+impl Operation for ListCooldowns {
+    type Output = Vec<Cooldown>;
+    const TEXT: Text = sql!("cooldowns");
+    const DOING: &'static str = "listing cooldowns";
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| Ok(Cooldown { kind: get(row, "kind")?, lane: get(row, "lane")?, until: get(row, "until")? }))
+    }
+}
+
+#[cfg(test)]
+mod tests;

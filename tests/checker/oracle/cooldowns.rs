@@ -1,0 +1,45 @@
+//! No job starts while its lane or its kind cools down.
+
+use super::history::{Cooldown, History, Run, Time};
+use super::obstacles::Holds;
+use super::views::JobRow;
+use super::workload::{NEVER, SLOTS_FOR_TWO_LINKS, ms};
+use super::{Breach, Check};
+
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    for cooldown in &history.cooldowns {
+        let lift = history.lifts.iter().find(|lift| lift.end > cooldown.asked);
+        let end = lift.iter().map(|lift| lift.start).fold(cooldown.asked + ms(cooldown.time), Time::min);
+        let is_early = |run: &&Run| {
+            run.claim.at < end && cooldown.covers(run.kind, &run.claim.lane) && had_to_know(history, cooldown, run)
+        };
+        let early = history.runs.values().find(is_early);
+        found.extend(early.map(|run| Check::Cooldown.of(run.job, format!("run {} began in {cooldown:?}", run.number))));
+    }
+}
+
+/// A claim that is on its way may ignore a cooldown. A worker with few slots has one such claim at most.
+fn had_to_know(history: &History, cooldown: &Cooldown, run: &Run) -> bool {
+    let slots = history.workers[run.worker].spec.slots;
+    if run.worker == cooldown.worker && slots == 1 && !history.has_outages() {
+        return run.claim.at > cooldown.asked;
+    }
+    let Some(stored) = cooldown.stored.filter(|it| slots < SLOTS_FOR_TWO_LINKS && run.claim.at > *it) else {
+        return false;
+    };
+    let is_earlier = |it: &Run| it.worker == run.worker && it.claim.at > stored && it.began < run.claim.at;
+    run.worker == cooldown.worker && !history.has_outages() || history.runs.values().any(is_earlier)
+}
+
+/// How far the cooldowns of the job's lane, or of its kind, hold it back at this time.
+pub(super) fn holds(history: &History, job: &JobRow, of_lane: bool, at: Time) -> Holds {
+    let each = history.cooldowns.iter().filter(|it| it.lane.is_some() == of_lane && it.covers(job.kind, &job.lane));
+    let holds = |it: &Cooldown| match it.stored {
+        _ if it.time < NEVER && at < it.stored.unwrap_or(it.asked) + ms(it.time) => Holds::Briefly,
+        _ if it.time < NEVER => Holds::No,
+        Some(stored) if history.lifts.iter().any(|lift| lift.start > stored) => Holds::No,
+        Some(_) if history.lifts.iter().all(|lift| lift.end < it.asked) => Holds::Yes,
+        _ => Holds::Perhaps,
+    };
+    each.map(holds).fold(Holds::No, |most, it| if it > most { it } else { most })
+}

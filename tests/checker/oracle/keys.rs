@@ -1,0 +1,51 @@
+//! A debounced job starts after its quiet time, or at its bound. A unique job is alone with its key, and frees it at its end.
+
+use venturi::JournalEvent;
+
+use super::history::{Enqueue, History, group};
+use super::views::Snapshot;
+use super::workload::{Verb, ms};
+use super::{Breach, Check};
+
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    for (job, tasks) in group(&history.tasks, |task| task.job.filter(|_| task.repeats.is_none())) {
+        found.extend(is_debounced(history, job, &tasks));
+    }
+    for task in history.tasks.iter().filter(|task| task.batch.until_ended && task.repeats.is_some()) {
+        let Some(job) = task.job.filter(|job| !history.was_called(Verb::Requeue, task.batch.kind, *job)) else {
+            continue;
+        };
+        let ends = [JournalEvent::Completed, JournalEvent::Dead, JournalEvent::Cancelled];
+        if history.runs_of(job).filter_map(|run| run.settled).any(|(at, how)| at < task.began && ends.contains(&how)) {
+            found.push(Check::TaskRuns.of(job, "it had ended, and yet a task with its unique key was dropped"));
+        }
+    }
+}
+
+fn is_debounced(history: &History, job: i64, tasks: &[&Enqueue]) -> Option<Breach> {
+    let run = history.runs.get(&(job, 1)).filter(|run| run.claim.requeues == 0)?;
+    let tasks: Vec<_> = tasks.iter().filter(|task| task.began < run.claim.at).collect();
+    let bounds =
+        tasks.iter().map(|task| Some(run.created + task.batch.debounce(task.nth)?)).collect::<Option<Vec<_>>>()?;
+    if history.was_called(Verb::RunNow, run.kind, job) || history.signals.iter().any(|it| it.job == job) {
+        return None;
+    }
+    // Any of the calls that had not returned may be the last one.
+    let last = tasks.iter().rposition(|task| task.ended < run.claim.at).unwrap_or(0);
+    let quiet_ends =
+        tasks.iter().zip(&bounds).skip(last).map(|(task, bound)| *bound.min(&(task.began + ms(task.batch.delay))));
+    let (least, most) = (quiet_ends.min()?, *bounds.iter().max()?);
+    let what = || format!("it was due at {:?}, not between {least:?} and {most:?}", run.claim.due);
+    (!(least..=most).contains(&run.claim.due)).then(|| Check::Debounce.of(job, what()))
+}
+
+pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut Vec<Breach>) {
+    let is_live = |job| snapshot.job(job).is_some_and(|it| it.finished.is_none());
+    let unique =
+        history.tasks.iter().filter(|it| it.batch.until_ended && it.repeats.is_none() && it.job.is_some_and(is_live));
+    for tasks in group(unique, |it| Some((it.batch.kind, it.batch.once_key(it.nth)?))).values() {
+        if let [Enqueue { job: Some(one), .. }, Enqueue { job: Some(other), .. }, ..] = tasks[..] {
+            found.push(Check::OneJob.of(*other, format!("job {one} has the same unique key, and has not ended")));
+        }
+    }
+}
