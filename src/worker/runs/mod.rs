@@ -112,7 +112,7 @@ impl Runs {
     /// the job would run twice at the same time.
     pub(super) fn zombies(&self) -> impl Iterator<Item = i64> {
         let is_zombie = |run: &Run| run.superseded || run.row == RowState::Completed || run.row.is_over();
-        self.iter().filter(move |(_, run)| is_zombie(run)).map(|(id, _)| id.job)
+        self.iter().filter(move |(_, run)| is_zombie(run) && !run.is_hung).map(|(id, _)| id.job)
     }
 
     pub(super) fn timers(&self) -> impl Iterator<Item = Timer> {
@@ -128,7 +128,7 @@ impl Runs {
         };
         // An earlier run that has stopped is over, because the server has given its job away. The reply that says so may still be in
         // flight on the other connection.
-        if self.of_job(id.job).any(|(_, run)| run.is_running()) {
+        if self.of_job(id.job).any(|(_, run)| run.is_running() && !run.is_hung) {
             release("an earlier run has not stopped");
             // Most likely the earlier run's claim was lost, or the reply that its result was stored.
             self.runs.iter_mut().filter(|(it, _)| it.job == id.job).for_each(|(_, run)| run.superseded = true);
@@ -229,12 +229,16 @@ impl Runs {
 
     /// Stops handlers that take too long.
     pub(super) fn tick(&mut self, now: Instant) {
+        let mut hung = Vec::new();
         for (&id, run) in &mut self.runs {
+            hung.extend(run.last_wait.take(now).then_some(id));
             if run.timeout.take(now) && run.is_running() && matches!(run.row, RowState::Claimed | RowState::Completed) {
                 self.out.output(Output::Cancel(id, CancelReason::TimedOut));
                 if run.blocking {
                     // A thread can't be stopped, so its failure is stored now, and it keeps its slot until it returns.
                     (run.ran, run.row) = (self.rules.timeout_of(run.kind), RowState::Unsettled);
+                    let has_attempts = self.rules.kind(run.kind).is_some_and(|rule| rule.attempts.is_some());
+                    run.last_wait.set(run.ran.filter(|_| has_attempts).map(|timeout| later(now, timeout)));
                     self.out.effect(Effect::Settle(RunResult::timed_out(&self.rules, id, run)));
                 } else {
                     let patience = Timer::at(later(now, self.rules.config.abort_grace));
@@ -245,6 +249,16 @@ impl Runs {
             {
                 self.out.output(Output::Abort(id));
             }
+        }
+        hung.into_iter().for_each(|id| self.stop_waiting_for(id));
+    }
+
+    /// The retry of a hung thread may hang, too. So one job never gets the last slot of a worker.
+    fn stop_waiting_for(&mut self, id: RunId) {
+        let leaves_a_slot = self.of_job(id.job).count() + 1 < self.rules.config.concurrency;
+        if let Some(run) = self.runs.get_mut(&id).filter(|_| leaves_a_slot) {
+            run.is_hung = true;
+            self.out.notice(Notice::Claimable);
         }
     }
 

@@ -25,6 +25,10 @@ pub(crate) struct Run {
     pub(super) abort: Option<Abort>,
     /// Set when the handler starts, if its kind has a timeout.
     pub(super) timeout: Timer,
+    /// Set when a thread times out whose kind has its own attempts. If it has not returned by then, it counts as hung.
+    pub(super) last_wait: Timer,
+    /// This worker may run the job again beside its thread, so that the job can use up its attempts.
+    pub(super) is_hung: bool,
     pub(super) started_at: Instant,
     /// From the start until the handler stopped or timed out. `None` before that.
     pub(crate) ran: Option<Duration>,
@@ -90,6 +94,8 @@ impl Run {
             superseded: false,
             abort: None,
             timeout: Timer::default(),
+            last_wait: Timer::default(),
+            is_hung: false,
             started_at: now,
             ran: None,
         }
@@ -118,7 +124,7 @@ impl Run {
         self.row == RowState::Unsettled || self.has_timed_out() || self.timeout.has_expired(now)
     }
 
-    pub(super) fn timers(&self) -> [Timer; 2] {
-        [self.timeout, self.abort.map(|abort| abort.patience).unwrap_or_default()]
+    pub(super) fn timers(&self) -> [Timer; 3] {
+        [self.timeout, self.last_wait, self.abort.map(|abort| abort.patience).unwrap_or_default()]
     }
 }

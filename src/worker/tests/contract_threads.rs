@@ -186,6 +186,20 @@ fn the_retry_of_a_thread_that_hangs_goes_to_an_idle_worker_when_it_is_due() {
     assert!(world.server.finished.contains_key(&job));
 }
 
+#[test]
+fn a_lone_worker_lets_threads_that_hang_use_up_the_attempts_of_their_kind_but_not_its_last_slot() {
+    for (attempts, slots, runs) in [(Some(3), 4, 3), (Some(3), 9, 3), (Some(3), 3, 2), (Some(3), 2, 1), (None, 9, 1)] {
+        let rule = KindRule { timeout: Some(S(2)), attempts, ..threads("a") };
+        let (mut world, node, job) = running(config(slots), rule, |_, _| Behaviour::stuck());
+        world.nodes[node].retries_beside_threads = true;
+        world.run_until(ms(3_900));
+        assert_eq!(world.starts.len(), 1, "a slow thread gets as much time again");
+        world.run_until(S(20));
+        let end = world.server.finished.get(&job).map(|(_, how)| *how);
+        assert_eq!((world.starts.len(), end), (runs, (runs == 3).then_some("dead")), "{attempts:?} in {slots} slots");
+    }
+}
+
 /// A thread that times out this long after the end of the drain. Returns how its run ended, and how many runs the
 /// worker counts as timed out and as late.
 fn tie(gap_ms: i64) -> (Vec<&'static str>, u64, u64) {

@@ -149,6 +149,8 @@ pub(super) struct Node {
     session: Session,
     handlers: BTreeMap<RunId, Handler>,
     blocking: BTreeSet<usize>,
+    /// It may run a job beside an earlier run that hangs.
+    pub(super) retries_beside_threads: bool,
     /// Runs whose blocking handlers have started.
     threads: BTreeSet<RunId>,
     /// A statement may have taken effect after this worker had given it up.
@@ -317,6 +319,7 @@ impl World {
             blocking: kinds.iter().enumerate().filter(|(_, rule)| rule.blocking).map(|(index, _)| index).collect(),
             threads: BTreeSet::new(),
             unsure: false,
+            retries_beside_threads: false,
             wake_at: None,
             statements: Vec::new(),
             events: Vec::new(),

@@ -60,7 +60,10 @@ impl World {
         let Start { id, kind, report_start, job } = start;
         assert!(!job.expired, "a job that comes too late never starts: {id} does");
         let twin = self.nodes[node].handlers.keys().any(|run| run.job == id.job);
-        assert!(!twin, "a worker runs a job once at a time: {id} starts beside an earlier run");
+        assert!(
+            !twin || self.nodes[node].retries_beside_threads,
+            "a worker runs a job once at a time: {id} starts beside an earlier run"
+        );
         if self.nodes.iter().flat_map(|other| other.handlers.keys()).any(|run| run.job == id.job) {
             self.overlaps += 1;
         }
