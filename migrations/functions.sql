@@ -40,7 +40,7 @@ RETURN CASE WHEN octet_length(current_setting('venturi.trace', true)) BETWEEN 1 
 COMMENT ON FUNCTION {schema}.current_trace() IS
   'The setting venturi.trace, where it is at most 512 bytes without control characters: what a job that is enqueued without a trace context gets.';
 
--- One round of an enqueue. The candidate is the oldest pending job of this kind with this key.
+-- One round of an enqueue. The candidate is the oldest pending job of this kind with this key. With debounce it is the newest.
 --
 --   kind, payload    of the row to write
 --   priority         0 high, 1 normal, 2 low
@@ -218,7 +218,10 @@ BEGIN
           AND j.state < 2 AND j.id <> ALL (coalesce(enqueue_keyed.skip, '{}'))
           -- A job with steps or signals can't take another payload, because they are not about that one.
           AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > 12 OFFSET 0)
-        ORDER BY j.created_at, j.id
+          -- A job has one unique key.
+          AND (j.unique_key IS NULL OR enqueue_keyed.until_ended IS NOT TRUE)
+        -- An older job may wait for its retry. The burst of calls belongs to the newest.
+        ORDER BY CASE WHEN enqueue_keyed.debounce_at_most IS NOT NULL THEN j.id END DESC, j.created_at, j.id
         LIMIT 1;
       EXIT WHEN pending.id IS NULL AND (enqueue_keyed.expected IS NULL OR enqueue_keyed.expected = '*');
       IF pending.id IS NULL OR (enqueue_keyed.expected IS DISTINCT FROM '*'
@@ -404,6 +407,9 @@ BEGIN
       RAISE EXCEPTION 'venturi: debounce needs a dedup_key, which says what belongs together' USING ERRCODE = '22023';
     ELSIF debounce IS NOT NULL AND (delay <> 0 OR due_at IS NOT NULL) THEN
       RAISE EXCEPTION 'venturi: debounce sets the due time, so leave out delay and due_at' USING ERRCODE = '22023';
+    ELSIF debounce NOT BETWEEN 0 AND debounce_at_most OR debounce_at_most = 'NaN' THEN
+      RAISE EXCEPTION 'venturi: debounce is % seconds, but it has to lie between 0 and debounce_at_most, which is %', debounce, debounce_at_most
+        USING ERRCODE = '22023';
     END IF;
     delay    := coalesce(debounce, delay);
     once_for := coalesce(once_for, CASE WHEN until_ended THEN 0 END);

@@ -15,10 +15,6 @@ DECLARE
   pending record;
   first   timestamptz;
 BEGIN
-  IF (quiet BETWEEN 0 AND at_most AND at_most <> 'NaN') IS NOT TRUE THEN
-    RAISE EXCEPTION 'venturi: debounce is % seconds, but it has to lie between 0 and debounce_at_most, which is %', quiet, at_most
-      USING ERRCODE = '22023';
-  END IF;
   SELECT j.created_at, j.visible_at, j.run_count INTO pending FROM live j WHERE j.id = job;
   IF pending.run_count = 0 THEN
     first := pending.created_at;

@@ -47,6 +47,9 @@ BEGIN
   SELECT n.name, all_names FROM unnest(all_names) n (name)
   WHERE cardinality(all_names) > 1 AND NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = n.name AND s.names = all_names OFFSET 0)
   ON CONFLICT (kind) DO UPDATE SET names = excluded.names;
+  UPDATE kind_state s SET cools_until = c.until
+  FROM (SELECT max(k.cools_until) FROM kind_state k WHERE k.kind = ANY (all_names)) c (until)
+  WHERE s.kind = ANY (all_names) AND c.until > coalesce(s.cools_until, now());
 END
 $venturi_store_kind_names$;
 

@@ -234,6 +234,30 @@ fn a_requeue_takes_the_key_again_unless_another_job_has_it() {
 }
 
 #[test]
+fn edits_go_to_the_newer_job_while_an_older_one_waits_for_its_next_try() {
+    let mut site = Site::new();
+    let older = site.enqueue(0, Key::Debounce(9));
+    site.sql("UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = 'w', claim_expires_at = 'infinity'");
+    let newer = site.enqueue(1, Key::Debounce(9));
+    site.sql("UPDATE {schema}.live SET state = 1, claimed_by = NULL, claim_expires_at = NULL");
+    assert!(newer != older && (2..=WAYS).all(|edit| site.enqueue(edit, Key::Debounce(9)) == newer));
+}
+
+#[test]
+fn no_merge_and_no_requeue_takes_the_key_of_another_job() {
+    let mut site = Site::new();
+    let [one, other] = ["a", "b"]
+        .map(|key| site.call(&format!("dedup_key => 'd', once_key => '{key}', until_ended => true")).unwrap());
+    assert_ne!(one, other);
+    site.queue.cancel_all(JobFilter::new()).unwrap();
+    let later = site.call("once_key => 'a', once_for => 3600").unwrap();
+    site.queue.cancel(later).unwrap();
+    assert_eq!(site.queue.requeue(one).unwrap(), RequeueOutcome::Conflict(later));
+    site.schema.advance(SECOND).unwrap();
+    assert_eq!(site.queue.requeue(one).unwrap(), RequeueOutcome::Requeued);
+}
+
+#[test]
 fn options_that_do_not_fit_together_are_refused_with_their_cause() {
     let mut site = Site::new();
     let tasks = [

@@ -253,7 +253,7 @@ impl<T: Task> fmt::Debug for Merge<T> {
     }
 }
 
-/// The pending job that a new task meets. If several jobs have the same key, it is the oldest.
+/// The pending job that a new task meets. If several jobs have the same key, it is the oldest. A [debounced](crate::Submit::debounce) task meets the newest.
 ///
 /// The job is not locked. If it changes before the decision is stored, [`Task::merge`] is called again.
 #[non_exhaustive]

@@ -22,7 +22,8 @@ held AS MATERIALIZED (
 rivals AS MATERIALIZED (
   SELECT h.*, coalesce(
     (SELECT o.job_id FROM "venturi".once o
-     WHERE o.kind = h.kind AND o.key = h.unique_key AND EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = o.job_id OFFSET 0)),
+     WHERE o.kind = h.kind AND o.key = h.unique_key AND o.job_id <> h.id
+       AND (o.expires_at > clock_timestamp() AND o.is_over IS NULL OR EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = o.job_id OFFSET 0))),
     (SELECT l.id FROM "venturi".live l
      WHERE l.kind = h.kind AND l.dedup_key = h.dedup_key AND l.state < 2
        -- As in enqueue_keyed, the key doesn't find a job that has steps or signals.

@@ -39,3 +39,16 @@ fn retention_keeps_a_cooldown_and_afterwards_leaves_only_the_mark_of_limits() {
     }
     assert_eq!(after_cleanup(&mut db), "1 0");
 }
+
+#[test]
+fn a_cooldown_reaches_a_name_that_its_kind_gets_later() {
+    let mut db = Db::new();
+    db.ask(cool_down(3_600));
+    db.ask(declaration(ME, &["b", "a"], Limits::none()));
+    let job = db.enqueue(vec![job("b")])[0];
+    assert_eq!(
+        db.value::<String>(&format!("SELECT waits_for FROM {{schema}}.jobs WHERE id = {job}")),
+        "cooldown of kind"
+    );
+    assert!(db.claim(Claim { kinds: vec!["b"], ..in_lanes(ME) }).jobs.is_empty());
+}
