@@ -24,10 +24,27 @@ CREATE TRIGGER cooldown_changed AFTER UPDATE OF cools_until ON {schema}.kind_sta
   FOR EACH ROW WHEN (num_nulls(OLD.cools_until, NEW.cools_until) = 1 OR NEW.cools_until < OLD.cools_until)
   EXECUTE FUNCTION {schema}.limits_changed();
 
+-- A backlog in the lanes of one queue, which claims serve without a survey. Times are seconds since 1970.
+CREATE TYPE {schema}.lane_backlog AS (
+  place       int,               -- of its queue
+  limited     boolean,           -- some of the worker's kinds have limits
+  surveyed_at double precision,
+  first_turn  double precision,
+  turns       tid[]              -- those that the last claim has stored
+);
+
+-- No two turns have the same key.
+ALTER INDEX {schema}.turn_pkey SET (deduplicate_items = off);
+ALTER INDEX {schema}.turn_due SET (deduplicate_items = off);
+
 -- These get other parameters. Only our own functions call them.
 SET LOCAL client_min_messages = warning;
 DROP FUNCTION IF EXISTS {schema}.survey_queues({schema}.claim_request, {schema}.claim_cursor, timestamptz);
 DROP FUNCTION IF EXISTS {schema}.survey_queues_on_node({schema}.claim_request, {schema}.claim_cursor, timestamptz);
+DROP FUNCTION IF EXISTS {schema}.choose_by_turns({schema}.claim_request, {schema}.held_lane[], {schema}.claim_cursor);
+DROP FUNCTION IF EXISTS {schema}.choose_by_turns_on_node({schema}.claim_request, {schema}.held_lane[], {schema}.claim_cursor);
+DROP FUNCTION IF EXISTS {schema}.serve_backlog({schema}.claim_request, {schema}.claim_queue, int, timestamptz);
+DROP FUNCTION IF EXISTS {schema}.serve_backlog_on_node({schema}.claim_request, {schema}.claim_queue, int, timestamptz);
 DROP FUNCTION IF EXISTS {schema}.enqueue_keyed_on_node(
   text, json, int, double precision, timestamptz, text, text, text, json, bigint[], boolean, boolean, text, double precision, text,
   double precision, timestamptz, text);

@@ -98,12 +98,13 @@ $venturi_look_ahead$;
 --   limited   some of the kinds have limits
 --   served    it has met work in kinds with lanes or limits
 --   wakes     kinds whose workers should hear of new turns
---   took      seconds of the search, if deleted rows have made it slow.
+--   took      seconds of the search, if deleted rows have made it slow
+--   backlog   where the next claim can go on, if all work is in the lanes of one queue.
 -- Locks: advisory, on the kinds and lanes that it checks, and the rows of the offered jobs, to the end of the transaction.
 CREATE OR REPLACE FUNCTION {schema}.choose_by_turns(
   claim {schema}.claim_request, vacated {schema}.held_lane[], INOUT reached {schema}.claim_cursor,
   OUT tids tid[], OUT at timestamptz, OUT more boolean, OUT busy boolean, OUT free_in double precision, OUT limited boolean,
-  OUT served boolean, OUT wakes text[], OUT took double precision)
+  OUT served boolean, OUT wakes text[], OUT took double precision, OUT backlog {schema}.lane_backlog)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_choose_by_turns$
 DECLARE
@@ -112,6 +113,7 @@ DECLARE
   began   CONSTANT timestamptz := clock_timestamp();
   survey  record := survey_queues(claim, reached, began);
   changed record;
+  round   record;
   opened  record;
   result  record;
   queue   claim_queue;
@@ -133,8 +135,13 @@ BEGIN
 
   queue := CASE WHEN changed.lanes = '{}' THEN only_queue(survey.queues) END;
   IF queue.first_job IS NULL AND changed.quotas[queue.place] > 0 THEN
-    at   := clock_timestamp();
-    tids := serve_backlog(claim, queue, least(changed.quotas[queue.place], 100), at);
+    at      := clock_timestamp();
+    backlog := (queue.place, limited, date_part('epoch', began), date_part('epoch', queue.first_turn), NULL);
+    round   := serve_round(claim, backlog, '{}', least(changed.quotas[queue.place], 100), at);
+    tids    := round.tids;
+    backlog := CASE WHEN cardinality(tids) = claim.want AND cardinality(survey.queues) = 1 AND survey.has_kin IS NOT TRUE THEN round.backlog END;
+    -- Only a worker that has got this time lets its next claims begin at the cursor.
+    took    := coalesce(took, CASE WHEN backlog.place > 0 THEN 0 END);
   ELSIF changed.quotas[queue.place] = claim.want THEN
     tids := serve_laneless(claim, queue);
     at   := clock_timestamp();
@@ -227,7 +234,7 @@ $venturi_serve_lanes$;
 
 -- Claims jobs for a worker. The first row has what choose_by_turns returns, and each other one has a job.
 --   leases     seconds, one for each kind
---   start      `reached` of the last claim
+--   start      `reached` of the last claim: its cursor, and after a slash perhaps its backlog
 --   bounded    begin to read there
 --   vacated_*  the kinds and lanes of jobs that this statement has ended without a change.
 -- The function writes the claims itself, because the snapshot of its caller may be too old for a job. Jobs without a lane get an empty
@@ -243,29 +250,48 @@ SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_claim_jobs$
 #variable_conflict use_variable
 DECLARE
-  known  claim_cursor := start::claim_cursor;
-  choice record;
+  vacated CONSTANT held_lane[] :=
+    CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated(vacated_kinds, vacated_lanes, 100, clock_timestamp()) END;
+  backlog lane_backlog := CASE WHEN bounded THEN nullif(split_part(start, '/', 2), '')::lane_backlog END;
+  known   claim_cursor;
+  choice  record;
+  tids    tid[];
+  at      timestamptz := clock_timestamp();
 BEGIN
-  IF NOT bounded THEN
-    known := (NULL, NULL, NULL, NULL, known.laneless, known.old_ages, known.old_turns, known.unpaid);
+  IF may_go_on(claim, backlog, at) THEN
+    choice := serve_round(claim, backlog, vacated, claim.want, at);
+    tids   := choice.tids;
   END IF;
-  choice := choose_by_turns(
-    claim, CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated(vacated_kinds, vacated_lanes, 100, clock_timestamp()) END, known);
-  more    := choice.more;
-  busy    := choice.busy;
-  free_in := choice.free_in;
-  limited := choice.limited;
-  served  := choice.served;
-  wakes   := choice.wakes;
-  took    := choice.took;
-  reached := choice.reached;
+  IF tids IS NOT NULL THEN
+    more    := false;
+    busy    := false;
+    limited := backlog.limited;
+    served  := true;
+    reached := split_part(start, '/', 1) || '/' || choice.backlog::text;
+  ELSE
+    known := split_part(start, '/', 1)::claim_cursor;
+    IF NOT bounded THEN
+      known := (NULL, NULL, NULL, NULL, known.laneless, known.old_ages, known.old_turns, known.unpaid);
+    END IF;
+    choice  := choose_by_turns(claim, vacated, known);
+    tids    := choice.tids;
+    at      := choice.at;
+    more    := choice.more;
+    busy    := choice.busy;
+    free_in := choice.free_in;
+    limited := choice.limited;
+    served  := choice.served;
+    wakes   := choice.wakes;
+    took    := choice.took;
+    reached := choice.reached::text || coalesce('/' || choice.backlog::text, '');
+  END IF;
   RETURN NEXT;
-  IF choice.tids <> '{}' THEN
+  IF tids <> '{}' THEN
     RETURN QUERY
-    UPDATE live j SET state = 2, claimed_by = worker, claimed_at = choice.at, lane = coalesce(j.lane, ''),
-      claim_expires_at = choice.at + make_interval(secs => leases[array_position(claim.kinds, j.kind)]),
+    UPDATE live j SET state = 2, claimed_by = worker, claimed_at = at, lane = coalesce(j.lane, ''),
+      claim_expires_at = at + make_interval(secs => leases[array_position(claim.kinds, j.kind)]),
       run_count = least(j.run_count, 2147483646) + 1
-    WHERE j.ctid = ANY (choice.tids)
+    WHERE j.ctid = ANY (tids)
     RETURNING more, busy, free_in, limited, served, NULL::text[], took, NULL::text, j.id, j.run_count, j.kind, j.priority, j.created_at,
       j.visible_at, j.claimed_at, (j.start_by < j.claimed_at) IS TRUE, j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1,
       coalesce(j.payload, (SELECT p.body FROM payload p WHERE p.job_id = j.id));

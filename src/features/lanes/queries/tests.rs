@@ -1,6 +1,7 @@
 //! Lanes and limits on a server.
 #![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
+mod backlog;
 mod rates;
 mod turns;
 

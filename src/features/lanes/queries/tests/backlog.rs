@@ -1,0 +1,79 @@
+//! Claims that go on with a backlog without a survey.
+
+use super::*;
+
+/// A backlog of 20 lanes under `per_lane(2)`, and the cursor of a claim that has served the first two.
+fn with_backlog() -> (Db, String) {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(2));
+    db.enqueue((0..80).map(|nth| in_lane(&(nth % 20).to_string())).collect());
+    db.claim(Claim { want: 1, ..in_lanes(ME) });
+    let cursor = db.claim(Claim { want: 2, ..in_lanes(ME) }).lanes.unwrap().cursor.unwrap();
+    (db, cursor)
+}
+
+impl Db {
+    /// How many of two jobs the next claim gets after this change, if it comes in time. It changes nothing.
+    fn goes_on(&mut self, cursor: &str, change: &str, vacated: &str) -> i32 {
+        let backlog = cursor.split_once('/').unwrap().1;
+        self.run(&format!("BEGIN; SET LOCAL search_path = pg_catalog, {{schema}}; {change}"));
+        let jobs = self.value(&format!(
+            "SELECT coalesce(cardinality(tids), 0) FROM serve_round(('{{a}}', '{{2}}', 0, 2, 0, '{{}}', false), '{backlog}',
+               ARRAY(SELECT ('a', NULL, v.lane, 0, NULL, now())::held_lane FROM ({vacated}) v), 2, clock_timestamp())"
+        ));
+        self.run("ROLLBACK");
+        jobs
+    }
+}
+
+const RUNNING: &str = "SELECT lane FROM live WHERE state = 2";
+
+#[test]
+fn a_claim_without_a_survey_obeys_each_change_that_holds_jobs_back() {
+    let (mut db, cursor) = with_backlog();
+    assert_eq!(db.goes_on(&cursor, "", RUNNING), 2);
+    for change in [
+        "UPDATE kind_state SET paused_at = now()",
+        "UPDATE kind_state SET cools_until = 'infinity'",
+        "UPDATE kind_state SET needs = 2",
+        "UPDATE kind_state SET names = '{b,a}'",
+        "UPDATE limits SET per_lane = 0",
+        "UPDATE limits SET in_all = 3",
+        "UPDATE limits SET ordered = true",
+        "INSERT INTO limits (kind, lane, per_lane) SELECT 'a', lane, 0 FROM turn",
+        "INSERT INTO lane (kind, lane, cools_until) SELECT 'a', lane, 'infinity' FROM turn",
+        "UPDATE live SET losses = 2",
+        // Another claim has checked the lanes, and may have given them turns for other priorities.
+        "UPDATE turn SET checked_at = clock_timestamp()",
+    ] {
+        assert_eq!(db.goes_on(&cursor, change, RUNNING), 0, "{change}");
+    }
+}
+
+#[test]
+fn a_claim_without_a_survey_gives_way_if_one_of_its_ended_jobs_has_blocked_a_lane() {
+    let (mut db, cursor) = with_backlog();
+    let newest = "SELECT lane FROM live WHERE state = 2 ORDER BY claimed_at DESC, id LIMIT 1";
+    let block = format!("UPDATE turn SET due = NULL WHERE lane = ({newest})");
+    assert_eq!(db.goes_on(&cursor, &block, newest), 0);
+    assert_eq!(db.goes_on(&cursor, &block, &format!("{RUNNING} AND lane <> ({newest})")), 2);
+}
+
+#[test]
+fn a_backlog_keeps_its_round_and_a_late_claim_sees_other_work() {
+    let (mut db, cursor) = with_backlog();
+    let (mut cursor, mut lanes) = (Some(cursor), Vec::new());
+    let mut claim = |db: &mut Db, want| {
+        let reply =
+            db.claim(Claim { want, round: Some(Round { cursor: cursor.take(), bounded: true }), ..in_lanes(ME) });
+        cursor.clone_from(&reply.lanes.as_ref().unwrap().cursor);
+        reply
+    };
+    for _ in 0..17 {
+        lanes.extend(claim(&mut db, 1).jobs.into_iter().map(|job| job.lane));
+    }
+    assert_eq!(std::collections::BTreeSet::from_iter(lanes).len(), 17);
+    let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..job("a") }]);
+    thread::sleep(SECOND / 40);
+    assert_eq!(ids(&claim(&mut db, 1)), urgent);
+}
