@@ -7,9 +7,14 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use super::account::Account;
 use super::error::ClusterError;
 use super::psql::without_postgres_variables;
-use super::{FOLDER_VARIABLE, PASSWORD, USER, port};
+use super::{DATABASE, FOLDER_VARIABLE, USER, port};
 
 const SCRIPT: &str = include_str!("guardian.sh");
+
+/// [`PASSWORD`](super::PASSWORD) as the server stores it, with one round of hashing instead of 4,096. The tests connect
+/// thousands of times. The roles that they create have the usual rounds.
+const VERIFIER: &str = "SCRAM-SHA-256$1:dmVudHVyaS1jbHVzdGVyIQ==$\
+    QeGqKyI+sr2MUbANvqV86BBa2Fr7ZZl05FVfR/CdLFE=:znxD7kSXDmsl9tms9JULCP0uvIDQZ1zcrk8wkQ66S/Q=";
 
 /// `fsync` stays on, so that tests and benches behave like production.
 const SETTINGS: &str = "\
@@ -105,7 +110,7 @@ impl Drop for Guardian {
 fn spawn(folder: &Path, template: Option<&Path>, binaries: &Path, account: Account) -> std::io::Result<Child> {
     let mut command = Command::new("sh");
     command.args(["-c", SCRIPT, "venturi-guardian"]).arg(folder).arg(binaries);
-    command.args([USER, PASSWORD, SETTINGS]).arg(template.unwrap_or(Path::new(""))).current_dir("/");
+    command.args([USER, VERIFIER, DATABASE, SETTINGS]).arg(template.unwrap_or(Path::new(""))).current_dir("/");
     // Fix the language of messages. Fix the time zone, too, because `initdb` takes long to find it.
     command.env("LC_ALL", "C").env("TZ", "UTC");
     without_postgres_variables(&mut command);

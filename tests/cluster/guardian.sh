@@ -1,7 +1,7 @@
 # Makes a cluster's folder. When the owner has ended, it stops the server and removes the folder.
 #
-# It is passed to `sh -c` with these arguments: FOLDER BINARIES USER PASSWORD SETTINGS TEMPLATE. The template is the
-# folder of another guardian, whose data are copied. If it is empty, `initdb` makes them.
+# It is passed to `sh -c` with these arguments: FOLDER BINARIES USER PASSWORD DATABASE SETTINGS TEMPLATE. The template
+# is the folder of another guardian, whose data are copied. If it is empty, `initdb` makes them.
 #
 # Only the owner can write to stdin, so its end is the end of the owner. The owner writes `running` before it starts a
 # server and `stopped` after it has reaped one. It writes `hold PID` for a process that may still need the cluster
@@ -12,7 +12,7 @@ trap '' HUP INT QUIT PIPE TERM
 umask 077
 exec 2>&1
 
-folder=$1 binaries=$2 user=$3 password=$4 settings=$5 template=$6
+folder=$1 binaries=$2 user=$3 password=$4 database=$5 settings=$6 template=$7
 data=$folder/data
 
 # `mkdir` fails if the name is taken, so we only ever remove our own folder.
@@ -37,6 +37,8 @@ make_cluster() {
         "$binaries/initdb" --pgdata="$data" --username="$user" --pwfile="$folder/password" \
             --auth-local=trust --auth-host=scram-sha-256 --encoding=UTF8 --locale=C --no-sync \
             >"$folder/initdb" &&
+        echo "CREATE DATABASE $database" |
+        "$binaries/postgres" --single -D "$data" -F -c exit_on_error=on postgres >"$folder/initdb" 2>&1 &&
         printf '%s\n' "$settings" >>"$data/postgresql.conf"
 }
 

@@ -79,9 +79,7 @@ impl Cluster {
     pub(crate) fn start() -> Result<Self, ClusterError> {
         let (guardian, site) = make_site()?;
         let (server, port) = start_on_a_free_port(&site, &guardian)?;
-        let cluster = Self { server: Mutex::new(Some(server)), guardian, site, port };
-        cluster.create(DATABASE)?;
-        Ok(cluster)
+        Ok(Self { server: Mutex::new(Some(server)), guardian, site, port })
     }
 
     /// Starts a synchronous standby of this server. This server restarts for that, and its commits then wait for the
@@ -171,7 +169,8 @@ impl Cluster {
 
     /// Creates an empty database and returns its connection string over TCP.
     pub(crate) fn create_database(&self, name: &str) -> Result<String, ClusterError> {
-        self.create(name)?;
+        let sql = format!("CREATE DATABASE {}", quoted_identifier(name));
+        psql_at(&self.site.binaries, &self.socket_url_of("postgres"), &sql)?;
         Ok(self.url_of(name))
     }
 
@@ -205,11 +204,6 @@ impl Cluster {
         };
         server.stop(how)?;
         self.guardian.note_stopped()
-    }
-
-    fn create(&self, name: &str) -> Result<(), ClusterError> {
-        let sql = format!("CREATE DATABASE {}", quoted_identifier(name));
-        psql_at(&self.site.binaries, &self.socket_url_of("postgres"), &sql).map(drop)
     }
 
     /// A connection string over TCP to another database.
