@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
+use std::sync::{Arc, Mutex};
 
 use postgres::{Client, NoTls};
 use venturi::Database;
@@ -25,6 +26,9 @@ const TO_THE_PRESENT: &str = "DO $$
       END LOOP;
     END $$";
 
+/// Handles whose schemas are gone. A release needs only a handle, and a new one costs a migration.
+static VACANT: Mutex<Vec<Arc<TestSchema>>> = Mutex::new(Vec::new());
+
 /// The schema version of each release, oldest first.
 pub(super) fn releases() -> BTreeSet<i32> {
     let folder = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases")).expect("the folder");
@@ -42,9 +46,16 @@ pub(super) fn recorded(version: i32, name: &str) -> String {
     file(&format!("tests/releases/schema_{version}/{name}"))
 }
 
+fn migrated() -> Arc<TestSchema> {
+    let database = Database::new(&shared_url().expect("a server")).expect("a DSN");
+    Arc::new(TestSchema::within(&database).expect("a schema"))
+}
+
 /// A schema with its roles. In SQL, `frozen_schema` stands for its name, and `frozen_schema_worker` for a role.
 pub(super) struct Frozen {
-    pub(super) schema: TestSchema,
+    pub(super) schema: Arc<TestSchema>,
+    /// Then the role `owner` owns the schema, and they go together.
+    is_restored: bool,
     url: String,
     client: Client,
 }
@@ -52,20 +63,25 @@ pub(super) struct Frozen {
 impl Frozen {
     /// Today's schema, without jobs.
     pub(super) fn fresh() -> Self {
-        let url = shared_url().expect("a server");
-        let schema = TestSchema::within(&Database::new(&url).expect("a DSN")).expect("a schema");
-        let mut this = Self { schema, client: Client::connect(&url, NoTls).expect("a connection"), url };
-        this.run(&ROLES.map(|role| format!("CREATE ROLE frozen_schema_{role};")).concat());
-        this.run("SET timezone = UTC; GRANT frozen_schema_producer, frozen_schema_reader TO frozen_schema_operator");
-        this
+        Self::with_roles(migrated(), false)
     }
 
     /// The database as this release has left it.
     pub(super) fn of(version: i32) -> Self {
-        let mut this = Self::fresh();
-        this.run("DROP SCHEMA frozen_schema CASCADE; CREATE SCHEMA frozen_schema AUTHORIZATION frozen_schema_owner");
+        let vacant = VACANT.lock().expect("no panic").pop();
+        let mut this = Self::with_roles(vacant.unwrap_or_else(migrated), true);
+        this.run("DROP SCHEMA IF EXISTS frozen_schema CASCADE");
+        this.run("CREATE SCHEMA frozen_schema AUTHORIZATION frozen_schema_owner");
         this.run_as("owner", &recorded(version, "database.sql"));
         this.run(TO_THE_PRESENT);
+        this
+    }
+
+    fn with_roles(schema: Arc<TestSchema>, is_restored: bool) -> Self {
+        let url = shared_url().expect("a server");
+        let mut this = Self { schema, is_restored, client: Client::connect(&url, NoTls).expect("a connection"), url };
+        this.run(&ROLES.map(|role| format!("CREATE ROLE frozen_schema_{role};")).concat());
+        this.run("SET timezone = UTC; GRANT frozen_schema_producer, frozen_schema_reader TO frozen_schema_operator");
         this
     }
 
@@ -109,5 +125,8 @@ impl Drop for Frozen {
         let roles = self.named(&ROLES.map(|role| format!("frozen_schema_{role}")).join(", "));
         let dropped = self.client.batch_execute(&format!("DROP OWNED BY {roles} CASCADE; DROP ROLE {roles}"));
         assert!(dropped.is_ok() || std::thread::panicking(), "{dropped:?}");
+        if self.is_restored && !std::thread::panicking() {
+            VACANT.lock().expect("no panic").push(Arc::clone(&self.schema));
+        }
     }
 }
