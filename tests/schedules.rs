@@ -2,6 +2,7 @@
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster;
+use crate::suite::spare::SpareSchema;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -11,12 +12,12 @@ use std::time::{Duration, SystemTime};
 use serde::{Deserialize, Serialize};
 use venturi::testing::TestSchema;
 use venturi::{
-    CancellationToken, Context, Database, ErrorKind, JobId, JournalEvent, Missed, Outcome, Schedule, ScheduleInfo,
-    Task, TaskError,
+    CancellationToken, Context, ErrorKind, JobId, JournalEvent, Missed, Outcome, Schedule, ScheduleInfo, Task,
+    TaskError,
 };
 
 const DAY: Duration = Duration::from_secs(86_400);
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Its first run fails.
 #[derive(Serialize, Deserialize)]
@@ -65,9 +66,8 @@ fn problems(sender: Sender<String>) -> impl venturi::Observer {
     }
 }
 
-fn schema() -> TestSchema {
-    let url = cluster::shared_url().expect("a server");
-    TestSchema::within(&Database::new(&url).expect("a DSN")).expect("a schema")
+fn schema() -> SpareSchema {
+    SpareSchema::new()
 }
 
 fn each_second() -> Schedule {

@@ -7,13 +7,13 @@ use std::time::{Duration, UNIX_EPOCH};
 use futures_lite::future::block_on;
 use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
-use venturi::testing::TestSchema;
 use venturi::{
-    Context, Database, Effect, Enqueued, Error, ErrorKind, JobId, JobInfo, JobStatus, Merge, OnDuplicate, Outcome,
-    Pending, Prepared, Priority, SignalOutcome, Submit, Task, TaskError, r#async, blocking,
+    Context, Effect, Enqueued, Error, ErrorKind, JobId, JobInfo, JobStatus, Merge, OnDuplicate, Outcome, Pending,
+    Prepared, Priority, SignalOutcome, Submit, Task, TaskError, r#async, blocking,
 };
 
 use crate::cluster;
+use crate::suite::spare::SpareSchema;
 use crate::text_only::TextOnly;
 
 const AWKWARD: &str = "\"{NULL}\", \\ 'é' 🦀";
@@ -72,13 +72,13 @@ impl App {
 }
 
 struct Site {
-    schema: TestSchema,
+    schema: SpareSchema,
     queue: blocking::Queue,
 }
 
 impl Site {
     fn new() -> Self {
-        let schema = TestSchema::within(&Database::new(&url()).unwrap()).unwrap();
+        let schema = SpareSchema::new();
         Self { queue: blocking::Queue::connect(&schema.database()).unwrap(), schema }
     }
 

@@ -14,17 +14,19 @@ const RESTING: usize = 4;
 const FINGERPRINT: &str = include_str!("spare_schemas.sql");
 
 /// The application names of a test's workers and queues begin with its schema.
-const CONNECTIONS: &str = "SELECT FROM pg_stat_get_activity(NULL) WHERE starts_with(application_name, '{schema}')";
+const CONNECTIONS: &str = "SELECT FROM pg_stat_get_activity(NULL) WHERE starts_with(application_name, '{name}')";
 
 /// Unlike `DELETE`, `TRUNCATE` leaves no dead rows and fires none of our triggers.
-const EMPTY: &str = "DO $$ DECLARE used regclass; BEGIN
+const EMPTY: &str = "DO $$ DECLARE
+    used regclass;
+    members oid[] := ARRAY(SELECT objid FROM pg_depend
+        WHERE refclassid = 'pg_namespace'::regclass AND refobjid = '{schema}'::regnamespace);
+BEGIN
     SET LOCAL lock_timeout = '1s';
-    FOR used IN SELECT oid FROM pg_class
-        WHERE relnamespace = '{schema}'::regnamespace AND relkind = 'r' AND relname <> 'migration'
-    LOOP
+    FOR used IN SELECT oid FROM pg_class WHERE oid = ANY (members) AND relkind = 'r' AND relname <> 'migration' LOOP
         IF pg_relation_size(used) > 0 THEN EXECUTE format('TRUNCATE %s', used); END IF;
     END LOOP;
-    PERFORM setval(oid, 1, false) FROM pg_class WHERE relnamespace = '{schema}'::regnamespace AND relkind = 'S';
+    PERFORM setval(oid, 1, false) FROM pg_class WHERE oid = ANY (members) AND relkind = 'S';
 END $$";
 
 /// Names of schemas, with their fingerprints from the start of the test. One without a fingerprint is not used again.
@@ -39,9 +41,7 @@ pub(crate) fn take(client: &mut Client) -> Option<String> {
         let spare = &mut schemas().spare;
         if spare.len() > RESTING { spare.pop_front() } else { None }
     }?;
-    let is_left = client.query_typed(&CONNECTIONS.replace("{schema}", &schema), &[]).is_ok_and(|rows| rows.is_empty());
-    let is_unchanged = fingerprint(client, &schema).is_ok_and(|now| now == before);
-    if is_left && is_unchanged && client.batch_execute(&EMPTY.replace("{schema}", &schema)).is_ok() {
+    if is_left(client, &schema) && empty_if_unchanged(client, &schema, &before) {
         register(client, &schema);
         Some(schema)
     } else {
@@ -83,7 +83,18 @@ pub(crate) fn give_back(schema: &str) -> bool {
     is_kept
 }
 
-fn fingerprint(client: &mut Client, schema: &str) -> Result<String, Error> {
+/// True if no connection has an application name that begins with this one.
+pub(crate) fn is_left(client: &mut Client, name: &str) -> bool {
+    client.query_typed(&CONNECTIONS.replace("{name}", name), &[]).is_ok_and(|rows| rows.is_empty())
+}
+
+/// Returns true if the schema still had this fingerprint, and is empty now.
+pub(crate) fn empty_if_unchanged(client: &mut Client, schema: &str, before: &str) -> bool {
+    fingerprint(client, schema).is_ok_and(|now| now == before)
+        && client.batch_execute(&EMPTY.replace("{schema}", schema)).is_ok()
+}
+
+pub(crate) fn fingerprint(client: &mut Client, schema: &str) -> Result<String, Error> {
     client.query_typed_one(&FINGERPRINT.replace("{schema}", schema), &[])?.try_get(0)
 }
 

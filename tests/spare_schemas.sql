@@ -1,7 +1,13 @@
 -- A text that changes with each definition, privilege and statistic of a schema, and with its list of migrations.
 -- A changed row has a new `xmin`. Only VACUUM and ANALYZE write in place, to `reltuples`.
-WITH relation AS (SELECT oid, xmin, reltuples FROM pg_class WHERE relnamespace = '{schema}'::regnamespace),
-member AS (SELECT objid FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = '{schema}'::regnamespace)
+-- No index of `pg_class` begins with the schema, and it is full of the dead rows of other tests. So `pg_depend` leads the way.
+WITH member AS (SELECT objid FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = '{schema}'::regnamespace),
+relation AS (
+  SELECT oid, xmin, reltuples FROM pg_class
+  WHERE oid = ANY (ARRAY(
+    SELECT objid FROM member
+    UNION ALL SELECT indexrelid FROM pg_index WHERE indrelid = ANY (ARRAY(SELECT objid FROM member))
+    UNION ALL SELECT typrelid FROM pg_type WHERE oid = ANY (ARRAY(SELECT objid FROM member)))))
 SELECT concat(
   ARRAY(SELECT xmin FROM pg_namespace WHERE nspname = '{schema}'),
   ARRAY(SELECT objid FROM member),

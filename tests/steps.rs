@@ -2,6 +2,7 @@
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster;
+use crate::suite::spare::SpareSchema;
 mod crashing;
 mod family;
 mod flow;
@@ -16,7 +17,7 @@ use std::time::Duration;
 
 use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
-use venturi::testing::{Drained, TestSchema};
+use venturi::testing::Drained;
 use venturi::{
     Backoff, CancelOutcome, Cleanup, Database, JobFilter, JobId, JobInfo, JobStatus, JournalEvent, Outcome,
     RequeueOutcome, SignalOutcome, Task, TaskError,
@@ -206,7 +207,7 @@ enum Front {
 /// A queue of its own, and the notes of its handlers.
 struct Place {
     front: Front,
-    schema: TestSchema,
+    schema: SpareSchema,
     queue: venturi::blocking::Queue,
     notes: &'static Notes,
 }
@@ -214,7 +215,7 @@ struct Place {
 impl Place {
     fn new(front: Front) -> Self {
         let url = cluster::shared_url().expect("a server");
-        let schema = TestSchema::within(&Database::new(&url).expect("a DSN")).expect("a schema");
+        let schema = SpareSchema::new();
         let queue = venturi::blocking::Queue::connect(&schema.database()).expect("a queue");
         let notes = Notes { notes: Mutex::default(), url, schema: schema.name().to_owned() };
         let place = Self { front, schema, queue, notes: Box::leak(Box::new(notes)) };

@@ -268,6 +268,7 @@ pub(crate) mod blocking_front;
 pub(crate) mod front;
 pub(crate) mod lab;
 pub(crate) mod probe;
+pub(crate) mod spare;
 
 mod child;
 pub(crate) mod effects;
