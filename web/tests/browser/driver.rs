@@ -187,9 +187,14 @@ impl Tab {
 
     /// Clicks on a button or a link.
     pub(crate) fn click(&self, text: &str) {
-        let element =
-            self.find(&format!("(//main//button | //main//a | //main//summary)[normalize-space(.) = '{text}']"));
-        self.post(&format!("/element/{element}/click"), json!({}));
+        let path = format!("(//main//button | //main//a | //main//summary)[normalize-space(.) = '{text}']");
+        let command = || format!("/element/{}/click", self.find(&path));
+        match self.browser.post(&command(), &json!({})) {
+            Ok(_) => {}
+            // The page has refreshed itself between the search and the click, so nothing was clicked.
+            Err(error) if error.contains("stale element") => _ = self.post(&command(), json!({})),
+            Err(error) => panic!("a click on {text}: {error}\n{}", self.text()),
+        }
     }
 
     /// Fills in fields by their names.
