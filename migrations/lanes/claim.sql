@@ -139,7 +139,8 @@ BEGIN
     backlog := (queue.place, limited, date_part('epoch', began), date_part('epoch', queue.first_turn), NULL);
     round   := serve_round(claim, backlog, '{}', least(changed.quotas[queue.place], 100), at);
     tids    := round.tids;
-    backlog := CASE WHEN cardinality(tids) = claim.want AND cardinality(survey.queues) = 1 AND survey.has_kin IS NOT TRUE THEN round.backlog END;
+    backlog := CASE WHEN cardinality(tids) = claim.want AND cardinality(survey.queues) = 1 AND queue.first_change IS NULL
+                      AND survey.has_kin IS NOT TRUE THEN round.backlog END;
     -- Only a worker that has got this time lets its next claims begin at the cursor.
     took    := coalesce(took, CASE WHEN backlog.place > 0 THEN 0 END);
   ELSIF changed.quotas[queue.place] = claim.want THEN
