@@ -8,13 +8,13 @@ use std::time::{Duration, SystemTime};
 
 use futures_lite::future::block_on;
 use serde::{Deserialize, Serialize};
-use venturi::testing::TestSchema;
 use venturi::{
     CancellationToken, Context, Database, JobId, Lane, Limits, Outcome, Priority, RawJob, Submit, Task, TaskError,
     WaitsFor, r#async, blocking,
 };
 
 use crate::cluster;
+use crate::suite::spare::SpareSchema;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -66,7 +66,7 @@ impl r#async::Handler<Sender<JobId>> for Call {
 }
 
 struct Site {
-    schema: TestSchema,
+    schema: SpareSchema,
     queue: blocking::Queue,
     sender: Sender<JobId>,
     calls: Receiver<JobId>,
@@ -93,7 +93,7 @@ fn work(database: Database, calls: Sender<JobId>, is_async: bool, slots: usize, 
 
 impl Site {
     fn new() -> Self {
-        let schema = TestSchema::within(&Database::new(&cluster::shared_url().unwrap()).unwrap()).unwrap();
+        let schema = SpareSchema::new();
         let (sender, calls) = channel();
         Self { queue: blocking::Queue::connect(&schema.database()).unwrap(), schema, sender, calls }
     }
@@ -134,7 +134,7 @@ fn of_200_jobs_behind_a_429_only_the_running_ones_call_the_api() {
     let site = Site::new();
     let cases = [(Call::CoolsKind(HOUR), None), (Call::CoolsLane(HOUR), None), (Call::CoolsLane(HOUR), Some("7"))];
     for (task, lane) in cases {
-        let in_lane = || lane.into_iter().fold(Submit::new(&task), Submit::lane);
+        let in_lane = || lane.into_iter().fold(Submit::new(task), Submit::lane);
         let (began, jobs) = (SystemTime::now(), site.queue.enqueue_many((0..200).map(|_| in_lane())).unwrap());
         let calls = site.drain(4).len();
         assert!((1..=8).contains(&calls), "{calls} calls");

@@ -1,5 +1,6 @@
 //! Debounced and unique jobs, enqueued in each way.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_methods, reason = "a test reads the clock")]
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
@@ -7,13 +8,13 @@ use std::time::Duration;
 use futures_lite::future::block_on;
 use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
-use venturi::testing::TestSchema;
 use venturi::{
-    Context, Database, Effect, ErrorKind, JobFilter, JobId, Merge, OnDuplicate, Outcome, Pending, Prepared, RawJob,
+    Context, Effect, ErrorKind, JobFilter, JobId, Merge, OnDuplicate, Outcome, Pending, Prepared, RawJob,
     RequeueOutcome, Submit, Task, TaskError, r#async, blocking,
 };
 
 use crate::cluster;
+use crate::suite::spare::SpareSchema;
 
 /// The tests take an hour for a second, so that the real time does not count.
 const SECOND: Duration = Duration::from_secs(3_600);
@@ -39,7 +40,7 @@ impl blocking::Handler<Sender<i32>> for Edit {
 }
 
 struct Site {
-    schema: TestSchema,
+    schema: SpareSchema,
     queue: blocking::Queue,
     client: Client,
     runs: (Sender<i32>, Receiver<i32>),
@@ -58,7 +59,7 @@ const WAYS: i32 = 8;
 impl Site {
     fn new() -> Self {
         let url = cluster::shared_url().unwrap();
-        let schema = TestSchema::within(&Database::new(&url).unwrap()).unwrap();
+        let schema = SpareSchema::new();
         let (queue, client) =
             (blocking::Queue::connect(&schema.database()).unwrap(), Client::connect(&url, NoTls).unwrap());
         Self { schema, queue, client, runs: channel() }

@@ -8,13 +8,13 @@ use std::time::Duration;
 use futures_lite::future::{block_on, zip};
 use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
-use venturi::testing::TestSchema;
 use venturi::{
     Attempts, Context, Database, DeadJob, ErrorKind, JobId, JobInfo, JobStatus, Outcome, Priority, RawJob, Submit,
     Task, TaskError, r#async, blocking,
 };
 
 use crate::cluster;
+use crate::suite::spare::SpareSchema;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -148,7 +148,7 @@ completes! {
 }
 
 struct Site {
-    schema: TestSchema,
+    schema: SpareSchema,
     queue: blocking::Queue,
     is_async: bool,
     log: Log,
@@ -168,7 +168,7 @@ macro_rules! drain {
 
 fn sites() -> impl Iterator<Item = Site> {
     [false, true].into_iter().map(|is_async| {
-        let schema = TestSchema::within(&Database::new(&cluster::shared_url().unwrap()).unwrap()).unwrap();
+        let schema = SpareSchema::new();
         Site { queue: blocking::Queue::connect(&schema.database()).unwrap(), schema, is_async, log: Log::default() }
     })
 }

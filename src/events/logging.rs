@@ -209,6 +209,7 @@ impl fmt::Display for OneLine<'_> {
 pub(crate) struct EventFields<'a>(pub(crate) Observed<'a>);
 
 impl Source for EventFields<'_> {
+    #[expect(clippy::too_many_lines, reason = "one arm for each event")]
     fn visit<'kvs>(&'kvs self, visitor: &mut dyn VisitSource<'kvs>) -> Result<(), kv::Error> {
         let mut pair = |key: &'static str, value: Option<Value<'kvs>>| match value {
             Some(value) => visitor.visit_pair(Key::from_str(key), value),

@@ -1,4 +1,5 @@
 //! Cooldowns on a server.
+#![allow(clippy::disallowed_methods, reason = "the bans are for the library")]
 
 use std::time::{Duration, SystemTime};
 
