@@ -189,7 +189,7 @@ fn the_statements_of_the_documents_do_what_they_say() -> Outcome {
         client.batch_execute(block)?;
     }
     let scheduled = "SELECT count(*) FROM venturi.jobs WHERE status = 'pending' AND visible_at > now() AND kind = $1";
-    for (kind, jobs) in [("remind", 3), ("index_page", 1), ("audit", 1)] {
+    for (kind, jobs) in [("remind", 3), ("index_page", 2), ("audit", 1)] {
         assert_eq!(client.query_one(scheduled, &[&kind])?.get::<_, i64>(0), jobs, "{kind}");
     }
     assert_eq!(client.query_one("SELECT count(*) FROM old_job", &[])?.get::<_, i64>(0), 0);

@@ -44,6 +44,13 @@ fn options(queue: Queue, ship_order: Any, event_id: &str, login_code: Any) -> Re
     Ok(())
 }
 
+fn keys(queue: Queue, export: Any, customer: u64, index_page: Any, page: u64) -> Result<(), Error> {
+    let stored = queue.enqueue(Submit::new(&export).once_until_ended(customer))?;
+    let (quiet, at_most) = (Duration::from_secs(2), Duration::from_secs(60));
+    queue.enqueue(Submit::new(&index_page).dedup_key(page).debounce(quiet, at_most))?;
+    Ok(())
+}
+
 fn prepared(task: Any, database: Database, mut client: postgres::Client) -> Result<(), TaskError> {
     use venturi::Prepared;
     let job = Submit::new(&task).prepare()?;

@@ -102,7 +102,7 @@ pub(crate) fn the_doctor_finds_a_schema_that_is_not_as_it_was_made(front: &dyn F
         "column created_at of live is `timestamp with time zone NOT NULL`, not",
         "column paused_at of kind_state is `text`, not `timestamp with time zone`",
         "function current_trace() is another one",
-        "double precision, text) has the settings `none`, not `search_path=pg_catalog, (schema), pg_temp`",
+        "double precision, boolean) has the settings `none`, not `search_path=pg_catalog, (schema), pg_temp`",
     ] {
         assert!(changed.contains(one), "{one}: {changed}");
     }
