@@ -4,10 +4,11 @@
 //! cargo bench --features blocking,async --bench soak
 //! ```
 //!
-//! Two workers run empty jobs, and autovacuum is on. The first period has no such transaction, and is the reference. Each line has
-//! the jobs that have started in one period, how long they waited, and the backlog at its end.
+//! Two workers run empty jobs and delete them after a minute, and autovacuum is on. The first period has no such transaction, and is the
+//! reference. The last two show the recovery after it. Each line has the jobs that have started in one period, how long they waited,
+//! and the backlog and the memory at its end.
 //!
-//! Settings: `RATE` (jobs a second), `SLOTS` (of each worker), `PERIODS`, `PERIOD_S`, and `LANES`, which puts the jobs into so many
+//! Settings: `RATE` (jobs a second), `SLOTS` (of each worker), `PERIODS` (with the transaction), `PERIOD_S`, and `LANES`, which puts the jobs into so many
 //! lanes with `per_lane(3)`. The server is private, with `fsync = on`, unless
 //! `DATABASE_URL` names another one. The last line is JSON. Without `--bench`, which cargo adds, it is a short trial.
 #![allow(
@@ -32,14 +33,17 @@ use serde_json::{Value, json};
 use venturi::blocking::{Handler, Queue, Worker};
 use venturi::{CancellationToken, Context, Limits, Outcome, Submit, Task, TaskError};
 
-use support::Result;
 use support::numbers::{Spread, milliseconds, rounded};
 use support::options::Options;
 use support::output::Head;
 use support::server::Server;
+use support::{Result, process};
 
 /// The time between two calls that enqueue.
 const TICK: Duration = Duration::from_millis(10);
+
+/// The periods after the end of the transaction.
+const RECOVERY: usize = 2;
 
 /// When it was enqueued.
 #[derive(Serialize, Deserialize)]
@@ -87,7 +91,8 @@ fn run() -> Result<()> {
         queue.set_limits(Stamp::KIND, None, Limits::none().per_lane(3))?;
     }
     let worker = || Worker::builder(sender.clone()).database(database.clone()).concurrency(load.slots);
-    let workers = [worker().register::<Stamp>().build()?, worker().register::<Stamp>().build()?];
+    let build = || worker().retain_completed(Duration::from_secs(60)).register::<Stamp>().build();
+    let workers = [build()?, build()?];
     thread::scope(|scope| {
         let running = workers.map(|worker| scope.spawn(|| worker.run(done.clone())));
         let cases = measure(&server, &queue, &load, &waits);
@@ -107,9 +112,11 @@ fn measure(server: &Server, queue: &Queue, load: &Load, waits: &Receiver<Duratio
         let job = Submit::new(Stamp(SystemTime::now()));
         if load.lanes > 0 { job.lane((nth % load.lanes).to_string()) } else { job }
     };
-    for period in 0..=load.periods {
+    for period in 0..=load.periods + RECOVERY {
         if period == 1 {
             snapshot.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")?;
+        } else if period == load.periods + 1 {
+            snapshot.batch_execute("COMMIT")?;
         }
         while enqueued < (period + 1) * load.period_s * load.rate {
             let due = usize::try_from(began.elapsed().as_millis())? * load.rate / 1_000;
@@ -124,10 +131,19 @@ fn measure(server: &Server, queue: &Queue, load: &Load, waits: &Receiver<Duratio
         let believed = "SELECT reltuples FROM pg_class WHERE oid = 'soak.live'::regclass";
         let believed: f32 = watcher.query_one(believed, &[])?.try_get(0)?;
         let p99 = milliseconds(waited.percentile(99));
+        let phase = match period {
+            0 => "clean",
+            _ if period <= load.periods => "held",
+            _ => "recovering",
+        };
+        let megabytes = process::resident_bytes().unwrap_or_default() / 1_000_000;
         println!(
-            "{period}: {rate:.0} jobs/s, {ratio:.2} of the first, p99 {p99:.0} ms, backlog {backlog}, reltuples {believed}"
+            "{period} {phase}: {rate:.0} jobs/s, {ratio:.2} of the first, p99 {p99:.0} ms, backlog {backlog}, {megabytes} MB, \
+             reltuples {believed}"
         );
-        cases.push(json!({ "period": period, "ratio": rounded(ratio), "backlog": backlog, "waited": waited.json() }));
+        cases.push(json!({
+            "period": period, "phase": phase, "ratio": rounded(ratio), "backlog": backlog, "waited": waited.json(), "megabytes": megabytes,
+        }));
     }
     Ok(cases)
 }

@@ -118,21 +118,21 @@ impl Claimer {
 
     /// True if we know that there is nothing to claim now.
     pub(super) fn is_quiet(&self, cx: &Context) -> bool {
-        let waits = cx.soonest([self.contention.timer(), self.throttle.timer()]).is_some();
+        let waits = cx.soonest([self.contention.timer(), self.throttle.timer(), self.start.timer()]).is_some();
         let waits = waits || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
         let claims = self.claims(&self.capacity(cx, &[], cx.runs.free_slots()));
         !claims && !self.poll.is_wanted() && !waits && self.undeclared.is_empty()
     }
 
     pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
-        let timers = [self.poll.timer(), self.contention.timer(), self.throttle.timer()];
+        let timers = [self.poll.timer(), self.contention.timer(), self.throttle.timer(), self.start.timer()];
         let own = cx.soonest(self.quarantine.timers().chain(timers)).filter(|_| cx.can_start_jobs());
         let sharing = self.sharing.as_ref().and(Sharing::patience(cx).after(cx.now));
         [own, sharing, self.lanes.as_ref().and_then(|lanes| lanes.deadline(cx))].into_iter().flatten().min()
     }
 
     pub(super) fn tick(&mut self, cx: &Context) {
-        if self.contention.tick(cx) {
+        if self.contention.tick(cx) | self.start.tick(cx.now) {
             self.claim_again();
         }
         // The reply to a poll raises the other demands. But only a claim can tell if a job in a lane may start.
@@ -240,7 +240,8 @@ impl Claimer {
         claim.floor = turn.floor.code();
         claim.suspect = !cx.runs.have_suspect();
         self.lanes.iter_mut().for_each(|lanes| lanes.send(cx, &mut claim));
-        claim.past_locked = claim.round.is_none() && self.contention.steps_over_locks();
+        claim.past_locked = claim.round.is_none()
+            && if self.start.is_very_slow() { claim.bounds.is_none() } else { self.contention.steps_over_locks() };
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
         *(if reserved { &mut self.reserved } else { &mut self.plain }) = Demand::InFlight;
         self.names.sent();
@@ -256,7 +257,7 @@ impl Claimer {
         self.priorities
             .claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.as_ref().map_or(Floor::None, |it| it.floor));
         match scope {
-            Some(scope) => self.learn(cx, &scope, sent, &mut reply),
+            Some(scope) => self.learn(cx, &scope, sent_at, sent, &mut reply),
             // The work connection finds out why.
             None if got < sent.size() => (self.last, self.plain) = (Last::Short, Demand::Wanted),
             None => self.plain.raise(),
@@ -280,7 +281,7 @@ impl Claimer {
     }
 
     /// Learns from a reply whether to claim again, and how.
-    fn learn(&mut self, cx: &Context, scope: &Scope, sent: &Claim, reply: &mut ClaimReply) {
+    fn learn(&mut self, cx: &Context, scope: &Scope, sent_at: Instant, sent: &Claim, reply: &mut ClaimReply) {
         let is_full = reply.size() >= scope.want;
         let mut left_some_out = scope.reserved || scope.yielded || !scope.floor.is_none();
         if scope.reserved {
@@ -300,7 +301,7 @@ impl Claimer {
             self.plain.ended(may_be_more);
             self.last = Last::Short;
         }
-        self.start.claimed(cx, sent, reply);
+        self.start.claimed(cx, sent_at, sent, reply);
         let Some((lanes, seen)) = self.lanes.as_mut().zip(reply.lanes.take()) else { return };
         if left_some_out {
             lanes.demand.raise();
@@ -322,10 +323,8 @@ impl Claimer {
             // The next claim takes all priorities, because this one was not full.
         } else if scope.yielded {
             self.yielding.0.clear();
-        } else if sent.bounds.is_some() {
-            self.start.search_fully();
         } else {
-            return false;
+            return sent.bounds.is_some() && self.start.ran_out();
         }
         true
     }
@@ -343,8 +342,9 @@ impl Claimer {
         }
         if got > 0 && (saw_more || !sent.past_locked && !self.names.are_several()) {
             self.note_locked(cx, saw_more);
-        } else {
+        } else if sent.bounds.is_none() && !(self.start.is_very_slow() && self.plain.is_wanted()) {
             // An empty reply doesn't tell whether other transactions hold all jobs. Nor does the last one of several turns.
+            // A poll is as slow as a full search. So it waits for one during which no new job has come.
             self.poll.want();
         }
         false

@@ -5,8 +5,11 @@
 //! (measured: 3 ms per million, 100 ms while a snapshot keeps them).
 //!
 //! So while that is slow, a claim starts at the first row of the last one. It misses jobs that come back before this row, such
-//! as retries. Claims that start at the beginning find them: there is one from time to time, and always one before the worker
-//! goes idle.
+//! as retries. Claims that start at the beginning find them: there is one from time to time, and always one after the worker
+//! has run out of jobs.
+//!
+//! A worker that keeps up runs out of jobs all the time. So if full searches are very slow, that one waits for its time, too.
+//! It then steps over all locked rows, so that neither a poll nor another search has to follow.
 
 use std::time::{Duration, Instant, SystemTime};
 
@@ -14,9 +17,16 @@ use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
 use crate::worker::context::Context;
 use crate::worker::queries::claim::{Bounds, Claim, ClaimReply};
+use crate::worker::timer::Timer;
 
 /// A full search that takes longer is slow. Without deleted rows it takes half of this.
 const SLOW: Duration = Duration::from_micros(200);
+
+/// If two full searches in a row take longer, the next one does not follow a short claim at once.
+const VERY_SLOW: Duration = Duration::from_millis(2);
+
+/// After a short claim, the next one starts this much earlier. Transactions don't commit in the order of their jobs.
+const LATE_COMMITS: Duration = Duration::from_millis(250);
 
 /// The time until the next full search, as a multiple of the last one. So full searches take at most a tenth of the time.
 pub(super) const FULL_SEARCH_EVERY: u32 = 10;
@@ -34,12 +44,39 @@ pub(super) struct ClaimStart {
     /// full one.
     bounded_took: Duration,
     full_took: Duration,
+    /// The full search before the last one. A single slow one may be the fault of a busy machine.
+    earlier_took: Duration,
+    /// A full search was put off until `bounded_until`.
+    owes_search: bool,
 }
 
 impl ClaimStart {
     pub(super) fn new(kinds: usize) -> Self {
-        let (bounded_took, full_took) = (Duration::ZERO, Duration::ZERO);
-        Self { first: vec![[None; 3]; kinds], bounded_until: None, bounded_took, full_took }
+        let (bounded_until, bounded_took, full_took, earlier_took, owes_search) = Default::default();
+        Self { first: vec![[None; 3]; kinds], bounded_until, bounded_took, full_took, earlier_took, owes_search }
+    }
+
+    /// A bounded claim has come back short. Returns `true` if a full search should follow at once.
+    pub(super) fn ran_out(&mut self) -> bool {
+        self.owes_search = self.is_very_slow() && self.bounded_until.is_some();
+        if !self.owes_search {
+            self.search_fully();
+        }
+        !self.owes_search
+    }
+
+    /// The time of the full search that was put off.
+    pub(super) fn timer(&self) -> Timer {
+        Timer::at(self.bounded_until.filter(|_| self.owes_search))
+    }
+
+    /// Returns `true` if it is time for that search.
+    pub(super) fn tick(&mut self, now: Instant) -> bool {
+        !self.timer().is_running(now) && std::mem::take(&mut self.owes_search)
+    }
+
+    pub(super) fn is_very_slow(&self) -> bool {
+        self.full_took.min(self.earlier_took) > VERY_SLOW
     }
 
     /// The next claim starts at the beginning.
@@ -57,14 +94,17 @@ impl ClaimStart {
         Some(Bounds { created_at, ids })
     }
 
-    pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) {
-        match reply.looked_for.map(seconds) {
+    pub(super) fn claimed(&mut self, cx: &Context, sent_at: Instant, sent: &Claim, reply: &ClaimReply) {
+        let is_slow = self.is_very_slow() && sent.bounds.is_none() && sent.round.is_none();
+        // An empty reply does not say how long the search took.
+        match reply.looked_for.map(seconds).or(is_slow.then(|| self.full_took.min(cx.since(sent_at)))) {
             Some(took) if sent.bounds.is_some() => self.bounded_search_took(took),
             // A claim with a floor has not seen the more urgent jobs.
-            Some(took) if sent.floor == 0 && !sent.past_locked => self.full_search_took(cx.now, took),
+            Some(took) if sent.floor == 0 && (is_slow || !sent.past_locked) => self.full_search_took(cx.now, took),
             _ => {}
         }
-        self.remember(reply.jobs.iter().filter_map(|job| Some((cx.rules.kind_index(&job.kind)?, job))));
+        let margin = if reply.size() < sent.size() { LATE_COMMITS } else { Duration::ZERO };
+        self.remember(reply.jobs.iter().filter_map(|job| Some((cx.rules.kind_index(&job.kind)?, job))), margin);
     }
 
     fn full_search_took(&mut self, now: Instant, took: Duration) {
@@ -72,7 +112,7 @@ impl ClaimStart {
         self.bounded_until = bounds_help.then(|| later(now, took.saturating_mul(FULL_SEARCH_EVERY)));
         // A slow bounded search is forgotten slowly, so that another one is tried some day.
         self.bounded_took = self.bounded_took / 8 * 7;
-        self.full_took = took;
+        self.earlier_took = std::mem::replace(&mut self.full_took, took);
     }
 
     fn bounded_search_took(&mut self, took: Duration) {
@@ -83,7 +123,7 @@ impl ClaimStart {
     }
 
     /// Remembers the first job of each kind and priority. The jobs come in the order of the index.
-    fn remember<'a>(&mut self, jobs: impl Iterator<Item = (usize, &'a ClaimedJob)>) {
+    fn remember<'a>(&mut self, jobs: impl Iterator<Item = (usize, &'a ClaimedJob)>, margin: Duration) {
         if self.bounded_until.is_none() {
             return;
         }
@@ -94,7 +134,7 @@ impl ClaimStart {
             let seen = seen.get_mut(kind).and_then(|seen| seen.get_mut(priority));
             if let (Some(first), Some(seen)) = (first, seen) {
                 if !std::mem::replace(seen, true) {
-                    *first = Some((job.created_at, job.id.job));
+                    *first = job.created_at.checked_sub(margin).map(|at| (at, job.id.job));
                 }
             }
         }

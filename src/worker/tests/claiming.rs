@@ -254,6 +254,42 @@ fn slow_full_searches_take_a_tenth_of_the_time_and_one_comes_before_the_worker_i
     world.assert_sound();
 }
 
+/// A worker that keeps up with a job each 10 ms for 20 seconds, although a full search takes 50 ms.
+fn keeps_up_beside_an_old_snapshot() -> World {
+    let mut world = World::new(1);
+    (world.server.full_look, world.server.bounded_look, world.full_searches_take) = (0.05, 0.0001, ms(50));
+    world.behave(|_, _| Behaviour::takes(ms(1)));
+    world.add(config(16), vec![kind("a")]);
+    for nth in 0..2_000 {
+        world.at(ms(10 * nth), |world| world.enqueue_many("a", 1));
+    }
+    world
+}
+
+#[test]
+fn a_worker_that_keeps_up_spends_little_time_in_slow_searches() {
+    let mut world = keeps_up_beside_an_old_snapshot();
+    world.run_until(S(22));
+    let searches = |world: &World| ["claim", "exchange", "next_work"].map(|name| world.nodes[0].sent(name));
+    let before = searches(&world);
+    assert!(world.all_finished() && before.iter().sum::<usize>() < 50, "{before:?} searches of 50 ms in 20 s");
+    world.run_until(S(25));
+    assert_eq!(searches(&world), before, "it rests");
+    world.assert_sound();
+}
+
+#[test]
+fn a_search_that_is_put_off_comes_although_no_more_jobs_do() {
+    for (open, most) in [(ms(200), ms(110)), (S(9), ms(650))] {
+        for commit in (10_000..20_600).step_by(1_030).map(ms) {
+            let mut world = keeps_up_beside_an_old_snapshot();
+            world.at(commit - open, move |world| world.enqueue_in_transaction("a", Duration::ZERO, open));
+            world.run_until(commit + most);
+            assert!(world.server.live.iter().all(|(_, row)| row.created > commit - open), "{open:?} before {commit:?}");
+        }
+    }
+}
+
 #[test]
 fn a_job_before_the_first_row_of_claims_waits_ten_full_searches_at_most() {
     for least_beside in [1, usize::MAX] {

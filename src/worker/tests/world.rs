@@ -201,6 +201,8 @@ pub(super) struct World {
     /// The table is locked, so statements that write are refused after the lock's time-out.
     pub(super) locked: bool,
     /// The statements with this name run into the obstacle.
+    /// How long it takes until a poll or a claim from the first row has its reply.
+    pub(super) full_searches_take: Duration,
     pub(super) obstacle: Option<(&'static str, Obstacle)>,
     /// The way of new connections.
     pub(super) route: Route,
@@ -257,6 +259,7 @@ impl World {
             server_ahead: Duration::ZERO,
             hung: false,
             locked: false,
+            full_searches_take: Duration::ZERO,
             obstacle: None,
             route: Route::Direct,
             refuses: |_| false,
@@ -594,6 +597,7 @@ impl World {
         let slow = match mishap {
             Some(Mishap::Slow(time) | Mishap::LostMeanwhile(time)) => time,
             _ if self.chance(self.faults.slow) => ms(self.random(3_000)),
+            _ if matches!(statement.name(), "claim" | "exchange" | "next_work") => transfer + self.full_searches_take,
             _ => transfer,
         };
         if mishap.is_some() {
