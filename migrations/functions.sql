@@ -117,6 +117,7 @@ DECLARE
   due         timestamptz;
   deadline    timestamptz;
   is_recent   boolean;
+  passed      bigint[];
   large       CONSTANT boolean := octet_length(enqueue_keyed.payload::text) > 1024;
   limits_wait CONSTANT boolean := enqueue_keyed.wait AND current_setting('lock_timeout') = '0';
 BEGIN
@@ -208,6 +209,10 @@ BEGIN
     END IF;
 
     WHILE answer IS NULL AND enqueue_keyed.dedup_key IS NOT NULL LOOP
+      IF enqueue_keyed.debounce_at_most IS NOT NULL OR enqueue_keyed.until_ended THEN
+        passed := passed_over(enqueue_keyed.kind, enqueue_keyed.dedup_key, enqueue_keyed.skip, enqueue_keyed.debounce_at_most IS NOT NULL,
+                              enqueue_keyed.until_ended);
+      END IF;
       SELECT j.id, j.run_count, j.failure_count, j.priority, j.created_at, j.visible_at, j.start_by, j.lane, j.state, j.carry,
              j.payload IS NULL AS large, coalesce(j.payload, (SELECT p.body FROM payload p WHERE p.job_id = j.id)) AS payload,
              -- One transaction never puts two versions of a row at the same place.
@@ -215,13 +220,10 @@ BEGIN
         INTO pending
         FROM live j
         WHERE j.kind = (enqueue_keyed.kind COLLATE "C") AND j.dedup_key = (enqueue_keyed.dedup_key COLLATE "C")
-          AND j.state < 2 AND j.id <> ALL (coalesce(enqueue_keyed.skip, '{}'))
+          AND j.state < 2 AND j.id <> ALL (coalesce(passed, enqueue_keyed.skip, '{}'))
           -- A job with steps or signals can't take another payload, because they are not about that one.
           AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > 12 OFFSET 0)
-          -- A job has one unique key.
-          AND (j.unique_key IS NULL OR enqueue_keyed.until_ended IS NOT TRUE)
-        -- An older job may wait for its retry. The burst of calls belongs to the newest.
-        ORDER BY CASE WHEN enqueue_keyed.debounce_at_most IS NOT NULL THEN j.id END DESC, j.created_at, j.id
+        ORDER BY j.created_at, j.id
         LIMIT 1;
       EXIT WHEN pending.id IS NULL AND (enqueue_keyed.expected IS NULL OR enqueue_keyed.expected = '*');
       IF pending.id IS NULL OR (enqueue_keyed.expected IS DISTINCT FROM '*'

@@ -1,5 +1,22 @@
 -- What enqueue_keyed needs only for debounced and unique jobs. `migrate` runs this file after functions.sql, under the same rules.
 
+-- The pending jobs with this dedup key that the call must not meet, with those of `skip`.
+-- A job has only one unique key. A burst of debounced calls belongs to the newest job, because an older one may wait for its retry.
+CREATE OR REPLACE FUNCTION {schema}.passed_over(kind text, dedup_key text, skip bigint[], debounces boolean, until_ended boolean) RETURNS bigint[]
+LANGUAGE plpgsql STABLE
+AS $venturi_passed_over$
+#variable_conflict use_variable
+BEGIN
+  RETURN skip || ARRAY(
+    SELECT c.id FROM (
+      SELECT j.id, u.is_taken, row_number() OVER (PARTITION BY u.is_taken ORDER BY j.id DESC) AS nth
+      FROM live j, LATERAL (SELECT until_ended IS TRUE AND j.unique_key IS NOT NULL) u (is_taken)
+      WHERE j.kind = (kind COLLATE "C") AND j.dedup_key = (dedup_key COLLATE "C") AND j.state < 2 AND j.id <> ALL (coalesce(skip, '{}'))
+        AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > 12 OFFSET 0)) c
+    WHERE c.is_taken OR debounces AND c.nth > 1);
+END
+$venturi_passed_over$;
+
 -- The due time of a debounced job.
 --   job      the pending job that takes the call, which the caller has locked. NULL: the call stores a new one
 --   keeps    that job keeps its task, so it must not run earlier than before

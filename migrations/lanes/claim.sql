@@ -131,7 +131,9 @@ BEGIN
   served  := survey.in_lanes;
   busy    := false;
   -- Even after a full claim, because the next ones may not go through lanes.
-  free_in := date_part('epoch', survey.opens_at) - date_part('epoch', began);
+  IF survey.opens_at IS NOT NULL THEN
+    free_in := date_part('epoch', survey.opens_at) - date_part('epoch', began);
+  END IF;
 
   queue := CASE WHEN changed.lanes = '{}' THEN only_queue(survey.queues) END;
   IF queue.first_job IS NULL AND changed.quotas[queue.place] > 0 THEN
@@ -253,15 +255,19 @@ AS $venturi_claim_jobs$
 DECLARE
   vacated CONSTANT held_lane[] :=
     CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated(vacated_kinds, vacated_lanes, 100, clock_timestamp()) END;
-  backlog lane_backlog := CASE WHEN bounded THEN nullif(split_part(start, '/', 2), '')::lane_backlog END;
+  backlog lane_backlog;
   known   claim_cursor;
   choice  record;
   tids    tid[];
-  at      timestamptz := clock_timestamp();
+  at      timestamptz;
 BEGIN
-  IF may_go_on(claim, backlog, at) THEN
-    choice := serve_round(claim, backlog, vacated, claim.want, at);
-    tids   := choice.tids;
+  IF bounded AND strpos(start, '/') > 0 THEN
+    backlog := split_part(start, '/', 2)::lane_backlog;
+    at      := clock_timestamp();
+    IF may_go_on(claim, backlog, at) THEN
+      choice := serve_round(claim, backlog, vacated, claim.want, at);
+      tids   := choice.tids;
+    END IF;
   END IF;
   IF tids IS NOT NULL THEN
     more    := false;

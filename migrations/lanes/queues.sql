@@ -104,6 +104,7 @@ AS $venturi_hold_kind$
 #variable_conflict use_variable
 DECLARE
   rule    limits;
+  room    record;
   skipped int := 0;
 BEGIN
   held.names := names;
@@ -128,8 +129,9 @@ BEGIN
     UPDATE kind_state s SET unmarked = NULL
     WHERE skipped = 0 AND s.kind = ANY (ARRAY(SELECT k.kind FROM kind_state k WHERE k.kind = ANY (names) FOR UPDATE SKIP LOCKED));
   END IF;
-  held.rate := rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst);
-  SELECT * INTO held.places, held.starts, held.free_at FROM room_under_names(names, rule, since, clock_timestamp());
+  -- An assignment costs much less than SELECT INTO.
+  room := room_under_names(names, rule, since, clock_timestamp());
+  held := (names, held.key, room.places, room.starts, room.free_at, rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst));
 END
 $venturi_hold_kind$;
 

@@ -20,10 +20,13 @@ LANGUAGE plpgsql STABLE
 AS $venturi_starts_of$
 #variable_conflict use_variable
 BEGIN
-  SELECT s.* INTO state
-  FROM unnest(CASE WHEN lane ^@ '/' THEN '{""}' ELSE names END) n (kind)
-  CROSS JOIN LATERAL (SELECT * FROM lane s WHERE s.kind = n.kind AND s.lane = lane OFFSET 0) s
-  ORDER BY s.times[1] DESC NULLS LAST LIMIT 1;
+  IF names[2] IS NULL OR lane ^@ '/' THEN
+    SELECT s.* INTO state FROM lane s WHERE s.kind = CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END AND s.lane = lane;
+  ELSE
+    SELECT s.* INTO state
+    FROM unnest(names) n (kind) CROSS JOIN LATERAL (SELECT * FROM lane s WHERE s.kind = n.kind AND s.lane = lane OFFSET 0) s
+    ORDER BY s.times[1] DESC NULLS LAST LIMIT 1;
+  END IF;
 END
 $venturi_starts_of$;
 
