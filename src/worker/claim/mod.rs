@@ -82,6 +82,7 @@ enum Last {
 impl Claimer {
     pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
         let rules = &cx.rules;
+        let names = NameTurns::new(rules);
         Self {
             plain: Demand::Wanted,
             reserved: Demand::Wanted,
@@ -96,10 +97,10 @@ impl Claimer {
                 .collect(),
             cooling: BTreeSet::new(),
             size: BatchSize::of_jobs(rules.config.concurrency),
-            start: ClaimStart::new(rules.kinds.len()),
+            start: ClaimStart::new(rules.kinds.len(), !names.are_several()),
             contention: Contention::default(),
             priorities: PriorityTurns::new(rules.config.priority_ratio, rules.seed),
-            names: NameTurns::new(rules),
+            names,
             yielding: Yielding::default(),
             throttle: Throttle::default(),
             quarantine: Quarantine::default(),

@@ -48,12 +48,22 @@ pub(super) struct ClaimStart {
     earlier_took: Duration,
     /// A full search was put off until `bounded_until`.
     owes_search: bool,
+    /// False if claims take turns with the names of a kind, because one full search does not cover them all.
+    may_put_off: bool,
 }
 
 impl ClaimStart {
-    pub(super) fn new(kinds: usize) -> Self {
+    pub(super) fn new(kinds: usize, may_put_off: bool) -> Self {
         let (bounded_until, bounded_took, full_took, earlier_took, owes_search) = Default::default();
-        Self { first: vec![[None; 3]; kinds], bounded_until, bounded_took, full_took, earlier_took, owes_search }
+        Self {
+            first: vec![[None; 3]; kinds],
+            bounded_until,
+            bounded_took,
+            full_took,
+            earlier_took,
+            owes_search,
+            may_put_off,
+        }
     }
 
     /// A bounded claim has come back short. Returns `true` if a full search should follow at once.
@@ -76,7 +86,7 @@ impl ClaimStart {
     }
 
     pub(super) fn is_very_slow(&self) -> bool {
-        self.full_took.min(self.earlier_took) > VERY_SLOW
+        self.may_put_off && self.full_took.min(self.earlier_took) > VERY_SLOW
     }
 
     /// The next claim starts at the beginning.

@@ -291,6 +291,25 @@ fn a_search_that_is_put_off_comes_although_no_more_jobs_do() {
 }
 
 #[test]
+fn a_capped_kind_with_a_former_name_misses_no_old_job_and_rests_beside_an_old_snapshot() {
+    for name in ["a", "b"] {
+        let mut world = World::new(1);
+        (world.server.full_look, world.server.bounded_look, world.full_searches_take) = (0.05, 0.0001, ms(50));
+        world.behave(|_, _| Behaviour::takes(ms(1)));
+        world.add(config(16), vec![KindRule { cap: Some(2), formerly: &["b"], ..kind("a") }]);
+        world.enqueue_in_transaction(name, Duration::ZERO, S(8));
+        for nth in 1..15 {
+            world.at(ms(500 * nth), |world| ["a", "b"].into_iter().for_each(|it| world.enqueue_many(it, 1)));
+        }
+        world.run_until(S(11));
+        let sent = world.nodes[0].sent_for_jobs();
+        assert!(world.all_finished(), "{name}");
+        world.run_until(S(20));
+        assert_eq!(world.nodes[0].sent_for_jobs(), sent);
+    }
+}
+
+#[test]
 fn a_job_before_the_first_row_of_claims_waits_ten_full_searches_at_most() {
     for least_beside in [1, usize::MAX] {
         let (mut world, _) = beside_an_old_snapshot_with(0.03, Config { least_beside, ..config(4) });
