@@ -4,6 +4,7 @@
 //! out still works, so it keeps its slot.
 
 pub(super) mod cancellations;
+mod hung;
 pub(super) mod result;
 pub(super) mod run;
 pub(super) mod stall;
@@ -112,7 +113,8 @@ impl Runs {
     /// the job would run twice at the same time.
     pub(super) fn zombies(&self) -> impl Iterator<Item = i64> {
         let is_zombie = |run: &Run| run.superseded || run.row == RowState::Completed || run.row.is_over();
-        self.iter().filter(move |(_, run)| is_zombie(run) && !run.is_hung).map(|(id, _)| id.job)
+        let retried = self.retried_beside_threads();
+        self.iter().filter(move |(id, run)| is_zombie(run) && !retried.contains(&id.job)).map(|(id, _)| id.job)
     }
 
     pub(super) fn timers(&self) -> impl Iterator<Item = Timer> {
@@ -222,24 +224,32 @@ impl Runs {
         let Some(run) = self.runs.remove(&id) else { return };
         self.suspects -= usize::from(run.suspect);
         self.per_kind.get_mut(run.kind).into_iter().for_each(|count| *count -= 1);
-        if run.superseded || run.suspect || self.rules.kind(run.kind).is_some_and(|rule| rule.cap.is_some()) {
+        if run.superseded
+            || run.suspect
+            || self.has_job(id.job)
+            || self.rules.kind(run.kind).is_some_and(|rule| rule.cap.is_some())
+        {
             self.out.notice(Notice::Claimable);
         }
     }
 
     /// Stops handlers that take too long.
     pub(super) fn tick(&mut self, now: Instant) {
-        let mut hung = Vec::new();
         for (&id, run) in &mut self.runs {
-            hung.extend(run.last_wait.take(now).then_some(id));
+            if run.last_wait.take(now) {
+                run.is_hung = true;
+                self.out.notice(Notice::Claimable);
+            }
             if run.timeout.take(now) && run.is_running() && matches!(run.row, RowState::Claimed | RowState::Completed) {
                 self.out.output(Output::Cancel(id, CancelReason::TimedOut));
                 if run.blocking {
                     // A thread can't be stopped, so its failure is stored now, and it keeps its slot until it returns.
                     (run.ran, run.row) = (self.rules.timeout_of(run.kind), RowState::Unsettled);
+                    let result = RunResult::timed_out(&self.rules, id, run);
                     let has_attempts = self.rules.kind(run.kind).is_some_and(|rule| rule.attempts.is_some());
-                    run.last_wait.set(run.ran.filter(|_| has_attempts).map(|timeout| later(now, timeout)));
-                    self.out.effect(Effect::Settle(RunResult::timed_out(&self.rules, id, run)));
+                    let last_wait = run.ran.filter(|_| has_attempts && !result.settlement.ends_job());
+                    run.last_wait.set(last_wait.map(|timeout| later(now, timeout)));
+                    self.out.effect(Effect::Settle(result));
                 } else {
                     let patience = Timer::at(later(now, self.rules.config.abort_grace));
                     run.abort = Some(Abort { reason: AbortReason::TimedOut, patience });
@@ -249,16 +259,6 @@ impl Runs {
             {
                 self.out.output(Output::Abort(id));
             }
-        }
-        hung.into_iter().for_each(|id| self.stop_waiting_for(id));
-    }
-
-    /// The retry of a hung thread may hang, too. So one job never gets the last slot of a worker.
-    fn stop_waiting_for(&mut self, id: RunId) {
-        let leaves_a_slot = self.of_job(id.job).count() + 1 < self.rules.config.concurrency;
-        if let Some(run) = self.runs.get_mut(&id).filter(|_| leaves_a_slot) {
-            run.is_hung = true;
-            self.out.notice(Notice::Claimable);
         }
     }
 

@@ -27,7 +27,7 @@ pub(crate) struct Run {
     pub(super) timeout: Timer,
     /// Set when a thread times out whose kind has its own attempts. If it has not returned by then, it counts as hung.
     pub(super) last_wait: Timer,
-    /// This worker may run the job again beside its thread, so that the job can use up its attempts.
+    /// This worker no longer waits for its thread before it retries the job.
     pub(super) is_hung: bool,
     pub(super) started_at: Instant,
     /// From the start until the handler stopped or timed out. `None` before that.

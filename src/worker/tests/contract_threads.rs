@@ -200,6 +200,37 @@ fn a_lone_worker_lets_threads_that_hang_use_up_the_attempts_of_their_kind_but_no
     }
 }
 
+#[test]
+fn retries_beside_hung_threads_leave_room_for_healthy_jobs() {
+    // Slots, the cap, slots that another kind has reserved, and jobs that hang.
+    for (slots, cap, reserved, hanging) in [(4, None, 0, 2), (5, None, 2, 1), (8, Some(2), 0, 1), (16, None, 0, 9)] {
+        let mut world = World::new(1);
+        world.behave(move |_, id| if id.job <= hanging { Behaviour::stuck() } else { Behaviour::takes(ms(1)) });
+        let rule = KindRule { timeout: Some(S(2)), attempts: Some(3), cap, ..threads("a") };
+        let node = world.add(config(slots), vec![rule, KindRule { reserved, ..threads("b") }]);
+        world.nodes[node].retries_beside_threads = true;
+        world.enqueue_many("a", usize::try_from(hanging).unwrap());
+        world.run_until(S(30));
+        assert_eq!(world.handlers(node), cap.unwrap_or(slots - reserved) - 1);
+        let healthy = world.enqueue("a", Priority::Normal, Duration::ZERO);
+        world.run_until(S(31));
+        assert!(world.server.finished.contains_key(&healthy), "{slots} slots");
+    }
+}
+
+#[test]
+fn a_retry_beside_a_hung_thread_starts_when_another_thread_returns() {
+    let rule = KindRule { timeout: Some(S(2)), attempts: Some(3), ..threads("a") };
+    let behaviour = |_: &str, id: RunId| if id.run == 1 { Behaviour::takes(S(20)) } else { Behaviour::stuck() };
+    let (mut world, node, _) = running(config(3), rule, behaviour);
+    world.nodes[node].retries_beside_threads = true;
+    let starts = [19, 21].map(|time| {
+        world.run_until(S(time));
+        world.starts.len()
+    });
+    assert_eq!(starts, [2, 3]);
+}
+
 /// A thread that times out this long after the end of the drain. Returns how its run ended, and how many runs the
 /// worker counts as timed out and as late.
 fn tie(gap_ms: i64) -> (Vec<&'static str>, u64, u64) {
