@@ -1,4 +1,4 @@
--- What enqueue_keyed needs only for debounced and unique jobs. `migrate` runs this file after functions.sql, under the same rules.
+-- The parts of enqueue_keyed that only debounced and unique jobs need. `migrate` runs this file after functions.sql, under the same rules.
 
 -- The pending jobs with this dedup key that the call must not meet, with those of `skip`.
 -- A job has only one unique key. A burst of debounced calls belongs to the newest job, because an older one may wait for its retry.

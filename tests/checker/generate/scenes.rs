@@ -1,6 +1,6 @@
 //! Adds situations that need so many choices that chance alone would rarely make them.
 
-use super::super::workload::{Action, Batch, Caps, NEVER, Op, Race, Status, Verb, Via, Workload};
+use super::super::workload::{Action, Batch, Caps, Merging, NEVER, Op, Race, Status, Verb, Via, Workload};
 use super::{F, Generator};
 
 impl Generator {
@@ -13,6 +13,15 @@ impl Generator {
             let scene = self.cancel_past_an_ended_child();
             workload.actions.insert(self.below(workload.actions.len()), scene);
         }
+    }
+
+    /// Some bursts end before their bound, and some after it.
+    pub(super) fn burst_of_edits(&mut self) -> Action {
+        let (via, merging) =
+            self.pick(&[(Some(Via::Sql), None), (None, Some(Merging::Keep)), (Some(Via::Commit), Some(Merging::Both))]);
+        let (delay, at_most) = (200, Some(self.pick(&[250, 900])));
+        let batch = Batch { count: 2, dedup_keys: 2, delay, at_most, via, merging, ..self.placed() };
+        Action::Repeat(self.pick(&[3, 8]), vec![Action::Enqueue(batch), Action::Wait(self.pick(&[10, 60]))])
     }
 
     /// Runs end one by one, so most claims have a single slot for the next lane of the round.

@@ -27,6 +27,9 @@ impl Generator {
             on_cancel: on_dead && self.chance(60),
         };
         workload.actions.iter_mut().for_each(|action| self.vary_keys_and_cool_down(action));
+        if self.uses(F::Debounce, 30) {
+            workload.actions.insert(self.below(workload.actions.len()), self.burst_of_edits());
+        }
         if self.used.contains(&F::Cooldowns) {
             workload.actions.insert(self.below(workload.actions.len()), Action::Lift);
         }

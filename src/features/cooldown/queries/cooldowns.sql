@@ -1,5 +1,5 @@
 -- cooldowns: the kinds and lanes that cool down now.
--- Rows: at most 1,000, first those that end last: kind text (empty: a shared lane), lane text (NULL: the kind), until timestamptz.
+-- Rows: at most 1,000, the latest end first: kind text (empty: a shared lane), lane text (NULL: the kind), until timestamptz.
 -- Locks: none.  Index: kind_state_pkey and lane_cooling, all of them.
 SELECT c.kind, c.lane, least(c.cools_until, now() + interval '100 years') AS until
 FROM (
