@@ -30,8 +30,8 @@ fn is_debounced(history: &History, job: i64, tasks: &[&Enqueue]) -> Option<Breac
     if history.was_called(Verb::RunNow, run.kind, job) || history.signals.iter().any(|it| it.job == job) {
         return None;
     }
-    // Any of the calls that had not returned may be the last one.
-    let last = tasks.iter().rposition(|task| task.ended < run.claim.at).unwrap_or(0);
+    // Any of the calls that had not returned may be the last one. A call after the bound leaves a due job as it is.
+    let last = tasks.iter().zip(&bounds).rposition(|(task, bound)| task.ended < run.claim.at.min(*bound)).unwrap_or(0);
     let quiet_ends =
         tasks.iter().zip(&bounds).skip(last).map(|(task, bound)| *bound.min(&(task.began + ms(task.batch.delay))));
     let (least, most) = (quiet_ends.min()?, *bounds.iter().max()?);
