@@ -79,7 +79,7 @@ pub(crate) struct Once {
     pub(crate) key: String,
     /// For how many seconds the first call is remembered.
     pub(crate) period: f64,
-    /// It is also remembered until its job has ended.
+    /// The key also counts until its job has ended.
     pub(crate) until_ended: bool,
 }
 

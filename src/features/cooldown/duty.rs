@@ -22,7 +22,7 @@ type Scope = (usize, Option<Arc<str>>);
 
 #[derive(Default)]
 pub(crate) struct Cooldowns {
-    /// With their ends.
+    /// The cooldowns that the server does not know yet, with their ends.
     unstored: BTreeMap<Scope, Instant>,
     failures: u32,
 }

@@ -47,7 +47,7 @@ pub(super) struct Claimer {
     last: Last,
     /// Kinds whose limits are not stored yet. They are not claimed.
     undeclared: BTreeSet<usize>,
-    /// The same for cooldowns.
+    /// The kinds with cooldowns that the server does not know yet. They are not claimed.
     cooling: BTreeSet<usize>,
     /// How many jobs one claim may take. It is halved after a failure.
     size: BatchSize,

@@ -8,8 +8,8 @@
 //! as retries. Claims that start at the beginning find them: there is one from time to time, and always one after the worker
 //! has run out of jobs.
 //!
-//! A worker that keeps up runs out of jobs all the time. So if full searches are very slow, that one waits for its time, too.
-//! It then steps over all locked rows, so that neither a poll nor another search has to follow.
+//! A worker that keeps up runs out of jobs all the time. So if full searches are very slow, it makes only the periodic ones.
+//! These step over all locked rows, so that neither a poll nor another search has to follow.
 
 use std::time::{Duration, Instant, SystemTime};
 
@@ -34,7 +34,7 @@ pub(super) const FULL_SEARCH_EVERY: u32 = 10;
 /// A job's place in the index, within its kind and priority: its `created_at` and its id.
 type IndexKey = (SystemTime, i64);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct ClaimStart {
     /// The first job of the last claim, by kind and priority.
     first: Vec<[Option<IndexKey>; 3]>,
@@ -54,16 +54,7 @@ pub(super) struct ClaimStart {
 
 impl ClaimStart {
     pub(super) fn new(kinds: usize, may_put_off: bool) -> Self {
-        let (bounded_until, bounded_took, full_took, earlier_took, owes_search) = Default::default();
-        Self {
-            first: vec![[None; 3]; kinds],
-            bounded_until,
-            bounded_took,
-            full_took,
-            earlier_took,
-            owes_search,
-            may_put_off,
-        }
+        Self { first: vec![[None; 3]; kinds], may_put_off, ..Self::default() }
     }
 
     /// A bounded claim has come back short. Returns `true` if a full search should follow at once.
@@ -105,12 +96,14 @@ impl ClaimStart {
     }
 
     pub(super) fn claimed(&mut self, cx: &Context, sent_at: Instant, sent: &Claim, reply: &ClaimReply) {
-        let is_slow = self.is_very_slow() && sent.bounds.is_none() && sent.round.is_none();
+        let is_very_slow_search = self.is_very_slow() && sent.bounds.is_none() && sent.round.is_none();
         // An empty reply does not say how long the search took.
-        match reply.looked_for.map(seconds).or(is_slow.then(|| self.full_took.min(cx.since(sent_at)))) {
+        match reply.looked_for.map(seconds).or(is_very_slow_search.then(|| self.full_took.min(cx.since(sent_at)))) {
             Some(took) if sent.bounds.is_some() => self.bounded_search_took(took),
             // A claim with a floor has not seen the more urgent jobs.
-            Some(took) if sent.floor == 0 && (is_slow || !sent.past_locked) => self.full_search_took(cx.now, took),
+            Some(took) if sent.floor == 0 && (is_very_slow_search || !sent.past_locked) => {
+                self.full_search_took(cx.now, took)
+            }
             _ => {}
         }
         let margin = if reply.size() < sent.size() { LATE_COMMITS } else { Duration::ZERO };

@@ -1,5 +1,6 @@
 -- cooldowns: the kinds and lanes that cool down now.
--- Rows: at most 1,000, the latest end first: kind text (empty: a shared lane), lane text (NULL: the kind), until timestamptz.
+-- Rows: kind text, lane text, until timestamptz. It returns the 1,000 that end last, in descending order.
+--   A shared lane has an empty kind. A whole kind has no lane.
 -- Locks: none.  Index: kind_state_pkey and lane_cooling, all of them.
 SELECT c.kind, c.lane, least(c.cools_until, now() + interval '100 years') AS until
 FROM (

@@ -1,6 +1,8 @@
 -- lift_cooldown: end the cooldown of a kind or of a lane, under all names of the kind.
---   $1 kind text (empty: a shared lane)  $2 lane text (NULL: the whole kind)
--- Rows: one: changed bool (it had a cooldown).  Locks: the rows. It waits for others that change them.  Index: kind_state_pkey, lane_pkey.
+--   $1 kind text   It is empty for a shared lane.
+--   $2 lane text   NULL means the whole kind.
+-- Rows: one: changed bool. It is true if there was a cooldown.
+-- Locks: the rows. It waits for others that change them.  Index: kind_state_pkey, lane_pkey.
 WITH named AS MATERIALIZED (
   SELECT unnest(coalesce((SELECT k.names FROM {schema}.kind_state k WHERE k.kind = $1::text), ARRAY[$1::text])) AS kind),
 kinds AS (
