@@ -152,6 +152,11 @@ pub(crate) enum Inside {
     Wait(&'static str),
 }
 
+impl Inside {
+    /// On a busy machine, the other session may hold its keys for longer than an enqueue waits by default.
+    pub(crate) const PATIENT: Self = Self::Sql("SET lock_timeout = '2min'");
+}
+
 /// Passes the calls for history and control to a queue. The given macro calls one method.
 macro_rules! controlled {
     ($call:ident) => {

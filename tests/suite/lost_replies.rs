@@ -34,7 +34,7 @@ fn loses_a_claim(front: &dyn Front) -> bool {
     let (proxy, worker) = behind_proxy(&stage, &WorkerSpec::without_polls());
     proxy.wire(WORK).mute();
     let id = stage.enqueue(job("unheard"));
-    stage.place.wait_status(id, "claimed");
+    stage.place.wait_job(id, "claimed", |job| job.run_count > 0);
     proxy.wire(WORK).cut();
     let row = stage.place.wait_status(id, "completed");
     assert_eq!((row.failure_count, stage.starts("unheard")), (0, 1));

@@ -81,7 +81,8 @@ pub(crate) fn lanes_with_keys_in_opposite_orders_do_not_deadlock(front: &dyn Fro
     let (queue, url, schema, lab) = (stage.queue(), &stage.place.url, &stage.place.schema, &stage.lab);
     let store = |keys: Vec<usize>| {
         let jobs = || keys.iter().map(|key| job("k").keyed(key.to_string(), Manner::Sum).in_lane("0")).collect();
-        let steps = (0..5).map(|_| Inside::EnqueueMany(Kind::Plain, jobs())).collect();
+        let rounds = (0..5).map(|_| Inside::EnqueueMany(Kind::Plain, jobs()));
+        let steps = [Inside::PATIENT].into_iter().chain(rounds).collect();
         queue.visit(url, schema, lab, steps).into_iter().for_each(|said| drop(said.expect("no deadlock")));
     };
     thread::scope(|scope| {

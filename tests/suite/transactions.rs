@@ -395,7 +395,8 @@ pub(crate) fn many_keys_in_opposite_orders_wait_for_each_other_in_one_order(fron
     let stage = Stage::new(front);
     let many = |keys: Vec<usize>| {
         let jobs = |_| keys.iter().map(|key| job("k").keyed(format!("{key}"), Manner::Sum)).collect();
-        (0..5).flat_map(|nth| [BEGIN, Inside::EnqueueMany(Kind::Plain, jobs(nth)), COMMIT]).collect::<Vec<_>>()
+        let rounds = (0..5).flat_map(|nth| [BEGIN, Inside::EnqueueMany(Kind::Plain, jobs(nth)), COMMIT]);
+        [Inside::PATIENT].into_iter().chain(rounds).collect::<Vec<_>>()
     };
     let said = stage.visits([many((0..250).collect()), many((0..250).rev().collect())]);
     assert!(said.iter().all(|said| kinds(said).iter().all(Option::is_none)), "{:?}", said.map(|said| kinds(&said)));

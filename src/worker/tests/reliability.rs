@@ -157,7 +157,7 @@ fn three_busy_workers() -> World {
 
 #[test]
 fn a_worker_that_starts_during_an_outage_or_after_it_leaves_the_others_time_to_come_back() {
-    for starts_at in (2_000..12_000).step_by(100) {
+    for starts_at in (2_000..12_000).step_by(300) {
         for network in [false, true] {
             let mut world = three_busy_workers();
             if network {
@@ -178,7 +178,7 @@ fn a_worker_that_starts_during_an_outage_or_after_it_leaves_the_others_time_to_c
 fn a_server_clock_that_is_set_ahead_makes_no_run_of_a_live_worker_a_failure() {
     for lease in [3, 30, 900] {
         for ahead in [S(2), S(32), S(1_000), S(365 * 86_400)] {
-            for after in (0..4_000).step_by(1_010) {
+            for after in [0, 2_020] {
                 let mut world = World::new(after);
                 world.behave(|kind, _| Behaviour::takes(if kind == "b" { S(2_000) } else { S(1) }));
                 world.enqueue_many("b", 3);

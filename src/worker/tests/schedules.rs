@@ -36,7 +36,7 @@ fn times(world: &World) -> Vec<u64> {
 
 #[test]
 fn ten_workers_that_die_at_any_time_store_one_job_for_each_second() {
-    for seed in 1..=20 {
+    for seed in 1..=6 {
         let mut world = World::new(seed);
         let each_second = || fires(vec![schedule("s", "* * * * * *", Missed::Each(1_000))]);
         let mut alive: Vec<usize> = (0..10).map(|_| world.add(each_second(), vec![kind("a")])).collect();

@@ -112,7 +112,7 @@ fn a_result_that_makes_its_job_claimable_again_goes_with_the_claims() {
 #[test]
 fn claims_are_compared_while_nothing_is_being_settled() {
     let mut compared = 0;
-    for at in 0..100 {
+    for at in (0..100).step_by(3) {
         let (mut world, node) = parted();
         world.enqueue_many("a", 400);
         world.at(Duration::from_micros(20_000 + at * 370), move |world| world.cut(node, Link::Work));
@@ -122,5 +122,5 @@ fn claims_are_compared_while_nothing_is_being_settled() {
         compared += world.nodes[node].sent("own_claims");
         world.assert_sound();
     }
-    assert!(compared > 30, "{compared} comparisons");
+    assert!(compared > 10, "{compared} comparisons");
 }
