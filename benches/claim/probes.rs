@@ -72,11 +72,9 @@ impl Probe {
     }
 
     /// The library's own text.
-    fn text(self, schema: &str, kinds: usize) -> String {
+    fn text(self, schema: &str) -> String {
         let text = match self {
-            Self::Claim { want } if kinds > depth(want) => include_str!("../../tests/snapshots/claim_many.sql"),
-            Self::Claim { .. } => include_str!("../../tests/snapshots/claim.sql"),
-            Self::ClaimFrom { .. } => include_str!("../../tests/snapshots/claim_from.sql"),
+            Self::Claim { .. } | Self::ClaimFrom { .. } => include_str!("../../tests/snapshots/claim.sql"),
             Self::Stale { .. } => include_str!("../../src/features/recovery/queries/stale.sql"),
             Self::Promote { .. } => include_str!("../../tests/snapshots/promote.sql"),
             Self::NextWork => include_str!("../../tests/snapshots/next_work.sql"),
@@ -88,14 +86,8 @@ impl Probe {
     /// The parameters, in the order of their numbers in the text.
     fn params(self, kinds: &[String], marks: &[Mark]) -> Params {
         match self {
-            Self::Claim { want } => claim_params(kinds, want),
-            Self::ClaimFrom { want } => {
-                // A mark for each of three priorities of a kind.
-                let created_at: Vec<_> = marks.iter().flat_map(|mark| [mark.0; 3]).collect();
-                let ids: Vec<i64> = marks.iter().flat_map(|mark| [mark.1; 3]).collect();
-                let bounds: Params = vec![Box::new(created_at), Box::new(ids)];
-                claim_params(kinds, want).into_iter().chain(bounds).collect()
-            }
+            Self::Claim { want } => claim_params(kinds, want, &[]),
+            Self::ClaimFrom { want } => claim_params(kinds, want, marks),
             Self::Stale { look_back } => vec![Box::new(look_back), Box::new(PASS), Box::new(WORKER)],
             Self::Promote { look_back } => vec![Box::new(kinds.to_vec()), Box::new(look_back), Box::new(PASS)],
             Self::DueSchedules => vec![Box::new(PASS), Box::new(Vec::<String>::new())],
@@ -114,14 +106,11 @@ impl Probe {
     }
 }
 
-/// The number of rows that a claim reads.
-fn depth(want: i32) -> usize {
-    usize::try_from(want + SPARE).unwrap_or(0)
-}
-
 type Params = Vec<Box<dyn ToSql + Sync>>;
 
-fn claim_params(kinds: &[String], want: i32) -> Params {
+fn claim_params(kinds: &[String], want: i32, marks: &[Mark]) -> Params {
+    // A mark for each of three priorities of a kind.
+    let (created_at, ids): (Vec<SystemTime>, Vec<i64>) = marks.iter().flat_map(|mark| [*mark; 3]).unzip();
     vec![
         Box::new(WORKER),
         Box::new(vec![LEASE; kinds.len()]),
@@ -135,6 +124,9 @@ fn claim_params(kinds: &[String], want: i32) -> Params {
         Box::new(true),
         Box::new(0),
         Box::new(true),
+        Box::new(created_at),
+        Box::new(ids),
+        Box::new(false),
     ]
 }
 
@@ -167,7 +159,7 @@ impl Prepared {
     pub(crate) fn new(client: &mut Client, probe: Probe, situation: &Situation) -> Result<Self> {
         let kinds: Vec<String> = (0..situation.kinds).map(kind).collect();
         let schema = situation.schema();
-        let statement = client.prepare(&probe.text(&schema, kinds.len()))?;
+        let statement = client.prepare(&probe.text(&schema))?;
         let rows = match probe {
             Probe::Claim { want } | Probe::ClaimFrom { want } => {
                 Some(if situation.has_own { usize::try_from(want)? } else { 0 })

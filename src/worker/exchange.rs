@@ -8,8 +8,7 @@
 //! 2. It claims only after full claims, and only if no kind has a cap, reserved slots, a lane or a limit, and the worker shares no
 //!    slots. So these never depend on two claims.
 //! 3. It never claims a suspect, and it waits while less urgent jobs should have their turn.
-//! 4. It leaves the first rows to the work connection, so that neither meets rows that the other has locked. This saves the server a
-//!    sixth of its work for each job.
+//! 4. Among several kinds, it leaves the first rows to the work connection, so that they don't choose the same ones.
 //!
 //! It is opened when it is needed for the first time. While it is down, the work connection does everything.
 

@@ -80,9 +80,9 @@ pub(crate) fn samples() -> Vec<Statement> {
         both(false, claim(ME)).into(),
         both(true, claim(ME)).into(),
         both(false, Claim { bounds: Some(bounds()), ..claim(ME) }).into(),
-        both(true, Claim { bounds: Some(bounds()), ..claim(ME) }).into(),
-        both(false, many()).into(),
-        both(true, many()).into(),
+        both(false, Claim { passes_busy: true, ..many() }).into(),
+        both(false, Claim { past_locked: true, passes_busy: true, ..claim(ME) }).into(),
+        both(true, Claim { past_locked: true, ..claim(ME) }).into(),
         both(false, in_lanes(ME)).into(),
         both(true, in_lanes(ME)).into(),
         SettleAndClaim { settle: None, claim: Some(many()) }.into(),
@@ -305,6 +305,7 @@ pub(crate) fn claim(worker: &str) -> Claim {
         round: None,
         finds_lanes: true,
         past_locked: false,
+        passes_busy: false,
         suspect: true,
     }
 }

@@ -1,9 +1,10 @@
 //! Decides how a claim gets past rows that other transactions have locked.
 //!
-//! 1. Other workers may lock some rows first, so read 4 more than needed. With two workers of 16 slots each, a sixth of the claims
-//!    still come back short.
-//! 2. After a short claim, claim again at once with twice the extra rows, three times at most.
-//! 3. The next claim steps over all locked rows, however many there are. If some jobs are still locked, try again after a second.
+//! 1. In a backlog, pass over the rows that other workers are claiming. Such a claim can't tell if it has left jobs behind. So a
+//!    poll follows when it comes back short, and workers without a backlog don't make it.
+//! 2. Other workers may still lock some candidates first, so read 4 more than needed.
+//! 3. After a short claim, claim again at once with twice the extra rows, three times at most.
+//! 4. The next claim steps over all locked rows, however many there are. If some jobs are still locked, try again after a second.
 
 use std::time::Duration;
 
@@ -24,6 +25,8 @@ pub(crate) const RETRY_LOCKED: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(super) struct Contention {
+    /// The last claim for all jobs was full.
+    has_backlog: bool,
     extra_rows: i32,
     /// Claims in a row that left some jobs to other transactions.
     short_claims: u32,
@@ -37,6 +40,10 @@ impl Contention {
 
     pub(super) fn is_none(&self) -> bool {
         self.short_claims == 0
+    }
+
+    pub(super) fn passes_busy_rows(&self) -> bool {
+        self.has_backlog || !self.is_none() && !self.steps_over_locks()
     }
 
     pub(super) fn steps_over_locks(&self) -> bool {
@@ -70,7 +77,12 @@ impl Contention {
         true
     }
 
+    pub(super) fn ran_out(&mut self) {
+        self.has_backlog = false;
+    }
+
     pub(super) fn full(&mut self, cx: &Context, past_locked: bool) {
+        self.has_backlog = true;
         self.extra_rows = self.extra_rows() - self.extra_rows() / 8;
         if past_locked { self.retry.set_sooner(cx.after(RETRY_LOCKED)) } else { self.short_claims = 0 }
     }

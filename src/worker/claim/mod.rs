@@ -222,13 +222,14 @@ impl Claimer {
             floor: Floor::None.code(),
             want: i32::try_from(capacity.slots().min(self.size.get())).unwrap_or(i32::MAX),
             spare: self.contention.extra_rows(),
-            // As many as the work connection takes now, and with its next claim.
-            past: i32::try_from(2 * self.claiming()).unwrap_or(i32::MAX),
+            // The work connection may not have locked these yet.
+            past: i32::try_from(self.claiming()).unwrap_or(i32::MAX),
             look_back: self.poll.look_back_of_claim(cx),
             skip: self.skipped(cx).chain(self.yielding.0.iter().copied()).collect(),
             suspect: false,
             bounds: self.start.bounds(cx.now, named().map(|(_, kind)| kind.index)),
             past_locked: false,
+            passes_busy: self.contention.passes_busy_rows(),
             round: None,
             finds_lanes: self.lanes.is_none(),
         }
@@ -243,6 +244,7 @@ impl Claimer {
         self.lanes.iter_mut().for_each(|lanes| lanes.send(cx, &mut claim));
         claim.past_locked = claim.round.is_none()
             && if self.start.is_very_slow() { claim.bounds.is_none() } else { self.contention.steps_over_locks() };
+        claim.passes_busy &= claim.round.is_none();
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
         *(if reserved { &mut self.reserved } else { &mut self.plain }) = Demand::InFlight;
         self.names.sent();
@@ -333,6 +335,7 @@ impl Claimer {
     /// Finds out why a claim for all jobs came back short. Returns `true` if another one should follow at once.
     fn explain_short(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) -> bool {
         let (got, saw_more) = (reply.size(), reply.looked > u64::try_from(reply.size()).unwrap_or(u64::MAX));
+        self.contention.ran_out();
         if let Some(lanes) = &reply.lanes {
             // Limits may hold back the rest, and then there is nothing to try again.
             self.note_locked(cx, false);
@@ -341,7 +344,7 @@ impl Claimer {
             }
             return lanes.more;
         }
-        if got > 0 && (saw_more || !sent.past_locked && !self.names.are_several()) {
+        if got > 0 && (saw_more || !sent.past_locked && !sent.passes_busy && !self.names.are_several()) {
             self.note_locked(cx, saw_more);
         } else if sent.bounds.is_none() && !(self.start.is_very_slow() && self.plain.is_wanted()) {
             // An empty reply doesn't tell whether other transactions hold all jobs. Nor does the last one of several turns.

@@ -13,9 +13,7 @@ use crate::sql::prelude::*;
 use crate::sql::text::with_part;
 
 pub(super) const CLAIM: Text = Text::new("claim", || claim(Look::Plain));
-pub(super) const CLAIM_FROM: Text = Text::new("claim_from", || claim(Look::From));
-pub(super) const CLAIM_MANY: Text = Text::new("claim_many", || claim(Look::Many));
-pub(super) const CLAIM_UNLOCKED: Text = Text::new("claim_unlocked", || claim(Look::Unlocked));
+pub(super) const CLAIM_LOCKING: Text = Text::new("claim_locking", || claim(Look::Locking));
 pub(super) const CLAIM_IN_LANES: Text =
     Text::new("claim_in_lanes", || Look::InLanes.fill(include_str!("claim_in_lanes.sql")));
 
@@ -26,47 +24,50 @@ fn claim(look: Look) -> String {
 /// How a claim looks for ready jobs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Look {
+    /// It reads candidates, and then locks the first ones.
     Plain,
-    /// From known keys on, which need two more parameters.
-    From,
-    /// When there are more kinds than rows to read.
-    Many,
-    /// Past rows that other transactions have locked.
-    Unlocked,
+    /// It locks rows as it reads them.
+    Locking,
     /// Through lanes, as far as their limits allow.
     InLanes,
 }
 
+/// How many rows a claim reads.
+const ROWS: &str = "$6::int + $7::int + $11::int";
+
+/// The candidates, with one suspect at most.
+const ALLOWED: &str =
+    "SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)";
+
 impl Look {
     pub(super) fn params(self) -> usize {
-        match self {
-            Self::From => 14,
-            _ => 12,
-        }
+        if self == Self::InLanes { 12 } else { 15 }
     }
 
     /// Puts the parts of this look into a template.
     pub(super) fn fill(self, template: &str) -> String {
-        let filled = with_part(&self.fill_candidates(template), "{take}", include_str!("parts/take.sql"));
-        with_part(&filled, "{stale}", include_str!("parts/stale.sql"))
-    }
-
-    fn fill_candidates(self, template: &str) -> String {
-        let kinds = include_str!("parts/kinds.sql");
-        let head = match self {
-            Self::Plain | Self::Many | Self::InLanes => include_str!("parts/head.sql"),
-            Self::From => include_str!("parts/head_from.sql"),
-            Self::Unlocked => include_str!("parts/head_unlocked.sql"),
+        let head = |depth: &str, lock: &str| {
+            let head = with_part(include_str!("parts/head.sql"), "{is_free}", include_str!("parts/is_free.sql"));
+            head.replace("{depth}", depth).replace("{lock}", lock)
         };
-        let kinds = if self == Self::Many {
-            let many = with_part(include_str!("parts/kinds_many.sql"), "{kinds}", kinds);
-            with_part(&many, "{first}", &head.replace("{depth}", "1"))
+        let all_kinds = include_str!("parts/kinds.sql");
+        let (kinds, lock, locked) = if self == Self::Locking {
+            (all_kinds.to_owned(), " FOR NO KEY UPDATE OF r SKIP LOCKED", ALLOWED.to_owned())
         } else {
-            kinds.to_owned()
+            let kinds = with_part(include_str!("parts/kinds_many.sql"), "{kinds}", all_kinds);
+            // A limit of 0 reads nothing.
+            let kinds = with_part(&kinds, "{first}", &head("(cardinality($3::text[]) > {rows})::int", ""));
+            (kinds.replace("{rows}", ROWS), "", with_part(include_str!("parts/lock.sql"), "{allowed}", ALLOWED))
         };
-        let template = with_part(template, "{candidates}", include_str!("parts/candidates.sql"));
-        let template = with_part(&template, "{kinds}", &kinds);
-        with_part(&template, "{head}", &head.replace("{depth}", "$6::int + $7::int + $11::int"))
+        let parts = [
+            ("{candidates}", include_str!("parts/candidates.sql")),
+            ("{kinds}", &kinds),
+            ("{head}", &head(ROWS, lock)),
+            ("{take}", include_str!("parts/take.sql")),
+            ("{locked}", &locked),
+            ("{stale}", include_str!("parts/stale.sql")),
+        ];
+        parts.iter().fold(template.to_owned(), |sql, (place, part)| with_part(&sql, place, part))
     }
 }
 
@@ -96,6 +97,8 @@ pub(crate) struct Claim {
     pub(crate) bounds: Option<Bounds>,
     /// Look past all rows that other transactions have locked. Not together with `bounds`.
     pub(crate) past_locked: bool,
+    /// Pass over the rows that other workers are claiming. The reply does not tell if there were any.
+    pub(crate) passes_busy: bool,
     /// Go through lanes.
     pub(crate) round: Option<Round>,
     /// Find out if claims have to go through lanes.
@@ -132,12 +135,15 @@ impl Claim {
         usize::try_from(self.want).unwrap_or(0)
     }
 
+    /// True if it locks rows as it reads them. For one kind, that locks no more than it takes.
+    pub(crate) fn locks_at_once(&self) -> bool {
+        self.past_locked || self.passes_busy && self.kinds.len() == 1
+    }
+
     pub(super) fn look(&self) -> Look {
-        match self.bounds {
-            _ if self.round.is_some() => Look::InLanes,
-            Some(_) => Look::From,
-            None if self.past_locked => Look::Unlocked,
-            None if self.has_many_kinds() => Look::Many,
+        match self.round {
+            Some(_) => Look::InLanes,
+            None if self.locks_at_once() => Look::Locking,
             None => Look::Plain,
         }
     }
@@ -145,17 +151,9 @@ impl Claim {
     pub(super) fn text(&self) -> Text {
         match self.look() {
             Look::Plain => CLAIM,
-            Look::From => CLAIM_FROM,
-            Look::Many => CLAIM_MANY,
-            Look::Unlocked => CLAIM_UNLOCKED,
+            Look::Locking => CLAIM_LOCKING,
             Look::InLanes => CLAIM_IN_LANES,
         }
-    }
-
-    /// More kinds than rows to read, so that some kinds need no search.
-    fn has_many_kinds(&self) -> bool {
-        let depth = usize::try_from(self.want.saturating_add(self.spare).saturating_add(self.past)).unwrap_or(0);
-        self.kinds.len() > depth
     }
 
     pub(super) fn params(&self) -> Vec<Param<'_>> {
@@ -163,6 +161,7 @@ impl Claim {
             self.kinds.len() == self.leases.len() && self.kinds.len() == self.room.len(),
             "each kind has its lease and its room"
         );
+        let (spare, past) = if self.look() == Look::Locking { (0, 0) } else { (self.spare, self.past) };
         let mut params = vec![
             param(&*self.worker),
             param(self.leases.iter().copied().map(seconds).collect::<Vec<_>>()),
@@ -170,19 +169,24 @@ impl Claim {
             param(&self.room),
             param(self.floor),
             param(self.want),
-            param(self.spare),
+            param(spare),
             param(look_back(self.look_back)),
             param(&self.skip),
             param(self.suspect),
         ];
-        params.extend(match &self.round {
-            Some(round) => [param(round.cursor.as_deref()), param(round.bounded)],
-            None => [param(self.past), param(self.finds_lanes)],
-        });
-        if let Some(Bounds { created_at, ids }) = &self.bounds {
-            params.push(param(created_at.iter().map(|at| at.map(Stamp::from)).collect::<Vec<_>>()));
-            params.push(param(ids));
+        if let Some(round) = &self.round {
+            params.extend([param(round.cursor.as_deref()), param(round.bounded)]);
+            return params;
         }
+        let (created_at, ids) = self.bounds.as_ref().map_or((&[][..], &[][..]), |it| (&it.created_at, &it.ids));
+        let created_at: Vec<_> = created_at.iter().map(|at| at.map(Stamp::from)).collect();
+        params.extend([
+            param(past),
+            param(self.finds_lanes),
+            param(created_at),
+            param(ids.to_vec()),
+            param(self.passes_busy),
+        ]);
         params
     }
 }

@@ -3,15 +3,15 @@
 -- in a row, so it may be what ends the process. A worker runs one of them at a time.
 -- Rows: the claimed jobs, in no order, each with
 --   looked bigint       candidates read. If looked > rows < want, other workers took some first: ask again with twice the spare
---                       rows, and then with claim_unlocked.
+--                       rows, and then with claim_locking.
 --   stale bool          the lease of another worker has run out, so stale.sql will find something
 --   looked_for float8   seconds until the rows were found and locked
 --   has_lanes bool      some of the kinds have limits or ready jobs in lanes, which this claim leaves alone
 --   suspect bool        this job is one
 --   too_late bool       this job should have started earlier, so it must not start any more
--- claim_from, claim_many and claim_unlocked differ in how they look for candidates: parts/head_from.sql, parts/kinds_many.sql and
--- parts/head_unlocked.sql.
--- Locks: FOR NO KEY UPDATE SKIP LOCKED on exactly the returned rows; never waits.
+-- This reads candidates of all kinds, and then locks the first ones. claim_locking locks them as it reads, so it passes any number
+-- of locked rows. But it locks as many rows of each kind as it wants in all, and another claim may find too few at that moment.
+-- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.
 -- Index: live_ready (one probe per kind), then TIDs; live_lease (one probe); payload_pkey for large payloads only; kind_state_pkey.
 WITH
 {candidates}

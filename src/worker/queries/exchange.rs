@@ -9,11 +9,9 @@ use crate::worker::queries::claim::{CLAIM, Claim, ClaimReply, Look};
 use crate::worker::queries::settle::{COMPLETED, DISCARDED, Settle, Settled, accepted, brief, settled};
 
 const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Look::Plain));
-const EXCHANGE_COMPLETED_FROM: Text = Text::new("exchange_completed_from", || exchange(COMPLETED, Look::From));
-const EXCHANGE_COMPLETED_MANY: Text = Text::new("exchange_completed_many", || exchange(COMPLETED, Look::Many));
 const EXCHANGE_DISCARDED: Text = Text::new("exchange_discarded", || exchange(DISCARDED, Look::Plain));
-const EXCHANGE_DISCARDED_FROM: Text = Text::new("exchange_discarded_from", || exchange(DISCARDED, Look::From));
-const EXCHANGE_DISCARDED_MANY: Text = Text::new("exchange_discarded_many", || exchange(DISCARDED, Look::Many));
+const EXCHANGE_LOCKING: Text = Text::new("exchange_locking", || exchange(COMPLETED, Look::Locking));
+const EXCHANGE_LOCKING_DISCARDED: Text = Text::new("exchange_locking_discarded", || exchange(DISCARDED, Look::Locking));
 const EXCHANGE_IN_LANES: Text = Text::new("exchange_in_lanes", || exchange(COMPLETED, Look::InLanes));
 const EXCHANGE_IN_LANES_DISCARDED: Text =
     Text::new("exchange_in_lanes_discarded", || exchange(DISCARDED, Look::InLanes));
@@ -52,18 +50,14 @@ pub(crate) struct Exchanged {
 
 /// One statement for both. A brief settlement makes no job ready, so the claim misses nothing.
 fn in_one(settle: &Settle, claim: &Claim) -> Option<Text> {
-    match (claim.look(), settle.discard) {
-        _ if !settle.brief => None,
-        (Look::Plain, false) => Some(EXCHANGE_COMPLETED),
-        (Look::From, false) => Some(EXCHANGE_COMPLETED_FROM),
-        (Look::Many, false) => Some(EXCHANGE_COMPLETED_MANY),
-        (Look::Plain, true) => Some(EXCHANGE_DISCARDED),
-        (Look::From, true) => Some(EXCHANGE_DISCARDED_FROM),
-        (Look::Many, true) => Some(EXCHANGE_DISCARDED_MANY),
-        (Look::InLanes, false) => Some(EXCHANGE_IN_LANES),
-        (Look::InLanes, true) => Some(EXCHANGE_IN_LANES_DISCARDED),
-        (Look::Unlocked, _) => None,
-    }
+    settle.brief.then(|| match (claim.look(), settle.discard) {
+        (Look::Plain, false) => EXCHANGE_COMPLETED,
+        (Look::Plain, true) => EXCHANGE_DISCARDED,
+        (Look::Locking, false) => EXCHANGE_LOCKING,
+        (Look::Locking, true) => EXCHANGE_LOCKING_DISCARDED,
+        (Look::InLanes, false) => EXCHANGE_IN_LANES,
+        (Look::InLanes, true) => EXCHANGE_IN_LANES_DISCARDED,
+    })
 }
 
 impl Operation for SettleAndClaim {

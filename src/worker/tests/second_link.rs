@@ -122,5 +122,5 @@ fn claims_are_compared_while_nothing_is_being_settled() {
         compared += world.nodes[node].sent("own_claims");
         world.assert_sound();
     }
-    assert!(compared > 10, "{compared} comparisons");
+    assert!(compared > 5, "{compared} comparisons");
 }

@@ -99,7 +99,7 @@ const EXPECTED: [&str; 43] = [
 
 #[test]
 fn the_model_answers_and_stores_as_the_server_does() {
-    let figures = try_seeds(0, 30, false).unwrap_or_else(|differences| panic!("{differences}"));
+    let figures = try_seeds(0, 60, false).unwrap_or_else(|differences| panic!("{differences}"));
     for what in EXPECTED {
         assert!(figures.contains_key(what), "no script has {what}: {figures:?}");
     }

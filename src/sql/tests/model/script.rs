@@ -206,6 +206,8 @@ pub(super) struct Claim {
     pub(super) from: Option<Vec<Option<u8>>>,
     #[serde(default)]
     pub(super) past_locked: bool,
+    #[serde(default)]
+    pub(super) passes_busy: bool,
 }
 
 /// Which run, as the number among those of its sort.
@@ -368,6 +370,7 @@ impl Author {
             skip: self.few(),
             from: None,
             past_locked: false,
+            passes_busy: self.dice.one_in(2),
         };
         match self.dice.below(4) {
             0 => Claim { from: Some(self.places()), ..claim },

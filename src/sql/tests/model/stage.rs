@@ -326,6 +326,7 @@ impl Stage<'_> {
             round: None,
             finds_lanes: true,
             past_locked: it.past_locked && bounds.is_none(),
+            passes_busy: it.passes_busy,
             suspect: true,
             bounds,
             kinds,

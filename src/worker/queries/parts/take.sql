@@ -15,15 +15,7 @@ UPDATE {schema}.live j SET
   claim_expires_at = clock_timestamp() + make_interval(secs => ($2::float8[])[array_position($3::text[], j.kind)]),
   run_count        = least(j.run_count, 2147483646) + 1
 WHERE j.ctid = ANY (ARRAY(
-    -- "state + 0" keeps the planner off live_ready. It also checks again if another worker was faster. The LIMIT is above the lock.
-    SELECT l.ctid
-    FROM {schema}.live l
-    WHERE l.ctid = ANY (ARRAY(
-        SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)))
-      AND l.state + 0 = 0
-    ORDER BY l.priority, l.created_at, l.id
-    LIMIT $6::int
-    FOR NO KEY UPDATE OF l SKIP LOCKED))
+    {locked}))
 RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
   j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late,
   j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,

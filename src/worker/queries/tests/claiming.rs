@@ -2,7 +2,7 @@
 
 use crate::job::submit::NewJob;
 use crate::sql::tests::*;
-use crate::worker::queries::claim::{CLAIM, CLAIM_MANY};
+use crate::worker::queries::claim::CLAIM;
 
 #[test]
 fn a_bounded_claim_begins_at_its_keys() {
@@ -55,7 +55,6 @@ fn among_many_kinds_the_same_jobs_are_claimed_as_when_each_kind_is_looked_throug
         for vary in variants {
             for skip in [Vec::new(), skip.clone()] {
                 let (pruned, whole) = (of_many(want, 2), of_many(want, 12));
-                assert!(pruned.text() == CLAIM_MANY && whole.text() == CLAIM);
                 let (pruned, whole) = [pruned, whole].map(|it| vary(Claim { skip: skip.clone(), ..it })).into();
                 let (pruned, whole) = (tried(&mut db, pruned), tried(&mut db, whole));
                 assert_eq!(pruned.0, whole.0, "{want}");
@@ -102,29 +101,73 @@ fn among_many_kinds_few_are_looked_through() {
         "INSERT INTO {schema}.live (kind, payload, state) \
          SELECT 'k' || k, '1', 0 FROM generate_series(0, 11) k, generate_series(1, 40)",
     );
-    let mut read = |text: Text| {
-        let sql = db.texts.sql(text);
-        db.client.batch_execute(&format!("PREPARE {} AS {sql}", text.name)).unwrap();
+    db.client.batch_execute(&format!("PREPARE claim AS {}", db.texts.sql(CLAIM))).unwrap();
+    let mut read = |spare: i32| {
         let explain = format!(
             "EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF) \
-             EXECUTE {}('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, 2, 1, '{{}}', true, 0, true)",
-            text.name,
+             EXECUTE claim('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, {spare}, 1, '{{}}', true, 0, true, '{{}}', '{{}}', false)",
             MANY.join(",")
         );
         let mut trial = db.client.transaction().unwrap();
         let plan: Vec<String> = trial.query(&explain, &[]).unwrap().iter().map(|row| row.get(0)).collect();
         trial.rollback().unwrap();
         // Rows of one look, and how often it looked.
-        let looks = plan.iter().filter(|line| line.contains("live_ready on live r"));
+        let looks = plan.iter().filter(|line| line.contains("live_ready on live r") && !line.contains("never"));
         let number = |line: &str, what: &str| {
             let behind = line.split_once(what).unwrap().1;
             behind.split([' ', ')']).next().unwrap().parse::<f64>().unwrap()
         };
         looks.map(|line| number(line, "rows=") * number(line, "loops=")).sum::<f64>()
     };
-    let (many, whole) = (read(CLAIM_MANY), read(CLAIM));
+    let (many, whole) = (read(2), read(4));
     assert!((106.0..=112.0).contains(&whole), "nine of each, its room: {whole}");
     assert!((100.0..=104.0).contains(&many), "one of each, and nine of ten: {many}");
+}
+
+/// The claim waits for a lock after it has taken its snapshot, and another worker is faster.
+#[test]
+fn a_claim_in_a_backlog_locks_no_row_that_was_claimed_after_its_snapshot() {
+    for kinds in ["{a}", "{a,b}"] {
+        let mut db = Db::new();
+        let all: Vec<i64> = (0..20).map(|_| db.enqueue_one("a")).collect();
+        let text = if kinds == "{a}" { "claim_locking" } else { "claim" };
+        let (mut slow, key) = (session(), format!("'{}.live'::regclass::oid::bigint", db.schema.quoted()));
+        let sql = db.texts.sql(named(text)).replace(
+            "WHERE u.kind <>",
+            &format!("WHERE (SELECT pg_advisory_xact_lock({key})) IS NOT NULL AND u.kind <>"),
+        );
+        slow.batch_execute(&format!("PREPARE it AS {sql}; BEGIN")).unwrap();
+        db.run(&format!("SELECT pg_advisory_lock({key})"));
+        let execute = format!(
+            "EXECUTE it('w', '{{60,60}}', '{kinds}', '{{9,9}}', 0, 2, 0, 1, '{{}}', true, 0, true, '{{}}', '{{}}', true)"
+        );
+        let claimed = std::thread::scope(|scope| {
+            let claiming = scope.spawn(|| slow.query(&execute, &[]).unwrap());
+            let waits =
+                format!("SELECT FROM pg_locks WHERE locktype = 'advisory' AND objid::bigint = {key} AND NOT granted");
+            while db.client.query(&waits, &[]).unwrap().is_empty() && !claiming.is_finished() {
+                std::thread::yield_now();
+            }
+            assert_eq!(ids(&db.claim(Claim { want: 10, ..claim(ME) })), all[..10]);
+            db.run(&format!("SELECT pg_advisory_unlock({key})"));
+            claiming.join().unwrap()
+        });
+        assert_eq!(claimed.iter().map(|row| row.get("id")).collect::<Vec<i64>>(), all[10..12], "{kinds}");
+        db.run("SELECT FROM {schema}.live WHERE state = 2 FOR UPDATE NOWAIT");
+    }
+}
+
+#[test]
+fn a_claim_in_a_backlog_takes_rows_whose_locks_have_ended() {
+    let mut db = Db::new();
+    let all: Vec<i64> = (0..4).map(|_| db.enqueue_one("a")).collect();
+    db.run(&format!("SELECT FROM {{schema}}.live WHERE id = {} FOR UPDATE", all[0]));
+    db.run(&format!("BEGIN; DELETE FROM {{schema}}.live WHERE id = {}; ROLLBACK", all[1]));
+    // As a settlement does in the transaction of the claim.
+    db.run(&format!("BEGIN; SELECT FROM {{schema}}.live WHERE id = {} FOR UPDATE", all[2]));
+    db.run(&format!("UPDATE {{schema}}.live SET losses = 1 WHERE id = {}", all[2]));
+    assert_eq!(ids(&db.claim(Claim { passes_busy: true, ..claim(ME) })), all);
+    db.run("COMMIT");
 }
 
 #[test]

@@ -24,12 +24,13 @@ fn a_bounded_claim_does_not_read_what_an_old_snapshot_keeps_in_the_index() {
     );
     db.run("DELETE FROM {schema}.live");
     db.run("INSERT INTO {schema}.live (kind, payload, created_at) VALUES ('a', '1', '2020-01-02')");
+    for text in ["claim", "claim_locking"] {
+        db.client.batch_execute(&format!("PREPARE {text} AS {}", db.texts.sql(named(text)))).unwrap();
+    }
     let mut blocks = |text, bounds: &str| {
-        let sql = db.texts.sql(named(text));
-        db.client.batch_execute(&format!("PREPARE {} AS {sql}", text)).unwrap();
         // In a transaction that is rolled back, so that the second finds what the first found.
         let explain = format!(
-            "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) EXECUTE {}('w', '{{60}}', '{{a}}', '{{9}}', 0, 1, 4, 1, '{{}}', true, 0, true{bounds})",
+            "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) EXECUTE {}('w', '{{60}}', '{{a}}', '{{9}}', 0, 1, 4, 1, '{{}}', true, 0, true, {bounds}, true)",
             text
         );
         let mut trial = db.client.transaction().unwrap();
@@ -38,9 +39,9 @@ fn a_bounded_claim_does_not_read_what_an_old_snapshot_keeps_in_the_index() {
         let hits = plan.iter().find_map(|line| line.split_once("shared hit=")).unwrap().1;
         hits.split(' ').next().unwrap().parse::<u64>().unwrap()
     };
-    let whole = blocks("claim", "");
-    let bounded = blocks("claim_from", ", '{NULL,2020-01-02,NULL}', '{0,0,0}'");
+    let whole = blocks("claim", "'{}', '{}'");
+    let bounded = ["claim", "claim_locking"].map(|text| blocks(text, "'{NULL,2020-01-02,NULL}', '{0,0,0}'"));
     old.batch_execute("COMMIT").unwrap();
     assert!(whole > 300, "the snapshot keeps them: {whole}");
-    assert!(bounded < 60, "{bounded} blocks beside {whole}");
+    assert!(bounded.iter().all(|it| *it < 60), "{bounded:?} blocks beside {whole}");
 }

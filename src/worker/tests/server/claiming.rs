@@ -82,16 +82,16 @@ impl Server {
             let (jobs, lanes) = self.choose_in_lanes(claim, round);
             return Chosen { looked: u64::try_from(jobs.len()).unwrap(), jobs, lanes: Some(lanes) };
         }
-        let depth = claim.want + claim.spare + claim.past;
+        let (spare, past) = if claim.locks_at_once() { (0, 0) } else { (claim.spare, claim.past) };
+        let depth = claim.want + spare + past;
         let mut seen: Vec<(Priority, Duration, i64)> = Vec::new();
         for (kind, room) in claim.kinds.iter().zip(&claim.room).filter(|(kind, _)| self.is_open(kind)) {
             let room = if self.flaw == Some(Flaw::NoRoom) { i32::MAX } else { *room };
-            let most = if claim.past_locked { claim.want } else { depth };
-            seen.extend(self.first_ready(claim, kind, usize::try_from(room.min(most)).unwrap()));
+            seen.extend(self.first_ready(claim, kind, usize::try_from(room.min(depth)).unwrap()));
         }
         seen.sort_unstable();
         seen.truncate(usize::try_from(depth).unwrap());
-        seen.drain(..seen.len().min(usize::try_from(claim.past).unwrap()));
+        seen.drain(..seen.len().min(usize::try_from(past).unwrap()));
         let looked = u64::try_from(seen.len()).unwrap();
         let mut jobs: Vec<i64> = seen.into_iter().map(|(_, _, id)| id).collect();
         let is_suspect = |id: &i64| self.live[id].losses > 1;
@@ -111,7 +111,7 @@ impl Server {
                 && !claim.skip.contains(id)
                 && !self.needs_lanes(row)
                 && !is_behind(claim, kind, *id, row)
-                && (!claim.past_locked || !self.locked.contains(id))
+                && !((claim.past_locked || claim.passes_busy) && self.locked.contains(id))
                 && (claim.suspect || row.losses < 2)
         };
         let queued = self.live.queued(kind, claim.floor).filter(is_seen).take(most);
