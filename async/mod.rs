@@ -7,6 +7,7 @@
 //! This module needs no runtime and starts none. Each worker and each queue has a thread of its own that talks to the
 //! server. So leases are renewed even while a handler keeps the executor busy.
 
+mod batch_task;
 mod in_transaction;
 mod queue;
 mod runner;
@@ -30,6 +31,8 @@ pub use crate::Context;
 pub use crate::handler::middleware::{
     AsyncMiddleware as Middleware, AsyncNext as Next, BlockingMiddleware, BlockingNext,
 };
-pub use crate::handler::{AsyncHandler as Handler, BlockingHandler};
+pub use crate::handler::{
+    AsyncBatchHandler as BatchHandler, AsyncHandler as Handler, BlockingBatchHandler, BlockingHandler,
+};
 /// The client for jobs in your own transactions, in the version that [`Queue::enqueue_with`] takes.
 pub use tokio_postgres;

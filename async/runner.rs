@@ -4,25 +4,65 @@ use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 
-use crate::features::workflow::calls::ending::outcome;
+use crate::features::workflow::calls::ending::{end_batch, outcome};
 use crate::features::workflow::steps::Steps;
-use crate::handler::AsyncHandler;
+use crate::handler::batch::{BatchCall, Returned};
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::middleware::{AsyncNext as Next, unpanicked};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{RunEnd, RunReport};
 use crate::handler::run::{DecodedJob, conclude, prepare};
+use crate::handler::{AsyncBatchHandler, AsyncHandler};
 use crate::job::claimed::ClaimedJob;
 use crate::panic_boundary::{Contained, GuardedFuture, guarded};
+
+use super::spawn::BoxFuture;
 
 /// A run of any kind. It begins when it is first polled.
 pub(super) type Run = Pin<Box<dyn Future<Output = RunReport> + Send>>;
 
-/// Makes the run of a job of one kind.
-pub(super) type Runner<S> = fn(ClaimedJob, WorkerHandle, Arc<Contained<S>>) -> Run;
+/// Makes the futures for one kind. They never panic, neither when they are polled nor when they are dropped.
+pub(super) enum Runner<S> {
+    Job(fn(ClaimedJob, WorkerHandle, Arc<Contained<S>>) -> Run),
+    Batch(fn(Vec<(ClaimedJob, WorkerHandle)>, Arc<Contained<S>>) -> BoxFuture),
+}
 
-/// The [`Runner`] of the task `T`. The future never panics, neither when it is polled nor when it is dropped.
-pub(super) fn run<S, T>(job: ClaimedJob, worker: WorkerHandle, state: Arc<Contained<S>>) -> Run
+impl<S: Send + Sync + 'static> Runner<S> {
+    pub(super) fn of_jobs<T: AsyncHandler<S>>() -> Self {
+        Self::Job(run::<S, T>)
+    }
+
+    pub(super) fn of_batches<T: AsyncBatchHandler<S>>() -> Self {
+        Self::Batch(run_batch::<S, T>)
+    }
+}
+
+fn run_batch<S, T>(runs: Vec<(ClaimedJob, WorkerHandle)>, state: Arc<Contained<S>>) -> BoxFuture
+where
+    S: Send + Sync + 'static,
+    T: AsyncBatchHandler<S>,
+{
+    Box::pin(async move {
+        let mut call = BatchCall::<T>::new(runs);
+        let Some(state) = state.0.as_ref().filter(|_| !call.jobs.is_empty()) else { return };
+        let steps: Vec<_> = call.jobs.iter().map(|job| job.context().shared_steps()).collect();
+        let returned = {
+            let jobs = call.jobs.as_mut_slice();
+            let mut handler = GuardedFuture::new(|| T::handle_batch(jobs, state));
+            poll_fn(|cx| {
+                let polled = Pin::new(&mut handler).poll(cx);
+                if polled.is_pending() {
+                    steps.iter().filter_map(|steps| steps.get()).for_each(Steps::handler_is_pending);
+                }
+                polled
+            })
+            .await
+        };
+        end_batch(call, Returned::new(returned)).await;
+    })
+}
+
+fn run<S, T>(job: ClaimedJob, worker: WorkerHandle, state: Arc<Contained<S>>) -> Run
 where
     S: Send + Sync + 'static,
     T: AsyncHandler<S>,

@@ -4,10 +4,16 @@ use std::mem;
 use std::pin::Pin;
 use std::sync::Arc;
 
+use futures_util::future::Either;
+
 use crate::panic_boundary::Contained;
 use crate::sync::Mutex;
 
+use super::batch_task::BatchTask;
 use super::task::JobTask;
+
+/// The future for one slot.
+pub(super) type SlotTask = Either<JobTask, BatchTask>;
 
 /// A run of a job, as a spawner gets it.
 pub type BoxFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
@@ -29,7 +35,7 @@ impl<R, F: Fn(BoxFuture) -> R + Send + Sync + 'static> Spawn<R> for F {
 }
 
 /// The application's spawner, whatever it returns.
-pub(super) type Spawner = Box<dyn Fn(JobTask) + Send + Sync>;
+pub(super) type Spawner = Box<dyn Fn(SlotTask) + Send + Sync>;
 
 /// Keeps what `spawn` returns until the run has ended. For some executors this is a handle that cancels the future when
 /// it is dropped.

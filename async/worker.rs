@@ -17,10 +17,11 @@ use crate::driver::worker::{BlockingHandlers, Channels, WorkerMessage, start, va
 use crate::error::Error;
 use crate::handler::cancellation::CancellationToken;
 use crate::handler::middleware::{AsyncMiddleware as Middleware, BlockingMiddleware};
-use crate::handler::{AsyncHandler, BlockingHandler};
+use crate::handler::{AsyncBatchHandler, AsyncHandler, BlockingBatchHandler, BlockingHandler};
+use crate::job::batch::Batch;
 use crate::panic_boundary::{Contained, guarded, log_safely};
-use crate::threads;
 use crate::threads::inbox::Inbox;
+use crate::threads::runner::BlockingRunner;
 use crate::threads::runs::NewRun;
 use crate::worker::builder::assemble;
 use crate::worker::kinds::{Registry, Share};
@@ -28,8 +29,9 @@ use crate::worker::settings::Config;
 use crate::worker::shutdown_report::ShutdownReport;
 use crate::worker::{Input, Rules};
 
-use super::runner::{self, Runner};
-use super::spawn::{BoxFuture, Spawner, keeping};
+use super::batch_task::BatchTask;
+use super::runner::Runner;
+use super::spawn::{BoxFuture, SlotTask, Spawner, keeping};
 use super::task::JobTask;
 
 /// Claims jobs and runs their handlers as futures, up to `concurrency` at once. Blocking handlers run on threads.
@@ -47,7 +49,7 @@ pub struct Worker<S> {
     rules: Rules,
     database: Database,
     handlers: AsyncHandlers<S>,
-    blocking: Vec<Option<threads::runner::BlockingRunner<S>>>,
+    blocking: Vec<Option<BlockingRunner<S>>>,
 }
 
 /// Sets up a [`Worker`]. `S` is the application's state. Every handler gets it by reference.
@@ -62,7 +64,7 @@ pub struct WorkerBuilder<S> {
 /// The function that runs the jobs of a kind.
 enum AnyRunner<S> {
     Future(Runner<S>),
-    Thread(threads::runner::BlockingRunner<S>),
+    Thread(BlockingRunner<S>),
 }
 
 /// The handlers that are futures.
@@ -128,7 +130,7 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// Lets the worker claim jobs of the kind `T::KIND`, and run them with `T`'s handler.
     #[must_use]
     pub fn register<T: AsyncHandler<S>>(mut self) -> Self {
-        self.registry.add::<T>(AnyRunner::Future(runner::run::<S, T>), Share::Any, false);
+        self.registry.add::<T>(AnyRunner::Future(Runner::of_jobs::<T>()), Share::Any, false);
         self
     }
 
@@ -137,7 +139,7 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// Use it for a kind that needs a scarce resource. The limit holds for this worker alone.
     #[must_use]
     pub fn register_capped<T: AsyncHandler<S>>(mut self, max: usize) -> Self {
-        self.registry.add::<T>(AnyRunner::Future(runner::run::<S, T>), Share::AtMost(max), false);
+        self.registry.add::<T>(AnyRunner::Future(Runner::of_jobs::<T>()), Share::AtMost(max), false);
         self
     }
 
@@ -153,7 +155,16 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// ```
     #[must_use]
     pub fn register_reserved<T: AsyncHandler<S>>(mut self, slots: usize) -> Self {
-        self.registry.add::<T>(AnyRunner::Future(runner::run::<S, T>), Share::AtLeast(slots), false);
+        self.registry.add::<T>(AnyRunner::Future(Runner::of_jobs::<T>()), Share::AtLeast(slots), false);
+        self
+    }
+
+    /// Lets the worker claim jobs of the kind `T::KIND`, and run many of them in one call of `T`'s batch handler.
+    ///
+    /// A batch takes one slot. Middleware does not surround it, because a layer is made for one job.
+    #[must_use]
+    pub fn register_batch<T: AsyncBatchHandler<S>>(mut self, batch: Batch) -> Self {
+        self.registry.add::<T>(AnyRunner::Future(Runner::of_batches::<T>()), Share::Batches(batch), false);
         self
     }
 
@@ -164,21 +175,28 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// long as it takes.
     #[must_use]
     pub fn register_blocking<T: BlockingHandler<S>>(mut self) -> Self {
-        self.registry.add::<T>(AnyRunner::Thread(threads::runner::run::<S, T>), Share::Any, true);
+        self.registry.add::<T>(AnyRunner::Thread(BlockingRunner::of_jobs::<T>()), Share::Any, true);
         self
     }
 
     /// As [`register_blocking`](Self::register_blocking), with at most `max` jobs of this kind at once. 0 counts as 1.
     #[must_use]
     pub fn register_blocking_capped<T: BlockingHandler<S>>(mut self, max: usize) -> Self {
-        self.registry.add::<T>(AnyRunner::Thread(threads::runner::run::<S, T>), Share::AtMost(max), true);
+        self.registry.add::<T>(AnyRunner::Thread(BlockingRunner::of_jobs::<T>()), Share::AtMost(max), true);
         self
     }
 
     /// As [`register_blocking`](Self::register_blocking), and keeps this many slots free for the kind. It can use the other slots, too.
     #[must_use]
     pub fn register_blocking_reserved<T: BlockingHandler<S>>(mut self, slots: usize) -> Self {
-        self.registry.add::<T>(AnyRunner::Thread(threads::runner::run::<S, T>), Share::AtLeast(slots), true);
+        self.registry.add::<T>(AnyRunner::Thread(BlockingRunner::of_jobs::<T>()), Share::AtLeast(slots), true);
+        self
+    }
+
+    /// As [`register_batch`](Self::register_batch), with a blocking handler as in [`register_blocking`](Self::register_blocking).
+    #[must_use]
+    pub fn register_blocking_batch<T: BlockingBatchHandler<S>>(mut self, batch: Batch) -> Self {
+        self.registry.add::<T>(AnyRunner::Thread(BlockingRunner::of_batches::<T>()), Share::Batches(batch), true);
         self
     }
 
@@ -244,15 +262,21 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     }
 }
 
-impl<S> AsyncHandlers<S> {
-    fn task(&self, new_run: NewRun, inbox: &Inbox) -> Option<JobTask> {
+/// `None` can't happen, because the engine starts only what is registered.
+impl<S: Send + Sync + 'static> AsyncHandlers<S> {
+    fn task(&self, new_run: NewRun, inbox: &Inbox) -> Option<SlotTask> {
         let NewRun { start, worker, gate } = new_run;
-        let runner = self.runners.get(start.kind).copied().flatten();
-        debug_assert!(runner.is_some(), "the engine starts only what is registered");
+        let Some(Runner::Job(runner)) = self.runners.get(start.kind)? else { return None };
         let starts = start.report_start.then(|| (start.id, inbox.clone()));
         let report_guard = worker.report_guard.clone();
-        let run = runner?(start.job, worker, Arc::clone(&self.state));
-        Some(JobTask::new(run, gate, starts, report_guard))
+        let run = runner(start.job, worker, Arc::clone(&self.state));
+        Some(SlotTask::Left(JobTask::new(run, gate, starts, report_guard)))
+    }
+
+    fn batch_task(&self, runs: Vec<NewRun>, inbox: &Inbox) -> Option<SlotTask> {
+        let &Some(Runner::Batch(runner)) = self.runners.get(runs.first()?.start.kind)? else { return None };
+        let state = Arc::clone(&self.state);
+        Some(SlotTask::Right(BatchTask::new(runs, inbox.clone(), Box::new(move |runs| runner(runs, state)))))
     }
 }
 
@@ -262,10 +286,10 @@ struct WorkerLoop<S> {
     messages: Pin<Box<Receiver<WorkerMessage>>>,
     inbox: Inbox,
     /// The handlers that run here, because there is no spawner.
-    local: FuturesUnordered<JobTask>,
+    local: FuturesUnordered<SlotTask>,
 }
 
-impl<S> WorkerLoop<S> {
+impl<S: Send + Sync + 'static> WorkerLoop<S> {
     fn new(handlers: AsyncHandlers<S>, channels: Channels) -> Self {
         let Channels { inbox, messages } = channels;
         Self { handlers, messages: Box::pin(messages), inbox, local: FuturesUnordered::new() }
@@ -275,7 +299,10 @@ impl<S> WorkerLoop<S> {
         loop {
             match self.messages.as_mut().poll_next(cx) {
                 Poll::Ready(Some(WorkerMessage::Start(new_runs))) => {
-                    new_runs.into_iter().for_each(|new_run| self.start(new_run))
+                    new_runs.into_iter().for_each(|new_run| self.start(self.handlers.task(new_run, &self.inbox)))
+                }
+                Poll::Ready(Some(WorkerMessage::StartBatch(runs))) => {
+                    self.start(self.handlers.batch_task(runs, &self.inbox))
                 }
                 Poll::Ready(Some(WorkerMessage::Stopped(result))) => return Poll::Ready(result),
                 Poll::Ready(None) => return Poll::Ready(Err(vanished())),
@@ -286,8 +313,8 @@ impl<S> WorkerLoop<S> {
         Poll::Pending
     }
 
-    fn start(&mut self, new_run: NewRun) {
-        let Some(task) = self.handlers.task(new_run, &self.inbox) else { return };
+    fn start(&mut self, task: Option<SlotTask>) {
+        let Some(task) = task else { return };
         let Some(spawner) = &self.handlers.spawner.0 else {
             self.local.push(task);
             return;

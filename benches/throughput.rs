@@ -22,7 +22,7 @@
 //! The last three cases run beside processes that compute without a pause, one more than there are cores. They show how
 //! much a worker loses on a busy machine.
 //!
-//! Some cases have jobs with lanes or limits. They are compared with the same worker without them.
+//! Some cases have jobs with lanes, limits or 20 kinds. They are compared with the same worker without them.
 //!
 //! Memory is measured for all workers together, when a tenth of the jobs is done and at the end. Equal numbers mean
 //! that it does not grow.
@@ -33,7 +33,7 @@
 //! * `BUSY`: the number of processes that compute.
 //! * `SECONDS`: a round does not start if it would probably take longer.
 //! * `SYNCHRONOUS_COMMIT=off`, for all sessions. A crash of the server then loses the last commits.
-//! * Part of the names of the cases.
+//! * Parts of the names of the cases, with commas between them. `$` stands for the end of a name.
 //!
 //! The server is private, with `fsync = on`, unless `DATABASE_URL` names another one. The last line is JSON. Without
 //! `--bench`, which cargo adds, it is a short trial that only shows that it works.

@@ -5,13 +5,16 @@ use postgres::Transaction;
 use super::session::{InTransaction, Session, borrow};
 use crate::driver::block_on;
 use crate::error::Error;
+use crate::features::workflow::calls::in_transaction::complete_batch;
 use crate::features::workflow::calls::missing;
+use crate::handler::batch::BatchJob;
 use crate::handler::context::Context;
+use crate::job::task::Task;
 
 /// Completes a job in the transaction that holds its effects, so that both are stored or neither.
 ///
 /// The effects happen exactly once if they are in the same database as the job. Every [`Context`] implements this
-/// trait. Bring it into scope to call its methods.
+/// trait, and so do the jobs of a batch. Bring it into scope to call its methods.
 ///
 /// ```
 /// # use venturi::{Context, Outcome, TaskError};
@@ -73,4 +76,32 @@ impl<C> CompleteIn for Context<C> {
         let session = borrow(session, self.texts());
         block_on(self.complete_over(Some(note.into()), session))
     }
+}
+
+/// Completes all jobs that have no outcome, with one statement. If one of them is lost, none is completed.
+impl<T: Task> CompleteIn for [BatchJob<T>] {
+    fn complete_in(&mut self, transaction: &mut Transaction<'_>) -> Result<(), Error> {
+        complete_all(self, &mut InTransaction(transaction), None)
+    }
+
+    fn complete_in_with(&mut self, transaction: &mut Transaction<'_>, note: impl Into<String>) -> Result<(), Error> {
+        complete_all(self, &mut InTransaction(transaction), Some(note.into()))
+    }
+
+    fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
+        complete_all(self, session, None)
+    }
+
+    fn complete_via_with(&mut self, session: &mut impl Session, note: impl Into<String>) -> Result<(), Error> {
+        complete_all(self, session, Some(note.into()))
+    }
+}
+
+fn complete_all<T: Task>(
+    jobs: &mut [BatchJob<T>],
+    session: &mut impl Session,
+    note: Option<String>,
+) -> Result<(), Error> {
+    let Some(session) = jobs.first().map(|job| borrow(session, job.context().texts())) else { return Ok(()) };
+    block_on(complete_batch(jobs, note, session))
 }

@@ -14,8 +14,8 @@ mod worker;
 crate::driver::migrate::migrate_functions!(threads);
 
 pub use crate::Context;
-pub use crate::handler::BlockingHandler as Handler;
 pub use crate::handler::middleware::{BlockingMiddleware as Middleware, BlockingNext as Next};
+pub use crate::handler::{BlockingBatchHandler as BatchHandler, BlockingHandler as Handler};
 
 pub use in_transaction::CompleteIn;
 /// The client for jobs in your own transactions, in the version that [`Queue::enqueue_with`] takes.

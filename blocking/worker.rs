@@ -8,11 +8,12 @@ use std::thread::available_parallelism;
 use crate::connection::database::Database;
 use crate::driver::worker::{BlockingHandlers, start};
 use crate::error::Error;
-use crate::handler::BlockingHandler;
 use crate::handler::cancellation::CancellationToken;
 use crate::handler::middleware::BlockingMiddleware as Middleware;
+use crate::handler::{BlockingBatchHandler, BlockingHandler};
+use crate::job::batch::Batch;
 use crate::panic_boundary::Contained;
-use crate::threads::runner::{BlockingRunner, run};
+use crate::threads::runner::BlockingRunner;
 use crate::worker::kinds::{Registry, Share};
 use crate::worker::settings::Config;
 use crate::worker::shutdown_report::ShutdownReport;
@@ -105,7 +106,7 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// Lets the worker claim jobs of the kind `T::KIND`, and run them with `T`'s handler.
     #[must_use]
     pub fn register<T: BlockingHandler<S>>(mut self) -> Self {
-        self.registry.add::<T>(run::<S, T>, Share::Any, true);
+        self.registry.add::<T>(BlockingRunner::of_jobs::<T>(), Share::Any, true);
         self
     }
 
@@ -114,7 +115,7 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// Use it for a kind that needs a scarce resource. The limit holds for this worker alone.
     #[must_use]
     pub fn register_capped<T: BlockingHandler<S>>(mut self, max: usize) -> Self {
-        self.registry.add::<T>(run::<S, T>, Share::AtMost(max), true);
+        self.registry.add::<T>(BlockingRunner::of_jobs::<T>(), Share::AtMost(max), true);
         self
     }
 
@@ -130,7 +131,16 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// ```
     #[must_use]
     pub fn register_reserved<T: BlockingHandler<S>>(mut self, slots: usize) -> Self {
-        self.registry.add::<T>(run::<S, T>, Share::AtLeast(slots), true);
+        self.registry.add::<T>(BlockingRunner::of_jobs::<T>(), Share::AtLeast(slots), true);
+        self
+    }
+
+    /// Lets the worker claim jobs of the kind `T::KIND`, and run many of them in one call of `T`'s batch handler.
+    ///
+    /// A batch takes one slot. Middleware does not surround it, because a layer is made for one job.
+    #[must_use]
+    pub fn register_batch<T: BlockingBatchHandler<S>>(mut self, batch: Batch) -> Self {
+        self.registry.add::<T>(BlockingRunner::of_batches::<T>(), Share::Batches(batch), true);
         self
     }
 

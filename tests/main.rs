@@ -8,6 +8,7 @@ mod text_only;
 mod trouble;
 
 mod r#async;
+mod batches;
 mod blocking;
 mod boundaries;
 mod chaos;

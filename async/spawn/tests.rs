@@ -12,11 +12,16 @@ use crate::threads::gate::Gate;
 use crate::threads::inbox::Inbox;
 
 /// A run that ends at its first poll.
-fn short_run() -> JobTask {
+fn short_run() -> SlotTask {
     let inbox = Inbox::new(drop, WorkerInfo::for_tests());
     let gate = Arc::<Gate>::default();
     let report_guard = inbox.worker(RunId { job: 7, run: 1 }, CancellationToken::new(), &gate).report_guard;
-    JobTask::new(Box::pin(ready(RunReport::new(RunEnd::Completed { note: None }))), gate, None, report_guard)
+    Either::Left(JobTask::new(
+        Box::pin(ready(RunReport::new(RunEnd::Completed { note: None }))),
+        gate,
+        None,
+        report_guard,
+    ))
 }
 
 /// Panics when it is dropped, after it has said so.

@@ -51,6 +51,8 @@ pub(crate) struct Case {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lanes {
     None,
+    /// None, but the jobs have 20 kinds in turn.
+    Kinds,
     /// A limit for the whole kind that is never reached.
     Limit,
     /// 1,000 lanes.
@@ -101,7 +103,10 @@ impl Settings {
             let workers = [Who::Blocking, Who::Async];
             cases.extend(workers.map(|who| Case { who, concurrency: CROWDED, count: 1, busy: 0, lanes }));
         }
-        cases.retain(|case| case.name().contains(&self.filter));
+        for count in self.processes.iter().copied() {
+            cases.push(Case { who: Who::Async, concurrency: CROWDED, count, busy: 0, lanes: Lanes::Kinds });
+        }
+        cases.retain(|case| self.filter.split(',').any(|part| format!("{}$", case.name()).contains(part)));
         cases
     }
 
@@ -151,6 +156,7 @@ impl Lanes {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::None => "",
+            Self::Kinds => "/kinds",
             Self::Limit => "/limit",
             Self::Many => "/lanes",
             Self::Limits => "/lanes+limits",

@@ -11,7 +11,9 @@ use std::time::Duration;
 
 use futures_lite::future::block_on;
 use serde::{Deserialize, Serialize};
-use venturi::{CancellationToken, Context, Database, Limits, Outcome, Submit, Task, TaskError, r#async, blocking};
+use venturi::{
+    CancellationToken, Context, Database, Limits, Outcome, RawJob, Submit, Task, TaskError, r#async, blocking,
+};
 
 use super::cases::{Case, Lanes, Who};
 use super::tally::{Tally, now};
@@ -43,6 +45,23 @@ impl r#async::Handler<Tally> for Nothing {
     }
 }
 
+/// For a claim, each name is a kind.
+#[derive(Serialize, Deserialize)]
+struct AnyKind(Nothing);
+
+impl Task for AnyKind {
+    const KIND: &'static str = "a";
+    const FORMERLY: &'static [&'static str] =
+        &["b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l", "m", "n", "o", "p", "q", "r", "s", "t"];
+    type Carry = ();
+}
+
+impl r#async::Handler<Tally> for AnyKind {
+    async fn handle(&self, context: &mut Context<()>, tally: &Tally) -> std::result::Result<Outcome, TaskError> {
+        r#async::Handler::handle(&self.0, context, tally).await
+    }
+}
+
 /// The result of one process, in seconds and bytes. All processes use the same clock.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Account {
@@ -64,6 +83,12 @@ pub(crate) fn fill(server: &Server, case: Case, jobs: usize) -> Result<()> {
     }
     let queue = blocking::Queue::connect(&server.queue(SCHEMA)?)?;
     let limits = match case.lanes {
+        Lanes::Kinds => {
+            let payload = serde_json::to_string(&Nothing::new())?;
+            let kinds = AnyKind::FORMERLY.iter().chain([&AnyKind::KIND]).cycle().take(jobs);
+            let jobs: Vec<_> = kinds.map(|kind| Ok(RawJob::new(*kind, &payload)?)).collect::<Result<_>>()?;
+            return Ok(queue.enqueue_raw_many(jobs).map(drop)?);
+        }
         Lanes::None | Lanes::Many => Limits::none(),
         Lanes::Limit => Limits::none().in_all(1_000),
         Lanes::Limits => Limits::none().per_lane(100),
@@ -86,13 +111,14 @@ pub(crate) fn fill(server: &Server, case: Case, jobs: usize) -> Result<()> {
     Ok(())
 }
 
-/// Runs the process: `WHO CONCURRENCY COUNT JOBS`, with the server in `DATABASE_URL`.
+/// Runs the process: `WHO LANES CONCURRENCY COUNT JOBS`, with the server in `DATABASE_URL`.
 pub(crate) fn serve(words: &[String]) -> Result<()> {
-    let [who, concurrency, count, jobs] = words else {
-        return Err("--drain WHO CONCURRENCY COUNT JOBS".into());
+    let [who, lanes, concurrency, count, jobs] = words else {
+        return Err("--drain WHO LANES CONCURRENCY COUNT JOBS".into());
     };
     let who = Who::ALL.into_iter().find(|it| it.name() == who).ok_or("no front-end has this name")?;
-    let case = Case { who, concurrency: concurrency.parse()?, count: count.parse()?, busy: 0, lanes: Lanes::None };
+    let lanes = if lanes == Lanes::Kinds.name() { Lanes::Kinds } else { Lanes::None };
+    let case = Case { who, concurrency: concurrency.parse()?, count: count.parse()?, busy: 0, lanes };
     let (warm, server) = (jobs.parse::<usize>()? / WARM_AFTER, Server::start()?);
     println!("ready");
     io::stdin().lock().read_line(&mut String::new())?;
@@ -135,12 +161,9 @@ fn drain_blocking(server: &Server, case: Case, tally: &Tally, stop: Cancellation
 
 /// Needs no executor: `run()` polls the handlers, and `block_on` polls `run()`.
 fn drain_async(server: &Server, case: Case, tally: &Tally, stop: CancellationToken) -> Result<()> {
-    let worker = r#async::Worker::builder(tally.clone())
-        .database(database(server)?)
-        .register::<Nothing>()
-        .concurrency(case.concurrency)
-        .build()?;
-    block_on(worker.run(stop))?;
+    let worker = r#async::Worker::builder(tally.clone()).database(database(server)?).concurrency(case.concurrency);
+    let worker = if case.lanes == Lanes::Kinds { worker.register::<AnyKind>() } else { worker.register::<Nothing>() };
+    block_on(worker.build()?.run(stop))?;
     Ok(())
 }
 

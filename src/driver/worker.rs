@@ -38,6 +38,9 @@ pub(crate) enum WorkerMessage {
     /// executor.
     #[cfg_attr(not(feature = "async"), allow(dead_code, reason = "only futures run at the caller"))]
     Start(Vec<NewRun>),
+    /// The runs of one batch whose handler is a future.
+    #[cfg_attr(not(feature = "async"), allow(dead_code, reason = "only futures run at the caller"))]
+    StartBatch(Vec<NewRun>),
     /// The last message.
     Stopped(Result<ShutdownReport, Error>),
 }
@@ -57,7 +60,7 @@ impl Channels {
             match self.messages.recv_blocking() {
                 Ok(WorkerMessage::Stopped(result)) => return result,
                 // Can't happen without async handlers. Dropped runs report themselves as discarded.
-                Ok(WorkerMessage::Start(_)) => {}
+                Ok(WorkerMessage::Start(_) | WorkerMessage::StartBatch(_)) => {}
                 Err(_) => return Err(vanished()),
             }
         }
@@ -201,6 +204,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
             Output::Disconnect(link) => self.link(link).disconnect(),
             Output::Execute(link, id, statement, lock_wait) => self.link(link).execute(id, statement, lock_wait),
             Output::Start(start) => self.start(*start),
+            Output::StartBatch(starts) => self.start_batch(starts),
             Output::Cancel(id, reason) => self.runs.cancel(id, reason),
             Output::Abort(id) => self.runs.abort(id),
             Output::Observe(event) => self.events.tell(event),
@@ -219,6 +223,16 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
             self.pool.start(new_run);
         } else {
             self.new_runs.push(new_run);
+        }
+    }
+
+    fn start_batch(&mut self, starts: Vec<Start>) {
+        let is_blocking = starts.first().is_some_and(|start| self.pool.runs(start.kind));
+        let runs = starts.into_iter().map(|start| self.runs.add(start)).collect();
+        if is_blocking {
+            self.pool.start_batch(runs);
+        } else {
+            drop(self.messages.try_send(WorkerMessage::StartBatch(runs)));
         }
     }
 

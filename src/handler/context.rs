@@ -303,6 +303,20 @@ impl<C> Context<C> {
         self.completes_itself
     }
 
+    /// `true` when the result of the run can only be judged after the handler has returned.
+    pub(crate) fn ends_later(&self) -> bool {
+        self.completes_itself || self.steps().is_some() || self.worker.info.0.crashes.is_some()
+    }
+
+    pub(crate) fn report_guard(&self) -> &ReportGuard {
+        &self.worker.report_guard
+    }
+
+    /// From now on, this context does not delay the report of its run.
+    pub(crate) fn replace_report_guard(&mut self, other: ReportGuard) {
+        self.worker.report_guard = other;
+    }
+
     /// Begins a step, or a wait.
     pub(crate) fn begin_step(&self, name: &str) -> Result<Step, TaskError> {
         if self.completes_itself {

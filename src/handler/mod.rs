@@ -4,6 +4,7 @@
 //! executor.
 #![deny(clippy::disallowed_methods)]
 
+pub(crate) mod batch;
 pub(crate) mod cancellation;
 pub(crate) mod context;
 pub(crate) mod crash;
@@ -15,6 +16,7 @@ pub(crate) mod request;
 pub(crate) mod run;
 
 use crate::job::task::Task;
+use batch::BatchJob;
 use context::Context;
 use outcome::{Outcome, TaskError};
 
@@ -66,4 +68,64 @@ pub trait AsyncHandler<S>: Task {
         context: &mut Context<Self::Carry>,
         state: &S,
     ) -> impl Future<Output = Result<Outcome, TaskError>> + Send;
+}
+
+/// Does the work of many jobs in one call, on a thread. Use it for bulk APIs and bulk inserts.
+///
+/// ```
+/// # use venturi::{Batch, BatchJob, Task, TaskError};
+/// # use venturi::blocking::{BatchHandler, Worker};
+/// # #[derive(serde::Serialize, serde::Deserialize)]
+/// # struct Index { text: String }
+/// # impl Task for Index { const KIND: &'static str = "index"; type Carry = (); }
+/// # fn index_all(texts: &[&str]) -> std::io::Result<()> { Ok(()) }
+/// impl BatchHandler<()> for Index {
+///     fn handle_batch(jobs: &mut [BatchJob<Self>], _: &()) -> Result<(), TaskError> {
+///         let texts: Vec<&str> = jobs.iter().map(|job| job.task().text.as_str()).collect();
+///         index_all(&texts)?;
+///         jobs.iter_mut().for_each(BatchJob::complete);
+///         Ok(())
+///     }
+/// }
+///
+/// let worker = Worker::builder(()).register_batch::<Index>(Batch::up_to(500));
+/// ```
+#[cfg(feature = "driver")]
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be run in batches by a blocking worker whose state is `{S}`",
+    note = "implement `venturi::blocking::BatchHandler<{S}>` for it"
+)]
+pub trait BlockingBatchHandler<S>: Task {
+    #[doc = include_str!("handle_batch_method.md")]
+    fn handle_batch(jobs: &mut [BatchJob<Self>], state: &S) -> Result<(), TaskError>;
+}
+
+/// Does the work of many jobs in one future. Use it for bulk APIs and bulk inserts.
+///
+/// ```
+/// # use venturi::{Batch, BatchJob, Task, TaskError};
+/// # use venturi::r#async::{BatchHandler, Worker};
+/// # #[derive(serde::Serialize, serde::Deserialize)]
+/// # struct Index { text: String }
+/// # impl Task for Index { const KIND: &'static str = "index"; type Carry = (); }
+/// # async fn index_all(texts: &[&str]) -> std::io::Result<()> { Ok(()) }
+/// impl BatchHandler<()> for Index {
+///     async fn handle_batch(jobs: &mut [BatchJob<Self>], _: &()) -> Result<(), TaskError> {
+///         let texts: Vec<&str> = jobs.iter().map(|job| job.task().text.as_str()).collect();
+///         index_all(&texts).await?;
+///         jobs.iter_mut().for_each(BatchJob::complete);
+///         Ok(())
+///     }
+/// }
+///
+/// let worker = Worker::builder(()).register_batch::<Index>(Batch::up_to(500));
+/// ```
+#[cfg(feature = "async")]
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be run in batches by an async worker whose state is `{S}`",
+    note = "implement `venturi::r#async::BatchHandler<{S}>` for it"
+)]
+pub trait AsyncBatchHandler<S>: Task {
+    #[doc = include_str!("handle_batch_method.md")]
+    fn handle_batch(jobs: &mut [BatchJob<Self>], state: &S) -> impl Future<Output = Result<(), TaskError>> + Send;
 }

@@ -168,7 +168,11 @@ impl TaskError {
 
     /// An error that ends the job in the same way, with the same message.
     pub(crate) fn copy(&self) -> Self {
-        Self { retry_after: self.retry_after, ..Self::new(self.to_string().into(), self.permanent) }
+        Self {
+            retry_after: self.retry_after,
+            panicked: self.panicked,
+            ..Self::new(self.to_string().into(), self.permanent)
+        }
     }
 
     /// `true` when the job becomes dead without another try.

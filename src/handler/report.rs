@@ -3,6 +3,8 @@
 
 use std::fmt;
 use std::sync::Arc;
+#[cfg(feature = "async")]
+use std::sync::Weak;
 use std::time::Duration;
 
 use crate::job::wait::Wait;
@@ -44,6 +46,8 @@ pub(crate) enum RunEnd {
     },
     /// The text begins with "panicked: ".
     Panicked(String),
+    /// The same in a batch of several jobs. Any of them may be the cause.
+    BatchPanicked(String),
     /// The handler has completed the job in its own transaction.
     CompletedItself,
     /// The payload or the carry did not decode.
@@ -61,6 +65,10 @@ impl RunReport {
     pub(crate) fn new(end: RunEnd) -> Self {
         Self { end, carry: None, attachment: None, degraded: None, has_children: false, waits: Box::default() }
     }
+
+    pub(crate) fn panicked(panic: String) -> Self {
+        Self::new(RunEnd::Panicked(panic))
+    }
 }
 
 /// Sends the report of a run when the last clone is dropped.
@@ -68,8 +76,14 @@ impl RunReport {
 /// `Drop` sends it, so it is sent exactly once. If the run left no report, its spawner dropped it.
 #[derive(Clone)]
 pub(crate) struct ReportGuard {
-    inner: Arc<PendingReport<dyn Fn(RunReport) + Send + Sync>>,
+    inner: Arc<PendingReport<SendReport>>,
 }
+
+/// Does not delay the report.
+#[cfg(feature = "async")]
+pub(crate) struct WeakReportGuard(Weak<PendingReport<SendReport>>);
+
+type SendReport = dyn Fn(RunReport) + Send + Sync;
 
 struct PendingReport<F: Fn(RunReport) + ?Sized> {
     report: Mutex<Option<RunReport>>,
@@ -89,6 +103,19 @@ impl ReportGuard {
 
     pub(crate) fn hold(&self) -> Hold {
         Hold { _guard: self.clone() }
+    }
+
+    #[cfg(feature = "async")]
+    pub(crate) fn downgrade(&self) -> WeakReportGuard {
+        WeakReportGuard(Arc::downgrade(&self.inner))
+    }
+}
+
+#[cfg(feature = "async")]
+impl WeakReportGuard {
+    /// `None` means that the report was sent.
+    pub(crate) fn upgrade(&self) -> Option<ReportGuard> {
+        self.0.upgrade().map(|inner| ReportGuard { inner })
     }
 }
 

@@ -2,6 +2,7 @@
 #![deny(clippy::disallowed_methods)]
 
 pub(crate) mod backoff;
+pub(crate) mod batch;
 pub(crate) mod claimed;
 pub(crate) mod crash;
 pub(crate) mod decode;

@@ -16,15 +16,21 @@ use super::group::Threads;
 use super::inbox::Inbox;
 use super::primitives::AtomicUsize;
 use super::runner::BlockingRunner;
-use super::runs::NewRun;
+use super::runs::{NewRun, begin_batch};
 
 /// The worker's end of the pool.
 pub(crate) struct Pool<S> {
     shared: Arc<PoolContext<S>>,
-    backlog: Arc<Backlog<NewRun>>,
+    backlog: Arc<Backlog<Work>>,
     threads: Threads,
     started: usize,
     most: usize,
+}
+
+/// What takes a thread.
+enum Work {
+    Job(NewRun),
+    Batch(Vec<NewRun>),
 }
 
 /// The values that all threads share.
@@ -56,19 +62,26 @@ impl<S: Send + Sync + 'static> Pool<S> {
 
     /// Starts a run on an idle thread, or on a new one.
     pub(crate) fn start(&mut self, new_run: NewRun) {
+        self.put(Work::Job(new_run));
+    }
+
+    pub(crate) fn start_batch(&mut self, runs: Vec<NewRun>) {
+        self.put(Work::Batch(runs));
+    }
+
+    fn put(&mut self, work: Work) {
         let busy = self.shared.busy.fetch_add(1, Ordering::AcqRel) + 1;
         if busy > self.started && self.started < self.most {
             if let Err(error) = self.add_thread() {
                 self.shared.busy.fetch_sub(1, Ordering::AcqRel);
-                let job = new_run.start.id.job;
-                log_safely(
-                    Level::Warn,
-                    format_args!("job {job} is released, because no thread could be started for it: {error}"),
-                );
-                return new_run.worker.report_guard.report(RunReport::new(RunEnd::NotStarted));
+                let runs = match work {
+                    Work::Job(run) => vec![run],
+                    Work::Batch(runs) => runs,
+                };
+                return runs.into_iter().for_each(|run| release(run, &error));
             }
         }
-        self.backlog.put(new_run);
+        self.backlog.put(work);
     }
 
     /// Ends the threads, and waits for them until `deadline`. Doesn't wait longer for a handler that still runs.
@@ -82,13 +95,22 @@ impl<S: Send + Sync + 'static> Pool<S> {
     fn add_thread(&mut self) -> io::Result<()> {
         let (shared, backlog) = (Arc::clone(&self.shared), Arc::clone(&self.backlog));
         self.threads.spawn(format!("venturi-handler-{}", self.started + 1), move || {
-            while let Some(new_run) = backlog.take() {
-                shared.run(new_run);
+            while let Some(work) = backlog.take() {
+                match work {
+                    Work::Job(new_run) => shared.run(new_run),
+                    Work::Batch(runs) => shared.run_batch(runs),
+                }
             }
         })?;
         self.started += 1;
         Ok(())
     }
+}
+
+fn release(run: NewRun, error: &io::Error) {
+    let job = run.start.id.job;
+    log_safely(Level::Warn, format_args!("job {job} is released, because no thread could be started for it: {error}"));
+    run.worker.report_guard.report(RunReport::new(RunEnd::NotStarted));
 }
 
 impl<S> Drop for Pool<S> {
@@ -109,13 +131,25 @@ impl<S> PoolContext<S> {
             self.inbox.started(start.id);
         }
         let report_guard = worker.report_guard.clone();
-        let report = match (self.runners.get(start.kind).copied().flatten(), &self.state.0) {
-            (Some(run), Some(state)) => run(&start.job, worker, state),
+        let report = match (self.runners.get(start.kind), &self.state.0) {
+            (Some(Some(BlockingRunner::Job(run))), Some(state)) => run(&start.job, worker, state),
             _ => RunReport::new(RunEnd::NotStarted),
         };
         // Done before the report, so that the next run in this slot finds this thread free.
         self.busy.fetch_sub(1, Ordering::AcqRel);
         report_guard.report(report);
+    }
+
+    fn run_batch(&self, runs: Vec<NewRun>) {
+        let runs = begin_batch(runs, &self.inbox);
+        let report_guards = match (runs.first().and_then(|run| self.runners.get(run.start.kind)), &self.state.0) {
+            (Some(Some(BlockingRunner::Batch(call))), Some(state)) => {
+                call(runs.into_iter().map(|run| (run.start.job, run.worker)).collect(), state)
+            }
+            _ => Vec::new(),
+        };
+        self.busy.fetch_sub(1, Ordering::AcqRel);
+        drop(report_guards);
     }
 }
 

@@ -2,21 +2,44 @@
 
 use futures_lite::future::block_on;
 
-use crate::features::workflow::calls::ending::outcome;
-use crate::handler::BlockingHandler;
+use crate::features::workflow::calls::ending::{end_batch, outcome};
+use crate::handler::batch::{BatchCall, Returned};
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::middleware::BlockingNext;
 use crate::handler::outcome::{Outcome, TaskError};
-use crate::handler::report::{RunEnd, RunReport};
+use crate::handler::report::{ReportGuard, RunEnd, RunReport};
 use crate::handler::run::{DecodedJob, conclude, prepare};
+use crate::handler::{BlockingBatchHandler, BlockingHandler};
 use crate::job::claimed::ClaimedJob;
 use crate::panic_boundary::guarded;
 
-/// Runs a job of one kind. It never panics.
-pub(crate) type BlockingRunner<S> = fn(&ClaimedJob, WorkerHandle, &S) -> RunReport;
+/// Runs the jobs of one kind. It never panics.
+pub(crate) enum BlockingRunner<S> {
+    Job(fn(&ClaimedJob, WorkerHandle, &S) -> RunReport),
+    /// The reports that are left are sent when their guards are dropped.
+    Batch(fn(Vec<(ClaimedJob, WorkerHandle)>, &S) -> Vec<ReportGuard>),
+}
 
-/// The [`BlockingRunner`] of the task `T`.
-pub(crate) fn run<S, T: BlockingHandler<S>>(job: &ClaimedJob, worker: WorkerHandle, state: &S) -> RunReport {
+impl<S> BlockingRunner<S> {
+    pub(crate) fn of_jobs<T: BlockingHandler<S>>() -> Self {
+        Self::Job(run::<S, T>)
+    }
+
+    pub(crate) fn of_batches<T: BlockingBatchHandler<S>>() -> Self {
+        Self::Batch(run_batch::<S, T>)
+    }
+}
+
+fn run_batch<S, T: BlockingBatchHandler<S>>(runs: Vec<(ClaimedJob, WorkerHandle)>, state: &S) -> Vec<ReportGuard> {
+    let mut call = BatchCall::<T>::new(runs);
+    if call.jobs.is_empty() {
+        return Vec::new();
+    }
+    let returned = Returned::new(guarded(|| T::handle_batch(&mut call.jobs, state)));
+    block_on(end_batch(call, returned))
+}
+
+fn run<S, T: BlockingHandler<S>>(job: &ClaimedJob, worker: WorkerHandle, state: &S) -> RunReport {
     attempt::<S, T>(job, worker, state).unwrap_or_else(|panic| RunReport::new(RunEnd::Panicked(panic)))
 }
 

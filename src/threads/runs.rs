@@ -20,6 +20,15 @@ pub(crate) struct NewRun {
     pub(crate) gate: Arc<Gate>,
 }
 
+/// Begins the runs of a batch. Returns those that the worker has not taken back.
+pub(crate) fn begin_batch(mut runs: Vec<NewRun>, inbox: &Inbox) -> Vec<NewRun> {
+    runs.retain(|run| run.gate.begin());
+    if let Some(first) = runs.first().filter(|first| first.start.report_start) {
+        inbox.started(first.start.id);
+    }
+    runs
+}
+
 /// Cancels and aborts runs. If this is dropped, all runs are told to end, because their results would be lost.
 pub(crate) struct RunHandles {
     inbox: Inbox,

@@ -7,8 +7,17 @@ use super::kinds::KindRule;
 pub(crate) struct Capacity<'a> {
     pub(crate) kinds: Vec<OpenKind<'a>>,
     free: usize,
+    pub(super) class: Class,
+}
+
+/// What a claim is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Class {
+    FreeSlots,
     /// Only slots are free that are reserved for these kinds.
-    pub(super) reserved: bool,
+    Reserved,
+    /// The room in open batches. It counts jobs instead of slots.
+    Batches,
 }
 
 pub(crate) struct OpenKind<'a> {
@@ -30,8 +39,16 @@ impl<'a> Capacity<'a> {
             let share = if for_all > 0 { for_all } else { kept(index, rule).min(free) };
             OpenKind { index, rule, slots: rule.cap.map_or(share, |cap| cap.saturating_sub(running(index)).min(share)) }
         });
-        let (kinds, reserved) = (open.filter(|kind| kind.slots > 0).collect(), for_all == 0);
-        Self { kinds, free: if reserved { free } else { for_all }, reserved }
+        let (class, free) = if for_all == 0 { (Class::Reserved, free) } else { (Class::FreeSlots, for_all) };
+        Self { kinds: open.filter(|kind| kind.slots > 0).collect(), free, class }
+    }
+
+    /// For at most `most` jobs.
+    pub(super) fn of_batches(cx: &'a Context, most: usize) -> Self {
+        let open = cx.runs.open_batches();
+        let kinds =
+            open.filter_map(|(index, it)| Some(OpenKind { index, rule: cx.rules.kind(index)?, slots: it.room }));
+        Self { kinds: kinds.collect(), free: most, class: Class::Batches }
     }
 
     /// How many jobs of all kinds may start.
@@ -42,7 +59,11 @@ impl<'a> Capacity<'a> {
 
 impl OpenKind<'_> {
     /// How many rows a claim may read of it. Without a cap and reserved slots, the size of the claim is limit enough.
-    pub(super) fn rows(&self, reserved: bool) -> i32 {
-        if reserved || self.rule.cap.is_some() { i32::try_from(self.slots).unwrap_or(i32::MAX) } else { i32::MAX }
+    pub(super) fn rows(&self, class: Class) -> i32 {
+        if class != Class::FreeSlots || self.rule.cap.is_some() {
+            i32::try_from(self.slots).unwrap_or(i32::MAX)
+        } else {
+            i32::MAX
+        }
     }
 }

@@ -201,7 +201,10 @@ impl Engine {
                     self.duties.iter().for_each(|duty| duty.on_notice(cx, &notice));
                 }
                 Effect::Open => self.is_open = true,
-                Effect::Start(jobs) => jobs.into_iter().for_each(|job| cx.runs.start(cx.now, job)),
+                Effect::Start(jobs) => cx.runs.start(cx.now, jobs),
+                Effect::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),
+                Effect::StartBatch(kind) => cx.runs.start_batch(cx.now, kind),
+                Effect::Cancel(id) => cx.runs.cancel(id),
                 Effect::Settle(result) => self.duties.exchanger.duty.settle(result),
                 Effect::Orphan(id) => self.duties.exchanger.duty.release_orphan(cx, id),
                 Effect::Row(id, row) => cx.runs.set_row(id, row),

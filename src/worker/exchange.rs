@@ -5,8 +5,8 @@
 //!
 //! The second connection only has the simple part of the work, so that all other rules are about one:
 //! 1. It settles completed jobs, and claims as many. So the slots that are free belong to the work connection.
-//! 2. It claims only after full claims, and only if no kind has a cap, reserved slots, a lane or a limit, and the worker shares no
-//!    slots. So these never depend on two claims.
+//! 2. It claims only after full claims, and only if no kind has a cap, reserved slots, batches, a lane or a limit, and the worker shares
+//!    no slots. So these never depend on two claims.
 //! 3. It never claims a suspect, and it waits while less urgent jobs should have their turn.
 //! 4. Among several kinds, it leaves the first rows to the work connection, so that they don't choose the same ones.
 //!
@@ -113,7 +113,7 @@ impl Exchanger {
             && cx.is_running()
             && config.drain.is_none()
             && config.shared_slots.is_none()
-            && cx.rules.kinds.iter().all(|kind| kind.cap.is_none() && kind.reserved == 0)
+            && cx.rules.kinds.iter().all(|kind| kind.cap.is_none() && kind.reserved == 0 && kind.batch.is_none())
             && self.claimer.has_plain_backlog()
             && !self.settler.goes_alone()
             && !self.reconcile_waits

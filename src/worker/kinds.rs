@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use crate::error::{Error, ErrorKind};
 use crate::job::backoff::Backoff;
+use crate::job::batch::Batch;
 use crate::job::follow_up::FollowUp;
 use crate::job::limits::Limits;
 use crate::job::task::{Task, check_kind};
@@ -30,6 +31,8 @@ pub(crate) struct KindRule {
     pub(crate) cap: Option<usize>,
     /// How many slots of the worker other kinds don't use.
     pub(crate) reserved: usize,
+    /// `None` means that each job has a call of its own.
+    pub(crate) batch: Option<Batch>,
     /// As its code declares them, for all workers together.
     pub(crate) limits: Limits,
     /// True if its handlers run on threads. Such a handler can't be stopped.
@@ -72,6 +75,16 @@ fn check_not_shared(rules: &[KindRule]) -> Result<(), Error> {
     Err(Error::new(ErrorKind::Config, what))
 }
 
+fn check_linger(rule: &KindRule) -> Result<(), Error> {
+    let Some(Batch { linger, .. }) = rule.batch.filter(|batch| batch.linger >= rule.lease) else { return Ok(()) };
+    let (kind, lease) = (rule.kind, rule.lease);
+    let what = format!(
+        "batches of the kind {kind:?} linger for {linger:?}, but their lease of {lease:?} is not renewed; shorten `linger`, or \
+         renew leases"
+    );
+    Err(Error::new(ErrorKind::Config, what))
+}
+
 fn check_reserved(rules: &[KindRule], slots: usize) -> Result<(), Error> {
     let reserved = rules.iter().map(|rule| rule.reserved).fold(0, usize::saturating_add);
     let has_others = rules.iter().any(|rule| rule.reserved == 0);
@@ -99,6 +112,8 @@ pub(crate) enum Share {
     AtMost(usize),
     /// Any, and these are kept free for it.
     AtLeast(usize),
+    /// Any, and each takes a batch of jobs.
+    Batches(Batch),
 }
 
 /// The kinds of a worker. `R` runs the handler of a kind, whatever its type.
@@ -169,6 +184,9 @@ impl<R> Registry<R> {
             check_not_shared(&rules)?;
         }
         check_reserved(&rules, config.concurrency)?;
+        if !config.renew_leases {
+            rules.iter().try_for_each(check_linger)?;
+        }
         Ok(rules)
     }
 
@@ -226,6 +244,7 @@ impl<R> Entry<R> {
             follow_up: policies.follow_up,
             cap: if let Share::AtMost(most) = self.share { Some(most.max(1)) } else { None },
             reserved: if let Share::AtLeast(slots) = self.share { slots } else { 0 },
+            batch: if let Share::Batches(batch) = self.share { Some(batch) } else { None },
             limits: policies.limits,
             blocking: self.blocking,
         })

@@ -125,6 +125,8 @@ pub(crate) enum Output {
     Execute(Link, StatementId, Statement, LockWait),
     /// Start this run. Report `Finished` in the end.
     Start(Box<Start>),
+    /// Start one call for these runs. Report `Finished` for each, the last one when the call has ended. One `Started` counts for all.
+    StartBatch(Vec<Start>),
     /// Cancel the run's token.
     Cancel(RunId, CancelReason),
     /// Stop this run. Drop its future, and then report `Finished` with `Aborted`. If it runs on a thread and its

@@ -128,6 +128,12 @@ pub(super) enum Effect {
     /// The schema fits this code, so the other duties may begin.
     Open,
     Start(Vec<ClaimedJob>),
+    /// Jobs that were claimed for open batches.
+    Fill(Vec<ClaimedJob>),
+    /// With the index of its kind.
+    StartBatch(usize),
+    /// Someone has asked to cancel the job of this run.
+    Cancel(RunId),
     Settle(Box<RunResult>),
     /// The server has a claim in this worker's name that has no run.
     Orphan(RunId),

@@ -23,7 +23,7 @@ features! {
     Cancels 40, Requeues 25, RunNow 20, Deletes 15, Pauses 15, Retention 15, Inspections 15, Races 30;
     Carries 40, Merges 50, MixedDelays 40, SharedSlots 25, DeclaredSchedules 50, HeldSnapshots 10, MixedKeys 50,
     FormerNames 20, Workflows 45, FirstOf 55, Attempts 45, Dates 40, SignalRoutes 55, SideBySide 25;
-    KindAttempts 20, RetryAfter 20, FollowUps 30, Cooldowns 25, Debounce 50, UniqueKeys 50;
+    KindAttempts 20, RetryAfter 20, FollowUps 30, Cooldowns 25, Debounce 50, UniqueKeys 50, BatchHandlers 20;
 }
 
 pub(super) type Features = BTreeSet<Feature>;

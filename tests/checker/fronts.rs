@@ -88,7 +88,7 @@ fn is_text(run: &Run) -> bool {
     (run.job_id().get() + i64::from(run.run_count())) % 2 == 1
 }
 
-struct Threads;
+pub(super) struct Threads;
 
 impl Front for Threads {
     async fn step<T: Value>(run: &Run, name: &str, time: Duration, work: impl FnOnce() -> T + Send) -> Tried<T> {
@@ -174,7 +174,7 @@ impl Front for Threads {
     }
 }
 
-struct Futures;
+pub(super) struct Futures;
 
 impl Front for Futures {
     async fn step<T: Value>(run: &Run, name: &str, time: Duration, work: impl FnOnce() -> T + Send) -> Tried<T> {

@@ -41,6 +41,10 @@ pub(super) struct History {
     pub(super) schedule: ScheduleLog,
     /// By job and number.
     pub(super) runs: BTreeMap<(i64, u32), Run>,
+    /// The worker and the runs of each call of a batch handler.
+    pub(super) batches: Vec<(usize, Vec<(i64, u32)>)>,
+    /// The place of each run in `batches`.
+    pub(super) batch_of: BTreeMap<(i64, u32), usize>,
     /// When runs have paused for a wait, by job and number. Each is known once a later run has begun.
     pub(super) pauses: BTreeMap<(i64, u32), Time>,
     /// How many runs and lines have begun.
@@ -205,6 +209,16 @@ impl History {
 
     pub(super) fn runs_of(&self, job: i64) -> impl DoubleEndedIterator<Item = &Run> {
         self.runs.range((job, 0)..=(job, u32::MAX)).map(|(_, run)| run)
+    }
+
+    /// The runs that share a slot with this one, and itself.
+    pub(super) fn slot_of(&self, run: (i64, u32)) -> Vec<(i64, u32)> {
+        self.batch_of.get(&run).map_or(vec![run], |batch| self.batches[*batch].1.clone())
+    }
+
+    /// How many slots these runs take.
+    pub(super) fn slots(&self, runs: impl Iterator<Item = (i64, u32)>) -> usize {
+        runs.map(|run| self.batch_of.get(&run).ok_or(run)).collect::<BTreeSet<_>>().len()
     }
 
     /// The calls that may have changed this job.

@@ -20,6 +20,7 @@ mod task;
 mod workload;
 
 // Playing it
+mod batches;
 mod crew;
 mod fronts;
 mod handler;

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use futures_lite::future::block_on;
 use venturi::{
-    Backoff, CancellationToken, Database, Event, JournalEvent, Observed, Schedule, ShutdownReport, r#async, blocking,
+    Backoff, Batch, CancellationToken, Database, Event, JournalEvent, Observed, Schedule, ShutdownReport, r#async,
+    blocking,
 };
 
 use super::cluster::USER;
@@ -42,6 +43,9 @@ macro_rules! register {
             None => with_kind!(K = $kind, $it.register::<Job<K, $renamed>>()),
             Some(Share::AtMostOne) => with_kind!(K = $kind, $it.register_capped::<Job<K, $renamed>>(1)),
             Some(Share::AtLeastOne) => with_kind!(K = $kind, $it.register_reserved::<Job<K, $renamed>>(1)),
+            Some(Share::Batches(jobs, linger)) => {
+                with_kind!(K = $kind, $it.register_batch::<Job<K, $renamed>>(Batch::up_to(jobs).linger(ms(linger))))
+            }
         }
     };
 }

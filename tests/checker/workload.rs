@@ -86,6 +86,8 @@ pub(super) struct WorkerSpec {
 pub(super) enum Share {
     AtMostOne,
     AtLeastOne,
+    /// Any, and each takes a batch of so many jobs, which lingers for this time.
+    Batches(usize, u64),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -343,10 +345,15 @@ impl Workload {
 }
 
 impl WorkerSpec {
-    /// True if the worker may run so many jobs of its first kind, and so many of the others.
+    /// The most jobs in one slot.
+    pub(super) fn batch_size(&self) -> usize {
+        if let Some(Share::Batches(jobs, _)) = self.share { jobs } else { 1 }
+    }
+
+    /// True if the worker may use so many slots for its first kind, and so many for the others.
     pub(super) fn fits(&self, first: usize, others: usize) -> bool {
         match self.share {
-            None => first + others <= self.slots,
+            None | Some(Share::Batches(..)) => first + others <= self.slots,
             Some(Share::AtMostOne) => first <= 1 && first + others <= self.slots,
             Some(Share::AtLeastOne) => first.max(1) + others <= self.slots,
         }

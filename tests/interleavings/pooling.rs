@@ -19,7 +19,7 @@ use crate::job::task::{Priority, Task};
 use crate::panic_boundary::Contained;
 use crate::threads::inbox::Inbox;
 use crate::threads::pool::Pool;
-use crate::threads::runner::run;
+use crate::threads::runner::BlockingRunner;
 use crate::threads::runs::RunHandles;
 use crate::worker::{Input, Start};
 
@@ -68,7 +68,7 @@ struct Rig {
 fn rig(most: usize) -> Rig {
     let (reports, inputs) = unbounded();
     let started = Started::default();
-    let runners = vec![Some(run::<Started, Short> as _), Some(run::<Started, UntilCancelled> as _)];
+    let runners = vec![Some(BlockingRunner::of_jobs::<Short>()), Some(BlockingRunner::of_jobs::<UntilCancelled>())];
     let state = Contained::new(Arc::clone(&started));
     let inbox = Inbox::new(move |input| drop(reports.send(input)), WorkerInfo::for_tests());
     let pool = Pool::new(runners, Arc::new(state), inbox.clone(), most);
@@ -89,6 +89,7 @@ impl Rig {
             lane: None,
             suspect: false,
             expired: false,
+            start_by: None,
             id: id(job),
             kind: String::new(),
             priority: Priority::Normal,

@@ -63,6 +63,32 @@ impl Operation for Complete {
     }
 }
 
+/// The completions of a batch, in the order of their jobs. They have the same worker and note.
+#[derive(Clone, Debug)]
+pub(crate) struct CompleteAll(pub(crate) Vec<Complete>);
+
+impl Operation for CompleteAll {
+    /// The first job that was not completed.
+    type Output = Option<i64>;
+    const TEXT: Text = sql!("complete_all");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let rows: &[&Complete] = &Vec::from_iter(&self.0);
+        vec![
+            param(rows.first().map(|row| &*row.worker)),
+            column(rows, |row| row.id.job),
+            column(rows, |row| row.id.run),
+            param(rows.first().and_then(|row| row.note.as_deref())),
+            column(rows, |row| row.attachment.as_deref().map(AsJson)),
+        ]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        get(only(rows)?, "missed")
+    }
+}
+
 /// The newest entries, for the job's own handler.
 #[derive(Clone, Debug)]
 pub(crate) struct History {

@@ -130,8 +130,10 @@ pub(crate) fn samples() -> Vec<Statement> {
 pub(crate) fn samples_inside() -> Vec<Statement> {
     let id = RunId { job: 1, run: 1 };
     let (note, attachment) = (Some("note".into()), Some(json("[1]")));
+    let complete = Complete { worker: ME.into(), id, note, attachment };
     vec![
-        Complete { worker: ME.into(), id, note, attachment }.into(),
+        complete.clone().into(),
+        CompleteAll(vec![complete]).into(),
         Enqueue { calls: vec![NewJobs::new(vec![job("a")])], channel: Some("c".into()) }.into(),
         EnqueueKeyed {
             rows: vec![keyed("k", Some(Decision::With(Some(json("1"))))), keyed("l", None)],
@@ -354,6 +356,7 @@ pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         attachment: None,
         carry: None,
         unstarted: false,
+        suspect: false,
         waits: Vec::new(),
     }
 }

@@ -9,7 +9,6 @@ use std::time::{Duration, UNIX_EPOCH};
 use serde::{Deserialize, Serialize};
 use serde_json::value::to_raw_value;
 
-use super::super::runner;
 use super::super::runs::RunHandles;
 use super::*;
 use crossbeam_channel::{Receiver, unbounded};
@@ -84,7 +83,7 @@ struct Rig {
 }
 
 fn pool(most: usize) -> Rig {
-    let runners = vec![Some(runner::run::<Arc<Seen>, PoolJob> as BlockingRunner<Arc<Seen>>)];
+    let runners = vec![Some(BlockingRunner::of_jobs::<PoolJob>())];
     let (seen, shutdown) = (Arc::new(Seen::default()), CancellationToken::new());
     let (reports, inputs) = unbounded();
     let inbox = Inbox::new(move |input| drop(reports.send(input)), WorkerInfo::for_tests());
@@ -105,6 +104,7 @@ impl Rig {
         let job = ClaimedJob {
             suspect: false,
             expired: false,
+            start_by: None,
             id: id(job),
             kind: PoolJob::KIND.to_owned(),
             priority: Priority::Normal,

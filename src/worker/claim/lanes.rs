@@ -107,7 +107,8 @@ impl Lanes {
             claim.room.push(asked.next_if(|(kind, _)| *kind == name).map_or(0, |(_, room)| room));
         }
         claim.spare = self.spare;
-        claim.round = Some(Round { cursor: self.cursor.clone(), bounded: self.is_bounded(cx) });
+        let reads_deadlines = cx.rules.kinds.iter().any(|rule| rule.batch.is_some_and(|it| !it.linger.is_zero()));
+        claim.round = Some(Round { cursor: self.cursor.clone(), bounded: self.is_bounded(cx), reads_deadlines });
     }
 
     pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {

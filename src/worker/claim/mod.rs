@@ -1,8 +1,10 @@
-//! Decides when to claim jobs, and which. A claim takes one job for each free slot.
+//! Decides when to claim jobs, and which. A claim takes one job for each free slot, or the jobs that open batches
+//! have room for.
 
 pub(crate) mod contention;
 mod demand;
 mod fairness;
+mod filling;
 mod lanes;
 mod poll;
 mod priority_turns;
@@ -14,7 +16,7 @@ mod vacancies;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-use super::capacity::Capacity;
+use super::capacity::{Capacity, Class};
 use super::kinds::KindRule;
 use super::notice::Effect;
 use super::quarantine::Quarantine;
@@ -30,6 +32,7 @@ use crate::worker::prelude::*;
 use contention::Contention;
 use demand::Demand;
 use fairness::{NameTurns, Yielding};
+use filling::Filling;
 use lanes::Lanes;
 use poll::Poll;
 use priority_turns::{Floor, PriorityTurns};
@@ -40,6 +43,7 @@ use throttle::Throttle;
 pub(super) struct Claimer {
     plain: Demand,
     reserved: Demand,
+    filling: Filling,
     lanes: Option<Lanes>,
     poll: Poll,
     /// The claim of the work connection.
@@ -67,8 +71,7 @@ struct Scope {
     floor: Floor,
     /// It left out jobs that yield.
     yielded: bool,
-    /// It was only for kinds with reserved slots, because no other slot was free.
-    reserved: bool,
+    class: Class,
 }
 
 /// How the last claim has ended.
@@ -83,9 +86,11 @@ impl Claimer {
     pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
         let rules = &cx.rules;
         let names = NameTurns::new(rules);
+        let batches: usize = rules.kinds.iter().filter_map(|kind| kind.batch).map(|batch| batch.jobs).sum();
         Self {
             plain: Demand::Wanted,
             reserved: Demand::Wanted,
+            filling: Filling::new(),
             lanes: None,
             poll: Poll::new(cx),
             in_flight: None,
@@ -96,7 +101,7 @@ impl Claimer {
                 .map(|(nth, _)| nth)
                 .collect(),
             cooling: BTreeSet::new(),
-            size: BatchSize::of_jobs(rules.config.concurrency),
+            size: BatchSize::of_jobs(rules.config.concurrency.max(batches)),
             start: ClaimStart::new(rules.kinds.len(), !names.are_several()),
             contention: Contention::default(),
             priorities: PriorityTurns::new(rules.config.priority_ratio, rules.seed),
@@ -129,7 +134,8 @@ impl Claimer {
         let timers = [self.poll.timer(), self.contention.timer(), self.throttle.timer(), self.start.timer()];
         let own = cx.soonest(self.quarantine.timers().chain(timers)).filter(|_| cx.can_start_jobs());
         let sharing = self.sharing.as_ref().and(Sharing::patience(cx).after(cx.now));
-        [own, sharing, self.lanes.as_ref().and_then(|lanes| lanes.deadline(cx))].into_iter().flatten().min()
+        let lanes = self.lanes.as_ref().and_then(|lanes| lanes.deadline(cx));
+        [own, sharing, lanes, Filling::deadline(cx)].into_iter().flatten().min()
     }
 
     pub(super) fn tick(&mut self, cx: &Context) {
@@ -142,6 +148,9 @@ impl Claimer {
         }
         for kind in self.lanes.as_mut().map(|lanes| lanes.tick(cx)).unwrap_or_default() {
             self.vacate(cx, kind);
+        }
+        if self.in_flight.as_ref().is_none_or(|scope| scope.class != Class::Batches) {
+            self.filling.tick(cx);
         }
     }
 
@@ -192,22 +201,53 @@ impl Claimer {
 
     /// The claim to send now. `settling` are the results that the same exchange carries.
     pub(super) fn claim(&mut self, cx: &Context, link: Link, settling: &[Settlement]) -> Option<Claim> {
+        // Without a backlog, one claim finds all jobs, also those for batches.
+        if matches!(self.last, Last::Full) {
+            self.fill_batches(cx).or_else(|| self.fill_slots(cx, link, settling))
+        } else {
+            self.fill_slots(cx, link, settling).or_else(|| self.fill_batches(cx))
+        }
+    }
+
+    fn fill_slots(&mut self, cx: &Context, link: Link, settling: &[Settlement]) -> Option<Claim> {
         if !self.wants_jobs(cx) {
             return None;
         }
-        let stopped = settling.iter().filter_map(|it| cx.runs.get(it.id)).filter(|run| !run.is_running());
-        let ending: Vec<usize> = stopped.map(|run| run.kind).collect();
+        let ending = cx.runs.slots_freed_by(settling.iter().map(|it| it.id));
         let free = if link == Link::Work { cx.runs.free_slots_after(ending.len()) } else { ending.len() };
         let mut capacity = self.capacity(cx, &ending, free.min(cx.shutdown.claims_left()));
         if let Some(shared) = self.sharing.as_mut().map(|sharing| sharing.take(cx, capacity.slots())) {
             capacity = self.capacity(cx, &ending, shared);
         }
-        if capacity.slots() == 0 || capacity.reserved && !self.reserved.is_wanted() {
+        if capacity.slots() == 0 || capacity.class == Class::Reserved && !self.reserved.is_wanted() {
             return None;
         }
         cx.out.notice(Notice::ClaimSent);
+        let mut claim = self.plain_claim(cx, &capacity);
+        if link != Link::Work {
+            return Some(claim);
+        }
+        let turn = self.priorities.turn(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
+        claim.want = claim.want.min(i32::try_from(turn.slots).unwrap_or(i32::MAX));
+        claim.suspect = !cx.runs.have_suspect();
+        self.names.sent();
+        if capacity.class == Class::Reserved {
+            self.reserved = Demand::InFlight;
+        } else {
+            (self.plain, self.filling.demand, self.filling.floor) = (Demand::InFlight, Demand::InFlight, turn.floor);
+        }
+        Some(self.narrow(cx, claim, capacity.class, turn.floor))
+    }
+
+    /// The turns of priorities count slots, so they don't count these jobs.
+    fn fill_batches(&mut self, cx: &Context) -> Option<Claim> {
+        let capacity = self.claimable(Capacity::of_batches(cx, cx.shutdown.claims_left()));
+        if !self.filling.demand.is_wanted() || capacity.slots() == 0 {
+            return None;
+        }
+        self.filling.demand = Demand::InFlight;
         let claim = self.plain_claim(cx, &capacity);
-        Some(if link == Link::Work { self.narrow(cx, claim, capacity.reserved) } else { claim })
+        Some(self.narrow(cx, claim, Class::Batches, self.filling.floor))
     }
 
     fn plain_claim(&self, cx: &Context, capacity: &Capacity<'_>) -> Claim {
@@ -218,7 +258,7 @@ impl Claimer {
             worker: cx.rules.worker.clone(),
             kinds: named().map(|(name, _)| name).collect(),
             leases: named().map(|(_, kind)| kind.rule.lease.as_secs_f64()).collect(),
-            room: named().map(|(_, kind)| kind.rows(capacity.reserved)).collect(),
+            room: named().map(|(_, kind)| kind.rows(capacity.class)).collect(),
             floor: Floor::None.code(),
             want: i32::try_from(capacity.slots().min(self.size.get())).unwrap_or(i32::MAX),
             spare: self.contention.extra_rows(),
@@ -235,21 +275,16 @@ impl Claimer {
         }
     }
 
-    /// Adds what only the work connection cares for: priorities, suspects, lanes and locked rows.
-    fn narrow(&mut self, cx: &Context, mut claim: Claim, reserved: bool) -> Claim {
-        let turn = self.priorities.turn(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
-        claim.want = claim.want.min(i32::try_from(turn.slots).unwrap_or(i32::MAX));
-        claim.floor = turn.floor.code();
-        claim.suspect = !cx.runs.have_suspect();
+    /// Adds what only the work connection cares for: priorities, lanes and locked rows.
+    fn narrow(&mut self, cx: &Context, mut claim: Claim, class: Class, floor: Floor) -> Claim {
+        claim.floor = floor.code();
         self.lanes.iter_mut().for_each(|lanes| lanes.send(cx, &mut claim));
         claim.past_locked = claim.round.is_none()
             && if self.start.is_very_slow() { claim.bounds.is_none() } else { self.contention.steps_over_locks() };
         claim.passes_busy &= claim.round.is_none();
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
-        *(if reserved { &mut self.reserved } else { &mut self.plain }) = Demand::InFlight;
-        self.names.sent();
         let yielded = !self.yielding.0.is_empty();
-        self.in_flight = Some(Scope { want: claim.size(), floor: turn.floor, yielded, reserved });
+        self.in_flight = Some(Scope { want: claim.size(), floor, yielded, class });
         claim
     }
 
@@ -257,8 +292,7 @@ impl Claimer {
         let got = reply.size();
         self.size.answered(got, cx.since(sent_at));
         let scope = self.in_flight.take_if(|_| link == Link::Work);
-        self.priorities
-            .claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.as_ref().map_or(Floor::None, |it| it.floor));
+        let (class, floor) = scope.as_ref().map_or((Class::FreeSlots, Floor::None), |it| (it.class, it.floor));
         match scope {
             Some(scope) => self.learn(cx, &scope, sent_at, sent, &mut reply),
             // The work connection finds out why.
@@ -273,21 +307,27 @@ impl Claimer {
             self.wake();
         }
         let may_be_more = self.plain.is_wanted();
-        self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
+        if class != Class::Batches {
+            self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), floor);
+            self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
+        }
         if got > 0 {
             self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
             cx.out.observe(Event::Claimed { count: got });
         }
         reply.malformed.iter().for_each(|row| cx.out.effect(Effect::Settle(RunResult::unreadable(&cx.rules, row))));
-        cx.out.effect(Effect::Start(reply.jobs));
+        cx.out.effect(if class == Class::Batches { Effect::Fill(reply.jobs) } else { Effect::Start(reply.jobs) });
         cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
     }
 
     /// Learns from a reply whether to claim again, and how.
     fn learn(&mut self, cx: &Context, scope: &Scope, sent_at: Instant, sent: &Claim, reply: &mut ClaimReply) {
         let is_full = reply.size() >= scope.want;
-        let mut left_some_out = scope.reserved || scope.yielded || !scope.floor.is_none();
-        if scope.reserved {
+        let mut left_some_out = scope.class != Class::FreeSlots || scope.yielded || !scope.floor.is_none();
+        if scope.class == Class::Batches {
+            let may_be_more = is_full || self.widen(scope, sent) || reply.saw_more();
+            self.filling.claimed(cx, may_be_more);
+        } else if scope.class == Class::Reserved {
             let may_be_more = is_full || self.widen(scope, sent);
             self.reserved.ended(may_be_more);
             if !self.reserved.is_wanted() {
@@ -296,12 +336,14 @@ impl Claimer {
             }
         } else if is_full {
             (self.last, self.plain) = (Last::Full, Demand::Wanted);
+            self.filling.claimed(cx, true);
             self.names.full();
             self.contention.full(cx, sent.past_locked);
         } else {
             left_some_out = self.widen(scope, sent) || self.names.short();
             let may_be_more = left_some_out || self.explain_short(cx, sent, reply);
             self.plain.ended(may_be_more);
+            self.filling.claimed(cx, may_be_more || reply.saw_more());
             self.last = Last::Short;
         }
         self.start.claimed(cx, sent_at, sent, reply);
@@ -314,7 +356,7 @@ impl Claimer {
         if more || has_new_turns && is_full {
             self.claim_again();
         }
-        if more && reply.size() > 0 && !scope.reserved {
+        if more && reply.size() > 0 && scope.class == Class::FreeSlots {
             // Jobs were left waiting, so less urgent ones need their turns.
             self.last = Last::Full;
         }
@@ -324,6 +366,7 @@ impl Claimer {
     fn widen(&mut self, scope: &Scope, sent: &Claim) -> bool {
         if !scope.floor.is_none() {
             // The next claim takes all priorities, because this one was not full.
+            self.filling.floor = Floor::None;
         } else if scope.yielded {
             self.yielding.0.clear();
         } else {
@@ -334,7 +377,7 @@ impl Claimer {
 
     /// Finds out why a claim for all jobs came back short. Returns `true` if another one should follow at once.
     fn explain_short(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) -> bool {
-        let (got, saw_more) = (reply.size(), reply.looked > u64::try_from(reply.size()).unwrap_or(u64::MAX));
+        let (got, saw_more) = (reply.size(), reply.saw_more());
         self.contention.ran_out();
         if let Some(lanes) = &reply.lanes {
             // Limits may hold back the rest, and then there is nothing to try again.
@@ -425,7 +468,7 @@ impl Claimer {
 
     /// True if there is demand for the class of claims that these slots allow.
     fn claims(&self, capacity: &Capacity<'_>) -> bool {
-        self.plain.is_wanted() && (self.reserved.is_wanted() || !capacity.reserved)
+        self.plain.is_wanted() && (self.reserved.is_wanted() || capacity.class != Class::Reserved)
     }
 
     fn wants_jobs(&self, cx: &Context) -> bool {
@@ -433,13 +476,16 @@ impl Claimer {
         expects_jobs && cx.is_running() && !self.throttle.timer().is_running(cx.now)
     }
 
-    /// How many jobs the work connection is claiming.
+    /// For how many slots the work connection is claiming.
     fn claiming(&self) -> usize {
-        self.in_flight.as_ref().map_or(0, |scope| scope.want)
+        self.in_flight.as_ref().filter(|scope| scope.class != Class::Batches).map_or(0, |scope| scope.want)
     }
 
     fn capacity<'a>(&self, cx: &'a Context, ending: &[usize], free: usize) -> Capacity<'a> {
-        let mut capacity = Capacity::new(cx, ending, free);
+        self.claimable(Capacity::new(cx, ending, free))
+    }
+
+    fn claimable<'a>(&self, mut capacity: Capacity<'a>) -> Capacity<'a> {
         capacity.kinds.retain(|kind| !self.undeclared.contains(&kind.index) && !self.cooling.contains(&kind.index));
         capacity
     }
@@ -479,5 +525,6 @@ impl Claimer {
         self.names.wake();
         self.plain.raise();
         self.reserved.raise();
+        self.filling.demand.raise();
     }
 }

@@ -6,13 +6,13 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use crate::handler::cancellation::CancelReason;
 use crate::job::id::RunId;
 use crate::time::later;
+use crate::worker::RENEWALS_PER_LEASE;
+use crate::worker::notice::Effect;
 use crate::worker::prelude::*;
 use crate::worker::queries::renew::Renew;
 use crate::worker::runs::run::RowState;
-use crate::worker::{Output, RENEWALS_PER_LEASE};
 
 /// The shortest time between two renewals, even for a very short lease.
 const MIN_INTERVAL: Duration = Duration::from_millis(300);
@@ -86,7 +86,7 @@ impl Renewer {
         let cancelled: BTreeMap<RunId, bool> = renewed.into_iter().collect();
         for (id, run) in sent.rows.iter().filter_map(|(id, _)| Some((*id, cx.runs.get(*id)?))) {
             match cancelled.get(&id) {
-                Some(true) => cx.out.output(Output::Cancel(id, CancelReason::Requested)),
+                Some(true) => cx.out.effect(Effect::Cancel(id)),
                 None if run.row == RowState::Claimed => cx.out.notice(Notice::ReconcileWanted),
                 _ => {}
             }

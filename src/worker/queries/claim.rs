@@ -41,7 +41,7 @@ const ALLOWED: &str =
 
 impl Look {
     pub(super) fn params(self) -> usize {
-        if self == Self::InLanes { 12 } else { 15 }
+        if self == Self::InLanes { 13 } else { 15 }
     }
 
     /// Puts the parts of this look into a template.
@@ -65,6 +65,7 @@ impl Look {
             ("{head}", &head(ROWS, lock)),
             ("{take}", include_str!("parts/take.sql")),
             ("{locked}", &locked),
+            ("{start_by}", include_str!("parts/start_by.sql")),
             ("{stale}", include_str!("parts/stale.sql")),
         ];
         parts.iter().fold(template.to_owned(), |sql, (place, part)| with_part(&sql, place, part))
@@ -112,6 +113,8 @@ pub(crate) struct Round {
     pub(crate) cursor: Option<String>,
     /// Begin to read at the cursor. The claim may then miss jobs.
     pub(crate) bounded: bool,
+    /// Read the latest start of each job, which costs a look-up.
+    pub(crate) reads_deadlines: bool,
 }
 
 /// The first keys that a claim reads: one for each of its kinds and, within it, each priority.
@@ -126,6 +129,11 @@ impl ClaimReply {
     /// How many rows were claimed.
     pub(crate) fn size(&self) -> usize {
         self.jobs.len() + self.malformed.len()
+    }
+
+    /// True if the claim has seen jobs that it did not get.
+    pub(crate) fn saw_more(&self) -> bool {
+        self.looked > u64::try_from(self.size()).unwrap_or(u64::MAX) || self.lanes.as_ref().is_some_and(|it| it.more)
     }
 }
 
@@ -175,7 +183,7 @@ impl Claim {
             param(self.suspect),
         ];
         if let Some(round) = &self.round {
-            params.extend([param(round.cursor.as_deref()), param(round.bounded)]);
+            params.extend([param(round.cursor.as_deref()), param(round.bounded), param(round.reads_deadlines)]);
             return params;
         }
         let (created_at, ids) = self.bounds.as_ref().map_or((&[][..], &[][..]), |it| (&it.created_at, &it.ids));
@@ -293,6 +301,7 @@ fn claimed_job(id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
         failure_count: get(row, "failure_count")?,
         suspect: get(row, "suspect")?,
         expired: get(row, "too_late")?,
+        start_by: get(row, "start_by").ok().flatten(),
         payload: payload(row, "payload")?,
         carry: json(row, "carry")?,
         trace: get::<Option<&str>>(row, "trace")?.map(Arc::from),

@@ -1,6 +1,6 @@
 -- claim: take up to `want` ready jobs of the given kinds, in the order of priority, created_at and id.
 -- Paused kinds are left alone, and kinds that need more than this code knows. A suspect is a job that was lost with its worker twice
--- in a row, so it may be what ends the process. A worker runs one of them at a time.
+-- in a row, or whose batch has panicked. It may be the cause, so a worker runs one of them at a time.
 -- Rows: the claimed jobs, in no order, each with
 --   looked bigint       candidates read. If looked > rows < want, other workers took some first: ask again with twice the spare
 --                       rows, and then with claim_locking.

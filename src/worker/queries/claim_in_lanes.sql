@@ -6,6 +6,7 @@
 -- Locks: as choose_by_turns. It waits for other claims of a kind that has a limit or a rate in all.
 -- Index: turn_due, turn_pkey, lane_change_pkey, live_lanes, live_ready, live_begun, live_shared, finished_stops, and the keys of limits.
 SELECT c.*,
+  {start_by},
   {stale}
 FROM {schema}.claim_jobs($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
                          $11::text, $12::bool, NULL, NULL) c

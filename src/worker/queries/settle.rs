@@ -50,6 +50,8 @@ pub(crate) struct Settlement {
     pub(crate) carry: Option<Json>,
     /// The handler never began. So the job keeps the deadline for its start.
     pub(crate) unstarted: bool,
+    /// Its next run must be alone, because it may have caused a panic.
+    pub(crate) suspect: bool,
     /// The waits of a paused job.
     pub(crate) waits: Vec<Wait>,
 }
@@ -111,6 +113,7 @@ impl Settle {
             params.push(column(&rows, |row| row.unstarted));
             let is_pause = |row: &Settlement| row.outcome == JournalEvent::Paused;
             params.push(column(&rows, |row| is_pause(row).then(|| AsJson(Wait::encode_all(&row.waits)))));
+            params.push(column(&rows, |row| row.suspect));
         }
         params
     }

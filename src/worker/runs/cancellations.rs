@@ -7,10 +7,9 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use super::run::{RowState, Run};
-use crate::handler::cancellation::CancelReason;
 use crate::job::id::RunId;
 use crate::sql::notification::CancelledJobs;
-use crate::worker::Output;
+use crate::worker::notice::Effect;
 use crate::worker::prelude::*;
 use crate::worker::queries::cancellations::Cancellations;
 
@@ -86,7 +85,7 @@ impl Cancelling {
     fn checked(&mut self, cx: &Context, sent: &Cancellations, reply: Replied<'_, Cancellations>) -> Handled {
         for id in reply.inspect_err(|_| self.named.extend(sent.runs.iter().map(|id| id.job)))? {
             if cx.runs.get(id).is_some_and(Run::is_running) {
-                cx.out.output(Output::Cancel(id, CancelReason::Requested));
+                cx.out.effect(Effect::Cancel(id));
             }
         }
         Ok(())

@@ -1,8 +1,9 @@
 //! Decides which jobs may run again beside their own threads that hang, so that they can use up their attempts.
 //!
-//! Such a retry may hang, too. So all of them together leave one slot, and one place under the cap of their kind.
+//! Such a retry may hang, too. So all of them together leave one slot, and one place under the cap of their kind. The jobs of
+//! a batch count as one.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Runs;
 
@@ -12,18 +13,24 @@ impl Runs {
         if hung.is_empty() {
             return Vec::new();
         }
-        // The kind of each run that may never give its slot back.
+        // The kind in each slot that may never be free again.
         let stuck = self.running().filter(|(id, run)| hung.contains(&id.job) || run.row.is_over());
-        let mut stuck: Vec<usize> = stuck.map(|(_, run)| run.kind).collect();
+        let stuck: BTreeMap<_, _> = stuck.map(|(id, run)| (run.batch.unwrap_or(id), run.kind)).collect();
+        let (mut stuck, mut batches): (Vec<usize>, _) = (stuck.into_values().collect(), BTreeSet::new());
         let reserved: usize = self.rules.kinds.iter().map(|rule| rule.reserved).sum();
         let may_retry = |job: &i64| {
             let Some((_, run)) = self.of_job(*job).next() else { return false };
             let Some(rule) = self.rules.kind(run.kind) else { return false };
+            let is_hung = self.of_job(*job).all(|(_, run)| run.is_hung);
+            if run.batch.is_some_and(|batch| batches.contains(&batch)) {
+                return is_hung;
+            }
             let of_kind = stuck.iter().filter(|kind| **kind == run.kind).count();
-            let fits = self.of_job(*job).all(|(_, run)| run.is_hung)
+            let fits = is_hung
                 && stuck.len() + 1 + reserved < self.rules.config.concurrency + rule.reserved
                 && rule.cap.is_none_or(|cap| of_kind + 1 < cap);
             stuck.extend(fits.then_some(run.kind));
+            batches.extend(run.batch.filter(|_| fits));
             fits
         };
         hung.into_iter().filter(may_retry).collect()

@@ -3,15 +3,16 @@
 //! A slot is free again when the handler has stopped **and** the server has taken the result. A thread whose job has timed
 //! out still works, so it keeps its slot.
 
+mod batches;
 pub(super) mod cancellations;
 mod hung;
 pub(super) mod result;
 pub(super) mod run;
 pub(super) mod stall;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use super::notice::{Effect, Notice, Outbox, Stop, Stopped};
 use super::timer::Timer;
@@ -23,14 +24,18 @@ use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::time::later;
 
+use batches::Batches;
 use result::RunResult;
 use run::{Abort, AbortReason, HandlerState, RowState, Run};
 
 pub(crate) struct Runs {
     runs: BTreeMap<RunId, Run>,
+    batches: Batches,
+    /// The slots that are taken.
+    slots: usize,
     per_kind: Vec<usize>,
     suspects: usize,
-    /// How many handlers have not stopped.
+    /// How many handlers have not stopped. A batch has one.
     handlers: usize,
     told: Told,
     thread_returned_at: Option<Instant>,
@@ -50,7 +55,18 @@ impl Runs {
     pub(super) fn new(rules: &Rc<Rules>, out: &Outbox) -> Self {
         let (runs, per_kind, told) = (BTreeMap::new(), vec![0; rules.kinds.len()], Told::Nothing);
         let (rules, out) = (Rc::clone(rules), out.clone());
-        Self { runs, per_kind, suspects: 0, handlers: 0, told, thread_returned_at: None, rules, out }
+        Self {
+            runs,
+            batches: Batches::default(),
+            slots: 0,
+            per_kind,
+            suspects: 0,
+            handlers: 0,
+            told,
+            thread_returned_at: None,
+            rules,
+            out,
+        }
     }
 
     pub(crate) fn get(&self, id: RunId) -> Option<&Run> {
@@ -65,9 +81,21 @@ impl Runs {
         self.free_slots_after(0)
     }
 
-    /// Once this many results are settled. There may be more runs than slots, if an exchange has claimed but could not settle.
-    pub(super) fn free_slots_after(&self, settled: usize) -> usize {
-        (self.rules.config.concurrency + settled).saturating_sub(self.runs.len())
+    /// Once this many more are free. More may be taken than there are, if an exchange has claimed but could not settle.
+    pub(super) fn free_slots_after(&self, freed: usize) -> usize {
+        (self.rules.config.concurrency + freed).saturating_sub(self.slots)
+    }
+
+    /// The kind in each slot that becomes free when the results of these runs are settled.
+    pub(super) fn slots_freed_by(&self, settled: impl Iterator<Item = RunId>) -> Vec<usize> {
+        let mut counts: BTreeMap<RunId, usize> = BTreeMap::new();
+        let mut is_last = |batch: RunId| {
+            let count = counts.entry(batch).or_default();
+            *count += 1;
+            *count == self.batches.runs(batch).len()
+        };
+        let stopped = settled.filter_map(|id| self.get(id)).filter(|run| !run.is_running());
+        stopped.filter(|run| run.batch.is_none_or(&mut is_last)).map(|run| run.kind).collect()
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (RunId, &Run)> {
@@ -85,7 +113,8 @@ impl Runs {
 
     /// How many of the handlers are threads.
     pub(super) fn threads(&self) -> usize {
-        self.running().filter(|(_, run)| run.blocking).count()
+        let threads = self.running().filter(|(_, run)| run.blocking);
+        threads.map(|(id, run)| run.batch.unwrap_or(id)).collect::<BTreeSet<_>>().len()
     }
 
     pub(super) fn thread_returned_at(&self) -> Option<Instant> {
@@ -121,53 +150,88 @@ impl Runs {
         self.runs.values().flat_map(Run::timers)
     }
 
-    /// Starts a claimed job. Gives it back if it can't run here, and cancels it if it comes too late.
-    pub(super) fn start(&mut self, now: Instant, job: ClaimedJob) {
-        let (id, index) = (job.id, self.rules.kind_index(&job.kind));
-        let release = |why| self.out.effect(Effect::Settle(RunResult::released(id, index, why)));
-        let Some((kind, rule)) = index.zip(self.rules.kind(index)) else {
-            return release("claimed a kind that is not registered");
-        };
-        // An earlier run that has stopped is over, because the server has given its job away. The reply that says so may still be in
-        // flight on the other connection.
-        if self.of_job(id.job).any(|(_, run)| run.is_running() && !run.is_hung) {
-            release("an earlier run has not stopped");
-            // Most likely the earlier run's claim was lost, or the reply that its result was stored.
-            self.runs.iter_mut().filter(|(it, _)| it.job == id.job).for_each(|(_, run)| run.superseded = true);
-            return self.out.notice(Notice::ReconcileWanted);
+    /// Starts jobs that were claimed for free slots.
+    pub(super) fn start(&mut self, now: Instant, jobs: Vec<ClaimedJob>) {
+        for job in jobs {
+            let Some(kind) = self.admit(&job) else { continue };
+            if let Some(limits) = self.rules.kind(kind).and_then(|rule| rule.batch) {
+                self.add_to_batch(now, kind, limits, job);
+                continue;
+            }
+            self.insert(now, kind, &job, None);
+            self.observe_start(kind, &job, Duration::ZERO);
+            self.out.output(Output::Start(Box::new(self.start_of(kind, job))));
         }
-        if job.expired {
-            return self.out.effect(Effect::Settle(RunResult::expired(id, kind, job.parent)));
-        }
-        if self.told != Told::Nothing {
-            return release("claimed while shutting down");
-        }
-        let twin = self.runs.insert(id, Run::new(now, kind, rule.blocking, &job));
-        debug_assert!(twin.is_none(), "a run is claimed once");
-        self.per_kind.get_mut(kind).into_iter().for_each(|count| *count += 1);
-        self.suspects += usize::from(job.suspect);
-        self.handlers += 1;
-        let waited = job.waited();
-        self.out.output(Output::Start(Box::new(Start { id, kind, job, report_start: rule.timeout.is_some() })));
-        self.out.observe(Event::Started { job: id.job_id(), run: id.run_count(), kind: rule.kind, waited });
-        self.out.notice(Notice::RunStarted(id, kind));
+        self.start_full_batches(now);
     }
 
-    /// Its timeout counts from now. After a forced shutdown there is none.
-    pub(super) fn handler_started(&mut self, now: Instant, id: RunId) {
-        if let Some(run) = self.runs.get_mut(&id).filter(|_| self.told != Told::Abort) {
-            run.timeout.set(self.rules.timeout_of(run.kind).map(|timeout| later(now, timeout)));
+    /// Returns the kind of a job that may start. Gives it back if it can't run here, and cancels it if it comes too late.
+    fn admit(&mut self, job: &ClaimedJob) -> Option<usize> {
+        let (id, index) = (job.id, self.rules.kind_index(&job.kind));
+        let release = |why| RunResult::released(id, index, why);
+        let result = match index {
+            None => release("claimed a kind that is not registered"),
+            // An earlier run that has stopped is over, because the server has given its job away. The reply that says so may still be
+            // in flight on the other connection.
+            Some(_) if self.of_job(id.job).any(|(_, run)| run.is_running() && !run.is_hung) => {
+                // Most likely the earlier run's claim was lost, or the reply that its result was stored.
+                self.runs.iter_mut().filter(|(it, _)| it.job == id.job).for_each(|(_, run)| run.superseded = true);
+                self.out.notice(Notice::ReconcileWanted);
+                release("an earlier run has not stopped")
+            }
+            Some(kind) if job.expired => RunResult::expired(id, kind, job.parent),
+            Some(_) if self.told != Told::Nothing => release("claimed while shutting down"),
+            Some(kind) => return Some(kind),
+        };
+        self.out.effect(Effect::Settle(result));
+        None
+    }
+
+    fn insert(&mut self, now: Instant, kind: usize, job: &ClaimedJob, batch: Option<RunId>) {
+        let blocking = self.rules.kind(kind).is_some_and(|rule| rule.blocking);
+        let twin = self.runs.insert(job.id, Run::new(now, kind, blocking, job, batch));
+        debug_assert!(twin.is_none(), "a run is claimed once");
+        self.suspects += usize::from(job.suspect);
+        if batch.is_none_or(|batch| self.batches.join(batch, job.id)) {
+            self.per_kind.get_mut(kind).into_iter().for_each(|count| *count += 1);
+            self.slots += 1;
+            self.handlers += 1;
         }
+        self.out.notice(Notice::RunStarted(job.id, kind));
+    }
+
+    fn start_of(&self, kind: usize, job: ClaimedJob) -> Start {
+        Start { id: job.id, kind, job, report_start: self.rules.timeout_of(kind).is_some() }
+    }
+
+    fn observe_start(&self, kind: usize, job: &ClaimedJob, lingered: Duration) {
+        let (kind, waited) = (self.rules.kind_name(kind), job.waited().saturating_add(lingered));
+        self.out.observe(Event::Started { job: job.id.job_id(), run: job.id.run_count(), kind, waited });
+    }
+
+    /// Its timeout counts from now, for all runs of a batch. After a forced shutdown there is none.
+    pub(super) fn handler_started(&mut self, now: Instant, id: RunId) {
+        let Some(run) = self.runs.get(&id).filter(|_| self.told != Told::Abort) else { return };
+        let timeout = self.rules.timeout_of(run.kind).map(|timeout| later(now, timeout));
+        for id in run.batch.into_iter().flat_map(|batch| self.batches.runs(batch)).chain([id]) {
+            self.runs.get_mut(&id).into_iter().for_each(|run| run.timeout.set(timeout));
+        }
+    }
+
+    fn stop(&mut self, id: RunId) {
+        let Some(run) = self.runs.get_mut(&id) else { return };
+        run.handler = if run.row == RowState::Unsettled { HandlerState::StoppedLate } else { HandlerState::Stopped };
+        self.handlers -= usize::from(run.batch.is_none_or(|batch| self.batches.stopped(batch)));
     }
 
     pub(super) fn handler_stopped(&mut self, now: Instant, id: RunId, report: RunReport) {
-        let Some(run) = self.runs.get_mut(&id) else { return self.out.notice(Notice::LateResult(id, None)) };
-        if !run.is_running() {
-            return;
+        match self.runs.get(&id).map(Run::is_running) {
+            Some(true) => self.stop(id),
+            Some(false) => return,
+            None => return self.out.notice(Notice::LateResult(id, None)),
         }
-        run.handler = if run.row == RowState::Unsettled { HandlerState::StoppedLate } else { HandlerState::Stopped };
+        let Some(run) = self.runs.get_mut(&id) else { return };
         run.has_children = report.has_children;
-        self.handlers -= 1;
         self.thread_returned_at = self.thread_returned_at.max(run.blocking.then_some(now));
         let ran = *run.ran.get_or_insert(now.saturating_duration_since(run.started_at));
         let how = match report.end {
@@ -223,7 +287,10 @@ impl Runs {
     fn remove(&mut self, id: RunId) {
         let Some(run) = self.runs.remove(&id) else { return };
         self.suspects -= usize::from(run.suspect);
-        self.per_kind.get_mut(run.kind).into_iter().for_each(|count| *count -= 1);
+        if run.batch.is_none_or(|batch| self.batches.leave(batch, id)) {
+            self.per_kind.get_mut(run.kind).into_iter().for_each(|count| *count -= 1);
+            self.slots -= 1;
+        }
         if run.superseded
             || run.suspect
             || self.has_job(id.job)
@@ -271,14 +338,26 @@ impl Runs {
             let patience = Timer::at(later(now, self.rules.config.abort_grace));
             run.abort.get_or_insert(Abort { reason: AbortReason::ClaimLost, patience });
         }
-        self.out.output(Output::Cancel(id, CancelReason::ClaimLost));
         let kind = self.rules.kind_name(run.kind);
+        if self.take_back(id, "not_started") {
+            // Claims have left this job alone meanwhile.
+            self.out.notice(Notice::Claimable);
+        } else {
+            self.out.output(Output::Cancel(id, CancelReason::ClaimLost));
+        }
         self.out.observe(Event::ClaimLost { job: id.job_id(), run: id.run_count(), kind });
+    }
+
+    pub(super) fn cancel(&mut self, id: RunId) {
+        if !self.take_back(id, "not_started") {
+            self.out.output(Output::Cancel(id, CancelReason::Requested));
+        }
     }
 
     /// Tells all handlers to end. No run starts from now on.
     pub(super) fn cancel_all(&mut self) {
         self.told = Told::Cancel;
+        self.take_back_open_batches();
         self.running().for_each(|(id, _)| self.out.output(Output::Cancel(id, CancelReason::Shutdown)));
     }
 

@@ -70,6 +70,8 @@ impl RunResult {
         let counts_as = match report.end {
             RunEnd::Aborted if run.has_timed_out() => CountsAs::TimedOut,
             RunEnd::NotStarted if !is_forced => CountsAs::Released("not_started"),
+            RunEnd::Aborted if !is_forced && run.batch.is_some() => CountsAs::Released("batch_aborted"),
+            RunEnd::BatchPanicked(_) => CountsAs::Released("batch_panicked"),
             RunEnd::Aborted | RunEnd::NotStarted => CountsAs::Released("shutdown_timeout"),
             RunEnd::Discarded => CountsAs::Released("discarded"),
             RunEnd::CompletedItself => CountsAs::CompletedItself,
@@ -114,9 +116,13 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             Settlement { attachment, carry, ..failed(id, backoff().and(Some(retry_in)), note(Some(message.into()))) }
         }
         RunEnd::Panicked(message) => match rules.config.panic_policy {
-            PanicPolicy::Retry => retried(message),
+            PanicPolicy::Retry => Settlement { suspect: run.batch.is_some(), ..retried(message) },
             PanicPolicy::Dead => Settlement { note: note(Some(message)), ..bare(id, JournalEvent::Dead) },
         },
+        RunEnd::BatchPanicked(message) => {
+            let note = note(Some(format!("its batch {message}")));
+            Settlement { note, suspect: true, ..bare(id, JournalEvent::Released) }
+        }
         RunEnd::Undecodable(message) => undecodable(rules, id, Some(run.kind), run.failure_count, message),
         RunEnd::Aborted if run.has_timed_out() => of_timeout(rules, id, run.kind, run.failure_count),
         RunEnd::NotStarted => Settlement { unstarted: true, ..bare(id, JournalEvent::Released) },
@@ -152,6 +158,7 @@ fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         attachment: None,
         carry: None,
         unstarted: false,
+        suspect: false,
         waits: Vec::new(),
     }
 }

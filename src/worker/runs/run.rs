@@ -3,15 +3,18 @@
 use std::time::{Duration, Instant};
 
 use crate::job::claimed::ClaimedJob;
+use crate::job::id::RunId;
 use crate::worker::timer::Timer;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Run {
     pub(crate) kind: usize,
     pub(super) blocking: bool,
+    /// The batch whose slot it shares.
+    pub(crate) batch: Option<RunId>,
     /// Failures before this run.
     pub(super) failure_count: i32,
-    /// The job was lost twice with its worker, so it may be what ends the process.
+    /// The job was lost twice with its worker, or its batch has panicked. It may be the cause.
     pub(super) suspect: bool,
     /// The job that waits for the end of this one.
     pub(crate) parent: Option<i64>,
@@ -81,10 +84,11 @@ pub(super) enum AbortReason {
 }
 
 impl Run {
-    pub(super) fn new(now: Instant, kind: usize, blocking: bool, job: &ClaimedJob) -> Self {
+    pub(super) fn new(now: Instant, kind: usize, blocking: bool, job: &ClaimedJob, batch: Option<RunId>) -> Self {
         Self {
             kind,
             blocking,
+            batch,
             failure_count: job.failure_count,
             suspect: job.suspect,
             parent: job.parent,

@@ -202,6 +202,7 @@ impl Server {
         let job = |id| ClaimedJob {
             suspect: false,
             expired: false,
+            start_by: None,
             id: RunId { job: id, run: 1 },
             kind: KIND.to_owned(),
             priority: Priority::Normal,

@@ -89,6 +89,7 @@ pub(super) fn kind(name: &'static str) -> KindRule {
         follow_up: None,
         cap: None,
         reserved: 0,
+        batch: None,
         limits: Limits::none(),
         blocking: false,
     }
@@ -238,6 +239,8 @@ pub(super) struct World {
     told: BTreeSet<usize>,
     sequence: u64,
     spins: (Duration, u32),
+    /// When each batch was started, and its size.
+    pub(super) batches: Vec<(Duration, usize)>,
     /// All workers that are added from now on share these slots.
     pub(super) shared_slots: Option<SharedSlots>,
     /// Nodes that other nodes have told about free slots.
@@ -283,6 +286,7 @@ impl World {
             told: BTreeSet::new(),
             sequence: 0,
             spins: (Duration::ZERO, 0),
+            batches: Vec::new(),
             shared_slots: None,
             woken: Arc::default(),
             overlaps: 0,
@@ -513,7 +517,9 @@ impl World {
             self.obey(node, output);
         }
         if let Some(engine) = &self.nodes[node].engine {
-            assert_eq!(engine.context().runs.handlers(), engine.context().runs.running().count());
+            let runs = &engine.context().runs;
+            let slots: BTreeSet<RunId> = runs.running().map(|(id, run)| run.batch.unwrap_or(id)).collect();
+            assert_eq!(runs.handlers(), slots.len());
         }
         self.wake_nodes();
         let deadline = self.nodes[node].engine.as_mut().and_then(Engine::deadline);
@@ -535,7 +541,8 @@ impl World {
                 self.nodes[node].connected.remove(&link);
             }
             Output::Execute(link, id, statement, lock_wait) => self.send(node, link, id, statement, lock_wait),
-            Output::Start(start) => self.start(node, *start),
+            Output::Start(start) => self.start(node, *start, None),
+            Output::StartBatch(starts) => self.start_batch(node, starts),
             Output::Cancel(id, reason) => {
                 self.nodes[node].cancels.push((self.time, id, reason));
                 self.cancel(node, id);

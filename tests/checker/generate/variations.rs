@@ -33,6 +33,11 @@ impl Generator {
         if self.used.contains(&F::Cooldowns) {
             workload.actions.insert(self.below(workload.actions.len()), Action::Lift);
         }
+        for worker in workload.workers.iter_mut().filter(|it| it.share.is_none()) {
+            if self.uses(F::BatchHandlers, 80) {
+                worker.share = Some(Share::Batches(self.pick(&[2, 5, 20]), self.pick(&[0, 0, 20, 300])));
+            }
+        }
     }
 
     fn vary_keys_and_cool_down(&mut self, action: &mut Action) {

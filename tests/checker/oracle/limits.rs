@@ -70,8 +70,8 @@ fn slots(history: &History, runs: &[&Run]) -> Option<Breach> {
     runs.iter().find_map(|run| {
         together.retain(|other| has_slot_beside(other, run));
         together.push(run);
-        let of_first = together.iter().filter(|it| it.kind == spec.kinds[0]).count();
-        (!spec.fits(of_first, together.len() - of_first))
+        let of_first = slots_taken(history, together.iter().filter(|it| it.kind == spec.kinds[0]));
+        (!spec.fits(of_first, slots_taken(history, &together) - of_first))
             .then(|| Check::Slots.of(run.job, format!("worker {} ran {} jobs at once", run.worker, together.len())))
     })
 }
@@ -81,9 +81,13 @@ fn shared_slots<'a>(history: &History, runs: impl Iterator<Item = &'a Run>) -> O
     runs.filter(|run| history.workers[run.worker].spec.shares_slots).find_map(|run| {
         together.retain(|other| has_slot_beside(other, run));
         together.push(run);
-        (together.len() > history.setup.shared_slots)
+        (slots_taken(history, &together) > history.setup.shared_slots)
             .then(|| Check::Slots.of(run.job, format!("{} jobs ran in the shared slots", together.len())))
     })
+}
+
+fn slots_taken<'a>(history: &History, runs: impl IntoIterator<Item = &'a &'a Run>) -> usize {
+    history.slots(runs.into_iter().map(|run| (run.job, run.number)))
 }
 
 fn has_slot_beside(earlier: &Run, run: &Run) -> bool {

@@ -98,11 +98,12 @@ fn schedule_is_kept(history: &History, run: &Run) -> Option<Breach> {
         .then(|| Check::ScheduleKept.of(run.job, format!("definition {nth} was replaced before its time")))
 }
 
-/// Each claim ends, unless its handler is held at the gate.
+/// Each claim ends, unless its handler is held at the gate, perhaps for another job of its batch.
 pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt>) {
     let is_held = |run: &Run| run.is_at_gate() && !history.workers[run.worker].spec.times_out;
-    for job in snapshot.with(Status::Claimed).filter(|job| !history.runs.get(&(job.id, job.runs)).is_some_and(is_held))
-    {
+    let waits =
+        |job: &JobRow| history.slot_of((job.id, job.runs)).iter().filter_map(|it| history.runs.get(it)).any(is_held);
+    for job in snapshot.with(Status::Claimed).filter(|job| !waits(job)) {
         debts.push(
             Check::ClaimEnds.of(job.id, format!("it stays claimed by worker {:?}", job.worker)).after(LONG_PATIENCE),
         );

@@ -1,9 +1,10 @@
 //! The seven rules, each in its file. `steps.rs` and `waits.rs` apply them to workflows, `retries.rs` and `cooldowns.rs` to
-//! failures, and `keys.rs` to debounced and unique jobs.
+//! failures, `keys.rs` to debounced and unique jobs, and `batches.rs` to batch handlers.
 //! The oracle knows the documents, and shares no code with the product.
 //!
 //! A [`Breach`] is wrong however slow the machine is. A [`Debt`] is only wrong if it stays.
 
+mod batches;
 mod cancelled;
 mod cooldowns;
 mod cost;
@@ -47,10 +48,10 @@ macro_rules! rules {
 
 rules! {
     "Nothing is lost": TaskRuns EndsOnce EndHasCause ChildrenKept RunRecorded ClaimEnds ListedOnce SignalArrives TimeHasJob
-        CarryKept MergeKept ScheduleKept SignalAnswer StepFinishes Attempts FamilyShown FollowUp;
+        CarryKept MergeKept ScheduleKept SignalAnswer StepFinishes Attempts FamilyShown FollowUp OwnOutcome;
     "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
     "Nothing is early": DueTime RetryAfter Cooldown Debounce Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
-    "Nothing exceeds a limit": Width Rate Slots Paused Overlap;
+    "Nothing exceeds a limit": Width Rate Slots BatchSize Paused Overlap;
     "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn;
     "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family;
     "Nothing costs more than its work": Runs Statements Rows Buffers Idle;
@@ -83,6 +84,7 @@ pub(super) fn judge(history: &History) -> Vec<Breach> {
         retries::judge,
         cooldowns::judge,
         keys::judge,
+        batches::judge,
         steps::judge,
         waits::judge,
     ];

@@ -57,14 +57,19 @@ impl<'a> Obstacles<'a> {
 
     /// A worker that has a slot for this kind.
     pub(super) fn free_worker(&self, kind: Kind) -> Option<usize> {
-        let owners = self.claimed.iter().filter_map(|job| job.worker);
-        let shared = owners.filter(|it| self.history.workers[*it].spec.shares_slots).count();
+        let slots = |counts: &dyn Fn(usize, Kind) -> bool| {
+            let jobs = self.claimed.iter().filter(|job| job.worker.is_some_and(|it| counts(it, job.kind)));
+            self.history.slots(jobs.map(|job| (job.id, job.runs)))
+        };
+        let shared = slots(&|owner, _| self.history.workers[owner].spec.shares_slots);
         self.history.workers.iter().enumerate().position(|(number, worker)| {
-            let kinds = self.claimed.iter().filter(|job| job.worker == Some(number)).map(|job| job.kind).chain([kind]);
-            let (first, others): (Vec<_>, Vec<_>) = kinds.partition(|it| *it == worker.spec.kinds[0]);
+            let [first, others] = [true, false].map(|is_first| {
+                let counts = |kind| (kind == worker.spec.kinds[0]) == is_first;
+                slots(&|owner, kind| owner == number && counts(kind)) + usize::from(counts(kind))
+            });
             !worker.gone
                 && worker.spec.kinds.contains(&kind)
-                && worker.spec.fits(first.len(), others.len())
+                && worker.spec.fits(first, others)
                 && (!worker.spec.shares_slots || shared < self.history.setup.shared_slots)
         })
     }

@@ -77,7 +77,7 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         let mut workers = history.workers.iter().filter(|it| it.spec.kinds.contains(&kind));
         let (Some(worker), None) = (workers.next(), workers.next()) else { continue };
         let lanes = group(runs, |run| run.claim.lane.clone());
-        let most = 3 * worker.spec.slots + 3;
+        let most = 3 * worker.spec.slots * worker.spec.batch_size() + 3;
         let rivals: Vec<_> = lanes.values().filter(|runs| runs.len() > most).collect();
         for lane in lanes.values() {
             let has_cooled =

@@ -1,9 +1,13 @@
 //! The end of a run, after its handler has returned.
 
 use super::steps::check_commits;
+use crate::handler::batch::{BatchCall, Returned};
 use crate::handler::context::Context;
 use crate::handler::outcome::{Outcome, TaskError};
+use crate::handler::report::ReportGuard;
 use crate::job::crash::Moment;
+use crate::job::task::Task;
+use crate::panic_boundary::GuardedFuture;
 
 /// How the run ends. A wait, a refused step or a step that was not committed may decide that, whatever the handler has returned.
 pub(crate) fn outcome<C>(
@@ -21,6 +25,20 @@ pub(crate) fn outcome<C>(
         crasher.into_iter().for_each(|crasher| crasher.pass(Moment::BeforeResult(in_words(&result))));
         result
     }
+}
+
+/// Ends the runs of a batch. Their reports are sent when the guards are dropped.
+pub(crate) async fn end_batch<T: Task>(mut call: BatchCall<T>, returned: Returned) -> Vec<ReportGuard> {
+    let mut guards = Vec::with_capacity(call.jobs.len());
+    while let Some((job, result)) = call.next(&returned) {
+        let judged = result.zip(job.context.0.as_ref()).map(|(result, context)| outcome(context, result));
+        let result = match judged {
+            Some(judged) => Some(GuardedFuture::new(Box::new(|| judged)).await),
+            None => None,
+        };
+        guards.push(job.report(result));
+    }
+    guards
 }
 
 fn in_words(result: &Result<Outcome, TaskError>) -> String {

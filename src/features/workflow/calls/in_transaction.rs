@@ -8,10 +8,14 @@ use crate::error::Error;
 use crate::features::transactions::calls::{Borrowed, Client, no_transaction};
 use crate::features::workflow::queries::steps::{ReadSteps, StoreSteps};
 use crate::features::workflow::steps::{Running, Step, Steps};
+use crate::handler::batch::BatchJob;
 use crate::handler::context::{COMPLETING, Context, completed};
 use crate::handler::outcome::TaskError;
+use crate::handler::queries::CompleteAll;
 use crate::job::crash::Moment;
+use crate::job::task::Task;
 use crate::sql::Operation;
+use crate::worker::queries::settle::Settled;
 
 /// The result that an earlier run has stored. The open transaction may keep the worker from reaching the server.
 pub(crate) async fn result<T: DeserializeOwned>(
@@ -88,4 +92,30 @@ impl<C> Context<C> {
         self.crasher().into_iter().for_each(|crasher| crasher.pass(Moment::BeforeCompletion));
         Ok(())
     }
+}
+
+/// Completes the jobs that have no outcome.
+pub(crate) async fn complete_batch<T: Task>(
+    jobs: &mut [BatchJob<T>],
+    note: Option<String>,
+    mut session: Borrowed<impl Client>,
+) -> Result<(), Error> {
+    let mut open: Vec<_> = jobs.iter_mut().filter(|job| !job.has_ended()).map(BatchJob::context_mut).collect();
+    if !session.is_in_transaction(COMPLETING).await? {
+        open.iter_mut().for_each(|context| context.must_not_retry = true);
+        return Err(no_transaction(COMPLETING));
+    }
+    open.sort_by_key(|context| context.job_id());
+    let all = CompleteAll(open.iter_mut().map(|context| context.completion(note.clone())).collect::<Result<_, _>>()?);
+    let steps: Vec<Steps> = open.iter().filter_map(|context| context.steps().cloned()).collect();
+    for steps in steps {
+        check_commits(&steps, None, &mut session).await?;
+    }
+    let missed = session.ask(&all, COMPLETING).await?;
+    if let Some(missed) = all.0.iter().find(|it| Some(it.id.job) == missed) {
+        let is_completed = session.ask(missed, COMPLETING).await? == Settled::Completed;
+        return completed(if is_completed { Settled::Completed } else { Settled::Refused });
+    }
+    open.first().and_then(|context| context.crasher()).into_iter().for_each(|it| it.pass(Moment::BeforeCompletion));
+    Ok(())
 }

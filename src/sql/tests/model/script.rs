@@ -177,6 +177,8 @@ pub(super) struct Result {
     pub(super) carry: Option<u8>,
     #[serde(default)]
     pub(super) unstarted: bool,
+    #[serde(default)]
+    pub(super) suspect: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -354,6 +356,7 @@ impl Author {
             delay: self.delay(),
             carry: self.dice.one_in(2).then(|| self.dice.small(9)),
             unstarted: self.dice.one_in(2),
+            suspect: self.dice.one_in(6),
         }
     }
 

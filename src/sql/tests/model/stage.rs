@@ -296,6 +296,7 @@ impl Stage<'_> {
             delay: seconds(result.delay),
             carry: result.carry.map(|carry| json(&carry.to_string())),
             unstarted: result.unstarted,
+            suspect: result.suspect,
             ..bare(id, ending(result.end))
         });
         let rows: Vec<Settlement> = rows.collect();

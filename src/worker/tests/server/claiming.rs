@@ -176,6 +176,7 @@ impl Server {
             failure_count: row.failures,
             suspect: row.losses > 1,
             expired: row.is_too_late(),
+            start_by: row.start_by.map(|at| SystemTime::UNIX_EPOCH + at),
             parent: None,
             payload: json(&row.payload),
             carry: row.carry.as_deref().map(json),

@@ -88,7 +88,10 @@ impl Server {
         row.start_by = row.start_by.filter(|_| it.unstarted);
         if outcome != JournalEvent::Released {
             row.carry = it.carry.as_ref().map(|json| json.get().to_owned()).or(row.carry.take());
-            row.losses = 0;
+            row.losses = if it.suspect { row.losses } else { 0 };
+        }
+        if it.suspect {
+            row.losses = row.losses.max(2);
         }
         if self.flaw == Some(Flaw::LosesRetried) && outcome == JournalEvent::Retried {
             self.live.remove(&it.id.job);

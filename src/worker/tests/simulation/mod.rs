@@ -82,7 +82,8 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
 const MANY: u64 = 5_000;
 
 /// All of these must happen in one of [`MANY`] stories. Otherwise the stories test less than they seem to.
-const EXPECTED: [&str; 30] = [
+const EXPECTED: [&str; 31] = [
+    "batches",
     "completed",
     "dead",
     "cancelled",

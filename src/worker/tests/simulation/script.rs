@@ -153,6 +153,9 @@ pub(super) struct Worker {
     pub(super) connections: usize,
     /// The cap of the kind "slow".
     pub(super) cap: Option<usize>,
+    /// The size of batches and how long they linger. They are for each kind without a cap.
+    #[serde(default)]
+    pub(super) batch: Option<(usize, u64)>,
     /// True if the kind "slow" has blocking handlers.
     pub(super) threads: bool,
     pub(super) timeout: Option<u64>,
@@ -285,6 +288,7 @@ pub(super) fn new_worker(dice: &mut Dice, worker: u64) -> Worker {
         slots: usize::try_from(1 + dice.below(6)).unwrap(),
         connections: usize::try_from(1 + dice.below(2)).unwrap(),
         cap: dice.one_in(2).then(|| usize::try_from(1 + dice.below(2)).unwrap()),
+        batch: dice.one_in(3).then(|| (dice.pick(&[1, 2, 5, 30]), dice.pick(&[0, 0, 30, 2_000]))),
         threads: dice.one_in(2),
         timeout: dice.one_in(3).then(|| 500 + dice.below(3_000)),
         shutdown_timeout: dice.below(3_000),

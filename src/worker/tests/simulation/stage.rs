@@ -14,6 +14,7 @@ use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::enqueue::queries::keyed::{Decision, KeyedAnswer, KeyedJob, Stance};
 use crate::handler::report::RunEnd;
 use crate::job::backoff::Backoff;
+use crate::job::batch::Batch;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::submit::NewJob;
@@ -244,12 +245,14 @@ fn start(world: &mut World, worker: &Worker) -> usize {
     rules.shutdown_timeout = ms(worker.shutdown_timeout);
     rules.handler_grace = Some(ms(worker.handler_grace));
     rules.abort_grace = ms(1_000);
+    let batch = worker.batch.map(|(jobs, linger)| Batch::up_to(jobs).linger(ms(linger)));
     let rule = |slow| KindRule {
         formerly: if slow { &["slower"] } else { &[] },
         lease: ms(if slow { 3_000 } else { 4_000 }),
         backoff: rules.backoff,
         timeout: worker.timeout.map(ms),
         cap: worker.cap.filter(|_| slow),
+        batch: batch.filter(|_| !slow || worker.cap.is_none()),
         blocking: worker.threads && slow,
         ..kind(kind_of(slow))
     };
@@ -394,6 +397,7 @@ fn calm(world: &mut World) {
             slots: 4,
             connections: 1,
             cap: None,
+            batch: None,
             threads: false,
             timeout: None,
             shutdown_timeout: 1_000,

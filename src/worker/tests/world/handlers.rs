@@ -1,5 +1,6 @@
 //! The handlers of a simulated worker.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::handler::report::{RunEnd, RunReport};
@@ -46,6 +47,8 @@ impl Behaviour {
 #[derive(Debug)]
 pub(super) struct Handler {
     kind: usize,
+    /// The first run of its batch, or its own.
+    slot: RunId,
     started: bool,
     report_start: bool,
 }
@@ -56,7 +59,20 @@ impl World {
         self.behaviour = Box::new(behaviour);
     }
 
-    pub(super) fn start(&mut self, node: usize, start: Start) {
+    /// Each job ends by itself, as in a handler that runs its jobs side by side.
+    pub(super) fn start_batch(&mut self, node: usize, starts: Vec<Start>) {
+        let (first, rules) = (starts[0].id, &self.nodes[node].engine.as_ref().unwrap().context().rules);
+        let most =
+            if starts.iter().any(|it| it.job.suspect) { 1 } else { rules.kinds[starts[0].kind].batch.unwrap().jobs };
+        assert!(starts.len() <= most, "a batch has no more jobs than allowed: {} instead of {most}", starts.len());
+        self.batches.push((self.time, starts.len()));
+        self.count("batches");
+        for start in starts {
+            self.start(node, Start { report_start: start.report_start && start.id == first, ..start }, Some(first));
+        }
+    }
+
+    pub(super) fn start(&mut self, node: usize, start: Start, batch: Option<RunId>) {
         let Start { id, kind, report_start, job } = start;
         assert!(!job.expired, "a job that comes too late never starts: {id} does");
         let twin = self.nodes[node].handlers.keys().any(|run| run.job == id.job);
@@ -67,9 +83,9 @@ impl World {
         if self.nodes.iter().flat_map(|other| other.handlers.keys()).any(|run| run.job == id.job) {
             self.overlaps += 1;
         }
-        self.nodes[node].handlers.insert(id, Handler { kind, started: false, report_start });
+        self.nodes[node].handlers.insert(id, Handler { kind, slot: batch.unwrap_or(id), started: false, report_start });
         self.assert_room(node, kind);
-        let waits = self.behaviour_of(node, id).map(|it| it.waits).unwrap_or_default();
+        let waits = self.behaviour_of(node, id).filter(|_| batch.is_none()).map(|it| it.waits).unwrap_or_default();
         if waits.is_zero() {
             self.handler_starts(node, id);
         } else {
@@ -79,11 +95,11 @@ impl World {
 
     fn assert_room(&self, node: usize, kind: usize) {
         let running = &self.nodes[node].handlers;
-        assert!(running.len() <= self.nodes[node].concurrency, "never more handlers than slots");
+        assert!(slots_of(running, |_| true) <= self.nodes[node].concurrency, "never more handlers than slots");
         if let Some(slots) = &self.shared_slots {
             // A worker that has stopped may leave futures that hang.
             let alive = self.nodes.iter().filter(|node| node.stopped.is_none());
-            let all: usize = alive.map(|node| node.handlers.len()).sum();
+            let all: usize = alive.map(|node| slots_of(&node.handlers, |_| true)).sum();
             assert!(all <= slots.count(), "never more handlers than common slots");
         }
         let of_kind = running.values().filter(|other| other.kind == kind).count();
@@ -184,7 +200,7 @@ impl World {
     /// Blocking handlers that have started and not returned.
     pub(super) fn threads(&self, node: usize) -> usize {
         let it = &self.nodes[node];
-        it.handlers.values().filter(|handler| handler.started && it.blocking.contains(&handler.kind)).count()
+        slots_of(&it.handlers, |handler| handler.started && it.blocking.contains(&handler.kind))
     }
 
     /// Checks that no job is released while its handler runs.
@@ -196,4 +212,8 @@ impl World {
             assert!(!threads.contains(&row.id), "a started thread's run is never released: {}", row.id);
         }
     }
+}
+
+fn slots_of(handlers: &BTreeMap<RunId, Handler>, counts: impl Fn(&&Handler) -> bool) -> usize {
+    handlers.values().filter(counts).map(|handler| handler.slot).collect::<BTreeSet<_>>().len()
 }

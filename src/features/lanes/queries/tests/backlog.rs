@@ -64,8 +64,11 @@ fn a_backlog_keeps_its_round_and_a_late_claim_sees_other_work() {
     let (mut db, cursor) = with_backlog();
     let (mut cursor, mut lanes) = (Some(cursor), Vec::new());
     let mut claim = |db: &mut Db, want| {
-        let reply =
-            db.claim(Claim { want, round: Some(Round { cursor: cursor.take(), bounded: true }), ..in_lanes(ME) });
+        let reply = db.claim(Claim {
+            want,
+            round: Some(Round { cursor: cursor.take(), bounded: true, ..Round::default() }),
+            ..in_lanes(ME)
+        });
         cursor.clone_from(&reply.lanes.as_ref().unwrap().cursor);
         reply
     };

@@ -45,7 +45,7 @@ fn first_cursor() -> Option<String> {
 }
 
 fn from(cursor: Option<String>, want: i32) -> Claim {
-    Claim { want, round: Some(Round { cursor, bounded: true }), ..in_lanes(ME) }
+    Claim { want, round: Some(Round { cursor, bounded: true, ..Round::default() }), ..in_lanes(ME) }
 }
 
 #[test]
@@ -137,7 +137,11 @@ fn jobs_without_a_lane_get_one_turn_in_each_round() {
     db.enqueue([job("a"), in_lane("x"), in_lane("y")].into_iter().flat_map(|job| vec![job; 3]).collect());
     let mut cursor = None;
     for expected in ["", "x", "y"].repeat(3) {
-        let reply = db.claim(Claim { want: 1, round: Some(Round { cursor, bounded: false }), ..in_lanes(ME) });
+        let reply = db.claim(Claim {
+            want: 1,
+            round: Some(Round { cursor, bounded: false, ..Round::default() }),
+            ..in_lanes(ME)
+        });
         assert_eq!(reply.jobs[0].lane.as_deref(), Some(expected));
         cursor = reply.lanes.unwrap().cursor;
     }
@@ -375,7 +379,8 @@ fn many_young_lanes_put_no_old_one_behind_another_kind_for_a_worker_with_a_curso
     db.enqueue((0..200).map(|nth| in_lane(&(nth % 100).to_string())).collect());
     let (mut cursor, mut lanes) = (None, Vec::new());
     for _ in 0..120 {
-        let reply = db.claim(Claim { want: 1, round: Some(Round { cursor, bounded: false }), ..of_both() });
+        let reply =
+            db.claim(Claim { want: 1, round: Some(Round { cursor, bounded: false, ..Round::default() }), ..of_both() });
         lanes.extend(reply.jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()));
         cursor = reply.lanes.unwrap().cursor;
     }
@@ -401,7 +406,8 @@ fn a_choice_between_queues_reads_few_turns_for_each_slot() {
         db.run("BEGIN");
         let (before, mut cursor) = (db.value::<i64>(read), None);
         for _ in 0..100 {
-            let claim = Some(Claim { want: 1, round: Some(Round { cursor, bounded: false }), ..of_both() });
+            let claim =
+                Some(Claim { want: 1, round: Some(Round { cursor, bounded: false, ..Round::default() }), ..of_both() });
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
             let reply = reply.unwrap().claim.unwrap();
             assert_eq!(reply.size(), 1);

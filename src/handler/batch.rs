@@ -1,0 +1,186 @@
+//! One call of a batch handler: decoding its jobs, and making a report for each. Threads and futures share it.
+
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use super::context::{Context, WorkerHandle};
+use super::outcome::{Outcome, TaskError};
+use super::report::{ReportGuard, RunEnd, RunReport};
+use super::run::{DecodedJob, conclude, prepare};
+use crate::job::claimed::ClaimedJob;
+use crate::job::task::Task;
+use crate::panic_boundary::{Contained, guarded};
+
+const NO_OUTCOME: &str = "the batch handler has returned without an outcome for this job; call `end` for each job";
+
+/// A job in a call of a batch handler.
+pub struct BatchJob<T: Task> {
+    task: T,
+    context: Context<T::Carry>,
+    end: End,
+    shared: Arc<Shared>,
+}
+
+enum End {
+    Open,
+    /// Its steps or its transaction decide about this result, when the handler has returned.
+    Kept(Contained<Result<Outcome, TaskError>>),
+    Reported,
+}
+
+struct Shared {
+    /// The jobs without a report.
+    unreported: AtomicUsize,
+    /// For the contexts of jobs whose reports are sent.
+    no_report: ReportGuard,
+}
+
+impl<T: Task> BatchJob<T> {
+    /// The task of this job.
+    #[must_use]
+    pub fn task(&self) -> &T {
+        &self.task
+    }
+
+    /// The context of this job's run.
+    #[must_use]
+    pub fn context(&self) -> &Context<T::Carry> {
+        &self.context
+    }
+
+    /// The context, to change the carry or to set an attachment. Do that before you call [`end`](Self::end).
+    #[must_use]
+    pub fn context_mut(&mut self) -> &mut Context<T::Carry> {
+        &mut self.context
+    }
+
+    /// Ends this job's run with what a handler of one job would return. Only the first call counts.
+    ///
+    /// The result may be stored at once, and it stands whatever the handler does later. So complete a job only when its
+    /// work is done.
+    pub fn end(&mut self, result: Result<Outcome, TaskError>) {
+        let mut result = Contained::new(result);
+        if self.has_ended() {
+            return;
+        }
+        if self.context.ends_later() {
+            self.end = End::Kept(result);
+            return;
+        }
+        let Some(result) = result.0.take() else { return };
+        let report = guarded(|| conclude(&mut self.context, result));
+        self.context.report_guard().clone().report(report.unwrap_or_else(RunReport::panicked));
+        self.end = End::Reported;
+        // The last report waits for the handler, so that the worker keeps its slot until then.
+        if self.shared.unreported.fetch_sub(1, Ordering::AcqRel) > 1 {
+            self.context.replace_report_guard(self.shared.no_report.clone());
+        }
+    }
+
+    /// Short for `end(Ok(Outcome::completed()))`.
+    pub fn complete(&mut self) {
+        self.end(Ok(Outcome::completed()));
+    }
+
+    /// `true` after [`end`](Self::end).
+    #[must_use]
+    pub fn has_ended(&self) -> bool {
+        !matches!(self.end, End::Open)
+    }
+}
+
+impl<T: Task> fmt::Debug for BatchJob<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("BatchJob").field("context", &self.context).finish_non_exhaustive()
+    }
+}
+
+/// The jobs of one call. Dropping them never panics.
+pub(crate) struct BatchCall<T: Task> {
+    pub(crate) jobs: Vec<BatchJob<T>>,
+    is_alone: bool,
+}
+
+/// What a batch handler has returned. A panic is an error, too.
+pub(crate) struct Returned(Option<TaskError>);
+
+/// A job whose handler has returned.
+pub(crate) struct Ending<T: Task> {
+    pub(crate) context: Contained<Context<T::Carry>>,
+    task: Contained<T>,
+    report_guard: ReportGuard,
+}
+
+impl<T: Task> BatchCall<T> {
+    /// Reports the jobs that can't be decoded, and keeps the others.
+    pub(crate) fn new(runs: Vec<(ClaimedJob, WorkerHandle)>) -> Self {
+        let shared = Arc::new(Shared { unreported: AtomicUsize::new(0), no_report: ReportGuard::new(drop) });
+        let mut jobs = Vec::with_capacity(runs.len());
+        for (job, worker) in runs {
+            let report_guard = worker.report_guard.clone();
+            match guarded(|| prepare::<T>(&job, worker)).unwrap_or_else(|panic| Err(RunReport::panicked(panic))) {
+                Ok(DecodedJob { task, context }) => {
+                    jobs.push(BatchJob { task, context, end: End::Open, shared: Arc::clone(&shared) });
+                }
+                Err(report) => report_guard.report(report),
+            }
+        }
+        shared.unreported.store(jobs.len(), Ordering::Release);
+        Self { is_alone: jobs.len() == 1, jobs }
+    }
+
+    /// Takes the next job out, with its result. A job without one has its report already.
+    pub(crate) fn next(&mut self, returned: &Returned) -> Option<(Ending<T>, Option<Result<Outcome, TaskError>>)> {
+        let BatchJob { task, context, end, .. } = self.jobs.pop()?;
+        let report_guard = context.report_guard().clone();
+        let result = match (end, &returned.0) {
+            (End::Reported, _) => None,
+            (End::Kept(mut result), _) => result.0.take(),
+            (End::Open, None) if context.completes_itself() => Some(Ok(Outcome::completed())),
+            (End::Open, None) => Some(Err(TaskError::retryable(NO_OUTCOME))),
+            (End::Open, Some(error)) if error.is_panic() => {
+                let end = if self.is_alone { RunEnd::Panicked } else { RunEnd::BatchPanicked };
+                report_guard.clone().report(RunReport::new(end(error.to_string())));
+                None
+            }
+            (End::Open, Some(error)) => Some(Err(error.copy())),
+        };
+        Some((Ending { context: Contained::new(context), task: Contained::new(task), report_guard }, result))
+    }
+}
+
+impl<T: Task> Drop for BatchCall<T> {
+    fn drop(&mut self) {
+        for BatchJob { task, context, .. } in self.jobs.drain(..) {
+            drop((Contained::new(context), Contained::new(task)));
+        }
+    }
+}
+
+impl Returned {
+    /// The outer error is the text of a panic.
+    pub(crate) fn new(returned: Result<Result<(), TaskError>, String>) -> Self {
+        // Each job gets a copy, which has nothing of the user's that could panic.
+        let copy = |error: TaskError| {
+            let mut error = Contained::new(error);
+            let copy = guarded(|| error.0.as_ref().map(TaskError::copy))?;
+            error.end().map(|()| copy)
+        };
+        let error = returned.and_then(|returned| returned.err().map_or(Ok(None), copy));
+        Self(error.unwrap_or_else(|panic| Some(TaskError::panicked(panic))))
+    }
+}
+
+impl<T: Task> Ending<T> {
+    /// Sets the report. It is sent when the guard is dropped. The outer error is the text of a panic.
+    pub(crate) fn report(mut self, result: Option<Result<Result<Outcome, TaskError>, String>>) -> ReportGuard {
+        let conclude = |(result, context)| Result::and_then(result, |result| guarded(|| conclude(context, result)));
+        if let Some(report) = result.zip(self.context.0.as_mut()).map(conclude) {
+            let dropped: Result<(), String> = [self.context.end(), self.task.end()].into_iter().collect();
+            let report = report.and_then(|report| dropped.map(|()| report));
+            self.report_guard.clone().report(report.unwrap_or_else(RunReport::panicked));
+        }
+        self.report_guard
+    }
+}

@@ -1,0 +1,202 @@
+//! Gathers runs into batches. The runs of a batch share one slot and one call of the handler.
+//!
+//! A job from an ordinary claim joins the open batch of its kind, or opens one in the slot that it was claimed for. Further claims
+//! fill that batch (`claim/filling.rs`). Until it starts, its runs are renewed like others, but the driver does not know them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use super::Runs;
+use super::result::RunResult;
+use super::run::RowState;
+use crate::job::batch::Batch;
+use crate::job::claimed::ClaimedJob;
+use crate::job::id::RunId;
+use crate::time::later;
+use crate::worker::notice::Effect;
+use crate::worker::{Output, Start};
+
+/// How many jobs it takes until a change in the size of payloads is mostly learned.
+const MEMORY: usize = 16;
+
+/// A batch has the ID of its first run.
+#[derive(Default)]
+pub(super) struct Batches {
+    members: BTreeMap<RunId, Members>,
+    /// By kind.
+    open: BTreeMap<usize, OpenBatch>,
+    sizes: BTreeMap<usize, Sizes>,
+}
+
+#[derive(Default)]
+struct Members {
+    runs: BTreeSet<RunId>,
+    running: usize,
+}
+
+/// A batch that has room, and has not started.
+pub(crate) struct OpenBatch {
+    id: RunId,
+    /// With the time of their claims.
+    jobs: Vec<(ClaimedJob, Instant)>,
+    bytes: usize,
+    /// How many more jobs are likely to fit.
+    pub(crate) room: usize,
+    /// It waits for more jobs until then.
+    pub(crate) lingers_until: Instant,
+}
+
+/// The recent payloads of a kind. A claim can't count bytes, so they decide how many jobs it asks for.
+struct Sizes {
+    mean: usize,
+    largest: usize,
+}
+
+impl Sizes {
+    fn learn(&mut self, bytes: usize) {
+        self.mean = (self.mean * (MEMORY - 1) + bytes) / MEMORY;
+        self.largest = bytes.max(self.largest - self.largest.div_ceil(MEMORY * MEMORY));
+    }
+
+    /// It errs on the large side, because a job that does not fit has to be released.
+    fn expected(&self) -> usize {
+        self.largest.min(2 * self.mean).max(1)
+    }
+}
+
+impl Batches {
+    /// Returns true if the run is the first of its batch.
+    pub(super) fn join(&mut self, batch: RunId, id: RunId) -> bool {
+        let members = self.members.entry(batch).or_default();
+        members.running += 1;
+        members.runs.insert(id);
+        members.runs.len() == 1
+    }
+
+    /// Returns true if no run of this batch goes on.
+    pub(super) fn stopped(&mut self, batch: RunId) -> bool {
+        self.members.get_mut(&batch).is_none_or(|members| {
+            members.running -= 1;
+            members.running == 0
+        })
+    }
+
+    /// Returns true if the run was the last of its batch.
+    pub(super) fn leave(&mut self, batch: RunId, id: RunId) -> bool {
+        let is_last = self.members.get_mut(&batch).is_none_or(|it| it.runs.remove(&id) && it.runs.is_empty());
+        if is_last {
+            self.members.remove(&batch);
+        }
+        is_last
+    }
+
+    pub(super) fn runs(&self, batch: RunId) -> impl ExactSizeIterator<Item = RunId> {
+        self.members.get(&batch).map(|members| members.runs.iter()).unwrap_or_default().copied()
+    }
+}
+
+impl Runs {
+    /// With the indexes of their kinds.
+    pub(crate) fn open_batches(&self) -> impl Iterator<Item = (usize, &OpenBatch)> {
+        self.batches.open.iter().map(|(kind, open)| (*kind, open))
+    }
+
+    /// Takes jobs that were claimed for open batches. They have no slots of their own.
+    pub(crate) fn fill_batches(&mut self, now: Instant, jobs: Vec<ClaimedJob>) {
+        let mut overflown = BTreeSet::new();
+        for job in jobs {
+            let Some(kind) = self.admit(&job) else { continue };
+            let Some(limits) = self.rules.kind(kind).and_then(|rule| rule.batch) else { continue };
+            if self.fits(kind, limits, &job) {
+                self.gather(now, kind, limits, job);
+            } else {
+                overflown.insert(kind);
+                self.out.effect(Effect::Settle(RunResult::released(job.id, Some(kind), "batch_full")));
+            }
+        }
+        overflown.into_iter().for_each(|kind| self.start_batch(now, kind));
+        self.start_full_batches(now);
+    }
+
+    /// Takes a job that was claimed for a free slot.
+    pub(super) fn add_to_batch(&mut self, now: Instant, kind: usize, limits: Batch, job: ClaimedJob) {
+        if job.suspect {
+            self.insert(now, kind, &job, Some(job.id));
+            return self.launch(now, kind, vec![(job, now)]);
+        }
+        if !self.fits(kind, limits, &job) {
+            self.start_batch(now, kind);
+        }
+        self.gather(now, kind, limits, job);
+    }
+
+    pub(super) fn start_full_batches(&mut self, now: Instant) {
+        let full: Vec<usize> = self.open_batches().filter(|(_, open)| open.room == 0).map(|(kind, _)| kind).collect();
+        full.into_iter().for_each(|kind| self.start_batch(now, kind));
+    }
+
+    /// Starts the open batch of this kind, if there is one.
+    pub(crate) fn start_batch(&mut self, now: Instant, kind: usize) {
+        if let Some(open) = self.batches.open.remove(&kind) {
+            self.launch(now, kind, open.jobs);
+        }
+    }
+
+    /// Ends a run that waits in an open batch. Returns false for any other.
+    pub(super) fn take_back(&mut self, id: RunId, why: &'static str) -> bool {
+        let Some(kind) = self.runs.get(&id).map(|run| run.kind) else { return false };
+        let Some(open) = self.batches.open.get_mut(&kind) else { return false };
+        let Some(nth) = open.jobs.iter().rposition(|(job, _)| job.id == id) else { return false };
+        let (job, _) = open.jobs.remove(nth);
+        open.bytes -= job.bytes();
+        if open.jobs.is_empty() {
+            self.batches.open.remove(&kind);
+        }
+        self.stop(id);
+        if self.runs.get(&id).is_some_and(|run| run.row == RowState::Claimed) {
+            self.set_row(id, RowState::Unsettled);
+            let released = RunResult { parent: job.parent, ..*RunResult::released(id, Some(kind), why) };
+            self.out.effect(Effect::Settle(Box::new(released)));
+        } else {
+            self.remove(id);
+        }
+        true
+    }
+
+    pub(super) fn take_back_open_batches(&mut self) {
+        let jobs = self.open_batches().flat_map(|(_, open)| open.jobs.iter().rev());
+        let ids: Vec<RunId> = jobs.map(|(job, _)| job.id).collect();
+        ids.into_iter().for_each(|id| _ = self.take_back(id, "not_started"));
+    }
+
+    fn fits(&self, kind: usize, limits: Batch, job: &ClaimedJob) -> bool {
+        let open = self.batches.open.get(&kind);
+        open.is_some_and(|open| open.jobs.len() < limits.jobs && open.bytes + job.bytes() <= limits.bytes)
+    }
+
+    fn gather(&mut self, now: Instant, kind: usize, limits: Batch, job: ClaimedJob) {
+        // A worker of tests stops when it is idle, so it waits for nothing.
+        let linger = if self.rules.config.drain.is_some() { Duration::ZERO } else { limits.linger };
+        let (bytes, lingers_until) = (job.bytes(), later(now, job.may_wait(linger)));
+        let id = self.batches.open.get(&kind).map_or(job.id, |open| open.id);
+        self.insert(now, kind, &job, Some(id));
+        let sizes = self.batches.sizes.entry(kind).or_insert(Sizes { mean: bytes, largest: bytes });
+        sizes.learn(bytes);
+        let empty = || OpenBatch { id, jobs: Vec::new(), bytes: 0, room: 0, lingers_until };
+        let open = self.batches.open.entry(kind).or_insert_with(empty);
+        open.jobs.push((job, now));
+        open.bytes += bytes;
+        open.room = (limits.jobs - open.jobs.len()).min(limits.bytes.saturating_sub(open.bytes) / sizes.expected());
+        open.lingers_until = open.lingers_until.min(lingers_until);
+    }
+
+    fn launch(&mut self, now: Instant, kind: usize, jobs: Vec<(ClaimedJob, Instant)>) {
+        let mut starts: Vec<Start> = Vec::with_capacity(jobs.len());
+        for (job, claimed_at) in jobs {
+            self.runs.get_mut(&job.id).into_iter().for_each(|run| run.started_at = now);
+            self.observe_start(kind, &job, now.saturating_duration_since(claimed_at));
+            starts.push(self.start_of(kind, job));
+        }
+        self.out.output(Output::StartBatch(starts));
+    }
+}
