@@ -346,6 +346,10 @@ struct Schedules;
 #[doc = include_str!("../docs/lanes.md")]
 struct Lanes;
 
+#[cfg(all(doctest, feature = "blocking", feature = "derive"))]
+#[doc = include_str!("../docs/batches.md")]
+struct Batches;
+
 #[cfg(all(doctest, feature = "tls"))]
 #[doc = include_str!("../docs/connecting.md")]
 struct Connecting;

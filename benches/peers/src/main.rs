@@ -1,4 +1,4 @@
-//! Does the same work with venturi and with other queues on PostgreSQL, and prints a table in Markdown.
+//! Does the same work with venturi and with other queues on PostgreSQL, and prints two tables in Markdown.
 //!
 //! ```sh
 //! cd benches/peers
@@ -8,8 +8,8 @@
 //!
 //! | variable | default | meaning |
 //! |---|---|---|
-//! | `JOBS` | 100,000 | jobs that wait before the first worker starts |
-//! | `SECONDS` | 5 | a slower queue is stopped after this time, and its finished jobs count |
+//! | `JOBS` | 100,000 | empty jobs that wait before the first worker starts; a fifth as many take 10 ms |
+//! | `SECONDS` | 10 | a slower queue is stopped after this time, and its finished jobs count |
 //! | `CALLS` | 500 | jobs that one producer enqueues, one at a time |
 //! | `SAMPLES` | 70 | jobs that an idle worker gets in each round |
 //! | `ROUNDS` | 3 | the table has the medians of all rounds |
@@ -17,6 +17,7 @@
 
 mod chart;
 mod database;
+mod delay;
 mod measure;
 mod queues;
 mod report;
@@ -26,37 +27,66 @@ use std::error::Error;
 use std::time::Duration;
 
 use database::Server;
+use queues::BY_HAND;
 use report::Report;
+
+/// The time of a handler in the second table.
+const HANDLER: Duration = Duration::from_millis(10);
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    let (jobs, limit) = (count("JOBS", 100_000)?, Duration::from_secs(count("SECONDS", 5)? as u64));
+    let (jobs, limit) = (count("JOBS", 100_000)?, Duration::from_secs(count("SECONDS", 10)? as u64));
     let (calls, samples, rounds) = (count("CALLS", 500)?, count("SAMPLES", 70)?, count("ROUNDS", 3)?);
     let server = Server::from_env().await?;
-    let contenders = queues::contenders(&env::args().nth(1).unwrap_or_default());
+    let filter = env::args().nth(1).unwrap_or_default();
+    let (contenders, with_slots) = (queues::contenders(&filter), queues::contenders_with_slots(&filter));
 
-    let mut report = Report::new(&contenders);
+    let (mut report, mut delayed) = (Report::new(&contenders), Report::new(&with_slots));
     for round in 1..=rounds {
         eprintln!("round {round} of {rounds}");
         for (row, contender) in report.rows.iter_mut().zip(&contenders) {
-            let drained = measure::drain(&server, contender, jobs, limit).await?;
+            let drained = measure::drain(&server, contender, jobs, Duration::ZERO, limit).await?;
             let enqueued = measure::enqueue(&server, contender, calls).await?;
             eprintln!("{}, {}: {drained:.0} jobs/s, {enqueued:.0} enqueued/s", row.name, row.settings);
             row.jobs_per_second.push(drained);
             row.calls_per_second.push(enqueued);
         }
+        for (row, contender) in delayed.rows.iter_mut().zip(&with_slots) {
+            row.jobs_per_second.push(measure::drain(&server, contender, jobs.div_ceil(5), HANDLER, limit).await?);
+        }
         // The loops written by hand don't wait for jobs.
-        let waits = measure::latencies(&server, &contenders[1..], samples).await?;
-        report.rows[1..].iter_mut().zip(waits).for_each(|(row, waits)| row.waits.extend(waits));
+        let first = contenders.iter().filter(|it| it.name == BY_HAND).count();
+        let waits = measure::latencies(&server, &contenders[first..], samples).await?;
+        report.rows[first..].iter_mut().zip(waits).for_each(|(row, waits)| row.waits.extend(waits));
     }
 
-    println!("PostgreSQL {}, {jobs} jobs, medians of {rounds} rounds\n\n{report}", server.version().await?);
+    println!("PostgreSQL {}, {}, {}", server.version().await?, versions(), processor());
+    println!("{jobs} empty jobs, medians of {rounds} rounds\n\n{report}");
+    println!("With 1 ms for a round trip, and handlers of {HANDLER:?}\n\n{delayed}");
     if let Ok(path) = env::var("CHART") {
         std::fs::write(path, chart::svg(&report))?;
     }
     Ok(())
+}
+
+fn versions() -> String {
+    let version = |name: &str| {
+        let rest = include_str!("../Cargo.lock").split_once(&format!("name = \"{name}\"\nversion = \""))?.1;
+        Some(format!("{name} {}", rest.split_once('"')?.0))
+    };
+    Vec::from_iter(["graphile_worker", "pgmq", "riverqueue"].into_iter().filter_map(version)).join(", ")
+}
+
+fn processor() -> String {
+    let info = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+    let model = info.lines().find_map(|line| Some(line.strip_prefix("model name")?.split_once(": ")?.1));
+    format!(
+        "{} cores of {}",
+        std::thread::available_parallelism().map_or(1, usize::from),
+        model.unwrap_or("an unknown processor")
+    )
 }
 
 /// Reads a setting such as `JOBS=100_000`.

@@ -7,7 +7,8 @@ use tokio::time::{sleep, timeout};
 
 use crate::Result;
 use crate::database::Server;
-use crate::queues::Contender;
+use crate::delay::delayed;
+use crate::queues::{Contender, Handlers};
 
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 /// Calls and samples that don't count, because connections are opened and plans are made.
@@ -16,15 +17,23 @@ const WARM_UPS: usize = 10;
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Jobs per second, from the start of the first worker until no unfinished job is left in the tables.
-pub(crate) async fn drain(server: &Server, contender: &Contender, jobs: usize, limit: Duration) -> Result<f64> {
+/// If the handlers take time, the network has a delay, too.
+pub(crate) async fn drain(
+    server: &Server,
+    contender: &Contender,
+    jobs: usize,
+    takes: Duration,
+    limit: Duration,
+) -> Result<f64> {
     let database = server.new_database("drain").await?;
-    let queue = contender.open(&database.url).await?;
+    let url = if takes.is_zero() { database.url.clone() } else { delayed(&database.url)? };
+    let queue = contender.open(&url).await?;
     queue.fill(jobs).await?;
     database.tidy_up().await?;
 
     let (starts, started) = unbounded_channel();
     let begun = Instant::now();
-    let stop = queue.work(starts).await?;
+    let stop = queue.work(Handlers { starts, takes }).await?;
     while started.len() < jobs && begun.elapsed() < limit {
         sleep(LOOK_EVERY).await;
     }
@@ -42,18 +51,22 @@ pub(crate) async fn drain(server: &Server, contender: &Contender, jobs: usize, l
     Ok(rate)
 }
 
-/// Calls per second of one producer that waits for each call. No worker runs.
+/// Calls per second of one producer that waits for each call. The workers run its jobs meanwhile.
 pub(crate) async fn enqueue(server: &Server, contender: &Contender, calls: usize) -> Result<f64> {
     let database = server.new_database("enqueue").await?;
     let queue = contender.open(&database.url).await?;
+    let (starts, _started) = unbounded_channel();
+    let stop = queue.work(Handlers { starts, takes: Duration::ZERO }).await?;
     for _ in 0..WARM_UPS {
         queue.enqueue().await?;
+        sleep(Duration::from_millis(20)).await;
     }
     let begun = Instant::now();
     for _ in 0..calls {
         queue.enqueue().await?;
     }
     let rate = calls as f64 / begun.elapsed().as_secs_f64();
+    stop.await?;
     drop(queue);
     database.drop().await?;
     Ok(rate)
@@ -69,7 +82,7 @@ pub(crate) async fn latencies(server: &Server, contenders: &[Contender], samples
         let database = server.new_database(&format!("latency_{nth}")).await?;
         let queue = contender.open(&database.url).await?;
         let (starts, started) = unbounded_channel();
-        let stop = queue.work(starts).await?;
+        let stop = queue.work(Handlers { starts, takes: Duration::ZERO }).await?;
         idle.push((database, queue, started, stop));
     }
     let mut waits = vec![Vec::new(); contenders.len()];

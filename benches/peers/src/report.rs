@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use crate::queues::Contender;
 
-const HEAD: &str = "\
-| queue | settings | completed jobs | jobs/s | of the loops by hand | enqueued/s | of a plain INSERT | wait p50 | wait p99 |
-|---|---|---|--:|--:|--:|--:|--:|--:|";
+const HEAD: [&str; 2] =
+    ["| queue | settings | completed jobs | jobs/s | slowest to fastest | of the loop |", "|---|---|---|--:|--:|--:|"];
+const IDLE_HEAD: [&str; 2] = [" enqueued/s | wait p50 | wait p99 |", "--:|--:|--:|"];
 
 pub(crate) struct Report {
     /// The first one is the reference.
@@ -40,18 +40,23 @@ impl Report {
 
 impl Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> std::fmt::Result {
-        writeln!(f, "{HEAD}")?;
         let reference = &self.rows[0];
+        let idle_head = if reference.calls_per_second.is_empty() { ["", ""] } else { IDLE_HEAD };
+        writeln!(f, "{}{}\n{}{}", HEAD[0], idle_head[0], HEAD[1], idle_head[1])?;
         for row in &self.rows {
-            let Row { name, settings, completed, .. } = row;
-            let [jobs, calls] = [&row.jobs_per_second, &row.calls_per_second].map(|rates| grouped(median(rates)));
-            let of_drain = median_ratio(&row.jobs_per_second, &reference.jobs_per_second);
-            let of_insert = median_ratio(&row.calls_per_second, &reference.calls_per_second);
-            let [p50, p99] = [0.5, 0.99].map(|part| row.wait(part));
-            writeln!(
-                f,
-                "| {name} | {settings} | {completed} | {jobs} | {of_drain:.2} | {calls} | {of_insert:.2} | {p50} | {p99} |"
-            )?;
+            let Row { name, settings, completed, jobs_per_second: rates, .. } = row;
+            let [jobs, slowest, fastest] = [
+                median(rates),
+                rates.iter().copied().fold(f64::MAX, f64::min),
+                rates.iter().copied().fold(0.0, f64::max),
+            ]
+            .map(grouped);
+            let ratio = median_ratio(rates, &reference.jobs_per_second);
+            write!(f, "| {name} | {settings} | {completed} | {jobs} | {slowest} to {fastest} | {ratio:.2} |")?;
+            if !row.calls_per_second.is_empty() {
+                write!(f, " {} | {} | {} |", grouped(median(&row.calls_per_second)), row.wait(0.5), row.wait(0.99))?;
+            }
+            writeln!(f)?;
         }
         Ok(())
     }

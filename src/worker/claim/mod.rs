@@ -279,8 +279,9 @@ impl Claimer {
     fn narrow(&mut self, cx: &Context, mut claim: Claim, class: Class, floor: Floor) -> Claim {
         claim.floor = floor.code();
         self.lanes.iter_mut().for_each(|lanes| lanes.send(cx, &mut claim));
+        let is_last_search = self.start.is_very_slow() && !claim.passes_busy;
         claim.past_locked = claim.round.is_none()
-            && if self.start.is_very_slow() { claim.bounds.is_none() } else { self.contention.steps_over_locks() };
+            && if is_last_search { claim.bounds.is_none() } else { self.contention.steps_over_locks() };
         claim.passes_busy &= claim.round.is_none();
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
         let yielded = !self.yielding.0.is_empty();
@@ -340,6 +341,9 @@ impl Claimer {
             self.names.full();
             self.contention.full(cx, sent.past_locked);
         } else {
+            if scope.floor.is_none() && !reply.saw_more() {
+                self.contention.ran_out();
+            }
             left_some_out = self.widen(scope, sent) || self.names.short();
             let may_be_more = left_some_out || self.explain_short(cx, sent, reply);
             self.plain.ended(may_be_more);
@@ -378,7 +382,6 @@ impl Claimer {
     /// Finds out why a claim for all jobs came back short. Returns `true` if another one should follow at once.
     fn explain_short(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) -> bool {
         let (got, saw_more) = (reply.size(), reply.saw_more());
-        self.contention.ran_out();
         if let Some(lanes) = &reply.lanes {
             // Limits may hold back the rest, and then there is nothing to try again.
             self.note_locked(cx, false);

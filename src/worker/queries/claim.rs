@@ -46,10 +46,8 @@ impl Look {
 
     /// Puts the parts of this look into a template.
     pub(super) fn fill(self, template: &str) -> String {
-        let head = |depth: &str, lock: &str| {
-            let head = with_part(include_str!("parts/head.sql"), "{is_free}", include_str!("parts/is_free.sql"));
-            head.replace("{depth}", depth).replace("{lock}", lock)
-        };
+        let head =
+            |depth: &str, lock: &str| include_str!("parts/head.sql").replace("{depth}", depth).replace("{lock}", lock);
         let all_kinds = include_str!("parts/kinds.sql");
         let (kinds, lock, locked) = if self == Self::Locking {
             (all_kinds.to_owned(), " FOR NO KEY UPDATE OF r SKIP LOCKED", ALLOWED.to_owned())
@@ -65,6 +63,7 @@ impl Look {
             ("{head}", &head(ROWS, lock)),
             ("{take}", include_str!("parts/take.sql")),
             ("{locked}", &locked),
+            ("{is_free}", include_str!("parts/is_free.sql")),
             ("{start_by}", include_str!("parts/start_by.sql")),
             ("{stale}", include_str!("parts/stale.sql")),
         ];

@@ -1,13 +1,10 @@
 //! graphile_worker. It deletes completed jobs.
 //!
-//! By default, each slot runs one job for each notification, and one for each poll, which is once a second. So a backlog
-//! that was there before the worker takes long. A local queue has no such limit.
-//!
-//! Tuned, a worker fetches 4,000 jobs ahead, and completes jobs in batches. So if it dies, these jobs wait until their
-//! locks run out, and those that completed in the last millisecond run again.
+//! A worker fetches jobs ahead, and completes jobs in batches. So if it dies, these jobs wait until their locks run out, and those that
+//! completed in the last millisecond run again. For empty jobs, our settings were faster than those of its own benchmark.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use graphile_worker::{
@@ -15,7 +12,7 @@ use graphile_worker::{
 };
 use sqlx::PgPool;
 
-use super::{Nothing, Queue, Starts, Stop};
+use super::{Handlers, Nothing, Queue, Stop};
 use crate::Result;
 
 const SCHEMA: &str = "graphile_worker";
@@ -24,23 +21,25 @@ const BATCH: usize = 5_000;
 pub(super) struct Graphile {
     url: String,
     producer: WorkerUtils,
-    tuned: bool,
+    slots: usize,
+    /// The jobs in each of its two local queues.
+    ahead: usize,
 }
 
 impl TaskHandler for Nothing {
     const IDENTIFIER: &'static str = "nothing";
 
     async fn run(self, context: WorkerContext) -> impl IntoTaskHandlerResult {
-        let starts = context.get_ext::<Starts>().ok_or("no extension")?;
-        starts.send(Instant::now()).map_err(|_| "the benchmark has ended")
+        let handlers = context.get_ext::<Handlers>().ok_or("no extension")?;
+        handlers.run(1).await.map_err(|_| "the benchmark has ended")
     }
 }
 
 impl Graphile {
-    pub(super) async fn open(url: String, tuned: bool) -> Result<Self> {
+    pub(super) async fn open(url: String, slots: usize, ahead: usize) -> Result<Self> {
         let producer = WorkerUtils::new(PgPool::connect(&url).await?, SCHEMA);
         producer.migrate().await?;
-        Ok(Self { url, producer, tuned })
+        Ok(Self { url, producer, slots, ahead })
     }
 }
 
@@ -60,19 +59,15 @@ impl Queue for Graphile {
         Ok(())
     }
 
-    async fn work(&self, starts: Starts) -> Result<Stop> {
-        let mut options = WorkerOptions::default()
+    async fn work(&self, handlers: Handlers) -> Result<Stop> {
+        let options = WorkerOptions::default()
             .database_url(&self.url)
             .listen_os_shutdown_signals(false)
-            .add_extension(starts)
-            .define_job::<Nothing>();
-        if self.tuned {
-            // This was faster than the 96 slots and 500 jobs of its own benchmark.
-            options = options
-                .concurrency(16)
-                .complete_job_batch_delay(Duration::from_millis(1))
-                .local_queue(LocalQueueConfig::default().with_size(2_000).with_queue_count(2));
-        }
+            .add_extension(handlers)
+            .define_job::<Nothing>()
+            .concurrency(self.slots)
+            .complete_job_batch_delay(Duration::from_millis(1))
+            .local_queue(LocalQueueConfig::default().with_size(self.ahead).with_queue_count(2));
         let worker = Arc::new(options.init().await?);
         let running = tokio::spawn({
             let worker = Arc::clone(&worker);

@@ -7,7 +7,7 @@ mod riverqueue;
 mod venturi;
 
 use std::pin::Pin;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
@@ -29,14 +29,34 @@ pub(crate) trait Queue: Send + Sync {
     /// Stores one job.
     async fn enqueue(&self) -> Result<()>;
 
-    /// Starts the workers. Each handler sends the time of its start, and does nothing else.
-    async fn work(&self, starts: Starts) -> Result<Stop>;
+    /// Starts the workers.
+    async fn work(&self, handlers: Handlers) -> Result<Stop>;
 
     /// The table with the unfinished jobs, with a condition if finished ones are there too.
     fn unfinished(&self) -> &'static str;
 }
 
-pub(crate) type Starts = UnboundedSender<Instant>;
+/// The jobs that each queue may run at once, where handlers take time.
+const SLOTS: usize = 100;
+
+/// Each handler sends the time of its start, and then waits for `takes`.
+#[derive(Clone, Debug)]
+pub(crate) struct Handlers {
+    pub(crate) starts: UnboundedSender<Instant>,
+    pub(crate) takes: Duration,
+}
+
+impl Handlers {
+    /// Runs so many jobs side by side.
+    async fn run(&self, jobs: usize) -> Result<()> {
+        (0..jobs).try_for_each(|_| self.starts.send(Instant::now()))?;
+        if !self.takes.is_zero() {
+            tokio::time::sleep(self.takes).await;
+        }
+        Ok(())
+    }
+}
+
 /// Stops the workers.
 pub(crate) type Stop = BoxFuture<Result<()>>;
 type BoxFuture<T> = Pin<Box<dyn Future<Output = T> + Send>>;
@@ -62,23 +82,49 @@ pub(crate) struct Contender {
     open: Box<dyn Fn(String) -> BoxFuture<Result<Box<dyn Queue>>>>,
 }
 
-/// The reference, and then the queues with this text in their names.
+/// For empty jobs: the references, and then the queues with this text in their names.
 pub(crate) fn contenders(filter: &str) -> Vec<Contender> {
-    let venturi = |tuned, keeps_completed| move |url| Venturi::open(url, tuned, keeps_completed);
-    let mut all = vec![
-        Contender::new("by hand", "4 connections", "deleted", ByHand::open),
-        Contender::new("venturi", "default", "kept", venturi(false, true)),
-        Contender::new("venturi", "tuned", "kept", venturi(true, true)),
-        Contender::new("venturi", "tuned", "deleted", venturi(true, false)),
-        Contender::new("graphile_worker", "default", "deleted", |url| Graphile::open(url, false)),
-        Contender::new("graphile_worker", "tuned", "deleted", |url| Graphile::open(url, true)),
-        Contender::new("pgmq", "default", "deleted", |url| Pgmq::open(url, false)),
-        Contender::new("pgmq", "tuned", "deleted", |url| Pgmq::open(url, true)),
-        Contender::new("riverqueue", "default", "kept", |url| River::open(url, false)),
-        Contender::new("riverqueue", "tuned", "kept", |url| River::open(url, true)),
+    use venturi::Mode::{Batches, Slots};
+    let venturi = |mode, keeps_completed| move |url| Venturi::open(url, mode, keeps_completed);
+    let pgmq = |keeps_completed| move |url| Pgmq::open(url, 2, 5_000, keeps_completed);
+    let all = vec![
+        Contender::new(BY_HAND, "4 × 100, claimed first", "deleted", |url| ByHand::open(url, by_hand::Mode::Claims)),
+        Contender::new(BY_HAND, "4 × 100, deleted first", "deleted", |url| {
+            ByHand::open(url, by_hand::Mode::DeletesFirst)
+        }),
+        Contender::new("venturi", "16 slots", "kept", venturi(Slots(16), true)),
+        Contender::new("venturi", "1,000 slots", "kept", venturi(Slots(1_000), true)),
+        Contender::new("venturi", "1,000 slots", "deleted", venturi(Slots(1_000), false)),
+        Contender::new("venturi", "2 workers, batches of 1,000", "kept", venturi(Batches, true)),
+        Contender::new("venturi", "2 workers, batches of 1,000", "deleted", venturi(Batches, false)),
+        Contender::new("graphile_worker", "16 slots, 4,000 fetched ahead", "deleted", |url| {
+            Graphile::open(url, 16, 2_000)
+        }),
+        Contender::new("pgmq", "2 × 5,000", "kept", pgmq(true)),
+        Contender::new("pgmq", "2 × 5,000", "deleted", pgmq(false)),
+        Contender::new("riverqueue", "2,000 slots", "kept", |url| River::open(url, 2_000)),
     ];
-    all.retain(|it| it.name == "by hand" || it.name.contains(filter));
-    all
+    named(all, filter)
+}
+
+/// The same for handlers that take time.
+pub(crate) fn contenders_with_slots(filter: &str) -> Vec<Contender> {
+    let all = vec![
+        Contender::new(BY_HAND, "4 × 25, claimed first", "deleted", |url| ByHand::open(url, by_hand::Mode::Slots)),
+        Contender::new("venturi", "100 slots", "kept", |url| Venturi::open(url, venturi::Mode::Slots(SLOTS), true)),
+        Contender::new("graphile_worker", "100 slots, 500 fetched ahead", "deleted", |url| {
+            Graphile::open(url, SLOTS, 250)
+        }),
+        Contender::new("pgmq", "4 × 25", "deleted", |url| Pgmq::open(url, 4, SLOTS / 4, false)),
+        Contender::new("riverqueue", "100 slots", "kept", |url| River::open(url, SLOTS)),
+    ];
+    named(all, filter)
+}
+
+pub(crate) const BY_HAND: &str = "by hand";
+
+fn named(all: Vec<Contender>, filter: &str) -> Vec<Contender> {
+    all.into_iter().filter(|it| it.name == BY_HAND || it.name.contains(filter)).collect()
 }
 
 impl Contender {

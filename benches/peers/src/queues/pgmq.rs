@@ -1,13 +1,13 @@
-//! pgmq, without its extension. It has no workers, so the loops around its calls are ours. They delete completed jobs.
+//! pgmq, without its extension. It has no workers, so the loops around its calls are ours. They delete or archive completed jobs.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use pgmq::PGMQueueExt;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::{Nothing, Queue, Starts, Stop};
+use super::{Handlers, Nothing, Queue, Stop};
 use crate::Result;
 
 const QUEUE: &str = "nothing";
@@ -15,20 +15,22 @@ const BATCH: usize = 5_000;
 /// A job that is not deleted within this time runs again, in seconds.
 const VISIBILITY: i32 = 300;
 
+#[derive(Clone)]
 pub(super) struct Pgmq {
     queue: PGMQueueExt,
-    tuned: bool,
+    loops: usize,
+    /// The jobs that each loop reads at a time.
+    batch: i32,
+    keeps_completed: bool,
 }
 
 impl Pgmq {
-    pub(super) async fn open(url: String, tuned: bool) -> Result<Self> {
+    pub(super) async fn open(url: String, loops: usize, batch: usize, keeps_completed: bool) -> Result<Self> {
         let queue = PGMQueueExt::new(url, 10).await?;
         queue.install_sql_from_embedded().await?;
         queue.create(QUEUE).await?;
-        if tuned {
-            queue.enable_notify_insert(QUEUE, Duration::from_millis(100)).await?;
-        }
-        Ok(Self { queue, tuned })
+        queue.enable_notify_insert(QUEUE, Duration::from_millis(100)).await?;
+        Ok(Self { queue, loops, batch: batch.try_into()?, keeps_completed })
     }
 }
 
@@ -47,14 +49,10 @@ impl Queue for Pgmq {
         Ok(())
     }
 
-    async fn work(&self, starts: Starts) -> Result<Stop> {
+    async fn work(&self, handlers: Handlers) -> Result<Stop> {
         let mut loops = JoinSet::new();
-        if self.tuned {
-            for _ in 0..2 {
-                loops.spawn(in_batches(self.queue.clone(), starts.clone()));
-            }
-        } else {
-            loops.spawn(one_by_one(self.queue.clone(), starts));
+        for _ in 0..self.loops {
+            loops.spawn(in_batches(self.clone(), handlers.clone()));
         }
         Ok(Box::pin(async move {
             loops.shutdown().await;
@@ -67,26 +65,21 @@ impl Queue for Pgmq {
     }
 }
 
-/// As in its first example, but the server waits for a job. It looks every 250 ms.
-async fn one_by_one(queue: PGMQueueExt, starts: Starts) -> Result<()> {
-    loop {
-        if let Some(job) = queue.read_with_poll::<Nothing>(QUEUE, VISIBILITY, None, None).await? {
-            starts.send(Instant::now())?;
-            queue.delete(QUEUE, job.msg_id).await?;
-        }
-    }
-}
-
-/// If this dies, its batch of 5,000 jobs runs again, minutes later. Without a job, it waits for a notification.
-async fn in_batches(queue: PGMQueueExt, starts: Starts) -> Result<()> {
+/// If this dies, its batch runs again, minutes later. Without a job, it waits for a notification.
+async fn in_batches(Pgmq { queue, batch, keeps_completed, .. }: Pgmq, handlers: Handlers) -> Result<()> {
     let mut listener = queue.queue_insert_listener(QUEUE).await?;
     loop {
-        let jobs = queue.read_batch::<Nothing>(QUEUE, VISIBILITY, 5_000).await?;
+        let jobs = queue.read_batch::<Nothing>(QUEUE, VISIBILITY, batch).await?;
         if jobs.is_empty() {
             let _ = timeout(Duration::from_secs(1), listener.recv()).await;
             continue;
         }
-        jobs.iter().try_for_each(|_| starts.send(Instant::now()))?;
-        queue.delete_batch(QUEUE, &jobs.iter().map(|job| job.msg_id).collect::<Vec<_>>()).await?;
+        handlers.run(jobs.len()).await?;
+        let ids: Vec<i64> = jobs.iter().map(|job| job.msg_id).collect();
+        if keeps_completed {
+            queue.archive_batch(QUEUE, &ids).await?;
+        } else {
+            queue.delete_batch(QUEUE, &ids).await?;
+        }
     }
 }

@@ -1,9 +1,8 @@
 //! riverqueue, the client of River for Rust. It keeps completed jobs for a day.
 //!
-//! A worker fetches jobs at most every 100 ms, so the default limits short jobs. Tuned, it fetches every 2 ms if it is
-//! busy. That costs the server more queries.
+//! As in its own benchmark, a busy worker fetches jobs every 2 ms instead of every 100 ms.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use riverqueue::migrate::PostgresMigrator;
@@ -11,7 +10,7 @@ use riverqueue::{BoxError, Client, ClientBuilder, Job, JobArgs, QUEUE_DEFAULT, Q
 use sqlx::PgPool;
 use sqlx::postgres::PgPoolOptions;
 
-use super::{Nothing, Queue, Starts, Stop};
+use super::{Handlers, Nothing, Queue, Stop};
 use crate::Result;
 
 /// Its own call stores a few thousand jobs a second, because it inserts them one by one.
@@ -22,7 +21,7 @@ SELECT args, kind, max_attempts FROM river_job, generate_series(2, $1)";
 pub(super) struct River {
     pool: PgPool,
     producer: Client,
-    tuned: bool,
+    slots: usize,
 }
 
 impl JobArgs for Nothing {
@@ -30,18 +29,15 @@ impl JobArgs for Nothing {
 }
 
 impl River {
-    pub(super) async fn open(url: String, tuned: bool) -> Result<Self> {
-        let connections = if tuned { 50 } else { 10 };
-        let pool = PgPoolOptions::new().max_connections(connections).connect(&url).await?;
+    pub(super) async fn open(url: String, slots: usize) -> Result<Self> {
+        let pool = PgPoolOptions::new().max_connections(50).connect(&url).await?;
         PostgresMigrator::new(pool.clone()).migrate_up().await?;
-        Ok(Self { producer: client(&pool, tuned).build()?, pool, tuned })
+        Ok(Self { producer: client(&pool).build()?, pool, slots })
     }
 }
 
-/// Tuned as in its own benchmark, `riverqueue bench`.
-fn client(pool: &PgPool, tuned: bool) -> ClientBuilder {
-    let client = Client::builder(pool.clone());
-    if tuned { client.fetch_cooldown(Duration::from_millis(2)) } else { client }
+fn client(pool: &PgPool) -> ClientBuilder {
+    Client::builder(pool.clone()).fetch_cooldown(Duration::from_millis(2))
 }
 
 #[async_trait]
@@ -57,15 +53,14 @@ impl Queue for River {
         Ok(())
     }
 
-    async fn work(&self, starts: Starts) -> Result<Stop> {
+    async fn work(&self, handlers: Handlers) -> Result<Stop> {
         let mut workers = Workers::new();
         workers.add_fn(move |_, _: Job<Nothing>| {
-            let sent = starts.send(Instant::now());
-            async move { Ok::<_, BoxError>(sent.map(|()| WorkOutcome::Complete)?) }
+            let handlers = handlers.clone();
+            async move { Ok::<_, BoxError>(handlers.run(1).await.map(|()| WorkOutcome::Complete)?) }
         })?;
-        // There is no default number of workers. Its first example has ten.
-        let queue = QueueConfig::new(if self.tuned { 2_000 } else { 10 });
-        let mut run = client(&self.pool, self.tuned).workers(workers).queue(QUEUE_DEFAULT, queue).build()?.start()?;
+        let queue = QueueConfig::new(self.slots);
+        let mut run = client(&self.pool).workers(workers).queue(QUEUE_DEFAULT, queue).build()?.start()?;
         Ok(Box::pin(async move { Ok(run.stop().await?) }))
     }
 

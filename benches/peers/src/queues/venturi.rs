@@ -1,21 +1,23 @@
 //! venturi, with futures on tokio. It keeps completed jobs, or deletes them if it is told to.
-//!
-//! Tuned, it has more slots. With 1,000 it is about a sixth slower than with 4,000. A second worker gains nothing more on
-//! two cores.
-
-use std::time::Instant;
 
 use async_trait::async_trait;
-use venturi::r#async::{Handler, Queue as Producer, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
+use venturi::r#async::{BatchHandler, Handler, Queue as Producer, Worker, migrate};
+use venturi::{Batch, BatchJob, CancellationToken, Context, Database, Outcome, Task, TaskError};
 
-use super::{Nothing, Queue, Starts, Stop};
+use super::{Handlers, Nothing, Queue, Stop};
 use crate::Result;
+
+#[derive(Clone, Copy)]
+pub(super) enum Mode {
+    Slots(usize),
+    /// A worker with batches has one connection for claims, so there is a worker for each of two cores.
+    Batches,
+}
 
 pub(super) struct Venturi {
     database: Database,
     producer: Producer,
-    tuned: bool,
+    mode: Mode,
     keeps_completed: bool,
 }
 
@@ -24,18 +26,26 @@ impl Task for Nothing {
     type Carry = ();
 }
 
-impl Handler<Starts> for Nothing {
-    async fn handle(&self, _: &mut Context<()>, starts: &Starts) -> std::result::Result<Outcome, TaskError> {
-        starts.send(Instant::now())?;
+impl Handler<Handlers> for Nothing {
+    async fn handle(&self, _: &mut Context<()>, handlers: &Handlers) -> std::result::Result<Outcome, TaskError> {
+        handlers.run(1).await?;
         Ok(Outcome::completed())
     }
 }
 
+impl BatchHandler<Handlers> for Nothing {
+    async fn handle_batch(jobs: &mut [BatchJob<Self>], handlers: &Handlers) -> std::result::Result<(), TaskError> {
+        handlers.run(jobs.len()).await?;
+        jobs.iter_mut().for_each(BatchJob::complete);
+        Ok(())
+    }
+}
+
 impl Venturi {
-    pub(super) async fn open(url: String, tuned: bool, keeps_completed: bool) -> Result<Self> {
+    pub(super) async fn open(url: String, mode: Mode, keeps_completed: bool) -> Result<Self> {
         let database = Database::new(&url)?;
         migrate(&database).await?;
-        Ok(Self { producer: Producer::connect(&database).await?, database, tuned, keeps_completed })
+        Ok(Self { producer: Producer::connect(&database).await?, database, mode, keeps_completed })
     }
 }
 
@@ -51,19 +61,24 @@ impl Queue for Venturi {
         Ok(())
     }
 
-    async fn work(&self, starts: Starts) -> Result<Stop> {
-        let mut worker = Worker::builder(starts).database(self.database.clone()).register::<Nothing>();
-        if self.tuned {
-            worker = worker.concurrency(4_000);
+    async fn work(&self, handlers: Handlers) -> Result<Stop> {
+        let worker = || Worker::builder(handlers.clone()).database(self.database.clone()).spawner(tokio::spawn);
+        let workers = match self.mode {
+            Mode::Slots(slots) => vec![worker().register::<Nothing>().concurrency(slots)],
+            Mode::Batches => {
+                [worker(), worker()].map(|it| it.register_batch::<Nothing>(Batch::up_to(1_000)).concurrency(2)).into()
+            }
+        };
+        let (shutdown, mut running) = (CancellationToken::new(), Vec::new());
+        for worker in workers {
+            let worker = if self.keeps_completed { worker } else { worker.discard_completed() };
+            running.push(tokio::spawn(worker.build()?.run(shutdown.clone())));
         }
-        if !self.keeps_completed {
-            worker = worker.discard_completed();
-        }
-        let shutdown = CancellationToken::new();
-        let running = tokio::spawn(worker.spawner(tokio::spawn).build()?.run(shutdown.clone()));
         Ok(Box::pin(async move {
             shutdown.cancel();
-            running.await??;
+            for worker in running {
+                worker.await??;
+            }
             Ok(())
         }))
     }

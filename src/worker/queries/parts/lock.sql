@@ -1,9 +1,10 @@
 -- "state + 0" keeps the planner off live_ready. It also checks again if another worker was faster. The LIMIT is above the lock.
-SELECT l.ctid
-FROM {schema}.live l
-WHERE l.ctid = ANY (ARRAY(
+SELECT r.ctid
+FROM {schema}.live r
+WHERE r.ctid = ANY (ARRAY(
     {allowed}))
-  AND l.state + 0 = 0
-ORDER BY l.priority, l.created_at, l.id
+  AND r.state + 0 = 0 AND
+  {is_free}
+ORDER BY r.priority, r.created_at, r.id
 LIMIT $6::int
-FOR NO KEY UPDATE OF l SKIP LOCKED
+FOR NO KEY UPDATE OF r SKIP LOCKED
