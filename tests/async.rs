@@ -24,12 +24,14 @@ mod futures_only {
     }
 }
 
-/// Layers around the blocking handlers of an async worker.
-mod blocking_layers {
+/// The blocking handlers of an async worker. Its calls are those of `bare`.
+mod bare_blocking {
     fn front() -> super::Async {
         super::Async { mount: crate::suite::mount!(), executor: super::Executor::Bare, hands: super::Hands::Threads }
     }
 
+    crate::suite::bodies!(runs);
+    crate::suite::bodies!(transactions);
     crate::suite::bodies! { tests:
         surrounding: [
             layers_surround_each_run_in_their_order_and_see_its_result,
@@ -54,6 +56,4 @@ async_front::executors! {
     tokio_current: TokioCurrent, Inside, crate::suite::bodies!(brief);
     smol_spawning: Smol, Spawned, crate::suite::bodies!(brief);
     bare: Bare, Inside, crate::suite::bodies!(all);
-    /// Blocking handlers in an async worker.
-    bare_blocking: Bare, Threads, crate::suite::bodies!(brief);
 }

@@ -18,6 +18,7 @@ mod threads {
     }
 
     crate::suite::bodies!(all);
+    crate::suite::bodies!(core);
 }
 
 mod slow {
@@ -35,5 +36,6 @@ mod inside_tokio {
         super::Blocking { mount: crate::suite::mount!(), inside_tokio: true }
     }
 
-    crate::suite::bodies!(brief);
+    crate::suite::bodies!(calls);
+    crate::suite::bodies!(transactions);
 }

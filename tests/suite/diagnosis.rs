@@ -333,6 +333,20 @@ pub(crate) fn the_doctor_finds_lanes_that_start_no_jobs(front: &dyn Front) {
     assert!(severity == Severity::Warning && evidence.contains("acme") && !evidence.contains("bolt"), "{evidence}");
 }
 
+pub(crate) fn a_lane_that_cools_down_hides_no_other_jobs_from_the_doctor(front: &dyn Front) {
+    let stage = Stage::fresh(front);
+    let due = |lane| {
+        format!("INSERT INTO live (kind, lane, state, visible_at) VALUES ('a', '{lane}', -1, now() - interval '1 h')")
+    };
+    for (kind, lane) in [("a", "own"), ("", "/shared")] {
+        stage.place.run(&format!(
+            "INSERT INTO lane (kind, lane, cools_until) VALUES ('{kind}', '{lane}', now() + interval '1 h')"
+        ));
+        stage.place.run(&due(lane));
+    }
+    assert!(planted(&stage, "kind_unserved", &due("free")).1.ends_with(": a"));
+}
+
 pub(crate) fn the_doctor_reports_paused_kinds_with_due_jobs(front: &dyn Front) {
     let stage = Stage::fresh(front);
     stage.queue().pause_kind("held").expect("an answer");

@@ -321,11 +321,12 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Mounts tests in a module that has a function `front`.
 ///
-/// * `brief` is for each executor. It has the ways in which calls wait and runs end.
+/// * `brief` is for each executor. It has the ways in which `runs` end, `calls` wait, and `transactions` do both.
 /// * `handlers` is for each place where handlers run. It adds the other tests of runs.
 /// * `all` is for each front-end. It adds what only depends on the core and the server.
 /// * `slow` is for each front-end, too. It has the tests that take long.
-/// * `large` is mounted once. Its tests cost much, and are about the core and the server, which both front-ends share.
+/// * `core` is mounted once. Its tests are about the core and the server, which both front-ends share.
+/// * `large` is the same for tests that cost much.
 macro_rules! bodies {
     (all) => {
         $crate::suite::bodies!(handlers);
@@ -452,12 +453,6 @@ macro_rules! bodies {
                 a_job_that_waits_for_its_next_try_shows_its_last_error,
                 a_worker_may_keep_no_completed_jobs,
             ]
-            hostile: [
-                row_level_security_is_refused_with_its_name_and_its_remedy,
-                an_id_in_both_tables_is_one_job_and_its_run_can_end,
-                names_full_of_metacharacters_are_only_names,
-                workers_and_queues_need_no_more_than_the_documented_rights,
-            ]
             bad_input: [
                 without_a_server_a_call_says_so_and_a_worker_waits,
                 a_wrong_password_is_an_error_that_names_no_password,
@@ -471,27 +466,6 @@ macro_rules! bodies {
                 a_payload_that_is_too_large_is_refused_and_the_queue_goes_on,
                 a_queue_takes_payloads_as_large_as_it_was_told,
                 absurd_due_times_are_brought_into_range,
-            ]
-            diagnosis: [
-                the_doctor_finds_indexes_that_are_missing_or_invalid,
-                the_doctor_finds_a_schema_that_is_not_as_it_was_made,
-                the_doctor_finds_what_others_have_put_on_our_tables,
-                the_doctor_finds_tables_whose_rows_are_taken_for_ours,
-                the_doctor_finds_that_ids_will_be_given_again,
-                the_doctor_reports_missing_tables_that_it_needs_itself,
-                the_doctor_reports_other_things_with_the_names_of_our_tables,
-                the_doctor_finds_that_autovacuum_is_off_for_live,
-                the_doctor_finds_leases_that_ran_out,
-                the_doctor_finds_kinds_without_a_worker,
-                the_doctor_finds_runs_that_take_unusually_long,
-                the_doctor_finds_workers_whose_slots_are_taken,
-                the_doctor_finds_kinds_whose_jobs_fail_again_and_again,
-                the_doctor_finds_schedules_that_need_a_look,
-                the_doctor_finds_lanes_that_start_no_jobs,
-                the_doctor_reports_paused_kinds_with_due_jobs,
-                the_doctor_finds_that_live_has_lost_its_own_settings,
-                the_doctor_reports_a_schema_that_is_newer_than_the_code,
-                the_doctor_finds_what_is_wrong_with_a_role,
             ]
             transactions: [
                 a_job_with_a_key_needs_read_committed,
@@ -600,6 +574,11 @@ macro_rules! bodies {
         }
     };
     (brief) => {
+        $crate::suite::bodies!(runs);
+        $crate::suite::bodies!(calls);
+        $crate::suite::bodies!(transactions);
+    };
+    (runs) => {
         $crate::suite::bodies! { tests:
             claiming: [
                 a_job_runs_once_and_completes,
@@ -648,13 +627,6 @@ macro_rules! bodies {
             resilience: [
                 connections_that_are_cut_under_a_running_handler_cost_it_nothing,
             ]
-            transactions: [
-                a_job_in_a_transaction_starts_with_the_commit_and_not_before,
-                a_completion_is_there_with_its_effects_or_not_at_all,
-                a_job_that_was_completed_stays_completed_whatever_its_handler_does_then,
-                a_handler_that_goes_on_after_its_commit_is_left_alone,
-                a_completion_that_was_not_committed_makes_the_run_a_failure,
-            ]
             shutdown: [
                 an_idle_worker_stops_at_once,
                 a_worker_that_is_told_to_stop_before_it_starts_runs_nothing,
@@ -662,6 +634,16 @@ macro_rules! bodies {
                 a_stopping_worker_lets_its_handlers_end_and_claims_nothing_more,
                 a_handler_that_does_not_end_in_time_loses_its_job_only_if_it_can_be_stopped,
             ]
+        }
+
+        /// Not a test. The child processes of the tests beside it run this.
+        #[test]
+        fn child_process() {
+            $crate::suite::serve(&front());
+        }
+    };
+    (calls) => {
+        $crate::suite::bodies! { tests:
             migrating: [
                 pending_migrations_are_listed_before_they_are_applied,
                 a_schema_that_was_never_migrated_is_refused,
@@ -702,11 +684,48 @@ macro_rules! bodies {
                 absurdly_long_times_are_cut_and_work,
             ]
         }
-
-        /// Not a test. The child processes of the tests beside it run this.
-        #[test]
-        fn child_process() {
-            $crate::suite::serve(&front());
+    };
+    (transactions) => {
+        $crate::suite::bodies! { tests:
+            transactions: [
+                a_job_in_a_transaction_starts_with_the_commit_and_not_before,
+                a_completion_is_there_with_its_effects_or_not_at_all,
+                a_job_that_was_completed_stays_completed_whatever_its_handler_does_then,
+                a_handler_that_goes_on_after_its_commit_is_left_alone,
+                a_completion_that_was_not_committed_makes_the_run_a_failure,
+            ]
+        }
+    };
+    (core) => {
+        $crate::suite::bodies! { tests:
+            hostile: [
+                row_level_security_is_refused_with_its_name_and_its_remedy,
+                an_id_in_both_tables_is_one_job_and_its_run_can_end,
+                names_full_of_metacharacters_are_only_names,
+                workers_and_queues_need_no_more_than_the_documented_rights,
+            ]
+            diagnosis: [
+                the_doctor_finds_indexes_that_are_missing_or_invalid,
+                the_doctor_finds_a_schema_that_is_not_as_it_was_made,
+                the_doctor_finds_what_others_have_put_on_our_tables,
+                the_doctor_finds_tables_whose_rows_are_taken_for_ours,
+                the_doctor_finds_that_ids_will_be_given_again,
+                the_doctor_reports_missing_tables_that_it_needs_itself,
+                the_doctor_reports_other_things_with_the_names_of_our_tables,
+                the_doctor_finds_that_autovacuum_is_off_for_live,
+                the_doctor_finds_leases_that_ran_out,
+                the_doctor_finds_kinds_without_a_worker,
+                the_doctor_finds_runs_that_take_unusually_long,
+                the_doctor_finds_workers_whose_slots_are_taken,
+                the_doctor_finds_kinds_whose_jobs_fail_again_and_again,
+                the_doctor_finds_schedules_that_need_a_look,
+                the_doctor_finds_lanes_that_start_no_jobs,
+                a_lane_that_cools_down_hides_no_other_jobs_from_the_doctor,
+                the_doctor_reports_paused_kinds_with_due_jobs,
+                the_doctor_finds_that_live_has_lost_its_own_settings,
+                the_doctor_reports_a_schema_that_is_newer_than_the_code,
+                the_doctor_finds_what_is_wrong_with_a_role,
+            ]
         }
     };
     (slow) => {
