@@ -2,7 +2,7 @@
 
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Wake, Waker};
 
 use log::Level;
 
@@ -24,33 +24,48 @@ pub(super) struct BatchTask {
     waiting: Option<(Vec<NewRun>, Inbox, MakeCall)>,
     call: Option<BoxFuture>,
     /// The guards are weak, so that a job can be reported before the others.
-    runs: Vec<(Arc<Gate>, WeakReportGuard)>,
+    report_guards: Vec<WeakReportGuard>,
+    any: Arc<AnyGate>,
+}
+
+/// It is aborted with the gate of any run. So a poll does not have to check all of them.
+#[derive(Default)]
+struct AnyGate(Gate);
+
+impl Wake for AnyGate {
+    fn wake(self: Arc<Self>) {
+        self.0.abort();
+    }
 }
 
 impl BatchTask {
     pub(super) fn new(runs: Vec<NewRun>, inbox: Inbox, make_call: MakeCall) -> Self {
-        Self { waiting: Some((runs, inbox, make_call)), call: None, runs: Vec::new() }
+        Self { waiting: Some((runs, inbox, make_call)), call: None, report_guards: Vec::new(), any: Arc::default() }
     }
 
     fn begin(&mut self) {
         let Some((runs, inbox, make_call)) = self.waiting.take() else { return };
         let runs = begin_batch(runs, &inbox);
-        self.runs = runs.iter().map(|run| (Arc::clone(&run.gate), run.worker.report_guard.downgrade())).collect();
+        self.any.0.begin();
+        let waker = Waker::from(Arc::clone(&self.any));
+        for run in &runs {
+            self.report_guards.push(run.worker.report_guard.downgrade());
+            run.gate.wake_on_abort(&waker);
+            if run.gate.is_aborted() {
+                waker.wake_by_ref();
+            }
+        }
         self.call = Some(make_call(runs.into_iter().map(|run| (run.start.job, run.worker)).collect()));
-    }
-
-    fn is_aborted(&self) -> bool {
-        self.runs.iter().any(|(gate, _)| gate.is_aborted())
     }
 
     /// Drops the call, and then reports the runs that have no report.
     fn end(&mut self, end: impl Fn() -> RunEnd) {
-        let guards: Vec<ReportGuard> = self.runs.iter().filter_map(|(_, guard)| guard.upgrade()).collect();
+        let guards: Vec<ReportGuard> = self.report_guards.drain(..).filter_map(|guard| guard.upgrade()).collect();
         let call = self.call.take();
         if let Err(panic) = guarded(|| drop(call)) {
             log_safely(Level::Error, format_args!("a handler's future {panic} while it was dropped"));
         }
-        self.runs.drain(..).for_each(|(gate, _)| gate.forget_waker());
+        self.any.0.forget_waker();
         guards.into_iter().for_each(|guard| guard.report(RunReport::new(end())));
     }
 }
@@ -61,9 +76,9 @@ impl Future for BatchTask {
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let this = self.get_mut();
         this.begin();
-        // Register before reading the states, so that an abort is either seen below or wakes this waker.
-        this.runs.iter().for_each(|(gate, _)| gate.wake_on_abort(cx.waker()));
-        if this.is_aborted() {
+        // Register before reading the state, so that an abort is either seen below or wakes this waker.
+        this.any.0.wake_on_abort(cx.waker());
+        if this.any.0.is_aborted() {
             this.end(|| RunEnd::Aborted);
         }
         let Some(call) = &mut this.call else { return Poll::Ready(()) };
@@ -78,7 +93,7 @@ impl Future for BatchTask {
 
 impl Drop for BatchTask {
     fn drop(&mut self) {
-        let is_aborted = self.is_aborted();
+        let is_aborted = self.any.0.is_aborted();
         self.end(|| if is_aborted { RunEnd::Aborted } else { RunEnd::Discarded });
     }
 }

@@ -45,14 +45,16 @@ where
     Box::pin(async move {
         let mut call = BatchCall::<T>::new(runs);
         let Some(state) = state.0.as_ref().filter(|_| !call.jobs.is_empty()) else { return };
-        let steps: Vec<_> = call.jobs.iter().map(|job| job.context().shared_steps()).collect();
+        let steps = Arc::clone(&call.steps);
         let returned = {
             let jobs = call.jobs.as_mut_slice();
             let mut handler = GuardedFuture::new(|| T::handle_batch(jobs, state));
             poll_fn(|cx| {
                 let polled = Pin::new(&mut handler).poll(cx);
                 if polled.is_pending() {
-                    steps.iter().filter_map(|steps| steps.get()).for_each(Steps::handler_is_pending);
+                    // Without the lock, because this calls wakers.
+                    let steps = steps.lock().clone();
+                    steps.iter().for_each(Steps::handler_is_pending);
                 }
                 polled
             })

@@ -34,6 +34,8 @@ enum Item {
     Refuses,
     /// The handler waits for the gate when it comes to this job.
     Waits,
+    /// The handler returns the error of its wait.
+    Sleeps,
     /// The batch is completed in a transaction, which is committed or not.
     Stores(bool),
 }
@@ -64,6 +66,7 @@ async fn end_all(jobs: &mut [BatchJob<Item>], state: &State) -> Result<Option<bo
                 state.gate.cancelled().await;
                 job.complete();
             }
+            Item::Sleeps => r#async::Steps::sleep(job.context(), "nap", HOUR).await?,
             Item::Stores(it) => commits = Some(it),
         }
     }
@@ -267,6 +270,14 @@ fn the_error_of_a_call_is_the_result_of_its_jobs_without_an_outcome() {
 }
 
 #[test]
+fn the_wait_of_one_job_is_no_failure_of_the_others() {
+    let mut site = Site::new(Front::Futures);
+    site.enqueue([Item::Completes, Item::Sleeps, Item::Completes]);
+    site.drain(of(Batch::up_to(10)));
+    assert_eq!(site.jobs(), [COMPLETED, "pending 0 paused", "completed 0 released completed"]);
+}
+
+#[test]
 fn after_a_panic_jobs_run_alone_and_only_the_cause_fails() {
     on_both(|site| {
         let ids = site.enqueue([Item::Completes, Item::IsLeftOut, Item::Panics, Item::Completes]);
@@ -291,6 +302,15 @@ fn a_batch_has_no_more_bytes_than_allowed() {
         assert!(calls.len() < ids.len() && calls.concat().len() == ids.len(), "{calls:?}");
         assert!(site.jobs().iter().all(|job| job.starts_with("completed 0")));
     });
+}
+
+#[test]
+fn jobs_that_do_not_fit_use_up_little_of_a_rate() {
+    let mut site = Site::new(Front::Threads);
+    site.queue.set_limits("item", None, Limits::none().rate_in_all(250, HOUR).burst(250)).unwrap();
+    site.enqueue((0..200).map(|nth| Item::Large("x".repeat(if nth < 20 { 1 } else { 500 }))));
+    site.drain(of(Batch::up_to(500).max_bytes(10_000)));
+    assert!(site.jobs().iter().all(|job| job.starts_with("completed 0")));
 }
 
 #[test]

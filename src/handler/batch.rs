@@ -8,9 +8,11 @@ use super::context::{Context, WorkerHandle};
 use super::outcome::{Outcome, TaskError};
 use super::report::{ReportGuard, RunEnd, RunReport};
 use super::run::{DecodedJob, conclude, prepare};
+use crate::features::workflow::steps::Steps;
 use crate::job::claimed::ClaimedJob;
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
+use crate::sync::Mutex;
 
 const NO_OUTCOME: &str = "the batch handler has returned without an outcome for this job; call `end` for each job";
 
@@ -100,6 +102,10 @@ impl<T: Task> fmt::Debug for BatchJob<T> {
 pub(crate) struct BatchCall<T: Task> {
     pub(crate) jobs: Vec<BatchJob<T>>,
     is_alone: bool,
+    /// A job has begun a wait. It is set when the handler has returned.
+    has_wait: bool,
+    /// The steps of the jobs that have begun any.
+    pub(crate) steps: Arc<Mutex<Vec<Steps>>>,
 }
 
 /// What a batch handler has returned. A panic is an error, too.
@@ -116,18 +122,23 @@ impl<T: Task> BatchCall<T> {
     /// Reports the jobs that can't be decoded, and keeps the others.
     pub(crate) fn new(runs: Vec<(ClaimedJob, WorkerHandle)>) -> Self {
         let shared = Arc::new(Shared { unreported: AtomicUsize::new(0), no_report: ReportGuard::new(drop) });
-        let mut jobs = Vec::with_capacity(runs.len());
+        let (mut jobs, steps) = (Vec::with_capacity(runs.len()), Arc::new(Mutex::new(Vec::new())));
         for (job, worker) in runs {
             let report_guard = worker.report_guard.clone();
             match guarded(|| prepare::<T>(&job, worker)).unwrap_or_else(|panic| Err(RunReport::panicked(panic))) {
-                Ok(DecodedJob { task, context }) => {
+                Ok(DecodedJob { task, mut context }) => {
+                    context.steps_of_batch = Some(Arc::clone(&steps));
                     jobs.push(BatchJob { task, context, end: End::Open, shared: Arc::clone(&shared) });
                 }
                 Err(report) => report_guard.report(report),
             }
         }
         shared.unreported.store(jobs.len(), Ordering::Release);
-        Self { is_alone: jobs.len() == 1, jobs }
+        Self { is_alone: jobs.len() == 1, has_wait: false, jobs, steps }
+    }
+
+    pub(crate) fn handler_returned(&mut self) {
+        self.has_wait = self.steps.lock().iter().any(Steps::pauses);
     }
 
     /// Takes the next job out, with its result. A job without one has its report already.
@@ -144,9 +155,17 @@ impl<T: Task> BatchCall<T> {
                 report_guard.clone().report(RunReport::new(end(error.to_string())));
                 None
             }
+            (End::Open, Some(error)) if error.is_wait() && self.waits_for_another(&context) => {
+                report_guard.clone().report(RunReport::new(RunEnd::BatchWaits));
+                None
+            }
             (End::Open, Some(error)) => Some(Err(error.copy())),
         };
         Some((Ending { context: Contained::new(context), task: Contained::new(task), report_guard }, result))
+    }
+
+    fn waits_for_another(&self, context: &Context<T::Carry>) -> bool {
+        self.has_wait && !context.must_not_retry && !context.steps().is_some_and(Steps::pauses)
     }
 }
 

@@ -24,6 +24,7 @@ use crate::job::journal::JournalEntry;
 use crate::job::task::Priority;
 use crate::limits::{MAX_ATTACHMENT, MAX_DELAY, MAX_HISTORY};
 use crate::sql::text::Texts;
+use crate::sync::Mutex;
 use crate::text::{self, Json};
 use crate::worker::queries::settle::Settled;
 
@@ -85,6 +86,8 @@ pub struct Context<C> {
     pub(crate) must_not_retry: bool,
     /// Only a handler that has steps needs this.
     steps: Arc<OnceLock<Steps>>,
+    /// Where the jobs of a batch note their steps.
+    pub(super) steps_of_batch: Option<Arc<Mutex<Vec<Steps>>>>,
 }
 
 impl<C> Context<C> {
@@ -97,6 +100,7 @@ impl<C> Context<C> {
             completes_itself: false,
             must_not_retry: false,
             steps: Arc::default(),
+            steps_of_batch: None,
         }
     }
 
@@ -331,7 +335,9 @@ impl<C> Context<C> {
             let (facts, token, send_request) =
                 (self.facts.clone(), self.token(), Arc::clone(&self.worker.send_request));
             let (worker, crasher, state) = (Arc::clone(&self.worker.info.0.name), self.crasher(), Default::default());
-            Steps::new(StepsOfRun { facts, worker, send_request, token, crasher, state })
+            let steps = Steps::new(StepsOfRun { facts, worker, send_request, token, crasher, state });
+            self.steps_of_batch.iter().for_each(|all| all.lock().push(steps.clone()));
+            steps
         };
         self.steps.get_or_init(steps).begin(name)
     }

@@ -48,6 +48,8 @@ pub(crate) enum RunEnd {
     Panicked(String),
     /// The same in a batch of several jobs. Any of them may be the cause.
     BatchPanicked(String),
+    /// The wait of another job has ended the call of their batch.
+    BatchWaits,
     /// The handler has completed the job in its own transaction.
     CompletedItself,
     /// The payload or the carry did not decode.

@@ -16,8 +16,8 @@ pub(super) enum Class {
     FreeSlots,
     /// Only slots are free that are reserved for these kinds.
     Reserved,
-    /// The room in open batches. It counts jobs instead of slots.
-    Batches,
+    /// The room in the open batch of this kind. It counts jobs instead of slots.
+    Batch(usize),
 }
 
 pub(crate) struct OpenKind<'a> {
@@ -25,6 +25,13 @@ pub(crate) struct OpenKind<'a> {
     pub(super) rule: &'a KindRule,
     /// How many more of it may run.
     pub(crate) slots: usize,
+}
+
+impl Class {
+    /// The kind whose batch is filled.
+    pub(super) fn batch(self) -> Option<usize> {
+        if let Self::Batch(kind) = self { Some(kind) } else { None }
+    }
 }
 
 impl<'a> Capacity<'a> {
@@ -43,12 +50,9 @@ impl<'a> Capacity<'a> {
         Self { kinds: open.filter(|kind| kind.slots > 0).collect(), free, class }
     }
 
-    /// For at most `most` jobs.
-    pub(super) fn of_batches(cx: &'a Context, most: usize) -> Self {
-        let open = cx.runs.open_batches();
-        let kinds =
-            open.filter_map(|(index, it)| Some(OpenKind { index, rule: cx.rules.kind(index)?, slots: it.room }));
-        Self { kinds: kinds.collect(), free: most, class: Class::Batches }
+    pub(super) fn of_batch(cx: &'a Context, index: usize, jobs: usize) -> Self {
+        let kinds = Vec::from_iter(cx.rules.kind(index).map(|rule| OpenKind { index, rule, slots: jobs }));
+        Self { kinds, free: jobs, class: Class::Batch(index) }
     }
 
     /// How many jobs of all kinds may start.

@@ -47,9 +47,9 @@ impl Context {
         self.shutdown.is_running()
     }
 
-    /// Timers that only find jobs need not wake a worker that can't start one.
+    /// Timers that only find jobs need not wake a worker that can't take one, in a free slot or in an open batch.
     pub(crate) fn can_start_jobs(&self) -> bool {
-        self.is_running() && self.runs.free_slots() > 0
+        self.is_running() && (self.runs.free_slots() > 0 || self.runs.open_batches().next().is_some())
     }
 
     /// The free slots that no other worker of this program has taken.

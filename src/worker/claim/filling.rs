@@ -3,51 +3,96 @@
 //! It starts when it has lingered, and a claim after that time has found no more jobs. So it also gets the jobs that no
 //! notification has announced. It never starts while jobs are being claimed for it, because these would have no slot.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use super::demand::Demand;
 use super::priority_turns::Floor;
 use crate::time::later;
+use crate::worker::Rules;
 use crate::worker::context::Context;
 use crate::worker::notice::Effect;
+use crate::worker::runs::batches::OpenBatch;
 
-/// How long a batch waits for that claim, in case the connection is busy or down.
+/// How long a batch waits for the next claim, in case the connection is busy or down.
 const PATIENCE: Duration = Duration::from_millis(100);
 
+/// Under limits, a claim asks for as many jobs as the batch has, or for so many.
+const CAREFUL_CLAIM: usize = 16;
+
 pub(super) struct Filling {
-    pub(super) demand: Demand,
-    /// That of the last ordinary claim. So a batch that has begun in the turn of a low priority is filled with it.
+    /// Those that run in batches.
+    kinds: BTreeMap<usize, Supply>,
+    /// That of the last claim for free slots. So a batch that has begun in the turn of a low priority is filled with it.
     pub(super) floor: Floor,
+}
+
+struct Supply {
+    demand: Demand,
     /// When a claim has last found no more jobs.
     exhausted_at: Option<Instant>,
 }
 
 impl Filling {
-    pub(super) fn new() -> Self {
-        Self { demand: Demand::Idle, floor: Floor::None, exhausted_at: None }
+    pub(super) fn new(rules: &Rules) -> Self {
+        let kinds = (0..).zip(&rules.kinds).filter(|(_, rule)| rule.batch.is_some());
+        let kinds = kinds.map(|(kind, _)| (kind, Supply { demand: Demand::Idle, exhausted_at: None })).collect();
+        Self { kinds, floor: Floor::None }
     }
 
-    /// A claim has ended that was open to the kinds of all batches.
-    pub(super) fn claimed(&mut self, cx: &Context, may_be_more: bool) {
-        self.demand.ended(may_be_more);
-        if !may_be_more {
-            self.exhausted_at = Some(cx.now);
+    pub(super) fn raise(&mut self) {
+        self.kinds.values_mut().for_each(|it| it.demand.raise());
+    }
+
+    /// The kind to claim next, and how many jobs. Jobs that don't fit have used up starts of a rate, so `has_limits` makes it careful.
+    pub(super) fn next(
+        &self,
+        cx: &Context,
+        has_limits: bool,
+        may_claim: impl Fn(usize) -> bool,
+    ) -> Option<(usize, usize)> {
+        let open = cx.runs.open_batches().filter_map(|(kind, open)| Some((kind, open, self.kinds.get(&kind)?)));
+        let wanted = open.filter(|(kind, _, supply)| supply.demand.is_wanted() && may_claim(*kind));
+        let (kind, open, _) = wanted.min_by_key(|(.., supply)| supply.exhausted_at)?;
+        Some((kind, if has_limits { open.room.min(open.len().max(CAREFUL_CLAIM)) } else { open.room }))
+    }
+
+    /// `None` stands for a claim for free slots, which is open to all kinds.
+    pub(super) fn sent(&mut self, kind: Option<usize>) {
+        self.of(kind).for_each(|it| it.demand = Demand::InFlight);
+    }
+
+    pub(super) fn claimed(&mut self, cx: &Context, kind: Option<usize>, may_be_more: bool) {
+        for it in self.of(kind) {
+            it.demand.ended(may_be_more);
+            it.exhausted_at = it.exhausted_at.max((!may_be_more).then_some(cx.now));
         }
     }
 
     pub(super) fn deadline(cx: &Context) -> Option<Instant> {
-        let times = cx.runs.open_batches().flat_map(|(_, it)| [it.lingers_until, later(it.lingers_until, PATIENCE)]);
+        let times = cx.runs.open_batches().flat_map(|(_, open)| [open.lingers_until, latest_start(open)]);
         times.filter(|at| *at > cx.now).min()
     }
 
-    /// Only while no claim for batches is in flight.
-    pub(super) fn tick(&mut self, cx: &Context) {
-        for (kind, open) in cx.runs.open_batches().filter(|(_, open)| open.lingers_until <= cx.now) {
-            if self.exhausted_at >= Some(open.lingers_until) || cx.since(open.lingers_until) >= PATIENCE {
+    /// `claiming` is the kind whose batch is being filled.
+    pub(super) fn tick(&mut self, cx: &Context, claiming: Option<usize>) {
+        for (kind, open) in
+            cx.runs.open_batches().filter(|(kind, it)| it.lingers_until <= cx.now && Some(*kind) != claiming)
+        {
+            let Some(supply) = self.kinds.get_mut(&kind) else { continue };
+            if supply.exhausted_at >= Some(open.lingers_until) || latest_start(open) <= cx.now {
                 cx.out.effect(Effect::StartBatch(kind));
-            } else if self.demand == Demand::Idle {
-                self.demand.raise();
+            } else if supply.demand == Demand::Idle {
+                supply.demand.raise();
             }
         }
     }
+
+    fn of(&mut self, kind: Option<usize>) -> impl Iterator<Item = &mut Supply> {
+        self.kinds.iter_mut().filter(move |(it, _)| kind.is_none_or(|kind| kind == **it)).map(|(_, supply)| supply)
+    }
+}
+
+fn latest_start(open: &OpenBatch) -> Instant {
+    later(open.lingers_until.max(open.grown_at), PATIENCE)
 }

@@ -86,11 +86,12 @@ impl Claimer {
     pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
         let rules = &cx.rules;
         let names = NameTurns::new(rules);
-        let batches: usize = rules.kinds.iter().filter_map(|kind| kind.batch).map(|batch| batch.jobs).sum();
+        let batches: usize =
+            rules.kinds.iter().filter_map(|kind| kind.batch).map(|batch| batch.jobs).max().unwrap_or(0);
         Self {
             plain: Demand::Wanted,
             reserved: Demand::Wanted,
-            filling: Filling::new(),
+            filling: Filling::new(rules),
             lanes: None,
             poll: Poll::new(cx),
             in_flight: None,
@@ -149,9 +150,7 @@ impl Claimer {
         for kind in self.lanes.as_mut().map(|lanes| lanes.tick(cx)).unwrap_or_default() {
             self.vacate(cx, kind);
         }
-        if self.in_flight.as_ref().is_none_or(|scope| scope.class != Class::Batches) {
-            self.filling.tick(cx);
-        }
+        self.filling.tick(cx, self.in_flight.as_ref().and_then(|scope| scope.class.batch()));
     }
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
@@ -203,9 +202,9 @@ impl Claimer {
     pub(super) fn claim(&mut self, cx: &Context, link: Link, settling: &[Settlement]) -> Option<Claim> {
         // Without a backlog, one claim finds all jobs, also those for batches.
         if matches!(self.last, Last::Full) {
-            self.fill_batches(cx).or_else(|| self.fill_slots(cx, link, settling))
+            self.fill_batch(cx).or_else(|| self.fill_slots(cx, link, settling))
         } else {
-            self.fill_slots(cx, link, settling).or_else(|| self.fill_batches(cx))
+            self.fill_slots(cx, link, settling).or_else(|| self.fill_batch(cx))
         }
     }
 
@@ -234,20 +233,19 @@ impl Claimer {
         if capacity.class == Class::Reserved {
             self.reserved = Demand::InFlight;
         } else {
-            (self.plain, self.filling.demand, self.filling.floor) = (Demand::InFlight, Demand::InFlight, turn.floor);
+            (self.plain, self.filling.floor) = (Demand::InFlight, turn.floor);
+            self.filling.sent(None);
         }
         Some(self.narrow(cx, claim, capacity.class, turn.floor))
     }
 
     /// The turns of priorities count slots, so they don't count these jobs.
-    fn fill_batches(&mut self, cx: &Context) -> Option<Claim> {
-        let capacity = self.claimable(Capacity::of_batches(cx, cx.shutdown.claims_left()));
-        if !self.filling.demand.is_wanted() || capacity.slots() == 0 {
-            return None;
-        }
-        self.filling.demand = Demand::InFlight;
-        let claim = self.plain_claim(cx, &capacity);
-        Some(self.narrow(cx, claim, Class::Batches, self.filling.floor))
+    fn fill_batch(&mut self, cx: &Context) -> Option<Claim> {
+        let (kind, room) = self.filling.next(cx, self.lanes.is_some(), |kind| self.may_claim(kind))?;
+        let jobs = Some(room.min(cx.shutdown.claims_left())).filter(|jobs| *jobs > 0)?;
+        self.filling.sent(Some(kind));
+        let claim = self.plain_claim(cx, &Capacity::of_batch(cx, kind, jobs));
+        Some(self.narrow(cx, claim, Class::Batch(kind), self.filling.floor))
     }
 
     fn plain_claim(&self, cx: &Context, capacity: &Capacity<'_>) -> Claim {
@@ -308,7 +306,7 @@ impl Claimer {
             self.wake();
         }
         let may_be_more = self.plain.is_wanted();
-        if class != Class::Batches {
+        if class.batch().is_none() {
             self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), floor);
             self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
         }
@@ -317,7 +315,7 @@ impl Claimer {
             cx.out.observe(Event::Claimed { count: got });
         }
         reply.malformed.iter().for_each(|row| cx.out.effect(Effect::Settle(RunResult::unreadable(&cx.rules, row))));
-        cx.out.effect(if class == Class::Batches { Effect::Fill(reply.jobs) } else { Effect::Start(reply.jobs) });
+        cx.out.effect(if class.batch().is_some() { Effect::Fill(reply.jobs) } else { Effect::Start(reply.jobs) });
         cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
     }
 
@@ -325,9 +323,9 @@ impl Claimer {
     fn learn(&mut self, cx: &Context, scope: &Scope, sent_at: Instant, sent: &Claim, reply: &mut ClaimReply) {
         let is_full = reply.size() >= scope.want;
         let mut left_some_out = scope.class != Class::FreeSlots || scope.yielded || !scope.floor.is_none();
-        if scope.class == Class::Batches {
+        if let Class::Batch(kind) = scope.class {
             let may_be_more = is_full || self.widen(scope, sent) || reply.saw_more();
-            self.filling.claimed(cx, may_be_more);
+            self.filling.claimed(cx, Some(kind), may_be_more);
         } else if scope.class == Class::Reserved {
             let may_be_more = is_full || self.widen(scope, sent);
             self.reserved.ended(may_be_more);
@@ -337,7 +335,7 @@ impl Claimer {
             }
         } else if is_full {
             (self.last, self.plain) = (Last::Full, Demand::Wanted);
-            self.filling.claimed(cx, true);
+            self.filling.claimed(cx, None, true);
             self.names.full();
             self.contention.full(cx, sent.past_locked);
         } else {
@@ -347,7 +345,7 @@ impl Claimer {
             left_some_out = self.widen(scope, sent) || self.names.short();
             let may_be_more = left_some_out || self.explain_short(cx, sent, reply);
             self.plain.ended(may_be_more);
-            self.filling.claimed(cx, may_be_more || reply.saw_more());
+            self.filling.claimed(cx, None, may_be_more || reply.saw_more());
             self.last = Last::Short;
         }
         self.start.claimed(cx, sent_at, sent, reply);
@@ -433,18 +431,23 @@ impl Claimer {
             return None;
         }
         let capacity = self.capacity(cx, &[], cx.runs.free_slots());
-        let look_back = self.poll.start(cx, cx.can_start_jobs() && !self.claims(&capacity))?;
+        // A worker whose slots are all taken keeps its demand, but may still have room in a batch.
+        let lingers = cx.usable_slots() == 0 && cx.runs.open_batches().next().is_some();
+        let look_back = self.poll.start(cx, lingers || cx.can_start_jobs() && !self.claims(&capacity))?;
         if self.lanes.is_none() {
             self.poll.restart_interval(cx);
         }
+        let batches = cx.runs.open_batches().filter(|(kind, _)| self.may_claim(*kind));
+        let rules = batches.filter_map(|(kind, _)| cx.rules.kind(kind));
+        let with_slots = capacity.kinds.iter().filter(|_| !lingers).map(|kind| kind.rule);
         Some(NextWork {
             kinds: cx.rules.names(),
             worker: cx.rules.worker.clone(),
             look_back,
             horizon: cx.rules.config.poll_max.as_secs_f64(),
-            open: capacity.kinds.iter().flat_map(|kind| kind.rule.names()).collect(),
+            open: with_slots.chain(rules).flat_map(KindRule::names).collect(),
             skip: self.skipped(cx).collect(),
-            suspect: !cx.runs.have_suspect(),
+            suspect: !lingers && !cx.runs.have_suspect(),
             finds_lanes: self.lanes.is_none(),
             finds_wakes: self.poll.checks_wakes(cx),
         })
@@ -481,16 +484,17 @@ impl Claimer {
 
     /// For how many slots the work connection is claiming.
     fn claiming(&self) -> usize {
-        self.in_flight.as_ref().filter(|scope| scope.class != Class::Batches).map_or(0, |scope| scope.want)
+        self.in_flight.as_ref().filter(|scope| scope.class.batch().is_none()).map_or(0, |scope| scope.want)
     }
 
     fn capacity<'a>(&self, cx: &'a Context, ending: &[usize], free: usize) -> Capacity<'a> {
-        self.claimable(Capacity::new(cx, ending, free))
+        let mut capacity = Capacity::new(cx, ending, free);
+        capacity.kinds.retain(|kind| self.may_claim(kind.index));
+        capacity
     }
 
-    fn claimable<'a>(&self, mut capacity: Capacity<'a>) -> Capacity<'a> {
-        capacity.kinds.retain(|kind| !self.undeclared.contains(&kind.index) && !self.cooling.contains(&kind.index));
-        capacity
+    fn may_claim(&self, kind: usize) -> bool {
+        !self.undeclared.contains(&kind) && !self.cooling.contains(&kind)
     }
 
     /// Jobs that this worker must not claim now.
@@ -528,6 +532,6 @@ impl Claimer {
         self.names.wake();
         self.plain.raise();
         self.reserved.raise();
-        self.filling.demand.raise();
+        self.filling.raise();
     }
 }

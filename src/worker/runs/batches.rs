@@ -44,6 +44,14 @@ pub(crate) struct OpenBatch {
     pub(crate) room: usize,
     /// It waits for more jobs until then.
     pub(crate) lingers_until: Instant,
+    /// When its last job came.
+    pub(crate) grown_at: Instant,
+}
+
+impl OpenBatch {
+    pub(crate) fn len(&self) -> usize {
+        self.jobs.len()
+    }
 }
 
 /// The recent payloads of a kind. A claim can't count bytes, so they decide how many jobs it asks for.
@@ -111,6 +119,7 @@ impl Runs {
                 self.gather(now, kind, limits, job);
             } else {
                 overflown.insert(kind);
+                self.batches.sizes.get_mut(&kind).into_iter().for_each(|sizes| sizes.learn(job.bytes()));
                 self.out.effect(Effect::Settle(RunResult::released(job.id, Some(kind), "batch_full")));
             }
         }
@@ -182,10 +191,10 @@ impl Runs {
         self.insert(now, kind, &job, Some(id));
         let sizes = self.batches.sizes.entry(kind).or_insert(Sizes { mean: bytes, largest: bytes });
         sizes.learn(bytes);
-        let empty = || OpenBatch { id, jobs: Vec::new(), bytes: 0, room: 0, lingers_until };
+        let empty = || OpenBatch { id, jobs: Vec::new(), bytes: 0, room: 0, lingers_until, grown_at: now };
         let open = self.batches.open.entry(kind).or_insert_with(empty);
         open.jobs.push((job, now));
-        open.bytes += bytes;
+        (open.bytes, open.grown_at) = (open.bytes + bytes, now);
         open.room = (limits.jobs - open.jobs.len()).min(limits.bytes.saturating_sub(open.bytes) / sizes.expected());
         open.lingers_until = open.lingers_until.min(lingers_until);
     }

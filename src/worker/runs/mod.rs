@@ -3,7 +3,7 @@
 //! A slot is free again when the handler has stopped **and** the server has taken the result. A thread whose job has timed
 //! out still works, so it keeps its slot.
 
-mod batches;
+pub(super) mod batches;
 pub(super) mod cancellations;
 mod hung;
 pub(super) mod result;

@@ -71,6 +71,7 @@ impl RunResult {
             RunEnd::Aborted if run.has_timed_out() => CountsAs::TimedOut,
             RunEnd::NotStarted if !is_forced => CountsAs::Released("not_started"),
             RunEnd::Aborted if !is_forced && run.batch.is_some() => CountsAs::Released("batch_aborted"),
+            RunEnd::BatchWaits => CountsAs::Released("batch_waits"),
             RunEnd::BatchPanicked(_) => CountsAs::Released("batch_panicked"),
             RunEnd::Aborted | RunEnd::NotStarted => CountsAs::Released("shutdown_timeout"),
             RunEnd::Discarded => CountsAs::Released("discarded"),
@@ -126,7 +127,7 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
         RunEnd::Undecodable(message) => undecodable(rules, id, Some(run.kind), run.failure_count, message),
         RunEnd::Aborted if run.has_timed_out() => of_timeout(rules, id, run.kind, run.failure_count),
         RunEnd::NotStarted => Settlement { unstarted: true, ..bare(id, JournalEvent::Released) },
-        RunEnd::Aborted | RunEnd::Discarded => bare(id, JournalEvent::Released),
+        RunEnd::Aborted | RunEnd::Discarded | RunEnd::BatchWaits => bare(id, JournalEvent::Released),
     }
 }
 

@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
+use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::handler::report::RunEnd;
 use crate::job::batch::Batch;
 use crate::job::limits::Limits;
+use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::worker::kinds::KindRule;
+use crate::worker::shared_slots::SharedSlots;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
@@ -117,4 +120,52 @@ fn all_jobs_of_a_thread_that_hangs_are_retried_beside_it() {
     world.nodes[node].retries_beside_threads = true;
     assert!(world.run_while(S(60), |world| !world.all_finished()));
     assert_eq!(world.entries("completed"), 20);
+}
+
+#[test]
+fn a_worker_without_a_free_slot_fills_its_batch_with_jobs_that_become_ready() {
+    let rate = Limits::none().rate_in_all(1, S(1));
+    for (slots, shared, limits) in
+        [(1, false, Limits::none()), (2, true, Limits::none()), (1, false, rate.clone()), (2, true, rate)]
+    {
+        for is_known in [false, true] {
+            let mut world = World::new(1);
+            world.shared_slots = shared.then(|| SharedSlots::new(1));
+            world.enqueue_many("a", 1);
+            let later = |world: &mut World| (0..2).for_each(|_| _ = world.enqueue("a", Priority::Normal, S(1)));
+            if is_known {
+                later(&mut world)
+            } else {
+                world.at(ms(200), later)
+            }
+            world.add(
+                config(slots),
+                vec![KindRule { limits: limits.clone(), ..in_batches(Batch::up_to(3).linger(S(20))) }],
+            );
+            world.run_until(S(3));
+            assert_eq!(sizes(&world), [3], "{slots} slots, shared: {shared}, known: {is_known}, {limits:?}");
+        }
+    }
+}
+
+#[test]
+fn former_names_bring_no_more_jobs_than_a_batch_has_room_for() {
+    let mut world = World::new(1);
+    world.enqueue_many("b", 1);
+    let other = KindRule { kind: "b", ..in_batches(Batch::up_to(100).linger(S(20))) };
+    world.add(config(2), vec![KindRule { formerly: &["old"], ..in_batches(Batch::up_to(10)) }, other]);
+    world.run_until(S(1));
+    (0..50).for_each(|_| ["a", "old"].into_iter().for_each(|name| world.enqueue_many(name, 1)));
+    world.run_until(S(10));
+    assert_eq!((world.entries("completed"), world.entries("released")), (100, 0));
+}
+
+#[test]
+fn a_batch_goes_on_filling_while_claims_bring_jobs() {
+    let mut world = World::new(1);
+    world.faults.slow = 1_000;
+    (0..600).for_each(|nth| _ = world.server.enqueue_new(&NewJob { lane: Some(nth.to_string()), ..new_job("a") }));
+    world.add(config(1), vec![in_batches(Batch::up_to(300))]);
+    assert!(world.run_while(S(600), |world| world.batches.is_empty()));
+    assert_eq!(sizes(&world), [300]);
 }
