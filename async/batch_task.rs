@@ -6,9 +6,8 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use log::Level;
 
-use crate::handler::context::WorkerHandle;
+use crate::handler::batch::BatchRuns;
 use crate::handler::report::{ReportGuard, RunEnd, RunReport, WeakReportGuard};
-use crate::job::claimed::ClaimedJob;
 use crate::panic_boundary::{guarded, log_safely};
 use crate::threads::gate::Gate;
 use crate::threads::inbox::Inbox;
@@ -17,7 +16,7 @@ use crate::threads::runs::{NewRun, begin_batch};
 use super::spawn::BoxFuture;
 
 /// Makes the call for the runs that have begun.
-type MakeCall = Box<dyn FnOnce(Vec<(ClaimedJob, WorkerHandle)>) -> BoxFuture + Send>;
+type MakeCall = Box<dyn FnOnce(BatchRuns) -> BoxFuture + Send>;
 
 /// As [`JobTask`](super::task::JobTask). The abort of any run drops the call, and so aborts all runs that have not ended.
 pub(super) struct BatchTask {

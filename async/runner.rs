@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::features::workflow::calls::ending::{end_batch, outcome};
 use crate::features::workflow::steps::Steps;
-use crate::handler::batch::{BatchCall, Returned};
+use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::middleware::{AsyncNext as Next, unpanicked};
 use crate::handler::outcome::{Outcome, TaskError};
@@ -24,7 +24,7 @@ pub(super) type Run = Pin<Box<dyn Future<Output = RunReport> + Send>>;
 /// Makes the futures for one kind. They never panic, neither when they are polled nor when they are dropped.
 pub(super) enum Runner<S> {
     Job(fn(ClaimedJob, WorkerHandle, Arc<Contained<S>>) -> Run),
-    Batch(fn(Vec<(ClaimedJob, WorkerHandle)>, Arc<Contained<S>>) -> BoxFuture),
+    Batch(fn(BatchRuns, Arc<Contained<S>>) -> BoxFuture),
 }
 
 impl<S: Send + Sync + 'static> Runner<S> {
@@ -37,7 +37,7 @@ impl<S: Send + Sync + 'static> Runner<S> {
     }
 }
 
-fn run_batch<S, T>(runs: Vec<(ClaimedJob, WorkerHandle)>, state: Arc<Contained<S>>) -> BoxFuture
+fn run_batch<S, T>(runs: BatchRuns, state: Arc<Contained<S>>) -> BoxFuture
 where
     S: Send + Sync + 'static,
     T: AsyncBatchHandler<S>,

@@ -16,6 +16,11 @@ use crate::sync::Mutex;
 
 const NO_OUTCOME: &str = "the batch handler has returned without an outcome for this job; call `end` for each job";
 
+/// The runs for one call.
+pub(crate) type BatchRuns = Vec<(ClaimedJob, WorkerHandle)>;
+
+type JobResult = Result<Outcome, TaskError>;
+
 /// A job in a call of a batch handler.
 pub struct BatchJob<T: Task> {
     task: T,
@@ -27,7 +32,7 @@ pub struct BatchJob<T: Task> {
 enum End {
     Open,
     /// Its steps or its transaction decide about this result, when the handler has returned.
-    Kept(Contained<Result<Outcome, TaskError>>),
+    Kept(Contained<JobResult>),
     Reported,
 }
 
@@ -120,7 +125,7 @@ pub(crate) struct Ending<T: Task> {
 
 impl<T: Task> BatchCall<T> {
     /// Reports the jobs that can't be decoded, and keeps the others.
-    pub(crate) fn new(runs: Vec<(ClaimedJob, WorkerHandle)>) -> Self {
+    pub(crate) fn new(runs: BatchRuns) -> Self {
         let shared = Arc::new(Shared { unreported: AtomicUsize::new(0), no_report: ReportGuard::new(drop) });
         let (mut jobs, steps) = (Vec::with_capacity(runs.len()), Arc::new(Mutex::new(Vec::new())));
         for (job, worker) in runs {
@@ -142,7 +147,7 @@ impl<T: Task> BatchCall<T> {
     }
 
     /// Takes the next job out, with its result. A job without one has its report already.
-    pub(crate) fn next(&mut self, returned: &Returned) -> Option<(Ending<T>, Option<Result<Outcome, TaskError>>)> {
+    pub(crate) fn next(&mut self, returned: &Returned) -> Option<(Ending<T>, Option<JobResult>)> {
         let BatchJob { task, context, end, .. } = self.jobs.pop()?;
         let report_guard = context.report_guard().clone();
         let result = match (end, &returned.0) {
@@ -193,7 +198,7 @@ impl Returned {
 
 impl<T: Task> Ending<T> {
     /// Sets the report. It is sent when the guard is dropped. The outer error is the text of a panic.
-    pub(crate) fn report(mut self, result: Option<Result<Result<Outcome, TaskError>, String>>) -> ReportGuard {
+    pub(crate) fn report(mut self, result: Option<Result<JobResult, String>>) -> ReportGuard {
         let conclude = |(result, context)| Result::and_then(result, |result| guarded(|| conclude(context, result)));
         if let Some(report) = result.zip(self.context.0.as_mut()).map(conclude) {
             let dropped: Result<(), String> = [self.context.end(), self.task.end()].into_iter().collect();

@@ -28,6 +28,7 @@ pub(crate) struct Pool<S> {
 }
 
 /// What takes a thread.
+#[expect(clippy::large_enum_variant, reason = "most work is a job, and a box would cost each an allocation")]
 enum Work {
     Job(NewRun),
     Batch(Vec<NewRun>),

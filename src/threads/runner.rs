@@ -3,7 +3,7 @@
 use futures_lite::future::block_on;
 
 use crate::features::workflow::calls::ending::{end_batch, outcome};
-use crate::handler::batch::{BatchCall, Returned};
+use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::middleware::BlockingNext;
 use crate::handler::outcome::{Outcome, TaskError};
@@ -17,7 +17,7 @@ use crate::panic_boundary::guarded;
 pub(crate) enum BlockingRunner<S> {
     Job(fn(&ClaimedJob, WorkerHandle, &S) -> RunReport),
     /// The reports that are left are sent when their guards are dropped.
-    Batch(fn(Vec<(ClaimedJob, WorkerHandle)>, &S) -> Vec<ReportGuard>),
+    Batch(fn(BatchRuns, &S) -> Vec<ReportGuard>),
 }
 
 impl<S> BlockingRunner<S> {
@@ -30,7 +30,7 @@ impl<S> BlockingRunner<S> {
     }
 }
 
-fn run_batch<S, T: BlockingBatchHandler<S>>(runs: Vec<(ClaimedJob, WorkerHandle)>, state: &S) -> Vec<ReportGuard> {
+fn run_batch<S, T: BlockingBatchHandler<S>>(runs: BatchRuns, state: &S) -> Vec<ReportGuard> {
     let mut call = BatchCall::<T>::new(runs);
     if call.jobs.is_empty() {
         return Vec::new();

@@ -77,7 +77,7 @@ fn end<const KIND: usize, const RENAMED: bool>(
     result: Result<Outcome, TaskError>,
     call: usize,
 ) {
-    if result.is_err() || !call.is_multiple_of(3) || job.task().0.program.contains(&Op::CompleteIn) {
+    if result.is_err() || call % 3 != 0 || job.task().0.program.contains(&Op::CompleteIn) {
         job.end(result);
     }
 }

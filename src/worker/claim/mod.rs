@@ -8,6 +8,7 @@ mod filling;
 mod lanes;
 mod poll;
 mod priority_turns;
+mod replies;
 mod sharing;
 mod start;
 mod throttle;
@@ -18,15 +19,12 @@ use std::time::Instant;
 
 use super::capacity::{Capacity, Class};
 use super::kinds::KindRule;
-use super::notice::Effect;
 use super::quarantine::Quarantine;
-use super::queries::claim::{Claim, ClaimReply};
+use super::queries::claim::Claim;
 use super::queries::next_ready::NextReady;
 use super::queries::next_work::NextWork;
 use super::queries::settle::Settlement;
-use super::runs::result::RunResult;
 use crate::connection::batch_size::BatchSize;
-use crate::connection::fault::Fault;
 use crate::worker::prelude::*;
 
 use contention::Contention;
@@ -285,140 +283,6 @@ impl Claimer {
         let yielded = !self.yielding.0.is_empty();
         self.in_flight = Some(Scope { want: claim.size(), floor, yielded, class });
         claim
-    }
-
-    pub(super) fn claimed(&mut self, cx: &Context, link: Link, sent_at: Instant, sent: &Claim, mut reply: ClaimReply) {
-        let got = reply.size();
-        self.size.answered(got, cx.since(sent_at));
-        let scope = self.in_flight.take_if(|_| link == Link::Work);
-        let (class, floor) = scope.as_ref().map_or((Class::FreeSlots, Floor::None), |it| (it.class, it.floor));
-        match scope {
-            Some(scope) => self.learn(cx, &scope, sent_at, sent, &mut reply),
-            // The work connection finds out why.
-            None if got < sent.size() => (self.last, self.plain) = (Last::Short, Demand::Wanted),
-            None => self.plain.raise(),
-        }
-        if reply.has_lanes {
-            self.use_lanes();
-        }
-        // Late and unreadable jobs may have filled the room of their kind. They get no run, whose end would ask for the next job.
-        if got < sent.size() && (reply.jobs.iter().any(|job| job.expired) || !reply.malformed.is_empty()) {
-            self.wake();
-        }
-        let may_be_more = self.plain.is_wanted();
-        if class.batch().is_none() {
-            self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), floor);
-            self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
-        }
-        if got > 0 {
-            self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
-            cx.out.observe(Event::Claimed { count: got });
-        }
-        reply.malformed.iter().for_each(|row| cx.out.effect(Effect::Settle(RunResult::unreadable(&cx.rules, row))));
-        cx.out.effect(if class.batch().is_some() { Effect::Fill(reply.jobs) } else { Effect::Start(reply.jobs) });
-        cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
-    }
-
-    /// Learns from a reply whether to claim again, and how.
-    fn learn(&mut self, cx: &Context, scope: &Scope, sent_at: Instant, sent: &Claim, reply: &mut ClaimReply) {
-        let is_full = reply.size() >= scope.want;
-        let mut left_some_out = scope.class != Class::FreeSlots || scope.yielded || !scope.floor.is_none();
-        if let Class::Batch(kind) = scope.class {
-            let may_be_more = is_full || self.widen(scope, sent) || reply.saw_more();
-            self.filling.claimed(cx, Some(kind), may_be_more);
-        } else if scope.class == Class::Reserved {
-            let may_be_more = is_full || self.widen(scope, sent);
-            self.reserved.ended(may_be_more);
-            if !self.reserved.is_wanted() {
-                // There may be locked jobs or jobs in lanes, which such a claim doesn't see.
-                self.poll.want();
-            }
-        } else if is_full {
-            (self.last, self.plain) = (Last::Full, Demand::Wanted);
-            self.filling.claimed(cx, None, true);
-            self.names.full();
-            self.contention.full(cx, sent.past_locked);
-        } else {
-            if scope.floor.is_none() && !reply.saw_more() {
-                self.contention.ran_out();
-            }
-            left_some_out = self.widen(scope, sent) || self.names.short();
-            let may_be_more = left_some_out || self.explain_short(cx, sent, reply);
-            self.plain.ended(may_be_more);
-            self.filling.claimed(cx, None, may_be_more || reply.saw_more());
-            self.last = Last::Short;
-        }
-        self.start.claimed(cx, sent_at, sent, reply);
-        let Some((lanes, seen)) = self.lanes.as_mut().zip(reply.lanes.take()) else { return };
-        if left_some_out {
-            lanes.demand.raise();
-        }
-        let (more, has_new_turns) = (seen.more, !seen.wakes.is_empty());
-        lanes.claimed(cx, sent, reply, seen);
-        if more || has_new_turns && is_full {
-            self.claim_again();
-        }
-        if more && reply.size() > 0 && scope.class == Class::FreeSlots {
-            // Jobs were left waiting, so less urgent ones need their turns.
-            self.last = Last::Full;
-        }
-    }
-
-    /// Drops one limit of a claim that came back short. Returns `false` if the claim had none.
-    fn widen(&mut self, scope: &Scope, sent: &Claim) -> bool {
-        if !scope.floor.is_none() {
-            // The next claim takes all priorities, because this one was not full.
-            self.filling.floor = Floor::None;
-        } else if scope.yielded {
-            self.yielding.0.clear();
-        } else {
-            return sent.bounds.is_some() && self.start.ran_out();
-        }
-        true
-    }
-
-    /// Finds out why a claim for all jobs came back short. Returns `true` if another one should follow at once.
-    fn explain_short(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) -> bool {
-        let (got, saw_more) = (reply.size(), reply.saw_more());
-        if let Some(lanes) = &reply.lanes {
-            // Limits may hold back the rest, and then there is nothing to try again.
-            self.note_locked(cx, false);
-            if got == 0 {
-                self.poll.want();
-            }
-            return lanes.more;
-        }
-        if got > 0 && (saw_more || !sent.past_locked && !sent.passes_busy && !self.names.are_several()) {
-            self.note_locked(cx, saw_more);
-        } else if sent.bounds.is_none() && !(self.start.is_very_slow() && self.plain.is_wanted()) {
-            // An empty reply doesn't tell whether other transactions hold all jobs. Nor does the last one of several turns.
-            // A poll is as slow as a full search. So it waits for one during which no new job has come.
-            self.poll.want();
-        }
-        false
-    }
-
-    /// `rejection` is the fault if one of the claimed jobs has caused it.
-    pub(super) fn failed(&mut self, link: Link, sent: &Claim, rejection: Option<&Fault>) {
-        self.in_flight.take_if(|_| link == Link::Work);
-        self.size.failed(sent.size());
-        self.wake();
-        let rejection = rejection.filter(|_| sent.want == 1);
-        self.last = rejection.map_or(Last::Short, |fault| Last::Rejected(NextReady::of(sent), fault.message.clone()));
-    }
-
-    /// The query for the job that a rejected claim was for.
-    pub(super) fn find_rejected(&self, cx: &Context) -> Option<NextReady> {
-        let Last::Rejected(search, _) = &self.last else { return None };
-        cx.is_running().then(|| search.clone())
-    }
-
-    pub(super) fn found_rejected(&mut self, cx: &Context, reply: Replied<'_, NextReady>) -> Handled {
-        if let (Last::Rejected(_, error), Some(job)) = (std::mem::replace(&mut self.last, Last::Short), reply?.first())
-        {
-            self.quarantine.add(cx, *job, error);
-        }
-        Ok(())
     }
 
     pub(super) fn poll_is_due(&self, cx: &Context) -> bool {
