@@ -113,7 +113,7 @@ pub(crate) struct BatchCall<T: Task> {
     pub(crate) steps: Arc<Mutex<Vec<Steps>>>,
 }
 
-/// What a batch handler has returned. A panic is an error, too.
+/// The error of a batch handler, if it has one. A panic is an error, too.
 pub(crate) struct Returned(Option<TaskError>);
 
 /// A job whose handler has returned.
