@@ -6,6 +6,10 @@
 -- Locks: as choose_by_turns. It waits for other claims of a kind that has a limit or a rate in all.
 -- Index: turn_due, turn_pkey, lane_change_pkey, live_lanes, live_ready, live_begun, live_shared, finished_stops, and the keys of limits.
 SELECT c.*,
+  -- The latest start of a job that claim_jobs has returned. A job that is newer than this statement counts as urgent.
+  --   $13 reads_deadlines bool
+  CASE WHEN $13::bool AND c.id IS NOT NULL THEN coalesce(
+    (SELECT coalesce(l.start_by, c.claimed_at + interval '1 year') FROM "venturi".live l WHERE l.id = c.id), c.claimed_at) END AS start_by,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()

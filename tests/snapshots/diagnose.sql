@@ -49,10 +49,11 @@ SELECT now() AS at,
   ARRAY(SELECT k.kind FROM (SELECT kind FROM ready UNION SELECT kind FROM in_lanes UNION SELECT kind FROM scheduled) k
     WHERE (
         EXISTS (SELECT FROM "venturi".live r WHERE r.state = 0 AND r.kind = k.kind AND r.visible_at < now() - interval '1 minute' OFFSET 0)
-        OR EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = k.kind AND w.visible_at < now() - interval '1 minute' OFFSET 0)
-        OR EXISTS (SELECT FROM "venturi".live d WHERE d.state = 1 AND d.kind = k.kind AND d.visible_at < now() - interval '1 minute' OFFSET 0))
+        OR EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = k.kind AND w.visible_at < now() - interval '1 minute'
+          AND NOT EXISTS (SELECT FROM "venturi".lane c WHERE c.kind IN (k.kind, '') AND c.lane = w.lane AND c.cools_until > now() OFFSET 0) OFFSET 0)
+        OR EXISTS (SELECT FROM "venturi".live d WHERE d.state = 1 AND d.kind = k.kind AND d.visible_at < now() - interval '1 minute'
+          AND NOT EXISTS (SELECT FROM "venturi".lane c WHERE c.kind IN (k.kind, '') AND c.lane = d.lane AND c.cools_until > now() OFFSET 0) OFFSET 0))
       AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = k.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now()))
-      AND NOT EXISTS (SELECT FROM "venturi".lane c WHERE c.kind = k.kind AND c.cools_until > now() OFFSET 0)
       AND NOT EXISTS (SELECT FROM "venturi".live h WHERE h.state = 2 AND h.kind = k.kind AND h.claim_expires_at >= now())
       AND NOT EXISTS (SELECT FROM "venturi".live b
         WHERE b.state = 1 AND b.kind = k.kind AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)

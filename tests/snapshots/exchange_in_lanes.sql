@@ -1,37 +1,41 @@
 -- exchange_in_lanes: settle runs that all completed, and claim through lanes, in one statement.
---   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12   as claim_in_lanes. Those of the settlement follow, without the worker.
+--   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13   as claim_in_lanes. Those of the settlement follow, without the worker.
 -- Rows: those of claim_in_lanes. The first also has ids and runs as settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.  Index: as these.
 -- Trap: the setting keeps the trigger job_removed from storing changes, because the claim gets the lanes. It has to be made before
 --   `done` is read. The statements of the function see what this one has written by then.
 WITH
 -- Stores the jobs that a worker has completed.
---   $15 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
---   $16 notes text[]     $17 attachments json[]   in the order of $15
+--   $16 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
+--   $17 notes text[]     $18 attachments json[]   in the order of $16
 gone AS (
   DELETE FROM "venturi".live j
   WHERE j.ctid = ANY (
     -- The rows that worker $1 has claimed for these runs.
-    --   $13 ids bigint[] ascending   $14 runs int[] (run_count as claimed)
+    --   $14 ids bigint[] ascending   $15 runs int[] (run_count as claimed)
     -- ARRAY(...) makes the server lock once. It then looks all rows up together, so it asks for the table's size once, not for each.
     ARRAY(
       SELECT l.ctid
-      FROM unnest($13::bigint[], $14::int[]) r (id, run_count)
+      FROM unnest($14::bigint[], $15::int[]) r (id, run_count)
       CROSS JOIN LATERAL (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
         FOR UPDATE SKIP LOCKED) l))
   RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, carry, kind, dedup_key, payload, trace, lane, parent, unique_key,
-    array_position($15::bigint[], id) AS noted),
+    array_position($16::bigint[], id) AS noted),
 -- Not parts/finish.sql: its care for rows that were written by hand costs the server 5 % more in each of these settlements.
 done AS (
   INSERT INTO "venturi".finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome,
     claimed_by, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key)
   SELECT id, created_at, visible_at, run_count, failure_count, priority, 3, 3,
-    claimed_by, carry, ($16::text[])[noted], ($17::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key
+    claimed_by, carry, ($17::text[])[noted], ($18::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key
   FROM gone
   RETURNING id, run_count, kind, lane)
 SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
+  -- The latest start of a job that claim_jobs has returned. A job that is newer than this statement counts as urgent.
+  --   $13 reads_deadlines bool
+  CASE WHEN $13::bool AND c.id IS NOT NULL THEN coalesce(
+    (SELECT coalesce(l.start_by, c.claimed_at + interval '1 year') FROM "venturi".live l WHERE l.id = c.id), c.claimed_at) END AS start_by,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()

@@ -1,6 +1,6 @@
 -- exchange_in_lanes_discarded: a variant of this:
 -- exchange_in_lanes: settle runs that all completed, and claim through lanes, in one statement.
---   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12   as claim_in_lanes. Those of the settlement follow, without the worker.
+--   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13   as claim_in_lanes. Those of the settlement follow, without the worker.
 -- Rows: those of claim_in_lanes. The first also has ids and runs as settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.  Index: as these.
 -- Trap: the setting keeps the trigger job_removed from storing changes, because the claim gets the lanes. It has to be made before
@@ -11,11 +11,11 @@ done AS (
   DELETE FROM "venturi".live j
   WHERE j.ctid = ANY (
     -- The rows that worker $1 has claimed for these runs.
-    --   $13 ids bigint[] ascending   $14 runs int[] (run_count as claimed)
+    --   $14 ids bigint[] ascending   $15 runs int[] (run_count as claimed)
     -- ARRAY(...) makes the server lock once. It then looks all rows up together, so it asks for the table's size once, not for each.
     ARRAY(
       SELECT l.ctid
-      FROM unnest($13::bigint[], $14::int[]) r (id, run_count)
+      FROM unnest($14::bigint[], $15::int[]) r (id, run_count)
       CROSS JOIN LATERAL (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
@@ -26,6 +26,10 @@ bodies AS (
 entries AS (
   DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT d.id FROM done d)))
 SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
+  -- The latest start of a job that claim_jobs has returned. A job that is newer than this statement counts as urgent.
+  --   $13 reads_deadlines bool
+  CASE WHEN $13::bool AND c.id IS NOT NULL THEN coalesce(
+    (SELECT coalesce(l.start_by, c.claimed_at + interval '1 year') FROM "venturi".live l WHERE l.id = c.id), c.claimed_at) END AS start_by,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()

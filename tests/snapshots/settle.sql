@@ -6,6 +6,7 @@
 --   $9 discard bool         delete completed jobs, with payload and journal, instead of keeping them in finished
 --   $10 unstarted bool[]    the handler never began, so the job keeps its deadline
 --   $11 waits json[]        what a paused job waits for
+--   $12 suspects bool[]     the job becomes a suspect, as claim.sql has them
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed.
 -- Rows: one per run of the input: job, run, answer
 --   0 accepted
@@ -25,10 +26,10 @@
 -- already, the result goes to the journal.
 WITH result AS MATERIALIZED (
   SELECT * FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
-                       $11::json[])
-    r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits)),
+                       $11::json[], $12::bool[])
+    r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect)),
 held AS MATERIALIZED (
-  SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted, r.waits,
+  SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted, r.waits, r.suspect,
          CASE WHEN r.outcome > 3 AND l.cancel_requested_at IS NOT NULL THEN 5 ELSE r.outcome END AS event
   FROM result r
   CROSS JOIN LATERAL (
@@ -68,7 +69,7 @@ back AS (
     visible_at       = clock_timestamp() + make_interval(secs => CASE WHEN h.event < 8 THEN h.delay ELSE 0 END),
     failure_count    = greatest(least(j.failure_count, j.run_count - (h.event = 6)::int), 0) + (h.event = 6)::int,
     carry            = CASE WHEN h.event < 8 THEN coalesce(h.carry, j.carry) ELSE j.carry END,
-    losses           = CASE WHEN h.event < 8 THEN 0 ELSE j.losses END,
+    losses           = CASE WHEN h.suspect THEN greatest(j.losses, 2) WHEN h.event < 8 THEN 0 ELSE j.losses END,
     start_by         = CASE WHEN h.unstarted THEN j.start_by END,
     claimed_by       = NULL,
     claim_expires_at = NULL

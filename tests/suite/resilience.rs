@@ -247,7 +247,7 @@ pub(crate) fn a_busy_worker_exchanges_over_two_connections_and_losing_them_costs
     let stage = Stage::new(front);
     stage.enqueue_many(Kind::Plain, (0..JOBS).map(|nth| job(format!("job {nth}"))));
     stage.work(&WorkerSpec { concurrency: Some(256), ..WorkerSpec::default() });
-    let exchanging = || stage.place.backends("query LIKE '-- exchange_completed%'");
+    let exchanging = || stage.place.backends("query LIKE '-- exchange_%'");
     let done = || stage.place.number("SELECT count(*) FROM finished");
     for part in 1..=2 {
         let pids = eventually("two connections exchange", || {

@@ -350,14 +350,15 @@ impl Author {
 
     fn result(&mut self, completed: bool) -> Result {
         let ends = [End::Completed, End::Dead, End::Cancelled, End::Retried, End::Paused, End::Released];
-        Result {
+        let result = Result {
             run: self.run(),
             end: if completed { End::Completed } else { self.dice.pick(&ends) },
             delay: self.delay(),
             carry: self.dice.one_in(2).then(|| self.dice.small(9)),
             unstarted: self.dice.one_in(2),
-            suspect: self.dice.one_in(6),
-        }
+            suspect: false,
+        };
+        Result { suspect: result.unstarted && result.carry.is_some(), ..result }
     }
 
     fn claim(&mut self) -> Claim {
@@ -373,8 +374,9 @@ impl Author {
             skip: self.few(),
             from: None,
             past_locked: false,
-            passes_busy: self.dice.one_in(2),
+            passes_busy: false,
         };
+        let claim = Claim { passes_busy: (claim.want + claim.spare) % 2 == 1, ..claim };
         match self.dice.below(4) {
             0 => Claim { from: Some(self.places()), ..claim },
             1 => Claim { past_locked: true, ..claim },

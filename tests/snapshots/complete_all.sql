@@ -1,0 +1,36 @@
+-- complete_all: as complete, for the jobs of a batch.
+--   $1 worker text  $2 ids bigint[] ascending  $3 runs int[]  $4 note text  $5 attachments json[]
+-- Rows: one: missed, the lowest id that these runs no longer have, or NULL. With one, nothing is written, and complete says why.
+-- Locks: the rows in the order of their ids, to the end of the transaction.  Index: live_pkey.
+WITH held AS MATERIALIZED (
+  SELECT l.id FROM unnest($2::bigint[], $3::int[]) r (id, run_count)
+  CROSS JOIN LATERAL (
+    SELECT l.id FROM "venturi".live l
+    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2 FOR UPDATE) l),
+gone AS (
+  DELETE FROM "venturi".live j WHERE j.id = ANY ($2::bigint[]) AND (SELECT count(*) FROM held) = cardinality($2::bigint[])
+  RETURNING j.*, 3 AS status, 3 AS outcome, 0 AS failed, NULL::json AS new_carry, $4::text AS note,
+    ($5::json[])[width_bucket(j.id, $2::bigint[])] AS attachment),
+stored AS (
+  -- Stores the jobs that `gone` has taken out of live. Beside their columns it has these:
+  --   status, outcome      as in finished
+  --   failed int           1 if this end is a failure
+  --   new_carry json       NULL: the carry stays
+  --   note, attachment     of the last run
+  -- kind, dedup_key, payload, trace, lane, parent, unique_key are the columns that a job takes along as they are, from live to finished and back.
+  -- Rows that were written by hand may have more failures than runs, or values that no CHECK lets in. Such a job fails no other,
+  -- because of least(), greatest() and coalesce().
+  -- It takes statement_timestamp(), because in a long transaction of the caller now() would be its beginning.
+  INSERT INTO "venturi".finished (id, created_at, visible_at, finished_at, run_count, failure_count,
+    priority, status, outcome, claimed_by, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key)
+  SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, failed),
+    greatest(least(failure_count, run_count - failed), 0) + failed,
+    greatest(least(priority, 2), 0), status, outcome, claimed_by, coalesce(new_carry, carry), note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key
+  FROM gone
+  ON CONFLICT DO NOTHING
+  RETURNING id),
+noted AS (
+  INSERT INTO "venturi".journal (job_id, run_no, event, claimed_by, note, attachment)
+  SELECT id, greatest(run_count, 0), 3, $1::text, note, attachment FROM gone WHERE id NOT IN (SELECT id FROM stored)
+  ON CONFLICT DO NOTHING)
+SELECT min(m.id) AS missed FROM (SELECT unnest($2::bigint[]) EXCEPT SELECT id FROM held) m (id)
