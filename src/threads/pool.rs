@@ -27,7 +27,7 @@ pub(crate) struct Pool<S> {
     most: usize,
 }
 
-/// What takes a thread.
+/// The work for one thread.
 #[expect(clippy::large_enum_variant, reason = "most work is a job, and a box would cost each an allocation")]
 enum Work {
     Job(NewRun),

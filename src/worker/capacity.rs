@@ -10,7 +10,7 @@ pub(crate) struct Capacity<'a> {
     pub(super) class: Class,
 }
 
-/// What a claim is for.
+/// The purpose of a claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Class {
     FreeSlots,
