@@ -17,13 +17,13 @@ use crate::worker::runs::batches::OpenBatch;
 /// How long a batch waits for the next claim, in case the connection is busy or down.
 const PATIENCE: Duration = Duration::from_millis(100);
 
-/// Under limits, a claim asks for as many jobs as the batch has, or for so many.
+/// Under limits, a claim at most doubles its batch. It may always ask for this many jobs.
 const CAREFUL_CLAIM: usize = 16;
 
 pub(super) struct Filling {
-    /// Those that run in batches.
+    /// The kinds that run in batches.
     kinds: BTreeMap<usize, Supply>,
-    /// That of the last claim for free slots. So a batch that has begun in the turn of a low priority is filled with it.
+    /// The floor of the last claim for free slots. So a batch that has begun in the turn of a low priority is filled with it.
     pub(super) floor: Floor,
 }
 

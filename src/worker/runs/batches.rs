@@ -16,7 +16,7 @@ use crate::time::later;
 use crate::worker::notice::Effect;
 use crate::worker::{Output, Start};
 
-/// How many jobs it takes until a change in the size of payloads is mostly learned.
+/// The mean size of payloads is taken over about this many jobs.
 const MEMORY: usize = 16;
 
 /// A batch has the ID of its first run.
@@ -152,7 +152,7 @@ impl Runs {
     }
 
     /// Ends a run that waits in an open batch. Returns false for any other.
-    pub(super) fn take_back(&mut self, id: RunId, why: &'static str) -> bool {
+    pub(super) fn take_back(&mut self, id: RunId) -> bool {
         let Some(kind) = self.runs.get(&id).map(|run| run.kind) else { return false };
         let Some(open) = self.batches.open.get_mut(&kind) else { return false };
         let Some(nth) = open.jobs.iter().rposition(|(job, _)| job.id == id) else { return false };
@@ -164,7 +164,7 @@ impl Runs {
         self.stop(id);
         if self.runs.get(&id).is_some_and(|run| run.row == RowState::Claimed) {
             self.set_row(id, RowState::Unsettled);
-            let released = RunResult { parent: job.parent, ..*RunResult::released(id, Some(kind), why) };
+            let released = RunResult { parent: job.parent, ..*RunResult::released(id, Some(kind), "not_started") };
             self.out.effect(Effect::Settle(Box::new(released)));
         } else {
             self.remove(id);
@@ -175,7 +175,7 @@ impl Runs {
     pub(super) fn take_back_open_batches(&mut self) {
         let jobs = self.open_batches().flat_map(|(_, open)| open.jobs.iter().rev());
         let ids: Vec<RunId> = jobs.map(|(job, _)| job.id).collect();
-        ids.into_iter().for_each(|id| _ = self.take_back(id, "not_started"));
+        ids.into_iter().for_each(|id| _ = self.take_back(id));
     }
 
     fn fits(&self, kind: usize, limits: Batch, job: &ClaimedJob) -> bool {

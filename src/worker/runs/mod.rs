@@ -81,7 +81,7 @@ impl Runs {
         self.free_slots_after(0)
     }
 
-    /// Once this many more are free. More may be taken than there are, if an exchange has claimed but could not settle.
+    /// The free slots after `freed` more. Too many may be taken, if an exchange has claimed but could not settle.
     pub(super) fn free_slots_after(&self, freed: usize) -> usize {
         (self.rules.config.concurrency + freed).saturating_sub(self.slots)
     }
@@ -339,7 +339,7 @@ impl Runs {
             run.abort.get_or_insert(Abort { reason: AbortReason::ClaimLost, patience });
         }
         let kind = self.rules.kind_name(run.kind);
-        if self.take_back(id, "not_started") {
+        if self.take_back(id) {
             // Claims have left this job alone meanwhile.
             self.out.notice(Notice::Claimable);
         } else {
@@ -349,7 +349,7 @@ impl Runs {
     }
 
     pub(super) fn cancel(&mut self, id: RunId) {
-        if !self.take_back(id, "not_started") {
+        if !self.take_back(id) {
             self.out.output(Output::Cancel(id, CancelReason::Requested));
         }
     }
