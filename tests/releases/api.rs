@@ -28,6 +28,7 @@ frozen! {
     11: schema_11 = "schema_11/api.rs",
     15: schema_15 = "schema_15/api.rs",
     16: schema_16 = "schema_16/api.rs",
+    17: schema_17 = "schema_17/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

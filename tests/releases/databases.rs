@@ -11,6 +11,7 @@ use sha2::{Digest, Sha256};
 use venturi::blocking::{Queue, pending_migrations};
 use venturi::{Cleanup, ErrorKind, JobFilter, JobInfo, JobStatus, Submit, r#async, blocking};
 
+use super::cooling::Poll;
 use super::frozen::{Frozen, file, recorded, releases};
 use super::policies::{Apology, Refund};
 use super::tasks::{Chore, HOUR, Hand, Held, chore};
@@ -119,11 +120,11 @@ fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
         if is_async {
             let worker = r#async::Worker::builder(hand).register_blocking::<Chore>().register_blocking::<Held>();
             let worker = worker.register_blocking::<Order>().register_blocking::<Booking>();
-            let worker = worker.register_blocking::<Refund>().register_blocking::<Apology>();
+            let worker = worker.register_blocking::<Refund>().register_blocking::<Apology>().register_blocking::<Poll>();
             block_on(worker.database(database).build().expect("a worker").drain())
         } else {
             let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
-            let worker = worker.register::<Refund>().register::<Apology>();
+            let worker = worker.register::<Refund>().register::<Apology>().register::<Poll>();
             worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
         }
     };
@@ -152,6 +153,8 @@ fn each_job_is_finished_once_and_none_early() {
         let [producer, operator] = ["producer", "operator"].map(|role| Queue::lazy(&frozen.database(role)));
         producer.enqueue(chore("keyed", 3)).expect("it is merged");
         producer.enqueue(Submit::new(chore("once", 0)).once("call", HOUR)).expect("a job, or the stored one");
+        producer.enqueue(Submit::new(chore("unique", 0)).once_until_ended("unique").delay(HOUR)).expect("one job");
+        producer.enqueue(Submit::new(chore("debounced", 1)).dedup_key("edit").debounce(HOUR, HOUR)).expect("one job");
         let mut ready = vec!["ready: 1300 bytes, carry 0", "keyed: 3 bytes, carry 0"];
         // Releases with once keys have done this call.
         ready.extend((version == 4).then_some("once: 0 bytes, carry 0"));
@@ -161,12 +164,15 @@ fn each_job_is_finished_once_and_none_early() {
         frozen.schema.advance(2 * HOUR).expect("time passes");
         producer.recover_stale().expect("the claims are taken back");
         frozen.schema.advance(HOUR).expect("their backoff passes");
-        let due = [
+        let mut due = vec![
+            "debounced: 1 bytes, carry 0",
+            "unique: 0 bytes, carry 0",
             "claimed: 1200 bytes, carry 1",
             "delayed: 0 bytes, carry 0",
             "paused: 0 bytes, carry 1",
             "retried: 0 bytes, carry 3",
         ];
+        due.extend((version >= 17).then_some("poll"));
         let woken = [
             "booking 1.1",
             "booking 1.2",

@@ -5,6 +5,7 @@
 use crate::cluster;
 
 mod api;
+mod cooling;
 mod databases;
 mod frozen;
 mod policies;

@@ -1,10 +1,8 @@
 //! Fills a database. `scripts/freeze-release` builds it as an example of the release.
-#![allow(unexpected_cfgs, reason = "`schedules` came with workflows and lanes, and `tls-ring` with policies")]
 
-#[cfg(feature = "tls-ring")]
+mod cooling;
 mod policies;
 mod tasks;
-#[cfg(feature = "schedules")]
 mod workflows;
 
 use std::sync::mpsc::channel;
@@ -13,6 +11,7 @@ use std::thread;
 use tasks::{Chore, HOUR, Hand, Held, chore};
 use venturi::blocking::{Queue, Worker, migrate};
 use venturi::{Backoff, CancellationToken, Database, Priority, Submit};
+use workflows::{Booking, Order};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let database = Database::from_env()?.schema("frozen_schema")?;
@@ -28,24 +27,21 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     queue.cancel(queue.enqueue(chore("cancelled", 0))?.id)?;
     worker().build()?.drain()?;
 
-    #[cfg(feature = "schedules")]
-    {
-        use workflows::{Booking, Order};
-        queue.enqueue_many([Order::Sleep, Order::Signal, Order::Children])?;
-        let early = queue.enqueue(Order::EarlySignal)?.id;
-        queue.enqueue_many((0..4).map(|number| Booking { account: 1, number }))?;
-        let schedule = venturi::Schedule::every("rare", 240 * HOUR)?.of(chore("scheduled", 0));
-        worker().register::<Order>().register::<Booking>().schedule(schedule).build()?.drain()?;
-        queue.signal(early, "approval", &"early")?;
-        queue.enqueue_many((0..2).map(|number| Booking { account: 2, number }))?;
-        queue.enqueue(Submit::new(&chore("once", 0)).once("call", HOUR))?;
-    }
+    queue.enqueue_many([Order::Sleep, Order::Signal, Order::Children])?;
+    let early = queue.enqueue(Order::EarlySignal)?.id;
+    queue.enqueue_many((0..4).map(|number| Booking { account: 1, number }))?;
+    let schedule = venturi::Schedule::every("rare", 240 * HOUR)?.of(chore("scheduled", 0));
+    worker().register::<Order>().register::<Booking>().schedule(schedule).build()?.drain()?;
+    queue.signal(early, "approval", &"early")?;
+    queue.enqueue_many((0..2).map(|number| Booking { account: 2, number }))?;
+    queue.enqueue(Submit::new(&chore("once", 0)).once("call", HOUR))?;
 
-    #[cfg(feature = "tls-ring")]
-    {
-        queue.enqueue(policies::Refund)?;
-        worker().register::<policies::Refund>().build()?.drain()?;
-    }
+    queue.enqueue(policies::Refund)?;
+    worker().register::<policies::Refund>().build()?.drain()?;
+
+    queue.enqueue(cooling::Poll)?;
+    worker().register::<cooling::Poll>().build()?.drain()?;
+    queue.enqueue(cooling::Poll)?;
 
     // The process ends while these two fill the worker's slots.
     queue.enqueue(chore("claimed", 1_200))?;
@@ -58,6 +54,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     queue.enqueue(Submit::new(&chore("ready", 1_300)).priority(Priority::High).trace("00-abc"))?;
     queue.enqueue(Submit::new(&chore("delayed", 0)).delay(HOUR))?;
     queue.enqueue_many([chore("keyed", 1), chore("keyed", 2)])?;
+    queue.enqueue(Submit::new(&chore("unique", 0)).once_until_ended("unique").delay(HOUR))?;
+    queue.enqueue(Submit::new(&chore("debounced", 0)).dedup_key("edit").debounce(HOUR, HOUR))?;
     queue.pause_kind("held")?;
     queue.enqueue(Held)?;
     Ok(())
