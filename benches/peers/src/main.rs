@@ -4,6 +4,7 @@
 //! cd benches/peers
 //! ../../scripts/with-server cargo run --release            # all queues
 //! ../../scripts/with-server cargo run --release -- pgmq    # those with this text in their names
+//! ../../scripts/with-server cargo run --release -- soak    # a steady rate beside an open transaction; a name may follow
 //! ```
 //!
 //! | variable | default | meaning |
@@ -13,7 +14,9 @@
 //! | `CALLS` | 500 | jobs that one producer enqueues, one at a time |
 //! | `SAMPLES` | 70 | jobs that an idle worker gets in each round |
 //! | `ROUNDS` | 3 | the table has the medians of all rounds |
-//! | `CHART` | none | the file for a bar chart, `../../docs/performance.svg` for the one in the documentation |
+//! | `CHART` | none | the file for a chart |
+//! | `RATE` | 1,000 | jobs a second in a soak |
+//! | `HELD`, `RECOVERY` | 1,800, 120 | the seconds of a soak with the transaction, and after it |
 
 mod chart;
 mod database;
@@ -21,6 +24,7 @@ mod delay;
 mod measure;
 mod queues;
 mod report;
+mod soak;
 
 use std::env;
 use std::error::Error;
@@ -37,28 +41,32 @@ type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
 #[tokio::main]
 async fn main() -> Result<()> {
+    let server = Server::from_env().await?;
+    let argument = |nth| env::args().nth(nth).unwrap_or_default();
+    if argument(1) == "soak" { soak::run(&server, &argument(2)).await } else { compare(&server, &argument(1)).await }
+}
+
+async fn compare(server: &Server, filter: &str) -> Result<()> {
     let (jobs, limit) = (count("JOBS", 100_000)?, Duration::from_secs(count("SECONDS", 10)? as u64));
     let (calls, samples, rounds) = (count("CALLS", 500)?, count("SAMPLES", 70)?, count("ROUNDS", 3)?);
-    let server = Server::from_env().await?;
-    let filter = env::args().nth(1).unwrap_or_default();
-    let (contenders, with_slots) = (queues::contenders(&filter), queues::contenders_with_slots(&filter));
+    let (contenders, with_slots) = (queues::contenders(filter), queues::contenders_with_slots(filter));
 
     let (mut report, mut delayed) = (Report::new(&contenders), Report::new(&with_slots));
     for round in 1..=rounds {
         eprintln!("round {round} of {rounds}");
         for (row, contender) in report.rows.iter_mut().zip(&contenders) {
-            let drained = measure::drain(&server, contender, jobs, Duration::ZERO, limit).await?;
-            let enqueued = measure::enqueue(&server, contender, calls).await?;
+            let drained = measure::drain(server, contender, jobs, Duration::ZERO, limit).await?;
+            let enqueued = measure::enqueue(server, contender, calls).await?;
             eprintln!("{}, {}: {drained:.0} jobs/s, {enqueued:.0} enqueued/s", row.name, row.settings);
             row.jobs_per_second.push(drained);
             row.calls_per_second.push(enqueued);
         }
         for (row, contender) in delayed.rows.iter_mut().zip(&with_slots) {
-            row.jobs_per_second.push(measure::drain(&server, contender, jobs.div_ceil(5), HANDLER, limit).await?);
+            row.jobs_per_second.push(measure::drain(server, contender, jobs.div_ceil(5), HANDLER, limit).await?);
         }
         // The loops written by hand don't wait for jobs.
         let first = contenders.iter().filter(|it| it.name == BY_HAND).count();
-        let waits = measure::latencies(&server, &contenders[first..], samples).await?;
+        let waits = measure::latencies(server, &contenders[first..], samples).await?;
         report.rows[first..].iter_mut().zip(waits).for_each(|(row, waits)| row.waits.extend(waits));
     }
 

@@ -31,9 +31,9 @@ pub(crate) async fn drain(
     queue.fill(jobs).await?;
     database.tidy_up().await?;
 
-    let (starts, started) = unbounded_channel();
+    let (waits, started) = unbounded_channel();
     let begun = Instant::now();
-    let stop = queue.work(Handlers { starts, takes }).await?;
+    let stop = queue.work(Handlers { waits, takes }).await?;
     while started.len() < jobs && begun.elapsed() < limit {
         sleep(LOOK_EVERY).await;
     }
@@ -55,8 +55,8 @@ pub(crate) async fn drain(
 pub(crate) async fn enqueue(server: &Server, contender: &Contender, calls: usize) -> Result<f64> {
     let database = server.new_database("enqueue").await?;
     let queue = contender.open(&database.url).await?;
-    let (starts, _started) = unbounded_channel();
-    let stop = queue.work(Handlers { starts, takes: Duration::ZERO }).await?;
+    let (waits, _started) = unbounded_channel();
+    let stop = queue.work(Handlers { waits, takes: Duration::ZERO }).await?;
     for _ in 0..WARM_UPS {
         queue.enqueue().await?;
         sleep(Duration::from_millis(20)).await;
@@ -81,8 +81,8 @@ pub(crate) async fn latencies(server: &Server, contenders: &[Contender], samples
     for (nth, contender) in contenders.iter().enumerate() {
         let database = server.new_database(&format!("latency_{nth}")).await?;
         let queue = contender.open(&database.url).await?;
-        let (starts, started) = unbounded_channel();
-        let stop = queue.work(Handlers { starts, takes: Duration::ZERO }).await?;
+        let (waits, started) = unbounded_channel();
+        let stop = queue.work(Handlers { waits, takes: Duration::ZERO }).await?;
         idle.push((database, queue, started, stop));
     }
     let mut waits = vec![Vec::new(); contenders.len()];
@@ -90,11 +90,10 @@ pub(crate) async fn latencies(server: &Server, contenders: &[Contender], samples
         // Evenly spread times, so that no job always meets the same moment between two polls.
         sleep(Duration::from_millis(100) + Duration::from_millis(250).mul_f64((sample as f64 * 0.618).fract())).await;
         for ((_, queue, started, _), waits) in idle.iter_mut().zip(&mut waits) {
-            let called = Instant::now();
             queue.enqueue().await?;
-            let start = timeout(PATIENCE, started.recv()).await?.ok_or("a worker has ended")?;
+            let wait = timeout(PATIENCE, started.recv()).await?.ok_or("a worker has ended")?;
             if sample >= WARM_UPS {
-                waits.push(start - called);
+                waits.push(wait);
             }
             // The job's end must not disturb the next queue.
             sleep(Duration::from_millis(20)).await;

@@ -82,15 +82,15 @@ async fn run(client: Client, mode: Mode, handlers: Handlers) -> Result<()> {
     let delete = client.prepare(DELETE).await?;
     let most = i64::try_from(if mode == Mode::Slots { SLOTS / CONNECTIONS } else { 100 })?;
     loop {
-        let mut ids: Vec<i64> = Vec::new();
+        let (mut ids, mut jobs) = (Vec::<i64>::new(), Vec::new());
         for row in client.query(&take, &[&most]).await? {
-            let Json::<Nothing>(_) = row.try_get(1)?;
+            jobs.push(row.try_get::<_, Json<Nothing>>(1)?.0.born);
             ids.push(row.try_get(0)?);
         }
         if ids.is_empty() {
             return Ok(());
         }
-        handlers.run(ids.len()).await?;
+        handlers.run(jobs).await?;
         if mode != Mode::DeletesFirst {
             client.execute(&delete, &[&ids]).await?;
         }

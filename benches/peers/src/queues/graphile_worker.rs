@@ -31,7 +31,7 @@ impl TaskHandler for Nothing {
 
     async fn run(self, context: WorkerContext) -> impl IntoTaskHandlerResult {
         let handlers = context.get_ext::<Handlers>().ok_or("no extension")?;
-        handlers.run(1).await.map_err(|_| "the benchmark has ended")
+        handlers.run(vec![self.born]).await.map_err(|_| "the benchmark has ended")
     }
 }
 

@@ -7,6 +7,7 @@ mod riverqueue;
 mod venturi;
 
 use std::pin::Pin;
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
@@ -39,17 +40,17 @@ pub(crate) trait Queue: Send + Sync {
 /// The jobs that each queue may run at once, where handlers take time.
 const SLOTS: usize = 100;
 
-/// Each handler sends the time of its start, and then waits for `takes`.
+/// Each handler sends how long its job has waited, and then waits for `takes`.
 #[derive(Clone, Debug)]
 pub(crate) struct Handlers {
-    pub(crate) starts: UnboundedSender<Instant>,
+    pub(crate) waits: UnboundedSender<Duration>,
     pub(crate) takes: Duration,
 }
 
 impl Handlers {
-    /// Runs so many jobs side by side.
-    async fn run(&self, jobs: usize) -> Result<()> {
-        (0..jobs).try_for_each(|_| self.starts.send(Instant::now()))?;
+    /// Runs jobs side by side.
+    async fn run(&self, jobs: Vec<Born>) -> Result<()> {
+        jobs.into_iter().try_for_each(|born| self.waits.send(START.elapsed() - Duration::from_micros(born)))?;
         if !self.takes.is_zero() {
             tokio::time::sleep(self.takes).await;
         }
@@ -61,15 +62,22 @@ impl Handlers {
 pub(crate) type Stop = BoxFuture<Result<()>>;
 type BoxFuture<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
-/// A job that does nothing. Its JSON text has 100 bytes.
+static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+/// When a job was made, in microseconds since [`START`].
+type Born = u64;
+
+/// A job that does nothing. Its JSON text has about 100 bytes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Nothing {
+    born: Born,
     text: String,
 }
 
 impl Nothing {
     fn new() -> Self {
-        Self { text: "x".repeat(100 - r#"{"text":""}"#.len()) }
+        let text = "x".repeat(100 - r#"{"born":123456789,"text":""}"#.len());
+        Self { born: START.elapsed().as_micros() as Born, text }
     }
 }
 
@@ -119,6 +127,18 @@ pub(crate) fn contenders_with_slots(filter: &str) -> Vec<Contender> {
         Contender::new("riverqueue", "100 slots", "kept", |url| River::open(url, SLOTS)),
     ];
     named(all, filter)
+}
+
+/// For a steady rate.
+pub(crate) fn contenders_for_soak() -> Vec<Contender> {
+    let venturi = |lanes| move |url| Venturi::open(url, venturi::Mode::Soak { lanes }, true);
+    vec![
+        Contender::new("venturi", "2 × 16 slots", "kept", venturi(0)),
+        Contender::new("venturi", "the same in 100 lanes", "kept", venturi(100)),
+        Contender::new("graphile_worker", "500 fetched ahead", "deleted", |url| Graphile::open(url, 32, 250)),
+        Contender::new("pgmq", "2 × 250", "deleted", |url| Pgmq::open(url, 2, 250, false)),
+        Contender::new("riverqueue", "500 slots", "kept", |url| River::open(url, 500)),
+    ]
 }
 
 pub(crate) const BY_HAND: &str = "by hand";

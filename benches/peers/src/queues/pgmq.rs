@@ -74,7 +74,7 @@ async fn in_batches(Pgmq { queue, batch, keeps_completed, .. }: Pgmq, handlers: 
             let _ = timeout(Duration::from_secs(1), listener.recv()).await;
             continue;
         }
-        handlers.run(jobs.len()).await?;
+        handlers.run(jobs.iter().map(|job| job.message.born).collect()).await?;
         let ids: Vec<i64> = jobs.iter().map(|job| job.msg_id).collect();
         if keeps_completed {
             queue.archive_batch(QUEUE, &ids).await?;

@@ -15,8 +15,7 @@ use crate::Result;
 
 /// Its own call stores a few thousand jobs a second, because it inserts them one by one.
 const COPY: &str = "
-INSERT INTO river_job (args, kind, max_attempts)
-SELECT args, kind, max_attempts FROM river_job, generate_series(2, $1)";
+INSERT INTO river_job (args, kind, max_attempts) SELECT $1::text::jsonb, 'nothing', 25 FROM generate_series(2, $2)";
 
 pub(super) struct River {
     pool: PgPool,
@@ -43,9 +42,10 @@ fn client(pool: &PgPool) -> ClientBuilder {
 #[async_trait]
 impl Queue for River {
     async fn fill(&self, jobs: usize) -> Result<()> {
-        self.enqueue().await?;
-        sqlx::query(COPY).bind(i32::try_from(jobs)?).execute(&self.pool).await?;
-        Ok(())
+        let payload = serde_json::to_string(&Nothing::new())?;
+        sqlx::query(COPY).bind(payload).bind(i32::try_from(jobs)?).execute(&self.pool).await?;
+        // The last job wakes the worker.
+        self.enqueue().await
     }
 
     async fn enqueue(&self) -> Result<()> {
@@ -55,9 +55,9 @@ impl Queue for River {
 
     async fn work(&self, handlers: Handlers) -> Result<Stop> {
         let mut workers = Workers::new();
-        workers.add_fn(move |_, _: Job<Nothing>| {
+        workers.add_fn(move |_, job: Job<Nothing>| {
             let handlers = handlers.clone();
-            async move { Ok::<_, BoxError>(handlers.run(1).await.map(|()| WorkOutcome::Complete)?) }
+            async move { Ok::<_, BoxError>(handlers.run(vec![job.args.born]).await.map(|()| WorkOutcome::Complete)?) }
         })?;
         let queue = QueueConfig::new(self.slots);
         let mut run = client(&self.pool).workers(workers).queue(QUEUE_DEFAULT, queue).build()?.start()?;

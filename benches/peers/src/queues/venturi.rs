@@ -1,8 +1,11 @@
 //! venturi, with futures on tokio. It keeps completed jobs, or deletes them if it is told to.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
 use async_trait::async_trait;
 use venturi::r#async::{BatchHandler, Handler, Queue as Producer, Worker, migrate};
-use venturi::{Batch, BatchJob, CancellationToken, Context, Database, Outcome, Task, TaskError};
+use venturi::{Batch, BatchJob, CancellationToken, Context, Database, Limits, Outcome, Submit, Task, TaskError};
 
 use super::{Handlers, Nothing, Queue, Stop};
 use crate::Result;
@@ -12,6 +15,10 @@ pub(super) enum Mode {
     Slots(usize),
     /// A worker with batches has one connection for claims, so there is a worker for each of two cores.
     Batches,
+    /// Two small workers that delete jobs after a minute. Each lane runs 3 jobs at a time.
+    Soak {
+        lanes: usize,
+    },
 }
 
 pub(super) struct Venturi {
@@ -19,6 +26,7 @@ pub(super) struct Venturi {
     producer: Producer,
     mode: Mode,
     keeps_completed: bool,
+    enqueued: AtomicUsize,
 }
 
 impl Task for Nothing {
@@ -28,14 +36,14 @@ impl Task for Nothing {
 
 impl Handler<Handlers> for Nothing {
     async fn handle(&self, _: &mut Context<()>, handlers: &Handlers) -> std::result::Result<Outcome, TaskError> {
-        handlers.run(1).await?;
+        handlers.run(vec![self.born]).await?;
         Ok(Outcome::completed())
     }
 }
 
 impl BatchHandler<Handlers> for Nothing {
     async fn handle_batch(jobs: &mut [BatchJob<Self>], handlers: &Handlers) -> std::result::Result<(), TaskError> {
-        handlers.run(jobs.len()).await?;
+        handlers.run(jobs.iter().map(|job| job.task().born).collect()).await?;
         jobs.iter_mut().for_each(BatchJob::complete);
         Ok(())
     }
@@ -45,14 +53,24 @@ impl Venturi {
     pub(super) async fn open(url: String, mode: Mode, keeps_completed: bool) -> Result<Self> {
         let database = Database::new(&url)?;
         migrate(&database).await?;
-        Ok(Self { producer: Producer::connect(&database).await?, database, mode, keeps_completed })
+        let producer = Producer::connect(&database).await?;
+        if let Mode::Soak { lanes: 1.. } = mode {
+            producer.set_limits(Nothing::KIND, None, Limits::none().per_lane(3)).await?;
+        }
+        Ok(Self { producer, database, mode, keeps_completed, enqueued: AtomicUsize::new(0) })
+    }
+
+    fn job(&self) -> Submit<'static, Nothing> {
+        let job = Submit::new(Nothing::new());
+        let Mode::Soak { lanes: lanes @ 1.. } = self.mode else { return job };
+        job.lane((self.enqueued.fetch_add(1, Ordering::Relaxed) % lanes).to_string())
     }
 }
 
 #[async_trait]
 impl Queue for Venturi {
     async fn fill(&self, jobs: usize) -> Result<()> {
-        self.producer.enqueue_many((0..jobs).map(|_| Nothing::new())).await?;
+        self.producer.enqueue_many::<Nothing, _>((0..jobs).map(|_| self.job())).await?;
         Ok(())
     }
 
@@ -65,6 +83,10 @@ impl Queue for Venturi {
         let worker = || Worker::builder(handlers.clone()).database(self.database.clone()).spawner(tokio::spawn);
         let workers = match self.mode {
             Mode::Slots(slots) => vec![worker().register::<Nothing>().concurrency(slots)],
+            Mode::Soak { .. } => {
+                let small = || worker().register::<Nothing>().concurrency(16).retain_completed(Duration::from_secs(60));
+                vec![small(), small()]
+            }
             Mode::Batches => {
                 [worker(), worker()].map(|it| it.register_batch::<Nothing>(Batch::up_to(1_000)).concurrency(2)).into()
             }
