@@ -120,7 +120,8 @@ fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
         if is_async {
             let worker = r#async::Worker::builder(hand).register_blocking::<Chore>().register_blocking::<Held>();
             let worker = worker.register_blocking::<Order>().register_blocking::<Booking>();
-            let worker = worker.register_blocking::<Refund>().register_blocking::<Apology>().register_blocking::<Poll>();
+            let worker =
+                worker.register_blocking::<Refund>().register_blocking::<Apology>().register_blocking::<Poll>();
             block_on(worker.database(database).build().expect("a worker").drain())
         } else {
             let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();

@@ -164,7 +164,10 @@ def implementations(ids):
         else:
             traits.setdefault(line[:3], []).append(line[3])
     for (own, params, where), all in traits.items():
-        yield f"fn f{params}(a: {own}) -> impl {' + '.join(sorted(all))}{where} {{ a }}"
+        names = " + ".join(sorted(all))
+        # A slice can only be passed by reference.
+        given, returned = (f"&{own}", f"&(impl {names} + ?Sized)") if own.startswith("[") else (own, f"impl {names}")
+        yield f"fn f{params}(a: {given}) -> {returned}{where} {{ a }}"
 
 
 def data(name, item, tag, it):

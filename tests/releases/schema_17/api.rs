@@ -30,7 +30,7 @@ const _: () = { fn f(a: venturi::WaitsFor) { if let venturi::WaitsFor::CooldownO
 const _: () = { use venturi::blocking::BatchHandler; };
 const _: () = { fn f<This: venturi::blocking::BatchHandler<S>, S>(a0: &mut [venturi::BatchJob<This>], a1: &S) -> std::result::Result<(), venturi::TaskError> { <This as venturi::blocking::BatchHandler<S>>::handle_batch(a0, a1) } };
 const _: () = { struct Own<T>(T); impl<This, S> venturi::blocking::BatchHandler<S> for Own<This> where Self: venturi::Task { fn handle_batch(jobs: &mut [venturi::BatchJob<Self>], state: &S) -> std::result::Result<(), venturi::TaskError> { loop {} } } };
-const _: () = { fn f<T: venturi::Task>(a: [venturi::BatchJob<T>]) -> impl venturi::blocking::CompleteIn { a } };
+const _: () = { fn f<T: venturi::Task>(a: &[venturi::BatchJob<T>]) -> &(impl venturi::blocking::CompleteIn + ?Sized) { a } };
 const _: () = { fn f<'s>(a0: &'s venturi::blocking::Queue) -> std::result::Result<std::vec::Vec<venturi::Cooldown>, venturi::Error> { <venturi::blocking::Queue>::cooldowns(a0) } };
 const _: () = { fn f<'s>(a0: &'s venturi::blocking::Queue, a1: &str, a2: std::option::Option<&str>) -> std::result::Result<bool, venturi::Error> { <venturi::blocking::Queue>::lift_cooldown(a0, a1, a2) } };
 const _: () = { fn f<S: std::marker::Send + std::marker::Sync + 'static, T: venturi::blocking::BatchHandler<S>>(a0: venturi::blocking::WorkerBuilder<S>, a1: venturi::Batch) -> venturi::blocking::WorkerBuilder<S> { <venturi::blocking::WorkerBuilder<S>>::register_batch::<T>(a0, a1) } };
@@ -38,7 +38,7 @@ const _: () = { use venturi::r#async::BatchHandler; };
 const _: () = { fn f<This: venturi::r#async::BatchHandler<S>, S>(a0: &mut [venturi::BatchJob<This>], a1: &S) -> (impl std::future::Future<Output = std::result::Result<(), venturi::TaskError>> + std::marker::Send) { <This as venturi::r#async::BatchHandler<S>>::handle_batch(a0, a1) } };
 const _: () = { struct Own<T>(T); impl<This, S> venturi::r#async::BatchHandler<S> for Own<This> where Self: venturi::Task { fn handle_batch(jobs: &mut [venturi::BatchJob<Self>], state: &S) -> (impl std::future::Future<Output = std::result::Result<(), venturi::TaskError>> + std::marker::Send) { std::future::pending() } } };
 const _: () = { use venturi::r#async::BlockingBatchHandler; };
-const _: () = { fn f<T: venturi::Task>(a: [venturi::BatchJob<T>]) -> impl venturi::r#async::CompleteIn { a } };
+const _: () = { fn f<T: venturi::Task>(a: &[venturi::BatchJob<T>]) -> &(impl venturi::r#async::CompleteIn + ?Sized) { a } };
 const _: () = { async fn f<'s>(a0: &'s venturi::r#async::Queue) -> std::result::Result<std::vec::Vec<venturi::Cooldown>, venturi::Error> { super::send(<venturi::r#async::Queue>::cooldowns(a0)).await } };
 const _: () = { async fn f<'s>(a0: &'s venturi::r#async::Queue, a1: &str, a2: std::option::Option<&str>) -> std::result::Result<bool, venturi::Error> { super::send(<venturi::r#async::Queue>::lift_cooldown(a0, a1, a2)).await } };
 const _: () = { fn f<S: std::marker::Send + std::marker::Sync + 'static, T: venturi::r#async::BatchHandler<S>>(a0: venturi::r#async::WorkerBuilder<S>, a1: venturi::Batch) -> venturi::r#async::WorkerBuilder<S> { <venturi::r#async::WorkerBuilder<S>>::register_batch::<T>(a0, a1) } };
