@@ -13,6 +13,7 @@ use futures_util::stream::FuturesUnordered;
 use log::Level;
 
 use crate::connection::database::Database;
+use crate::driver::health::Health;
 use crate::driver::worker::{BlockingHandlers, Channels, WorkerMessage, start, vanished};
 use crate::error::Error;
 use crate::handler::cancellation::CancellationToken;
@@ -48,6 +49,7 @@ use super::task::JobTask;
 pub struct Worker<S> {
     rules: Rules,
     database: Database,
+    health: Health,
     handlers: AsyncHandlers<S>,
     blocking: Vec<Option<BlockingRunner<S>>>,
 }
@@ -115,11 +117,17 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// dropped, and spawned ones are aborted. The worker's thread releases the jobs of all handlers that stop within
     /// `abort_grace`. Other workers can claim the rest when their leases run out. There is no report.
     pub async fn run(self, shutdown: CancellationToken) -> Result<ShutdownReport, Error> {
-        let Self { rules, database, handlers, blocking } = self;
+        let Self { rules, database, health, handlers, blocking } = self;
         let blocking = BlockingHandlers { runners: blocking, state: Arc::clone(&handlers.state) };
-        let channels = start(rules, database, blocking, shutdown)?;
+        let channels = start(rules, database, blocking, health, shutdown)?;
         let mut worker_loop = WorkerLoop::new(handlers, channels);
         poll_fn(|cx| worker_loop.poll(cx)).await
+    }
+
+    /// The health check of this worker, for probes such as those of Kubernetes. It sends no query.
+    #[must_use]
+    pub fn health(&self) -> Health {
+        self.health.clone()
     }
 
     #[cfg(feature = "testing")]
@@ -258,7 +266,13 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
             AnyRunner::Thread(runner) => (None, Some(runner)),
         });
         let (runners, blocking) = hands.unzip();
-        Ok(Worker { rules, database, handlers: AsyncHandlers { runners, state: Arc::new(state), spawner }, blocking })
+        Ok(Worker {
+            rules,
+            database,
+            health: Health::new(),
+            handlers: AsyncHandlers { runners, state: Arc::new(state), spawner },
+            blocking,
+        })
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::thread::available_parallelism;
 
 use crate::connection::database::Database;
+use crate::driver::health::Health;
 use crate::driver::worker::{BlockingHandlers, start};
 use crate::error::Error;
 use crate::handler::cancellation::CancellationToken;
@@ -29,6 +30,7 @@ use crate::worker::{Rules, builder};
 pub struct Worker<S> {
     rules: Rules,
     database: Database,
+    health: Health,
     handlers: BlockingHandlers<S>,
 }
 
@@ -73,10 +75,16 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// [`ErrorKind::Internal`](crate::ErrorKind::Internal) for a defect in venturi. Then running handlers are
     /// cancelled, and it doesn't wait for them.
     pub fn run(self, shutdown: CancellationToken) -> Result<ShutdownReport, Error> {
-        let Self { rules, database, handlers } = self;
+        let Self { rules, database, health, handlers } = self;
         // Keeps the state until the worker is gone, so that it is dropped last and on this thread.
         let _state = Arc::clone(&handlers.state);
-        start(rules, database, handlers, shutdown)?.stopped()
+        start(rules, database, handlers, health, shutdown)?.stopped()
+    }
+
+    /// The health check of this worker, for probes such as those of Kubernetes. It sends no query.
+    #[must_use]
+    pub fn health(&self) -> Health {
+        self.health.clone()
     }
 
     #[cfg(feature = "testing")]
@@ -167,7 +175,12 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
         let Self { state, config, database, registry } = self;
         let (rules, database) = builder::assemble(config, database, &registry)?;
         let runners = registry.into_runners().into_iter().map(Some).collect();
-        Ok(Worker { rules, database, handlers: BlockingHandlers { runners, state: Arc::new(state) } })
+        Ok(Worker {
+            rules,
+            database,
+            health: Health::new(),
+            handlers: BlockingHandlers { runners, state: Arc::new(state) },
+        })
     }
 }
 

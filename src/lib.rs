@@ -80,7 +80,8 @@
 //! | run workers | [`CancellationToken`], [`ShutdownReport`], [`SharedSlots`], [`PanicPolicy`], [`DecodePolicy`] |
 //! | limit jobs | [`Lane`], [`Limits`], [`Rate`], [`OnDead`] |
 //! | manage jobs | [`JobId`], [`JobInfo`], [`JobStatus`], [`JobFilter`], [`JournalEntry`], [`Cleanup`] |
-//! | monitor | [`Stats`], [`Throughput`], [`Event`], [`Observer`], [`Metrics`], [`Tracing`], [`Finding`] |
+//! | inspect jobs | [`PendingState`], [`Failures`], [`Search`], [`Timeline`] |
+//! | monitor | [`Health`], [`Stats`], [`Throughput`], [`Event`], [`Observer`], [`Metrics`], [`Tracing`], [`Finding`] |
 //!
 //! # Features
 //!
@@ -180,6 +181,8 @@ pub mod session {
 
 pub use connection::database::Database;
 pub use connection::password::Login;
+#[cfg(feature = "driver")]
+pub use driver::health::Health;
 pub use error::{Error, ErrorKind, Partial};
 #[cfg(feature = "metrics")]
 #[cfg_attr(docsrs, doc(cfg(feature = "metrics")))]
@@ -193,6 +196,9 @@ pub use features::admin::outcomes::{
 };
 pub use features::doctor::{Finding, Severity};
 pub use features::fleet::info::{DeclaredKind, LiveWorker};
+pub use features::inspection::failures::{FailureGroup, Failures};
+pub use features::inspection::search::{Search, SearchPage};
+pub use features::inspection::timeline::{ChildCounts, Span, SpanKind, Timeline};
 pub use features::retention::calls::Cleaned;
 #[cfg(feature = "schedules")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
@@ -220,6 +226,7 @@ pub use job::info::{JobInfo, JobStatus, WaitsFor};
 pub use job::journal::{JournalEntry, JournalEvent};
 pub use job::lane::Lane;
 pub use job::limits::{Limits, LimitsInfo, OnDead, Rate};
+pub use job::pending_state::PendingState;
 pub use job::stats::{Cooldown, KindStats, LaneStats, OldestRun, PausedKind, Stats, Throughput, WorkerClaims};
 pub use job::submit::Submit;
 pub use job::task::{Merge, Pending, Priority, Task};
@@ -231,6 +238,7 @@ pub use schema::migration::{MigrationStep, PendingMigrations};
 pub use worker::settings::{DecodePolicy, PanicPolicy};
 pub use worker::shared_slots::SharedSlots;
 pub use worker::shutdown_report::{LeftClaimed, LeftReason, ShutdownReport};
+pub use worker::status::HealthStatus;
 
 #[cfg(any(test, fuzzing))]
 #[doc(hidden)]

@@ -24,6 +24,7 @@ mod doctor;
 mod documents;
 mod examples;
 mod excerpts;
+mod inspection;
 mod keys;
 mod pgbouncer;
 mod releases;

@@ -22,8 +22,10 @@ use crate::threads::runs::{NewRun, RunHandles};
 use crate::time::later;
 use crate::worker::engine::Engine;
 use crate::worker::shutdown_report::ShutdownReport;
+use crate::worker::status::HealthStatus;
 use crate::worker::{Input, Link, Output, Rules, Start};
 
+use super::health::Health;
 use super::host::within;
 use super::inputs::{Incoming, Inputs};
 use super::link::{LinkDriver, LinkNews};
@@ -84,6 +86,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
     rules: Rules,
     database: Database,
     handlers: BlockingHandlers<S>,
+    health: Health,
     shutdown: CancellationToken,
 ) -> Result<Channels, Error> {
     // Not bounded, because each run sends at most one message and two inputs.
@@ -94,7 +97,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
         move |input| drop(inputs.try_send(input)),
         WorkerInfo::new(Arc::clone(&rules.worker), rules.config.layers.clone(), &database),
     );
-    let (own_inbox, own_outbox) = (inbox.clone(), outbox.clone());
+    let (own_inbox, own_outbox, own_health) = (inbox.clone(), outbox.clone(), health.clone());
     let hook = tell_shutdown(&shutdown, inbox.clone());
     let make = move || {
         let woken = own_inbox.clone();
@@ -112,13 +115,17 @@ pub(crate) fn start<S: Send + Sync + 'static>(
             inputs: Inputs::new(receiver),
             new_runs: Vec::new(),
             messages: own_outbox,
+            health: own_health,
             shutdown,
             _hook: hook,
         };
         driver.run()
     };
     // The driver and its connections are dropped before this is called.
-    let end = move |result| drop(outbox.try_send(WorkerMessage::Stopped(result)));
+    let end = move |result| {
+        health.report(now(), HealthStatus::Stopped, false, None);
+        drop(outbox.try_send(WorkerMessage::Stopped(result)));
+    };
     thread::start("venturi-worker", make, end)?;
     Ok(Channels { inbox, messages })
 }
@@ -136,6 +143,7 @@ struct WorkerDriver<S> {
     new_runs: Vec<NewRun>,
     messages: Sender<WorkerMessage>,
     events: EventSink,
+    health: Health,
     shutdown: CancellationToken,
     _hook: CancelHook,
 }
@@ -159,7 +167,9 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
                 self.perform(output);
             }
             self.hand_over();
-            let incoming = self.inputs.wait(&mut self.links, self.engine.deadline()).await;
+            let deadline = self.engine.deadline();
+            self.health.report(time, self.engine.status(), self.engine.is_stuck(), deadline);
+            let incoming = self.inputs.wait(&mut self.links, deadline).await;
             let now = now();
             // Handlers may see the cancelled token before the engine does. Then a result could arrive before the
             // shutdown, and the engine would claim one more job. Telling it twice does no harm.

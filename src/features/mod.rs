@@ -8,6 +8,7 @@ pub(crate) mod admin;
 pub(crate) mod cooldown;
 pub(crate) mod doctor;
 pub(crate) mod fleet;
+pub(crate) mod inspection;
 pub(crate) mod lanes;
 pub(crate) mod promotion;
 pub(crate) mod recovery;

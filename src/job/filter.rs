@@ -8,9 +8,11 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::error::{Error, ErrorKind};
+use crate::job::error_pattern::pattern;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
 use crate::job::journal::JournalEntry;
+use crate::job::pending_state::PendingState;
 use crate::limits::{DEFAULT_PAGE, MAX_NAME, MAX_PAGE};
 
 /// Chooses the jobs of a listing or of a bulk operation. A new filter chooses every job, and each method narrows it.
@@ -25,9 +27,11 @@ use crate::limits::{DEFAULT_PAGE, MAX_NAME, MAX_PAGE};
 pub struct JobFilter {
     pub(crate) kind: Option<String>,
     pub(crate) statuses: Vec<JobStatus>,
+    pub(crate) states: Vec<PendingState>,
     pub(crate) dedup_key: Option<String>,
     pub(crate) lane: Option<String>,
     pub(crate) note: Option<String>,
+    pub(crate) error: Option<String>,
     pub(crate) parent: Option<JobId>,
     pub(crate) created: TimeSpan,
     pub(crate) finished: TimeSpan,
@@ -35,6 +39,7 @@ pub struct JobFilter {
     pub(crate) limit: Option<u32>,
     pub(crate) after: Option<Cursor>,
     pub(crate) without_content: bool,
+    pub(crate) with_preview: bool,
 }
 
 /// A span of time. `None` means that the span has no bound on that side.
@@ -62,6 +67,12 @@ impl JobFilter {
         self
     }
 
+    /// Only pending jobs in this state. Call it again to add another state.
+    pub fn state(mut self, state: PendingState) -> Self {
+        self.states.push(state);
+        self
+    }
+
     /// Only jobs with this dedup key.
     pub fn dedup_key(mut self, key: impl Into<String>) -> Self {
         self.dedup_key = Some(key.into());
@@ -80,9 +91,17 @@ impl JobFilter {
         self
     }
 
-    /// Only finished jobs whose [note](crate::JobInfo::note) or last error contains this text, in upper or lower case.
+    /// Only jobs whose [note](JobInfo::note) or [error](JobInfo::error) contains this text, in upper or lower case.
     pub fn note(mut self, text: impl Into<String>) -> Self {
         self.note = Some(text.into());
+        self
+    }
+
+    /// Only retrying and dead jobs with this [error](JobInfo::error), or one of its [group](crate::FailureGroup).
+    ///
+    /// Give a whole error, or the pattern of a group. For a part of an error, use [`note`](Self::note).
+    pub fn error(mut self, error: impl Into<String>) -> Self {
+        self.error = Some(error.into());
         self
     }
 
@@ -136,6 +155,24 @@ impl JobFilter {
         self
     }
 
+    /// As [`without_content`](Self::without_content), but each job has its [`payload_preview`](JobInfo::payload_preview).
+    pub fn with_preview(mut self) -> Self {
+        self.with_preview = true;
+        self.without_content()
+    }
+
+    /// The server only finds errors that may fit.
+    pub(crate) fn fits_error(&self, job: &JobInfo) -> bool {
+        let Some(wanted) = &self.error else { return true };
+        job.error().map(pattern).is_some_and(|found| found == *wanted || found == pattern(wanted))
+    }
+
+    /// `true` when no unfinished job fits that has not ended a run.
+    pub(crate) fn needs_a_run(&self) -> bool {
+        let by_state = !self.states.is_empty() && self.states.iter().all(|state| state.needs_a_run());
+        by_state || self.note.is_some() || self.error.is_some()
+    }
+
     /// All jobs that fit have lower numbers than this.
     pub(crate) fn below(&self) -> Result<i64, Error> {
         let newest = self.newest.map_or(i64::MAX, |id| id.get().saturating_add(1));
@@ -149,21 +186,27 @@ impl JobFilter {
     /// `true` when only the statuses narrow the choice.
     pub(crate) fn fits_all(&self) -> bool {
         let spans = self.created.is_bounded() || self.finished.is_bounded();
-        let texts = [&self.kind, &self.dedup_key, &self.lane, &self.note];
-        texts.iter().all(|text| text.is_none()) && self.statuses.is_empty() && !spans
+        let texts = [&self.kind, &self.dedup_key, &self.lane, &self.note, &self.error];
+        texts.iter().all(|text| text.is_none()) && self.statuses.is_empty() && self.states.is_empty() && !spans
     }
 
     pub(crate) fn check(&self) -> Result<(), Error> {
         check_text("the kind of a job filter", self.kind.as_deref())?;
         check_text("the dedup key of a job filter", self.dedup_key.as_deref())?;
         check_text("the lane of a job filter", self.lane.as_deref())?;
+        check_text("the error of a job filter", self.error.as_deref())?;
         check_text("the note of a job filter", self.note.as_deref())
     }
 
     /// Those of the `possible` statuses that the filter wants. A filter without statuses wants all.
     pub(crate) fn statuses_among(&self, possible: &[JobStatus]) -> Vec<JobStatus> {
         let asked = |status: &&JobStatus| self.statuses.is_empty() || self.statuses.contains(status);
-        possible.iter().filter(asked).copied().collect()
+        let can_fit = |status: &&JobStatus| {
+            (self.states.is_empty() || **status == JobStatus::Pending)
+                && (self.error.is_none() || matches!(status, JobStatus::Pending | JobStatus::Dead))
+                && (!self.finished.is_bounded() || status.is_finished())
+        };
+        possible.iter().filter(asked).filter(can_fit).copied().collect()
     }
 }
 

@@ -11,6 +11,7 @@ use crate::error::{Error, ErrorKind};
 use crate::job::decode::decode_json;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
+use crate::job::pending_state::PendingState;
 use crate::job::task::Priority;
 use crate::job::wait::{Cause, Wait};
 use crate::limits::MAX_DELAY;
@@ -18,6 +19,9 @@ use crate::text::Json;
 
 /// A pause of this length stands for one without an end. The day is for clocks that were set back.
 const ENDLESS: Duration = MAX_DELAY.saturating_sub(Duration::from_secs(86_400));
+
+/// The characters of a preview, as in `src/sql/parts/listed.sql`.
+const PREVIEW: usize = 200;
 
 /// The state of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -243,6 +247,11 @@ pub struct JobInfo {
     pub parent: Option<JobId>,
     /// How many children it has enqueued.
     pub children: u32,
+    /// Whether it is retrying, sleeping or the like. `None` means that it is not pending.
+    pub pending_state: Option<PendingState>,
+    /// Why it is retrying.
+    pub(crate) last_error: Option<String>,
+    pub(crate) preview: Option<String>,
     pub(crate) waits: Vec<Wait>,
     pub(crate) payload: Option<Json>,
     pub(crate) carry: Option<Json>,
@@ -252,7 +261,7 @@ pub struct JobInfo {
 /// Its fields, with the stored JSON as `payload`, `carry` and `attachment`. Enums are the words of their `as_str`.
 impl Serialize for JobInfo {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut fields = serializer.serialize_struct("JobInfo", 25)?;
+        let mut fields = serializer.serialize_struct("JobInfo", 27)?;
         fields.serialize_field("id", &self.id)?;
         fields.serialize_field("kind", &self.kind)?;
         fields.serialize_field("priority", self.priority.as_str())?;
@@ -275,6 +284,8 @@ impl Serialize for JobInfo {
         fields.serialize_field("waits_for", &self.waits_for.map(|it| it.as_str()))?;
         fields.serialize_field("parent", &self.parent)?;
         fields.serialize_field("children", &self.children)?;
+        fields.serialize_field("pending_state", &self.pending_state)?;
+        fields.serialize_field("error", &self.error())?;
         fields.serialize_field("payload", &self.payload)?;
         fields.serialize_field("carry", &self.carry)?;
         fields.serialize_field("attachment", &self.attachment)?;
@@ -303,6 +314,25 @@ impl JobInfo {
         // A job that is cancelled in such a pause keeps its due time, but not its waits.
         let is_far = self.due_at.duration_since(self.created_at).is_ok_and(|time| time >= ENDLESS);
         (!(is_open || is_far && self.run_count > 0)).then_some(self.due_at)
+    }
+
+    /// The last error of a retrying or a dead job. That of a step counts while the job waits for its next attempt.
+    #[must_use]
+    pub fn error(&self) -> Option<&str> {
+        let of_dead = (self.status == JobStatus::Dead).then(|| self.note.as_deref().unwrap_or_default());
+        of_dead.or(self.last_error.as_deref())
+    }
+
+    /// The first 200 characters of the payload's JSON. `None` means that the filter or the search left it out.
+    #[must_use]
+    pub fn payload_preview(&self) -> Option<&str> {
+        let text = self.payload_json().or(self.preview.as_deref())?;
+        text.get(..text.char_indices().nth(PREVIEW).map_or(text.len(), |(at, _)| at))
+    }
+
+    pub(crate) fn with_preview_only(self, has_preview: bool) -> Self {
+        let preview = self.payload_preview().filter(|_| has_preview).map(str::to_owned);
+        Self { preview, payload: None, carry: None, attachment: None, ..self }
     }
 
     /// The payload as the stored JSON text. `None` means that the filter left it out with

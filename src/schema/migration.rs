@@ -147,6 +147,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0017_add_cooldowns_and_unique_jobs.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 18,
+        name: "add_run_times",
+        sql: include_str!("../../migrations/0018_add_run_times.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.

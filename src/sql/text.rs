@@ -17,7 +17,10 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 8] = [
+const PARTS: [(&str, &str); 11] = [
+    ("{listed}", include_str!("parts/listed.sql")),
+    ("{last_run}", include_str!("parts/last_run.sql")),
+    ("{again}", include_str!("parts/again.sql")),
     ("{deletable}", include_str!("parts/deletable.sql")),
     ("{finish}", include_str!("parts/finish.sql")),
     ("{deleted}", include_str!("parts/deleted.sql")),

@@ -76,6 +76,11 @@ impl Connections {
         self.get(link).state.is_up()
     }
 
+    /// True while the work connection is down, or its statements fail.
+    pub(super) fn has_outage(&self) -> bool {
+        self.is_outage
+    }
+
     pub(crate) fn is_pooled(&self, link: Link) -> bool {
         self.get(link).route.is_pooled()
     }

@@ -11,6 +11,7 @@ use super::lease::{reconcile::Reconciler, renew::Renewer};
 use super::notice::{Effect, Notice};
 use super::notify::{Notifier, subscription::Subscription};
 use super::runs::{cancellations::Cancelling, stall::StallDetector};
+use super::status::HealthStatus;
 use super::{Input, Link, Output, Rules};
 
 /// A worker that wakes up this much too late was suspended. On a busy machine it is seldom that late.
@@ -126,6 +127,20 @@ impl Engine {
         let all = self.duties.iter().filter_map(|duty| duty.deadline(cx)).chain(own);
         self.deadline = all.min().filter(|_| !cx.shutdown.is_stopped());
         self.deadline
+    }
+
+    pub(crate) fn status(&self) -> HealthStatus {
+        match (self.cx.is_running(), self.is_open) {
+            (false, _) => HealthStatus::Stopping,
+            (true, false) => HealthStatus::Starting,
+            (true, true) if self.cx.connections.has_outage() => HealthStatus::Disconnected,
+            (true, true) => HealthStatus::Working,
+        }
+    }
+
+    /// True if no slot will be free until a handler returns that should have done so.
+    pub(crate) fn is_stuck(&self) -> bool {
+        self.cx.is_running() && self.cx.runs.all_hang(self.cx.now)
     }
 
     #[cfg(test)]

@@ -28,6 +28,7 @@ mod settle;
 pub(crate) mod shared_slots;
 mod shutdown;
 pub(crate) mod shutdown_report;
+pub(crate) mod status;
 pub(crate) mod timer;
 
 #[cfg(test)]

@@ -24,6 +24,7 @@ mod batches;
 mod crew;
 mod fronts;
 mod handler;
+mod inspection;
 mod operator;
 mod play;
 mod producer;

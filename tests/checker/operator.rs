@@ -153,7 +153,7 @@ pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
     ask!(stage.queue, workers())?;
     ask!(stage.queue, schedules())?;
     ask!(stage.queue, doctor())?;
-    Ok(())
+    super::inspection::inspect(stage)
 }
 
 /// Returns when it has the locks. A view can't be locked, so this names the table.

@@ -22,15 +22,15 @@ stored AS (
   -- because of least(), greatest() and coalesce().
   -- It takes statement_timestamp(), because in a long transaction of the caller now() would be its beginning.
   INSERT INTO "venturi".finished (id, created_at, visible_at, finished_at, run_count, failure_count,
-    priority, status, outcome, claimed_by, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key)
+    priority, status, outcome, claimed_by, claimed_at, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key)
   SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, failed),
     greatest(least(failure_count, run_count - failed), 0) + failed,
-    greatest(least(priority, 2), 0), status, outcome, claimed_by, coalesce(new_carry, carry), note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key
+    greatest(least(priority, 2), 0), status, outcome, claimed_by, claimed_at, coalesce(new_carry, carry), note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key
   FROM gone
   ON CONFLICT DO NOTHING
   RETURNING id),
 noted AS (
-  INSERT INTO "venturi".journal (job_id, run_no, event, claimed_by, note, attachment)
-  SELECT id, greatest(run_count, 0), 3, $1::text, note, attachment FROM gone WHERE id NOT IN (SELECT id FROM stored)
+  INSERT INTO "venturi".journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment)
+  SELECT id, greatest(run_count, 0), 3, $1::text, claimed_at, note, attachment FROM gone WHERE id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT min(m.id) AS missed FROM (SELECT unnest($2::bigint[]) EXCEPT SELECT id FROM held) m (id)

@@ -1,6 +1,6 @@
 -- diagnose: read what the server shows of its own state and the queue's.
 -- Rows: one, whose columns are the facts in src/features/doctor/queries/facts.rs.
--- Locks: none.  Index: live_ready, live_scheduled, live_lease, finished_age, live_pkey, finished_pkey, journal_pkey,
+-- Locks: none.  Index: live_ready, live_again, live_scheduled, live_lease, finished_age, live_pkey, finished_pkey, journal_pkey,
 --   throughput_pkey.
 -- For an operator's call, not for a loop. Every role can read the views here. Without pg_read_all_stats the server hides what other
 -- users' sessions do; these sessions are counted.
@@ -75,17 +75,44 @@ SELECT now() AS at,
   ARRAY(SELECT format('%s (%s jobs)', w.worker, w.jobs) FROM (
       SELECT l.claimed_by AS worker, count(*) AS jobs, max(l.claimed_at) AS latest
       FROM "venturi".live l WHERE l.state = 2 AND l.claim_expires_at >= now() GROUP BY l.claimed_by) w
-    WHERE w.latest < now() - interval '1 minute'
+    LEFT JOIN "venturi".worker d ON d.name = w.worker
+    WHERE w.latest < now() - interval '1 minute' AND w.jobs >= coalesce(d.slots, 0)
       AND EXISTS (SELECT FROM "venturi".live r WHERE r.state = 0 AND r.visible_at < now() - interval '1 minute'
+        AND (d.name IS NULL OR r.kind = ANY (d.kinds))
         AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = r.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now())))
     ORDER BY w.worker LIMIT 20) AS full_workers,
   -- Kinds whose jobs fail again and again, each with the last error of its newest one.
-  ARRAY(SELECT format('%s (jobs: %s; the last error of job %s: %s)', g.kind, g.jobs, g.newest, (
-      SELECT left(e.note, 200) FROM "venturi".journal e WHERE e.job_id = g.newest AND e.claimed_by IS NOT NULL
-      ORDER BY e.run_no DESC LIMIT 1))
+  ARRAY(SELECT format('%s (jobs: %s; the last error of job %s: %s)', g.kind, g.jobs, g.newest, g.error)
     FROM (
-      SELECT l.kind, count(*) AS jobs, max(l.id) AS newest FROM "venturi".live l
-      WHERE l.state = 1 AND l.failure_count >= 5 GROUP BY l.kind) g
+      SELECT j.kind, count(*) AS jobs, max(j.id) AS newest, (array_agg(left(r.error, 200) ORDER BY j.id DESC))[1] AS error
+      FROM (VALUES (true)) p (has_failed)
+      CROSS JOIN LATERAL (
+        SELECT l.*
+        -- The rows of live that have ended a run: those with failures if `p.has_failed`, else the others. Index: live_again.
+        FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
+        WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) = p.has_failed
+          AND l.state + 0 = 1 AND l.failure_count >= 5
+        ORDER BY l.id DESC LIMIT 5000) j
+      CROSS JOIN LATERAL (
+        -- One row about the unfinished job `j`: its pending_state, its error if it is retrying, and the note of its last run.
+        -- Index: journal_run; journal_pkey for the error of a step.
+        SELECT s.pending_state, e.note, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
+            SELECT a.attachment -> 'failed' ->> 2 FROM "venturi".journal a, generate_series(1, (SELECT 1)) in_order
+            WHERE e.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = e.step THEN a.attachment::text ^@ '{"failed"' END
+            ORDER BY a.id DESC LIMIT 1), e.note, '') END AS error
+        FROM (SELECT) one
+        LEFT JOIN LATERAL (
+          SELECT e.event, e.note, e.waits, jsonb_path_query_first(e.waits, '$[*] ? (@.for == "attempt").name') #>> '{}' AS step
+          FROM "venturi".journal e, generate_series(1, (SELECT 1)) in_order
+          WHERE j.run_count > 0 AND e.job_id = j.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1) e ON true
+        CROSS JOIN LATERAL (
+          SELECT CASE WHEN e.event IN (6, 9) AND j.failure_count > 0 OR e.step IS NOT NULL THEN 'retrying'
+                      WHEN j.visible_at <= clock_timestamp() THEN 'ready'
+                      WHEN e.waits @> '[{"for": "signal"}]' OR e.waits @> '[{"for": "children"}]' THEN 'waiting'
+                      WHEN e.waits <> '[]' THEN 'sleeping'
+                      ELSE 'delayed' END AS pending_state) s
+        OFFSET 0) r
+      WHERE r.error IS NOT NULL GROUP BY j.kind) g
     ORDER BY g.jobs DESC, g.kind LIMIT 20) AS failing,
   -- Schedules that store no jobs, each with the reason.
   ARRAY(SELECT format('%s: %s', s.name, coalesce(s.problem,

@@ -10,70 +10,127 @@
 --   $11 content bool            with payload, carry and attachment
 --   $12 room bigint             how many bytes of these and of notes to return, at most. The first job always comes.
 --   $13 lane text               NULL: any or none
---   $14 note text               a part of the note of a finished job, in upper or lower case (NULL: any).
+--   $14 note text               a part of the note or the error, in upper or lower case (NULL: any)
 --   $15 parent bigint           NULL: any or none
--- Rows: the jobs that fit, highest id first, with the columns of the view jobs, and
---   floor bigint   jobs below this id were not read, or did not fit into the answer (NULL: there are none). If no job fits, one row
---                  has only this.
--- Locks: none.  Index: live_pkey; finished_pkey, or finished_failed when no completed jobs are wanted; payload_pkey.
---   With a parent: live_children, finished_children.
+--   $16 states text[]           of pending jobs (empty: any)
+--   $17 error text              for LIKE (NULL: any or none)
+--   $18 has_run bool            no job fits that has not ended a run
+--   $19 preview bool            with the beginning of the payload
+-- Locks: none.  Index: live_pkey, or live_again with has_run; finished_pkey, or finished_failed when no completed jobs are wanted;
+--   payload_pkey.  With a parent: live_children, finished_children.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
 -- The order is that of the ids, because a job keeps its id. So pages neither skip nor repeat a job that moves between tables.
-WITH look AS MATERIALIZED (
-  SELECT w.id, w.part,
-    w.status = ANY ($1::smallint[]) AND w.kind = coalesce($3::text, w.kind)
-    AND ($4::text IS NULL OR w.dedup_key = $4::text) AND ($13::text IS NULL OR w.lane = $13::text)
-    AND ($14::text IS NULL OR strpos(lower(w.note), lower($14::text)) > 0)
-    AND ($5::float8 = '-Infinity' OR w.created_at >= to_timestamp($5::float8))
-    AND ($6::float8 = 'Infinity' OR w.created_at < to_timestamp($6::float8))
-    AND ($7::float8 = '-Infinity' OR w.finished_at >= to_timestamp($7::float8))
-    AND ($8::float8 = 'Infinity' OR w.finished_at < to_timestamp($8::float8)) IS TRUE AS fits
+WITH asked (most, content, preview, room) AS (SELECT $10::int, $11::bool, $19::bool, $12::bigint),
+look AS MATERIALIZED (
+  SELECT j.id, j.part, j.scan,
+    CASE WHEN (j.status = ANY ($1::smallint[]) AND j.kind = coalesce($3::text, j.kind)
+        AND ($4::text IS NULL OR j.dedup_key = $4::text) AND ($13::text IS NULL OR j.lane = $13::text)
+        AND ($5::float8 = '-Infinity' OR j.created_at >= to_timestamp($5::float8))
+        AND ($6::float8 = 'Infinity' OR j.created_at < to_timestamp($6::float8))
+        AND ($7::float8 = '-Infinity' OR j.finished_at >= to_timestamp($7::float8))
+        AND ($8::float8 = 'Infinity' OR j.finished_at < to_timestamp($8::float8))) IS NOT TRUE THEN false
+      WHEN $14::text IS NULL AND $17::text IS NULL AND cardinality($16::text[]) = 0 THEN true
+      WHEN j.part > 1 THEN ($14::text IS NULL OR strpos(lower(j.note), lower($14::text)) > 0)
+        AND ($17::text IS NULL OR coalesce(j.note, '') LIKE $17::text)
+      ELSE (
+        SELECT ($14::text IS NULL OR strpos(lower(concat_ws(E'\n', r.note, nullif(r.error, r.note))), lower($14::text)) > 0)
+          AND ($17::text IS NULL OR r.error LIKE $17::text) AND (cardinality($16::text[]) = 0 OR r.pending_state = ANY ($16::text[]))
+        FROM (
+          -- One row about the unfinished job `j`: its pending_state, its error if it is retrying, and the note of its last run.
+          -- Index: journal_run; journal_pkey for the error of a step.
+          SELECT s.pending_state, e.note, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
+              SELECT a.attachment -> 'failed' ->> 2 FROM "venturi".journal a, generate_series(1, (SELECT 1)) in_order
+              WHERE e.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = e.step THEN a.attachment::text ^@ '{"failed"' END
+              ORDER BY a.id DESC LIMIT 1), e.note, '') END AS error
+          FROM (SELECT) one
+          LEFT JOIN LATERAL (
+            SELECT e.event, e.note, e.waits, jsonb_path_query_first(e.waits, '$[*] ? (@.for == "attempt").name') #>> '{}' AS step
+            FROM "venturi".journal e, generate_series(1, (SELECT 1)) in_order
+            WHERE j.run_count > 0 AND e.job_id = j.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1) e ON true
+          CROSS JOIN LATERAL (
+            SELECT CASE WHEN e.event IN (6, 9) AND j.failure_count > 0 OR e.step IS NOT NULL THEN 'retrying'
+                        WHEN j.visible_at <= clock_timestamp() THEN 'ready'
+                        WHEN e.waits @> '[{"for": "signal"}]' OR e.waits @> '[{"for": "children"}]' THEN 'waiting'
+                        WHEN e.waits <> '[]' THEN 'sleeping'
+                        ELSE 'delayed' END AS pending_state) s
+          OFFSET 0) r) END AS fits
   FROM (
-    (SELECT l.id, 1 AS part, CASE l.state WHEN 2 THEN 2 ELSE 0 END AS status, l.kind, l.dedup_key, l.lane, l.created_at,
-            NULL::timestamptz AS finished_at, NULL::text AS note
-     FROM "venturi".live l
-     WHERE $1::smallint[] && '{0,2}' AND $15::bigint IS NULL AND l.id < $2::bigint
-     ORDER BY l.id DESC LIMIT $9::int)
+    SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN 2 THEN 2 ELSE 0 END AS status, l.kind, l.dedup_key, l.lane, l.created_at,
+      NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count, l.visible_at
+    FROM (
+      (SELECT l.*, 0 AS scan FROM "venturi".live l
+       WHERE $1::smallint[] && '{0,2}' AND $15::bigint IS NULL AND NOT $18::bool AND l.id < $2::bigint
+       ORDER BY l.id DESC LIMIT $9::int)
+      UNION ALL
+      SELECT l.*, p.has_failed::int FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
+        SELECT l.*
+        -- The rows of live that have ended a run: those with failures if `p.has_failed`, else the others. Index: live_again.
+        FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
+        WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) = p.has_failed
+          AND $1::smallint[] && '{0,2}' AND $15::bigint IS NULL AND $18::bool AND l.id < $2::bigint
+        ORDER BY l.id DESC LIMIT $9::int) l
+      UNION ALL
+      (SELECT l.*, 0 FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
+       WHERE $15::bigint IS NOT NULL AND l.parent BETWEEN $15::bigint AND $15::bigint AND l.id < $2::bigint
+       ORDER BY l.parent DESC, l.id DESC LIMIT $9::int)) l
     UNION ALL
-    (SELECT f.id, 2, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note
-     FROM "venturi".finished f
-     WHERE $1::smallint[] && '{3}' AND $15::bigint IS NULL AND f.id < $2::bigint
-     ORDER BY f.id DESC LIMIT $9::int)
-    UNION ALL
-    (SELECT f.id, 3, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note
-     FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
-     WHERE $1::smallint[] && '{4,5}' AND NOT $1::smallint[] && '{3}' AND $15::bigint IS NULL AND f.status > 3 AND f.id < $2::bigint
-     ORDER BY f.id DESC LIMIT $9::int)
-    UNION ALL
-    (SELECT l.id, 1, CASE l.state WHEN 2 THEN 2 ELSE 0 END, l.kind, l.dedup_key, l.lane, l.created_at, NULL, NULL
-     FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
-     WHERE $15::bigint IS NOT NULL AND l.parent BETWEEN $15::bigint AND $15::bigint AND l.id < $2::bigint
-     ORDER BY l.parent DESC, l.id DESC LIMIT $9::int)
-    UNION ALL
-    (SELECT f.id, 2, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note
-     FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
-     WHERE $15::bigint IS NOT NULL AND f.parent BETWEEN $15::bigint AND $15::bigint AND f.id < $2::bigint
-     ORDER BY f.parent DESC, f.id DESC LIMIT $9::int)) w),
+    SELECT f.id, 2, 2, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note, NULL, NULL, NULL
+    FROM (
+      (SELECT f.* FROM "venturi".finished f
+       WHERE $1::smallint[] && '{3}' AND $15::bigint IS NULL AND f.id < $2::bigint
+       ORDER BY f.id DESC LIMIT $9::int)
+      UNION ALL
+      (SELECT f.* FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
+       WHERE $1::smallint[] && '{4,5}' AND NOT $1::smallint[] && '{3}' AND $15::bigint IS NULL AND f.status > 3 AND f.id < $2::bigint
+       ORDER BY f.id DESC LIMIT $9::int)
+      UNION ALL
+      (SELECT f.* FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
+       WHERE $15::bigint IS NOT NULL AND f.parent BETWEEN $15::bigint AND $15::bigint AND f.id < $2::bigint
+       ORDER BY f.parent DESC, f.id DESC LIMIT $9::int)) f) j),
 floor AS MATERIALIZED (
   SELECT max(p.lowest) AS id
-  FROM (SELECT min(l.id) AS lowest FROM look l GROUP BY l.part HAVING count(*) >= $9::int) p),
+  FROM (SELECT min(l.id) AS lowest FROM look l GROUP BY l.scan HAVING count(*) >= $9::int) p),
 page AS MATERIALIZED (
   SELECT l.id, min(l.part) AS part FROM look l WHERE l.fits AND l.id >= coalesce((SELECT f.id FROM floor f), l.id)
   GROUP BY l.id
   ORDER BY l.id DESC LIMIT $10::int),
+-- The end of a list. It reads the jobs of `page`, and says from which id on the next list goes on.
+--   asked: most int, content bool, preview bool, room bigint   page: id, part (1: live)   floor: id, below which nothing was read
+-- Rows: the jobs, highest id first, with the columns of the view jobs, pending_state, error, preview, and
+--   floor bigint   jobs below this id were not read, or did not fit into the answer (NULL: there are none). Without a job, one row
+--                  has only this.
 job AS MATERIALIZED (
   SELECT j.id, j.kind, j.priority, j.status, j.created_at, j.visible_at, j.claim_expires_at, j.cancel_requested_at,
     j.finished_at, j.claimed_by, j.run_count, j.failure_count, j.dedup_key, j.outcome, j.note, j.trace, j.start_by, j.claimed_at, j.lane,
-    NULL::text AS waits_for, NULL::timestamptz AS waits_until, j.waits, j.parent, j.children,
-    CASE WHEN $11::bool THEN j.payload END AS payload, CASE WHEN $11::bool THEN j.carry END AS carry,
-    CASE WHEN $11::bool THEN j.attachment END AS attachment
-  FROM page p
-  JOIN LATERAL (SELECT j.* FROM "venturi".jobs j WHERE j.id = p.id OFFSET 0) j ON (j.finished_at IS NULL) = (p.part = 1)),
+    NULL::text AS waits_for, NULL::timestamptz AS waits_until, j.waits, j.parent, j.children, r.pending_state, r.error,
+    CASE WHEN a.content THEN j.payload END AS payload, CASE WHEN a.content THEN j.carry END AS carry,
+    CASE WHEN a.content THEN j.attachment END AS attachment, CASE WHEN a.preview THEN left(j.payload::text, 200) END AS preview
+  FROM asked a, page p
+  JOIN LATERAL (SELECT j.* FROM "venturi".jobs j WHERE j.id = p.id OFFSET 0) j ON (j.finished_at IS NULL) = (p.part = 1)
+  LEFT JOIN LATERAL (
+    -- One row about the unfinished job `j`: its pending_state, its error if it is retrying, and the note of its last run.
+    -- Index: journal_run; journal_pkey for the error of a step.
+    SELECT s.pending_state, e.note, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
+        SELECT a.attachment -> 'failed' ->> 2 FROM "venturi".journal a, generate_series(1, (SELECT 1)) in_order
+        WHERE e.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = e.step THEN a.attachment::text ^@ '{"failed"' END
+        ORDER BY a.id DESC LIMIT 1), e.note, '') END AS error
+    FROM (SELECT) one
+    LEFT JOIN LATERAL (
+      SELECT e.event, e.note, e.waits, jsonb_path_query_first(e.waits, '$[*] ? (@.for == "attempt").name') #>> '{}' AS step
+      FROM "venturi".journal e, generate_series(1, (SELECT 1)) in_order
+      WHERE j.run_count > 0 AND e.job_id = j.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1) e ON true
+    CROSS JOIN LATERAL (
+      SELECT CASE WHEN e.event IN (6, 9) AND j.failure_count > 0 OR e.step IS NOT NULL THEN 'retrying'
+                  WHEN j.visible_at <= clock_timestamp() THEN 'ready'
+                  WHEN e.waits @> '[{"for": "signal"}]' OR e.waits @> '[{"for": "children"}]' THEN 'waiting'
+                  WHEN e.waits <> '[]' THEN 'sleeping'
+                  ELSE 'delayed' END AS pending_state) s
+    WHERE j.status = 'pending' OFFSET 0) r ON true),
 found AS (
-  SELECT j.id, -j.id AS place, $12::bigint AS room, coalesce(octet_length(j.note), 0)
+  SELECT j.id, -j.id AS place, a.room, coalesce(octet_length(j.note), 0)
     + coalesce(octet_length(j.payload::text), 0) + coalesce(octet_length(j.carry::text), 0)
     + coalesce(octet_length(j.attachment::text), 0) AS bytes
-  FROM job j),
+  FROM job j, asked a),
 -- Says which rows of `found` fit into an answer of `room` bytes. `place` is a row's place in the order, and `bytes` is what it takes
 -- (NULL: nothing). The first row with bytes always fits. Count and sum only grow, so the rows that fit are a prefix.
 sized AS (
@@ -82,7 +139,7 @@ sized AS (
   WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
 SELECT j.*, coalesce(
   (SELECT max(s.id) + 1 FROM sized s WHERE NOT s.has_room),
-  (SELECT min(p.id) FROM page p HAVING count(*) >= $10::int), f.id) AS floor
+  (SELECT min(p.id) FROM page p HAVING count(*) >= (SELECT a.most FROM asked a)), f.id) AS floor
 FROM floor f
 LEFT JOIN sized s ON s.has_room
 LEFT JOIN job j ON j.id = s.id

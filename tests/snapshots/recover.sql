@@ -36,10 +36,10 @@ stored AS (
   -- because of least(), greatest() and coalesce().
   -- It takes statement_timestamp(), because in a long transaction of the caller now() would be its beginning.
   INSERT INTO "venturi".finished (id, created_at, visible_at, finished_at, run_count, failure_count,
-    priority, status, outcome, claimed_by, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key)
+    priority, status, outcome, claimed_by, claimed_at, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key)
   SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, failed),
     greatest(least(failure_count, run_count - failed), 0) + failed,
-    greatest(least(priority, 2), 0), status, outcome, claimed_by, coalesce(new_carry, carry), note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key
+    greatest(least(priority, 2), 0), status, outcome, claimed_by, claimed_at, coalesce(new_carry, carry), note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key
   FROM gone
   ON CONFLICT DO NOTHING
   RETURNING id),
@@ -54,12 +54,12 @@ back AS (
     claim_expires_at = NULL
   FROM held h
   WHERE h.status IS NULL AND j.id = ANY (ARRAY[h.id])
-  RETURNING j.id, j.kind, j.run_count, j.lane, h.claimed_by, h.delay, h.note),
+  RETURNING j.id, j.kind, j.run_count, j.lane, j.claimed_at, h.claimed_by, h.delay, h.note),
 noted AS (
-  INSERT INTO "venturi".journal (job_id, run_no, event, claimed_by, note)
-  SELECT id, greatest(run_count, 0), 9, claimed_by, note FROM back
+  INSERT INTO "venturi".journal (job_id, run_no, event, claimed_by, claimed_at, note)
+  SELECT id, greatest(run_count, 0), 9, claimed_by, claimed_at, note FROM back
   UNION ALL
-  SELECT id, greatest(run_count, 0), 9, claimed_by, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
+  SELECT id, greatest(run_count, 0), 9, claimed_by, claimed_at, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT id, run_count, kind, status::smallint AS status, delay, CASE WHEN lane ^@ '/' THEN '*' WHEN lane IS NOT NULL THEN kind END AS vacated, parent
 FROM (SELECT id, run_count, kind, status, delay, lane, parent FROM gone UNION ALL SELECT id, run_count, kind, 0, delay, lane, NULL FROM back) r

@@ -51,10 +51,10 @@ stored AS (
   -- because of least(), greatest() and coalesce().
   -- It takes statement_timestamp(), because in a long transaction of the caller now() would be its beginning.
   INSERT INTO "venturi".finished (id, created_at, visible_at, finished_at, run_count, failure_count,
-    priority, status, outcome, claimed_by, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key)
+    priority, status, outcome, claimed_by, claimed_at, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key)
   SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, failed),
     greatest(least(failure_count, run_count - failed), 0) + failed,
-    greatest(least(priority, 2), 0), status, outcome, claimed_by, coalesce(new_carry, carry), note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key
+    greatest(least(priority, 2), 0), status, outcome, claimed_by, claimed_at, coalesce(new_carry, carry), note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key
   FROM gone
   WHERE status > 3 OR NOT $9::bool
   ON CONFLICT DO NOTHING
@@ -75,12 +75,12 @@ back AS (
     claim_expires_at = NULL
   FROM held h
   WHERE h.event >= 6 AND j.ctid = h.tid
-  RETURNING j.id, j.run_count, h.event, h.note, h.attachment, h.waits),
+  RETURNING j.id, j.run_count, j.claimed_at, h.event, h.note, h.attachment, h.waits),
 noted AS (
-  INSERT INTO "venturi".journal (job_id, run_no, event, claimed_by, note, attachment, waits)
-  SELECT id, greatest(run_count, 0), event, $1::text, note, attachment, waits::jsonb FROM back
+  INSERT INTO "venturi".journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment, waits)
+  SELECT id, greatest(run_count, 0), event, $1::text, claimed_at, note, attachment, waits::jsonb FROM back
   UNION ALL
-  SELECT id, greatest(run_count, 0), status, $1::text, note, attachment, NULL FROM gone
+  SELECT id, greatest(run_count, 0), status, $1::text, claimed_at, note, attachment, NULL FROM gone
   WHERE (status > 3 OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT r.id AS job, r.run_count AS run, coalesce(

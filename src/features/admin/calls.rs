@@ -28,6 +28,8 @@ use crate::sql::Operation;
 /// largest search takes the server some 20 ms, so the round trip does not count.
 const FIRST_WINDOW: i32 = 1_000;
 const LARGEST_WINDOW: i32 = 20_000;
+/// The same if the journal of each row is read.
+const LARGEST_SLOW_WINDOW: i32 = 2_000;
 
 /// After this many searches, a page is returned although it is not full. A bulk operation with a limit ends then, too. That
 /// is some 160,000 rows, which take 0.1 to 0.6 seconds.
@@ -239,17 +241,16 @@ impl Scan {
     fn new(filter: JobFilter, possible: &[JobStatus]) -> Result<Self, Error> {
         filter.check()?;
         let below = filter.below()?;
-        let mut statuses = filter.statuses_among(possible);
-        if filter.finished.is_bounded() || filter.note.is_some() {
-            statuses.retain(|status| status.is_finished());
-        }
+        let statuses = filter.statuses_among(possible);
         Ok(Self { filter: Arc::new(filter), statuses, below, window: FIRST_WINDOW })
     }
 
     /// The next search, for at most `most` jobs. `None` means that no job can match.
     fn find(&mut self, most: i32, content: bool) -> Option<Find> {
         let look = if self.filter.fits_all() { most } else { self.window.max(most) };
-        self.window = self.window.saturating_mul(4).min(LARGEST_WINDOW);
+        let is_slow = (self.filter.needs_a_run() || !self.filter.states.is_empty())
+            && self.statuses.iter().any(|status| !status.is_finished());
+        self.window = self.window.saturating_mul(4).min(if is_slow { LARGEST_SLOW_WINDOW } else { LARGEST_WINDOW });
         let (filter, statuses) = (Arc::clone(&self.filter), self.statuses.clone());
         let find = Find { filter, statuses, below: self.below, look, most, content };
         (!self.statuses.is_empty()).then_some(find)

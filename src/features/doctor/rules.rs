@@ -258,8 +258,8 @@ fn long_run(facts: &Facts) -> Option<Finding> {
 fn failing(facts: &Facts) -> Option<Finding> {
     let kinds = joined(&facts.failing, ", ")?;
     let evidence = format!("jobs of these kinds have failed 5 times or more, and wait for their next try: {kinds}");
-    let remedy = "`venturi jobs show ID` lists the runs of a job with their errors. When the cause is gone, \
-                  `venturi jobs run --all --kind KIND` starts the jobs at once.";
+    let remedy = "`venturi failures` groups the jobs by their errors. When the cause is gone, \
+                  `venturi jobs run --all --state retrying --kind KIND` starts them at once.";
     Some(found(Severity::Warning, "failing", evidence, remedy))
 }
 

@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use crate::features::fleet::info::LiveWorker;
-use crate::features::fleet::queries::ListLiveWorkers;
+use crate::features::fleet::queries::{ListLiveWorkers, ListUnservedKinds};
 use crate::queue::runner::Runner;
 
 #[cfg(feature = "blocking")]
@@ -15,6 +15,11 @@ impl crate::r#async::Queue {
     pub async fn live_workers(&self) -> Result<Vec<LiveWorker>, Error> {
         self.handle.run(ListLiveWorkers).await
     }
+
+    #[doc = include_str!("docs/unserved_kinds.md")]
+    pub async fn unserved_kinds(&self) -> Result<Vec<String>, Error> {
+        self.handle.run(ListUnservedKinds).await
+    }
 }
 
 /// Live workers.
@@ -23,5 +28,10 @@ impl crate::blocking::Queue {
     #[doc = include_str!("docs/live_workers.md")]
     pub fn live_workers(&self) -> Result<Vec<LiveWorker>, Error> {
         block_on(self.handle.run(ListLiveWorkers))
+    }
+
+    #[doc = include_str!("docs/unserved_kinds.md")]
+    pub fn unserved_kinds(&self) -> Result<Vec<String>, Error> {
+        block_on(self.handle.run(ListUnservedKinds))
     }
 }

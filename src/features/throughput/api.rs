@@ -1,7 +1,7 @@
 //! Throughput: the methods of both `Queue`s.
 
 use crate::error::Error;
-use crate::features::throughput::queries::ReadThroughput;
+use crate::features::throughput::queries::{ReadDailyThroughput, ReadThroughput};
 use crate::job::stats::Throughput;
 use crate::queue::runner::Runner;
 
@@ -15,6 +15,11 @@ impl crate::r#async::Queue {
     pub async fn throughput(&self) -> Result<Vec<Throughput>, Error> {
         self.handle.run(ReadThroughput).await
     }
+
+    #[doc = include_str!("docs/daily_throughput.md")]
+    pub async fn daily_throughput(&self) -> Result<Vec<Throughput>, Error> {
+        self.handle.run(ReadDailyThroughput).await
+    }
 }
 
 /// Throughput.
@@ -23,5 +28,10 @@ impl crate::blocking::Queue {
     #[doc = include_str!("docs/throughput.md")]
     pub fn throughput(&self) -> Result<Vec<Throughput>, Error> {
         block_on(self.handle.run(ReadThroughput))
+    }
+
+    #[doc = include_str!("docs/daily_throughput.md")]
+    pub fn daily_throughput(&self) -> Result<Vec<Throughput>, Error> {
+        block_on(self.handle.run(ReadDailyThroughput))
     }
 }

@@ -15,8 +15,8 @@ stored AS (
   ON CONFLICT DO NOTHING
   RETURNING id),
 noted AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note, attachment)
-  SELECT id, greatest(run_count, 0), 3, $1::text, note, attachment FROM gone WHERE id NOT IN (SELECT id FROM stored)
+  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment)
+  SELECT id, greatest(run_count, 0), 3, $1::text, claimed_at, note, attachment FROM gone WHERE id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT CASE
   WHEN EXISTS (SELECT 1 FROM gone) THEN 0

@@ -89,6 +89,13 @@ fn read(db: &mut Db, id: i64) {
     db.ask(ListSchedules);
     db.ask(ListWorkers);
     db.ask(ListLiveWorkers);
+    db.ask(ListUnservedKinds);
+    db.ask(ReadDailyThroughput);
+    db.ask(ListFailures(10));
+    db.ask(LookUp { id: Some(id), key: "k".into() });
+    db.ask(SearchJobs { regex: "1".into(), in_payloads: true, below: i64::MAX, look: 10, bytes: 10, most: 10 });
+    db.ask(ReadTimeline { job: id, from: 0, most: 10 });
+    db.ask(CountChildren { job: id, most: 10 });
     db.ask(Diagnose);
     db.ask(TakeInventory);
     db.ask(CleanupCount(vec![(JobStatus::Dead, 1.0)]));

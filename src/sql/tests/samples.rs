@@ -36,6 +36,7 @@ pub(crate) use crate::features::enqueue::queries::ends::*;
 pub(crate) use crate::features::enqueue::queries::keyed::*;
 pub(crate) use crate::features::enqueue::queries::*;
 pub(crate) use crate::features::fleet::queries::*;
+pub(crate) use crate::features::inspection::queries::*;
 pub(crate) use crate::features::lanes::queries::*;
 pub(crate) use crate::features::promotion::queries::*;
 pub(crate) use crate::features::recovery::queries::*;
@@ -121,6 +122,7 @@ pub(crate) fn samples() -> Vec<Statement> {
     ]
     .into_iter()
     .chain(inquiries())
+    .chain(inspections())
     .chain(workflows())
     .chain(samples_inside())
     .collect()
@@ -195,6 +197,18 @@ fn inquiries() -> Vec<Statement> {
         cool_down(0).into(),
         LiftCooldown::new("a", Some("x")).unwrap().into(),
         ListCooldowns.into(),
+    ]
+}
+
+pub(crate) fn inspections() -> Vec<Statement> {
+    vec![
+        ListFailures(20).into(),
+        LookUp { id: Some(1), key: "k".into() }.into(),
+        SearchJobs { regex: "1".into(), in_payloads: true, below: i64::MAX, look: 20, bytes: 5_000, most: 5 }.into(),
+        ReadTimeline { job: 1, from: 0, most: 20 }.into(),
+        CountChildren { job: 1, most: 20 }.into(),
+        ListUnservedKinds.into(),
+        ReadDailyThroughput.into(),
     ]
 }
 

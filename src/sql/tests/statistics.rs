@@ -30,7 +30,7 @@ const TABLES: [&str; 14] = [
 ];
 
 /// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs.
-const SURVEYS: [&str; 12] = [
+const SURVEYS: [&str; 13] = [
     "cool_down",
     "cleanup_once",
     "declare",
@@ -42,6 +42,7 @@ const SURVEYS: [&str; 12] = [
     "schedules",
     "stats",
     "stats_up_to",
+    "unserved_kinds",
     "workers",
 ];
 
@@ -136,6 +137,7 @@ fn own() -> Vec<Statement> {
     all.push(Cancel(Touch { ids: vec![1, 2], statuses: JobStatus::ALL.into(), patient: true, by: None }).into());
     all.push(find(JobFilter::new(), &JobStatus::ALL).into());
     all.push(find(JobFilter::new(), &[JobStatus::Dead]).into());
+    all.push(find(JobFilter::new().note("x"), &JobStatus::ALL).into());
     all.push(find(JobFilter::new().parent(JobId(1)), &JobStatus::ALL).into());
     all.push(SettleAndClaim { settle: None, claim: Some(Claim { want: 1, ..in_lanes(ME) }) }.into());
     let rows = vec![bare(RunId { job: 1, run: 1 }, JournalEvent::Completed)];

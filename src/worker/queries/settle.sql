@@ -61,12 +61,12 @@ back AS (
     claim_expires_at = NULL
   FROM held h
   WHERE h.event >= 6 AND j.ctid = h.tid
-  RETURNING j.id, j.run_count, h.event, h.note, h.attachment, h.waits),
+  RETURNING j.id, j.run_count, j.claimed_at, h.event, h.note, h.attachment, h.waits),
 noted AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note, attachment, waits)
-  SELECT id, greatest(run_count, 0), event, $1::text, note, attachment, waits::jsonb FROM back
+  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment, waits)
+  SELECT id, greatest(run_count, 0), event, $1::text, claimed_at, note, attachment, waits::jsonb FROM back
   UNION ALL
-  SELECT id, greatest(run_count, 0), status, $1::text, note, attachment, NULL FROM gone
+  SELECT id, greatest(run_count, 0), status, $1::text, claimed_at, note, attachment, NULL FROM gone
   WHERE (status > 3 OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT r.id AS job, r.run_count AS run, coalesce(

@@ -4,10 +4,18 @@
 //! a batch count as one.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
 
 use super::Runs;
+use super::run::RowState;
 
 impl Runs {
+    /// True if each slot has a handler that is past its timeout, or has lost its job.
+    pub(in crate::worker) fn all_hang(&self, now: Instant) -> bool {
+        self.handlers() >= self.rules.config.concurrency
+            && self.running().all(|(_, run)| run.row == RowState::Gone || run.is_past_timeout(now))
+    }
+
     pub(super) fn retried_beside_threads(&self) -> Vec<i64> {
         let hung: BTreeSet<i64> = self.iter().filter(|(_, run)| run.is_hung).map(|(id, _)| id.job).collect();
         if hung.is_empty() {

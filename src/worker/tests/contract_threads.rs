@@ -40,6 +40,20 @@ fn late(event: &Event) -> bool {
 
 // C-02
 #[test]
+fn a_worker_is_stuck_only_while_each_slot_has_a_thread_past_its_timeout() {
+    for (slots, timeout, is_stuck) in [(1, Some(S(2)), true), (2, Some(S(2)), false), (1, None, false)] {
+        let rule = KindRule { timeout, ..threads("a") };
+        let (mut world, node, _) =
+            running(config(slots), rule, |_, id| Behaviour::takes(S(if id.run == 1 { 20 } else { 1 })));
+        let seen = [1, 10, 30].map(|seconds| {
+            world.run_until(S(seconds));
+            world.nodes[node].engine.as_ref().unwrap().is_stuck()
+        });
+        assert_eq!(seen, [false, is_stuck, false], "{slots} slots, {timeout:?}");
+    }
+}
+
+#[test]
 fn a_worker_of_threads_stops_with_its_last_run() {
     let (mut world, node, _) = running(windows(1), threads("a"), |_, _| Behaviour::takes(ms(1_400)));
     let (took, report) = world.stop(node, S(5));

@@ -6,6 +6,7 @@ use std::time::SystemTime;
 use log::Level;
 
 use crate::connection::batch_size::PORTION;
+use crate::job::error_pattern::like;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus, WaitsFor};
@@ -82,16 +83,31 @@ impl Operation for Find {
             param(&filter.lane),
             param(&filter.note),
             param(filter.parent.map(JobId::get)),
+            column(&Vec::from_iter(&filter.states), |state| state.as_str()),
+            param(filter.error.as_deref().map(like)),
+            param(filter.needs_a_run()),
+            param(filter.with_preview),
         ]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        let mut found = FoundJobs::default();
+        FoundJobs::read(rows, |job| job.map_or(self.filter.error.is_none(), |job| self.filter.fits_error(job)))
+    }
+}
+
+impl FoundJobs {
+    /// Reads the rows of `src/sql/parts/listed.sql`. `fits` gets `None` for a row that makes no sense.
+    pub(crate) fn read(rows: &[Row], fits: impl Fn(Option<&JobInfo>) -> bool) -> Result<Self, ReadError> {
+        let mut found = Self::default();
         for row in rows {
             found.floor = get(row, "floor")?;
             let Some(id) = get::<Option<i64>>(row, "id")? else { continue };
+            let job = job_info(row).and_then(|job| Ok(JobInfo { preview: get(row, "preview")?, ..job }));
+            if !fits(job.as_ref().ok()) {
+                continue;
+            }
             found.lowest = Some(id);
-            match job_info(row) {
+            match job {
                 Ok(job) => found.jobs.push(job),
                 Err(error) => {
                     log_safely(Level::Warn, format_args!("job {id} cannot be read: {error}"));
@@ -112,6 +128,8 @@ pub(crate) fn job_info(row: &Row) -> Result<JobInfo, ReadError> {
     let status: &str = get(row, "status")?;
     let outcome: Option<&str> = get(row, "outcome")?;
     let waits = waits(row, None)?;
+    // Statements for finished jobs lack these columns.
+    let of_pending = |name| if status == "pending" { get::<Option<&str>>(row, name) } else { Ok(None) };
     Ok(JobInfo {
         id: JobId(get(row, "id")?),
         kind: get(row, "kind")?,
@@ -135,6 +153,9 @@ pub(crate) fn job_info(row: &Row) -> Result<JobInfo, ReadError> {
         waits_for: WaitsFor::first_of(&waits).or(waits_for(row)?),
         parent: get::<Option<i64>>(row, "parent")?.map(JobId),
         children: count(row, "children")?.try_into().unwrap_or(u32::MAX),
+        pending_state: of_pending("pending_state")?.and_then(|word| word.parse().ok()),
+        last_error: of_pending("error")?.map(str::to_owned),
+        preview: None,
         waits,
         payload: json(row, "payload")?,
         carry: json(row, "carry")?,

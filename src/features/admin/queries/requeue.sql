@@ -50,12 +50,12 @@ keyed AS (
 forgotten AS (
   DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3)) AND e.event > 12),
 noted AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, note, attachment)
-  SELECT g.id, g.run_count, e.event, e.at, e.claimed_by, e.note, e.attachment
+  INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, claimed_at, note, attachment)
+  SELECT g.id, g.run_count, e.event, e.at, e.claimed_by, e.claimed_at, e.note, e.attachment
   FROM gone g
   CROSS JOIN LATERAL (VALUES
-    (1, g.outcome, g.finished_at, g.claimed_by, g.note, g.attachment),
-    (2, 11, clock_timestamp(), NULL, 'by ' || $3::text, NULL)) e (nth, event, at, claimed_by, note, attachment)
+    (1, g.outcome, g.finished_at, g.claimed_by, g.claimed_at, g.note, g.attachment),
+    (2, 11, clock_timestamp(), NULL, NULL, 'by ' || $3::text, NULL)) e (nth, event, at, claimed_by, claimed_at, note, attachment)
   ORDER BY g.id, e.nth
   -- Rows that were written by hand may have an entry for the run already. It stays.
   ON CONFLICT DO NOTHING)

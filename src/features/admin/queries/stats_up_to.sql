@@ -1,12 +1,22 @@
 -- stats_up_to: as stats, but each count stops at a number. So it is quick, however many jobs are pending.
 --   $1 most int
 -- Rows: as stats.
---   finished: ended in the last full minute
+--   finished: exact if fewer than 10,000 jobs have completed in two minutes, and they are kept. Otherwise an estimate from throughput.
 --   waits: exact if the longest waiting job is among the 10,000 oldest ones, or among the first of its kind
 -- Locks: none.  Index: live_ready, live_lanes and live_scheduled, a part of each; live_pkey; live_lease and finished_failed, all of
---   them; throughput_pkey; kind_state_pkey.
+--   them; a part of finished_age; throughput_pkey; kind_state_pkey.
 WITH RECURSIVE
-{pending_kinds}
+{pending_kinds},
+recent AS MATERIALIZED (
+  SELECT f.kind, count(*) FILTER (WHERE f.finished_at > now() - interval '1 minute') AS jobs, count(*) FILTER (WHERE e.status = 3) AS kept
+  FROM unnest('{3,4,5}'::smallint[]) e (status)
+  CROSS JOIN LATERAL (
+    SELECT f.kind, f.finished_at FROM {schema}.finished f WHERE f.status = e.status AND f.finished_at > now() - interval '2 minutes'
+    ORDER BY f.finished_at DESC LIMIT 10000) f
+  GROUP BY f.kind),
+reported AS MATERIALIZED (
+  SELECT t.kind, round(sum((t.completed + t.dead) * least(2 - extract(epoch FROM now() - t.minute) / 60, 1))) AS jobs
+  FROM {schema}.throughput t WHERE t.minute > now() - interval '2 minutes' GROUP BY t.kind)
 SELECT s.kind, least(sum(s.ready), $1::int)::bigint AS ready, least(sum(s.scheduled), $1::int)::bigint AS scheduled,
   least(sum(s.claimed), $1::int)::bigint AS claimed, least(sum(s.dead), $1::int)::bigint AS dead,
   sum(s.finished)::bigint AS finished,
@@ -45,8 +55,9 @@ FROM (
   SELECT d.kind, 0, 0, 0, count(*) FILTER (WHERE d.status = 4), 0, NULL, false
   FROM {schema}.finished d WHERE d.status > 3 GROUP BY d.kind
   UNION ALL
-  SELECT t.kind, 0, 0, 0, 0, t.completed + t.dead, NULL, false
-  FROM {schema}.throughput t WHERE t.minute = date_trunc('minute', now() - interval '1 minute')
+  SELECT coalesce(r.kind, t.kind), 0, 0, 0, 0,
+    CASE WHEN r.kept > 0 AND sum(r.kept) OVER () < 10000 THEN r.jobs ELSE greatest(r.jobs, t.jobs) END, NULL, false
+  FROM recent r FULL JOIN reported t ON t.kind = r.kind
   UNION ALL
   SELECT p.kind, 0, 0, 0, 0, 0, NULL, true FROM {schema}.kind_state p
   WHERE p.kind > '' AND p.paused_at IS NOT NULL

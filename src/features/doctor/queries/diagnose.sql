@@ -1,6 +1,6 @@
 -- diagnose: read what the server shows of its own state and the queue's.
 -- Rows: one, whose columns are the facts in src/features/doctor/queries/facts.rs.
--- Locks: none.  Index: live_ready, live_scheduled, live_lease, finished_age, live_pkey, finished_pkey, journal_pkey,
+-- Locks: none.  Index: live_ready, live_again, live_scheduled, live_lease, finished_age, live_pkey, finished_pkey, journal_pkey,
 --   throughput_pkey.
 -- For an operator's call, not for a loop. Every role can read the views here. Without pg_read_all_stats the server hides what other
 -- users' sessions do; these sessions are counted.
@@ -60,17 +60,26 @@ SELECT now() AS at,
   ARRAY(SELECT format('%s (%s jobs)', w.worker, w.jobs) FROM (
       SELECT l.claimed_by AS worker, count(*) AS jobs, max(l.claimed_at) AS latest
       FROM {schema}.live l WHERE l.state = 2 AND l.claim_expires_at >= now() GROUP BY l.claimed_by) w
-    WHERE w.latest < now() - interval '1 minute'
+    LEFT JOIN {schema}.worker d ON d.name = w.worker
+    WHERE w.latest < now() - interval '1 minute' AND w.jobs >= coalesce(d.slots, 0)
       AND EXISTS (SELECT FROM {schema}.live r WHERE r.state = 0 AND r.visible_at < now() - interval '1 minute'
+        AND (d.name IS NULL OR r.kind = ANY (d.kinds))
         AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = r.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now())))
     ORDER BY w.worker LIMIT 20) AS full_workers,
   -- Kinds whose jobs fail again and again, each with the last error of its newest one.
-  ARRAY(SELECT format('%s (jobs: %s; the last error of job %s: %s)', g.kind, g.jobs, g.newest, (
-      SELECT left(e.note, 200) FROM {schema}.journal e WHERE e.job_id = g.newest AND e.claimed_by IS NOT NULL
-      ORDER BY e.run_no DESC LIMIT 1))
+  ARRAY(SELECT format('%s (jobs: %s; the last error of job %s: %s)', g.kind, g.jobs, g.newest, g.error)
     FROM (
-      SELECT l.kind, count(*) AS jobs, max(l.id) AS newest FROM {schema}.live l
-      WHERE l.state = 1 AND l.failure_count >= 5 GROUP BY l.kind) g
+      SELECT j.kind, count(*) AS jobs, max(j.id) AS newest, (array_agg(left(r.error, 200) ORDER BY j.id DESC))[1] AS error
+      FROM (VALUES (true)) p (has_failed)
+      CROSS JOIN LATERAL (
+        SELECT l.*
+        {again}
+          AND l.state + 0 = 1 AND l.failure_count >= 5
+        ORDER BY l.id DESC LIMIT 5000) j
+      CROSS JOIN LATERAL (
+        {last_run}
+        OFFSET 0) r
+      WHERE r.error IS NOT NULL GROUP BY j.kind) g
     ORDER BY g.jobs DESC, g.kind LIMIT 20) AS failing,
   -- Schedules that store no jobs, each with the reason.
   ARRAY(SELECT format('%s: %s', s.name, coalesce(s.problem,

@@ -152,5 +152,18 @@ fn with_one_kind(row: &Row) -> Result<LiveWorker, ReadError> {
     })
 }
 
+#[derive(Clone, Debug)]
+pub(crate) struct ListUnservedKinds;
+
+impl Operation for ListUnservedKinds {
+    type Output = Vec<String>;
+    const TEXT: Text = sql!("unserved_kinds");
+    const DOING: &'static str = "listing kinds without a worker";
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "kind"))
+    }
+}
+
 #[cfg(test)]
 mod tests;

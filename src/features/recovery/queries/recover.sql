@@ -40,12 +40,12 @@ back AS (
     claim_expires_at = NULL
   FROM held h
   WHERE h.status IS NULL AND j.id = ANY (ARRAY[h.id])
-  RETURNING j.id, j.kind, j.run_count, j.lane, h.claimed_by, h.delay, h.note),
+  RETURNING j.id, j.kind, j.run_count, j.lane, j.claimed_at, h.claimed_by, h.delay, h.note),
 noted AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note)
-  SELECT id, greatest(run_count, 0), 9, claimed_by, note FROM back
+  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note)
+  SELECT id, greatest(run_count, 0), 9, claimed_by, claimed_at, note FROM back
   UNION ALL
-  SELECT id, greatest(run_count, 0), 9, claimed_by, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
+  SELECT id, greatest(run_count, 0), 9, claimed_by, claimed_at, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT id, run_count, kind, status::smallint AS status, delay, CASE WHEN lane ^@ '/' THEN '*' WHEN lane IS NOT NULL THEN kind END AS vacated, parent
 FROM (SELECT id, run_count, kind, status, delay, lane, parent FROM gone UNION ALL SELECT id, run_count, kind, 0, delay, lane, NULL FROM back) r

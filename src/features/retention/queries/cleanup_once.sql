@@ -1,5 +1,5 @@
 -- cleanup_once: delete once keys whose time is over, the oldest first. Also delete what no lane needs any more, and the throughput
---   of more than an hour ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again.
+--   of more than a day ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again.
 --   $1 from float8   as cleanup  $2 most int  rows of each table
 -- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup.
 -- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: once_age, lane_age, turn_idle and throughput_pkey, then TIDs; kind_state_pkey, all of it.
@@ -39,7 +39,7 @@ old AS (
   DELETE FROM {schema}.throughput t
   WHERE t.ctid = ANY (ARRAY(
     SELECT e.ctid FROM {schema}.throughput e
-    WHERE e.minute < now() - interval '70 minutes' ORDER BY e.minute, e.kind LIMIT $2::int FOR UPDATE SKIP LOCKED))
+    WHERE e.minute < now() - interval '24 hours' ORDER BY e.minute, e.kind LIMIT $2::int FOR UPDATE SKIP LOCKED))
   RETURNING 1)
 SELECT greatest(count(*), (SELECT count(*) FROM idle), (SELECT count(*) FROM empty), (SELECT count(*) FROM old)) AS deleted,
   extract(epoch FROM max(g.expires_at))::float8 AS reached

@@ -55,3 +55,16 @@ impl Operation for ReadThroughput {
         })
     }
 }
+
+#[derive(Clone, Debug)]
+pub(crate) struct ReadDailyThroughput;
+
+impl Operation for ReadDailyThroughput {
+    type Output = Vec<Throughput>;
+    const TEXT: Text = sql!("daily_throughput");
+    const DOING: &'static str = ReadThroughput::DOING;
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        ReadThroughput.read(rows)
+    }
+}

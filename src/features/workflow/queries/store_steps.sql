@@ -18,8 +18,9 @@ held AS MATERIALIZED (
     WHERE l.id = a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = 2
     FOR KEY SHARE) l),
 stored AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment, part_of)
-  SELECT h.id, h.run, CASE WHEN h.result IS NULL THEN 14 ELSE 13 END, h.name, h.result, h.part_of FROM held h ORDER BY h.id, h.name
+  INSERT INTO {schema}.journal (job_id, run_no, event, at, note, attachment, part_of)
+  SELECT h.id, h.run, CASE WHEN h.result IS NULL THEN 14 ELSE 13 END, statement_timestamp(), h.name, h.result, h.part_of
+  FROM held h ORDER BY h.id, h.name
   ON CONFLICT DO NOTHING
   RETURNING job_id, note, event = 14 AS is_signal)
 SELECT CASE WHEN EXISTS (SELECT 1 FROM stored s WHERE s.job_id = a.id AND s.note = a.name AND s.is_signal = (a.result IS NULL)) THEN 0

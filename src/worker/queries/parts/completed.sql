@@ -5,13 +5,13 @@ gone AS (
   DELETE FROM {schema}.live j
   WHERE j.ctid = ANY (
     {claimed_rows})
-  RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, carry, {kept_columns},
+  RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, claimed_at, carry, {kept_columns},
     array_position($4::bigint[], id) AS noted),
 -- Not parts/finish.sql: its care for rows that were written by hand costs the server 5 % more in each of these settlements.
 done AS (
   INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome,
-    claimed_by, carry, note, attachment, {kept_columns})
+    claimed_by, claimed_at, carry, note, attachment, {kept_columns})
   SELECT id, created_at, visible_at, run_count, failure_count, priority, 3, 3,
-    claimed_by, carry, ($5::text[])[noted], ($6::json[])[noted], {kept_columns}
+    claimed_by, claimed_at, carry, ($5::text[])[noted], ($6::json[])[noted], {kept_columns}
   FROM gone
   RETURNING id, run_count, kind, lane)

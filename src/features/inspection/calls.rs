@@ -1,0 +1,54 @@
+//! The statements behind each question.
+
+use super::failures::Failures;
+use super::queries::{CountChildren, ListFailures, LookUp, ReadTimeline, SearchJobs};
+use super::search::{Search, SearchPage};
+use super::timeline::{Timeline, spans};
+use crate::error::Error;
+use crate::features::admin::queries::find::ReadJob;
+use crate::job::filter::Cursor;
+use crate::job::id::JobId;
+use crate::queue::runner::Runner;
+
+/// Each of these takes the server about 50 ms at most, so that a page of the dashboard is quick.
+const FAILURES: i32 = 5_000;
+const SEARCHED_JOBS: i32 = 10_000;
+const SEARCHED_BYTES: i64 = 2_000_000;
+const CHILDREN: i32 = 50_000;
+const ENTRIES: u16 = 200;
+
+pub(super) async fn failures(queue: &impl Runner) -> Result<Failures, Error> {
+    queue.run(ListFailures(FAILURES)).await
+}
+
+pub(super) async fn search(queue: &impl Runner, search: Search) -> Result<SearchPage, Error> {
+    let (regex, below) = (search.regex()?, search.after.map_or(Ok(i64::MAX), Cursor::job)?);
+    let ids = queue.run(LookUp { id: search.job_id(), key: search.text.clone() }).await?;
+    let mut exact = Vec::new();
+    for id in ids.iter().filter(|_| search.after.is_none()) {
+        let job = queue.run(ReadJob(*id)).await?;
+        exact.extend(job.map(|job| job.with_preview_only(search.in_payloads)));
+    }
+    let (in_payloads, most) = (search.in_payloads, search.most());
+    let scan = SearchJobs { regex, in_payloads, below, look: SEARCHED_JOBS, bytes: SEARCHED_BYTES, most };
+    let mut found = queue.run(scan).await?;
+    found.jobs.retain(|job| !ids.contains(&job.id.get()));
+    Ok(SearchPage {
+        exact,
+        jobs: found.jobs,
+        searched_to: found.floor.map(JobId),
+        next: found.floor.map(Cursor::below),
+    })
+}
+
+pub(super) async fn timeline(queue: &impl Runner, id: JobId, after: Option<Cursor>) -> Result<Timeline, Error> {
+    let (job, most) = (id.get(), usize::from(ENTRIES));
+    let from = after.map_or(Ok(0), |cursor| cursor.entry(job))?;
+    // The last entry of the page before says when the first step began. One more shows whether there is a next page.
+    let mut entries = queue.run(ReadTimeline { job, from, most: i32::from(ENTRIES) + 2 }).await?;
+    let seen = entries.iter().take_while(|it| it.entry == Some(from)).count();
+    let last = entries.get(seen + most).and(entries.get(seen + most - 1)).and_then(|it| it.entry);
+    entries.truncate(seen + most);
+    let children = queue.run(CountChildren { job, most: CHILDREN }).await?;
+    Ok(Timeline { spans: spans(&entries, seen), children, next: last.map(|entry| Cursor::behind(job, entry)) })
+}

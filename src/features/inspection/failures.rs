@@ -1,0 +1,73 @@
+//! Failing jobs, grouped by their errors.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::SystemTime;
+
+use crate::job::filter::JobFilter;
+use crate::job::id::JobId;
+use crate::job::info::JobStatus;
+use crate::job::pending_state::PendingState;
+
+/// The result of [`failures`](crate::blocking::Queue::failures).
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Failures {
+    /// The groups, the largest first.
+    pub groups: Vec<FailureGroup>,
+    /// `false` means that there were too many jobs to read. Older ones may belong to other groups.
+    pub is_complete: bool,
+}
+
+/// The retrying or the dead jobs of one kind whose errors are alike.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FailureGroup {
+    /// The kind of the jobs.
+    pub kind: String,
+    /// `false` means that they are [retrying](PendingState::Retrying).
+    pub is_dead: bool,
+    /// What their errors have in common. `#` stands for what differs.
+    pub pattern: String,
+    /// The number of jobs.
+    pub jobs: u64,
+    /// `false` means that there may be more jobs than that.
+    pub is_exact: bool,
+    /// The job with the highest ID.
+    pub newest: JobId,
+    /// The beginning of that job's error.
+    pub error: String,
+    /// The earliest next try of retrying jobs, or the latest death of dead ones.
+    pub at: SystemTime,
+}
+
+impl FailureGroup {
+    /// Chooses the jobs that are in this group at the time of its use.
+    pub fn filter(&self) -> JobFilter {
+        let filter = JobFilter::new().kind(&self.kind).error(&self.pattern);
+        if self.is_dead { filter.status(JobStatus::Dead) } else { filter.state(PendingState::Retrying) }
+    }
+
+    fn add(&mut self, other: &Self) {
+        self.jobs += other.jobs;
+        self.at = if self.is_dead { self.at.max(other.at) } else { self.at.min(other.at) };
+        if other.newest > self.newest {
+            self.newest = other.newest;
+            self.error.clone_from(&other.error);
+        }
+    }
+}
+
+impl Failures {
+    /// Joins the groups that have the same pattern.
+    pub(super) fn new(parts: Vec<FailureGroup>, is_complete: bool) -> Self {
+        let mut groups: BTreeMap<_, FailureGroup> = BTreeMap::new();
+        for part in parts {
+            let key = (part.is_dead, part.kind.clone(), part.pattern.clone());
+            groups.entry(key).and_modify(|group| group.add(&part)).or_insert(part);
+        }
+        let mut groups = Vec::from_iter(groups.into_values());
+        groups.sort_by_key(|group| Reverse(group.jobs));
+        Self { groups, is_complete }
+    }
+}

@@ -1,0 +1,159 @@
+//! The statements of inspection. They only read, and each has a bound.
+
+use super::failures::{FailureGroup, Failures};
+use super::timeline::{ChildCounts, Entry};
+use crate::features::admin::queries::find::FoundJobs;
+use crate::job::error_pattern::{READ, pattern};
+use crate::job::id::JobId;
+use crate::job::journal::JournalEvent;
+use crate::sql::prelude::*;
+use crate::sql::rows::waits;
+
+/// It reads this many rows of each part.
+#[derive(Clone, Debug)]
+pub(crate) struct ListFailures(pub(crate) i32);
+
+impl Operation for ListFailures {
+    type Output = Failures;
+    const TEXT: Text = sql!("failures");
+    const DOING: &'static str = "listing failures";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.0), param(i32::try_from(READ).unwrap_or(i32::MAX))]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let (mut groups, mut is_complete) = (Vec::new(), true);
+        for row in rows {
+            let is_exact: bool = get(row, "is_exact")?;
+            is_complete &= is_exact;
+            let Some(error) = get::<Option<String>>(row, "error")? else { continue };
+            groups.push(FailureGroup {
+                kind: get(row, "kind")?,
+                is_dead: get(row, "is_dead")?,
+                pattern: pattern(&error),
+                jobs: count(row, "jobs")?,
+                is_exact,
+                newest: JobId(get(row, "newest")?),
+                error,
+                at: get(row, "at")?,
+            });
+        }
+        Ok(Failures::new(groups, is_complete))
+    }
+}
+
+/// The jobs that an index finds.
+#[derive(Clone, Debug)]
+pub(crate) struct LookUp {
+    pub(crate) id: Option<i64>,
+    pub(crate) key: String,
+}
+
+impl Operation for LookUp {
+    type Output = Vec<i64>;
+    const TEXT: Text = sql!("look_up");
+    const DOING: &'static str = SearchJobs::DOING;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.id), param(&self.key)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "id"))
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct SearchJobs {
+    pub(crate) regex: String,
+    pub(crate) in_payloads: bool,
+    pub(crate) below: i64,
+    pub(crate) look: i32,
+    pub(crate) bytes: i64,
+    pub(crate) most: i32,
+}
+
+impl Operation for SearchJobs {
+    type Output = FoundJobs;
+    const TEXT: Text = sql!("search");
+    const DOING: &'static str = "searching jobs";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let Self { regex, in_payloads, below, look, bytes, most } = self;
+        vec![param(regex), param(*in_payloads), param(*below), param(*look), param(*bytes), param(*most)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        FoundJobs::read(rows, |_| true)
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct ReadTimeline {
+    pub(crate) job: i64,
+    pub(crate) from: i64,
+    pub(crate) most: i32,
+}
+
+impl Operation for ReadTimeline {
+    type Output = Vec<Entry>;
+    const TEXT: Text = sql!("timeline");
+    const DOING: &'static str = "reading a timeline";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.job), param(self.from), param(self.most)]
+    }
+
+    /// Leaves out an entry that a person has spoilt, as the journal does.
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(rows.iter().filter_map(|row| entry(row).ok()).collect())
+    }
+}
+
+fn entry(row: &Row) -> Result<Entry, ReadError> {
+    let event = |code| JournalEvent::from_code(code).ok_or_else(|| ReadError::new(format!("event is {code}")));
+    Ok(Entry {
+        entry: get(row, "entry")?,
+        run_count: unsigned(row, "run_no")?,
+        event: get::<Option<i16>>(row, "event")?.map(event).transpose()?,
+        at: get(row, "at")?,
+        claimed_by: get(row, "claimed_by")?,
+        note: get(row, "note")?,
+        result: get(row, "result")?,
+        waits: waits(row, None)?,
+        part_of: get(row, "part_of")?,
+        error: get(row, "error")?,
+        run_began: get(row, "run_began")?,
+        wait_ended: get(row, "wait_ended")?,
+        still_waits: get(row, "still_waits")?,
+    })
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct CountChildren {
+    pub(crate) job: i64,
+    pub(crate) most: i32,
+}
+
+impl Operation for CountChildren {
+    type Output = ChildCounts;
+    const TEXT: Text = sql!("count_children");
+    const DOING: &'static str = ReadTimeline::DOING;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.job), param(self.most)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let row = only(rows)?;
+        Ok(ChildCounts {
+            total: count(row, "total")?,
+            unfinished: count(row, "unfinished")?,
+            completed: count(row, "completed")?,
+            dead: count(row, "dead")?,
+            cancelled: count(row, "cancelled")?,
+            is_exact: get(row, "is_exact")?,
+        })
+    }
+}

@@ -1,0 +1,34 @@
+-- timeline: one page of a job's journal, with the times of the claims around each entry.
+--   $1 id bigint  $2 from bigint (the first entry)  $3 most int
+-- Rows, in order: the fields of Entry in timeline.rs. The last one may be the job's end, or its run that goes on.
+-- Locks: none.  Index: journal_pkey, journal_run, live_pkey, finished_pkey.
+WITH job AS MATERIALIZED (
+  SELECT l.run_count, NULL::smallint AS outcome, clock_timestamp() AS at, l.claimed_at, l.claimed_by, NULL::text AS note,
+    NULL::json AS attachment, l.state < 2 AS is_pending
+  FROM {schema}.live l WHERE l.id = $1::bigint
+  UNION ALL
+  SELECT f.run_count, f.outcome, f.finished_at, f.claimed_at, f.claimed_by, f.note, f.attachment, false
+  FROM {schema}.finished f WHERE f.id = $1::bigint
+  ORDER BY outcome NULLS FIRST LIMIT 1),
+entry AS MATERIALIZED (
+  (SELECT e.id AS entry, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of
+   FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id >= $2::bigint ORDER BY e.job_id, e.id LIMIT $3::int)
+  UNION ALL
+  SELECT NULL, j.run_count, j.outcome, j.at, j.claimed_by, j.note, j.attachment, NULL, NULL FROM job j WHERE NOT j.is_pending
+  ORDER BY entry LIMIT $3::int),
+run AS MATERIALIZED (
+  SELECT r.run_no, coalesce((
+      SELECT e.claimed_at FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+      WHERE e.job_id = $1::bigint AND e.run_no BETWEEN r.run_no AND r.run_no AND e.claimed_by IS NOT NULL ORDER BY e.run_no LIMIT 1),
+    (SELECT j.claimed_at FROM job j WHERE j.run_count = r.run_no)) AS claimed_at
+  FROM (SELECT e.run_no::bigint FROM entry e UNION SELECT e.run_no::bigint + 1 FROM entry e) r)
+SELECT e.entry, e.run_no, e.event, e.at, e.claimed_by, left(e.note, 2000) AS note, e.waits, e.part_of,
+  CASE WHEN e.part_of IS NULL THEN left(e.attachment::text, 2000) END AS result,
+  CASE WHEN e.part_of IS NOT NULL AND e.attachment::text ^@ '{"failed"' THEN left(e.attachment -> 'failed' ->> 2, 2000) END AS error,
+  own.claimed_at AS run_began, CASE WHEN e.run_no < j.run_count THEN next.claimed_at ELSE j.at END AS wait_ended,
+  e.run_no = j.run_count AND j.is_pending AS still_waits
+FROM entry e
+CROSS JOIN job j
+JOIN run own ON own.run_no = e.run_no
+JOIN run next ON next.run_no = e.run_no::bigint + 1
+ORDER BY e.entry

@@ -1,0 +1,113 @@
+//! A search for jobs by one text.
+
+use std::collections::BTreeSet;
+
+use crate::error::{Error, ErrorKind};
+use crate::job::filter::Cursor;
+use crate::job::id::JobId;
+use crate::job::info::JobInfo;
+use crate::limits::{DEFAULT_PAGE, MAX_PAGE};
+
+/// Bytes. A longer text would be slow to compile.
+const LONGEST: usize = 1_000;
+
+/// What may stand between two words, also as an escape of JSON.
+const GAP: &str = r"(?:[^0-9A-Za-z]|\\[bfnrt]|\\u[0-9A-Fa-f]{4})";
+
+/// What [`search`](crate::blocking::Queue::search) looks for.
+///
+/// A job fits if the text is its ID or its once key. It also fits if its dedup key, its lane or its payload has the words of the text
+/// in a row. Case and punctuation don't count. So `order 7` finds `{"order": 7}` and the key `Order-7`, but not order 70.
+///
+/// ```
+/// let search = venturi::Search::new("order 7").limit(20);
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Search {
+    pub(super) text: String,
+    pub(super) in_payloads: bool,
+    pub(super) after: Option<Cursor>,
+    limit: u32,
+}
+
+/// One page of a search. Its jobs have a [preview](JobInfo::payload_preview) instead of their content.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct SearchPage {
+    /// The jobs that have exactly this ID or once key, and pending ones with exactly this dedup key. Only the first page has them.
+    pub exact: Vec<JobInfo>,
+    /// The other jobs that fit, newest first.
+    pub jobs: Vec<JobInfo>,
+    /// The oldest job that was searched so far. `None` means that all were.
+    pub searched_to: Option<JobId>,
+    /// Where the next page begins. `None` means that this is the last page.
+    pub next: Option<Cursor>,
+}
+
+impl Search {
+    /// Creates a search for this text. Spaces around it don't count.
+    pub fn new(text: impl AsRef<str>) -> Self {
+        Self { text: text.as_ref().trim().to_owned(), in_payloads: true, after: None, limit: DEFAULT_PAGE }
+    }
+
+    /// Neither searches nor returns payloads, for users who may not see them.
+    pub fn without_payloads(self) -> Self {
+        Self { in_payloads: false, ..self }
+    }
+
+    /// Continues after the page that returned this cursor.
+    pub fn after(self, cursor: Cursor) -> Self {
+        Self { after: Some(cursor), ..self }
+    }
+
+    /// The most jobs on a page, beside the exact ones. Default: 100. Range: 1 to 1,000; values outside are clamped.
+    pub fn limit(self, jobs: u32) -> Self {
+        Self { limit: jobs, ..self }
+    }
+
+    pub(super) fn most(&self) -> i32 {
+        self.limit.clamp(1, MAX_PAGE).try_into().unwrap_or(1)
+    }
+
+    /// People also write `#7`.
+    pub(super) fn job_id(&self) -> Option<i64> {
+        self.text.strip_prefix('#').unwrap_or(&self.text).parse().ok()
+    }
+
+    /// For PostgreSQL's `~`. It names each case and escape, so that the server's locale doesn't matter.
+    pub(super) fn regex(&self) -> Result<String, Error> {
+        let wrong = |what: &str| Err(Error::new(ErrorKind::Config, format!("the text of a search {what}")));
+        match &self.text {
+            text if text.is_empty() => return wrong("is empty; give a job ID, a key, a lane or a value"),
+            text if text.contains('\0') => return wrong("has a NUL character; remove it"),
+            text if text.len() > LONGEST => return wrong(&format!("has more than {LONGEST} bytes; give a part of it")),
+            _ => {}
+        }
+        let mut words = Vec::from_iter(self.text.split(|it: char| !it.is_alphanumeric()).filter(|it| !it.is_empty()));
+        if words.is_empty() {
+            words.push(&self.text);
+        }
+        // Some scripts have no gaps between their words.
+        let has_edge = |letter: Option<char>| letter.is_some_and(|it| it.is_ascii_alphanumeric());
+        let (first, last) =
+            (words.iter().flat_map(|it| it.chars()).next(), words.iter().flat_map(|it| it.chars()).last());
+        let start = if has_edge(first) { format!("(?:^|{GAP})") } else { String::new() };
+        let end = if has_edge(last) { "(?:$|[^0-9A-Za-z])" } else { "" };
+        let words: Vec<String> = words.iter().map(|word| word.chars().map(any_form).collect()).collect();
+        Ok(format!("{start}{}{end}", words.join(&format!("{GAP}+"))))
+    }
+}
+
+/// A character in each case. JSON may write it as an escape, unless it is ASCII.
+fn any_form(letter: char) -> String {
+    if letter.is_ascii_alphanumeric() {
+        return format!("[{}{}]", letter.to_ascii_lowercase(), letter.to_ascii_uppercase());
+    } else if letter.is_ascii() {
+        return format!(r"\u{:04x}", u32::from(letter));
+    }
+    let cases = BTreeSet::from([letter.to_string(), letter.to_lowercase().collect(), letter.to_uppercase().collect()]);
+    let escape = |unit: u16| format!(r"\\u{}", String::from_iter(format!("{unit:04x}").chars().map(any_form)));
+    let forms = cases.into_iter().flat_map(|case| [case.encode_utf16().map(escape).collect(), case]);
+    format!("(?:{})", Vec::from_iter(forms).join("|"))
+}

@@ -1,0 +1,255 @@
+//! The journal of a job as spans of time.
+
+use std::fmt;
+use std::time::{Duration, SystemTime};
+
+use crate::job::filter::Cursor;
+use crate::job::journal::JournalEvent;
+use crate::job::wait::Wait;
+
+/// One page of what a job has done and waited for.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Timeline {
+    /// The spans, oldest first. A run comes before its steps.
+    pub spans: Vec<Span>,
+    /// The progress of all its children.
+    pub children: ChildCounts,
+    /// Where the next page begins. `None` means that this is the last page.
+    pub next: Option<Cursor>,
+}
+
+/// How far the children of a job are. It is displayed as `3 of 6 done, 1 dead`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ChildCounts {
+    /// All children, also those that were deleted.
+    pub total: u64,
+    /// Those that are pending or claimed.
+    pub unfinished: u64,
+    /// Those that have completed.
+    pub completed: u64,
+    /// Those that are dead.
+    pub dead: u64,
+    /// Those that were cancelled.
+    pub cancelled: u64,
+    /// `false` means that only 50,000 finished and 50,000 unfinished children were counted.
+    pub is_exact: bool,
+}
+
+/// What a [`Span`] stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum SpanKind {
+    /// A run, from its claim to its end.
+    Run,
+    /// A step that has succeeded. It begins with its run, or with the end of the step before it.
+    Step,
+    /// A failed attempt of a step. The note is its error.
+    FailedAttempt,
+    /// A step that has enqueued children. The note says how many.
+    Children,
+    /// A signal that has come, or a wait for one that has timed out.
+    Signal,
+    /// The time from a pause or a failure until the next run is claimed.
+    Wait,
+    /// Something that a caller did, such as a requeue.
+    Event,
+}
+
+/// A run, a step, a wait or an event. It is displayed as its title, such as `step "charge"`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Span {
+    /// What it stands for.
+    pub kind: SpanKind,
+    /// The number of its run, or of the run before it.
+    pub run_count: u32,
+    /// The name of the step or the signal.
+    pub name: Option<String>,
+    /// How it has ended. `None` means a run that goes on.
+    pub event: Option<JournalEvent>,
+    /// When it began. `None` means that a worker of schema 17 or older has not stored that.
+    pub began_at: Option<SystemTime>,
+    /// `true` for a run or a wait that goes on.
+    pub is_open: bool,
+    /// How long it took, or has taken so far. `None` means an instant, or an unknown beginning or end.
+    pub duration: Option<Duration>,
+    /// The worker of a run.
+    pub claimed_by: Option<String>,
+    /// The first 2,000 characters of its note or error.
+    pub note: Option<String>,
+    /// The first 2,000 characters of the JSON of a step's result, a signal's value or a run's attachment.
+    pub result: Option<String>,
+    waits: Vec<Wait>,
+}
+
+/// An entry of the journal, or the run that goes on, with the times around it.
+#[derive(Debug)]
+pub(crate) struct Entry {
+    /// `None` means the job's end, or the run that goes on.
+    pub(super) entry: Option<i64>,
+    pub(super) run_count: u32,
+    pub(super) event: Option<JournalEvent>,
+    pub(super) at: SystemTime,
+    pub(super) claimed_by: Option<String>,
+    pub(super) note: Option<String>,
+    pub(super) result: Option<String>,
+    pub(super) waits: Vec<Wait>,
+    /// The step that venturi has written it for.
+    pub(super) part_of: Option<String>,
+    pub(super) error: Option<String>,
+    pub(super) run_began: Option<SystemTime>,
+    /// The next claim, or else the job's end, or else the present.
+    pub(super) wait_ended: Option<SystemTime>,
+    /// The job is pending, and no run has followed.
+    pub(super) still_waits: bool,
+}
+
+/// The first `seen` entries were on the page before.
+pub(super) fn spans(entries: &[Entry], seen: usize) -> Vec<Span> {
+    let (mut spans, mut last_step) = (Vec::new(), None);
+    for (nth, entry) in entries.iter().enumerate() {
+        let step_began = last_step.filter(|(run, _)| *run == entry.run_count).map(|(_, at)| at).or(entry.run_began);
+        if matches!(entry.event, Some(JournalEvent::Step | JournalEvent::Children)) {
+            last_step = Some((entry.run_count, entry.at));
+        }
+        if nth >= seen {
+            spans.extend(entry.span(step_began));
+            spans.extend(entry.wait(entries.get(nth + 1..).unwrap_or_default()));
+        }
+    }
+    spans.sort_by_key(|span| (span.run_count, span.kind != SpanKind::Run));
+    spans
+}
+
+impl Entry {
+    fn instant(&self, kind: SpanKind) -> Span {
+        Span {
+            kind,
+            run_count: self.run_count,
+            name: None,
+            event: self.event,
+            began_at: Some(self.at),
+            is_open: false,
+            duration: None,
+            claimed_by: None,
+            note: None,
+            result: None,
+            waits: Vec::new(),
+        }
+    }
+
+    fn since(&self, kind: SpanKind, began_at: Option<SystemTime>) -> Span {
+        Span { began_at, duration: between(began_at, Some(self.at)), ..self.instant(kind) }
+    }
+
+    fn span(&self, step_began: Option<SystemTime>) -> Option<Span> {
+        let (note, result) = (self.note.clone(), self.result.clone());
+        Some(match self.event {
+            // The other parts only steer a replay.
+            _ if self.part_of.is_some() => Span {
+                name: self.part_of.clone(),
+                note: Some(self.error.clone()?),
+                ..self.since(SpanKind::FailedAttempt, step_began)
+            },
+            Some(JournalEvent::Step) => Span { name: note, result, ..self.since(SpanKind::Step, step_began) },
+            Some(JournalEvent::Children) => {
+                let count = result.and_then(|range| serde_json::from_str::<[i64; 3]>(&range).ok());
+                let count = count.map(|[.., count]| format!("{count} enqueued"));
+                Span { name: note, note: count, ..self.since(SpanKind::Children, step_began) }
+            }
+            Some(JournalEvent::Signal) => Span { name: note, result, ..self.instant(SpanKind::Signal) },
+            _ if self.claimed_by.is_none() => Span { note, ..self.instant(SpanKind::Event) },
+            event => Span {
+                is_open: event.is_none(),
+                claimed_by: self.claimed_by.clone(),
+                // The note of a workflow's pause only repeats its waits.
+                note: note.filter(|_| self.waits.is_empty()),
+                result,
+                ..self.since(SpanKind::Run, self.run_began)
+            },
+        })
+    }
+
+    fn wait(&self, later: &[Self]) -> Option<Span> {
+        let before_next_run = || later.iter().take_while(|it| it.run_count == self.run_count);
+        let next = |event| before_next_run().find(|it| it.event == Some(event));
+        let waits = match self.event? {
+            JournalEvent::Paused | JournalEvent::Retried => true,
+            // It may also have been the job's end.
+            JournalEvent::StaleRecovered => {
+                self.entry.is_some() && later.first().is_none_or(|it| it.event != Some(JournalEvent::Requeued))
+            }
+            _ => false,
+        };
+        let cancel = next(JournalEvent::Cancelled);
+        waits.then(|| Span {
+            is_open: self.still_waits && cancel.is_none(),
+            duration: between(Some(self.at), cancel.map(|it| it.at).or(self.wait_ended)),
+            waits: self.waits.clone(),
+            ..self.instant(SpanKind::Wait)
+        })
+    }
+}
+
+fn between(began: Option<SystemTime>, ended: Option<SystemTime>) -> Option<Duration> {
+    Some(ended?.duration_since(began?).unwrap_or_default())
+}
+
+impl SpanKind {
+    /// The kind as words, in lower case.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Run => "run",
+            Self::Step => "step",
+            Self::FailedAttempt => "attempt",
+            Self::Children => "children",
+            Self::Signal => "signal",
+            Self::Wait => "wait",
+            Self::Event => "event",
+        }
+    }
+}
+
+impl Span {
+    /// How it has ended, as a word such as `retried`, or that it goes on.
+    #[must_use]
+    pub fn outcome(&self) -> &'static str {
+        match self.kind {
+            SpanKind::Run | SpanKind::Event => self.event.map_or("running", JournalEvent::as_str),
+            SpanKind::Step | SpanKind::Children => "done",
+            SpanKind::FailedAttempt => "failed",
+            SpanKind::Signal if self.result.is_some() => "sent",
+            SpanKind::Signal => "timed-out",
+            SpanKind::Wait if self.is_open => "waiting",
+            SpanKind::Wait => "over",
+        }
+    }
+}
+
+impl fmt::Display for Span {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let waits = Vec::from_iter(self.waits.iter().map(|it| format!("{} {:?}", it.cause.as_str(), it.name)));
+        match (self.kind, &self.name) {
+            (SpanKind::Run, _) => write!(f, "run {}", self.run_count),
+            (SpanKind::Wait, _) if !waits.is_empty() => write!(f, "wait for {}", waits.join(" or ")),
+            (SpanKind::Wait, _) if self.event == Some(JournalEvent::Paused) => f.write_str("pause"),
+            (SpanKind::Wait, _) => f.write_str("wait for the retry"),
+            (kind, Some(name)) => write!(f, "{} {name:?}", kind.as_str()),
+            (kind, None) => f.write_str(kind.as_str()),
+        }
+    }
+}
+
+impl fmt::Display for ChildCounts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let more = if self.is_exact { "" } else { "at least " };
+        write!(f, "{more}{} of {} done", self.completed, self.total)?;
+        let missing = self.total.saturating_sub(self.unfinished + self.completed + self.dead + self.cancelled);
+        let others =
+            [(self.dead, "dead"), (self.cancelled, "cancelled"), (missing * u64::from(self.is_exact), "deleted")];
+        others.into_iter().filter(|(jobs, _)| *jobs > 0).try_for_each(|(jobs, what)| write!(f, ", {jobs} {what}"))
+    }
+}

@@ -1,0 +1,44 @@
+//! The health of a worker, as its probes see it.
+
+use std::fmt;
+
+/// What a worker does at this moment. [`Health`](crate::Health) reads it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum HealthStatus {
+    /// It has not reached the database yet.
+    #[default]
+    Starting,
+    /// It runs jobs, or waits for them.
+    Working,
+    /// It has lost the database, and tries again by itself. A restart would not help.
+    Disconnected,
+    /// It claims no more jobs, and waits for its handlers.
+    Stopping,
+    /// For a minute, each slot has had a handler that is past its timeout or has lost its job. Or the worker's own thread has hung that
+    /// long. Restart the process.
+    Stuck,
+    /// Its `run` has returned.
+    Stopped,
+}
+
+impl HealthStatus {
+    /// For a liveness probe. `false` means that the process should be restarted.
+    #[must_use]
+    pub fn is_alive(self) -> bool {
+        !matches!(self, Self::Stuck | Self::Stopped)
+    }
+
+    /// For a readiness probe. `true` means that it can run jobs.
+    #[must_use]
+    pub fn is_ready(self) -> bool {
+        self == Self::Working
+    }
+}
+
+/// Its name in lower case.
+impl fmt::Display for HealthStatus {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&format!("{self:?}").to_lowercase())
+    }
+}

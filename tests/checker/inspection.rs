@@ -1,0 +1,102 @@
+//! Asks the questions of an operator while the workers go on, and judges the answers about jobs that have not changed meanwhile.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use venturi::{JobFilter, JournalEvent, PendingState, Search, SpanKind, Timeline};
+
+use super::Outcomes;
+use super::fronts::{Queue, ask};
+use super::history::now;
+use super::oracle::Check;
+use super::stage::Stage;
+use super::views::JobRow;
+use super::workload::Status;
+
+/// So many jobs have their timelines read, and so many groups their jobs.
+const SAMPLES: usize = 10;
+
+struct Answers {
+    states: BTreeMap<PendingState, BTreeSet<i64>>,
+    /// `None` means that not all groups were read.
+    in_groups: Option<Vec<i64>>,
+    lane: Option<(String, BTreeSet<i64>)>,
+    timelines: BTreeMap<i64, Timeline>,
+}
+
+pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
+    let before = stage.look(true)?;
+    let answers = ask_all(stage, &before.jobs)?;
+    let (after, ended) = (stage.look(true)?, now());
+    let facts = |job: &JobRow| (job.status, job.runs, job.failures, job.due, job.finished);
+    let is_same = |job: &&JobRow| after.job(job.id).is_some_and(|it| facts(it) == facts(job));
+    for job in before.jobs.iter().filter(is_same).filter(|job| !(before.at..ended).contains(&job.due)) {
+        let wrong = judge(stage, job, &answers);
+        stage.history().breaches.extend(wrong.map(|what| Check::Answers.of(job.id, what)));
+    }
+    Ok(())
+}
+
+fn listed(stage: &Stage<'_>, filter: JobFilter) -> Outcomes<Vec<i64>> {
+    let (mut next, mut ids) = (Some(filter.without_content().limit(1_000)), Vec::new());
+    while let Some(filter) = next {
+        let page = ask!(stage.queue, jobs(filter.clone()))?;
+        ids.extend(page.jobs.iter().map(|job| job.id.get()));
+        next = page.next.map(|cursor| filter.after(cursor));
+    }
+    Ok(ids)
+}
+
+fn ask_all(stage: &Stage<'_>, jobs: &[JobRow]) -> Outcomes<Answers> {
+    let mut answers = Answers { states: BTreeMap::new(), in_groups: None, lane: None, timelines: BTreeMap::new() };
+    for &state in PendingState::ALL {
+        answers.states.insert(state, listed(stage, JobFilter::new().state(state))?.into_iter().collect());
+    }
+    let failures = ask!(stage.queue, failures())?;
+    if failures.is_complete && failures.groups.len() <= SAMPLES {
+        let ids = failures.groups.iter().map(|group| listed(stage, group.filter())).collect::<Outcomes<Vec<_>>>()?;
+        answers.in_groups = Some(ids.concat());
+    }
+    if let Some(lane) = jobs.iter().rev().find_map(|job| job.lane.clone()) {
+        let (mut next, mut found) = (Some(Search::new(&lane).without_payloads().limit(1_000)), BTreeSet::new());
+        while let Some(search) = next {
+            let page = ask!(stage.queue, search(search.clone()))?;
+            found.extend(page.exact.iter().chain(&page.jobs).map(|job| job.id.get()));
+            next = page.next.map(|cursor| search.after(cursor));
+        }
+        answers.lane = Some((lane, found));
+    }
+    let mut busiest = Vec::from_iter(jobs);
+    busiest.sort_by_key(|job| job.runs);
+    for job in busiest.into_iter().rev().take(SAMPLES) {
+        answers.timelines.insert(job.id, ask!(stage.queue, timeline(job.id.into(), None))?);
+    }
+    ask!(stage.queue, unserved_kinds())?;
+    ask!(stage.queue, daily_throughput())?;
+    Ok(answers)
+}
+
+fn judge(stage: &Stage<'_>, job: &JobRow, answers: &Answers) -> Option<String> {
+    let history = stage.history();
+    let states =
+        Vec::from_iter(answers.states.iter().filter(|(_, ids)| ids.contains(&job.id)).map(|(state, _)| *state));
+    let last_end = history.runs.get(&(job.id, job.runs)).and_then(|run| Some(run.settled?.1));
+    let (is_pending, is_retrying) = (job.status == Status::Pending, states == [PendingState::Retrying]);
+    let has_failed = last_end == Some(JournalEvent::Retried) && job.failures > 0;
+    let has_not_run = job.runs == 0 && !matches!(states[..], [PendingState::Ready | PendingState::Delayed]);
+    if states.len() != usize::from(is_pending) || is_pending && (has_failed && !is_retrying || has_not_run) {
+        return Some(format!("it is {:?} after {last_end:?}, and listed as {states:?}", job.status));
+    }
+    let groups = answers.in_groups.as_ref().map(|ids| ids.iter().filter(|id| **id == job.id).count());
+    if groups.is_some_and(|groups| groups != usize::from(is_retrying || job.status == Status::Dead)) {
+        return Some(format!("it is {:?} and {states:?}, and in {groups:?} groups of failures", job.status));
+    }
+    if answers.lane.as_ref().is_some_and(|(lane, ids)| job.lane.as_ref() == Some(lane) && !ids.contains(&job.id)) {
+        return Some("a search for its lane misses it".to_owned());
+    }
+    let timeline = answers.timelines.get(&job.id).filter(|it| it.next.is_none())?;
+    let shows = |number, claimed| {
+        timeline.spans.iter().any(|it| (it.kind, it.run_count, it.began_at) == (SpanKind::Run, number, Some(claimed)))
+    };
+    let missing = history.runs_of(job.id).find(|run| run.number <= job.runs && !shows(run.number, run.claim.at))?;
+    Some(format!("its timeline lacks the claim of run {}: {:?}", missing.number, timeline.spans))
+}
