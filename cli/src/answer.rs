@@ -121,7 +121,7 @@ fn colour(cell: &str) -> Option<Color> {
         "completed" => Some(Color::Green),
         "claimed" => Some(Color::Cyan),
         "dead" | "expired" => Some(Color::Red),
-        "cancelled" => Some(Color::Yellow),
+        "cancelled" | "retrying" => Some(Color::Yellow),
         _ if cell.ends_with(" (paused)") => Some(Color::Yellow),
         _ => None,
     }

@@ -9,7 +9,7 @@ use axum::http::HeaderName;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
-use venturi::{JobStatus, Missed, OnDuplicate, Priority, Rate};
+use venturi::{Cursor, JobStatus, Missed, OnDuplicate, PendingState, Priority, Rate};
 
 use crate::time::{duration, instant, pause};
 
@@ -75,7 +75,9 @@ pub(crate) enum Command {
         #[arg(long, default_value = "2s", value_parser = pause)]
         interval: Duration,
     },
-    /// Lists, shows, signals, cancels, starts, requeues and deletes jobs.
+    /// Groups the retrying and the dead jobs by their errors.
+    Failures,
+    /// Lists, searches, shows, signals, cancels, starts, requeues and deletes jobs.
     #[command(subcommand)]
     Jobs(Jobs),
     /// Lists and requeues dead jobs.
@@ -105,9 +107,13 @@ pub(crate) enum Command {
     Cleanup(Ages),
     /// Lists the workers that hold claims, with the time that their leases have left.
     Workers {
-        /// Lists all workers that run instead, with their versions, slots, kinds and limits.
+        /// Lists all workers that run instead, with their versions, slots, kinds and limits. It names kinds that have jobs and
+        /// no worker.
         #[arg(long)]
         live: bool,
+        /// Lists the kinds that have jobs and no live worker instead.
+        #[arg(long, conflicts_with = "live")]
+        missing: bool,
     },
     /// Finds what is wrong with the queue and its server.
     Doctor {
@@ -131,6 +137,7 @@ impl Command {
             Self::Jobs(Jobs::Cancel(target) | Jobs::Run(target) | Jobs::Requeue(target) | Jobs::Delete(target)) => {
                 target.id.is_some() || target.which.parent.is_some()
             }
+            Self::Jobs(Jobs::Search(searched)) => searched.after.is_some(),
             Self::Jobs(Jobs::List { which, .. }) => which.parent.is_some(),
             Self::Dead(Dead::List { which, .. } | Dead::Requeue { which, .. }) => which.parent.is_some(),
             Self::Lanes(command) => !matches!(command, Lanes::List),
@@ -239,7 +246,9 @@ pub(crate) enum Jobs {
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=1_000))]
         limit: u32,
     },
-    /// Shows one job and its journal.
+    /// Finds jobs by an ID, a key, a lane or a value in the payload.
+    Search(Searched),
+    /// Shows one job and its timeline.
     Show { id: i64 },
     /// Cancels a job, or with --all every job that fits.
     Cancel(Target),
@@ -268,12 +277,29 @@ pub(crate) enum Jobs {
     },
     /// Runs a job now that waits for its due time or its next try, or with --all every job that fits.
     ///
-    /// For one job, this also ends a sleep. --all skips workflows that sleep, or wait for a signal or children.
+    /// For one job, this also ends a sleep. --all skips workflows that sleep, or wait for a signal or children. Add
+    /// --state retrying to skip delayed jobs, too.
     Run(Target),
     /// Runs a finished job again, or with --all every job that fits. Without --status these are the dead ones.
     Requeue(Target),
     /// Deletes a finished job, or with --all every job that fits. --all needs a --status, such as dead.
     Delete(Target),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Searched {
+    /// The words to find in a row, such as: order 7. Case and punctuation don't count.
+    #[arg(required = true, allow_negative_numbers = true)]
+    pub(crate) text: Vec<String>,
+    /// The largest number of jobs to list, 1 to 1000. All that have exactly this ID or key are listed.
+    #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=1_000))]
+    pub(crate) limit: u32,
+    /// Stop after so many pages. Each searches 10,000 jobs, or 2 MB of payloads.
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) pages: u32,
+    /// Continue an earlier search, which has printed this cursor.
+    #[arg(long, value_name = "CURSOR", value_parser = Cursor::from_str)]
+    pub(crate) after: Option<Cursor>,
 }
 
 #[derive(Debug, Subcommand)]
@@ -455,7 +481,10 @@ pub(crate) struct Ui {
     /// Trust a proxy that has checked the user, and names it in this header. Nothing else may reach the address.
     #[arg(long, value_name = "NAME", conflicts_with = "password_file")]
     pub(crate) user_header: Option<HeaderName>,
-    /// Show no payloads, carries and attachments.
+    /// Also answer under this name, such as jobs.example.org. Can be repeated. Addresses and localhost need no permission.
+    #[arg(long, value_name = "NAME", env = "VENTURI_UI_ALLOW_HOST", value_delimiter = ',')]
+    pub(crate) allow_host: Vec<String>,
+    /// Neither show nor search payloads, carries, attachments, results of steps and values of signals.
     #[arg(long)]
     pub(crate) hide_payloads: bool,
 }
@@ -483,15 +512,21 @@ pub(crate) struct Which {
     /// Only jobs with this status. Can be repeated.
     #[arg(long, value_parser = status())]
     pub(crate) status: Vec<JobStatus>,
+    /// Only pending jobs in this state. Can be repeated.
+    #[arg(long, value_parser = state())]
+    pub(crate) state: Vec<PendingState>,
     /// Only jobs with this dedup key.
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) key: Option<String>,
     /// Only jobs of this lane.
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) lane: Option<String>,
-    /// Only finished jobs whose note or last error contains this text.
+    /// Only jobs whose note or last error contains this text.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     pub(crate) note: Option<String>,
+    /// Only retrying and dead jobs with this error, as `venturi failures` shows it.
+    #[arg(long, allow_hyphen_values = true)]
+    pub(crate) error: Option<String>,
     /// Only the children of this job.
     #[arg(long, value_name = "ID")]
     pub(crate) parent: Option<i64>,
@@ -510,7 +545,7 @@ pub(crate) struct WhichDead {
 #[derive(Debug, Args)]
 pub(crate) struct Target {
     /// The job's number. Without it, add --all.
-    #[arg(required_unless_present = "all", conflicts_with_all = ["kind", "status", "key", "lane", "note", "parent"])]
+    #[arg(required_unless_present = "all", conflicts_with_all = ["kind", "status", "state", "key", "lane", "note", "error", "parent"])]
     pub(crate) id: Option<i64>,
     /// Every job that fits.
     #[arg(long, conflicts_with = "id")]
@@ -530,4 +565,8 @@ pub(crate) struct Consent {
 
 fn status() -> impl TypedValueParser<Value = JobStatus> {
     PossibleValuesParser::new(["pending", "claimed", "completed", "dead", "cancelled"]).try_map(|word| word.parse())
+}
+
+fn state() -> impl TypedValueParser<Value = PendingState> {
+    PossibleValuesParser::new(PendingState::ALL.iter().map(|it| it.as_str())).try_map(|word| word.parse())
 }

@@ -13,7 +13,7 @@ use crate::args::{Consent, Dead, Jobs, Target, Which, WhichDead};
 use crate::failure::Failure;
 use crate::json::Json;
 use crate::schemas::Schemas;
-use crate::show;
+use crate::{inspection, show, timeline};
 
 const NOT_NEEDED: &str = "the job has this signal already, or has stopped waiting for it";
 
@@ -32,6 +32,7 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
             Err(Failure::Usage("--note is empty, and each note contains that; give a text, or leave it out".to_owned()))
         }
         Jobs::List { which, limit } => queues.each(|queue| list(queue, filter(which), *limit, json)),
+        Jobs::Search(searched) => queues.each(|queue| inspection::search(queue, searched, json)),
         Jobs::Show { id } => queues.each(|queue| show_job(queue, *id, json)),
         Jobs::Signal { id, name, value } => queues.each(|queue| signal(queue, *id, name, value, json)),
         Jobs::SignalKey { kind, key, name, value } => {
@@ -206,6 +207,8 @@ fn dead(which: &WhichDead) -> JobFilter {
 
 fn filter(which: &Which) -> JobFilter {
     let filter = which.status.iter().fold(JobFilter::new(), |filter, status| filter.status(*status));
+    let filter = which.state.iter().copied().fold(filter, JobFilter::state);
+    let filter = which.error.iter().fold(filter, JobFilter::error);
     let filter = which.kind.iter().fold(filter, |filter, kind| filter.kind(kind));
     let filter = which.key.iter().fold(filter, |filter, key| filter.dedup_key(key));
     let filter = which.lane.iter().fold(filter, |filter, lane| filter.lane(lane));
@@ -218,7 +221,7 @@ fn list(queue: &Queue, filter: JobFilter, limit: u32, json: bool) -> Result<Answ
     let wanted = usize::try_from(limit).unwrap_or(usize::MAX);
     let (mut jobs, mut filter) = (Vec::new(), filter.limit(limit));
     if !json {
-        filter = filter.without_content();
+        filter = filter.with_preview();
     }
     loop {
         let page = queue.jobs(filter.clone())?;
@@ -235,18 +238,23 @@ fn list(queue: &Queue, filter: JobFilter, limit: u32, json: bool) -> Result<Answ
 fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     let id = JobId::from(id);
     let job = queue.job(id)?.ok_or_else(|| no_such(id.get()))?;
-    let (mut journal, mut after) = (Vec::new(), None);
-    loop {
-        let page = queue.journal(id, after)?;
-        journal.extend(page.entries);
-        after = page.next;
-        if after.is_none() {
-            break;
-        }
+    let mut past = queue.timeline(id, None)?;
+    while let Some(next) = past.next {
+        let page = queue.timeline(id, Some(next))?;
+        past.spans.extend(page.spans);
+        past.next = page.next;
     }
-    let document = || {
-        let entries = journal.iter().map(show::entry_json).collect();
-        Json::from(json!({})).with("job", show::job_json(&job)).with("journal", entries)
-    };
-    answer(json, document, || show::job(&job, &journal))
+    if !json {
+        return Ok(show::job(&job, &past).into());
+    }
+    let mut journal = queue.journal(id, None)?;
+    while let Some(next) = journal.next {
+        let page = queue.journal(id, Some(next))?;
+        journal.entries.extend(page.entries);
+        journal.next = page.next;
+    }
+    let spans = Vec::from_iter(past.spans.iter().map(timeline::span_json));
+    let document = Json::from(json!({ "timeline": spans, "children": timeline::children_json(past.children) }));
+    let entries = journal.entries.iter().map(show::entry_json).collect();
+    Ok(Answer::Json(document.with("job", show::job_json(&job)).with("journal", entries)))
 }

@@ -7,12 +7,22 @@ use venturi::blocking::Queue;
 use crate::answer::{Answer, Table, answer};
 use crate::failure::Failure;
 use crate::limits::with_limits;
+use crate::plain::plain;
 use crate::show::instant;
 
 pub(crate) fn run(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
     let all = queue.live_workers()?;
-    let table = || Table::new(&["WORKER", "VERSION", "SLOTS", "LAST SEEN", "KINDS"], all.iter().map(row));
-    answer(as_json, || Value::from_iter(all.iter().map(to_json)), table)
+    let unserved = plain(&queue.unserved_kinds()?.join(", "));
+    let below =
+        if unserved.is_empty() { unserved } else { format!("\n\nkinds with jobs and no live worker: {unserved}") };
+    let table = Table::new(&["WORKER", "VERSION", "SLOTS", "LAST SEEN", "KINDS"], all.iter().map(row));
+    answer(as_json, || Value::from_iter(all.iter().map(to_json)), || Answer::Table(table, below))
+}
+
+pub(crate) fn missing(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
+    let kinds = queue.unserved_kinds()?;
+    let documents = || Value::from_iter(kinds.iter().map(|kind| json!({ "kind": kind })));
+    answer(as_json, documents, || Table::new(&["KIND"], kinds.iter().map(|kind| vec![kind.clone()])))
 }
 
 fn row(it: &LiveWorker) -> Vec<String> {

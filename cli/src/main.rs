@@ -8,6 +8,7 @@ mod cooldowns;
 mod enqueue;
 mod failure;
 mod input;
+mod inspection;
 mod interruption;
 mod jobs;
 mod json;
@@ -24,6 +25,7 @@ mod schemas;
 mod show;
 mod status;
 mod time;
+mod timeline;
 mod ui;
 
 use std::process::ExitCode;

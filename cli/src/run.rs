@@ -11,7 +11,8 @@ use crate::connect::{databases, nowhere, queues};
 use crate::failure::Failure;
 use crate::out::raw;
 use crate::{
-    cleanup, cooldowns, enqueue, jobs, kinds, lanes, limits, lines, live_workers, schedules, show, status, ui,
+    cleanup, cooldowns, enqueue, inspection, jobs, kinds, lanes, limits, lines, live_workers, schedules, show, status,
+    ui,
 };
 
 /// The exit code of `doctor` when it has found an error.
@@ -47,6 +48,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
             Some(file) => lines::enqueue(queue, job, file, json),
             None => enqueue::enqueue(queue, job, json),
         }),
+        Command::Failures => queues()?.each(|queue| inspection::failures(queue, json)),
         Command::Jobs(command) => jobs::on_jobs(&queues()?, command, json),
         Command::Dead(command) => jobs::on_dead_jobs(&queues()?, command, json),
         Command::Kinds(command) => queues()?.each(|queue| kinds::run(queue, command, json)),
@@ -56,7 +58,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
         Command::Schedules(command) => queues()?.each(|queue| schedules::run(queue, command, json)),
         Command::Cleanup(ages) => cleanup::cleanup(&queues()?, ages, json),
         Command::Recover => queues()?.each(|queue| recover(queue, json)),
-        Command::Workers { live: true } => queues()?.each(|queue| live_workers::run(queue, json)),
+        Command::Workers { missing: true, .. } => queues()?.each(|queue| live_workers::missing(queue, json)),
+        Command::Workers { live: true, .. } => queues()?.each(|queue| live_workers::run(queue, json)),
         Command::Workers { .. } => queues()?.each(|queue| workers(queue, json)),
         Command::Doctor { .. } => {
             let mut found_errors = false;

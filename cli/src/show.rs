@@ -5,13 +5,14 @@ use std::time::{Duration, SystemTime};
 use serde_json::{Value, json, value::RawValue};
 use venturi::{
     Finding, JobId, JobInfo, JournalEntry, KindStats, LaneStats, MigrationStep, PendingMigrations, Severity, Stats,
-    WaitsFor, WorkerClaims,
+    Timeline, WaitsFor, WorkerClaims,
 };
 
 use crate::answer::Table;
 use crate::json::Json;
 use crate::out::{self, painted};
 use crate::plain::plain;
+use crate::timeline;
 
 pub(crate) fn pending(pending: &PendingMigrations) -> String {
     let functions = functions(pending, "would be corrected");
@@ -134,17 +135,54 @@ pub(crate) fn lanes_json(lanes: &[LaneStats]) -> Value {
 pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
     let row = |job: &JobInfo| {
         // The note of a workflow's pause only repeats its waits.
-        let note = job.note.as_deref().filter(|_| job.waits().next().is_none());
-        let note = note.unwrap_or_default().chars().take(80).collect();
-        let (lane, claimed) = (job.lane.clone().unwrap_or_default(), optional(job.claimed_at));
-        let (id, status, created) = (job.id.to_string(), job.status.to_string(), instant(job.created_at));
-        let (runs, failures) = (job.run_count.to_string(), job.failure_count.to_string());
-        let waits = waits(job).unwrap_or_default();
-        vec![id, job.kind.clone(), lane, parent(job), status, waits, created, claimed, runs, failures, note]
+        let note = job.error().or(job.note.as_deref().filter(|_| job.waits().next().is_none()));
+        let cut = |text: Option<&str>, most| text.unwrap_or_default().chars().take(most).collect();
+        vec![
+            job.id.to_string(),
+            job.kind.clone(),
+            job.dedup_key.clone().unwrap_or_default(),
+            job.lane.clone().unwrap_or_default(),
+            parent(job),
+            job.status.to_string(),
+            state(job),
+            waits(job).unwrap_or_default(),
+            instant(job.created_at),
+            optional(job.claimed_at),
+            job.run_count.to_string(),
+            job.failure_count.to_string(),
+            cut(job.payload_preview().filter(|it| *it != "null"), 40),
+            cut(note, 80),
+        ]
     };
-    let head =
-        ["ID", "KIND", "LANE", "PARENT", "STATUS", "WAITS FOR", "CREATED", "CLAIMED", "RUNS", "FAILURES", "NOTE"];
-    Table::new(&head, jobs.iter().map(row)).optional(&["LANE", "PARENT", "WAITS FOR", "CLAIMED"])
+    let head = [
+        "ID",
+        "KIND",
+        "KEY",
+        "LANE",
+        "PARENT",
+        "STATUS",
+        "STATE",
+        "WAITS FOR",
+        "CREATED",
+        "CLAIMED",
+        "RUNS",
+        "FAILURES",
+        "PAYLOAD",
+        "NOTE",
+    ];
+    Table::new(&head, jobs.iter().map(row)).optional(&[
+        "KEY",
+        "LANE",
+        "PARENT",
+        "STATE",
+        "WAITS FOR",
+        "CLAIMED",
+        "PAYLOAD",
+    ])
+}
+
+fn state(job: &JobInfo) -> String {
+    job.pending_state.map_or("-", |state| state.as_str()).to_owned()
 }
 
 pub(crate) fn job_json(job: &JobInfo) -> Json {
@@ -160,7 +198,7 @@ pub(crate) fn job_json(job: &JobInfo) -> Json {
         "finished_at": job.finished_at.map(instant), "claimed_by": job.claimed_by,
         "run_count": job.run_count, "failure_count": job.failure_count, "dedup_key": job.dedup_key, "note": job.note,
         "trace": job.trace, "parent": job.parent.map(JobId::get), "children": job.children,
-        "waits": waits, "waits_until": until.map(instant),
+        "state": job.pending_state, "error": job.error(), "waits": waits, "waits_until": until.map(instant),
     });
     let stored = [("payload", job.payload_json()), ("carry", job.carry_json()), ("attachment", job.attachment_json())];
     stored.into_iter().fold(facts.into(), |job, (name, text)| job.with(name, Json::stored(text)))
@@ -194,15 +232,16 @@ fn indented(text: Option<&str>) -> String {
     lines.collect::<Vec<_>>().join("\n             ")
 }
 
-pub(crate) fn job(job: &JobInfo, journal: &[JournalEntry]) -> String {
+pub(crate) fn job(job: &JobInfo, past: &Timeline) -> String {
     let facts = [
         ("id", job.id.to_string()),
         ("kind", job.kind.clone()),
         ("lane", job.lane.clone().unwrap_or_else(|| "-".to_owned())),
         ("status", job.status.to_string()),
+        ("state", state(job)),
         ("waits for", waits(job).or_else(|| job.waits_for.map(waits_for)).unwrap_or_else(|| "-".to_owned())),
         ("parent", parent(job)),
-        ("children", job.children.to_string()),
+        ("children", if past.children.total > 0 { past.children.to_string() } else { "0".to_owned() }),
         ("created", instant(job.created_at)),
         ("due", optional(job.due_time())),
         ("start by", optional(job.start_by)),
@@ -214,17 +253,13 @@ pub(crate) fn job(job: &JobInfo, journal: &[JournalEntry]) -> String {
         ("runs", job.run_count.to_string()),
         ("failures", job.failure_count.to_string()),
         ("dedup key", job.dedup_key.clone().unwrap_or_else(|| "-".to_owned())),
-        ("note", job.note.clone().unwrap_or_else(|| "-".to_owned())),
+        ("note", job.error().or(job.note.as_deref()).unwrap_or("-").to_owned()),
         ("trace", job.trace.clone().unwrap_or_else(|| "-".to_owned())),
     ];
     let head = facts.map(|(name, value)| format!("{name:<12} {}", plain(&value))).join("\n");
     let (payload, carry) = (indented(job.payload_json()), indented(job.carry_json()));
     let head = format!("{head}\npayload      {payload}\ncarry        {carry}");
-    let row = |entry: &JournalEntry| {
-        let note = entry.note.clone().unwrap_or_default();
-        vec![entry.run_count.to_string(), instant(entry.at), entry.event.to_string(), note]
-    };
-    format!("{head}\n\n{}", Table::new(&["RUN", "AT", "EVENT", "NOTE"], journal.iter().map(row)))
+    format!("{head}\n\n{}", timeline::table(&past.spans))
 }
 
 pub(crate) fn entry_json(entry: &JournalEntry) -> Json {

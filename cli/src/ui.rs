@@ -1,14 +1,16 @@
 //! Serves the dashboard.
 
 use std::future::IntoFuture;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
+use axum::extract::{Request, State};
 use axum::http::header::{AUTHORIZATION, HOST, HeaderValue, WWW_AUTHENTICATE};
 use axum::http::request::Parts;
-use axum::http::{HeaderName, StatusCode};
-use axum::middleware::map_response;
+use axum::http::{HeaderMap, HeaderName, StatusCode};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -26,6 +28,42 @@ use crate::schemas::Schemas;
 const PATIENCE: Duration = Duration::from_secs(3);
 
 /// Decides what a request may do.
+struct Gate {
+    rights: Rights,
+    /// The names of `--allow-host`.
+    hosts: Vec<String>,
+    hides_payloads: bool,
+}
+
+impl Gate {
+    fn access(&self, headers: &HeaderMap) -> Access {
+        if !self.knows_host(headers) {
+            return Access::refused(
+                "This dashboard does not answer under this name, because another site could pretend to be it. On the machine \
+                 where `venturi ui` runs, open it as localhost or 127.0.0.1. To use this name, add it with --allow-host.",
+            );
+        }
+        let access = self.rights.of(headers).unwrap_or_else(Access::nothing);
+        if self.hides_payloads { access.without_payloads() } else { access }
+    }
+
+    /// Another site can give its own name the address of this machine. Then its pages could read ours. It can't do that with
+    /// an address, or with a name that has no dot.
+    fn knows_host(&self, headers: &HeaderMap) -> bool {
+        let Some(name) = headers.get(HOST).and_then(|host| host.to_str().ok()).map(name_of) else { return false };
+        let address = name.parse::<IpAddr>().ok();
+        let is_safe = match self.rights {
+            Rights::Local => name == "localhost" || address.is_some_and(|it| it.is_loopback()),
+            _ => address.is_some() || !name.is_empty() && !name.contains('.'),
+        };
+        is_safe || self.hosts.contains(&name)
+    }
+
+    fn needs_password(&self, headers: &HeaderMap) -> bool {
+        matches!(self.rights, Rights::Password(_)) && self.knows_host(headers) && self.rights.of(headers).is_none()
+    }
+}
+
 enum Rights {
     /// A proxy has checked the user, and names it in this header.
     Header(HeaderName),
@@ -49,24 +87,17 @@ impl Rights {
         }
     }
 
-    fn of(&self, request: &Parts) -> Access {
-        let text = |name: &HeaderName| request.headers.get(name)?.to_str().ok();
+    /// `None` means a stranger.
+    fn of(&self, headers: &HeaderMap) -> Option<Access> {
+        let text = |name: &HeaderName| headers.get(name)?.to_str().ok();
         match self {
-            Self::Header(name) => text(name).filter(|user| !user.is_empty()).map_or(Access::nothing(), Access::act),
+            Self::Header(name) => text(name).filter(|user| !user.is_empty()).map(Access::act),
             Self::Password(password) => {
-                let given = text(&AUTHORIZATION).and_then(credentials);
-                given
-                    .filter(|(_, given)| is_same(given, password))
-                    .map_or(Access::nothing(), |(user, _)| Access::act(user))
+                let (user, given) = credentials(text(&AUTHORIZATION)?)?;
+                is_same(&given, password).then(|| Access::act(user))
             }
-            // Another site can give its own name the address of this machine. Then its pages could read ours.
-            Self::Local if text(&HOST).is_some_and(is_local) => Access::act("local"),
-            Self::Local => Access::refused(
-                "This dashboard only answers as localhost, because other sites could pretend to be it. On the machine where \
-                 `venturi ui` runs, open it as localhost or 127.0.0.1. To use another name, start it with --password-file or \
-                 --user-header.",
-            ),
-            Self::Open => Access::look(),
+            Self::Local => Some(Access::act("local")),
+            Self::Open => Some(Access::look()),
         }
     }
 }
@@ -91,15 +122,25 @@ fn is_same(given: &str, password: &str) -> bool {
     given.len() == password.len() && differences == 0
 }
 
-fn is_local(host: &str) -> bool {
+/// A `Host` without its port, in lower case.
+fn name_of(host: &str) -> String {
     let name = host.strip_prefix('[').and_then(|rest| rest.split(']').next());
-    let name = name.unwrap_or_else(|| host.split(':').next().unwrap_or_default());
-    name == "localhost" || name.parse().is_ok_and(|address: std::net::IpAddr| address.is_loopback())
+    name.unwrap_or_else(|| host.split(':').next().unwrap_or_default()).to_ascii_lowercase()
+}
+
+fn allowed_name(host: &str) -> Result<String, Failure> {
+    let name = name_of(host.trim());
+    if name.is_empty() || host.contains(['/', '*']) {
+        return Err(Failure::Usage(format!("--allow-host {host:?} is no name; give one such as jobs.example.org")));
+    }
+    Ok(name)
 }
 
 /// Lets the browser ask for the password.
-async fn ask(mut response: Response) -> Response {
-    if response.status() == StatusCode::FORBIDDEN {
+async fn ask(State(gate): State<Arc<Gate>>, request: Request, next: Next) -> Response {
+    let needs_password = gate.needs_password(request.headers());
+    let mut response = next.run(request).await;
+    if needs_password && response.status() == StatusCode::FORBIDDEN {
         *response.status_mut() = StatusCode::UNAUTHORIZED;
         let basic = HeaderValue::from_static("Basic realm=\"venturi\", charset=\"UTF-8\"");
         response.headers_mut().insert(WWW_AUTHENTICATE, basic);
@@ -110,22 +151,18 @@ async fn ask(mut response: Response) -> Response {
 /// Serves until it is interrupted.
 pub(crate) fn serve(databases: &Schemas<Database>, it: &Ui) -> Result<(), Failure> {
     env_logger::builder().filter_level(log::LevelFilter::Warn).filter_module("venturi", log::LevelFilter::Info).init();
-    let rights = Rights::new(it)?;
+    let hosts = it.allow_host.iter().map(|host| allowed_name(host)).collect::<Result<_, _>>()?;
+    let gate = Arc::new(Gate { rights: Rights::new(it)?, hosts, hides_payloads: it.hide_payloads });
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     runtime.block_on(async {
         let taken = |error| Failure::Failed(format!("can't listen on {}: {error}; choose another --listen", it.listen));
         let listener = TcpListener::bind(it.listen).await.map_err(taken)?;
         // It also serves if the output is closed.
-        let _ = say(&welcome(listener.local_addr()?, &rights));
-        let asks = matches!(rights, Rights::Password(_));
-        let hides = it.hide_payloads;
-        let access = move |request: &Parts| {
-            let access = rights.of(request);
-            if hides { access.without_payloads() } else { access }
-        };
+        let _ = say(&welcome(listener.local_addr()?, &gate.rights));
+        let asks = from_fn_with_state(Arc::clone(&gate), ask);
+        let access = move |request: &Parts| gate.access(&request.headers);
         let queue = |(schema, database)| (schema, Queue::builder(database).timeout(PATIENCE).lazy());
-        let pages = venturi_web::router_of(databases.iter().map(queue), access);
-        let pages = if asks { pages.layer(map_response(ask)) } else { pages };
+        let pages = venturi_web::router_of(databases.iter().map(queue), access).layer(asks);
         let interrupted = async { _ = tokio::signal::ctrl_c().await };
         // Browsers keep connections open, so don't wait for them.
         tokio::select! {
@@ -149,12 +186,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_names_of_this_machine_are_local() {
-        for host in ["localhost", "localhost:7878", "127.0.0.1:7878", "127.1.2.3", "[::1]:7878"] {
-            assert!(is_local(host), "{host}");
-        }
-        for host in ["", "evil.example:7878", "localhost.evil.example", "10.0.0.1", "[::2]:1", "[]"] {
-            assert!(!is_local(host), "{host}");
+    fn each_mode_answers_only_under_names_that_no_other_site_can_have() {
+        let modes = [Rights::Local, Rights::Open, Rights::Password("a".into()), Rights::Header(AUTHORIZATION)];
+        for rights in modes {
+            let gate = Gate { rights, hosts: vec!["jobs.example".into()], hides_payloads: false };
+            let knows = |host: &str| gate.knows_host(&HeaderMap::from_iter([(HOST, host.parse().unwrap())]));
+            for host in ["localhost", "LOCALHOST:7878", "127.0.0.1:7878", "127.1.2.3", "[::1]:7878", "Jobs.example:443"]
+            {
+                assert!(knows(host), "{host}");
+            }
+            for host in ["", "evil.example:7878", "localhost.evil.example", "jobs.example.evil.example", "[]"] {
+                assert!(!knows(host), "{host}");
+            }
+            for host in ["10.0.0.1", "[::2]:1", "venturi-ui:7878"] {
+                assert_eq!(knows(host), !matches!(gate.rights, Rights::Local), "{host}");
+            }
+            assert!(!gate.knows_host(&HeaderMap::new()));
         }
     }
 

@@ -5,6 +5,7 @@
 mod cluster;
 mod enqueueing;
 mod input;
+mod inspection;
 mod jobs;
 mod json;
 mod lanes;

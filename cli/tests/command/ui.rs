@@ -60,7 +60,7 @@ fn the_dashboard_serves_this_machine_and_no_site_that_pretends_to_be_it() {
     assert_eq!(place.venturi(&["status", "--json"]).json()["kinds"][0]["paused"], true);
     let (status, page) = dashboard.ask("GET /overview", "host: evil.example");
     assert!(status.contains("403") && !page.contains("mail"), "{status} {page}");
-    assert!(page.contains("open it as localhost") && page.contains("--password-file"), "{page}");
+    assert!(page.contains("open it as localhost") && page.contains("--allow-host"), "{page}");
 }
 
 #[test]
@@ -81,12 +81,16 @@ fn the_dashboard_shows_several_schemas() {
 fn on_other_addresses_changes_need_a_password_or_a_proxy() {
     let place = Place::new("ui_open");
     let host = "host: jobs.example";
-    let open = Dashboard::start(&place, "0.0.0.0:0", &[]);
+    let open = Dashboard::start(&place, "0.0.0.0:0", &["--allow-host=jobs.example"]);
     assert!(open.ask("GET /overview", host).0.contains("200"));
     assert!(open.ask("POST /kind", host).0.contains("403"));
     let file = std::env::temp_dir().join(format!("venturi-ui-{}", std::process::id()));
     std::fs::write(&file, "secret\n").expect("a file");
-    let locked = Dashboard::start(&place, "0.0.0.0:0", &["--password-file", &file.to_string_lossy()]);
+    let locked = Dashboard::start(
+        &place,
+        "0.0.0.0:0",
+        &["--allow-host=jobs.example", "--password-file", &file.to_string_lossy()],
+    );
     std::fs::remove_file(&file).expect("it is there");
     let (status, answer) = locked.ask("GET /overview", host);
     assert!(status.contains("401") && answer.to_lowercase().contains("www-authenticate: basic"), "{status} {answer}");
@@ -95,9 +99,19 @@ fn on_other_addresses_changes_need_a_password_or_a_proxy() {
     let mut without = place.command(&["ui", "--listen", "0.0.0.0:0"]);
     let refused = without.env("VENTURI_UI_PASSWORD", "").output().expect("the binary runs");
     assert_eq!(refused.status.code(), Some(2), "an empty password would let all visitors in");
-    let behind = Dashboard::start(&place, "127.0.0.1:0", &["--user-header", "x-forwarded-user"]);
+    let behind =
+        Dashboard::start(&place, "127.0.0.1:0", &["--allow-host=jobs.example", "--user-header", "x-forwarded-user"]);
     assert!(behind.ask("GET /overview", host).0.contains("403"));
     assert!(behind.ask("GET /overview", "host: jobs.example\r\nx-forwarded-user: bo").1.contains("bo"));
+
+    let user = "authorization: Basic YWRhOnNlY3JldA==\r\nx-forwarded-user: bo";
+    let foreign = format!("host: evil.example\r\norigin: http://evil.example\r\n{user}");
+    for (dashboard, request) in [(&open, "GET /overview"), (&locked, "POST /kind"), (&behind, "POST /kind")] {
+        let (status, page) = dashboard.ask(request, &foreign);
+        assert!(status.contains("403") && page.contains("--allow-host"), "{status} {page}");
+    }
+    let (status, _) = locked.ask("POST /kind", &format!("{known}\r\nsec-fetch-site: cross-site"));
+    assert!(status.contains("403"), "the password was right: {status}");
 }
 
 #[test]
@@ -109,7 +123,9 @@ fn on_a_standby_the_dashboard_shows_everything_and_says_why_it_changes_nothing()
     let standby = cluster.start_standby().expect("a standby");
     let dashboard = Dashboard::start(&place, "127.0.0.1:0", &["--database-url", &standby.url()]);
     let host = "host: localhost";
-    for page in ["overview", "jobs", "job?id=7", "workers", "limits", "schedules", "doctor"] {
+    for page in
+        ["overview", "failures", "search?text=7", "jobs", "job?id=7", "workers", "limits", "schedules", "doctor"]
+    {
         let (status, text) = dashboard.ask(&format!("GET /{page}"), host);
         assert!(status.contains("200"), "{page}: {status} {text}");
     }

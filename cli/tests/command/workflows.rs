@@ -26,7 +26,7 @@ fn ids(place: &Place, arguments: &[&str]) -> Value {
 fn a_job_is_shown_with_its_family_and_all_its_waits() {
     let place = family("family");
     let waits = r#"signal "paid" or signal "no\u{202e}" or children "parts""#;
-    assert_eq!(["waits for", "parent", "children"].map(|name| fact(&place, "1", name)), [waits, "-", "2"]);
+    assert_eq!(["waits for", "parent", "children"].map(|name| fact(&place, "1", name)), [waits, "-", "0 of 2 done"]);
     assert_eq!(["waits for", "parent", "children"].map(|name| fact(&place, "2", name)), ["due time", "1", "0"]);
     let listed = place.venturi(&["jobs", "list"]).out;
     assert!([waits, r#"sleep "night""#, "PARENT"].iter().all(|text| listed.contains(text)), "{listed}");

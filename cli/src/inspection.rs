@@ -1,0 +1,63 @@
+//! Groups failures, and searches jobs.
+
+use serde_json::{Value, json};
+use venturi::blocking::Queue;
+use venturi::{FailureGroup, JobId, Search};
+
+use crate::answer::{Answer, Table, answer};
+use crate::args::Searched;
+use crate::failure::Failure;
+use crate::json::Json;
+use crate::show;
+
+pub(crate) fn failures(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
+    let all = queue.failures()?;
+    let state = |it: &FailureGroup| if it.is_dead { "dead" } else { "retrying" };
+    let document = |it: &FailureGroup| {
+        json!({
+            "kind": it.kind, "state": state(it), "jobs": it.jobs, "exact": it.is_exact, "pattern": it.pattern,
+            "newest": it.newest.get(), "error": it.error, "at": show::instant(it.at),
+        })
+    };
+    let row = |it: &FailureGroup| {
+        let jobs = format!("{}{}", it.jobs, if it.is_exact { "" } else { "+" });
+        vec![jobs, state(it).to_owned(), it.kind.clone(), it.newest.to_string(), it.pattern.clone()]
+    };
+    let documents =
+        || json!({ "groups": Value::from_iter(all.groups.iter().map(document)), "complete": all.is_complete });
+    answer(as_json, documents, || {
+        let advice =
+            "\n\nto retry a group: venturi jobs run --all --kind KIND --error ERROR, or jobs requeue if it is dead";
+        let advice = if all.groups.is_empty() { "" } else { advice };
+        let rest = if all.is_complete { "" } else { "\nthere are too many jobs to count all" };
+        let table = Table::new(&["JOBS", "STATE", "KIND", "NEWEST", "ERROR"], all.groups.iter().map(row));
+        Answer::Table(table, format!("{advice}{rest}"))
+    })
+}
+
+pub(crate) fn search(queue: &Queue, it: &Searched, as_json: bool) -> Result<Answer, Failure> {
+    let (search, mut after, mut jobs) = (Search::new(it.text.join(" ")), it.after, Vec::new());
+    let mut searched_to = None;
+    for _ in 0..it.pages {
+        let left = it.limit.saturating_sub(jobs.len().try_into().unwrap_or(u32::MAX));
+        if left == 0 {
+            break;
+        }
+        let page = queue.search(after.into_iter().fold(search.clone().limit(left), Search::after))?;
+        jobs.extend(page.exact.into_iter().chain(page.jobs));
+        (after, searched_to) = (page.next, page.searched_to);
+        if after.is_none() {
+            break;
+        }
+    }
+    let document = || {
+        let found = jobs.iter().map(|job| show::job_json(job).with("preview", json!(job.payload_preview()).into()));
+        Json::from(json!({ "searched_to": searched_to.map(JobId::get), "next": after })).with("jobs", found.collect())
+    };
+    answer(as_json, document, || {
+        let rest = after.zip(searched_to).map_or("\n\nall jobs were searched".to_owned(), |(next, oldest)| {
+            format!("\n\nsearched back to job {oldest}; to search older jobs, add --after {next}")
+        });
+        Answer::Table(show::jobs(&jobs), rest)
+    })
+}
