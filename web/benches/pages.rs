@@ -20,12 +20,23 @@ use tower::ServiceExt;
 
 use shared::Place;
 
-const PAGES: [&str; 12] = [
+const PAGES: [&str; 23] = [
     "overview",
+    "overview?period=day",
+    "failures",
     "jobs",
     "jobs?kind=kind3&status=dead",
     "jobs?note=timed+out+77",
     "jobs?kind=none",
+    "jobs?state=retrying",
+    "jobs?state=waiting",
+    "jobs?state=delayed",
+    "jobs?state=retrying&error=none",
+    "search?text=7",
+    "search?text=order+7",
+    "search?text=nothing",
+    "job?id=1",
+    "jobs?parent=1",
     "workers",
     "limits",
     "schedules",
@@ -47,15 +58,28 @@ async fn main() {
         "SET synchronous_commit = off;
          INSERT INTO {{schema}}.live (kind, state, lane, payload, created_at, visible_at)
          SELECT 'kind' || i % 20, CASE WHEN i % 3 = 0 THEN -1 ELSE 0 END, CASE WHEN i % 3 = 0 THEN 'customer-' || i % 20000 END,
-           '{{\"a\": 1}}', now() - i * interval '1 ms', now() - i * interval '1 ms'
+           json_build_object('order', i, 'text', repeat('x', 70)), now() - i * interval '1 ms', now() - i * interval '1 ms'
          FROM generate_series(1, {ready}) i;
          INSERT INTO {{schema}}.finished (id, created_at, visible_at, finished_at, run_count, failure_count, priority, status, outcome,
            kind, claimed_by, payload, note)
-         SELECT 100000000 + i, now(), now(), now() - i * interval '1 ms', 1, 0, 1, s.status, s.status, 'kind' || i % 20, 'w', '1',
+         SELECT 100000000 + i, now(), now(), now() - i * interval '1 ms', 1, 0, 1, s.status, s.status, 'kind' || i % 20, 'w',
+           json_build_object('order', i, 'text', repeat('x', 70)),
            CASE s.status WHEN 4 THEN 'timed out ' || i END
          FROM generate_series(1, {finished}) i CROSS JOIN LATERAL (SELECT CASE WHEN i % 100 = 0 THEN 4 ELSE 3 END AS status) s"
     ));
-    place.execute("VACUUM (ANALYZE) {schema}.live");
+    // A tenth of the pending jobs are retrying, and a tenth sleep. Job 1 has 1,000 steps and 10,000 children.
+    place.execute(
+        "UPDATE {schema}.live SET state = 1, visible_at = now() + interval '1 day', run_count = 1, failure_count = id % 10 WHERE id % 10 < 2;
+         UPDATE {schema}.live SET parent = 1 WHERE id BETWEEN 2 AND 10001;
+         INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment) SELECT 1, 1, 13, i, '1' FROM generate_series(1, 1000) i;
+         INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note, waits)
+         SELECT id, 1, 7 - failure_count, 'w', 'order ' || id || ' has failed',
+           CASE failure_count WHEN 0 THEN '[{\"for\": \"sleep\", \"name\": \"night\", \"seconds\": 86400}]'::jsonb END
+         FROM {schema}.live WHERE run_count = 1;
+         INSERT INTO {schema}.throughput
+         SELECT date_trunc('minute', now()) - i / 20 * interval '1 min', 'kind' || i % 20, 9, 1, 0 FROM generate_series(0, 28799) i",
+    );
+    place.execute("VACUUM (ANALYZE) {schema}.live, {schema}.journal, {schema}.throughput");
     place.execute("VACUUM (ANALYZE) {schema}.finished");
     println!("{ready} pending and {finished} finished jobs");
     for page in PAGES {

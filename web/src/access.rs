@@ -39,7 +39,8 @@ impl Access {
         Self { level: Level::Act(user.into()), hides_payloads: false }
     }
 
-    /// Shows no payloads, carries and attachments, because they may be secret. Errors of handlers stay visible.
+    /// Neither shows nor searches payloads, carries, attachments, results of steps and values of signals, because they may be secret.
+    /// Errors of handlers stay visible.
     pub fn without_payloads(mut self) -> Self {
         self.hides_payloads = true;
         self

@@ -1,4 +1,4 @@
-//! Charts of the last hour, drawn here, so that they need no script.
+//! Charts of the last hour or day, drawn here, so that they need no script.
 
 use std::time::{Duration, SystemTime};
 
@@ -7,7 +7,25 @@ use venturi::Throughput;
 
 use crate::text::number;
 
-const MINUTES: usize = 60;
+/// The time that a chart shows.
+#[derive(Clone, Copy, Default, PartialEq, Eq, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Period {
+    #[default]
+    Hour,
+    Day,
+}
+
+impl Period {
+    /// The number of bars, and the seconds of each.
+    fn bars(self) -> (usize, u64) {
+        if self == Self::Hour { (60, 60) } else { (48, 1_800) }
+    }
+
+    pub(crate) fn pick(self, of_hour: &'static str, of_day: &'static str) -> &'static str {
+        if self == Self::Hour { of_hour } else { of_day }
+    }
+}
 
 /// The height of the drawing in its own units. The style sheet decides how large it is shown.
 const HEIGHT: u64 = 100;
@@ -15,15 +33,15 @@ const HEIGHT: u64 = 100;
 /// The smallest height of runs that failed, because a few of them matter among thousands.
 const VISIBLE: u64 = 4;
 
-/// The runs that ended in one minute.
+/// The runs that ended in the time of one bar.
 #[derive(Clone, Copy, Default)]
-struct Minute {
+struct Bar {
     completed: u64,
     retried: u64,
     dead: u64,
 }
 
-impl Minute {
+impl Bar {
     fn all(self) -> u64 {
         self.completed + self.retried + self.dead
     }
@@ -33,32 +51,36 @@ impl Minute {
     }
 }
 
-/// The minutes before `now`, oldest first.
-pub(crate) struct LastHour([Minute; MINUTES]);
+/// The bars before `now`, oldest first.
+pub(crate) struct Chart(Vec<Bar>, Period);
 
-impl LastHour {
-    pub(crate) fn of<'a>(now: SystemTime, runs: impl IntoIterator<Item = &'a Throughput>) -> Self {
-        let mut minutes = [Minute::default(); MINUTES];
+impl Chart {
+    pub(crate) fn of<'a>(period: Period, now: SystemTime, runs: impl IntoIterator<Item = &'a Throughput>) -> Self {
+        let (count, seconds) = period.bars();
+        let mut bars = vec![Bar::default(); count];
         for it in runs {
             // Two questions to the server come one after the other, so a minute may have begun between them.
-            let ago = now.duration_since(it.minute).unwrap_or(Duration::ZERO).as_secs() / 60;
-            let index = usize::try_from(ago).ok().and_then(|ago| (MINUTES - 1).checked_sub(ago));
-            if let Some(minute) = index.and_then(|index| minutes.get_mut(index)) {
-                *minute = minute.and(it);
+            let ago = now.duration_since(it.minute).unwrap_or(Duration::ZERO).as_secs() / seconds;
+            let index = usize::try_from(ago).ok().and_then(|ago| (count - 1).checked_sub(ago));
+            if let Some(bar) = index.and_then(|index| bars.get_mut(index)) {
+                *bar = bar.and(it);
             }
         }
-        Self(minutes)
+        Self(bars, period)
     }
 
     fn highest(&self) -> u64 {
-        self.0.iter().map(|minute| minute.all()).max().unwrap_or_default()
+        self.0.iter().map(|bar| bar.all()).max().unwrap_or_default()
     }
 
     /// The sentence for those who can't see the chart.
     fn words(&self) -> String {
-        let sum = |of: fn(&Minute) -> u64| number(self.0.iter().map(of).sum());
+        let sum = |of: fn(&Bar) -> u64| number(self.0.iter().map(of).sum());
         let (completed, retried, dead) = (sum(|it| it.completed), sum(|it| it.retried), sum(|it| it.dead));
-        format!("Runs in the last hour: {completed} completed, {retried} retried, {dead} dead")
+        format!(
+            "Runs in the last {}: {completed} completed, {retried} retried, {dead} dead",
+            self.1.pick("hour", "day")
+        )
     }
 
     /// A chart as wide as the page, with a legend.
@@ -66,11 +88,16 @@ impl LastHour {
         html! {
             figure.chart {
                 figcaption {
-                    "Runs per minute" span.completed { "completed" } span.retried { "retried" } span.dead { "dead" }
+                    (self.1.pick("Runs per minute", "Runs per half hour"))
+                    span.completed { "completed" } span.retried { "retried" } span.dead { "dead" }
                     small { "at most " (number(self.highest())) }
                 }
                 (self.bars())
-                p.small { span { "an hour ago" } span { "now" } }
+                p.small {
+                    span { (self.1.pick("an hour ago", "a day ago")) }
+                    a href=(self.1.pick("overview?period=day", "overview")) { "Show the last " (self.1.pick("day", "hour")) }
+                    span { "now" }
+                }
             }
         }
     }
@@ -78,11 +105,11 @@ impl LastHour {
     /// A chart for a cell of a table.
     pub(crate) fn bars(&self) -> Markup {
         let highest = self.highest().max(1);
-        let width = MINUTES * 10;
+        let width = self.0.len() * 10;
         html! {
             svg.bars viewBox={ "0 0 " (width) " " (HEIGHT) } preserveAspectRatio="none" role="img" aria-label=(self.words()) {
-                @for (nth, minute) in self.0.iter().enumerate().filter(|(_, minute)| minute.all() > 0) {
-                    (bar(nth * 10, *minute, highest))
+                @for (nth, runs) in self.0.iter().enumerate().filter(|(_, runs)| runs.all() > 0) {
+                    (bar(nth * 10, *runs, highest))
                 }
             }
         }
@@ -90,9 +117,9 @@ impl LastHour {
 }
 
 /// The parts of a bar stand on each other, the dead runs below.
-fn bar(x: usize, minute: Minute, highest: u64) -> Markup {
+fn bar(x: usize, runs: Bar, highest: u64) -> Markup {
     let height = |runs: u64, least: u64| if runs == 0 { 0 } else { (runs * HEIGHT / highest).max(least) };
-    let (dead, retried) = (height(minute.dead, VISIBLE), height(minute.retried, VISIBLE));
+    let (dead, retried) = (height(runs.dead, VISIBLE), height(runs.retried, VISIBLE));
     let part = |class: &str, below: u64, height: u64| {
         let y = HEIGHT.saturating_sub(below + height);
         html! { @if height > 0 { rect class=(class) x=(x) y=(y) width="8" height=(height) {} } }
@@ -100,7 +127,7 @@ fn bar(x: usize, minute: Minute, highest: u64) -> Markup {
     html! {
         (part("dead", 0, dead))
         (part("retried", dead, retried))
-        (part("completed", dead + retried, height(minute.completed, 1)))
+        (part("completed", dead + retried, height(runs.completed, 1)))
     }
 }
 
@@ -110,7 +137,7 @@ mod tests {
 
     #[test]
     fn an_empty_hour_has_no_bars() {
-        let chart = LastHour::of(SystemTime::UNIX_EPOCH, []).large().into_string();
+        let chart = Chart::of(Period::Hour, SystemTime::UNIX_EPOCH, []).large().into_string();
         assert!(!chart.contains("<rect") && chart.contains("0 completed"), "{chart}");
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::body::Body;
-use axum::extract::{OriginalUri, Request, State};
+use axum::extract::{OriginalUri, Query, Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
@@ -13,11 +13,13 @@ use maud::{DOCTYPE, Markup, html};
 use crate::access::{Access, is_from_here};
 use crate::failure::Failure;
 use crate::page::Page;
+use crate::pages::search::Asked;
 use crate::places::{self, Place};
 
 /// The pages in the navigation.
-const PAGES: [(&str, &str); 7] = [
+const PAGES: [(&str, &str); 8] = [
     ("overview", "Overview"),
+    ("failures", "Failures"),
     ("jobs", "Jobs"),
     ("workers", "Workers"),
     ("limits", "Limits"),
@@ -57,6 +59,7 @@ pub(crate) async fn around(State(frame): State<Frame>, request: Request, next: N
         None
     };
     parts.extensions.insert(access.clone());
+    let searched = Query::<Asked>::try_from_uri(&parts.uri).map(|asked| asked.0.text).unwrap_or_default();
     let mut response = match refusal {
         Some(refusal) => Failure::new(StatusCode::FORBIDDEN, refusal).into_response(),
         None => next.run(Request::from_parts(parts, body)).await,
@@ -66,7 +69,7 @@ pub(crate) async fn around(State(frame): State<Frame>, request: Request, next: N
     }
     let failure = response.extensions_mut().remove::<Failure>().map(|failure| failure.page(changes));
     if let Some(page) = failure.or_else(|| response.extensions_mut().remove()) {
-        *response.body_mut() = Body::from(frame.whole(&page, &access).into_string());
+        *response.body_mut() = Body::from(frame.whole(&page, &access, &searched).into_string());
         let html = HeaderValue::from_static("text/html; charset=utf-8");
         response.headers_mut().insert(header::CONTENT_TYPE, html);
         response.headers_mut().remove(header::CONTENT_LENGTH);
@@ -84,7 +87,7 @@ pub(crate) async fn around(State(frame): State<Frame>, request: Request, next: N
 
 impl Frame {
     /// All links are relative, and all pages of a queue are side by side. So they work under any path, and behind any proxy.
-    fn whole(&self, page: &Page, access: &Access) -> Markup {
+    fn whole(&self, page: &Page, access: &Access, searched: &str) -> Markup {
         let here = self.here.as_ref().filter(|_| access.refusal().is_none());
         let place = here.map(|here| format!("{} – ", here.name));
         html! {
@@ -103,9 +106,10 @@ impl Frame {
                     a.skip href="#content" { "Skip to the content" }
                     header {
                         a.name href="overview" { "venturi" }
-                        @if access.refusal().is_none() { (self.navigation(page, access)) }
+                        @if access.refusal().is_none() { (self.navigation(page, access, searched)) }
                         @if let Some(user) = access.user() { span.user { (user) } }
                     }
+                    p #offline.failure role="alert" hidden {}
                     main #content data-refreshes[page.refreshes] {
                         h1 { (page.title) }
                         (page.body)
@@ -115,7 +119,7 @@ impl Frame {
         }
     }
 
-    fn navigation(&self, page: &Page, access: &Access) -> Markup {
+    fn navigation(&self, page: &Page, access: &Access, searched: &str) -> Markup {
         let is_listed = PAGES.iter().any(|(name, _)| *name == page.name);
         html! {
             @if !self.places.is_empty() {
@@ -128,6 +132,14 @@ impl Frame {
                             a href=(name) aria-current=[(name == page.name).then_some("page")] { (title) }
                         }
                     }
+                }
+                form.search method="get" action="search" role="search" {
+                    label {
+                        span.unseen { "Find jobs" }
+                        input type="search" name="text" value=(searched) required
+                            placeholder=(if access.shows_payloads() { "ID, key, lane or value" } else { "ID, key or lane" });
+                    }
+                    button { "Search" }
                 }
             }
         }

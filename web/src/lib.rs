@@ -1,6 +1,6 @@
 //! A dashboard for venturi job queues, as routes for your own [axum] application.
 //!
-//! It shows the jobs of each kind, every run of a job, workers, limits, schedules, and what the doctor finds. Operators can
+//! It shows what is failing, finds jobs, and has the timeline of each. It also shows workers, limits, schedules, and what the doctor finds. Operators can
 //! retry, cancel, delete and enqueue jobs, pause kinds, and change limits and schedules. It needs no JavaScript, but with it the
 //! numbers refresh.
 //!
@@ -25,7 +25,7 @@
 //!     Some(_) => Access::look(),
 //!     None => Access::nothing(),
 //! });
-//! let application = axum::Router::new().nest("/queue", dashboard);
+//! let application = axum::Router::new().nest_service("/queue", dashboard);
 //! # Ok(application)
 //! # }
 //! ```
@@ -39,12 +39,15 @@ mod bulk;
 mod chart;
 mod failure;
 mod frame;
+mod list;
 mod page;
 mod pages;
 mod part;
 mod places;
 mod table;
 mod text;
+mod ticked;
+mod timeline;
 mod visit;
 mod which;
 
@@ -61,7 +64,9 @@ pub use access::Access;
 use frame::Frame;
 use visit::Site;
 
-/// The pages of the dashboard. Nest them under any path of your application.
+/// The pages of the dashboard. Mount them under any path of your application with `nest_service`.
+///
+/// `nest` also works, but not with a slash behind the path, and not in a router that still needs its state.
 ///
 /// `access` decides for each request what it may do. It sees the headers, and what your middleware has put into the
 /// extensions.
@@ -102,7 +107,7 @@ pub fn router_of<Name: Into<String>>(
     let queues: pages::all::Queues = places.into_iter().zip(queues).collect();
     let all = queues.iter().fold(Router::new(), |all, (place, queue)| {
         let here = Frame { here: Some(place.clone()), ..frame.clone() };
-        all.nest(&format!("/{}", place.folder), pages(queue.clone(), &here))
+        all.nest_service(&format!("/{}", place.folder), pages(queue.clone(), &here))
     });
     let first = Router::new().route("/", get(frame::to_first_page)).route("/overview", get(pages::all::show));
     all.merge(framed(first.with_state(Arc::new(queues)), &frame))
@@ -115,6 +120,9 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/", get(frame::to_first_page))
         .route("/overview", get(pages::overview::show))
         .route("/jobs", get(pages::jobs::show))
+        .route("/failures", get(pages::failures::show))
+        .route("/search", get(pages::search::show))
+        .route("/ticked", post(ticked::change))
         .route("/job", get(pages::job::show).post(actions::change_job))
         .route("/enqueue", get(pages::enqueue::show).post(actions::enqueue))
         .route("/change", get(pages::change::show).post(bulk::change))

@@ -8,18 +8,27 @@ use crate::which::Which;
 
 /// A request begins nothing more after this time.
 const LENGTH: Duration = Duration::from_millis(300);
+/// The same for one that only reads, so that each page comes within 200 ms.
+const LENGTH_OF_READING: Duration = Duration::from_millis(50);
 
 /// The work of one request.
-pub(crate) struct Part(Instant);
+pub(crate) struct Part {
+    began: Instant,
+    length: Duration,
+}
 
 impl Part {
     #[expect(clippy::disallowed_methods, reason = "only the length of a request depends on it")]
     pub(crate) fn begin() -> Self {
-        Self(Instant::now())
+        Self { began: Instant::now(), length: LENGTH }
+    }
+
+    pub(crate) fn of_reading() -> Self {
+        Self { length: LENGTH_OF_READING, ..Self::begin() }
     }
 
     pub(crate) fn is_over(&self) -> bool {
-        self.0.elapsed() >= LENGTH
+        self.began.elapsed() >= self.length
     }
 }
 

@@ -1,36 +1,98 @@
-// Reads the page again every two seconds, while somebody sees it and nobody uses a form in it.
+// Reads the page again every two seconds, while somebody sees it. What the user has typed, opened or scrolled stays.
 "use strict";
 
 const PAUSE = 2000;
 const LONGEST_PAUSE = 60000;
+const LONGEST_PAUSE_OFFLINE = 10000;
+const PATIENCE = 15000;
 
 // A page that takes the server long is read less often, so that it costs a twentieth of the time at most.
 const SHARE = 20;
 
 const content = () => document.getElementById("content");
 
-const isBusy = () => document.hidden
-    || content().contains(document.activeElement) && document.activeElement.matches("input, select, textarea, button")
+// A tick must not move to another job, or leave the page with its job.
+const isBusy = () => content().contains(document.activeElement) && document.activeElement.matches("input, select, textarea, button")
+    || content().querySelector("td :checked, th :checked") !== null
     || !document.getSelection().isCollapsed;
+
+// The user's changes by the key of their element. They outlast a page that only says that the database is away.
+const changes = new Map();
+const CHANGEABLE = "input:not([type=hidden]), select, textarea, details, .table, pre";
+
+// Names an element by what it is for, because its place may change.
+function keyOf(element) {
+    const hidden = scope => [...scope?.querySelectorAll("[type=hidden]") ?? []].map(it => it.value);
+    const purpose = element.matches(".table") ? [element.querySelector("thead th").textContent, element.querySelector("thead th + th")?.textContent]
+        : element.matches("pre") ? [element.previousElementSibling?.textContent]
+        : element.matches("details") ? hidden(element)
+        : [element.form?.getAttribute("action"), hidden(element.form), element.name, element.type === "checkbox" && element.value];
+    return JSON.stringify([element.tagName, ...purpose]);
+}
+
+function remember() {
+    for (const element of content().querySelectorAll(CHANGEABLE)) {
+        const { scrollLeft, scrollTop, open, value, checked } = element;
+        const usual = element.options ? [...element.options].find(it => it.defaultSelected) ?? element.options[0] : null;
+        changes.set(keyOf(element), {
+            scrollLeft,
+            scrollTop,
+            ...open && { open },
+            ...value !== (usual ? usual.value : element.defaultValue) && element.type !== "checkbox" && { value },
+            ...checked !== element.defaultChecked && { checked },
+        });
+    }
+}
+
+function show(page) {
+    const { scrollX, scrollY } = window;
+    remember();
+    content().replaceWith(page.getElementById("content"));
+    document.title = page.title;
+    for (const element of content().querySelectorAll(CHANGEABLE)) {
+        Object.assign(element, changes.get(keyOf(element)));
+    }
+    scrollTo(scrollX, scrollY);
+}
+
+// Fails unless the dashboard itself has answered. A proxy may send an error page or a login instead.
+async function read(address, options) {
+    const response = await fetch(address, { headers: { "accept": "text/html" }, ...options });
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    if (!page.getElementById("offline")) {
+        throw new Error(`the status is ${response.status}`);
+    }
+    return page;
+}
+
+let lastAnswer = new Date();
+
+function setOnline(isOnline) {
+    const offline = document.getElementById("offline");
+    lastAnswer = isOnline ? new Date() : lastAnswer;
+    offline.textContent = isOnline ? "" : `The dashboard's server does not answer. Its last answer came at ${lastAnswer.toLocaleTimeString()}.`;
+    offline.hidden = isOnline;
+}
+
+let shown = content().innerHTML;
 
 async function refresh(pause) {
     let next = PAUSE;
-    if (content().hasAttribute("data-refreshes") && !isBusy()) {
+    if (content().hasAttribute("data-refreshes") && !document.hidden) {
         const began = performance.now();
         try {
-            const response = await fetch(location.href, { headers: { "accept": "text/html" } });
-            const page = new DOMParser().parseFromString(await response.text(), "text/html");
-            const fresh = page.getElementById("content");
-            if (fresh && !isBusy() && fresh.innerHTML !== content().innerHTML) {
-                // The sentence about the last change stays until the user goes on.
-                content().replaceWith(fresh);
-                document.title = page.title;
+            const page = await read(location.href, { signal: AbortSignal.timeout(PATIENCE) });
+            const fresh = page.getElementById("content").innerHTML;
+            setOnline(true);
+            if (!isBusy() && fresh !== shown) {
+                shown = fresh;
+                show(page);
                 goOn();
             }
             next = Math.min(Math.max(PAUSE, SHARE * (performance.now() - began)), LONGEST_PAUSE);
         } catch {
-            // The server is away. Ask less often until it is back.
-            next = Math.min(pause * 2, LONGEST_PAUSE);
+            setOnline(false);
+            next = Math.min(pause * 2, LONGEST_PAUSE_OFFLINE);
         }
     }
     setTimeout(refresh, next, next);
@@ -47,23 +109,22 @@ async function goOn() {
     button.disabled = true;
     try {
         const fields = new URLSearchParams(new FormData(form));
-        const response = form.method === "get"
-            ? await fetch(`${form.action}?${fields}`)
-            : await fetch(form.action, { method: "POST", body: fields });
-        const page = new DOMParser().parseFromString(await response.text(), "text/html");
-        const [next, whole] = ["part", "content"].map(id => page.getElementById(id));
+        const page = form.method === "get"
+            ? await read(`${form.action}?${fields}`)
+            : await read(form.action, { method: "POST", body: fields });
+        const next = page.getElementById("part");
         if (next) {
             // The rest of the page stays, so that its buttons can be used all the time.
             part.replaceWith(next);
             goOn();
         } else {
-            whole.tabIndex = -1;
-            content().replaceWith(whole);
-            document.title = page.title;
-            whole.focus();
+            show(page);
+            content().tabIndex = -1;
+            content().focus({ preventScroll: true });
         }
     } catch {
-        // The server is away. The user can go on by hand.
+        // The user can go on by hand.
+        setOnline(false);
         button.disabled = false;
     }
 }

@@ -8,6 +8,11 @@ pub(crate) enum Column {
     Number(&'static str),
 }
 
+/// A table whose rows become cards on a narrow screen, so that nothing is out of sight. A cell names itself there with `data-label`.
+pub(crate) fn cards(caption: Option<&str>, columns: impl IntoIterator<Item = Column>, rows: Markup) -> Markup {
+    html! { div.cards { (table(caption, columns, rows)) } }
+}
+
 pub(crate) fn table(caption: Option<&str>, columns: impl IntoIterator<Item = Column>, rows: Markup) -> Markup {
     let head = |column| match column {
         Column::Text(title) => html! { th scope="col" { (title) } },

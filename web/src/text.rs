@@ -29,6 +29,22 @@ pub(crate) fn age(time: Duration) -> String {
     whole.split(' ').take(2).collect::<Vec<_>>().join(" ")
 }
 
+/// As [`age`], but also for a short time.
+pub(crate) fn length(time: Duration) -> String {
+    match time.as_millis() {
+        0 => "<1ms".to_owned(),
+        milliseconds @ 1..1_000 => format!("{milliseconds}ms"),
+        1_000..10_000 => format!("{:.1}s", time.as_secs_f64()),
+        _ => age(time),
+    }
+}
+
+/// The first letters of a text, as many as fit into a line.
+pub(crate) fn short(text: &str) -> String {
+    const LONGEST: usize = 120;
+    text.chars().take(LONGEST).chain(text.chars().nth(LONGEST).map(|_| '…')).collect()
+}
+
 pub(crate) fn none() -> Markup {
     html! { span.none { "–" } }
 }
@@ -97,6 +113,8 @@ mod tests {
     fn numbers_and_times_are_easy_to_read() {
         assert_eq!([0, 999, 1_000, 1_234_567].map(number), ["0", "999", "1,000", "1,234,567"]);
         assert_eq!(age(Duration::from_millis(93_784_500)), "1day 2h");
+        let lengths = [0, 999, 1_250, 61_000].map(|it| length(Duration::from_millis(it)));
+        assert_eq!(lengths, ["<1ms", "999ms", "1.2s", "1m 1s"]);
         assert_eq!(when(UNIX_EPOCH + Duration::from_secs(TOO_LATE)).into_string(), "out of range");
         assert!(when(UNIX_EPOCH).into_string().contains("1970-01-01 00:00:00"));
     }

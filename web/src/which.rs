@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use serde::Deserialize;
-use venturi::{JobFilter, JobId, JobStatus};
+use venturi::{JobFilter, JobId, JobStatus, PendingState};
 
 use crate::failure::Failure;
 use crate::pages::job::id_of;
@@ -16,10 +16,14 @@ pub(crate) const STATUSES: [JobStatus; 5] =
 pub(crate) struct Which {
     pub(crate) kind: String,
     pub(crate) status: String,
+    /// Of pending jobs.
+    pub(crate) state: String,
     pub(crate) lane: String,
     pub(crate) key: String,
     /// A part of the last note or error.
     pub(crate) note: String,
+    /// The pattern of a group of failures.
+    pub(crate) error: String,
     /// The number of the job whose children they are.
     pub(crate) parent: String,
     /// Where the page begins.
@@ -30,6 +34,15 @@ impl Which {
     pub(crate) fn of(kind: &str, status: Option<JobStatus>) -> Self {
         let status = status.map_or("", JobStatus::as_str).to_owned();
         Self { kind: kind.to_owned(), status, ..Self::default() }
+    }
+
+    pub(crate) fn in_state(kind: &str, state: PendingState) -> Self {
+        Self { state: state.to_string(), ..Self::of(kind, None) }
+    }
+
+    /// The status of all these jobs. Empty means any.
+    pub(crate) fn status(&self) -> &str {
+        if self.status.is_empty() && !self.state.is_empty() { JobStatus::Pending.as_str() } else { &self.status }
     }
 
     pub(crate) fn children_of(parent: JobId) -> Self {
@@ -46,6 +59,12 @@ impl Which {
             let known = STATUSES.into_iter().find(|status| status.as_str() == self.status);
             let unknown = || Failure::of_input(format!("There is no status {:?}.", self.status));
             filter = filter.status(known.ok_or_else(unknown)?);
+        }
+        if !self.state.is_empty() {
+            filter = filter.state(self.state.parse()?);
+        }
+        if !self.error.is_empty() {
+            filter = filter.error(&self.error);
         }
         if !self.kind.is_empty() {
             filter = filter.kind(&self.kind);
@@ -71,13 +90,15 @@ impl Which {
     }
 
     fn fields(&self) -> Vec<(&'static str, &String)> {
-        let Self { kind, status, lane, key, note, parent, after } = self;
+        let Self { kind, status, state, lane, key, note, error, parent, after } = self;
         let fields = [
             ("kind", kind),
             ("status", status),
+            ("state", state),
             ("lane", lane),
             ("key", key),
             ("note", note),
+            ("error", error),
             ("parent", parent),
             ("after", after),
         ];
@@ -86,11 +107,12 @@ impl Which {
 
     /// The words for these jobs, such as `dead jobs of mail`.
     pub(crate) fn words(&self) -> String {
-        let status = if self.status.is_empty() { String::new() } else { format!("{} ", self.status) };
+        let status = if self.state.is_empty() { &self.status } else { &self.state };
+        let status = if status.is_empty() { String::new() } else { format!("{status} ") };
         let part = |before: &str, text: &str| if text.is_empty() { String::new() } else { format!("{before}{text}") };
         let (kind, lane) = (part(" of ", &self.kind), part(" in lane ", &self.lane));
         let (key, note) = (part(" with key ", &self.key), part(" with the note ", &self.note));
-        let parent = part(" whose parent is job ", &self.parent);
-        format!("{status}jobs{kind}{lane}{key}{note}{parent}")
+        let (error, parent) = (part(" with the error ", &self.error), part(" whose parent is job ", &self.parent));
+        format!("{status}jobs{kind}{lane}{key}{note}{error}{parent}")
     }
 }

@@ -24,6 +24,29 @@ SELECT date_trunc('minute', now()) - i * interval '1 min', k.kind, round(k.most 
   CASE WHEN k.kind = 'charge_card' AND i BETWEEN 8 AND 19 THEN 1 + i % 2 ELSE 0 END
 FROM generate_series(1, 59) i, (VALUES ('send_email', 140), ('sync_account', 60), ('charge_card', 45)) k (kind, most);
 INSERT INTO venturi.worker (name, version, kinds, slots, expires_at)
-VALUES ('web-1:4711:k3f', '0.1.0 (schema 13)', '{send_email,sync_account}', 16, now() + interval '1 hour');
+VALUES ('web-1:4711:k3f', '0.1.0 (schema 18)', '{order,send_email,sync_account,webhook}', 16, now() + interval '1 hour');
 INSERT INTO venturi.declaration (kind, worker, names, per_lane)
-VALUES ('send_email', 'web-1:4711:k3f', '{send_email}', NULL), ('sync_account', 'web-1:4711:k3f', '{sync_account}', 3);
+VALUES ('order', 'web-1:4711:k3f', '{order}', NULL), ('webhook', 'web-1:4711:k3f', '{webhook}', NULL),
+  ('send_email', 'web-1:4711:k3f', '{send_email}', NULL), ('sync_account', 'web-1:4711:k3f', '{sync_account}', 3);
+-- Webhooks that are retrying, and order 7, which waits for its parcels or a signal.
+INSERT INTO venturi.live (id, kind, state, visible_at, run_count, failure_count, payload)
+SELECT 200000 + i, 'webhook', 1, now() + i * interval '1 min', 3, 3, json_build_object('invoice', 900 + i) FROM generate_series(1, 12) i;
+INSERT INTO venturi.journal (job_id, run_no, event, claimed_by, claimed_at, note)
+SELECT 200000 + i, 3, 6, 'web-1:4711:k3f', now() - interval '1 s',
+  CASE WHEN i <= 9 THEN format('the endpoint of invoice %s answered 503', 900 + i) ELSE 'timed out after 10s' END
+FROM generate_series(1, 12) i;
+INSERT INTO venturi.live (id, kind, state, created_at, visible_at, run_count, payload)
+VALUES (300000, 'order', 1, now() - interval '2 h', now() + interval '36500 days', 2, '{"order": 7, "customer": "ada@example.org"}');
+INSERT INTO venturi.journal (job_id, run_no, event, claimed_by, claimed_at, at, note, attachment, waits)
+SELECT 300000, run, event, CASE event WHEN 7 THEN 'web-1:4711:k3f' END, now() - began::interval, now() - at::interval, note,
+  result::json, waits::jsonb
+FROM (VALUES (1, 13, NULL, '01:59:59.9', 'reserve', '{"shelf": "B4"}', NULL), (1, 13, NULL, '01:59:58.7', 'charge', '"receipt-4711"', NULL),
+  (1, 7, '02:00:00', '01:59:58.6', NULL, NULL, '[{"for": "signal", "name": "paid", "seconds": 86400}]'),
+  (1, 14, NULL, '00:40:00', 'paid', 'true', NULL), (2, 15, NULL, '00:39:59.8', 'parcels', '[300001, 300006, 6]', NULL),
+  (2, 7, '00:39:59.9', '00:39:59.7', NULL, NULL, '[{"for": "signal", "name": "recalled"}, {"for": "children", "name": "parcels"}]'))
+  e (run, event, began, at, note, result, waits);
+INSERT INTO venturi.live (id, kind, payload, parent) SELECT 300000 + i, 'parcel', json_build_object('parcel', i), 300000 FROM generate_series(5, 6) i;
+INSERT INTO venturi.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, kind, claimed_by, payload, note, parent)
+SELECT 300000 + i, now(), now(), 1, i / 4, 1, 3 + i / 4, 3 + i / 4, 'parcel', 'web-2:912:x9a', json_build_object('parcel', i),
+  CASE i WHEN 4 THEN 'the address is unknown' END, 300000
+FROM generate_series(1, 4) i;

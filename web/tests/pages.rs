@@ -296,7 +296,7 @@ async fn viewers_strangers_and_other_sites_change_nothing() {
     let pause = [("kind", "mail"), ("to", "pause")];
     let refused = place.post("viewer", "kind", &pause).await;
     assert!(refused.status == StatusCode::FORBIDDEN && refused.text.contains("not change"), "{}", refused.text);
-    assert!(!place.get("viewer", "overview").await.text.contains("<form"), "it has no buttons");
+    assert!(!place.get("viewer", "overview").await.text.contains("method=\"post\""), "it has no buttons");
     let stranger = Request::get("/admin/queue/overview").body(Body::empty()).expect("a request");
     let refused = place.ask(stranger).await;
     assert!(refused.status == StatusCode::FORBIDDEN && !refused.text.contains("Overview"), "{}", refused.text);
@@ -312,6 +312,11 @@ async fn the_first_address_leads_to_the_overview_under_any_path() {
     let place = Place::new("first").await;
     let first = Request::get("/admin/queue").header("x-user", "ada").body(Body::empty()).expect("a request");
     assert_eq!(place.ask(first).await.to, "queue/overview");
+    assert_eq!(place.get("ada", "").await.to, "overview", "with a slash behind the path");
+    // This is how earlier releases were mounted.
+    let nested = axum::Router::new().nest("/queue", venturi_web::router(place.queue.clone(), shared::access));
+    let page = Request::get("/queue/overview").header("x-user", "ada").body(Body::empty()).expect("a request");
+    assert_eq!(nested.oneshot(page).await.expect("an answer").status(), StatusCode::OK);
     let style = Request::get("/admin/queue/style.css").body(Body::empty()).expect("a request");
     assert_eq!(place.ask(style).await.status, StatusCode::OK);
 }
@@ -367,13 +372,13 @@ async fn a_workflow_shows_its_family_and_all_its_waits_as_text() {
                  or the children <code>parts</code>";
     for (page, says) in [
         ("job?id=1", waits),
-        ("job?id=1", "<a href=\"jobs?parent=1\">2 jobs</a>"),
+        ("job?id=1", "<a href=\"jobs?parent=1\">0 of 2 done</a>"),
         ("job?id=2", "<a href=\"job?id=1\">Job 1</a>"),
         ("job?id=4", "End the sleep"),
         ("job?id=4", "<dt>Due</dt>"),
         ("jobs", waits),
         ("jobs", "Waits for the end of the sleep <code>night</code>"),
-        ("jobs?parent=1", "<td><a href=\"job?id=1\">1</a></td>"),
+        ("jobs?parent=1", "\"Parent\"><a href=\"job?id=1\">1</a></td>"),
     ] {
         let shown = place.get("ada", page).await.text;
         assert!(shown.contains(says) && !shown.contains("<script>alert"), "{page}: {says}: {shown}");
@@ -436,4 +441,53 @@ async fn a_signal_is_sent_by_kind_and_once_key() {
         assert_eq!(to, format!("signal_key?done={done}"));
         assert!(place.get("ada", &to).await.text.contains("role=\"status\""));
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn hidden_payloads_are_neither_listed_nor_searched_nor_shown_as_results() {
+    let place = Place::new("hidden").await;
+    place.execute(&include_str!("example.sql").replace("venturi.", "{schema}."));
+    for (page, secret) in [
+        ("jobs", "ada@example.org"),
+        ("search?text=300000", "ada@example.org"),
+        ("search?text=ada", "job?id=300000"),
+        ("job?id=300000", "receipt-4711"),
+        ("job?id=300000", "<code>true</code>"),
+    ] {
+        assert!(place.get("viewer", page).await.text.contains(secret), "{page}");
+        let hidden = place.get("guest", page).await;
+        assert!(hidden.status == StatusCode::OK && !hidden.text.contains(secret), "{page}: {}", hidden.text);
+    }
+    assert!(place.get("guest", "search?text=bolt").await.text.contains("sync_account"), "lanes are searched");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_ticked_jobs_are_changed_and_no_sleep_is_ended() {
+    let place = family("ticked").await;
+    let done = place.post("ada", "ticked", &[("id", "4"), ("id", "5"), ("what", "run")]).await.text;
+    assert!(done.contains("Job 4</a> goes on waiting") && done.contains("Job 5</a> is ready"), "{done}");
+    for wrong in
+        [&[("what", "cancel")][..], &[("id", "2"), ("id", "x"), ("what", "cancel")], &[("id", "2"), ("what", "delete")]]
+    {
+        assert_eq!(place.post("ada", "ticked", wrong).await.status, StatusCode::BAD_REQUEST, "{wrong:?}");
+    }
+    let jobs = place.queue.jobs(JobFilter::new()).await.expect("jobs").jobs;
+    let states = Vec::from_iter(jobs.iter().filter_map(|job| job.pending_state).map(|state| state.as_str()));
+    assert_eq!(states, ["ready", "sleeping", "delayed", "delayed", "waiting"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_healthy_kind_stays_in_the_overview_and_the_last_minute_includes_the_present() {
+    let place = Place::new("healthy").await;
+    place.execute(
+        "INSERT INTO {schema}.throughput VALUES (now() - interval '20 min', 'welcome', 1, 0, 0), (now() - interval '5 h', 'nightly', 4, 0, 0);
+         INSERT INTO {schema}.worker (name, version, kinds, expires_at) VALUES ('w', '1', '{idle}', now() + interval '1 h');
+         INSERT INTO {schema}.declaration (kind, worker, names) VALUES ('idle', 'w', '{idle}');
+         INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, kind, claimed_by)
+         SELECT i, now(), now(), 1, 0, 1, 3, 3, 'busy', 'w' FROM generate_series(1, 21) i",
+    );
+    let page = place.get("ada", "overview").await.text;
+    assert!(page.contains("kind=welcome") && page.contains("kind=idle") && !page.contains("nightly"), "{page}");
+    assert!(page.contains("Ended last minute</dt><dd>21<"), "{page}");
+    assert!(place.get("ada", "overview?period=day").await.text.contains("Runs in the last day: 5 completed"));
 }

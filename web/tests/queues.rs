@@ -152,6 +152,6 @@ fn excerpts(queue: Queue, north: Queue, south: Queue) {
         Some(_) => Access::look(),
         None => Access::nothing(),
     });
-    let app = Router::new().nest("/queue", dashboard);
+    let app: Router = Router::new().nest_service("/queue", dashboard);
     let dashboard = venturi_web::router_of([("north", north), ("south", south)], access);
 }

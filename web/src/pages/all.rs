@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
+use axum::extract::{Query, State};
 use futures_util::future::join_all;
 use maud::{Markup, html};
 use venturi::r#async::Queue;
 use venturi::{Error, JobStatus, KindStats, Stats, Throughput};
 
-use super::overview::{MOST, sum, sums};
-use crate::chart::LastHour;
+use super::overview::{Asked, MOST, runs, sum, sums};
+use crate::chart::{Chart, Period};
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
@@ -24,21 +24,21 @@ pub(crate) type Queues = Vec<(Place, Queue)>;
 
 type Numbers = Result<(Stats, Vec<Throughput>), Error>;
 
-pub(crate) async fn show(State(queues): State<Arc<Queues>>) -> Shown {
+pub(crate) async fn show(State(queues): State<Arc<Queues>>, Query(Asked { period, .. }): Query<Asked>) -> Shown {
     // At the same time, so that a server that is away delays the page only once.
-    let numbers = join_all(queues.iter().map(|(_, queue)| numbers(queue))).await;
+    let numbers = join_all(queues.iter().map(|(_, queue)| numbers(queue, period))).await;
     let whole = whole(numbers.iter().flatten().map(|(stats, _)| stats));
     let body = html! {
         @if let Some(whole) = &whole {
-            (sums(whole))
-            (LastHour::of(whole.at, numbers.iter().flatten().flat_map(|(_, throughput)| throughput)).large())
+            (sums(whole, None))
+            (Chart::of(period, whole.at, numbers.iter().flatten().flat_map(|(_, throughput)| throughput)).large())
         }
         @let columns = [
             Text("Queue"), Number("Ready"), Number("Running"), Number("Scheduled"), Number("Dead"),
-            Text("Oldest ready"), Text("Last hour"),
+            Text("Oldest ready"), Text(period.pick("Last hour", "Last day")),
         ];
         (table(Some("Queues"), columns, html! {
-            @for ((place, _), numbers) in queues.iter().zip(numbers) { (row(place, numbers)) }
+            @for ((place, _), numbers) in queues.iter().zip(numbers) { (row(place, numbers, period)) }
         }))
         @if let Some(whole) = whole { p.small { "Counted at " (when(whole.at)) " UTC." } }
     };
@@ -55,11 +55,11 @@ fn whole<'a>(queues: impl Iterator<Item = &'a Stats> + Clone) -> Option<Stats> {
     Some(whole)
 }
 
-async fn numbers(queue: &Queue) -> Numbers {
-    Ok((queue.stats_up_to(MOST).await?, queue.throughput().await?))
+async fn numbers(queue: &Queue, period: Period) -> Numbers {
+    Ok((queue.stats_up_to(MOST).await?, runs(queue, period).await?))
 }
 
-fn row(place: &Place, numbers: Numbers) -> Markup {
+fn row(place: &Place, numbers: Numbers, period: Period) -> Markup {
     let link = |page: &str| format!("{}/{page}", place.folder);
     let jobs = |stats: &Stats, of: fn(&KindStats) -> u64, status: JobStatus| {
         html! {
@@ -78,7 +78,7 @@ fn row(place: &Place, numbers: Numbers) -> Markup {
                     (jobs(&stats, |it| it.ready, JobStatus::Pending)) (jobs(&stats, |it| it.claimed, JobStatus::Claimed))
                     (jobs(&stats, |it| it.scheduled, JobStatus::Pending)) (jobs(&stats, |it| it.dead, JobStatus::Dead))
                     td { @if let Some(oldest) = stats.total().oldest_ready { (age(oldest)) } @else { (none()) } }
-                    td { (LastHour::of(stats.at, &throughput).bars()) }
+                    td { (Chart::of(period, stats.at, &throughput).bars()) }
                 }
                 // Its own page says what to do.
                 Err(error) => td colspan="6" { span.badge.error { (Failure::from(error).title()) } }

@@ -44,6 +44,16 @@ impl What {
         }
     }
 
+    /// The words of the button below a list.
+    pub(crate) fn ticked(self) -> &'static str {
+        match self {
+            Self::Requeue => "Requeue ticked",
+            Self::Run => "Run ticked now",
+            Self::Cancel => "Cancel ticked",
+            Self::Delete => "Delete ticked",
+        }
+    }
+
     fn question(self) -> (&'static str, &'static str) {
         match self {
             Self::Requeue => ("Run these jobs again?", "Requeue them"),
@@ -54,12 +64,15 @@ impl What {
     }
 
     /// More to know before the answer.
-    fn warning(self) -> Option<&'static str> {
+    fn warning(self, which: &Which) -> Option<&'static str> {
         match self {
+            Self::Run if which.state == "retrying" || !which.error.is_empty() => None,
             Self::Delete => Some(
                 "This can't be undone. Their payloads and journals go, too. If one of them has stopped its lane, the lane goes on.",
             ),
-            Self::Run => Some("Workflows that sleep, or wait for a signal or children, go on waiting."),
+            Self::Run => Some(
+                "Delayed jobs start, too, unless the state is retrying. Workflows that sleep, or wait for a signal or children, go on waiting.",
+            ),
             Self::Requeue | Self::Cancel => None,
         }
     }
@@ -82,7 +95,7 @@ impl What {
     }
 
     pub(crate) fn filter(self, which: &Which) -> Result<JobFilter, Failure> {
-        let statuses = self.statuses(&which.status);
+        let statuses = self.statuses(which.status());
         if statuses.is_empty() {
             return Err(Failure::of_input("This can't be done with jobs of this status. Choose another one."));
         }
@@ -92,7 +105,7 @@ impl What {
 
     /// The words for these jobs, such as `pending or claimed jobs of mail`.
     pub(crate) fn words(self, which: &Which) -> String {
-        let statuses: Vec<&str> = self.statuses(&which.status).into_iter().map(JobStatus::as_str).collect();
+        let statuses: Vec<&str> = self.statuses(which.status()).into_iter().map(JobStatus::as_str).collect();
         Which { status: statuses.join(" or "), ..which.clone() }.words()
     }
 }
@@ -148,7 +161,7 @@ fn confirm(what: What, button: &str, fields: &[(&str, String)], which: &Which) -
         form method="post" action="change" {
             @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
             (which.hidden())
-            @if let Some(warning) = what.warning() { p { (warning) } }
+            @if let Some(warning) = what.warning(which) { p { (warning) } }
             p { "Jobs that are enqueued from now on are not included." }
             button.strong { (button) }
         }
@@ -162,7 +175,7 @@ async fn newest_of(visit: &Visit) -> Result<i64, Failure> {
 
 /// Counts on for a moment. Returns the number so far, and where to go on if there may be more.
 async fn count(visit: &Visit, filter: JobFilter, counted: u64) -> Result<(u64, Option<String>), Failure> {
-    let (mut filter, mut jobs, part) = (filter.limit(1_000), counted, Part::begin());
+    let (mut filter, mut jobs, part) = (filter.limit(1_000), counted, Part::of_reading());
     loop {
         let page = visit.queue().jobs(filter.clone()).await?;
         jobs += (page.jobs.len() + page.unreadable.len()) as u64;

@@ -1,18 +1,17 @@
-//! One job: what it is, what it waits for, and each of its runs.
+//! One job: what it is, what it waits for, and its timeline.
 
 use axum::extract::Query;
 use maud::{Markup, html};
-use venturi::{JobId, JobInfo, JobStatus, JournalEntry, WaitsFor};
+use venturi::{ChildCounts, JobId, JobInfo, JobStatus, PendingState, WaitsFor};
 
-use super::jobs::badge;
 use super::{button, notice, question};
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::list::badges;
 use crate::page::Page;
-use crate::table::Column::{Number, Text};
-use crate::table::table;
-use crate::text::{none, number, pretty, when, when_known};
+use crate::text::{pretty, when, when_known};
+use crate::timeline::timeline;
 use crate::visit::Visit;
 use crate::which::Which;
 
@@ -21,7 +20,7 @@ pub(crate) struct Asked {
     #[serde(default)]
     id: String,
     done: Option<String>,
-    /// Where the page of the journal begins.
+    /// Where the page of the timeline begins.
     after: Option<String>,
 }
 
@@ -29,12 +28,17 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let id = id_of(&asked.id)?;
     let job = visit.queue().job(id).await?.ok_or_else(|| Failure::no_job(id))?;
     let after = asked.after.as_deref().map(str::parse).transpose()?;
-    let journal = visit.queue().journal(id, after).await?;
+    let past = visit.queue().timeline(id, after).await?;
     let body = html! {
         (notice(asked.done.as_deref()))
-        (facts(&job))
+        (facts(&job, past.children))
         (actions(&visit.access, &job))
         (signals(&visit.access, &job))
+        section {
+            h2 { "Timeline" }
+            (timeline(&visit.access, &past.spans))
+            @if let Some(next) = past.next { p { a href={ "job?id=" (id) "&after=" (next) } { "Later steps and runs" } } }
+        }
         @if visit.access.shows_payloads() {
             @for (title, json) in
                 [("Payload", job.payload_json()), ("Carry", job.carry_json()), ("Attachment", job.attachment_json())]
@@ -42,12 +46,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
                 @if let Some(json) = json { section { h2 { (title) } pre { code { (pretty(json)) } } } }
             }
         } @else {
-            p.small { "The payload is hidden." }
-        }
-        section {
-            h2 { "Runs" }
-            (runs(&journal.entries))
-            @if let Some(next) = journal.next { p { a href={ "job?id=" (id) "&after=" (next) } { "Later runs" } } }
+            p.small { "The payload is hidden. So are the results of steps and the values of signals." }
         }
     };
     Ok(Page { name: "jobs", title: format!("Job {id}"), refreshes: !job.status.is_finished(), body })
@@ -59,11 +58,12 @@ pub(crate) fn id_of(text: &str) -> Result<JobId, Failure> {
     text.trim().parse().map(|id: i64| JobId::from(id)).map_err(wrong)
 }
 
-fn facts(job: &JobInfo) -> Markup {
+fn facts(job: &JobInfo, children: ChildCounts) -> Markup {
     let of_kind = Which::of(&job.kind, None);
     html! {
         dl.facts {
-            dt { "Status" } dd { (badge(job.status)) }
+            dt { "Status" } dd { (badges(job)) }
+            @if let Some(error) = job.error() { dt { "Error" } dd.note { (error) } }
             @if let Some(words) = waits(job).or_else(|| job.waits_for.map(|what| waits_for(what, job))) {
                 dt { "Waits for" } dd { (words) }
             }
@@ -72,11 +72,15 @@ fn facts(job: &JobInfo) -> Markup {
                 dt { "Lane" } dd { a href=(Which { lane: lane.clone(), ..of_kind }.link("jobs")) { (lane) } }
             }
             @if let Some(parent) = job.parent { dt { "Parent" } dd { a href={ "job?id=" (parent) } { "Job " (parent) } } }
-            @if job.children > 0 {
+            @if children.total > 0 {
+                @let all = Which::children_of(job.id);
                 dt { "Children" }
-                dd { a href=(Which::children_of(job.id).link("jobs")) {
-                    (number(job.children.into())) @if job.children == 1 { " job" } @else { " jobs" }
-                } }
+                dd {
+                    a href=(all.link("jobs")) { (children) }
+                    @if children.dead > 0 {
+                        " " a.action href=(Which { status: JobStatus::Dead.to_string(), ..all }.link("jobs")) { "Show the dead" }
+                    }
+                }
             }
             dt { "Priority" } dd { (job.priority.as_str()) }
             dt { "Enqueued" } dd { (when(job.created_at)) }
@@ -90,13 +94,15 @@ fn facts(job: &JobInfo) -> Markup {
             dt { "Runs" } dd { (job.run_count) " (failures: " (job.failure_count) ")" }
             @if let Some(key) = &job.dedup_key { dt { "Dedup key" } dd { (key) } }
             @if let Some(trace) = &job.trace { dt { "Trace" } dd { code { (trace) } } }
-            @if let Some(note) = &job.note { dt { "Last note or error" } dd.note { (note) } }
+            @if let (Some(note), None, None) = (&job.note, job.error(), job.waits().next()) {
+                dt { "Last note or error" } dd.note { (note) }
+            }
         }
     }
 }
 
 /// All waits of a workflow. `None` means that it has none.
-pub(super) fn waits(job: &JobInfo) -> Option<Markup> {
+pub(crate) fn waits(job: &JobInfo) -> Option<Markup> {
     let words = |what| match what {
         WaitsFor::Signal => "the signal ",
         WaitsFor::Children => "the children ",
@@ -111,8 +117,11 @@ pub(super) fn waits(job: &JobInfo) -> Option<Markup> {
 }
 
 fn waits_for(what: WaitsFor, job: &JobInfo) -> Markup {
+    let is_retrying = job.pending_state == Some(PendingState::Retrying);
     match what {
-        WaitsFor::DueTime => html! { "its time" @if let Some(due) = job.due_time() { ", " (when(due)) } },
+        WaitsFor::DueTime => {
+            html! { (if is_retrying { "its next try" } else { "its time" }) @if let Some(due) = job.due_time() { ", " (when(due)) } }
+        }
         WaitsFor::PausedKind => html! { "its kind, which is paused" },
         WaitsFor::NewerWorker => html! { "a worker with a newer version of venturi" },
         WaitsFor::FullKind => html! { "the end of another job: as many of its kind run as may run" },
@@ -127,7 +136,9 @@ fn waits_for(what: WaitsFor, job: &JobInfo) -> Markup {
         }
         WaitsFor::EarlierJob => html! { "an earlier job of its lane, which runs in order" },
         WaitsFor::DeadJob => html! { "a decision: a dead job has stopped its lane. See " a href="limits" { "Limits" } },
-        WaitsFor::FreeWorker => html! { "a worker for its kind that has a free slot" },
+        WaitsFor::FreeWorker => {
+            html! { "a worker for its kind that has a free slot. See " a href="workers" { "Workers" } }
+        }
         other => html! { (other.as_str()) },
     }
 }
@@ -177,26 +188,5 @@ fn deleting(job: &JobInfo) -> &'static str {
         "This can't be undone. The payload and all runs go, too. If the job has stopped its lane, the lane goes on."
     } else {
         "This can't be undone. The payload and all runs go, too."
-    }
-}
-
-fn runs(entries: &[JournalEntry]) -> Markup {
-    html! {
-        @if entries.is_empty() {
-            p.empty { "No run has ended yet." }
-        } @else {
-            @let columns = [Number("Run"), Text("At"), Text("Event"), Text("Worker"), Text("Note or error")];
-            (table(None, columns, html! {
-                @for entry in entries {
-                    tr {
-                        td.number { (entry.run_count) }
-                        td { (when(entry.at)) }
-                        td { span class={ "badge " (entry.event.as_str()) } { (entry.event.as_str()) } }
-                        td { @if let Some(worker) = &entry.claimed_by { (worker) } @else { (none()) } }
-                        td.note.whole { (entry.note.as_deref().unwrap_or_default()) }
-                    }
-                }
-            }))
-        }
     }
 }

@@ -35,7 +35,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
         @if visit.access.user().is_some() { (form(&Fields::of(&asked, &all))) }
         section {
             h2 { "Largest lanes" }
-            @if lanes.is_empty() { p.empty { "No job has a lane." } } @else { (largest(&visit.access, &lanes, &all)) }
+            @if lanes.is_empty() { p.empty { "No lane has a job that is ready or running." } } @else { (largest(&visit.access, &lanes, &all)) }
         }
     };
     Ok(Page { name: "limits", title: "Limits".to_owned(), refreshes: asked.kind.is_none(), body })

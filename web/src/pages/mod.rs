@@ -4,12 +4,14 @@ pub(crate) mod all;
 pub(crate) mod change;
 pub(crate) mod doctor;
 pub(crate) mod enqueue;
+pub(crate) mod failures;
 pub(crate) mod job;
 pub(crate) mod jobs;
 pub(crate) mod limits;
 pub(crate) mod overview;
 pub(crate) mod schedule;
 pub(crate) mod schedules;
+pub(crate) mod search;
 pub(crate) mod signal_key;
 pub(crate) mod workers;
 

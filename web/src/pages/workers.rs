@@ -1,37 +1,49 @@
 //! The workers and their jobs.
 
 use maud::{Markup, html};
-use venturi::LiveWorker;
+use venturi::{LiveWorker, WorkerClaims};
 
 use crate::frame::Shown;
+use crate::list::badge;
 use crate::page::Page;
 use crate::table::Column::{Number, Text};
-use crate::table::table;
+use crate::table::cards;
 use crate::text::{age, none, number, when};
 use crate::visit::Visit;
+use crate::which::Which;
 
 pub(crate) async fn show(visit: Visit) -> Shown {
     let workers = visit.queue().workers().await?;
     let live = visit.queue().live_workers().await?;
+    let unserved = visit.queue().unserved_kinds().await?;
     let body = html! {
+        @if !unserved.is_empty() {
+            p.failure {
+                "These kinds have jobs, and no live worker runs them: "
+                @for (nth, kind) in unserved.iter().enumerate() {
+                    @if nth > 0 { ", " }
+                    a href=(Which::of(kind, None).link("jobs")) { (kind) }
+                }
+            }
+        }
         h2 { "Live workers" }
-        (live_workers(&live))
+        (live_workers(&live, &workers))
         h2 { "Running jobs" }
         @if workers.is_empty() {
             p.empty { "No worker runs a job at this moment." }
         } @else {
             @let columns = [Text("Worker"), Number("Jobs"), Text("Lease left"), Text("Longest run"), Text("Kinds")];
-            (table(None, columns, html! {
+            (cards(None, columns, html! {
                 @for it in &workers {
                     tr {
                         th scope="row" { (it.worker) }
-                        td.number { (number(it.claims)) }
-                        td {
+                        td.number data-label="Jobs" { (number(it.claims)) }
+                        td data-label="Lease left" {
                             @if let Some(left) = it.lease_left { (age(left)) } @else {
-                                span.badge.dead { "run out: " (number(it.expired)) }
+                                span.badge.dead { "expired: " (number(it.expired)) }
                             }
                         }
-                        td {
+                        td data-label="Longest run" {
                             @if let Some(run) = &it.oldest_run {
                                 (age(run.ran)) ", " a href={ "job?id=" (run.job) } { "job " (run.job) } " (" (run.kind) ")"
                             } @else { (none()) }
@@ -45,25 +57,30 @@ pub(crate) async fn show(visit: Visit) -> Shown {
     Ok(Page { name: "workers", title: "Workers".to_owned(), refreshes: true, body })
 }
 
-fn live_workers(workers: &[LiveWorker]) -> Markup {
+fn live_workers(workers: &[LiveWorker], claims: &[WorkerClaims]) -> Markup {
+    let jobs = |worker: &LiveWorker| claims.iter().find(|it| it.worker == worker.name).map_or(0, |it| it.claims);
     html! {
         @if workers.is_empty() {
             p.empty { "No worker has sent a heartbeat." }
         } @else {
             @let columns = [
-                Text("Worker"), Text("Version"), Number("Slots"), Text("Last seen"), Text("Kinds and their limits"),
+                Text("Worker"), Text("State"), Number("Jobs"), Number("Slots"), Text("Version"), Text("Last seen"),
+                Text("Kinds and their limits"),
             ];
-            (table(None, columns, html! {
+            (cards(None, columns, html! {
                 @for it in workers {
                     tr {
                         th scope="row" { (it.name) }
-                        td { (it.version) }
-                        td.number { @if let Some(slots) = it.slots { (number(slots.into())) } @else { (none()) } }
-                        td { (when(it.last_seen)) @if it.expired { " " span.badge.dead { "expired" } } }
+                        td.status { (badge(if it.expired { "expired" } else if jobs(it) > 0 { "busy" } else { "idle" })) }
+                        td.number data-label="Jobs" { (number(jobs(it))) }
+                        td.number data-label="Slots" { @if let Some(slots) = it.slots { (number(slots.into())) } @else { (none()) } }
+                        td data-label="Version" { (it.version) }
+                        td data-label="Last seen" { (when(it.last_seen)) }
                         td { @for kind in &it.kinds { div { (kind) } } }
                     }
                 }
             }))
+            p.small { "Workers report about once a minute. A killed one shows as expired after about three minutes." }
         }
     }
 }

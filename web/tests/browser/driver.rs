@@ -163,6 +163,11 @@ impl Tab {
         self.post("/goog/cdp/execute", json!({ "cmd": command, "params": parameters }));
     }
 
+    pub(crate) fn set_width(&self, width: u32) {
+        let screen = json!({ "width": width, "height": 740, "deviceScaleFactor": 1, "mobile": false });
+        self.tell("Emulation.setDeviceMetricsOverride", screen);
+    }
+
     /// Opens a page of the site, or any address.
     pub(crate) fn go(&self, page: &str) {
         let address = if page.contains("://") { page.to_owned() } else { format!("{}{page}", self.site) };
@@ -187,7 +192,7 @@ impl Tab {
 
     /// Clicks on a button or a link.
     pub(crate) fn click(&self, text: &str) {
-        let path = format!("(//main//button | //main//a | //main//summary)[normalize-space(.) = '{text}']");
+        let path = format!("(//button | //a | //main//summary)[normalize-space(.) = '{text}']");
         let command = || format!("/element/{}/click", self.find(&path));
         match self.browser.post(&command(), &json!({})) {
             Ok(_) => {}

@@ -40,6 +40,6 @@ return (async () => {
 // Links that differ only in a name or a number lead to the same page with other jobs.
 function shape(address) {
     const { pathname, searchParams } = new URL(address);
-    const parts = [...searchParams].map(([name, value]) => ["status", "what"].includes(name) ? `${name}=${value}` : name);
+    const parts = [...searchParams].map(([name, value]) => ["status", "state", "what"].includes(name) ? `${name}=${value}` : name);
     return [pathname, ...parts].join(" ");
 }

@@ -3,6 +3,8 @@
 #![expect(clippy::expect_used, clippy::indexing_slicing, reason = "what cannot be prepared fails the test")]
 
 mod driver;
+mod questions;
+mod refreshing;
 #[path = "../shared/mod.rs"]
 mod shared;
 
@@ -11,7 +13,6 @@ use std::future::IntoFuture;
 use axum::Router;
 use serde_json::json;
 use tokio::net::TcpListener;
-use venturi::RawJob;
 
 use driver::Tab;
 use shared::Place;
@@ -36,6 +37,7 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
         "Send signal",
         "The signal is sent.",
     ),
+    ("search?text=w-2", &[("id", "yes")], "Requeue ticked", "Job 2 has not ended yet."),
     ("overview", &[], "Pause", "It is paused now."),
     ("", &[], "Resume", "It goes on now."),
     ("jobs", &[("kind", "mail"), ("status", "pending")], "Filter", "Change all pending jobs of mail"),
@@ -140,10 +142,7 @@ async fn each_link_leads_to_a_page_that_fits_a_phone_and_runs_no_text_of_a_job()
         sql.replace(&format!("'{text}"), &format!("'{EVIL}{text}"))
     });
     place.execute(&example);
-    tab.tell(
-        "Emulation.setDeviceMetricsOverride",
-        json!({ "width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": false }),
-    );
+    tab.set_width(360);
     visit(&mut tab, &place, "ada").await;
     assert!(follow_all_links(&tab) > 10);
     visit(&mut tab, &place, "viewer").await;
@@ -155,10 +154,7 @@ async fn the_pages_of_a_workflow_fit_a_phone_and_run_no_name_of_a_signal() {
     let Some(mut tab) = Tab::open() else { return };
     let place = Place::new("family").await;
     place.execute(&include_str!("../family.sql").replace("paid", &"M".repeat(60)));
-    tab.tell(
-        "Emulation.setDeviceMetricsOverride",
-        json!({ "width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": false }),
-    );
+    tab.set_width(360);
     visit(&mut tab, &place, "ada").await;
     tab.go("job?id=1");
     assert_eq!(tab.run(include_str!("follow.js"), json!([]))["faults"], json!([]));
@@ -170,47 +166,11 @@ async fn the_pages_of_several_queues_fit_a_phone_with_their_menu() {
     let Some(mut tab) = Tab::open() else { return };
     let place = Place::new("several").await;
     place.execute("SELECT {schema}.enqueue('mail', '1')");
-    tab.tell(
-        "Emulation.setDeviceMetricsOverride",
-        json!({ "width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": false }),
-    );
+    tab.set_width(360);
     let queues = [("north", place.queue.clone()), (EVIL, place.queue.clone())];
     let routes = Router::new().nest("/admin/queue", venturi_web::router_of(queues, shared::access));
     enter(&mut tab, routes, "ada").await;
     assert!(follow_all_links(&tab) > 10);
     let open = "document.querySelector('details.queues').open = true; return document.documentElement.scrollWidth";
     assert_eq!(tab.run(open, json!([])), 360);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_page_refreshes_while_it_is_visible_and_no_form_is_in_use() {
-    let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("refresh").await;
-    visit(&mut tab, &place, "ada").await;
-    tab.tell("Page.addScriptToEvaluateOnNewDocument", json!({ "source": include_str!("clock.js") }));
-    tab.go("jobs");
-    let enqueue = async || place.queue.enqueue_raw(RawJob::new("mail", "1").expect("a job")).await.expect("stored");
-    let rows = |rows: u32| tab.find(&format!("//main[count(.//tbody/tr) = {rows}]"));
-    let stays = |rows: u64| {
-        let timers =
-            tab.run("return Number(document.documentElement.dataset.timers)", json!([])).as_u64().expect("a number");
-        tab.find(&format!("/html[@data-timers > {}]", timers + 2));
-        assert_eq!(tab.run("return document.querySelectorAll('tbody tr').length", json!([])), rows);
-    };
-    enqueue().await;
-    rows(1);
-
-    tab.fill(&[("kind", "ma")]);
-    enqueue().await;
-    stays(1);
-    assert_eq!(tab.run("return document.activeElement.value", json!([])), "ma");
-    tab.run("document.activeElement.blur()", json!([]));
-    rows(2);
-
-    tab.run("Object.defineProperty(document, 'hidden', { value: true, configurable: true })", json!([]));
-    enqueue().await;
-    stays(2);
-    tab.run("delete document.hidden", json!([]));
-    rows(3);
-    tab.has_no_complaints();
 }

@@ -53,7 +53,7 @@ impl Place {
     }
 
     pub(crate) fn router(&self) -> Router {
-        Router::new().nest("/admin/queue", venturi_web::router(self.queue.clone(), access))
+        Router::new().nest_service("/admin/queue", venturi_web::router(self.queue.clone(), access))
     }
 }
 

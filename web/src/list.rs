@@ -1,0 +1,84 @@
+//! A table of jobs, with the buttons that change the ticked ones.
+
+use maud::{Markup, html};
+use venturi::JobInfo;
+
+use crate::access::Access;
+use crate::pages::change::What;
+use crate::pages::job::waits;
+use crate::table::Column::{Number, Text};
+use crate::table::cards;
+use crate::text::{none, short, when};
+
+pub(crate) fn list(access: &Access, jobs: &[JobInfo]) -> Markup {
+    html! {
+        @if access.user().is_some() {
+            form method="post" action="ticked" {
+                (table(access, jobs))
+                div.actions {
+                    @for what in [What::Run, What::Requeue, What::Cancel] {
+                        button name="what" value=(what.name()) { (what.ticked()) }
+                    }
+                }
+            }
+        } @else {
+            (table(access, jobs))
+        }
+    }
+}
+
+fn table(access: &Access, jobs: &[JobInfo]) -> Markup {
+    let has = |field: fn(&JobInfo) -> bool| jobs.iter().any(field);
+    let (lanes, parents) = (has(|job| job.lane.is_some()), has(|job| job.parent.is_some()));
+    let (keys, payloads) = (has(|job| job.dedup_key.is_some()), access.shows_payloads());
+    let optional = [(keys, "Key"), (lanes, "Lane"), (parents, "Parent"), (payloads, "Payload")];
+    let mut columns = vec![Text("Job"), Text("Kind"), Text("Status")];
+    columns.extend(optional.into_iter().filter(|(is_shown, _)| *is_shown).map(|(_, title)| Text(title)));
+    columns.extend([Text("Enqueued"), Number("Runs"), Text("Last note or error")]);
+    let text = |label: &str, text: &Option<String>| {
+        html! { td data-label=(label) { @if let Some(text) = text { (text) } @else { (none()) } } }
+    };
+    let rows = html! {
+        @for job in jobs {
+            tr {
+                th.id scope="row" {
+                    @if access.user().is_some() {
+                        label.check { input type="checkbox" name="id" value=(job.id); span.unseen { "Tick job " (job.id) } }
+                    }
+                    a href={ "job?id=" (job.id) } { (job.id) }
+                }
+                td { (job.kind) }
+                td.status { (badges(job)) }
+                @if keys { (text("Key", &job.dedup_key)) }
+                @if lanes { (text("Lane", &job.lane)) }
+                @if parents {
+                    td.id data-label="Parent" {
+                        @if let Some(id) = job.parent { a href={ "job?id=" (id) } { (id) } } @else { (none()) }
+                    }
+                }
+                @if payloads { td.note { code { (short(job.payload_preview().unwrap_or_default())) } } }
+                td { (when(job.created_at)) }
+                td.number data-label="Runs" { (job.run_count) }
+                td.note { (note(job)) }
+            }
+        }
+    };
+    cards(None, columns, rows)
+}
+
+/// The note of a workflow's pause only repeats its waits.
+fn note(job: &JobInfo) -> Markup {
+    match (job.error(), waits(job)) {
+        (None, Some(waits)) => html! { "Waits for " (waits) },
+        (error, _) => html! { (short(error.or(job.note.as_deref()).unwrap_or_default())) },
+    }
+}
+
+/// The status, and the state of a pending job.
+pub(crate) fn badges(job: &JobInfo) -> Markup {
+    html! { (badge(job.status.as_str())) @if let Some(state) = job.pending_state { " " (badge(state.as_str())) } }
+}
+
+pub(crate) fn badge(word: &'static str) -> Markup {
+    html! { span class={ "badge " (word) } { (word) } }
+}

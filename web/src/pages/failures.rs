@@ -1,0 +1,60 @@
+//! The retrying and the dead jobs, grouped by their errors.
+
+use maud::{Markup, html};
+use venturi::{FailureGroup, JobStatus, PendingState};
+
+use super::change::What;
+use crate::access::Access;
+use crate::frame::Shown;
+use crate::list::badge;
+use crate::page::Page;
+use crate::table::Column::{Number, Text};
+use crate::table::cards;
+use crate::text::{count, number, when};
+use crate::visit::Visit;
+use crate::which::Which;
+
+const ON_THE_PAGE: usize = 100;
+
+pub(crate) async fn show(visit: Visit) -> Shown {
+    let failures = visit.queue().failures().await?;
+    let (groups, smaller) = failures.groups.split_at(failures.groups.len().min(ON_THE_PAGE));
+    let body = html! {
+        @if groups.is_empty() {
+            p.empty { @if failures.is_complete { "No job is retrying or dead." } @else { "None of the newest jobs is retrying or dead." } }
+        } @else {
+            @let columns = [Text("Error"), Text("Kind"), Text("State"), Number("Jobs"), Text("When"), Text("")];
+            (cards(None, columns, html! { @for group in groups { (row(&visit.access, group)) } }))
+            p.small { "Errors that differ only in numbers and IDs are one group, and # stands for those." }
+        }
+        @if !smaller.is_empty() { p.small { (number(smaller.len() as u64)) " smaller groups are left out." } }
+        @if !failures.is_complete {
+            p.small { "There are too many jobs to count all. " a href="jobs?state=retrying" { "Retrying" } " and "
+                a href="jobs?status=dead" { "dead" } " jobs can still be listed and retried as a whole." }
+        }
+    };
+    Ok(Page { name: "failures", title: "Failures".to_owned(), refreshes: true, body })
+}
+
+fn row(access: &Access, group: &FailureGroup) -> Markup {
+    let (jobs, state, retry, at) = if group.is_dead {
+        (Which::of(&group.kind, Some(JobStatus::Dead)), "dead", What::Requeue, "last death ")
+    } else {
+        (Which::in_state(&group.kind, PendingState::Retrying), "retrying", What::Run, "next try ")
+    };
+    let jobs = Which { error: group.pattern.clone(), ..jobs };
+    html! {
+        tr {
+            th.error scope="row" {
+                a href=(jobs.link("jobs")) { (group.pattern) }
+                small { "such as " a href={ "job?id=" (group.newest) } { "job " (group.newest) }
+                    @if group.error != group.pattern { ": " (group.error) } }
+            }
+            td { (group.kind) }
+            td.status { (badge(state)) }
+            td.number data-label="Jobs" { (count(group.jobs, if group.is_exact { u64::MAX } else { 0 })) }
+            td { small { (at) } (when(group.at)) }
+            td { @if access.user().is_some() { a.action href={ (jobs.link("change")) "&what=" (retry.name()) } { "Retry…" } } }
+        }
+    }
+}

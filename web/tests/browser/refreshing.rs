@@ -1,0 +1,104 @@
+//! Pages that read themselves again, and work that the script continues.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use axum::extract::Request;
+use axum::http::StatusCode;
+use axum::middleware::{Next, from_fn};
+use axum::response::IntoResponse;
+use serde_json::json;
+use venturi::RawJob;
+
+use super::driver::Tab;
+use super::shared::Place;
+use super::{enter, visit};
+
+fn hurry(tab: &Tab) {
+    tab.tell("Page.addScriptToEvaluateOnNewDocument", json!({ "source": include_str!("clock.js") }));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_gone() {
+    let Some(mut tab) = Tab::open() else { return };
+    let place = Place::new("gone").await;
+    place.execute("INSERT INTO {schema}.limits (kind, per_lane) SELECT 'kind' || i, 1 FROM generate_series(1, 30) i");
+    let is_gone = Arc::new(AtomicBool::new(false));
+    let flag = Arc::clone(&is_gone);
+    let proxy = from_fn(move |request: Request, next: Next| {
+        let is_gone = flag.load(Ordering::SeqCst);
+        async move { if is_gone { StatusCode::BAD_GATEWAY.into_response() } else { next.run(request).await } }
+    });
+    tab.set_width(390);
+    enter(&mut tab, place.router().layer(proxy), "ada").await;
+    hurry(&tab);
+    tab.go("limits");
+    tab.fill(&[("kind", "typed"), ("ordered", "yes")]);
+    tab.run(
+        "document.activeElement.blur(); document.querySelector('.table').scrollLeft = 150; scrollTo(0, 300)",
+        json!([]),
+    );
+    place.execute("UPDATE {schema}.limits SET per_lane = 77");
+    tab.sees("77 per lane");
+    let kept = "const form = document.querySelector('#change form');
+        return [form.kind.value, form.ordered.checked, document.querySelector('.table').scrollLeft, scrollY]";
+    assert_eq!(tab.run(kept, json!([])), json!(["typed", true, 150, 300]));
+
+    is_gone.store(true, Ordering::SeqCst);
+    tab.find("//*[@role = 'alert'][not(@hidden)][contains(., 'server does not answer')]");
+    is_gone.store(false, Ordering::SeqCst);
+    tab.find("//*[@id = 'offline'][@hidden]");
+
+    // A page that only says that the database has failed loses no input either.
+    place.execute("ALTER TABLE {schema}.limits RENAME TO away");
+    tab.sees("This page tries again by itself");
+    place.execute("ALTER TABLE {schema}.away RENAME TO limits");
+    tab.sees("77 per lane");
+    assert_eq!(tab.run(kept, json!([]))[0], "typed");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_refreshes_while_it_is_visible_and_no_form_is_in_use() {
+    let Some(mut tab) = Tab::open() else { return };
+    let place = Place::new("refresh").await;
+    visit(&mut tab, &place, "ada").await;
+    hurry(&tab);
+    tab.go("jobs");
+    let enqueue = async || place.queue.enqueue_raw(RawJob::new("mail", "1").expect("a job")).await.expect("stored");
+    let rows = |rows: u32| tab.find(&format!("//main[count(.//tbody/tr) = {rows}]"));
+    let stays = |rows: u64| {
+        let timers =
+            tab.run("return Number(document.documentElement.dataset.timers)", json!([])).as_u64().expect("a number");
+        tab.find(&format!("/html[@data-timers > {}]", timers + 2));
+        assert_eq!(tab.run("return document.querySelectorAll('tbody tr').length", json!([])), rows);
+    };
+    enqueue().await;
+    rows(1);
+
+    tab.fill(&[("kind", "ma")]);
+    enqueue().await;
+    stays(1);
+    assert_eq!(tab.run("return document.activeElement.value", json!([])), "ma");
+    tab.run("document.activeElement.blur()", json!([]));
+    rows(2);
+    assert_eq!(tab.run("return document.querySelector('[name=kind]').value", json!([])), "ma");
+
+    tab.run("Object.defineProperty(document, 'hidden', { value: true, configurable: true })", json!([]));
+    enqueue().await;
+    stays(2);
+    tab.run("delete document.hidden", json!([]));
+    rows(3);
+
+    tab.fill(&[("id", "yes")]);
+    tab.run("document.activeElement.blur()", json!([]));
+    enqueue().await;
+    stays(3);
+    tab.click("Cancel ticked");
+    tab.sees("Job 3 is cancelled.");
+
+    // The script searches on until it has found something.
+    place.execute("INSERT INTO {schema}.live (kind, payload) SELECT 'other', '0' FROM generate_series(1, 60000)");
+    tab.go("jobs?kind=mail");
+    rows(4);
+    tab.has_no_complaints();
+}
