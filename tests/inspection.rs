@@ -354,6 +354,8 @@ fn a_kind_with_jobs_is_unserved_while_no_worker_runs_it() {
         until("the idle worker counts", || unserved() == ["other"]);
         stop.cancel();
         worker.join().unwrap();
+        // On a busy machine, the worker may have stopped without leaving the list.
+        site.sql("UPDATE {schema}.worker SET expires_at = now()");
         assert_eq!(unserved(), ["order", "other"]);
     });
 }

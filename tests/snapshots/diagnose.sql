@@ -88,11 +88,12 @@ SELECT now() AS at,
       FROM (VALUES (true)) p (has_failed)
       CROSS JOIN LATERAL (
         SELECT l.*
-        -- The rows of live that have ended a run: those with failures if `p.has_failed`, else the others. Index: live_again.
+        -- The rows of live that have ended a run: those with failures if `p.has_failed`, else the others.
+        -- Order them by both columns of live_again, or the planner may take live_pkey.
         FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
-        WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) = p.has_failed
+        WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) BETWEEN p.has_failed AND p.has_failed
           AND l.state + 0 = 1 AND l.failure_count >= 5
-        ORDER BY l.id DESC LIMIT 5000) j
+        ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT 5000) j
       CROSS JOIN LATERAL (
         -- One row about the unfinished job `j`: its pending_state, its error if it is retrying, and the note of its last run.
         -- Index: journal_run; journal_pkey for the error of a step.

@@ -7,10 +7,11 @@
 WITH again AS MATERIALIZED (
   SELECT l.*, p.has_failed FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
     SELECT l.id, l.kind, l.state, l.run_count, l.failure_count, l.visible_at
-    -- The rows of live that have ended a run: those with failures if `p.has_failed`, else the others. Index: live_again.
+    -- The rows of live that have ended a run: those with failures if `p.has_failed`, else the others.
+    -- Order them by both columns of live_again, or the planner may take live_pkey.
     FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
-    WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) = p.has_failed
-    ORDER BY l.id DESC LIMIT $1::int) l),
+    WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) BETWEEN p.has_failed AND p.has_failed
+    ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT $1::int) l),
 failed AS MATERIALIZED (
   SELECT false AS is_dead, j.id, j.kind, left(r.error, $2::int) AS error, j.visible_at AS at
   FROM again j CROSS JOIN LATERAL (

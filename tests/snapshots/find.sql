@@ -64,11 +64,12 @@ look AS MATERIALIZED (
       UNION ALL
       SELECT l.*, p.has_failed::int FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
         SELECT l.*
-        -- The rows of live that have ended a run: those with failures if `p.has_failed`, else the others. Index: live_again.
+        -- The rows of live that have ended a run: those with failures if `p.has_failed`, else the others.
+        -- Order them by both columns of live_again, or the planner may take live_pkey.
         FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
-        WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) = p.has_failed
+        WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) BETWEEN p.has_failed AND p.has_failed
           AND $1::smallint[] && '{0,2}' AND $15::bigint IS NULL AND $18::bool AND l.id < $2::bigint
-        ORDER BY l.id DESC LIMIT $9::int) l
+        ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT $9::int) l
       UNION ALL
       (SELECT l.*, 0 FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
        WHERE $15::bigint IS NOT NULL AND l.parent BETWEEN $15::bigint AND $15::bigint AND l.id < $2::bigint

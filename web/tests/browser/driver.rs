@@ -192,7 +192,11 @@ impl Tab {
 
     /// Clicks on a button or a link.
     pub(crate) fn click(&self, text: &str) {
-        let path = format!("(//button | //a | //main//summary)[normalize-space(.) = '{text}']");
+        self.click_in("main", text);
+    }
+
+    pub(crate) fn click_in(&self, part: &str, text: &str) {
+        let path = format!("//{part}//*[self::button or self::a or self::summary][normalize-space(.) = '{text}']");
         let command = || format!("/element/{}/click", self.find(&path));
         match self.browser.post(&command(), &json!({})) {
             Ok(_) => {}

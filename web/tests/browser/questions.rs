@@ -8,7 +8,7 @@ use super::visit;
 
 /// True if the first element with this text is within the width of the screen, and not cut off.
 const IS_IN_SIGHT: &str = "
-    const it = document.evaluate(`//main//*[contains(text(), '${arguments[0]}')]`, document).iterateNext();
+    const it = document.evaluate(`//main//*[not(ancestor::form[@method = 'get'])][text()[contains(., '${arguments[0]}')]]`, document).iterateNext();
     const { left, right, width } = it.getBoundingClientRect();
     return width > 0 && left >= 0 && right <= innerWidth && it.scrollWidth <= Math.max(it.clientWidth, Math.ceil(width))";
 
@@ -30,7 +30,7 @@ async fn each_question_is_answered_within_three_clicks() {
 
     // What is failing?
     tab.go("overview");
-    tab.click("Failures");
+    tab.click_in("header", "Failures");
     sees_all(&tab, &["the card was declined", "the endpoint of invoice # answered 503", "timed out after #", "Retry…"]);
     tab.click("Retry…");
     tab.click("Requeue them");
@@ -42,7 +42,7 @@ async fn each_question_is_answered_within_three_clicks() {
     // Where is order 7, and what does it wait for?
     tab.go("overview");
     tab.run("document.querySelector('[name=text]').value = 'order 7'", json!([]));
-    tab.click("Search");
+    tab.click_in("header", "Search");
     sees_all(&tab, &["waiting", "ada@example.org", "All jobs were searched."]);
     tab.click("300000");
     sees_all(
@@ -55,7 +55,7 @@ async fn each_question_is_answered_within_three_clicks() {
     // Are the workers alive?
     tab.go("overview");
     sees_all(&tab, &["no worker", "Pause"]);
-    tab.click("Workers");
+    tab.click_in("header", "Workers");
     sees_all(&tab, &["web-1:4711:k3f", "busy", "0.1.0 (schema 18)", "webhook"]);
     tab.sees("no live worker runs them: charge_card, parcel, thumbnail");
     tab.has_no_complaints();

@@ -50,7 +50,7 @@ look AS MATERIALIZED (
         SELECT l.*
         {again}
           AND $1::smallint[] && '{0,2}' AND $15::bigint IS NULL AND $18::bool AND l.id < $2::bigint
-        ORDER BY l.id DESC LIMIT $9::int) l
+        ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT $9::int) l
       UNION ALL
       (SELECT l.*, 0 FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
        WHERE $15::bigint IS NOT NULL AND l.parent BETWEEN $15::bigint AND $15::bigint AND l.id < $2::bigint

@@ -75,7 +75,7 @@ SELECT now() AS at,
         SELECT l.*
         {again}
           AND l.state + 0 = 1 AND l.failure_count >= 5
-        ORDER BY l.id DESC LIMIT 5000) j
+        ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT 5000) j
       CROSS JOIN LATERAL (
         {last_run}
         OFFSET 0) r

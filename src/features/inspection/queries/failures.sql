@@ -8,7 +8,7 @@ WITH again AS MATERIALIZED (
   SELECT l.*, p.has_failed FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
     SELECT l.id, l.kind, l.state, l.run_count, l.failure_count, l.visible_at
     {again}
-    ORDER BY l.id DESC LIMIT $1::int) l),
+    ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT $1::int) l),
 failed AS MATERIALIZED (
   SELECT false AS is_dead, j.id, j.kind, left(r.error, $2::int) AS error, j.visible_at AS at
   FROM again j CROSS JOIN LATERAL (

@@ -304,7 +304,8 @@ fn a_brief_settlement_writes_the_same_rows_as_a_full_one() {
             Settlement { note: Some("n".into()), attachment: Some(json("2")), ..bare(run, JournalEvent::Completed) };
         let statement = if is_brief { brief(vec![row], false) } else { settlement(ME, vec![row]) };
         assert!(matches!(db.ask(statement), Exchanged { settled, .. } if settled == [(run, Settled::Accepted)]));
-        let columns = "(to_jsonb(f) - ARRAY['id', 'created_at', 'visible_at', 'finished_at'])::text";
+        let columns = "(to_jsonb(f) - ARRAY['id', 'created_at', 'visible_at', 'finished_at', 'claimed_at'])::text \
+                       || (f.claimed_at BETWEEN f.created_at AND f.finished_at)";
         stored.push(db.value::<String>(&format!("SELECT {columns} FROM {{schema}}.finished f WHERE id = {id}")));
     }
     assert_eq!(stored[0], stored[1]);

@@ -386,15 +386,16 @@ fn the_ends_of_runs_add_up_in_their_minute() {
     for _ in 0..2 {
         db.ask(AddThroughput(vec![EndedRuns { kind: "b", retried: 3, ..ended("b") }, ended("a")]));
     }
-    db.run("INSERT INTO {schema}.throughput VALUES (now() - interval '2 hours', 'a', 1, 1, 1)");
+    db.run("INSERT INTO {schema}.throughput SELECT now() - h * interval '1 hour', 'a', 1, 1, 1 FROM unnest('{2,25}'::int[]) h");
     let minutes = db.ask(ReadThroughput);
     let sum = |kind: &str| {
         let of_kind = minutes.iter().filter(|it| it.kind == kind);
         of_kind.fold((0, 0, 0), |sum, it| (sum.0 + it.completed, sum.1 + it.retried, sum.2 + it.dead))
     };
     assert_eq!((sum("a"), sum("b")), ((2, 0, 0), (2, 6, 0)), "{minutes:?}");
+    assert_eq!(db.ask(ReadDailyThroughput).iter().map(|it| it.dead).sum::<u64>(), 1);
     db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 100 });
-    assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.throughput WHERE minute < now() - interval '1 hour'"), 0);
+    assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.throughput WHERE minute < now() - interval '1 hour'"), 1);
 }
 
 #[test]
