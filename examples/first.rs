@@ -1,13 +1,13 @@
-//! The README's first job on threads. It enqueues a job, runs it, and waits for more.
+//! The README's first job on threads. It enqueues a job, runs it, and waits for more until it is told to stop.
 #![allow(clippy::print_stdout, reason = "it talks to people")]
 
 use serde::{Deserialize, Serialize};
 use venturi::blocking::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Error, Outcome, Task, TaskError};
+use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
 
-/// The data of a job. It is stored as JSON.
+/// The data of a job, stored as JSON. If its worker is killed, another one runs it after the lease.
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = "send_email")]
+#[task(kind = "send_email", lease = "30s")]
 struct SendEmail {
     to: String,
 }
@@ -19,10 +19,14 @@ impl Handler<()> for SendEmail {
     }
 }
 
-fn main() -> Result<(), Error> {
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let shutdown = CancellationToken::new();
+    let token = shutdown.clone();
+    ctrlc::set_handler(move || token.cancel())?;
+
     let database = Database::from_env()?; // reads DATABASE_URL
-    migrate(&database)?; // makes the tables
+    migrate(&database)?; // creates the tables
     Queue::connect(&database)?.enqueue(SendEmail { to: "ada@example.org".into() })?;
-    let worker = Worker::builder(()).database(database).register::<SendEmail>().build()?;
-    worker.run(CancellationToken::new()).map(drop) // works until the token is cancelled
+    Worker::builder(()).database(database).register::<SendEmail>().build()?.run(shutdown)?;
+    Ok(())
 }

@@ -3,11 +3,11 @@
 
 use serde::{Deserialize, Serialize};
 use venturi::r#async::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Error, Outcome, Task, TaskError};
+use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
 
-/// The data of a job. It is stored as JSON.
+/// The data of a job, stored as JSON. If its worker is killed, another one runs it after the lease.
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = "send_email")]
+#[task(kind = "send_email", lease = "30s")]
 struct SendEmail {
     to: String,
 }
@@ -20,10 +20,16 @@ impl Handler<()> for SendEmail {
 }
 
 #[tokio::main]
-async fn main() -> Result<(), Error> {
+async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let shutdown = CancellationToken::new();
+    let token = shutdown.clone();
+    ctrlc::set_handler(move || token.cancel())?;
+
     let database = Database::from_env()?; // reads DATABASE_URL
-    migrate(&database).await?; // makes the tables
+    migrate(&database).await?; // creates the tables
     Queue::connect(&database).await?.enqueue(SendEmail { to: "ada@example.org".into() }).await?;
+    // Any executor will do. The spawner makes each run a task of its own there.
     let worker = Worker::builder(()).database(database).register::<SendEmail>().spawner(tokio::spawn).build()?;
-    worker.run(CancellationToken::new()).await.map(drop) // works until the token is cancelled
+    worker.run(shutdown).await?;
+    Ok(())
 }

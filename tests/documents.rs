@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Commands that need no file of ours.
-const OTHERS: &[&str] = &["cargo run", "cargo new", "export DATABASE_URL="];
+const OTHERS: &[&str] = &["cargo run", "cargo new", "DATABASE_URL="];
 
-/// The path of this repository in commands and manifests of a reader's own package.
+/// The path of this repository in commands of a reader's own package.
 const CLONE: &str = "../venturi";
 
 fn root() -> &'static Path {
@@ -206,11 +206,16 @@ fn manifests(document: &Path) -> Vec<String> {
 
 /// Lets cargo read the manifest as a reader's own package. This fails if our package or one of the features does not exist.
 fn resolve(folder: &Path, manifest: &str) -> Result<(), String> {
-    let clone = root().display().to_string();
+    // A git dependency would lack the changes that are not committed. scripts/check-packages tries it.
+    let by_path = |line: &str| {
+        let folder = if line.starts_with("venturi-web") { root().join("web") } else { root().to_owned() };
+        line.replace("git = \"REPOSITORY\"", &format!("path = '{}'", folder.display())) + "\n"
+    };
+    let manifest: String = manifest.lines().map(by_path).collect();
     let package = "[package]\nname = \"reader\"\nedition = \"2024\"\n\n[workspace]\n\n";
     fs::create_dir_all(folder.join("src")).expect("a folder");
     fs::write(folder.join("src/main.rs"), "fn main() {}\n").expect("a program");
-    fs::write(folder.join("Cargo.toml"), format!("{package}{}", manifest.replace(CLONE, &clone))).expect("a manifest");
+    fs::write(folder.join("Cargo.toml"), format!("{package}{manifest}")).expect("a manifest");
     // Offline, cargo finds only the versions that this package uses.
     fs::copy(root().join("Cargo.lock"), folder.join("Cargo.lock")).expect("a lock file");
     let mut cargo = Command::new(env!("CARGO"));
@@ -244,6 +249,6 @@ fn every_manifest_in_a_document_can_be_used() {
         }
     }
     let _ = fs::remove_dir_all(folder);
-    assert!(read > 2, "the README has two manifests, and other pages have more");
+    assert!(read > 2, "the README has a manifest, and other pages have more");
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

@@ -46,18 +46,19 @@ fn the_bookmark_service_stores_each_title_once_and_mails_each_once() -> Outcome 
     Ok(())
 }
 
-/// Compares each program with the copy in the README, and runs it.
 #[test]
-fn the_first_programs_of_the_readme_run_their_job() -> Outcome {
-    let readme = include_str!("../README.md");
-    for (name, program) in
-        [("first", include_str!("../examples/first.rs")), ("first_async", include_str!("../examples/first_async.rs"))]
-    {
-        let (_, copied) = program.split_once("\n\n").ok_or("no head")?;
-        assert!(readme.contains(&format!("```rust,no_run\n{copied}```")), "README has another program than {name}");
+fn the_first_programs_run_their_job_and_stop_gracefully() -> Outcome {
+    let (_, copied) = include_str!("../examples/first.rs").split_once("\n\n").ok_or("no head")?;
+    assert!(
+        include_str!("../README.md").contains(&format!("```rust,no_run\n{copied}```")),
+        "README has another program"
+    );
+    for name in ["first", "first_async"] {
         let mut program = Example::start(name)?;
         program.hear("to ada@example.org")?;
         program.wait_for("SELECT count(*) FROM venturi.jobs WHERE status = 'completed'", 1)?;
+        program.terminate()?;
+        assert_eq!(program.end()?, Some(0));
     }
     Ok(())
 }
