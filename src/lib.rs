@@ -269,7 +269,7 @@ pub mod fuzzing;
 /// | `kind` | [`KIND`](Task::KIND) | none: you must choose a name |
 /// | `carry` | the type [`Carry`](Task::Carry) | `()` |
 /// | `lease` | [`lease`](Task::lease), as a number with `ms`, `s`, `m`, `h` or `d` | the worker's lease |
-/// | `timeout` | [`timeout`](Task::timeout), in the same way | the worker's time-out |
+/// | `timeout` | [`timeout`](Task::timeout), in the same way | the worker's timeout |
 /// | `formerly` | [`FORMERLY`](Task::FORMERLY) | no former names |
 /// | `attempts` | [`attempts`](Task::attempts) | the worker's backstop |
 /// | `backoff` | [`backoff`](Task::backoff): delays such as `["10s", "1h"]`, one delay, or a [`Backoff`] | the worker's backoff |
@@ -336,6 +336,10 @@ guide! {
     "progress": "examples/progress.rs",
     "workflows": "docs/workflows.md",
     "capped": "examples/capped.rs",
+    "cooldown": "docs/lanes.md",
+    "once": "docs/enqueueing.md",
+    "debounce": "docs/enqueueing.md",
+    "unique": "docs/enqueueing.md",
 }
 
 #[cfg(all(doctest, feature = "blocking", feature = "async", feature = "testing"))]

@@ -1,4 +1,4 @@
-//! Real workers and producers on a private server, while many faults happen. See `docs/reliability.md`. A seed decides
+//! Real workers and producers on a private server, while many faults happen. See `TESTING.md`. A seed decides
 //! on the faults. `scripts/chaos` runs longer schedules.
 
 #![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]

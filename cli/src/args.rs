@@ -544,7 +544,7 @@ pub(crate) struct WhichDead {
 
 #[derive(Debug, Args)]
 pub(crate) struct Target {
-    /// The job's number. Without it, add --all.
+    /// The job's ID. Without it, add --all.
     #[arg(required_unless_present = "all", conflicts_with_all = ["kind", "status", "state", "key", "lane", "note", "error", "parent"])]
     pub(crate) id: Option<i64>,
     /// Every job that fits.

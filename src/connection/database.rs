@@ -72,10 +72,7 @@ impl Database {
     /// Creates a database from a connection string: a URL, or `key=value` pairs. It reads no environment variable.
     ///
     /// The string means what it means to libpq. Harmless options of sqlx, Prisma and JDBC are understood or ignored.
-    /// The main differences are these:
-    ///
-    /// * `sslmode=require` verifies the server's certificate and name. `sslmode=no-verify` encrypts without that.
-    /// * `tcp_user_timeout` is in seconds. Values above 600 are read as milliseconds, because libpq uses them.
+    /// The main difference is that `sslmode=require` verifies the server. The tables below have the others.
     ///
     /// The files of `passfile`, `sslrootcert`, `sslcert` and `sslkey` are read for each new connection.
     ///
@@ -88,6 +85,8 @@ impl Database {
     /// # Errors
     /// [`ErrorKind::Config`](crate::ErrorKind::Config) when the text is empty or malformed, has an unknown option, or
     /// asks for TLS while the feature `tls` is off. The message never contains the password.
+    ///
+    #[doc = include_str!("options.md")]
     pub fn new(dsn: &str) -> Result<Self, Error> {
         Self::read(dsn, &Options::default(), None)
     }
@@ -226,7 +225,7 @@ impl Database {
     /// Says that connections lead to a pooler in transaction mode, such as PgBouncer. Default: `false`.
     ///
     /// Each connection notices PgBouncer without this. It saves that check, and is needed for a pooler that passes on the
-    /// server's process id at the log-in.
+    /// server's process id at the login.
     ///
     /// Such a pooler lends a server connection for one transaction only. So each statement becomes a transaction with
     /// its own settings, and nothing is prepared. A worker polls every `poll_max`, unless
@@ -251,7 +250,7 @@ impl Database {
         self
     }
 
-    /// Sets the time that one host may take to accept a connection, log-in included. Default: 10 seconds.
+    /// Sets the time that one host may take to accept a connection, login included. Default: 10 seconds.
     ///
     /// Range: 10 ms to 1 hour. Values outside are clamped.
     #[must_use]

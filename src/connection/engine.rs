@@ -2,7 +2,7 @@
 
 use crate::error::{Error, ErrorKind};
 
-/// A parameter that each of them reports at the log-in, a part of its value, and the name.
+/// A parameter that each of them reports at the login, a part of its value, and the name.
 const OTHERS: [(&str, &str, &str); 2] = [("crdb_version", "", "CockroachDB"), ("server_version", "-YB-", "YugabyteDB")];
 
 /// `parameter` returns what the server has said.

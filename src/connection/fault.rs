@@ -87,7 +87,7 @@ impl Fault {
         Self { kind, outcome, message, code, source: Some(source) }
     }
 
-    /// The log-in has failed, so no statement was sent.
+    /// The login has failed, so no statement was sent.
     pub(crate) fn of_log_in(error: tokio_postgres::Error) -> Self {
         let cause = error.source().and_then(|cause| cause.downcast_ref::<io::Error>()?.get_ref());
         let is_forbidden = cause.is_some_and(|cause| cause.is::<ForbiddenMethod>());
@@ -104,7 +104,7 @@ impl Fault {
         }
     }
 
-    /// `true` when the server may accept the same log-in with or without TLS. A wrong password is not sent again.
+    /// `true` when the server may accept the same login with or without TLS. A wrong password is not sent again.
     pub(crate) fn may_depend_on_tls(&self) -> bool {
         let is_refusal = self.kind == FaultKind::Fatal(ErrorKind::Authentication);
         self.code.is_none() || is_refusal && self.code != Some(SqlState::INVALID_PASSWORD)
@@ -339,7 +339,7 @@ fn hides_rows(refusal: &DbError) -> bool {
         && matches!(refusal.routine(), Some("check_enable_rls" | "ExecWithCheckOptions"))
 }
 
-/// The words of PgBouncer and Supavisor for a log-in that will be refused again.
+/// The words of PgBouncer and Supavisor for a login that will be refused again.
 const REFUSED_LOG_INS: [&str; 7] = [
     "authentication failed",
     "no such user",

@@ -11,7 +11,7 @@ use crate::time::{later, sooner};
 /// So a healthy server replies earlier, and only a hung server or network reaches this limit.
 pub(crate) const STATEMENT_DEADLINE: Duration = Duration::from_secs(12);
 
-/// The time that connecting may take, with all hosts, TLS and log-in.
+/// The time that connecting may take, with all hosts, TLS and login.
 pub(crate) const CONNECT_DEADLINE: Duration = Duration::from_secs(60);
 
 /// The number of a connection of a link. Each attempt to connect gets the next number. It tells late messages of a

@@ -8,7 +8,7 @@ use crate::text;
 
 use super::database::Database;
 
-/// The log-in for which [`Database::password_with`] needs a password.
+/// The login for which [`Database::password_with`] needs a password.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Login {

@@ -27,7 +27,7 @@ pub(crate) const DEFAULT_HOST: &str = match (cfg!(target_os = "linux"), cfg!(uni
 
 pub(super) const NO_HOST: &str = "no host is named; add one, for example host=localhost or host=/var/run/postgresql";
 
-/// Long enough for a distant host, or for a fail-over proxy that waits. A worker tries again anyway.
+/// Long enough for a distant host, or for a failover proxy that waits. A worker tries again anyway.
 const DEFAULT_CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// With these, a dead connection is noticed after 30 + 3 × 10 seconds instead of two hours.

@@ -41,7 +41,7 @@ impl Connection {
     /// Connects to the first server that takes writes. If there is none and the database is for reading, connects to the first
     /// standby. The session gets our settings, unless there is a pooler.
     ///
-    /// Each address has the full `connect_timeout` for socket, encryption, log-in and settings together. Fetching the
+    /// Each address has the full `connect_timeout` for socket, encryption, login and settings together. Fetching the
     /// password has the same time before that.
     pub(super) async fn open(database: &Database) -> Result<Self, Fault> {
         Self::open_for(database, false).await
@@ -119,7 +119,7 @@ impl<'a> HostConnector<'a> {
             Ok(it) => match it.open_address(address, listening).await {
                 Ok(connection) => return Ok(connection),
                 Err(fault) if first == SslMode::Disable => (fault.clone(), fault.code.is_some()),
-                // A time-out has no source. Like a fault after the log-in, it is no refusal of TLS.
+                // A timeout has no source. Like a fault after the login, it is no refusal of TLS.
                 Err(fault) if fault.source.is_none() || it.has_logged_in.load(Ordering::Relaxed) => return Err(fault),
                 Err(fault) => (fault, it.encryption.has_begun()),
             },

@@ -29,7 +29,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(20);
 pub(super) struct Password {
     /// `None` means that the one in the settings counts, if there is one.
     pub(super) value: Option<Vec<u8>>,
-    /// For the error, if the server refuses the log-in.
+    /// For the error, if the server refuses the login.
     pub(super) remark: Option<String>,
 }
 

@@ -130,7 +130,7 @@ impl fmt::Display for Address {
     }
 }
 
-/// Returns the future's result, or a time-out error.
+/// Returns the future's result, or a timeout error.
 pub(super) async fn within<T>(patience: Duration, work: impl Future<Output = Result<T>>) -> Result<T> {
     let alarm = async {
         Timer::after(patience).await;

@@ -1,4 +1,4 @@
-//! Reads the process id that the other side has announced at the log-in (`BackendKeyData`).
+//! Reads the process id that the other side has announced at the login (`BackendKeyData`).
 //!
 //! `tokio_postgres` shows it only in a request to cancel. So we let it write one into memory. Nothing is sent.
 

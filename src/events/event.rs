@@ -80,7 +80,7 @@ pub enum Event {
         /// The end of the run, as stored. It is `Cancelled` if a caller asked for that and the run did not complete the
         /// job.
         outcome: JournalEvent,
-        /// The time from the start of the handler to its end or time-out. It is zero if the job did not decode.
+        /// The time from the start of the handler to its end or timeout. It is zero if the job did not decode.
         ran: Duration,
         /// The error, if the outcome is `Retried` or `Dead`. It is the note of the run.
         error: Option<String>,
@@ -106,7 +106,7 @@ pub enum Event {
         /// The kind of the job.
         kind: &'static str,
     },
-    /// A run ended after its claim was lost or its time-out was stored. Its result is discarded.
+    /// A run ended after its claim was lost or its timeout was stored. Its result is discarded.
     #[non_exhaustive]
     LateResult {
         /// The job.

@@ -55,7 +55,7 @@ impl Event {
             | Self::Expired { .. }
             | Self::LinkUp { .. }
             | Self::ShutdownState { .. } => Level::Info,
-            // The time-out or the lost claim has had its line.
+            // The timeout or the lost claim has had its line.
             Self::LateResult { .. } => Level::Info,
             // A stopping worker gives back the jobs that it has not started. This is normal.
             Self::Released { reason, .. } if *reason != "shutdown_timeout" => Level::Info,
@@ -111,7 +111,7 @@ impl fmt::Display for Event {
             Self::LateResult { job, run, kind } => {
                 write!(
                     f,
-                    "job {job} ({kind}), run {run}: its result came after a time-out or a lost claim, and is discarded"
+                    "job {job} ({kind}), run {run}: its result came after a timeout or a lost claim, and is discarded"
                 )
             }
             Self::Overruled { job, run, kind, outcome } => {

@@ -27,7 +27,7 @@ pub enum CancelReason {
     ClaimLost,
     /// A caller asked to cancel this job.
     Requested,
-    /// The run reached its time-out.
+    /// The run reached its timeout.
     TimedOut,
 }
 
@@ -174,9 +174,9 @@ impl CancellationToken {
         }
     }
 
-    /// Blocks this thread until the token is cancelled or the time-out has passed. Returns `true` if it is cancelled.
+    /// Blocks this thread until the token is cancelled or the timeout has passed. Returns `true` if it is cancelled.
     ///
-    /// In a blocking handler, use this instead of sleeping. A time-out of zero only checks the token.
+    /// In a blocking handler, use this instead of sleeping. A timeout of zero only checks the token.
     pub fn wait_timeout(&self, timeout: Duration) -> bool {
         if let Some(listener) = self.node.listen() {
             listener.wait_timeout(timeout);

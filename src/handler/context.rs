@@ -192,7 +192,7 @@ impl<C> Context<C> {
     }
 
     /// `true` when this run should stop. [`cancel_reason`](Self::cancel_reason) says why: the worker is shutting down,
-    /// the claim was lost, a caller cancelled the job, or the run reached its time-out.
+    /// the claim was lost, a caller cancelled the job, or the run reached its timeout.
     ///
     /// Check it wherever the handler can stop safely. Return a pause to keep the carry.
     #[must_use]
@@ -235,7 +235,7 @@ impl<C> Context<C> {
     /// Keeps the job claimed until the guard is dropped, even if the handler's future has ended.
     ///
     /// Use it for work that outlives the future, such as a closure on a thread pool. Dropping the future does not stop
-    /// that work. Without a hold, a shutdown or time-out would put the job back while the work still goes on.
+    /// that work. Without a hold, a shutdown or timeout would put the job back while the work still goes on.
     ///
     /// ```
     /// # use venturi::{Context, TaskError};

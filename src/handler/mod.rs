@@ -22,7 +22,7 @@ use outcome::{Outcome, TaskError};
 
 /// Does the work of a task on a thread.
 ///
-/// A handler may block. It must be idempotent, because a job runs again after a crash, a lost connection or a time-out.
+/// A handler may block. It must be idempotent, because a job runs again after a crash, a lost connection or a timeout.
 /// `S` is the state that all handlers of a worker share. You give it to the worker.
 ///
 /// An `Err` counts as a failure. The job is retried with backoff, unless the error is [`TaskError::permanent`]. A panic
@@ -43,15 +43,15 @@ pub trait BlockingHandler<S>: Task {
 /// Does the work of a task in a future.
 ///
 /// The future runs on the application's executor, so it must not block. It must be idempotent, because a job runs again
-/// after a crash, a lost connection or a time-out. `S` is the state that all handlers of a worker share. You give it to
+/// after a crash, a lost connection or a timeout. `S` is the state that all handlers of a worker share. You give it to
 /// the worker.
 ///
 /// An `Err` counts as a failure. The job is retried with backoff, unless the error is [`TaskError::permanent`]. A panic
 /// is caught, and the worker's panic policy applies.
 ///
 /// # Cancellation
-/// The future is dropped when the run reaches its time-out. At a shutdown, the handler first gets a signal to stop, and
-/// the future is dropped after the shutdown time-out. If the future has started work elsewhere, your code must stop
+/// The future is dropped when the run reaches its timeout. At a shutdown, the handler first gets a signal to stop, and
+/// the future is dropped after the shutdown timeout. If the future has started work elsewhere, your code must stop
 /// that work.
 #[cfg(feature = "async")]
 #[diagnostic::on_unimplemented(

@@ -139,7 +139,7 @@ impl fmt::Debug for ReportGuard {
 /// Give a hold to work that outlives the handler's future, such as a closure on a thread pool. Until you drop it, the
 /// job stays claimed and its lease is renewed. The job is neither settled nor released.
 ///
-/// After a time-out, and when the worker stops, the worker waits for a hold only for `abort_grace`. Then the lease may
+/// After a timeout, and when the worker stops, the worker waits for a hold only for `abort_grace`. Then the lease may
 /// run out while the work goes on.
 #[derive(Clone, Debug)]
 pub struct Hold {

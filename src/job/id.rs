@@ -1,4 +1,4 @@
-//! The number of a job, and the number of one run of it.
+//! The ID of a job, and the number of one run of it.
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use tokio_postgres::types::private::BytesMut;
 use tokio_postgres::types::{FromSql, IsNull, ToSql, Type, accepts, to_sql_checked};
 
-/// The number of a job. The database gives it when the job is enqueued.
+/// The ID of a job. The database gives it when the job is enqueued.
 ///
 /// Later jobs have higher numbers. There may be gaps.
 ///

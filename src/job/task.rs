@@ -111,7 +111,7 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
         None
     }
 
-    /// How long one run may take. Default: the worker's time-out. A worker has none unless you set one.
+    /// How long one run may take. Default: the worker's timeout. A worker has none unless you set one.
     fn timeout() -> Option<Duration> {
         None
     }

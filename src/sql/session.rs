@@ -13,8 +13,8 @@ use crate::connection::pooler::Route;
 ///
 /// The statements are written for one plan, which is good for an empty, never analysed table as well as for a large
 /// one. A role or a database may also have defaults that would break the queue, such as isolation or
-/// time-outs. All of these settings exist in PostgreSQL 14 to 18, and every role may set them. The time-out comes
-/// first, because the role's own time-out limits the statement that lifts it. Without `row_security` the server refuses
+/// timeouts. All of these settings exist in PostgreSQL 14 to 18, and every role may set them. The timeout comes
+/// first, because the role's own timeout limits the statement that lifts it. Without `row_security` the server refuses
 /// a statement whose rows row-level security would hide.
 pub(crate) const SESSION: &str = include_str!("parts/session.sql");
 
@@ -109,7 +109,7 @@ pub(crate) fn trial(reading: bool) -> String {
 const ASK: &str = "SET LOCAL statement_timeout = '10s'; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; \
                    SELECT pg_catalog.pg_backend_pid()";
 
-/// Asks for the id of the server's process. A pooler announces another one at the log-in.
+/// Asks for the id of the server's process. A pooler announces another one at the login.
 pub(crate) fn own_process() -> String {
     format!("{ASK}, NULL")
 }

@@ -100,7 +100,7 @@ macro_rules! builder_setters {
         }
 
         /// How much longer blocking handlers may take after `shutdown_timeout`, before the worker reports that it waits
-        /// for a thread. Default: the worker's time-out, or zero if it has none.
+        /// for a thread. Default: the worker's timeout, or zero if it has none.
         ///
         /// This only changes the report. The worker always waits for a started blocking handler, however long it takes.
         #[must_use]

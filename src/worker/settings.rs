@@ -35,7 +35,7 @@ pub(crate) const MAX_LEASE: Duration = MAX_TIME;
 
 pub(crate) const DEFAULT_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) const DEFAULT_ABORT_GRACE: Duration = Duration::from_secs(5);
-/// A shorter run has no time to begin. Zero mostly means that there should be no time-out.
+/// A shorter run has no time to begin. Zero mostly means that there should be no timeout.
 pub(crate) const MIN_TIMEOUT: Duration = Duration::from_millis(1);
 
 /// All times are clamped to this, so that adding one to an instant can't overflow.
@@ -81,7 +81,7 @@ pub(crate) struct Config {
     pub(crate) renew_leases: bool,
     pub(crate) shutdown_timeout: Duration,
     pub(crate) abort_grace: Duration,
-    /// `None` means the run's time-out, or zero if it has none.
+    /// `None` means the run's timeout, or zero if it has none.
     pub(crate) handler_grace: Option<Duration>,
     pub(crate) timeout: Option<Duration>,
     pub(crate) priority_ratio: Option<u32>,
@@ -206,7 +206,7 @@ impl Config {
         if self.renew_leases { MIN_RENEWED_LEASE } else { MIN_LEASE }
     }
 
-    /// The grace of a blocking handler with this time-out, after the shutdown's time is over.
+    /// The grace of a blocking handler with this timeout, after the shutdown's time is over.
     pub(crate) fn handler_grace(&self, timeout: Option<Duration>) -> Duration {
         self.handler_grace.or(timeout).unwrap_or(Duration::ZERO)
     }
@@ -259,7 +259,7 @@ impl Config {
 
     fn timeout_problem(&self) -> Option<String> {
         let timeout = self.timeout.filter(|timeout| *timeout < MIN_TIMEOUT)?;
-        Some(format!("timeout is {timeout:?}, at least {MIN_TIMEOUT:?} is needed; leave it out for no time-out"))
+        Some(format!("timeout is {timeout:?}, at least {MIN_TIMEOUT:?} is needed; leave it out for no timeout"))
     }
 
     fn jitter_problem(&self) -> Option<String> {

@@ -36,12 +36,12 @@ pub struct ShutdownReport {
     pub released: u64,
     /// Jobs that were cancelled instead of started, because they should have started earlier.
     pub expired: u64,
-    /// Runs that took longer than their time-out. They were stored as failures, or as cancelled.
+    /// Runs that took longer than their timeout. They were stored as failures, or as cancelled.
     pub timed_out: u64,
-    /// Results that were discarded, because they came after the time-out was stored or after the claim was lost.
+    /// Results that were discarded, because they came after the timeout was stored or after the claim was lost.
     pub late: u64,
     /// Settled runs whose handlers completed their jobs with `complete_in` and then ended in another way: with an
-    /// error, a panic or a pause, or by a time-out or a shutdown. The job stays completed, and the later result was
+    /// error, a panic or a pause, or by a timeout or a shutdown. The job stays completed, and the later result was
     /// discarded.
     pub overruled: u64,
     /// Jobs that this worker may still have claimed. Other workers recover them when their leases run out.

@@ -117,7 +117,7 @@ async fn follow<F: Front>(
     let effect = format!("INSERT INTO public.effect VALUES ({job}, {}, '{name}')", claim.life);
     match &payload.program[line] {
         Op::Work(time) => _ = Timer::after(ms(*time)).await,
-        // Otherwise a job under a time-out would never get past it.
+        // Otherwise a job under a timeout would never get past it.
         Op::Gate if context.failure_count() == 0 => {
             let gate = lock(&state.history).gate.clone();
             recorder.run(|run| run.gate = Some(gate.clone()));

@@ -20,7 +20,7 @@ pub(crate) use futures::*;
 const MS: Duration = Duration::from_millis(1);
 const LEASE: Option<Duration> = Some(Duration::from_secs(3));
 
-/// Much less than any time-out that must not end something, and much more than a busy machine needs.
+/// Much less than any timeout that must not end something, and much more than a busy machine needs.
 const AT_ONCE: Duration = Duration::from_secs(20);
 
 fn impatient() -> WorkerSpec {
@@ -327,7 +327,7 @@ pub(crate) fn a_thread_never_times_out_after_the_shutdown_was_forced(front: &dyn
     worker.tell_to_stop();
     while started.elapsed() < Duration::from_millis(2_700) {
         assert_eq!(stage.place.job(id).status, "claimed");
-        for_a_while(100 * MS, "looked at until the time-out is past");
+        for_a_while(100 * MS, "looked at until the timeout is past");
     }
     stage.open("end");
     let report = worker.end_within(AT_ONCE).expect("a report");
@@ -373,7 +373,7 @@ pub(crate) fn a_release_never_counts_as_a_failure(front: &dyn Front) {
     assert_eq!(stage.place.events(id), ["released", "released", "released", "completed"]);
 }
 
-/// C-17, C-18: each is tested against a time-out or a shutdown that would come much later.
+/// C-17, C-18: each is tested against a timeout or a shutdown that would come much later.
 pub(crate) fn the_first_of_time_out_and_shutdown_decides(front: &dyn Front) {
     let stage = Stage::new(front);
     let kinds = vec![(Kind::Brisk, None)];
@@ -407,7 +407,7 @@ pub(crate) fn a_future_that_ends_although_it_was_to_be_dropped_is_settled(front:
     assert_owns_nothing(&stage, &report);
 }
 
-/// C-29: a time-out also waits for work that the future left behind.
+/// C-29: a timeout also waits for work that the future left behind.
 pub(crate) fn a_timed_out_job_is_retried_only_when_its_hold_is_gone(front: &dyn Front) {
     let stage = Stage::new(front);
     let kinds = vec![(Kind::Brisk, None)];

@@ -11,7 +11,7 @@ use super::place::{eventually, fresh_name};
 use super::probe::{Kind, Manner, Step, job, meeting};
 use super::stage::Stage;
 
-/// A call gives up only after another one has stored its job, or after a time-out.
+/// A call gives up only after another one has stored its job, or after a timeout.
 const MOST_GIVE_UPS: usize = 300;
 
 const HOUR: Duration = Duration::from_secs(3_600);

@@ -108,7 +108,7 @@
 //! | A slow handler cannot settle a job that another worker has claimed since. | `a_worker_that_slept_past_its_lease_learns_that_its_claim_is_lost`, `a_handler_hears_that_its_claim_is_lost` |
 //! | No content keeps a result from being stored. | `nul_in_text_attachment_and_carry_keeps_no_result_from_being_stored`, `a_megabyte_of_error_text_is_cut_with_a_mark`, `a_carry_that_cannot_be_written_leaves_the_stored_one_and_says_so`, `an_attachment_that_is_too_large_is_refused_and_the_earlier_one_stays`, `a_result_that_the_server_refuses_is_kept_until_it_is_taken` |
 //! | Jobs that cannot be decoded | `an_undecodable_job_waits_as_long_as_it_may_and_bothers_no_other`, `an_undecodable_job_is_dead_at_once_if_the_policy_says_so`, `an_undecodable_job_dies_at_the_backstop`, `an_undecodable_carry_is_kept_as_it_was` |
-//! | Time-outs | `a_run_that_takes_too_long_is_a_failure`, `a_worker_may_limit_all_its_runs`, `a_future_that_ignores_its_time_out_is_not_put_back_while_it_runs` |
+//! | Timeouts | `a_run_that_takes_too_long_is_a_failure`, `a_worker_may_limit_all_its_runs`, `a_future_that_ignores_its_time_out_is_not_put_back_while_it_runs` |
 //! | The functions of a context | `a_context_has_the_values_of_the_row`, `a_checkpoint_outlives_a_panic`, `a_checkpoint_is_refused_once_another_has_claimed_the_job`, `a_checkpoint_that_cannot_be_written_is_an_error_of_its_own`, `a_handler_can_read_what_became_of_earlier_runs`, `a_run_that_is_held_has_not_ended`, `a_long_history_does_not_slow_the_start` |
 //! | A handler can complete its job in its own transaction. | `a_completion_is_there_with_its_effects_or_not_at_all`, `a_completion_is_refused_once_another_has_claimed_the_job`, `a_transaction_that_outlives_its_lease_keeps_its_job` |
 //! | After the commit, the job stays completed. | `a_job_that_was_completed_stays_completed_whatever_its_handler_does_then`, `a_commit_whose_reply_was_lost_is_not_done_twice`, `a_worker_that_is_killed_after_the_commit_has_done_everything` |
@@ -830,13 +830,13 @@ macro_rules! mount {
 }
 pub(crate) use mount;
 
-/// The test names in the tables above and in `docs/reliability.md` that do not exist.
+/// The test names in the tables above and in `TESTING.md` that do not exist.
 pub(crate) fn missing_tests() -> Vec<String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let sources = ["src", "tests"].map(|folder| text_of(&root.join(folder))).concat();
     let functions: HashSet<_> = sources.split("fn ").filter_map(|rest| rest.split('(').next()).collect();
     let table = include_str!("mod.rs").lines().filter(|line| line.starts_with("//! |"));
-    let promises = include_str!("../../docs/reliability.md").lines().filter(|line| line.starts_with('|'));
+    let promises = include_str!("../../TESTING.md").lines().filter(|line| line.starts_with('|'));
     let names = table.chain(promises).flat_map(|line| line.split('`').skip(1).step_by(2));
     let tests = names.map(|name| name.rsplit("::").next().unwrap_or(name)).filter(|name| name.matches('_').count() > 2);
     tests.filter(|name| !functions.contains(name)).map(str::to_owned).collect()

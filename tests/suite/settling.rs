@@ -230,7 +230,7 @@ pub(crate) fn a_result_is_refused_once_another_has_claimed_the_job(front: &dyn F
     assert!(stage.place.events(id).is_empty());
 }
 
-/// A future is dropped at its time-out. A thread goes on, but its result comes too late.
+/// A future is dropped at its timeout. A thread goes on, but its result comes too late.
 pub(crate) fn a_run_that_takes_too_long_is_a_failure(front: &dyn Front) {
     let stage = Stage::new(front);
     let worker = stage.work(&WorkerSpec { backoff: Some((100 * MS, 100 * MS)), ..WorkerSpec::of(&[Kind::Brisk]) });
@@ -252,7 +252,7 @@ pub(crate) fn a_run_that_takes_too_long_is_a_failure(front: &dyn Front) {
     assert_eq!((report.settled, report.timed_out, report.late), (1, 1, u64::from(stage.on_threads())), "{report:?}");
 }
 
-/// The worker's time-out applies to kinds without their own.
+/// The worker's timeout applies to kinds without their own.
 pub(crate) fn a_worker_may_limit_all_its_runs(front: &dyn Front) {
     let stage = Stage::new(front);
     let spec = WorkerSpec { timeout: Some(200 * MS), backstop: Some(Some(1)), ..WorkerSpec::default() };

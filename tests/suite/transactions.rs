@@ -110,7 +110,7 @@ pub(crate) fn a_job_that_was_completed_stays_completed_whatever_its_handler_does
     }
 }
 
-/// On a busy machine, one or two runs may exceed their time-out before they reach their commits.
+/// On a busy machine, one or two runs may exceed their timeout before they reach their commits.
 pub(crate) fn a_handler_that_hangs_after_its_commit_is_stopped_and_its_job_stays_completed(front: &dyn Front) {
     let stage = stage(front);
     let worker = stage.work(&WorkerSpec { timeout: Some(Duration::from_secs(3)), ..WorkerSpec::serial() });

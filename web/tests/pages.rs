@@ -232,8 +232,8 @@ async fn a_schedule_is_stored_changed_and_removed() {
 async fn nonsense_is_answered_in_plain_words_and_what_was_typed_is_still_there() {
     let place = Place::new("nonsense").await;
     for (page, status, says) in [
-        ("job?id=abc", 400, "is not the number of a job"),
-        ("job", 400, "is not the number of a job"),
+        ("job?id=abc", 400, "is not the ID of a job"),
+        ("job", 400, "is not the ID of a job"),
         ("change?what=explode", 400, "makes no sense"),
         ("change", 400, "missing"),
         ("kind", 405, "only takes forms"),

@@ -27,7 +27,7 @@ impl Dashboard {
     /// The first line and the rest of the answer.
     fn ask(&self, request: &str, headers: &str) -> (String, String) {
         let mut stream = TcpStream::connect(&self.address).expect("it listens");
-        stream.set_read_timeout(Some(Duration::from_secs(60))).expect("a time-out");
+        stream.set_read_timeout(Some(Duration::from_secs(60))).expect("a timeout");
         let body = "kind=mail&to=pause";
         let kind = "content-type: application/x-www-form-urlencoded";
         let request = format!(

@@ -54,6 +54,8 @@ impl fmt::Display for Severity {
 }
 
 /// A problem that [`doctor`](crate::blocking::Queue::doctor) has found.
+///
+#[doc = include_str!("docs/findings.md")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Finding {

@@ -250,7 +250,7 @@ fn long_run(facts: &Facts) -> Option<Finding> {
     let (seconds, who) = facts.run.as_ref().filter(|(seconds, _)| *seconds >= LONG_RUN)?;
     let severity = if *seconds >= VERY_LONG_RUN { Severity::Warning } else { Severity::Note };
     let evidence = format!("a run has been going for {:.0} min: {who}", seconds / 60.0);
-    let remedy = "If this is unusual for its kind, the handler may hang. Look at it, and give the kind a time-out. \
+    let remedy = "If this is unusual for its kind, the handler may hang. Look at it, and give the kind a timeout. \
                   `venturi jobs list --status claimed` shows since when each job runs.";
     Some(found(severity, "long_run", evidence, remedy))
 }
@@ -296,7 +296,7 @@ fn slots_taken(facts: &Facts) -> Option<Finding> {
     let evidence =
         format!("these workers run only jobs that they claimed over a minute ago, while others wait: {workers}");
     let remedy = "Most likely all their slots are taken. `venturi workers` shows the oldest run of each. If it \
-                  hangs, give its kind a time-out. Otherwise raise `concurrency`, or start more workers.";
+                  hangs, give its kind a timeout. Otherwise raise `concurrency`, or start more workers.";
     Some(found(Severity::Warning, "slots_taken", evidence, remedy))
 }
 

@@ -165,7 +165,7 @@ fn a_thread_that_times_out_keeps_its_slot_and_delays_the_stop() {
     assert_eq!(world.server.live[&job].run_count, 1, "what it returned changed nothing");
 }
 
-// C-21: the server is slow to take the time-out, so the thread returns first.
+// C-21: the server is slow to take the timeout, so the thread returns first.
 #[test]
 fn a_thread_that_returns_while_its_time_out_is_being_stored_is_late() {
     let timed = KindRule { timeout: Some(ms(1_500)), ..threads("a") };

@@ -199,7 +199,7 @@ pub(super) struct World {
     pub(super) server_ahead: Duration,
     /// The server accepts statements and connections but never replies, like a stopped process.
     pub(super) hung: bool,
-    /// The table is locked, so statements that write are refused after the lock's time-out.
+    /// The table is locked, so statements that write are refused after the lock's timeout.
     pub(super) locked: bool,
     /// The statements with this name run into the obstacle.
     /// How long it takes until a poll or a claim from the first row has its reply.

@@ -52,9 +52,9 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     Ok(Page { name: "jobs", title: format!("Job {id}"), refreshes: !job.status.is_finished(), body })
 }
 
-/// Reads the number of a job from an address or a form.
+/// Reads the ID of a job from an address or a form.
 pub(crate) fn id_of(text: &str) -> Result<JobId, Failure> {
-    let wrong = |_| Failure::of_input(format!("{text:?} is not the number of a job. Such a number looks like 1234."));
+    let wrong = |_| Failure::of_input(format!("{text:?} is not the ID of a job. Such a number looks like 1234."));
     text.trim().parse().map(|id: i64| JobId::from(id)).map_err(wrong)
 }
 

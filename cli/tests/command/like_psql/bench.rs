@@ -137,7 +137,7 @@ impl Bench {
     }
 }
 
-/// The last log-in in this part of a log.
+/// The last login in this part of a log.
 fn arrival(server: &str, log: &str) -> Option<String> {
     let line = log.lines().rfind(|line| line.contains("connection authorized"))?;
     let field = |name: &str| line.split(' ').find_map(|word| word.strip_prefix(name));

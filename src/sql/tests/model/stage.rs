@@ -153,7 +153,7 @@ impl Stage<'_> {
         Ok(())
     }
 
-    /// The number of a job, or of none.
+    /// The ID of a job, or of none.
     fn job(&self, nth: u8) -> i64 {
         let jobs = i64::try_from(self.model.enqueued()).unwrap();
         1 + i64::from(nth) % (jobs + 1)
