@@ -50,6 +50,12 @@ impl Duty for Exchanger {
         if let Some(search) = self.claimer.find_rejected(cx) {
             return Some(Call::new(search, |it: &mut Self, cx, _, reply| it.claimer.found_rejected(cx, reply)));
         }
+        if let Some(slice) = self.claimer.slice(cx) {
+            let at = cx.now;
+            return Some(Call::new(slice, move |it: &mut Self, cx, sent, reply| {
+                it.claimer.counted(cx, at, sent, reply)
+            }));
+        }
         // A busy worker always has results, so the poll can't wait for them.
         let polls_first = !self.settler.is_empty() && self.claimer.poll_is_due(cx);
         let exchange = if polls_first { None } else { self.exchange(cx, link) };

@@ -10,8 +10,13 @@ use crate::job::lost_claim::UNBOUNDED;
 /// Look this much further back, because other clocks and transactions may be a little behind.
 const MARGIN: Duration = Duration::from_secs(10);
 
-/// The longest time between two searches without a limit.
+/// The time between two searches without a limit.
 const UNBOUNDED_EVERY: Duration = Duration::from_secs(30);
+
+/// If they are slow, that time is this multiple of theirs, but not more than `UNBOUNDED_AT_LEAST_EVERY`.
+const SLOW_UNBOUNDED_EVERY: u32 = 200;
+
+const UNBOUNDED_AT_LEAST_EVERY: Duration = Duration::from_secs(300);
 
 #[derive(Debug, Default)]
 pub(crate) struct LookBack {
@@ -20,12 +25,17 @@ pub(crate) struct LookBack {
     unbounded_at: Option<Instant>,
     /// The next search has no limit.
     unbounded_next: bool,
+    unbounded_takes: Duration,
 }
 
 impl LookBack {
     /// The next search has no limit, because it may have to find something old.
     pub(crate) fn search_everything(&mut self) {
         self.unbounded_next = true;
+    }
+
+    pub(crate) fn unbounded_takes(&mut self, time: Duration) {
+        self.unbounded_takes = time;
     }
 
     /// How many seconds the next search looks back.
@@ -35,8 +45,10 @@ impl LookBack {
 
     /// The seconds since the last search, even if the next one has no limit.
     pub(crate) fn since_last(&self, now: Instant) -> f64 {
+        let every = self.unbounded_takes.saturating_mul(SLOW_UNBOUNDED_EVERY);
+        let every = every.clamp(UNBOUNDED_EVERY, UNBOUNDED_AT_LEAST_EVERY);
         match (self.searched_at, self.unbounded_at) {
-            (Some(last), Some(unbounded)) if now.saturating_duration_since(unbounded) < UNBOUNDED_EVERY => {
+            (Some(last), Some(unbounded)) if now.saturating_duration_since(unbounded) < every => {
                 (now.saturating_duration_since(last) + MARGIN).as_secs_f64()
             }
             _ => UNBOUNDED,

@@ -54,6 +54,7 @@ pub(crate) use crate::worker::queries::exchange::*;
 pub(crate) use crate::worker::queries::next_ready::*;
 pub(crate) use crate::worker::queries::next_work::*;
 pub(crate) use crate::worker::queries::own_claims::*;
+pub(crate) use crate::worker::queries::ready_in_slice::*;
 pub(crate) use crate::worker::queries::renew::*;
 pub(crate) use crate::worker::queries::settle::*;
 
@@ -161,6 +162,7 @@ fn inquiries() -> Vec<Statement> {
         TakeInventory.into(),
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: false }.into(),
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: true }.into(),
+        ReadyInSlice { kinds: vec!["a"], skip: vec![1], suspect: true, until: None, width: Some(1.0), most: 9 }.into(),
         FirstReady(1).into(),
         Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
         Requeue(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None }).into(),

@@ -10,6 +10,7 @@ mod poll;
 mod priority_turns;
 mod replies;
 mod sharing;
+mod slices;
 mod start;
 mod throttle;
 mod vacancies;
@@ -23,6 +24,7 @@ use super::quarantine::Quarantine;
 use super::queries::claim::Claim;
 use super::queries::next_ready::NextReady;
 use super::queries::next_work::NextWork;
+use super::queries::ready_in_slice::ReadyInSlice;
 use super::queries::settle::Settlement;
 use crate::connection::batch_size::BatchSize;
 use crate::worker::prelude::*;
@@ -124,7 +126,7 @@ impl Claimer {
     /// True if we know that there is nothing to claim now.
     pub(super) fn is_quiet(&self, cx: &Context) -> bool {
         let waits = cx.soonest([self.contention.timer(), self.throttle.timer(), self.start.timer()]).is_some();
-        let waits = waits || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
+        let waits = waits || self.start.has_slices_left() || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
         let claims = self.claims(&self.capacity(cx, &[], cx.runs.free_slots()));
         !claims && !self.poll.is_wanted() && !waits && self.undeclared.is_empty()
     }
@@ -141,8 +143,10 @@ impl Claimer {
         if self.contention.tick(cx) | self.start.tick(cx.now) {
             self.claim_again();
         }
-        // The reply to a poll raises the other demands. But only a claim can tell if a job in a lane may start.
-        if (self.poll.tick(cx) && self.lanes.is_some()) | self.quarantine.release(cx) {
+        // The reply to a poll raises the other demands. But it can't tell if a job in a lane may start, and it makes no slow search.
+        let needs_claim = self.lanes.is_some() || self.start.too_slow().is_some();
+        self.poll.full_search_takes(self.start.too_slow());
+        if (self.poll.tick(cx) && needs_claim) | self.quarantine.release(cx) {
             self.wake();
         }
         for kind in self.lanes.as_mut().map(|lanes| lanes.tick(cx)).unwrap_or_default() {
@@ -280,9 +284,18 @@ impl Claimer {
             && if is_last_search { claim.bounds.is_none() } else { self.contention.steps_over_locks() };
         claim.passes_busy &= claim.round.is_none();
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
+        self.start.aim(&mut claim);
         let yielded = !self.yielding.0.is_empty();
         self.in_flight = Some(Scope { want: claim.size(), floor, yielded, class });
         claim
+    }
+
+    /// The slice of a full search to send now.
+    pub(super) fn slice(&mut self, cx: &Context) -> Option<ReadyInSlice> {
+        if !cx.is_running() || !self.start.slice_is_due(cx.now) {
+            return None;
+        }
+        self.start.slice(cx, self.skipped(cx).collect())
     }
 
     pub(super) fn poll_is_due(&self, cx: &Context) -> bool {
@@ -304,12 +317,13 @@ impl Claimer {
         let batches = cx.runs.open_batches().filter(|(kind, _)| self.may_claim(*kind));
         let rules = batches.filter_map(|(kind, _)| cx.rules.kind(kind));
         let with_slots = capacity.kinds.iter().filter(|_| !lingers).map(|kind| kind.rule);
+        let open = with_slots.chain(rules).filter(|_| self.start.too_slow().is_none());
         Some(NextWork {
             kinds: cx.rules.names(),
             worker: cx.rules.worker.clone(),
             look_back,
             horizon: cx.rules.config.poll_max.as_secs_f64(),
-            open: with_slots.chain(rules).flat_map(KindRule::names).collect(),
+            open: open.flat_map(KindRule::names).collect(),
             skip: self.skipped(cx).collect(),
             suspect: !lingers && !cx.runs.have_suspect(),
             finds_lanes: self.lanes.is_none(),
@@ -383,6 +397,7 @@ impl Claimer {
 
     fn use_lanes(&mut self) {
         self.lanes.get_or_insert_with(Lanes::new);
+        self.start.use_lanes();
         self.wake();
     }
 

@@ -45,6 +45,11 @@ impl Poll {
         self.urgency = self.urgency.max(Urgency::WhenIdle);
     }
 
+    /// A check of all leases steps over as many deleted rows as a full search, and it is not made in slices.
+    pub(super) fn full_search_takes(&mut self, time: Option<Duration>) {
+        self.leases.unbounded_takes(time.unwrap_or_default());
+    }
+
     pub(super) fn is_wanted(&self) -> bool {
         self.urgency != Urgency::NotDue
     }

@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use super::demand::Demand;
 use super::priority_turns::Floor;
+use super::slices::Progress;
 use super::{Claimer, Last, Scope};
 use crate::connection::fault::Fault;
 use crate::worker::capacity::Class;
@@ -11,6 +12,7 @@ use crate::worker::notice::Effect;
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Claim, ClaimReply};
 use crate::worker::queries::next_ready::NextReady;
+use crate::worker::queries::ready_in_slice::ReadyInSlice;
 use crate::worker::runs::result::RunResult;
 
 impl Claimer {
@@ -82,6 +84,9 @@ impl Claimer {
             self.last = Last::Short;
         }
         self.start.claimed(cx, sent_at, sent, reply);
+        if self.start.has_found() {
+            self.claim_again();
+        }
         let Some((lanes, seen)) = self.lanes.as_mut().zip(reply.lanes.take()) else { return };
         if left_some_out {
             lanes.demand.raise();
@@ -129,6 +134,22 @@ impl Claimer {
             self.poll.want();
         }
         false
+    }
+
+    pub(in crate::worker) fn counted(
+        &mut self,
+        cx: &Context,
+        sent_at: Instant,
+        sent: &ReadyInSlice,
+        reply: Replied<'_, ReadyInSlice>,
+    ) -> Handled {
+        match self.start.counted(cx, sent_at, sent, reply.as_ref().ok()) {
+            Progress::GoesOn if !self.start.has_found() => {}
+            // As after a claim from the beginning.
+            Progress::Ended(_) => self.poll.want(),
+            _ => self.claim_again(),
+        }
+        Ok(reply.map(drop)?)
     }
 
     /// `rejection` is the fault if one of the claimed jobs has caused it.

@@ -9,14 +9,17 @@
 //! has run out of jobs.
 //!
 //! A worker that keeps up runs out of jobs all the time. So if full searches are very slow, it makes only the periodic ones.
-//! These step over all locked rows, so that neither a poll nor another search has to follow.
+//! These step over all locked rows, so that neither a poll nor another search has to follow. If they would stop the worker for long,
+//! it makes them in slices (`slices.rs`).
 
 use std::time::{Duration, Instant, SystemTime};
 
+use super::slices::{Progress, SlicedSearch};
 use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
 use crate::worker::context::Context;
 use crate::worker::queries::claim::{Bounds, Claim, ClaimReply};
+use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
 use crate::worker::timer::Timer;
 
 /// A full search that takes longer is slow. Without deleted rows it takes half of this.
@@ -24,6 +27,9 @@ const SLOW: Duration = Duration::from_micros(200);
 
 /// If two full searches in a row take longer, the next one does not follow a short claim at once.
 const VERY_SLOW: Duration = Duration::from_millis(2);
+
+/// If two full searches in a row take longer, the next one is made in slices.
+const TOO_SLOW: Duration = Duration::from_millis(50);
 
 /// After a short claim, the next one starts this much earlier. Transactions don't commit in the order of their jobs.
 const LATE_COMMITS: Duration = Duration::from_millis(250);
@@ -46,10 +52,16 @@ pub(super) struct ClaimStart {
     full_took: Duration,
     /// The full search before the last one. A single slow one may be the fault of a busy machine.
     earlier_took: Duration,
-    /// A full search was put off until `bounded_until`.
+    /// A full search was put off until `bounded_until`, or until the search in slices begins anew.
     owes_search: bool,
     /// False if claims take turns with the names of a kind, because one full search does not cover them all.
     may_put_off: bool,
+    /// Full searches begin in slices, and polls look for no ready jobs.
+    is_too_slow: bool,
+    /// While there is one, all claims have bounds.
+    sliced: Option<SlicedSearch>,
+    /// Slices don't see jobs in lanes.
+    has_lanes: bool,
 }
 
 impl ClaimStart {
@@ -57,8 +69,11 @@ impl ClaimStart {
         Self { first: vec![[None; 3]; kinds], may_put_off, ..Self::default() }
     }
 
-    /// A bounded claim has come back short. Returns `true` if a full search should follow at once.
+    /// A bounded claim has come back short. Returns `true` if another claim should follow at once.
     pub(super) fn ran_out(&mut self) -> bool {
+        if self.has_found() {
+            return true;
+        }
         self.owes_search = self.is_very_slow() && self.bounded_until.is_some();
         if !self.owes_search {
             self.search_fully();
@@ -66,14 +81,74 @@ impl ClaimStart {
         !self.owes_search
     }
 
-    /// The time of the full search that was put off.
+    /// The time of the full search that was put off, or of its next slice.
     pub(super) fn timer(&self) -> Timer {
-        Timer::at(self.bounded_until.filter(|_| self.owes_search))
+        let put_off = Timer::at(self.bounded_until.filter(|_| self.owes_search));
+        self.sliced.as_ref().map_or(put_off, SlicedSearch::timer)
     }
 
-    /// Returns `true` if it is time for that search.
+    /// Returns `true` if it is time for a claim from the beginning.
     pub(super) fn tick(&mut self, now: Instant) -> bool {
-        !self.timer().is_running(now) && std::mem::take(&mut self.owes_search)
+        self.sliced.is_none() && !self.timer().is_running(now) && std::mem::take(&mut self.owes_search)
+    }
+
+    /// How long a full search takes, if that is too long for one statement.
+    pub(super) fn too_slow(&self) -> Option<Duration> {
+        self.is_too_slow.then_some(self.full_took)
+    }
+
+    pub(super) fn has_slices_left(&self) -> bool {
+        self.sliced.as_ref().is_some_and(|search| search.has_begun() || self.owes_search)
+    }
+
+    /// True if a slice has found jobs that are not claimed yet.
+    pub(super) fn has_found(&self) -> bool {
+        self.sliced.as_ref().is_some_and(SlicedSearch::has_found)
+    }
+
+    pub(super) fn slice_is_due(&self, now: Instant) -> bool {
+        self.has_slices_left() && self.sliced.as_ref().is_some_and(|search| search.is_due(now))
+    }
+
+    pub(super) fn slice(&mut self, cx: &Context, skip: Vec<i64>) -> Option<ReadyInSlice> {
+        let search = self.sliced.as_mut()?;
+        self.owes_search &= search.has_begun();
+        Some(search.next(cx, skip))
+    }
+
+    /// The reply is `None` if the statement has failed.
+    pub(super) fn counted(
+        &mut self,
+        cx: &Context,
+        sent_at: Instant,
+        sent: &ReadyInSlice,
+        reply: Option<&Slice>,
+    ) -> Progress {
+        let counted = self.sliced.as_mut().zip(reply).map(|(search, slice)| search.counted(cx, sent_at, sent, slice));
+        self.follow(cx.now, counted.unwrap_or(Progress::GivesUp))
+    }
+
+    fn follow(&mut self, now: Instant, progress: Progress) -> Progress {
+        match progress {
+            Progress::GoesOn => {}
+            Progress::SawNewJobs => self.owes_search = true,
+            Progress::GivesUp => (self.sliced, self.owes_search) = (None, true),
+            Progress::Ended(took) => {
+                self.full_search_took(now, took);
+                // The slices had their rests. So if the next search gives up, the claim from the beginning need not wait.
+                self.bounded_until = self.bounded_until.map(|_| now);
+            }
+        }
+        progress
+    }
+
+    pub(super) fn aim(&self, claim: &mut Claim) {
+        self.sliced.iter().for_each(|search| search.aim(claim));
+    }
+
+    pub(super) fn use_lanes(&mut self) {
+        self.owes_search |= self.sliced.take().is_some();
+        (self.has_lanes, self.is_too_slow) = (true, false);
     }
 
     pub(super) fn is_very_slow(&self) -> bool {
@@ -82,12 +157,12 @@ impl ClaimStart {
 
     /// The next claim starts at the beginning.
     pub(super) fn search_fully(&mut self) {
-        self.bounded_until = None;
+        (self.bounded_until, self.sliced) = (None, None);
     }
 
     /// Where to start for these kinds. `None` means at the beginning.
     pub(super) fn bounds(&self, now: Instant, kinds: impl Iterator<Item = usize>) -> Option<Bounds> {
-        if self.bounded_until.is_none_or(|until| until <= now) {
+        if self.sliced.is_none() && self.bounded_until.is_none_or(|until| until <= now) {
             return None;
         }
         let keys = kinds.flat_map(|kind| self.first.get(kind).copied().unwrap_or_default());
@@ -96,6 +171,12 @@ impl ClaimStart {
     }
 
     pub(super) fn claimed(&mut self, cx: &Context, sent_at: Instant, sent: &Claim, reply: &ClaimReply) {
+        if let Some(search) = self.sliced.as_mut().filter(|search| search.has_found()) {
+            // It tells nothing about other claims, and they must not start at its jobs.
+            let progress = search.claimed(sent, reply);
+            self.follow(cx.now, progress);
+            return;
+        }
         let is_very_slow_search = self.is_very_slow() && sent.bounds.is_none() && sent.round.is_none();
         // An empty reply does not say how long the search took.
         match reply.looked_for.map(seconds).or(is_very_slow_search.then(|| self.full_took.min(cx.since(sent_at)))) {
@@ -106,6 +187,8 @@ impl ClaimStart {
             }
             _ => {}
         }
+        // It may have missed jobs, or left locked ones. No poll looks for them.
+        self.owes_search |= self.is_too_slow;
         let margin = if reply.size() < sent.size() { LATE_COMMITS } else { Duration::ZERO };
         self.remember(reply.jobs.iter().filter_map(|job| Some((cx.rules.kind_index(&job.kind)?, job))), margin);
     }
@@ -116,6 +199,8 @@ impl ClaimStart {
         // A slow bounded search is forgotten slowly, so that another one is tried some day.
         self.bounded_took = self.bounded_took / 8 * 7;
         self.earlier_took = std::mem::replace(&mut self.full_took, took);
+        self.is_too_slow = bounds_help && self.may_put_off && !self.has_lanes && took.min(self.earlier_took) > TOO_SLOW;
+        self.sliced = self.is_too_slow.then(|| SlicedSearch::new(took));
     }
 
     fn bounded_search_took(&mut self, took: Duration) {

@@ -33,6 +33,7 @@ mod settling;
 mod shared_slots;
 pub(crate) mod shrink;
 pub(crate) mod simulation;
+mod slices;
 mod throughput;
 mod waits;
 mod world;

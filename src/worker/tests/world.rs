@@ -43,6 +43,7 @@ use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::queries::next_work::NextWork;
 use crate::worker::queries::own_claims::OwnClaims;
+use crate::worker::queries::ready_in_slice::ReadyInSlice;
 use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
 use crate::worker::shutdown_report::{LeftClaimed, LeftReason, ShutdownReport};
@@ -604,8 +605,7 @@ impl World {
         let slow = match mishap {
             Some(Mishap::Slow(time) | Mishap::LostMeanwhile(time)) => time,
             _ if self.chance(self.faults.slow) => ms(self.random(3_000)),
-            _ if matches!(statement.name(), "claim" | "exchange" | "next_work") => transfer + self.full_searches_take,
-            _ => transfer,
+            _ => transfer + self.search_time(&statement),
         };
         if mishap.is_some() {
             self.trouble(node, slow);
@@ -627,6 +627,16 @@ impl World {
         if matches!(mishap, Some(Mishap::LostMeanwhile(_))) {
             self.nodes[node].connected.remove(&link);
             self.schedule(TRIP, Happening::Tell(node, Input::Lost(link, epoch, Fault::link("cut meanwhile"))));
+        }
+    }
+
+    /// How long the statement steps over deleted rows.
+    fn search_time(&self, statement: &Statement) -> Duration {
+        let polls_for_jobs = statement.get::<NextWork>().is_some_and(|poll| !poll.open.is_empty());
+        match statement.get::<ReadyInSlice>() {
+            Some(slice) => Duration::from_secs_f64(self.server.time_of_slice(slice)).min(self.full_searches_take),
+            None if polls_for_jobs || matches!(statement.name(), "claim" | "exchange") => self.full_searches_take,
+            None => Duration::ZERO,
         }
     }
 
@@ -810,6 +820,7 @@ fn writes(statement: &Statement) -> bool {
         || statement.is::<History>()
         || statement.is::<Cancellations>()
         || statement.is::<NextReady>()
+        || statement.is::<ReadyInSlice>()
         || statement.is::<FindDueSchedules>()
         || statement.is::<CleanupBatch>()
         || statement.is::<CleanupOnce>()

@@ -133,3 +133,40 @@ fn answers_tell_the_servers_time() {
         assert!((before..=clock(&mut db)).contains(&told), "{statement:?}");
     }
 }
+
+#[test]
+fn slices_count_each_ready_job_once_by_kind_and_priority() {
+    let mut db = Db::new();
+    let ids = db.enqueue(vec![job("a"), job("a"), job("a"), job("b"), job("b"), job("b"), job("b"), job("c")]);
+    let changes = [
+        "created_at = 'infinity'",
+        "priority = 0",
+        "created_at = now() - interval '90 s', priority = 2",
+        "created_at = now() - interval '90 s'",
+        "created_at = now() - interval '90 s', losses = 2",
+        "created_at = '-infinity'",
+    ];
+    for (id, change) in ids.iter().zip(changes) {
+        db.run(&format!("UPDATE {{schema}}.live SET {change} WHERE id = {id}"));
+    }
+    let first = ReadyInSlice {
+        kinds: vec!["b", "a"],
+        skip: Vec::new(),
+        suspect: true,
+        until: None,
+        width: Some(60.0),
+        most: 9,
+    };
+    let newest = db.ask(first.clone());
+    assert_eq!(newest.jobs, [0, 1, 0, 1, 1, 0]);
+    let second = ReadyInSlice { until: newest.begins, ..first };
+    let middle = db.ask(second.clone());
+    assert_eq!(middle.jobs, [0, 2, 0, 0, 0, 1]);
+    let oldest = db.ask(ReadyInSlice { until: middle.begins, width: None, ..second.clone() });
+    assert_eq!((oldest.jobs, oldest.begins), (vec![0, 1, 0, 0, 0, 0], None));
+
+    assert_eq!(db.ask(ReadyInSlice { suspect: false, skip: vec![ids[2]], ..second.clone() }).jobs, [0, 1, 0, 0, 0, 0]);
+    assert_eq!(db.ask(ReadyInSlice { most: 1, ..second.clone() }).jobs, [0, 1, 0, 0, 0, 1]);
+    db.run("INSERT INTO {schema}.kind_state (kind, paused_at) VALUES ('b', now())");
+    assert_eq!(db.ask(second).jobs, [0, 0, 0, 0, 0, 1]);
+}

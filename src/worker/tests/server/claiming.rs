@@ -14,6 +14,7 @@ use crate::sql::text::KNOWN_NEEDS;
 use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply};
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
+use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
 
 use super::{Entry, Flaw, Row, Server, State, json, seconds_to};
 
@@ -144,6 +145,34 @@ impl Server {
         let ready = ready.filter(|(_, row)| search.in_lanes || !self.needs_lanes(row));
         let free = ready.filter(|(id, row)| !self.locked.contains(id) && (search.suspect || row.losses < 2));
         free.map(|(id, row)| (row.priority, row.created, id)).min().map(|(_, _, id)| id)
+    }
+
+    pub(super) fn ready_in_slice(&self, asked: &ReadyInSlice) -> Slice {
+        let begins = self.begin_of(asked);
+        let is_seen = |row: &Row| {
+            let at = SystemTime::UNIX_EPOCH + row.created;
+            let is_inside = begins.is_none_or(|begins| begins <= at) && asked.until.is_none_or(|until| at < until);
+            is_inside && !self.needs_lanes(row) && (asked.suspect || row.losses < 2)
+        };
+        let count = |kind, priority| {
+            let rows =
+                self.ready(kind, 0, &asked.skip).filter(|(_, row)| row.priority.code() == priority && is_seen(row));
+            i32::try_from(rows.count()).unwrap().min(asked.most)
+        };
+        let jobs = asked.kinds.iter().flat_map(|kind| [0, 1, 2].map(|priority| count(kind, priority))).collect();
+        Slice { jobs, begins, took: self.time_of_slice(asked) }
+    }
+
+    fn begin_of(&self, asked: &ReadyInSlice) -> Option<SystemTime> {
+        asked.width.map(|width| asked.until.unwrap_or(self.clock()) - Duration::from_secs_f64(width))
+    }
+
+    /// Seconds. Each second since the start has equally many deleted rows.
+    pub(crate) fn time_of_slice(&self, asked: &ReadyInSlice) -> f64 {
+        let since_start = |at: SystemTime| at.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        let begins = self.begin_of(asked).map(since_start).unwrap_or_default();
+        let width = asked.until.map_or(self.now, since_start).saturating_sub(begins);
+        self.bounded_look + self.full_look * width.as_secs_f64() / self.now.as_secs_f64().max(1.0)
     }
 
     fn take(&mut self, id: i64, worker: &str, claim: &Claim) -> ClaimedJob {

@@ -19,6 +19,7 @@ use crate::job::info::JobStatus;
 use crate::sql::statement::{Reply, Statement};
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::next_ready::NextReady;
+use crate::worker::queries::ready_in_slice::ReadyInSlice;
 
 use super::{Row, Server, State, seconds_to};
 
@@ -80,6 +81,8 @@ impl Server {
             Reply::new::<Leave>(())
         } else if let Some(search) = inquiry.get::<NextReady>() {
             Reply::new::<NextReady>(self.next_ready(search).into_iter().collect())
+        } else if let Some(asked) = inquiry.get::<ReadyInSlice>() {
+            Reply::new::<ReadyInSlice>(self.ready_in_slice(asked))
         } else {
             panic!("not modelled: {inquiry:?}")
         }

@@ -1,0 +1,185 @@
+//! Full searches in slices, beside a snapshot that has been held for long.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::dice::Dice;
+use super::world::{Behaviour, World, config, kind, ms};
+use crate::job::batch::Batch;
+use crate::job::task::Priority;
+use crate::worker::kinds::KindRule;
+use crate::worker::settings::Config;
+
+const S: fn(u64) -> Duration = Duration::from_secs;
+
+const SEARCH: Duration = Duration::from_millis(400);
+
+/// The time of the server when the test begins.
+const HELD: Duration = Duration::from_secs(1_000);
+
+fn held(seed: u64) -> World {
+    let mut world = World::new(seed);
+    world.set_server_clock(HELD);
+    (world.server.full_look, world.server.bounded_look, world.full_searches_take) = (0.4, 0.0001, SEARCH);
+    world.behave(|_, _| Behaviour::takes(ms(1)));
+    world
+}
+
+/// A job each 20 ms for 30 seconds.
+fn busy(config: Config) -> World {
+    let mut world = held(1);
+    world.add(config, vec![kind("a")]);
+    for nth in 0..1_500 {
+        world.at(ms(20 * nth), |world| world.enqueue_many("a", 1));
+    }
+    world
+}
+
+/// Jobs of this age become ready without a notification.
+fn come_back(world: &mut World, at: Duration, age: Duration, jobs: usize) {
+    world.at(at, move |world| {
+        for _ in 0..jobs {
+            let id = world.server.enqueue("a", Priority::Normal, Duration::ZERO);
+            world.server.live.get_mut(&id).unwrap().created -= age;
+        }
+    });
+}
+
+/// The longest wait of the jobs that became ready after this time, among the new ones and among the old ones.
+fn waits(world: &World, since: Duration) -> [Duration; 2] {
+    assert!(world.all_finished(), "{} jobs are left", world.server.live.len());
+    let rows = || world.server.finished.values().map(|(row, _)| row).filter(|row| row.visible > HELD + since);
+    let longest =
+        |is_old| rows().filter(|row| (row.created < row.visible) == is_old).map(|it| it.claimed - it.visible).max();
+    [false, true].map(|is_old| longest(is_old).unwrap_or_default())
+}
+
+fn full_searches(world: &World, since: Duration) -> usize {
+    let statements = world.nodes.iter().flat_map(|node| &node.statements);
+    statements.filter(|(at, name)| *at > since && matches!(*name, "claim" | "exchange")).count()
+}
+
+#[test]
+fn new_jobs_wait_for_no_full_search_and_an_idle_worker_rests() {
+    let mut world = busy(Config { poll_max: S(12), ..config(16) });
+    world.run_until(S(40));
+    let [new, _] = waits(&world, S(8));
+    assert!(new < ms(50), "{new:?}");
+    let before = world.nodes[0].sent("ready_in_slice");
+    world.run_until(S(40 + 120));
+    let slices = world.nodes[0].sent("ready_in_slice") - before;
+    assert!((100..900).contains(&slices), "{slices} slices, with one search for each poll");
+    assert_eq!(full_searches(&world, S(8)), 0);
+    world.assert_sound();
+}
+
+#[test]
+fn a_few_old_jobs_wait_for_one_search_and_delay_no_others() {
+    let mut world = busy(config(4));
+    for nth in 0..60 {
+        come_back(&mut world, S(8) + ms(333 * nth), S(2 + nth * nth / 4), 1 + nth as usize % 7);
+    }
+    world.run_until(S(40));
+    let [new, old] = waits(&world, S(8));
+    assert!(new < ms(50) && old > SEARCH && old < 12 * SEARCH, "{new:?}, {old:?}");
+    assert_eq!(full_searches(&world, S(8)), 0);
+    world.assert_sound();
+}
+
+#[test]
+fn an_old_backlog_is_claimed_from_the_beginning() {
+    let mut world = busy(config(4));
+    come_back(&mut world, S(15), S(500), 300);
+    world.run_until(S(40));
+    let [_, old] = waits(&world, S(8));
+    assert!(old < 14 * SEARCH, "{old:?}");
+    assert!((1..=3).contains(&full_searches(&world, S(8))));
+}
+
+#[test]
+fn jobs_behind_many_locked_rows_start() {
+    let mut world = busy(config(4));
+    world.at(S(10), |world| {
+        let locked: Vec<_> = (0..40).map(|_| world.server.enqueue("a", Priority::Normal, Duration::ZERO)).collect();
+        world.server.locked.extend(locked);
+    });
+    world.run_until(S(45));
+    assert_eq!(world.server.live.len(), 40);
+    world.server.locked.clear();
+    world.run_until(S(45) + 12 * SEARCH);
+    assert!(world.all_finished());
+}
+
+#[test]
+fn a_worker_that_hears_nothing_finds_new_jobs_with_each_poll() {
+    let mut world = busy(Config { poll_max: ms(500), ..config(16) });
+    world.at(S(10), |world| world.faults.notification_lost = 1_000);
+    world.run_until(S(40));
+    let [new, _] = waits(&world, S(8));
+    assert!(new > ms(100) && new < ms(600), "{new:?}");
+}
+
+#[test]
+fn slices_end_after_the_vacuum() {
+    let mut world = busy(config(16));
+    world.run_until(S(15));
+    (world.server.full_look, world.full_searches_take) = (0.0001, Duration::ZERO);
+    world.run_until(S(17));
+    let slices = world.nodes[0].sent("ready_in_slice");
+    world.run_until(S(40));
+    assert!(slices > 0 && world.nodes[0].sent("ready_in_slice") == slices && world.all_finished());
+}
+
+#[test]
+fn a_slice_that_fails_is_replaced_by_a_full_search() {
+    let mut world = busy(config(4));
+    world.refuses = |statement| statement.name() == "ready_in_slice";
+    come_back(&mut world, S(15), S(500), 1);
+    world.run_until(S(60));
+    assert!(world.nodes[0].sent("ready_in_slice") > 0 && waits(&world, S(8))[1] < 14 * SEARCH);
+}
+
+#[test]
+fn no_job_is_left_behind_whatever_the_kinds_and_workers_are() {
+    let mut sent = BTreeMap::new();
+    for seed in 0..60 {
+        let (mut world, mut dice) = (held(seed), Dice::new(seed));
+        let takes = ms(dice.pick(&[1, 10, 40]));
+        world.behave(move |_, _| Behaviour::takes(takes));
+        for _ in 0..=dice.below(3) {
+            let special = match dice.below(5) {
+                0 => KindRule { cap: Some(1), ..kind("b") },
+                1 => KindRule { reserved: 1, ..kind("b") },
+                2 => KindRule { batch: Some(Batch::up_to(5).linger(ms(30))), ..kind("b") },
+                3 => KindRule { formerly: &["slow"], ..kind("b") },
+                _ => kind("b"),
+            };
+            // No poll comes to the rescue.
+            world.add(Config { poll_max: S(1_000), ..config(dice.pick(&[2, 4, 16])) }, vec![kind("a"), special]);
+        }
+        for _ in 0..300 {
+            let (at, name) = (ms(dice.below(30_000)), dice.pick(&["a", "a", "b"]));
+            let priority = dice.pick(&[Priority::High, Priority::Normal, Priority::Normal, Priority::Low]);
+            let age = if dice.one_in(4) { ms(dice.pick(&[300, 1_100, 9_000, 900_000])) } else { Duration::ZERO };
+            let (jobs, is_locked) = (if dice.one_in(100) { 80 } else { 1 }, dice.one_in(100));
+            world.at(at, move |world| {
+                for _ in 0..jobs {
+                    let id = world.enqueue(name, priority, Duration::ZERO);
+                    world.server.live.get_mut(&id).unwrap().created -= age;
+                    world.server.locked.extend(is_locked.then_some(id));
+                    world.at(at + ms(700), move |world| _ = world.server.locked.remove(&id));
+                }
+            });
+        }
+        world.run_until(S(55));
+        assert!(world.all_finished(), "seed {seed}: {} jobs are left", world.server.live.len());
+        let statements = |world: &World| world.nodes.iter().map(|it| it.sent("ready_in_slice")).sum::<usize>();
+        world.run_until(S(70));
+        let before = statements(&world);
+        world.run_until(S(90));
+        assert_eq!(statements(&world), before, "seed {seed}: the workers rest");
+        sent.insert(seed, before);
+        world.assert_sound();
+    }
+    assert!(sent.values().all(|slices| *slices > 0), "{sent:?}");
+}
