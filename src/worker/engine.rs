@@ -140,7 +140,7 @@ impl Engine {
 
     /// True if no slot will be free until a handler returns that should have done so.
     pub(crate) fn is_stuck(&self) -> bool {
-        self.cx.is_running() && self.cx.runs.all_hang(self.cx.now)
+        self.cx.is_running() && self.cx.runs.has_only_hung_slots(self.cx.now)
     }
 
     #[cfg(test)]

@@ -80,6 +80,11 @@ impl SharedSlots {
         Occupancy { slots: division.slots, free: division.free(), ended: division.ended }
     }
 
+    pub(super) fn all_hang(&self) -> bool {
+        let division = self.lock();
+        division.members.values().map(|member| member.usage.hung).sum::<usize>() >= division.slots
+    }
+
     fn lock(&self) -> MutexGuard<'_, Division> {
         self.0.division.lock()
     }
@@ -106,6 +111,8 @@ pub(super) struct Usage {
     pub(super) taken: usize,
     /// How many more the worker would fill at once.
     pub(super) wanted: usize,
+    /// The slots of its handlers, if all of them hang.
+    pub(super) hung: usize,
     /// How many runs have ended since the worker was started.
     pub(super) ended: u64,
 }
@@ -259,7 +266,7 @@ mod tests {
     impl Worker {
         fn report(&mut self) {
             let (taken, wanted, ended) = (self.running, self.jobs, self.ended);
-            self.membership.report(Usage { taken, wanted, ended });
+            self.membership.report(Usage { taken, wanted, hung: 0, ended });
         }
 
         /// Starts as many jobs as it may.

@@ -15,8 +15,8 @@ pub enum HealthStatus {
     Disconnected,
     /// It claims no more jobs, and waits for its handlers.
     Stopping,
-    /// For a minute, each slot has had a handler that is past its timeout or has lost its job. Or the worker's own thread has hung that
-    /// long. Restart the process.
+    /// For a minute, each slot has had a handler that is past its timeout or has lost its job, or one that can't start beside those.
+    /// Shared slots count, too. Or the worker's own thread has hung that long. Restart the process.
     Stuck,
     /// Its `run` has returned.
     Stopped,

@@ -61,6 +61,7 @@ impl Sharing {
             Some(_) if Self::patience(cx).is_running(cx.now) => self.most.saturating_sub(taken),
             _ => 0,
         };
-        self.membership.report(Usage { taken, wanted: wanted.min(self.likely), ended: self.ended });
+        let hung = if cx.runs.all_hang(cx.now) { cx.runs.handlers() } else { 0 };
+        self.membership.report(Usage { taken, wanted: wanted.min(self.likely), hung, ended: self.ended });
     }
 }

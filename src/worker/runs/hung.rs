@@ -7,13 +7,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use super::Runs;
-use super::run::RowState;
+use super::run::{RowState, Run};
+use crate::worker::shared_slots::SharedSlots;
 
 impl Runs {
-    /// True if each slot has a handler that is past its timeout, or has lost its job.
+    /// True if it has handlers, and each is past its timeout or has lost its job. Others may wait for a thread that these block.
     pub(in crate::worker) fn all_hang(&self, now: Instant) -> bool {
-        self.handlers() >= self.rules.config.concurrency
-            && self.running().all(|(_, run)| run.row == RowState::Gone || run.is_past_timeout(now))
+        let hangs = |run: &Run| run.row == RowState::Gone || run.is_past_timeout(now);
+        let has_not_started = |run: &Run| {
+            run.row == RowState::Claimed && !run.timeout.is_set() && self.rules.timeout_of(run.kind).is_some()
+        };
+        self.running().all(|(_, run)| hangs(run) || has_not_started(run)) && self.running().any(|(_, run)| hangs(run))
+    }
+
+    /// True if such handlers have all of its slots, or all that it shares.
+    pub(in crate::worker) fn has_only_hung_slots(&self, now: Instant) -> bool {
+        let config = &self.rules.config;
+        let shared_hang = || config.shared_slots.as_ref().is_some_and(SharedSlots::all_hang);
+        (self.handlers() >= config.concurrency && self.all_hang(now)) || shared_hang()
     }
 
     pub(super) fn retried_beside_threads(&self) -> Vec<i64> {

@@ -54,6 +54,19 @@ fn a_worker_is_stuck_only_while_each_slot_has_a_thread_past_its_timeout() {
 }
 
 #[test]
+fn a_worker_is_stuck_when_futures_cannot_start_beside_one_that_blocks_its_executor() {
+    for (blocks, is_stuck) in [(true, true), (false, false)] {
+        let mut world = World::new(1);
+        let waiting = || Behaviour { waits: S(100), ..Behaviour::takes(S(1)) };
+        world.behave(move |_, id| if blocks && id.job == 1 { Behaviour::stuck() } else { waiting() });
+        world.enqueue_many("a", 3);
+        world.add(config(3), vec![KindRule { timeout: Some(S(1)), ..kind("a") }]);
+        world.run_until(S(10));
+        assert_eq!(world.nodes[0].engine.as_ref().unwrap().is_stuck(), is_stuck);
+    }
+}
+
+#[test]
 fn a_worker_of_threads_stops_with_its_last_run() {
     let (mut world, node, _) = running(windows(1), threads("a"), |_, _| Behaviour::takes(ms(1_400)));
     let (took, report) = world.stop(node, S(5));

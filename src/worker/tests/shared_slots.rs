@@ -221,3 +221,18 @@ fn long_jobs_beside_short_ones_are_not_reported_as_hanging() {
     let reported = |event: &Event| matches!(event, Event::SlotsTaken { .. });
     assert_eq!([0, 1].map(|node| world.nodes[node].events(reported)), [0, 0]);
 }
+
+#[test]
+fn workers_are_stuck_when_threads_past_their_timeouts_have_all_shared_slots() {
+    for (second_timeout, is_stuck) in [(Some(S(1)), true), (None, false)] {
+        let mut world = World::new(1);
+        world.shared_slots = Some(SharedSlots::new(2));
+        world.behave(|_, _| Behaviour { cooperative: false, ..Behaviour::takes(S(100)) });
+        for (name, timeout) in [("a", Some(S(1))), ("b", second_timeout)] {
+            world.enqueue_many(name, 1);
+            world.add(config(2), vec![KindRule { blocking: true, timeout, ..kind(name) }]);
+        }
+        world.run_until(S(10));
+        assert!(world.nodes.iter().all(|node| node.engine.as_ref().unwrap().is_stuck() == is_stuck));
+    }
+}
