@@ -38,7 +38,18 @@ pub(crate) fn decode_job<T: Task>(payload: &str, carry: Option<&str>) -> Result<
 
 fn decode_part<D: DeserializeOwned>(what: &str, json: &str) -> Result<D, DecodeError> {
     let decoded = guarded(|| serde_json::from_str(json)).map_err(DecodeError::Panicked)?;
-    decoded.map_err(|error| DecodeError::Undecodable(format!("cannot decode the {what}: {error}")))
+    decoded.map_err(|error| DecodeError::Undecodable(format!("cannot decode the {what}: {}", without_value(error))))
+}
+
+/// serde quotes the value that does not fit. But errors reach logs, and people who may not see payloads.
+pub(super) fn without_value(error: serde_json::Error) -> serde_json::Error {
+    let text = error.to_string();
+    let quotes_value = ["invalid type: ", "invalid value: ", "unknown variant "].iter().any(|it| text.starts_with(it));
+    let parts = text.rsplit_once(", expected ").filter(|_| quotes_value);
+    match parts.and_then(|(found, expected)| Some((found.split_once(['"', '`'])?.0.trim_end(), expected))) {
+        Some((found, expected)) => serde::de::Error::custom(format!("{found}, expected {expected}")),
+        None => error,
+    }
 }
 
 /// As [`decode_value`], if there is a value.
@@ -52,6 +63,24 @@ pub(crate) fn decode_value<T: DeserializeOwned>(what: &str, json: &Json) -> Resu
         .map_err(|panic| Error::new(ErrorKind::Payload, format!("cannot read the {what}: its type {panic}")))?;
     read.map_err(|error| {
         let message = format!("cannot read the {what}: the stored JSON does not fit this type");
-        Error::new(ErrorKind::Payload, message).with_source(error.into())
+        Error::new(ErrorKind::Payload, message).with_source(without_value(error).into())
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_says_what_does_not_fit_and_where_but_quotes_no_value() {
+        fn error<D: DeserializeOwned>(json: &str) -> String {
+            decode_part::<D>("payload", json).err().unwrap().into_text().replace("cannot decode the payload: ", "")
+        }
+        assert_eq!(error::<u32>(r#""a, expected b""#), "invalid type: string, expected u32 at line 1 column 15");
+        assert_eq!(error::<u8>("4711"), "invalid value: integer, expected u8 at line 1 column 4");
+        assert_eq!(error::<u8>("[]"), "invalid type: sequence, expected u8 at line 1 column 0");
+        assert_eq!(error::<Result<u8, u8>>(r#""pin""#), "unknown variant, expected `Ok` or `Err` at line 1 column 5");
+        let signal = decode_value::<u32>("signal", &serde_json::value::to_raw_value("pin").unwrap());
+        assert!(!format!("{signal:?}").contains("pin") && format!("{signal:?}").contains("expected u32"), "{signal:?}");
+    }
 }

@@ -70,7 +70,7 @@ impl<T: Task> DeadJob<T> {
     pub fn task(&self) -> Result<T, Error> {
         serde_json::from_str(self.payload()).map_err(|cause| {
             let what = format!("the payload of job {} does not fit {}", self.job, T::KIND);
-            Error::new(ErrorKind::Payload, what).with_source(cause.into())
+            Error::new(ErrorKind::Payload, what).with_source(super::decode::without_value(cause).into())
         })
     }
 }
