@@ -1,33 +1,61 @@
 //! The pattern of an error: its text without what differs from job to job.
 
-/// The characters of an error that count, and those of a pattern. Patterns stand in links and on command lines.
-pub(crate) const READ: usize = 300;
-const LONGEST: usize = 160;
+/// The characters of an error that count.
+pub(crate) const READ: usize = 1_000;
+
+/// Patterns stand in links and on command lines. A long one keeps this much of each end, because the root cause comes last.
+const EACH_END: usize = 120;
 
 const MASK: char = '#';
 const EMPTY: &str = "(no message)";
 
-/// After these words, a number such as 503 is the status of a response.
-const BEFORE_STATUS: [&str; 7] = ["answered", "code", "error", "got", "http", "returned", "status"];
+/// Shortly after a word with one of these, each number from 100 to 599 is the status of a response.
+const NAMES_STATUS: [&str; 2] = ["http", "status"];
+
+/// Shortly after a word that begins like this, a number such as 503 is one.
+const BEFORE_FAILURE: [&str; 9] = ["answer", "code", "error", "got", "receiv", "repl", "respon", "return", "with"];
 
 /// Masks e-mail addresses and words with digits. HTTP statuses stay, because they tell causes apart.
 pub(crate) fn pattern(error: &str) -> String {
     let error: String = error.chars().take(READ).collect();
-    let chunks = error.split_whitespace().map(|chunk| if chunk.contains('@') { "#" } else { chunk });
-    let letters: Vec<char> = Vec::from_iter(chunks).join(" ").chars().collect();
-    let parts: Vec<String> = letters.chunk_by(|a, b| is_in_word(*a) == is_in_word(*b)).map(String::from_iter).collect();
+    let masked: Vec<char> = masked(&Vec::from_iter(error.split_whitespace()).join(" ")).chars().collect();
+    match (masked.first_chunk::<EACH_END>(), masked.last_chunk::<EACH_END>()) {
+        (Some(head), Some(tail)) if masked.len() > 2 * EACH_END + 1 => {
+            self::masked(&String::from_iter(head.iter().chain([&MASK]).chain(tail)))
+        }
+        _ if masked.is_empty() => EMPTY.to_owned(),
+        _ => String::from_iter(masked),
+    }
+}
+
+/// A mask may hide the word that has announced a status. But a filter has a pattern, whose own pattern must be the same.
+fn masked(text: &str) -> String {
+    let next = |text: &String| Some(masked_once(text)).filter(|next| next != text);
+    std::iter::successors(Some(text.to_owned()), next).last().unwrap_or_default()
+}
+
+fn masked_once(text: &str) -> String {
+    let is_address = |part: &str| part.split_once('@').is_some_and(|(name, host)| !name.is_empty() && !host.is_empty());
+    let text: String =
+        split(text, is_in_address).iter().map(|part| if is_address(part) { "#" } else { part }).collect();
+    let parts = split(&text, is_in_word);
     let mut pattern = String::new();
     for (nth, part) in parts.iter().enumerate() {
-        // Words and gaps take turns.
-        let before = nth.checked_sub(2).and_then(|nth| parts.get(nth));
-        if has_digit(part) && !is_status(before, part, parts.get(nth + 2)) {
+        // Words and gaps take turns. Three words reach over the version in "HTTP/1.1 503".
+        let before = Vec::from_iter(parts.iter().take(nth).rev().skip(1).step_by(2).take(3));
+        if has_digit(part) && !is_name(part) && !is_status(&before, part, parts.get(nth + 2)) {
             pattern.push(MASK);
         } else {
             pattern.push_str(part);
         }
     }
-    let pattern: String = pattern.chars().take(LONGEST).collect();
-    if pattern.is_empty() { EMPTY } else { pattern.trim_end() }.to_owned()
+    pattern
+}
+
+/// Where letters of this class begin or end.
+fn split(text: &str, is_of_class: fn(char) -> bool) -> Vec<String> {
+    let letters = Vec::from_iter(text.chars());
+    letters.chunk_by(|a, b| is_of_class(*a) == is_of_class(*b)).map(String::from_iter).collect()
 }
 
 /// For SQL's LIKE. It fits each error with the pattern of this text, and some others.
@@ -42,15 +70,30 @@ fn is_in_word(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_')
 }
 
+fn is_in_address(letter: char) -> bool {
+    is_in_word(letter) || matches!(letter, '@' | '.' | '+' | '%' | 'À'..='ɏ')
+}
+
+/// Such as `s3`, `ec2` or `utf8`.
+fn is_name(word: &str) -> bool {
+    let letters = word.strip_suffix(|it: char| it.is_ascii_digit()).unwrap_or_default();
+    (1..=3).contains(&letters.len()) && letters.bytes().all(|byte| byte.is_ascii_alphabetic())
+}
+
 fn has_digit(word: &str) -> bool {
     word.bytes().any(|byte| byte.is_ascii_digit())
 }
 
-fn is_status(before: Option<&String>, word: &str, after: Option<&String>) -> bool {
-    let is_announced = before.is_none_or(|word| BEFORE_STATUS.contains(&word.to_lowercase().as_str()));
+/// `before` has the nearest word first. In doubt a number stays: the retry of a group must not run jobs with other errors.
+fn is_status(before: &[&String], word: &str, after: Option<&String>) -> bool {
+    let Some(code) = word.parse::<u16>().ok().filter(|_| word.len() == 3) else { return false };
+    let before = Vec::from_iter(before.iter().map(|word| word.to_lowercase()));
+    let is_status = before.iter().any(|word| NAMES_STATUS.iter().any(|name| word.contains(name)));
+    let is_announced = before.iter().any(|word| BEFORE_FAILURE.iter().any(|start| word.starts_with(start)));
     // As in "503 Service Unavailable".
     let is_named = after.is_some_and(|word| word.starts_with(char::is_uppercase) && !has_digit(word));
-    word.len() == 3 && word.parse().is_ok_and(|code: u16| (400..600).contains(&code)) && (is_announced || is_named)
+    let is_known_failure = matches!(code, 400..=431 | 451 | 499..=511 | 520..=530);
+    is_status && (100..600).contains(&code) || is_known_failure && (before.is_empty() || is_announced || is_named)
 }
 
 #[cfg(test)]
@@ -62,18 +105,37 @@ mod tests {
         for (error, expected) in [
             ("order 404 not found", "order # not found"),
             ("timed out after 1s\n  caused by: x", "timed out after # caused by: x"),
-            ("no row 0b7e4c1a-abcd-4f7e-9c3b-aaaaaaaaaaaa for <ada@example.org>", "no row # for #"),
+            ("no row 0b7e4c1a-abcd-4f7e-9c3b-aaaaaaaaaaaa for <ada@example.org>", "no row # for <#>"),
             (
                 "server error (503 Service Unavailable) for /orders/17",
                 "server error (503 Service Unavailable) for /orders/#",
             ),
             ("http status: 429", "http status: 429"),
             ("429", "429"),
+            ("450 rows were rejected", "# rows were rejected"),
+            ("upstream responded with 503", "upstream responded with 503"),
+            ("bad response: HTTP/1.1 301", "bad response: HTTP/#.# 301"),
+            (r#"{"statusCode":500} status_code=429"#, r#"{"statusCode":500} status_code=429"#),
+            (r#"{"error":"unsubscribed","to":"a.b+c@example.org"}"#, r##"{"error":"unsubscribed","to":"#"}"##),
+            ("s3 and ec2 refuse user7", "s3 and ec2 refuse #"),
             ("注文17が見つかりません", "注文#が見つかりません"),
             (" \n", EMPTY),
         ] {
             assert_eq!(pattern(error), expected);
             assert_eq!(pattern(expected), expected);
+        }
+    }
+
+    #[test]
+    fn a_long_error_keeps_its_root_cause() {
+        let of = |cause: &str| pattern(&format!("{}{cause}", "cannot send the request: ".repeat(30)));
+        assert!(of("refused").ends_with("request: refused") && of("refused").len() < 250);
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn a_pattern_is_its_own_pattern(error in "(503|301|17|s3|http|with|Gone|a|@|#|ü|[ ./:-]){0,400}") {
+            proptest::prop_assert_eq!(pattern(&pattern(&error)), pattern(&error));
         }
     }
 
