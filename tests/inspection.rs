@@ -233,9 +233,15 @@ fn a_search_finds_whole_words_in_keys_lanes_and_payloads() {
             (r#""東京都\u0000""#, "東京"),
             (r#""\ud83e\udd80""#, "🦀"),
             (r#""(.*""#, "(.*"),
+            (r#""οδος""#, "ΟΔΟΣ"),
+            (r#""заказ\u2014 8\u2026""#, "ЗАКАЗ 8"),
         ] {
             let job = site.store(payload);
             assert_eq!(ids(&site.search(Search::new(text)).jobs), [job], "{text}");
+        }
+        _ = [r#""заказ отменён 9 Müller josé""#, r#""заказ \u043e\u0442 9 jos\u00e9""#].map(|it| site.store(it));
+        for text in ["заказ 9", "ller", "jos", "аказ"] {
+            assert_eq!(ids(&site.search(Search::new(text)).jobs), [], "{text}");
         }
         for text in [" ", "a\0", &"a".repeat(1_001)] {
             assert_eq!(ask!(site, search(Search::new(text))).unwrap_err().kind(), ErrorKind::Config);
@@ -319,6 +325,15 @@ fn each_run_keeps_its_duration_over_a_requeue_and_pages_lose_no_step() {
         let spans = Vec::from_iter(first.spans.iter().chain(&second.spans));
         assert!(spans.iter().filter_map(|it| it.name.clone()).eq((0..200).map(|nth| nth.to_string())));
         assert!(spans.len() == 201 && spans.iter().all(|it| it.duration.is_some()));
+        // The last entry of the first page becomes a signal. The step after it still begins with the end of a step.
+        site.sql(&format!("UPDATE {{schema}}.journal SET event = 14 WHERE job_id = {long} AND note = '199'"));
+        site.sql(&format!(
+            "INSERT INTO {{schema}}.journal (job_id, run_no, event, note) VALUES ({long}, 1, 13, 'last')"
+        ));
+        let step =
+            |page: &Timeline, name| page.spans.iter().find(|it| it.name.as_deref() == Some(name)).cloned().unwrap();
+        let (before, last) = (step(&first, "198"), step(&ask!(site, timeline(long, first.next)).unwrap(), "last"));
+        assert_eq!(last.began_at, Some(before.began_at.unwrap() + before.duration.unwrap()));
         assert!(site.timeline(JobId::from(0)).spans.is_empty());
     });
 }

@@ -44,9 +44,9 @@ pub(super) async fn search(queue: &impl Runner, search: Search) -> Result<Search
 pub(super) async fn timeline(queue: &impl Runner, id: JobId, after: Option<Cursor>) -> Result<Timeline, Error> {
     let (job, most) = (id.get(), usize::from(ENTRIES));
     let from = after.map_or(Ok(0), |cursor| cursor.entry(job))?;
-    // The last entry of the page before says when the first step began. One more shows whether there is a next page.
+    // The last step before the page says when the first step began. One more shows whether there is a next page.
     let mut entries = queue.run(ReadTimeline { job, from, most: i32::from(ENTRIES) + 2 }).await?;
-    let seen = entries.iter().take_while(|it| it.entry == Some(from)).count();
+    let seen = entries.iter().take_while(|it| it.entry.is_some_and(|entry| entry <= from)).count();
     let last = entries.get(seen + most).and(entries.get(seen + most - 1)).and_then(|it| it.entry);
     entries.truncate(seen + most);
     let children = queue.run(CountChildren { job, most: CHILDREN }).await?;

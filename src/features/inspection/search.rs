@@ -11,12 +11,16 @@ use crate::limits::{DEFAULT_PAGE, MAX_PAGE};
 /// Bytes. A longer text would be slow to compile.
 const LONGEST: usize = 1_000;
 
-/// What may stand between two words, also as an escape of JSON.
-const GAP: &str = r"(?:[^0-9A-Za-z]|\\[bfnrt]|\\u[0-9A-Fa-f]{4})";
+/// The letters of scripts that have gaps between their words: Latin, Greek and Cyrillic.
+const LETTERS: &str = r"0-9A-Za-z\u00C0-\u052F";
+
+/// The escapes of JSON for all other characters.
+const OTHER_ESCAPE: &str =
+    r"\\u(?:00[0-9ABab]|05[3-9A-Fa-f]|0[6-9A-Fa-f][0-9A-Fa-f]|[1-9A-Fa-f][0-9A-Fa-f]{2})[0-9A-Fa-f]";
 
 /// What [`search`](crate::blocking::Queue::search) looks for.
 ///
-/// A job fits if the text is its ID or its once key. It also fits if its dedup key, its lane or its payload has the words of the text
+/// A job fits if the text is its ID, or its once key within that key's period. It also fits if its dedup key, its lane or its payload has the words of the text
 /// in a row. Case and punctuation don't count. So `order 7` finds `{"order": 7}` and the key `Order-7`, but not order 70.
 ///
 /// ```
@@ -89,13 +93,15 @@ impl Search {
             words.push(&self.text);
         }
         // Some scripts have no gaps between their words.
-        let has_edge = |letter: Option<char>| letter.is_some_and(|it| it.is_ascii_alphanumeric());
+        let has_edge = |letter: Option<char>| letter.is_some_and(|it| it.is_alphanumeric() && it <= '\u{52f}');
+        let gap = format!(r"(?:[^{LETTERS}]|\\[bfnrt]|{OTHER_ESCAPE})");
         let (first, last) =
             (words.iter().flat_map(|it| it.chars()).next(), words.iter().flat_map(|it| it.chars()).last());
-        let start = if has_edge(first) { format!("(?:^|{GAP})") } else { String::new() };
-        let end = if has_edge(last) { "(?:$|[^0-9A-Za-z])" } else { "" };
+        let start = if has_edge(first) { format!("(?:^|{gap})") } else { String::new() };
+        let end =
+            if has_edge(last) { format!(r"(?:$|[^{LETTERS}\\]|\\(?:$|[^u])|{OTHER_ESCAPE})") } else { String::new() };
         let words: Vec<String> = words.iter().map(|word| word.chars().map(any_form).collect()).collect();
-        Ok(format!("{start}{}{end}", words.join(&format!("{GAP}+"))))
+        Ok(format!("{start}{}{end}", words.join(&format!("{gap}+"))))
     }
 }
 
@@ -106,7 +112,11 @@ fn any_form(letter: char) -> String {
     } else if letter.is_ascii() {
         return format!(r"\u{:04x}", u32::from(letter));
     }
-    let cases = BTreeSet::from([letter.to_string(), letter.to_lowercase().collect(), letter.to_uppercase().collect()]);
+    let mut cases =
+        BTreeSet::from([letter.to_string(), letter.to_lowercase().collect(), letter.to_uppercase().collect()]);
+    if cases.contains("Σ") {
+        cases.extend(["σ", "ς"].map(String::from));
+    }
     let escape = |unit: u16| format!(r"\\u{}", String::from_iter(format!("{unit:04x}").chars().map(any_form)));
     let forms = cases.into_iter().flat_map(|case| [case.encode_utf16().map(escape).collect(), case]);
     format!("(?:{})", Vec::from_iter(forms).join("|"))

@@ -11,7 +11,7 @@ use crate::job::wait::Wait;
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Timeline {
-    /// The spans, oldest first. A run comes before its steps.
+    /// The spans, oldest first. A run is on the page where it ends, before its steps on that page.
     pub spans: Vec<Span>,
     /// The progress of all its children.
     pub children: ChildCounts,
@@ -43,9 +43,9 @@ pub struct ChildCounts {
 pub enum SpanKind {
     /// A run, from its claim to its end.
     Run,
-    /// A step that has succeeded. It begins with its run, or with the end of the step before it.
+    /// A step that has succeeded. It begins with its run, or with the end of the step before it, even if the two ran side by side.
     Step,
-    /// A failed attempt of a step. The note is its error.
+    /// A failed attempt of a `step_with`. The note is its error. The error of a plain step is that of its run.
     FailedAttempt,
     /// A step that has enqueued children. The note says how many.
     Children,

@@ -1,6 +1,7 @@
 -- timeline: one page of a job's journal, with the times of the claims around each entry.
---   $1 id bigint  $2 from bigint (the first entry)  $3 most int
--- Rows, in order: the fields of Entry in timeline.rs. The last one may be the job's end, or its run that goes on.
+--   $1 id bigint  $2 after bigint (the last entry of the page before)  $3 most int
+-- Rows, in order: the fields of Entry in timeline.rs. The first one may be the last step before the page.
+-- The last one may be the job's end, or its run that goes on.
 -- Locks: none.  Index: journal_pkey, journal_run, live_pkey, finished_pkey.
 WITH job AS MATERIALIZED (
   SELECT l.run_count, NULL::smallint AS outcome, clock_timestamp() AS at, l.claimed_at, l.claimed_by, NULL::text AS note,
@@ -12,7 +13,11 @@ WITH job AS MATERIALIZED (
   ORDER BY outcome NULLS FIRST LIMIT 1),
 entry AS MATERIALIZED (
   (SELECT e.id AS entry, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of
-   FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id >= $2::bigint ORDER BY e.job_id, e.id LIMIT $3::int)
+   FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id <= $2::bigint AND e.event IN (13, 15)
+   ORDER BY e.job_id DESC, e.id DESC LIMIT 1)
+  UNION ALL
+  (SELECT e.id, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of
+   FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id > $2::bigint ORDER BY e.job_id, e.id LIMIT $3::int)
   UNION ALL
   SELECT NULL, j.run_count, j.outcome, j.at, j.claimed_by, j.note, j.attachment, NULL, NULL FROM job j WHERE NOT j.is_pending
   ORDER BY entry LIMIT $3::int),
