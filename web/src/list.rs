@@ -59,7 +59,7 @@ fn table(access: &Access, jobs: &[JobInfo]) -> Markup {
                 @if payloads { td.note { code { (short(job.payload_preview().unwrap_or_default())) } } }
                 td { (when(job.created_at)) }
                 td.number data-label="Runs" { (job.run_count) }
-                td.note { (note(job)) }
+                td.note.wraps { (note(job)) }
             }
         }
     };

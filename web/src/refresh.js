@@ -62,15 +62,15 @@ async function read(address, options) {
     if (!page.getElementById("offline")) {
         throw new Error(`the status is ${response.status}`);
     }
-    return page;
+    return Object.assign(page, { hasFailed: response.status === 503 });
 }
 
 let lastAnswer = new Date();
 
-function setOnline(isOnline) {
+function setOnline(isOnline, who = "The dashboard's server") {
     const offline = document.getElementById("offline");
     lastAnswer = isOnline ? new Date() : lastAnswer;
-    offline.textContent = isOnline ? "" : `The dashboard's server does not answer. Its last answer came at ${lastAnswer.toLocaleTimeString()}.`;
+    offline.textContent = isOnline ? "" : `${who} does not answer. Its last answer came at ${lastAnswer.toLocaleTimeString()}.`;
     offline.hidden = isOnline;
 }
 
@@ -83,13 +83,14 @@ async function refresh(pause) {
         try {
             const page = await read(location.href, { signal: AbortSignal.timeout(PATIENCE) });
             const fresh = page.getElementById("content").innerHTML;
-            setOnline(true);
+            // A page that is in use stays, so the banner has to say it.
+            setOnline(!(page.hasFailed && isBusy()), "The database");
             if (!isBusy() && fresh !== shown) {
                 shown = fresh;
                 show(page);
                 goOn();
             }
-            next = Math.min(Math.max(PAUSE, SHARE * (performance.now() - began)), LONGEST_PAUSE);
+            next = Math.min(Math.max(PAUSE, SHARE * (performance.now() - began)), page.hasFailed ? LONGEST_PAUSE_OFFLINE : LONGEST_PAUSE);
         } catch {
             setOnline(false);
             next = Math.min(pause * 2, LONGEST_PAUSE_OFFLINE);

@@ -49,7 +49,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
             p.small { "The payload is hidden. So are the results of steps and the values of signals." }
         }
     };
-    Ok(Page { name: "jobs", title: format!("Job {id}"), refreshes: !job.status.is_finished(), body })
+    Ok(Page { name: "jobs", title: format!("Job {id}"), refreshes: true, body })
 }
 
 /// Reads the ID of a job from an address or a form.

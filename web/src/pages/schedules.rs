@@ -9,7 +9,7 @@ use crate::access::Access;
 use crate::frame::Shown;
 use crate::page::Page;
 use crate::table::Column::Text;
-use crate::table::table;
+use crate::table::cards;
 use crate::text::{none, when, when_known};
 use crate::visit::Visit;
 
@@ -21,7 +21,7 @@ pub(crate) async fn show(visit: Visit, Query(after): Query<After>) -> Shown {
             p.empty { "There are no schedules. Declare them where you build your worker, or store one here." }
         } @else {
             @let columns = [Text("Name"), Text("Kind"), Text("Times"), Text("Next"), Text("Last"), Text("")];
-            (table(None, columns, html! { @for it in &all { (row(&visit.access, it)) } }))
+            (cards(None, columns, html! { @for it in &all { (row(&visit.access, it)) } }))
         }
         @if visit.access.user().is_some() { p { a.action href="schedule" { "New schedule…" } } }
     };
@@ -35,12 +35,12 @@ fn row(access: &Access, it: &ScheduleInfo) -> Markup {
             th scope="row" { (it.name) }
             td { (it.kind) }
             td { code { (it.times) } " " small { (it.zone) } }
-            td {
+            td data-label="Next" {
                 @if let Some(problem) = &it.problem { span.failure { (problem) } }
                 @else if it.paused_at.is_some() { span.badge.paused { "paused" } }
                 @else { (when_known(it.next_at)) }
             }
-            td {
+            td data-label="Last" {
                 @match (it.last_at, it.last_job) {
                     (Some(at), Some(job)) => { a href={ "job?id=" (job) } { (when(at)) } }
                     _ => { (none()) }

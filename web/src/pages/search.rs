@@ -62,7 +62,7 @@ fn results(visit: &Visit, text: &str, found: &SearchPage, is_continued: bool) ->
                 }
             }
         } @else if is_empty {
-            p.empty { @if is_continued { "No further job fits." } @else { "No job fits." } " All jobs were searched." }
+            p.empty { @if is_continued { "No further job fits." } @else { "No job fits." } " All jobs were searched. A once key is found only in its exact form, and only within its period." }
         } @else {
             p.small { "All jobs were searched." }
         }

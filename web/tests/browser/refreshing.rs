@@ -55,6 +55,13 @@ async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_g
     place.execute("ALTER TABLE {schema}.away RENAME TO limits");
     tab.sees("77 per lane");
     assert_eq!(tab.run(kept, json!([]))[0], "typed");
+
+    // While a form is in use, the page stays and gets a warning.
+    tab.fill(&[("kind", "typing")]);
+    place.execute("ALTER TABLE {schema}.limits RENAME TO away");
+    tab.find("//*[@role = 'alert'][not(@hidden)][contains(., 'database does not answer')]");
+    place.execute("ALTER TABLE {schema}.away RENAME TO limits");
+    tab.find("//*[@id = 'offline'][@hidden]");
 }
 
 #[tokio::test(flavor = "multi_thread")]
