@@ -36,26 +36,24 @@ fn masked(text: &str) -> String {
 
 fn masked_once(text: &str) -> String {
     let is_address = |part: &str| part.split_once('@').is_some_and(|(name, host)| !name.is_empty() && !host.is_empty());
-    let text: String =
-        split(text, is_in_address).iter().map(|part| if is_address(part) { "#" } else { part }).collect();
-    let parts = split(&text, is_in_word);
-    let mut pattern = String::new();
-    for (nth, part) in parts.iter().enumerate() {
+    let text: String = split(text, is_in_address).map(|part| if is_address(part) { "#" } else { part }).collect();
+    let parts = Vec::from_iter(split(&text, is_in_word));
+    let stays = |nth: usize, part: &str| {
         // Words and gaps take turns. Three words reach over the version in "HTTP/1.1 503".
-        let before = Vec::from_iter(parts.iter().take(nth).rev().skip(1).step_by(2).take(3));
-        if has_digit(part) && !is_name(part) && !is_status(&before, part, parts.get(nth + 2)) {
-            pattern.push(MASK);
-        } else {
-            pattern.push_str(part);
-        }
-    }
-    pattern
+        let before = parts.iter().copied().take(nth).rev().skip(1).step_by(2).take(3);
+        !has_digit(part) || is_name(part) || is_status(before, part, parts.get(nth + 2).copied())
+    };
+    parts.iter().enumerate().map(|(nth, part)| if stays(nth, part) { part } else { "#" }).collect()
 }
 
 /// Where letters of this class begin or end.
-fn split(text: &str, is_of_class: fn(char) -> bool) -> Vec<String> {
-    let letters = Vec::from_iter(text.chars());
-    letters.chunk_by(|a, b| is_of_class(*a) == is_of_class(*b)).map(String::from_iter).collect()
+fn split(mut text: &str, is_of_class: impl Fn(char) -> bool) -> impl Iterator<Item = &str> {
+    std::iter::from_fn(move || {
+        let class = is_of_class(text.chars().next()?);
+        let part;
+        (part, text) = text.split_at_checked(text.find(|it| is_of_class(it) != class).unwrap_or(text.len()))?;
+        Some(part)
+    })
 }
 
 /// For SQL's LIKE. It fits each error with the pattern of this text, and some others.
@@ -85,9 +83,9 @@ fn has_digit(word: &str) -> bool {
 }
 
 /// `before` has the nearest word first. In doubt a number stays: the retry of a group must not run jobs with other errors.
-fn is_status(before: &[&String], word: &str, after: Option<&String>) -> bool {
+fn is_status<'a>(before: impl Iterator<Item = &'a str>, word: &str, after: Option<&str>) -> bool {
     let Some(code) = word.parse::<u16>().ok().filter(|_| word.len() == 3) else { return false };
-    let before = Vec::from_iter(before.iter().map(|word| word.to_lowercase()));
+    let before = Vec::from_iter(before.map(str::to_lowercase));
     let is_status = before.iter().any(|word| NAMES_STATUS.iter().any(|name| word.contains(name)));
     let is_announced = before.iter().any(|word| BEFORE_FAILURE.iter().any(|start| word.starts_with(start)));
     // As in "503 Service Unavailable".

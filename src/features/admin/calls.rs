@@ -28,6 +28,8 @@ use crate::sql::Operation;
 /// largest search takes the server some 20 ms, so the round trip does not count.
 const FIRST_WINDOW: i32 = 1_000;
 const LARGEST_WINDOW: i32 = 20_000;
+/// The same if only dead and cancelled jobs are read. Each of them may be on another page of the table.
+const LARGEST_SCATTERED_WINDOW: i32 = 5_000;
 /// The same if the journal of each row is read.
 const LARGEST_SLOW_WINDOW: i32 = 2_000;
 
@@ -250,7 +252,9 @@ impl Scan {
         let look = if self.filter.fits_all() { most } else { self.window.max(most) };
         let is_slow = (self.filter.needs_a_run() || !self.filter.states.is_empty())
             && self.statuses.iter().any(|status| !status.is_finished());
-        self.window = self.window.saturating_mul(4).min(if is_slow { LARGEST_SLOW_WINDOW } else { LARGEST_WINDOW });
+        let is_scattered = self.statuses.iter().all(|status| matches!(status, JobStatus::Dead | JobStatus::Cancelled));
+        let largest = if is_scattered { LARGEST_SCATTERED_WINDOW } else { LARGEST_WINDOW };
+        self.window = self.window.saturating_mul(4).min(if is_slow { LARGEST_SLOW_WINDOW } else { largest });
         let (filter, statuses) = (Arc::clone(&self.filter), self.statuses.clone());
         let find = Find { filter, statuses, below: self.below, look, most, content };
         (!self.statuses.is_empty()).then_some(find)
