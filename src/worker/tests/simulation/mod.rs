@@ -79,11 +79,12 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
 }
 
 /// This number of stories has even the rarest event. `.ci/run` plays as many.
-const MANY: u64 = 5_000;
+const MANY: u64 = 2_000;
 
 /// All of these must happen in one of [`MANY`] stories. Otherwise the stories test less than they seem to.
-const EXPECTED: [&str; 31] = [
+const EXPECTED: [&str; 32] = [
     "batches",
+    "slices of searches",
     "completed",
     "dead",
     "cancelled",

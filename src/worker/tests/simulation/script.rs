@@ -27,6 +27,8 @@ pub(super) struct Step {
 pub(super) enum Action {
     Start(Worker),
     Enqueue(Job),
+    /// From now on the server says that a full search takes this long, until all jobs are done.
+    OldSnapshot(u64),
     /// A task with a dedup key. It takes the time `after` to decide about the pending job.
     Merge {
         job: Job,
@@ -278,6 +280,10 @@ pub(super) fn script(seed: u64) -> Vec<Step> {
     }
     set_deadlines(&mut Dice::new(seed.rotate_left(32)), &mut steps);
     steps.extend(trials(&mut Dice::new(!seed)));
+    let mut dice = Dice::new(seed.rotate_left(16));
+    if dice.one_in(4) {
+        steps.push(Step { at: dice.below(3_000), action: Action::OldSnapshot(dice.pick(&[1, 10, 80, 300])) });
+    }
     steps.sort_by_key(|step| step.at);
     steps
 }

@@ -106,6 +106,7 @@ fn perform_step(world: &mut World, cast: &Rc<RefCell<Cast>>, action: Action) {
         }
     };
     match action {
+        Action::OldSnapshot(search) => world.server.full_look = ms(search).as_secs_f64(),
         Action::Start(worker) => {
             let node = start(world, &worker);
             if world.is_outage() {
@@ -417,6 +418,7 @@ fn running(world: &World) -> impl Iterator<Item = usize> + use<'_> {
 fn settle(world: &mut World) {
     let settled = world.run_while(world.time + PATIENCE, |world| !world.all_finished());
     assert!(settled, "everything settles when nothing goes wrong: {:?} are left", world.server.live);
+    world.server.full_look = 0.0;
     // First a worker may finish what it began after the last fault.
     world.run_until(world.time + IDLE.0);
     let before: Vec<usize> = world.nodes.iter().map(|node| node.statements.len()).collect();
