@@ -43,6 +43,8 @@ struct Connection {
     /// Each attempt to connect may take another way to the server.
     route: Route,
     used_at: Instant,
+    /// The time of its quickest reply.
+    round_trip: Duration,
 }
 
 pub(crate) struct Connections {
@@ -62,7 +64,12 @@ impl Connections {
     pub(super) fn new(rules: &Rules, out: &Outbox, now: Instant) -> Self {
         let states = [0, 16, 32].map(|bits| LinkState::new(rules.seed.rotate_left(bits), now));
         Self {
-            all: states.map(|state| Connection { state, route: Route::Direct, used_at: now }),
+            all: states.map(|state| Connection {
+                state,
+                route: Route::Direct,
+                used_at: now,
+                round_trip: Duration::MAX,
+            }),
             statements: 0,
             wants_to_listen: rules.listen,
             is_outage: false,
@@ -98,6 +105,10 @@ impl Connections {
         self.get(link).state.sent_at()
     }
 
+    pub(super) fn round_trip(&self, link: Link) -> Duration {
+        self.get(link).round_trip
+    }
+
     /// When it came up, or sent its last statement.
     pub(crate) fn used_at(&self, link: Link) -> Instant {
         self.get(link).used_at
@@ -125,7 +136,7 @@ impl Connections {
             return;
         }
         it.state.up();
-        (it.route, it.used_at) = (route, now);
+        (it.route, it.used_at, it.round_trip) = (route, now, Duration::MAX);
         match (link, it.state.proven) {
             (Link::Work, true) => self.out.notice(Notice::Rescan),
             (_, true) => self.outage(Outage::Suspected(now)),
@@ -177,7 +188,9 @@ impl Connections {
         self.was_silent(sent_at, now);
         match &reply {
             Ok(reply) => {
-                self.get_mut(link).state.healthy(&sent);
+                let it = self.get_mut(link);
+                it.state.healthy(&sent);
+                it.round_trip = it.round_trip.min(now.saturating_duration_since(sent_at));
                 if link == Link::Work && self.is_outage {
                     self.outage(Outage::Ended);
                 }

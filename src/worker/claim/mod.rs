@@ -72,6 +72,8 @@ struct Scope {
     /// It left out jobs that yield.
     yielded: bool,
     class: Class,
+    /// It went together with results.
+    settles: bool,
 }
 
 /// How the last claim has ended.
@@ -203,11 +205,15 @@ impl Claimer {
     /// The claim to send now. `settling` are the results that the same exchange carries.
     pub(super) fn claim(&mut self, cx: &Context, link: Link, settling: &[Settlement]) -> Option<Claim> {
         // Without a backlog, one claim finds all jobs, also those for batches.
-        if matches!(self.last, Last::Full) {
+        let claim = if matches!(self.last, Last::Full) {
             self.fill_batch(cx).or_else(|| self.fill_slots(cx, link, settling))
         } else {
             self.fill_slots(cx, link, settling).or_else(|| self.fill_batch(cx))
+        };
+        if let Some(scope) = self.in_flight.as_mut().filter(|_| link == Link::Work) {
+            scope.settles = !settling.is_empty();
         }
+        claim
     }
 
     fn fill_slots(&mut self, cx: &Context, link: Link, settling: &[Settlement]) -> Option<Claim> {
@@ -286,7 +292,7 @@ impl Claimer {
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
         self.start.aim(&mut claim);
         let yielded = !self.yielding.0.is_empty();
-        self.in_flight = Some(Scope { want: claim.size(), floor, yielded, class });
+        self.in_flight = Some(Scope { want: claim.size(), floor, yielded, class, settles: false });
         claim
     }
 

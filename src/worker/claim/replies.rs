@@ -83,7 +83,7 @@ impl Claimer {
             self.filling.claimed(cx, None, may_be_more || reply.saw_more());
             self.last = Last::Short;
         }
-        self.start.claimed(cx, sent_at, sent, reply);
+        self.start.claimed(cx, sent_at, sent, scope.settles, reply);
         if self.start.has_found() {
             self.claim_again();
         }
@@ -146,7 +146,7 @@ impl Claimer {
         match self.start.counted(cx, sent_at, sent, reply.as_ref().ok()) {
             Progress::GoesOn if !self.start.has_found() => {}
             // As after a claim from the beginning.
-            Progress::Ended(_) => self.poll.want(),
+            Progress::Ended { .. } => self.poll.want(),
             _ => self.claim_again(),
         }
         Ok(reply.map(drop)?)

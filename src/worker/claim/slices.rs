@@ -36,8 +36,12 @@ pub(super) enum Progress {
     /// The first slice has jobs. Claims with bounds probably get them. If not, they are old enough in a later search.
     SawNewJobs,
     GivesUp,
-    /// With the time that deleted rows have cost.
-    Ended(Duration),
+    Ended {
+        /// The time that deleted rows have cost.
+        took: Duration,
+        /// It has left no ready job that is older than this.
+        clear_until: Option<SystemTime>,
+    },
 }
 
 /// Ready jobs in the last slice.
@@ -50,6 +54,8 @@ struct Found {
 
 #[derive(Debug)]
 pub(super) struct SlicedSearch {
+    /// Where the first slice began.
+    first: Option<SystemTime>,
     /// Where the last slice began.
     reached: Option<SystemTime>,
     /// Of the next slice.
@@ -68,8 +74,8 @@ impl SlicedSearch {
     /// The first slice covers the jobs that have gathered during a full search of this length.
     pub(super) fn new(full_took: Duration) -> Self {
         let width = full_took.saturating_mul(3).max(Duration::from_secs(1));
-        let (reached, covered, took, rest, found) = Default::default();
-        Self { reached, width, covered, slices: 0, quickest: Duration::MAX, took, rest, found }
+        let (first, reached, covered, took, rest, found) = Default::default();
+        Self { first, reached, width, covered, slices: 0, quickest: Duration::MAX, took, rest, found }
     }
 
     pub(super) fn has_begun(&self) -> bool {
@@ -104,13 +110,13 @@ impl SlicedSearch {
 
     pub(super) fn counted(&mut self, cx: &Context, sent_at: Instant, sent: &ReadyInSlice, slice: &Slice) -> Progress {
         self.pace(cx, sent_at, seconds(slice.took));
-        self.reached = slice.begins;
+        (self.first, self.reached) = (self.first.or(slice.begins), slice.begins);
         let places = sent.kinds.iter().flat_map(|kind| (0..3).map(move |priority| (*kind, priority)));
         let counts = places.zip(&slice.jobs).filter(|(_, jobs)| **jobs > 0);
         let found: Vec<_> = counts.map(|((kind, priority), jobs)| Found { kind, priority, jobs: *jobs }).collect();
         let jobs = found.iter().fold(0, |sum: i32, it| sum.saturating_add(it.jobs));
         match (sent.until, slice.begins) {
-            (_, None) if jobs == 0 => Progress::Ended(self.took),
+            (_, None) if jobs == 0 => Progress::Ended { took: self.took, clear_until: self.first },
             (_, None) => Progress::GivesUp,
             (None, _) if jobs > 0 => Progress::SawNewJobs,
             _ if jobs >= sent.most => Progress::GivesUp,

@@ -17,6 +17,7 @@ use std::time::{Duration, Instant, SystemTime};
 use super::slices::{Progress, SlicedSearch};
 use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
+use crate::worker::Link;
 use crate::worker::context::Context;
 use crate::worker::queries::claim::{Bounds, Claim, ClaimReply};
 use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
@@ -133,7 +134,10 @@ impl ClaimStart {
             Progress::GoesOn => {}
             Progress::SawNewJobs => self.owes_search = true,
             Progress::GivesUp => (self.sliced, self.owes_search) = (None, true),
-            Progress::Ended(took) => {
+            Progress::Ended { took, clear_until } => {
+                // Otherwise claims would step over the rows of other workers, until this one gets a job of each kind and priority.
+                let key = clear_until.map(|at| (at, i64::MIN));
+                self.first.iter_mut().flatten().for_each(|first| *first = key.max(*first));
                 self.full_search_took(now, took);
                 // The slices had their rests. So if the next search gives up, the claim from the beginning need not wait.
                 self.bounded_until = self.bounded_until.map(|_| now);
@@ -170,16 +174,16 @@ impl ClaimStart {
         Some(Bounds { created_at, ids })
     }
 
-    pub(super) fn claimed(&mut self, cx: &Context, sent_at: Instant, sent: &Claim, reply: &ClaimReply) {
+    pub(super) fn claimed(&mut self, cx: &Context, sent_at: Instant, sent: &Claim, settles: bool, reply: &ClaimReply) {
         if let Some(search) = self.sliced.as_mut().filter(|search| search.has_found()) {
             // It tells nothing about other claims, and they must not start at its jobs.
             let progress = search.claimed(sent, reply);
             self.follow(cx.now, progress);
             return;
         }
-        let is_very_slow_search = self.is_very_slow() && sent.bounds.is_none() && sent.round.is_none();
-        // An empty reply does not say how long the search took.
-        match reply.looked_for.map(seconds).or(is_very_slow_search.then(|| self.full_took.min(cx.since(sent_at)))) {
+        let is_search = sent.bounds.is_none() && sent.round.is_none();
+        let is_very_slow_search = is_search && self.is_very_slow();
+        match reply.looked_for.map(seconds).or_else(|| self.guess(cx, sent_at, settles).filter(|_| is_search)) {
             Some(took) if sent.bounds.is_some() => self.bounded_search_took(took),
             // A claim with a floor has not seen the more urgent jobs.
             Some(took) if sent.floor == 0 && (is_very_slow_search || !sent.past_locked) => {
@@ -191,6 +195,17 @@ impl ClaimStart {
         self.owes_search |= self.is_too_slow;
         let margin = if reply.size() < sent.size() { LATE_COMMITS } else { Duration::ZERO };
         self.remember(reply.jobs.iter().filter_map(|job| Some((cx.rules.kind_index(&job.kind)?, job))), margin);
+    }
+
+    /// An empty reply does not say how long the search took. But a worker that others outrun gets no other replies.
+    fn guess(&self, cx: &Context, sent_at: Instant, settles: bool) -> Option<Duration> {
+        let on_server = cx.since(sent_at).saturating_sub(cx.connections.round_trip(Link::Work));
+        if on_server > TOO_SLOW && !settles {
+            // It may have waited for a lock instead, so the guess grows step by step.
+            Some(on_server.min(self.full_took.max(TOO_SLOW).saturating_mul(2)))
+        } else {
+            self.is_very_slow().then(|| self.full_took.min(cx.since(sent_at)))
+        }
     }
 
     fn full_search_took(&mut self, now: Instant, took: Duration) {

@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use super::dice::Dice;
 use super::world::{Behaviour, World, config, kind, ms};
+use crate::events::observer::Event;
 use crate::job::batch::Batch;
 use crate::job::task::Priority;
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::settings::Config;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
@@ -117,6 +119,26 @@ fn a_worker_that_hears_nothing_finds_new_jobs_with_each_poll() {
     world.run_until(S(40));
     let [new, _] = waits(&world, S(8));
     assert!(new > ms(100) && new < ms(600), "{new:?}");
+}
+
+#[test]
+fn a_worker_that_loses_each_job_to_others_learns_how_slow_searches_are_and_where_to_start() {
+    let mut world = held(1);
+    world.add(config(16), vec![kind("a")]);
+    for nth in 0..1_500 {
+        world.at(ms(20 * nth), |world| {
+            let id = world.enqueue("a", Priority::Normal, Duration::ZERO);
+            world.server.live.remove(&id);
+        });
+    }
+    world.run_until(S(10));
+    world.refuses = |statement| {
+        let claim = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref());
+        claim.is_some_and(|claim| claim.bounds.as_ref().is_none_or(|bounds| bounds.created_at.contains(&None)))
+    };
+    world.run_until(S(30));
+    assert_eq!(world.nodes[0].events(|event| matches!(event, Event::StatementFailed { .. })), 0);
+    assert!(world.nodes[0].sent("claim_from") > 500);
 }
 
 #[test]

@@ -593,7 +593,11 @@ impl World {
     fn send(&mut self, node: usize, link: Link, id: StatementId, statement: Statement, lock_wait: LockWait) {
         self.nodes[node].statements.push((self.time, statement.name()));
         // Slices have their own pace, which `slices.rs` tests.
-        if statement.is::<ReadyInSlice>() { self.count("slices of searches") } else { self.audit_rate(node) }
+        if statement.is::<ReadyInSlice>() {
+            self.count("slices of searches")
+        } else {
+            self.audit_rate(node)
+        }
         let epoch = self.nodes[node].connected.get(&link).copied();
         let Some(epoch) = epoch.filter(|_| !self.hung) else { return };
         let transfer = self.transfer(node, &statement);
