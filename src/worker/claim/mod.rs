@@ -105,7 +105,7 @@ impl Claimer {
                 .collect(),
             cooling: BTreeSet::new(),
             size: BatchSize::of_jobs(rules.config.concurrency.max(batches)),
-            start: ClaimStart::new(rules.kinds.len(), !names.are_several()),
+            start: ClaimStart::new(rules.kinds.len(), !names.are_several(), rules.config.drain.is_some()),
             contention: Contention::default(),
             priorities: PriorityTurns::new(rules.config.priority_ratio, rules.seed),
             names,
@@ -128,7 +128,7 @@ impl Claimer {
     /// True if we know that there is nothing to claim now.
     pub(super) fn is_quiet(&self, cx: &Context) -> bool {
         let waits = cx.soonest([self.contention.timer(), self.throttle.timer(), self.start.timer()]).is_some();
-        let waits = waits || self.start.has_slices_left() || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
+        let waits = waits || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
         let claims = self.claims(&self.capacity(cx, &[], cx.runs.free_slots()));
         !claims && !self.poll.is_wanted() && !waits && self.undeclared.is_empty()
     }
@@ -146,7 +146,7 @@ impl Claimer {
             self.claim_again();
         }
         // The reply to a poll raises the other demands. But it can't tell if a job in a lane may start, and it makes no slow search.
-        let needs_claim = self.lanes.is_some() || self.start.too_slow().is_some();
+        let needs_claim = self.lanes.is_some() || self.start.replaces_poll();
         self.poll.full_search_takes(self.start.too_slow());
         if (self.poll.tick(cx) && needs_claim) | self.quarantine.release(cx) {
             self.wake();
@@ -323,7 +323,7 @@ impl Claimer {
         let batches = cx.runs.open_batches().filter(|(kind, _)| self.may_claim(*kind));
         let rules = batches.filter_map(|(kind, _)| cx.rules.kind(kind));
         let with_slots = capacity.kinds.iter().filter(|_| !lingers).map(|kind| kind.rule);
-        let open = with_slots.chain(rules).filter(|_| self.start.too_slow().is_none());
+        let open = with_slots.chain(rules).filter(|_| !self.start.replaces_poll());
         Some(NextWork {
             kinds: cx.rules.names(),
             worker: cx.rules.worker.clone(),

@@ -9,7 +9,7 @@
 use std::time::{Duration, Instant, SystemTime};
 
 use super::start::FULL_SEARCH_EVERY;
-use crate::time::seconds;
+use crate::time::{later, seconds};
 use crate::worker::context::Context;
 use crate::worker::queries::claim::{Claim, ClaimReply};
 use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
@@ -28,6 +28,9 @@ const MOST_SLICES: u32 = 256;
 
 /// With more jobs than this for each slot, a slice has found a backlog.
 const FEW_FOR_EACH_SLOT: usize = 16;
+
+/// How many full searches' time a search waits for free slots, in all. Older slices may have more urgent jobs.
+const PATIENCE: u32 = 5;
 
 /// What follows from a slice, or from a claim for its jobs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,14 +71,24 @@ pub(super) struct SlicedSearch {
     rest: Timer,
     /// For each kind, the most urgent ones come first.
     found: Vec<Found>,
+    /// Where the slice with these jobs ends.
+    found_until: Option<SystemTime>,
+    /// How much longer it waits for the claims of jobs that it has found, and until when.
+    patience: Duration,
+    gives_up: Timer,
 }
 
 impl SlicedSearch {
     /// The first slice covers the jobs that have gathered during a full search of this length.
     pub(super) fn new(full_took: Duration) -> Self {
         let width = full_took.saturating_mul(3).max(Duration::from_secs(1));
-        let (first, reached, covered, took, rest, found) = Default::default();
-        Self { first, reached, width, covered, slices: 0, quickest: Duration::MAX, took, rest, found }
+        let (first, reached, covered, slices, took, rest, found, found_until, gives_up) = Default::default();
+        let (quickest, patience) = (Duration::MAX, full_took.saturating_mul(PATIENCE));
+        Self { first, reached, width, covered, slices, quickest, took, rest, found, found_until, patience, gives_up }
+    }
+
+    pub(super) fn has_waited_too_long(&self, now: Instant) -> bool {
+        self.has_found() && self.gives_up.has_expired(now)
     }
 
     pub(super) fn has_begun(&self) -> bool {
@@ -121,7 +134,8 @@ impl SlicedSearch {
             (None, _) if jobs > 0 => Progress::SawNewJobs,
             _ if jobs >= sent.most => Progress::GivesUp,
             _ => {
-                self.found = found;
+                (self.found, self.found_until) = (found, sent.until);
+                self.gives_up.set(later(cx.now, self.patience));
                 Progress::GoesOn
             }
         }
@@ -152,17 +166,19 @@ impl SlicedSearch {
     }
 
     /// The reply to a claim that was aimed.
-    pub(super) fn claimed(&mut self, sent: &Claim, reply: &ClaimReply) -> Progress {
+    pub(super) fn claimed(&mut self, now: Instant, sent: &Claim, reply: &ClaimReply) -> Progress {
         // A claim for all priorities follows the turn of less urgent jobs.
         let mut progress = if sent.floor > 0 { Progress::GoesOn } else { Progress::GivesUp };
         for job in &reply.jobs {
             let aimed = self.found.iter_mut().find(|it| it.kind == job.kind);
             if let Some(found) = aimed.filter(|it| it.priority == usize::from(job.priority.code().unsigned_abs())) {
-                found.jobs -= 1;
+                // A later job means that other workers have taken the rest.
+                found.jobs = if Some(job.created_at) < self.found_until { found.jobs - 1 } else { 0 };
                 progress = Progress::GoesOn;
             }
         }
         self.found.retain(|it| it.jobs > 0);
+        self.patience = self.gives_up.after(now).map(|at| at.saturating_duration_since(now)).unwrap_or_default();
         progress
     }
 }

@@ -19,6 +19,7 @@ use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
 use crate::worker::Link;
 use crate::worker::context::Context;
+use crate::worker::kinds::KindRule;
 use crate::worker::queries::claim::{Bounds, Claim, ClaimReply};
 use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
 use crate::worker::timer::Timer;
@@ -57,17 +58,17 @@ pub(super) struct ClaimStart {
     owes_search: bool,
     /// False if claims take turns with the names of a kind, because one full search does not cover them all.
     may_put_off: bool,
-    /// Full searches begin in slices, and polls look for no ready jobs.
+    /// Full searches begin in slices, if claims are for all kinds.
     is_too_slow: bool,
     /// While there is one, all claims have bounds.
     sliced: Option<SlicedSearch>,
-    /// Slices don't see jobs in lanes.
-    has_lanes: bool,
+    /// Slices don't see jobs in lanes. And a worker that stops when it is idle needs an answer for one moment.
+    may_slice: bool,
 }
 
 impl ClaimStart {
-    pub(super) fn new(kinds: usize, may_put_off: bool) -> Self {
-        Self { first: vec![[None; 3]; kinds], may_put_off, ..Self::default() }
+    pub(super) fn new(kinds: usize, may_put_off: bool, drains: bool) -> Self {
+        Self { first: vec![[None; 3]; kinds], may_put_off, may_slice: may_put_off && !drains, ..Self::default() }
     }
 
     /// A bounded claim has come back short. Returns `true` if another claim should follow at once.
@@ -90,6 +91,9 @@ impl ClaimStart {
 
     /// Returns `true` if it is time for a claim from the beginning.
     pub(super) fn tick(&mut self, now: Instant) -> bool {
+        if self.sliced.as_ref().is_some_and(|search| search.has_waited_too_long(now)) {
+            self.follow(now, Progress::GivesUp);
+        }
         self.sliced.is_none() && !self.timer().is_running(now) && std::mem::take(&mut self.owes_search)
     }
 
@@ -98,7 +102,12 @@ impl ClaimStart {
         self.is_too_slow.then_some(self.full_took)
     }
 
-    pub(super) fn has_slices_left(&self) -> bool {
+    /// True if a poll should leave such a search to the claims.
+    pub(super) fn replaces_poll(&self) -> bool {
+        self.is_too_slow && (self.sliced.is_some() || self.owes_search)
+    }
+
+    fn has_slices_left(&self) -> bool {
         self.sliced.as_ref().is_some_and(|search| search.has_begun() || self.owes_search)
     }
 
@@ -152,7 +161,7 @@ impl ClaimStart {
 
     pub(super) fn use_lanes(&mut self) {
         self.owes_search |= self.sliced.take().is_some();
-        (self.has_lanes, self.is_too_slow) = (true, false);
+        (self.may_slice, self.is_too_slow) = (false, false);
     }
 
     pub(super) fn is_very_slow(&self) -> bool {
@@ -177,7 +186,7 @@ impl ClaimStart {
     pub(super) fn claimed(&mut self, cx: &Context, sent_at: Instant, sent: &Claim, settles: bool, reply: &ClaimReply) {
         if let Some(search) = self.sliced.as_mut().filter(|search| search.has_found()) {
             // It tells nothing about other claims, and they must not start at its jobs.
-            let progress = search.claimed(sent, reply);
+            let progress = search.claimed(cx.now, sent, reply);
             self.follow(cx.now, progress);
             return;
         }
@@ -187,12 +196,14 @@ impl ClaimStart {
             Some(took) if sent.bounds.is_some() => self.bounded_search_took(took),
             // A claim with a floor has not seen the more urgent jobs.
             Some(took) if sent.floor == 0 && (is_very_slow_search || !sent.past_locked) => {
-                self.full_search_took(cx.now, took)
+                self.full_search_took(cx.now, took);
+                // Slices would find the jobs of the other kinds again and again, for example while a kind is at its cap.
+                self.sliced.take_if(|_| sent.kinds.len() < cx.rules.kinds.iter().flat_map(KindRule::names).count());
             }
             _ => {}
         }
         // It may have missed jobs, or left locked ones. No poll looks for them.
-        self.owes_search |= self.is_too_slow;
+        self.owes_search |= self.sliced.is_some() || self.is_too_slow && !is_search;
         let margin = if reply.size() < sent.size() { LATE_COMMITS } else { Duration::ZERO };
         self.remember(reply.jobs.iter().filter_map(|job| Some((cx.rules.kind_index(&job.kind)?, job))), margin);
     }
@@ -204,7 +215,7 @@ impl ClaimStart {
             // It may have waited for a lock instead, so the guess grows step by step.
             Some(on_server.min(self.full_took.max(TOO_SLOW).saturating_mul(2)))
         } else {
-            self.is_very_slow().then(|| self.full_took.min(cx.since(sent_at)))
+            (self.is_very_slow() || self.full_took > TOO_SLOW).then(|| self.full_took.min(on_server))
         }
     }
 
@@ -214,7 +225,7 @@ impl ClaimStart {
         // A slow bounded search is forgotten slowly, so that another one is tried some day.
         self.bounded_took = self.bounded_took / 8 * 7;
         self.earlier_took = std::mem::replace(&mut self.full_took, took);
-        self.is_too_slow = bounds_help && self.may_put_off && !self.has_lanes && took.min(self.earlier_took) > TOO_SLOW;
+        self.is_too_slow = bounds_help && self.may_slice && took.min(self.earlier_took) > TOO_SLOW;
         self.sliced = self.is_too_slow.then(|| SlicedSearch::new(took));
     }
 

@@ -142,6 +142,30 @@ fn a_worker_that_loses_each_job_to_others_learns_how_slow_searches_are_and_where
 }
 
 #[test]
+fn a_worker_rests_while_a_job_waits_for_the_cap_of_its_kind() {
+    let mut world = held(1);
+    world.behave(|name, _| Behaviour::takes(if name == "b" { S(200) } else { ms(1) }));
+    world.add(Config { poll_max: S(1_000), ..config(4) }, vec![kind("a"), KindRule { cap: Some(1), ..kind("b") }]);
+    (0..100).for_each(|nth| world.at(ms(100 * nth), |world| world.enqueue_many("a", 1)));
+    world.at(S(8), |world| world.enqueue_many("b", 2));
+    world.run_until(S(100));
+    assert_eq!((full_searches(&world, S(30)), world.server.live.len()), (0, 2));
+}
+
+#[test]
+fn an_old_urgent_job_does_not_wait_until_younger_ones_have_found_slots() {
+    let mut world = busy(config(4));
+    world.at(S(31), |world| world.behave(|_, _| Behaviour::takes(S(10))));
+    come_back(&mut world, S(31), S(20), 60);
+    world.at(S(31), |world| {
+        let id = world.enqueue("a", Priority::High, Duration::ZERO);
+        world.server.live.get_mut(&id).unwrap().created -= S(900);
+    });
+    world.run_until(S(60));
+    assert!(world.server.finished.values().any(|(row, _)| row.priority == Priority::High));
+}
+
+#[test]
 fn slices_end_after_the_vacuum() {
     let mut world = busy(config(16));
     world.run_until(S(15));
