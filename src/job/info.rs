@@ -247,7 +247,7 @@ pub struct JobInfo {
     pub parent: Option<JobId>,
     /// How many children it has enqueued.
     pub children: u32,
-    /// Whether it is retrying, sleeping or the like. `None` means that it is not pending.
+    /// Its state, such as retrying or sleeping. `None` means that it is not pending.
     pub pending_state: Option<PendingState>,
     /// Why it is retrying.
     pub(crate) last_error: Option<String>,

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// What a worker does at this moment. [`Health`](crate::Health) reads it.
+/// The state of a worker at this moment. [`Health`](crate::Health) reads it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum HealthStatus {

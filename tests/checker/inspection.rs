@@ -12,7 +12,7 @@ use super::stage::Stage;
 use super::views::JobRow;
 use super::workload::Status;
 
-/// So many jobs have their timelines read, and so many groups their jobs.
+/// The most timelines and groups of failures that a check reads.
 const SAMPLES: usize = 10;
 
 struct Answers {

@@ -27,7 +27,7 @@ pub struct FailureGroup {
     pub kind: String,
     /// `false` means that they are [retrying](PendingState::Retrying).
     pub is_dead: bool,
-    /// What their errors have in common. `#` stands for what differs.
+    /// The text that their errors have in common. `#` stands for what differs.
     pub pattern: String,
     /// The number of jobs.
     pub jobs: u64,

@@ -18,7 +18,7 @@ const LETTERS: &str = r"0-9A-Za-z\u00C0-\u052F";
 const OTHER_ESCAPE: &str =
     r"\\u(?:00[0-9ABab]|05[3-9A-Fa-f]|0[6-9A-Fa-f][0-9A-Fa-f]|[1-9A-Fa-f][0-9A-Fa-f]{2})[0-9A-Fa-f]";
 
-/// What [`search`](crate::blocking::Queue::search) looks for.
+/// The text and the options of a [`search`](crate::blocking::Queue::search).
 ///
 /// A job fits if the text is its ID, or its once key within that key's period. It also fits if its dedup key, its lane or its payload has the words of the text
 /// in a row. Case and punctuation don't count. So `order 7` finds `{"order": 7}` and the key `Order-7`, but not order 70.

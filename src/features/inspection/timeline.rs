@@ -37,7 +37,7 @@ pub struct ChildCounts {
     pub is_exact: bool,
 }
 
-/// What a [`Span`] stands for.
+/// The kind of a [`Span`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum SpanKind {
@@ -61,7 +61,7 @@ pub enum SpanKind {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Span {
-    /// What it stands for.
+    /// The kind of this span.
     pub kind: SpanKind,
     /// The number of its run, or of the run before it.
     pub run_count: u32,

@@ -72,7 +72,7 @@ struct Scope {
     /// It left out jobs that yield.
     yielded: bool,
     class: Class,
-    /// It went together with results.
+    /// Its exchange also stores results.
     settles: bool,
 }
 

@@ -32,7 +32,7 @@ const FEW_FOR_EACH_SLOT: usize = 16;
 /// How many full searches' time a search waits for free slots, in all. Older slices may have more urgent jobs.
 const PATIENCE: u32 = 5;
 
-/// What follows from a slice, or from a claim for its jobs.
+/// The state of the search after a slice, or after a claim for its jobs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Progress {
     GoesOn,
@@ -61,11 +61,11 @@ pub(super) struct SlicedSearch {
     first: Option<SystemTime>,
     /// Where the last slice began.
     reached: Option<SystemTime>,
-    /// Of the next slice.
+    /// The span of time that the next slice covers.
     width: Duration,
     covered: Duration,
     slices: u32,
-    /// What a slice costs without deleted rows, as far as we know.
+    /// The time of the quickest slice. It stands for the cost without deleted rows.
     quickest: Duration,
     took: Duration,
     rest: Timer,

@@ -19,7 +19,6 @@ use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
 use crate::worker::Link;
 use crate::worker::context::Context;
-use crate::worker::kinds::KindRule;
 use crate::worker::queries::claim::{Bounds, Claim, ClaimReply};
 use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
 use crate::worker::timer::Timer;
@@ -54,7 +53,7 @@ pub(super) struct ClaimStart {
     full_took: Duration,
     /// The full search before the last one. A single slow one may be the fault of a busy machine.
     earlier_took: Duration,
-    /// A full search was put off until `bounded_until`, or until the search in slices begins anew.
+    /// A full search was put off until `bounded_until`, or until the search in slices begins again.
     owes_search: bool,
     /// False if claims take turns with the names of a kind, because one full search does not cover them all.
     may_put_off: bool,
@@ -62,7 +61,7 @@ pub(super) struct ClaimStart {
     is_too_slow: bool,
     /// While there is one, all claims have bounds.
     sliced: Option<SlicedSearch>,
-    /// Slices don't see jobs in lanes. And a worker that stops when it is idle needs an answer for one moment.
+    /// False with lanes, whose jobs slices don't see, and in a drain, which searches in slices could keep from ending.
     may_slice: bool,
 }
 
@@ -185,7 +184,7 @@ impl ClaimStart {
 
     pub(super) fn claimed(&mut self, cx: &Context, sent_at: Instant, sent: &Claim, settles: bool, reply: &ClaimReply) {
         if let Some(search) = self.sliced.as_mut().filter(|search| search.has_found()) {
-            // It tells nothing about other claims, and they must not start at its jobs.
+            // This claim started at old jobs. Its time and its first jobs must not steer later claims.
             let progress = search.claimed(cx.now, sent, reply);
             self.follow(cx.now, progress);
             return;
@@ -198,7 +197,7 @@ impl ClaimStart {
             Some(took) if sent.floor == 0 && (is_very_slow_search || !sent.past_locked) => {
                 self.full_search_took(cx.now, took);
                 // Slices would find the jobs of the other kinds again and again, for example while a kind is at its cap.
-                self.sliced.take_if(|_| sent.kinds.len() < cx.rules.kinds.iter().flat_map(KindRule::names).count());
+                self.sliced.take_if(|_| sent.kinds.len() < cx.rules.names().len());
             }
             _ => {}
         }

@@ -100,7 +100,7 @@ impl Overview {
         Ok(Self { period, stats, runs: by_kind, failures, unserved })
     }
 
-    /// Of one kind, or of all. `None` means that there are none.
+    /// The number of retrying jobs, of one kind or of all. `None` means that there are none.
     fn retrying(&self, kind: Option<&str>) -> Option<String> {
         let groups = self.failures.groups.iter().filter(|it| !it.is_dead && kind.is_none_or(|kind| it.kind == kind));
         let (jobs, is_exact) = groups.map(|it| (it.jobs, it.is_exact)).reduce(|a, b| (a.0 + b.0, a.1 && b.1))?;

@@ -25,7 +25,7 @@ pub(super) struct Sample {
     pub(super) phase: Phase,
     pub(super) backlog: usize,
     pub(super) p99: Duration,
-    /// Of the whole process.
+    /// The memory of the whole process.
     megabytes: u64,
 }
 
