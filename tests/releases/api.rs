@@ -29,6 +29,7 @@ frozen! {
     15: schema_15 = "schema_15/api.rs",
     16: schema_16 = "schema_16/api.rs",
     17: schema_17 = "schema_17/api.rs",
+    18: schema_18 = "schema_18/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
