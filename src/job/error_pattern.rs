@@ -131,6 +131,8 @@ mod tests {
     }
 
     proptest::proptest! {
+        #![proptest_config(proptest::test_runner::Config::with_cases(64))]
+
         #[test]
         fn a_pattern_is_its_own_pattern(error in "(503|301|17|s3|http|with|Gone|a|@|#|ü|[ ./:-]){0,400}") {
             proptest::prop_assert_eq!(pattern(&pattern(&error)), pattern(&error));

@@ -16,11 +16,12 @@ const SCRIPT: &str = include_str!("guardian.sh");
 const VERIFIER: &str = "SCRAM-SHA-256$1:dmVudHVyaS1jbHVzdGVyIQ==$\
     QeGqKyI+sr2MUbANvqV86BBa2Fr7ZZl05FVfR/CdLFE=:znxD7kSXDmsl9tms9JULCP0uvIDQZ1zcrk8wkQ66S/Q=";
 
-/// `fsync` stays on, so that tests and benches behave like production.
+/// `fsync` stays on, so that tests and benches behave like production. PL/pgSQL is loaded once, not by each session.
 const SETTINGS: &str = "\
 listen_addresses = '127.0.0.1'
 max_connections = 200
 shared_buffers = '128MB'
+shared_preload_libraries = plpgsql
 fsync = on
 logging_collector = off
 log_line_prefix = '%m [%p] %a '

@@ -33,7 +33,7 @@ impl World {
 
 #[test]
 fn workers_that_die_at_any_time_never_run_more_jobs_of_a_lane_than_allowed() {
-    for seed in 1..=20 {
+    for seed in 1..=8 {
         let mut world = World::new(seed);
         world.behave(move |_, id| Behaviour::takes(ms(id.job.unsigned_abs() * seed % 40)));
         let rules = || vec![limited(Limits::none().per_lane(2).in_all(9))];

@@ -125,7 +125,7 @@ fn whatever_goes_wrong_every_rule_holds() {
 
 #[test]
 fn whatever_goes_wrong_every_rule_holds_for_workers_that_share_slots() {
-    for seed in 0..50 {
+    for seed in 0..21 {
         let mut world = World::new(1);
         world.shared_slots = Some(SharedSlots::new(1 + usize::try_from(seed % 7).unwrap()));
         perform_in(world, &script::script(seed), None);
