@@ -3,6 +3,7 @@
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use super::Link;
 use super::Rules;
 use super::connections::Connections;
 use super::notice::{Announcement, Notice, Outbox};
@@ -35,6 +36,11 @@ impl Context {
 
     pub(crate) fn since(&self, earlier: Instant) -> Duration {
         self.now.saturating_duration_since(earlier)
+    }
+
+    /// About how long the server has worked on a statement whose reply has just come.
+    pub(crate) fn on_server(&self, link: Link, sent_at: Instant) -> Duration {
+        self.since(sent_at).saturating_sub(self.connections.round_trip(link))
     }
 
     /// The first of these timers that is still to expire. The others have had their effect, or wait for something to happen.

@@ -60,7 +60,8 @@ impl Duty for Exchanger {
         let polls_first = !self.settler.is_empty() && self.claimer.poll_is_due(cx);
         let exchange = if polls_first { None } else { self.exchange(cx, link) };
         exchange.or_else(|| {
-            Some(Call::new(self.claimer.poll(cx)?, |it: &mut Self, cx, _, reply| it.claimer.polled(cx, reply)))
+            let (poll, sent_at) = (self.claimer.poll(cx)?, cx.now);
+            Some(Call::new(poll, move |it: &mut Self, cx, sent, reply| it.claimer.polled(cx, sent_at, sent, reply)))
         })
     }
 

@@ -29,18 +29,14 @@ pub(crate) struct LookBack {
 }
 
 impl LookBack {
+    /// A search without a limit was made at this time, and took so long.
+    pub(crate) fn after_unbounded(at: Instant, took: Duration) -> Self {
+        Self { searched_at: Some(at), unbounded_at: Some(at), unbounded_next: false, unbounded_takes: took }
+    }
+
     /// The next search has no limit, because it may have to find something old.
     pub(crate) fn search_everything(&mut self) {
         self.unbounded_next = true;
-    }
-
-    pub(crate) fn unbounded_takes(&mut self, time: Duration) {
-        self.unbounded_takes = time;
-    }
-
-    /// How many seconds the next search looks back.
-    pub(crate) fn next(&self, now: Instant) -> f64 {
-        if self.unbounded_next { UNBOUNDED } else { self.since_last(now) }
     }
 
     /// The seconds since the last search, even if the next one has no limit.
@@ -57,8 +53,7 @@ impl LookBack {
 
     /// Starts the next search, and returns how many seconds it looks back.
     pub(crate) fn start(&mut self, now: Instant) -> f64 {
-        let look_back = self.next(now);
-        self.unbounded_next = false;
+        let look_back = if std::mem::take(&mut self.unbounded_next) { UNBOUNDED } else { self.since_last(now) };
         self.searched(now, look_back);
         look_back
     }

@@ -25,20 +25,32 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// number of journal entries.
 const BATCH: i32 = 500;
 
+/// A batch that begins at the oldest row steps over all deleted ones that an old snapshot keeps. It is slow if it takes longer.
+const SLOW: Duration = Duration::from_millis(50);
+
+/// After a slow batch, so many rounds go on where the last one has ended. They miss the rows that were locked or still needed then.
+const SHORT_ROUNDS: u8 = 9;
+
 /// What a part of a round deletes.
 #[derive(Clone, Copy, Debug)]
-enum Part {
+enum Rows {
     /// Jobs that ended with this status so long ago.
     Jobs(JobStatus, Duration),
     OnceKeys,
+}
+
+struct Part {
+    rows: Rows,
+    /// How far its batches have come, in seconds since 1970.
+    from: f64,
+    /// How many more rounds begin there.
+    short_rounds: u8,
 }
 
 pub(crate) struct Retention {
     parts: Vec<Part>,
     /// The index of the current part.
     current: usize,
-    /// How far the batches of the current part have come, in seconds since 1970.
-    from: f64,
     most: i32,
     /// Gives each rest another length, so that workers which start together don't stay together.
     seed: u64,
@@ -52,12 +64,16 @@ impl Duty for Retention {
         if !cx.is_running() || !self.due.take(cx.now) {
             return None;
         }
-        let (from, most) = (self.from, self.most);
-        Some(match *self.parts.get(self.current)? {
-            Part::Jobs(status, age) => {
-                Call::new(CleanupBatch { status, age: age.as_secs_f64(), from, most }, Self::replied)
+        let (&Part { rows, from, .. }, most, sent_at) = (self.parts.get(self.current)?, self.most, cx.now);
+        Some(match rows {
+            Rows::Jobs(status, age) => {
+                let batch = CleanupBatch { status, age: age.as_secs_f64(), from, most };
+                Call::new(batch, move |it: &mut Self, cx, _, reply| it.replied(cx, sent_at, reply))
             }
-            Part::OnceKeys => Call::new(CleanupOnce { from, most }, Self::replied).named("cleanup"),
+            Rows::OnceKeys => {
+                let batch = CleanupOnce { from, most };
+                Call::new(batch, move |it: &mut Self, cx, _, reply| it.replied(cx, sent_at, reply)).named("cleanup")
+            }
         })
     }
 
@@ -68,16 +84,17 @@ impl Duty for Retention {
 
 impl Retention {
     pub(crate) fn new(cx: &Context) -> Self {
-        let jobs = cx.rules.config.retention.ages().map(|(status, age)| Part::Jobs(status, age));
-        let (parts, seed, due) = (jobs.chain([Part::OnceKeys]).collect(), cx.rules.seed, Timer::default());
-        let mut new = Self { parts, current: 0, from: f64::NEG_INFINITY, most: BATCH, seed, due };
+        let jobs = cx.rules.config.retention.ages().map(|(status, age)| Rows::Jobs(status, age));
+        let parts = jobs.chain([Rows::OnceKeys]).map(|rows| Part { rows, from: f64::NEG_INFINITY, short_rounds: 0 });
+        let mut new =
+            Self { parts: parts.collect(), current: 0, most: BATCH, seed: cx.rules.seed, due: Timer::default() };
         new.due = Timer::at(cx.after(new.rest() / FIRST_REST_PART));
         new
     }
 
-    fn replied<O>(&mut self, cx: &Context, _: &O, reply: Replied<'_, CleanupBatch>) -> Handled {
+    fn replied(&mut self, cx: &Context, sent_at: Instant, reply: Replied<'_, CleanupBatch>) -> Handled {
         let wait = match reply {
-            Ok(deleted) => self.deleted(deleted),
+            Ok(deleted) => self.deleted(deleted, cx.on_server(Self::LINK, sent_at)),
             Err(fault) => self.failed(fault),
         };
         self.due.set(cx.after(wait));
@@ -92,29 +109,38 @@ impl Retention {
     }
 
     /// Returns the time until the next batch.
-    fn deleted(&mut self, deleted: Deleted) -> Duration {
+    fn deleted(&mut self, deleted: Deleted, took: Duration) -> Duration {
         let was_full = deleted.jobs >= u64::from(self.most.unsigned_abs());
         self.most = self.most.saturating_mul(2).min(BATCH);
-        if was_full {
-            self.from = deleted.reached.unwrap_or(self.from);
-            return PAUSE;
+        if let Some(part) = self.parts.get_mut(self.current) {
+            if part.from.is_infinite() && took > SLOW {
+                part.short_rounds = SHORT_ROUNDS;
+            }
+            part.from = deleted.reached.unwrap_or(part.from);
         }
-        self.from = f64::NEG_INFINITY;
-        self.current += 1;
-        if self.current < self.parts.len() {
-            return PAUSE;
+        if !was_full {
+            self.end_part();
         }
-        self.current = 0;
-        self.rest()
+        if was_full || self.current > 0 { PAUSE } else { self.rest() }
+    }
+
+    fn end_part(&mut self) {
+        if let Some(part) = self.parts.get_mut(self.current) {
+            match part.short_rounds.checked_sub(1) {
+                Some(left) => part.short_rounds = left,
+                None => part.from = f64::NEG_INFINITY,
+            }
+        }
+        self.current = (self.current + 1) % self.parts.len();
     }
 
     /// Returns the time until the next batch.
     fn failed(&mut self, fault: &Fault) -> Duration {
         self.most = (self.most / 2).max(1);
         let may_pass = matches!(fault.kind, FaultKind::Link | FaultKind::Transient);
-        if !may_pass || matches!(self.parts.get(self.current), Some(Part::OnceKeys)) {
+        if !may_pass || matches!(self.parts.get(self.current), Some(Part { rows: Rows::OnceKeys, .. })) {
             // The other parts must not wait for this one.
-            (self.current, self.from) = ((self.current + 1) % self.parts.len(), f64::NEG_INFINITY);
+            self.end_part();
         }
         self.rest()
     }

@@ -147,7 +147,6 @@ impl Claimer {
         }
         // The reply to a poll raises the other demands. But it can't tell if a job in a lane may start, and it makes no slow search.
         let needs_claim = self.lanes.is_some() || self.start.replaces_poll();
-        self.poll.full_search_takes(self.start.too_slow());
         if (self.poll.tick(cx) && needs_claim) | self.quarantine.release(cx) {
             self.wake();
         }
@@ -337,9 +336,15 @@ impl Claimer {
         })
     }
 
-    pub(super) fn polled(&mut self, cx: &Context, reply: Replied<'_, NextWork>) -> Handled {
-        self.poll.ended(cx);
-        let work = reply.inspect_err(|_| self.poll.want())?;
+    pub(super) fn polled(
+        &mut self,
+        cx: &Context,
+        sent_at: Instant,
+        sent: &NextWork,
+        reply: Replied<'_, NextWork>,
+    ) -> Handled {
+        let work = reply.inspect_err(|_| self.poll.failed(cx))?;
+        self.poll.answered(cx, sent_at, sent);
         // The last claim didn't get these jobs. They are locked, or no notification has announced them.
         self.note_locked(cx, work.ready);
         if work.lanes && self.lanes.is_none() {

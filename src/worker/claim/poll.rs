@@ -3,19 +3,25 @@
 //! An empty reply to a claim doesn't tell why. So the worker polls before it goes idle, and again after each `poll_max`.
 //!
 //! Polls also check for expired leases of other workers, and so do claims, once a second. While an old snapshot keeps deleted rows
-//! in the index, each check steps over them (measured: 1.3 ms for 15,000 rows, beside a claim of 0.2 ms).
+//! in the index, each check steps over them (measured: 1.3 ms for 15,000 rows, beside a claim of 0.2 ms). If that takes long,
+//! most polls look back only to the last one.
 
 use std::time::{Duration, Instant};
 
+use crate::job::lost_claim::UNBOUNDED;
 use crate::time::later;
 use crate::worker::look_back::LookBack;
 use crate::worker::prelude::*;
+use crate::worker::queries::next_work::NextWork;
 
 /// The shortest time between two claims that also check for expired leases.
 const CHECK_LEASES_EVERY: Duration = Duration::from_secs(1);
 
 /// The shortest time between two polls of a busy worker. Otherwise a very short `poll_max` would leave no time for jobs.
 const BUSY_INTERVAL: Duration = Duration::from_millis(50);
+
+/// A poll without a bound is slow if the server needs longer.
+const SLOW: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
@@ -29,6 +35,9 @@ pub(super) struct Poll {
     urgency: Urgency,
     interval: Timer,
     busy_interval: Timer,
+    /// How far polls look back while they are slow.
+    slow: Option<LookBack>,
+    /// How far claims look back.
     leases: LookBack,
     leases_checked: Timer,
     wakes_checked: Timer,
@@ -37,17 +46,12 @@ pub(super) struct Poll {
 impl Poll {
     pub(super) fn new(cx: &Context) -> Self {
         let interval = Timer::at(cx.after(cx.rules.config.poll_max));
-        let (busy_interval, leases, leases_checked, wakes_checked) = Default::default();
-        Self { urgency: Urgency::WhenIdle, interval, busy_interval, leases, leases_checked, wakes_checked }
+        let (busy_interval, slow, leases, leases_checked, wakes_checked) = Default::default();
+        Self { urgency: Urgency::WhenIdle, interval, busy_interval, slow, leases, leases_checked, wakes_checked }
     }
 
     pub(super) fn want(&mut self) {
         self.urgency = self.urgency.max(Urgency::WhenIdle);
-    }
-
-    /// A check of all leases steps over as many deleted rows as a full search, and it is not made in slices.
-    pub(super) fn full_search_takes(&mut self, time: Option<Duration>) {
-        self.leases.unbounded_takes(time.unwrap_or_default());
     }
 
     pub(super) fn is_wanted(&self) -> bool {
@@ -59,8 +63,21 @@ impl Poll {
         self.urgency == Urgency::Due && !self.busy_interval.is_running(cx.now)
     }
 
-    pub(super) fn ended(&mut self, cx: &Context) {
+    pub(super) fn failed(&mut self, cx: &Context) {
         self.busy_interval.set(cx.after(BUSY_INTERVAL));
+        self.want();
+    }
+
+    pub(super) fn answered(&mut self, cx: &Context, sent_at: Instant, sent: &NextWork) {
+        self.busy_interval.set(cx.after(BUSY_INTERVAL));
+        if sent.look_back >= UNBOUNDED {
+            let took = cx.on_server(Link::Work, sent_at);
+            self.slow = (took > SLOW).then(|| LookBack::after_unbounded(sent_at, took));
+            // Claims wait longer, so that they leave the next such check to a poll.
+            self.leases = LookBack::after_unbounded(sent_at, took.saturating_mul(2));
+        } else if let Some(slow) = &mut self.slow {
+            slow.searched(sent_at, sent.look_back);
+        }
     }
 
     pub(super) fn timer(&self) -> Timer {
@@ -87,10 +104,10 @@ impl Poll {
                 self.want();
                 self.wakes_checked.stop();
             }
-            Notice::LeasesScanned => _ = self.leases.start(cx.now),
+            Notice::LeasesScanned => self.leases.searched(cx.now, self.leases.since_last(cx.now)),
             Notice::Rescan => {
                 self.want();
-                self.leases.search_everything();
+                self.slow = None;
                 self.wakes_checked.stop();
             }
             _ => {}
@@ -102,7 +119,7 @@ impl Poll {
         (is_idle && self.is_wanted() || self.is_due(cx)).then(|| {
             self.urgency = Urgency::NotDue;
             cx.out.notice(Notice::PollSent);
-            self.leases.next(cx.now)
+            self.slow.as_ref().map_or(UNBOUNDED, |slow| slow.since_last(cx.now))
         })
     }
 

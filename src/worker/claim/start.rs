@@ -96,11 +96,6 @@ impl ClaimStart {
         self.sliced.is_none() && !self.timer().is_running(now) && std::mem::take(&mut self.owes_search)
     }
 
-    /// How long a full search takes, if that is too long for one statement.
-    pub(super) fn too_slow(&self) -> Option<Duration> {
-        self.is_too_slow.then_some(self.full_took)
-    }
-
     /// True if a poll should leave such a search to the claims.
     pub(super) fn replaces_poll(&self) -> bool {
         self.is_too_slow && (self.sliced.is_some() || self.owes_search)
@@ -209,7 +204,7 @@ impl ClaimStart {
 
     /// An empty reply does not say how long the search took. But a worker that others outrun gets no other replies.
     fn guess(&self, cx: &Context, sent_at: Instant, settles: bool) -> Option<Duration> {
-        let on_server = cx.since(sent_at).saturating_sub(cx.connections.round_trip(Link::Work));
+        let on_server = cx.on_server(Link::Work, sent_at);
         if on_server > TOO_SLOW && !settles {
             // It may have waited for a lock instead, so the guess grows step by step.
             Some(on_server.min(self.full_took.max(TOO_SLOW).saturating_mul(2)))

@@ -502,7 +502,8 @@ fn a_busy_worker_looks_for_lost_claims_once_a_second_and_not_far_back() {
     let mut world = World::new(1);
     world.behave(|_, _| Behaviour::takes(ms(100)));
     world.enqueue_many("a", 2_100);
-    world.add(config(2), vec![kind("a")]);
+    // Otherwise polls would make the checks without a bound.
+    world.add(Config { poll_max: S(1_000), ..config(2) }, vec![kind("a")]);
     world.run_until(S(100));
     let glances = &world.server.glances;
     assert!((90..=101).contains(&glances.len()), "{} in 100 s", glances.len());

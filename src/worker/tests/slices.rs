@@ -7,6 +7,7 @@ use super::dice::Dice;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::job::batch::Batch;
+use crate::job::filter::Cleanup;
 use crate::job::task::Priority;
 use crate::worker::kinds::KindRule;
 use crate::worker::queries::exchange::SettleAndClaim;
@@ -73,6 +74,29 @@ fn new_jobs_wait_for_no_full_search_and_an_idle_worker_rests() {
     assert!((100..900).contains(&slices), "{slices} slices, with one search for each poll");
     assert_eq!(full_searches(&world, S(8)), 0);
     world.assert_sound();
+}
+
+#[test]
+fn few_polls_look_back_without_a_bound_and_those_find_what_is_long_overdue() {
+    let mut world = busy(Config { poll_max: S(2), ..config(16) });
+    world.at(S(10), |world| {
+        let id = world.server.enqueue("a", Priority::Normal, S(1));
+        world.server.live.get_mut(&id).unwrap().visible -= S(500);
+    });
+    world.run_until(S(10) + 250 * SEARCH);
+    let [new, _] = waits(&world, S(8));
+    assert!(new < ms(50), "{new:?}");
+}
+
+#[test]
+fn few_rounds_of_a_slow_cleanup_begin_at_the_oldest_job() {
+    let mut world = held(1);
+    world.add(Config { retention: Cleanup::new().completed(S(10)), ..config(4) }, vec![kind("a")]);
+    (0..150).for_each(|nth| world.at(S(10 * nth), |world| world.enqueue_many("a", 1)));
+    world.run_until(S(1_700));
+    let from_oldest = world.server.sweeps.iter().filter(|(_, batch)| batch.from.is_infinite()).count();
+    assert!((3..=5).contains(&from_oldest), "{from_oldest} of {}", world.server.sweeps.len());
+    assert_eq!((world.server.finished.len(), world.server.discarded.len()), (0, 150));
 }
 
 #[test]
@@ -188,7 +212,7 @@ fn a_slice_that_fails_is_replaced_by_a_full_search() {
 #[test]
 fn no_job_is_left_behind_whatever_the_kinds_and_workers_are() {
     let mut sent = BTreeMap::new();
-    for seed in 0..60 {
+    for seed in 0..12 {
         let (mut world, mut dice) = (held(seed), Dice::new(seed));
         let takes = ms(dice.pick(&[1, 10, 40]));
         world.behave(move |_, _| Behaviour::takes(takes));

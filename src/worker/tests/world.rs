@@ -30,6 +30,7 @@ use crate::handler::report::RunEnd;
 use crate::job::backoff::{Backoff, mix};
 use crate::job::id::RunId;
 use crate::job::limits::Limits;
+use crate::job::lost_claim::UNBOUNDED;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::schema::check::CheckVersion;
@@ -637,10 +638,12 @@ impl World {
 
     /// How long the statement steps over deleted rows.
     fn search_time(&self, statement: &Statement) -> Duration {
-        let polls_for_jobs = statement.get::<NextWork>().is_some_and(|poll| !poll.open.is_empty());
+        let is_unbounded =
+            statement.get::<NextWork>().is_some_and(|poll| !poll.open.is_empty() || poll.look_back >= UNBOUNDED)
+                || statement.get::<CleanupBatch>().is_some_and(|batch| batch.from.is_infinite());
         match statement.get::<ReadyInSlice>() {
             Some(slice) => Duration::from_secs_f64(self.server.time_of_slice(slice)).min(self.full_searches_take),
-            None if polls_for_jobs || matches!(statement.name(), "claim" | "exchange") => self.full_searches_take,
+            None if is_unbounded || matches!(statement.name(), "claim" | "exchange") => self.full_searches_take,
             None => Duration::ZERO,
         }
     }
