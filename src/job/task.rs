@@ -85,7 +85,7 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// The customer, account or API key that this job belongs to. Default: none.
     ///
     /// Workers go round the lanes of a kind, so that no customer has to wait behind all jobs of another one. See
-    /// [`limits`](Self::limits) for how many jobs of a lane may run. The [guide](crate::guide#limits) has an example.
+    /// [`limits`](Self::limits) for how many jobs of a lane may run.
     fn lane(&self) -> Option<Lane> {
         None
     }
@@ -140,10 +140,8 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// How many jobs of this kind may run at the same time or start in a period, on all workers together. Default: no
     /// limits.
     ///
-    /// A worker stores them when it starts. They then hold for all workers, and the latest program that starts counts.
-    /// Code without limits removes them only after all workers that declare them have ended.
-    /// Limits that an operator has set count instead. Jobs under a [former](Self::FORMERLY) name are counted by
-    /// themselves, under the same limits.
+    /// A worker declares them when it starts. They then hold for all workers, and stay when none runs. While workers disagree,
+    /// the stricter limit holds. Limits that an operator has set count instead. [Former](Self::FORMERLY) names share the limits.
     fn limits() -> Limits {
         Limits::none()
     }

@@ -23,9 +23,9 @@
 //! * [`Expected`] says which jobs should have been enqueued.
 //! * [`CrashTest`] interrupts jobs at each step and commit, and checks that no effect is repeated or lost.
 //!
-//! `docs/testing.md` shows a test for each front-end.
+//! `docs/testing.md` has examples.
 //!
-//! The kit needs a PostgreSQL server. Its own functions block the calling thread, also in async tests. A call takes
+//! These helpers need a PostgreSQL server. They block the calling thread, also in async tests. A call takes
 //! some milliseconds, and a new schema some tens.
 #![deny(clippy::disallowed_methods)]
 
