@@ -73,7 +73,7 @@ impl Duty for Exchanger {
         if let Notice::ReconcileWaits(waits) = notice {
             self.reconcile_waits = *waits;
         }
-        self.settler.on_notice(notice);
+        self.settler.on_notice(cx, notice);
         self.claimer.on_notice(cx, notice);
     }
 

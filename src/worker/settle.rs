@@ -5,6 +5,7 @@
 //!
 //! Short runs that were claimed together are settled together. The first of them end while the last are still being started.
 //! Without a short delay, an exchange for a few results would be followed by one for the rest, and two cost more than one.
+//! If that happens all the same, the next delay joins the two groups again.
 
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::time::{Duration, Instant};
@@ -87,11 +88,16 @@ struct Gathering {
     started: usize,
     stopped: usize,
     end: Timer,
+    /// One has stopped before the end.
+    are_short: bool,
+    /// The results of earlier short runs wait too.
+    joins: bool,
 }
 
 impl Gathering {
     fn timer(&self) -> Timer {
-        if (1..self.started).contains(&self.stopped) { self.end } else { Timer::default() }
+        let waits = (self.joins || self.stopped > 0) && self.stopped < self.started;
+        if waits { self.end } else { Timer::default() }
     }
 }
 
@@ -129,7 +135,8 @@ impl Settler {
     /// The jobs of a claim that was sent at this time are about to start.
     pub(super) fn gather(&mut self, cx: &Context, sent_at: Instant) {
         let end = Timer::at(cx.after((cx.since(sent_at) / DELAY_PART).min(MAX_DELAY)));
-        self.gathering = Gathering { started_at: Some(cx.now), started: 0, stopped: 0, end };
+        let joins = self.gathering.are_short && self.pending.values().any(Pending::is_simple);
+        self.gathering = Gathering { started_at: Some(cx.now), end, joins, ..Gathering::default() };
     }
 
     /// True while results wait for those of other short runs.
@@ -137,11 +144,12 @@ impl Settler {
         cx.is_running() && self.gathering.timer().is_running(cx.now)
     }
 
-    pub(super) fn on_notice(&mut self, notice: &Notice) {
+    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         match notice {
             Notice::RunStarted(..) => self.gathering.started += 1,
             Notice::HandlerStopped(run) if self.gathering.started_at == Some(run.started_at) => {
-                self.gathering.stopped += 1
+                self.gathering.stopped += 1;
+                self.gathering.are_short |= self.gathering.end.is_running(cx.now);
             }
             _ => {}
         }

@@ -136,6 +136,11 @@ impl PriorityTurns {
         }
     }
 
+    /// Only one priority has jobs, so none is owed a turn.
+    pub(crate) fn forgive(&mut self) {
+        (self.low, self.normal) = (self.low.min(0), self.normal.min(0));
+    }
+
     /// True if a lower priority should get more slots than a claim has. A further claim for all priorities would come too
     /// early then.
     pub(crate) fn is_behind(&self) -> bool {
@@ -236,6 +241,17 @@ mod tests {
         for _ in 0..100 {
             assert_eq!(slots(&mut turns, 16, true).1, 16);
         }
+    }
+
+    #[test]
+    fn turns_that_are_forgiven_are_not_taken_and_later_ones_are() {
+        let mut turns = PriorityTurns::new(Some(4), 0);
+        saturated(&mut turns, 16, 16, &[0, 1, 2]);
+        for _ in 0..40 {
+            turns.forgive();
+            assert_eq!(saturated(&mut turns, 16, 16, &[0, 1, 2]), [0; 16]);
+        }
+        assert!(saturated(&mut turns, 16, 17 * 16, &[0, 1, 2]).contains(&2));
     }
 
     #[test]

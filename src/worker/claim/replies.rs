@@ -91,6 +91,10 @@ impl Claimer {
         if left_some_out {
             lanes.demand.raise();
         }
+        if seen.one_backlog {
+            // A claim for a lower priority would come back empty, and cause a full search.
+            self.priorities.forgive();
+        }
         let (more, has_new_turns) = (seen.more, !seen.wakes.is_empty());
         lanes.claimed(cx, sent, reply, seen);
         if more || has_new_turns && is_full {

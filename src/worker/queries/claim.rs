@@ -233,6 +233,8 @@ pub(crate) struct LanesReply {
     pub(crate) wakes: Vec<String>,
     /// Seconds of the search, if deleted rows have made it slow.
     pub(crate) took: Option<f64>,
+    /// All work of the kinds is in the lanes of one kind and priority.
+    pub(crate) one_backlog: bool,
     pub(crate) cursor: Option<String>,
 }
 
@@ -277,6 +279,7 @@ impl ClaimReply {
 }
 
 fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
+    let cursor: Option<String> = get(row, "reached")?;
     Ok(LanesReply {
         free_in: wait(row, "free_in")?,
         more: get(row, "more")?,
@@ -285,7 +288,8 @@ fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
         busy: get(row, "busy")?,
         wakes: get::<Option<_>>(row, "wakes")?.unwrap_or_default(),
         took: get(row, "took")?,
-        cursor: get(row, "reached")?,
+        one_backlog: cursor.as_ref().is_some_and(|cursor| cursor.contains('/')),
+        cursor,
     })
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::world::*;
 use crate::job::task::Priority;
-use crate::worker::Input;
+use crate::worker::{Config, Input};
 
 /// The longest delay. It is a quarter of the 400 us that a statement takes here.
 const LONGEST: Duration = Duration::from_micros(100);
@@ -80,6 +80,18 @@ fn the_result_of_an_earlier_claim_does_not_wait_for_the_runs_of_a_later_one() {
     assert_eq!(world.starts.len(), 4, "{:?}", world.nodes[node].statements);
     world.run_until(started + ms(30));
     assert_eq!(exchanges(&world, node), [us(20_050)]);
+}
+
+#[test]
+fn short_runs_that_were_split_into_two_groups_join_again() {
+    let mut world = World::new(1);
+    world.behave(|_, id| Behaviour::takes(us(if id.job == 3 { 200 } else { 20 })));
+    world.enqueue_many("a", 400);
+    let node = world.add(Config { priority_ratio: None, ..config(4) }, vec![kind("a")]);
+    world.run_until(ms(700));
+    assert!(world.all_finished());
+    let sent = exchanges(&world, node).len();
+    assert!(sent <= 102, "{sent}");
 }
 
 #[test]

@@ -60,6 +60,17 @@ fn a_claim_without_a_survey_gives_way_if_one_of_its_ended_jobs_has_blocked_a_lan
 }
 
 #[test]
+fn a_reply_tells_of_one_backlog_only_while_no_other_job_waits() {
+    let is_one = |db: &mut Db| db.claim(Claim { want: 1, ..in_lanes(ME) }).lanes.unwrap().one_backlog;
+    for other in [job("a"), in_lane("0")] {
+        let (mut db, _) = with_backlog();
+        assert!(is_one(&mut db));
+        db.enqueue(vec![NewJob { priority: Priority::Low, ..other }]);
+        assert_eq!([is_one(&mut db), is_one(&mut db)], [false; 2]);
+    }
+}
+
+#[test]
 fn a_backlog_keeps_its_round_and_a_late_claim_sees_other_work() {
     let (mut db, cursor) = with_backlog();
     let (mut cursor, mut lanes) = (Some(cursor), Vec::new());
