@@ -1,7 +1,7 @@
 //! Workers and queues as futures, on any executor.
 //!
 //! A [`Worker`] claims jobs and runs their handlers. They run inside its `run` future, or on an executor if you set a
-//! spawner. A [`Queue`] enqueues jobs. [`migrate`] makes the tables.
+//! spawner. A [`Queue`] enqueues jobs. [`migrate`] runs the migrations.
 //! The [first job](crate#a-first-job-in-futures) shows all three.
 //!
 //! This module needs no runtime and starts none. Each worker and each queue has a thread of its own that talks to the

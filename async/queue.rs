@@ -10,9 +10,9 @@ use crate::queue::settings::{QueueSettings, queue_knobs};
 
 /// Enqueues and manages jobs. A clone is another handle to the same connection.
 ///
-/// Calls that arrive while a statement is on its way share the next statement and its commit. A lost connection is
-/// opened again when the next call needs it. When the last handle is dropped, waiting calls are still answered, and
-/// then the connection is closed.
+/// Calls that arrive while a statement is in flight share the next statement and its commit. A lost connection is
+/// opened again when the next call needs it. When the last handle is dropped, waiting calls still get their results,
+/// and then the connection is closed.
 ///
 /// ```no_run
 /// # async fn example(remind: impl venturi::Task) -> Result<(), venturi::Error> {

@@ -91,7 +91,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// Handlers run inside this future, concurrently on one thread. With a [`spawner`](WorkerBuilder::spawner) they run
     /// where it puts them. A thread of the worker's own renews the leases, so a busy executor loses none.
     ///
-    /// A lost connection, a restarted server or a failed statement does not end it. It connects again and goes on.
+    /// A lost connection, a restarted server or a failed statement does not end it. It connects again and continues.
     ///
     /// After `shutdown` it claims no more jobs, and [`Context::is_cancelled`](crate::Context::is_cancelled) is true in
     /// running handlers. After [`shutdown_timeout`](WorkerBuilder::shutdown_timeout) it drops the futures that still
@@ -115,7 +115,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     ///
     /// If you drop the future before it is first polled, nothing has happened. If you drop it later, its handlers are
     /// dropped, and spawned ones are aborted. The worker's thread releases the jobs of all handlers that stop within
-    /// `abort_grace`. Other workers can claim the rest when their leases run out. There is no report.
+    /// `abort_grace`. Other workers can claim the rest when their leases expire. There is no report.
     pub async fn run(self, shutdown: CancellationToken) -> Result<ShutdownReport, Error> {
         let Self { rules, database, health, handlers, blocking } = self;
         let blocking = BlockingHandlers { runners: blocking, state: Arc::clone(&handlers.state) };

@@ -1,7 +1,7 @@
 //! Workers and queues for threads. Handlers are plain functions that may block.
 //!
-//! A [`Worker`] claims jobs and runs each on a thread of its own. A [`Queue`] enqueues jobs. [`migrate`] makes the tables.
-//! The [first job](crate#a-first-job-on-threads) shows all three.
+//! A [`Worker`] claims jobs and runs each on a thread of its own. A [`Queue`] enqueues jobs. [`migrate`] runs the
+//! migrations. The [first job](crate#a-first-job-on-threads) shows all three.
 //!
 //! Call them from any thread. They also work inside an async task, but block it.
 

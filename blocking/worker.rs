@@ -55,14 +55,14 @@ impl<S: Send + Sync + 'static> Worker<S> {
 
     /// Runs jobs until `shutdown` is cancelled and all handlers have ended. Blocks the calling thread.
     ///
-    /// A lost connection, a restarted server or a failed statement does not end it. It connects again and goes on.
+    /// A lost connection, a restarted server or a failed statement does not end it. It connects again and continues.
     ///
     /// After `shutdown` it claims no more jobs, and [`Context::is_cancelled`](crate::Context::is_cancelled) is true in
     /// running handlers. After [`shutdown_timeout`](WorkerBuilder::shutdown_timeout) it releases the jobs whose
     /// handlers have not started. It waits for started handlers as long as they take, because a thread can't be
     /// stopped. Meanwhile it renews their leases, so no other worker runs their jobs.
     ///
-    /// If no handler runs, it returns within half a second. If the server doesn't answer, it returns 5 seconds after
+    /// If no handler runs, it returns within half a second. If the server doesn't reply, it returns 5 seconds after
     /// the `shutdown_timeout`, and the report names the jobs whose results could not be stored.
     ///
     /// # Errors

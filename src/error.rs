@@ -17,17 +17,17 @@ use crate::job::id::JobId;
 pub enum ErrorKind {
     /// A setting is malformed, out of range, or contradicts another one.
     Config,
-    /// No server replied in time, or the server refuses work for now. It may be starting, stopping, or out of
+    /// No server replied in time, or the server rejects work for now. It may be starting, stopping, or out of
     /// connections.
     Unavailable,
-    /// The server refuses the user or the password.
+    /// The server rejects the user or the password.
     Authentication,
-    /// The connection can't be encrypted. The server may have no TLS, or it may refuse our certificate. Or its own
-    /// certificate is refused: it has expired, is for another name, or was not signed by a trusted authority.
+    /// The connection can't be encrypted. The server may have no TLS, or it may reject our certificate. Or its own
+    /// certificate is rejected: it has expired, is for another name, or was not signed by a trusted authority.
     Tls,
-    /// The user lacks a right in the database.
+    /// The user lacks a privilege in the database.
     Permission,
-    /// The server refuses writes, because it is a standby, or it or the database was set to read-only.
+    /// The server rejects writes, because it is a standby, or it or the database was set to read-only.
     ReadOnly,
     /// The schema or its tables don't exist.
     SchemaMissing,
@@ -52,7 +52,7 @@ pub enum ErrorKind {
     Partly,
     /// Nothing was enqueued, because the waiting calls already use all the memory that they may.
     Overloaded,
-    /// This run no longer has the job. Its lease ran out, and another worker may have taken the job. A step also
+    /// This run no longer has the job. Its lease expired, and another worker may have taken the job. A step also
     /// returns this when its run has to give the job up: after a timeout or a cancel, or at shutdown.
     ClaimLost,
     /// This run has already completed its job, in the transaction of an earlier `complete_in`.
@@ -71,7 +71,7 @@ pub enum ErrorKind {
     /// The job was certainly not enqueued. Each time it was tried, another caller held its dedup key or changed the
     /// pending job. Or `Task::merge` took too long.
     Contended,
-    /// The database refused the statement.
+    /// The database rejected the statement.
     Database,
     /// The application's spawner does not run its futures.
     Spawner,
@@ -84,7 +84,7 @@ pub enum ErrorKind {
 /// Programs read [`kind`](Self::kind). People read the message, by [`Display`](fmt::Display). It says what failed and
 /// why, and often what to do. [`Debug`](fmt::Debug) shows the same message, with its causes.
 ///
-/// When the server refused a statement, the [`source`](StdError::source) is the `tokio_postgres::Error`, which is the
+/// When the server rejected a statement, the [`source`](StdError::source) is the `tokio_postgres::Error`, which is the
 /// same type as `postgres::Error`. Its `code()` is the SQLSTATE.
 ///
 /// ```
@@ -109,7 +109,7 @@ struct ErrorParts {
 
 /// The progress of a call that failed while it enqueued many jobs.
 ///
-/// With it, you can go on where the call stopped. Keep the tasks in the same order, and leave out the first
+/// With it, you can continue where the call stopped. Keep the tasks in the same order, and leave out the first
 /// `enqueued.len()` tasks. The next `in_doubt` tasks may be stored already, so repeat them only if running them twice
 /// is harmless. The rest was not stored.
 #[derive(Clone, Debug, PartialEq, Eq)]

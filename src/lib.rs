@@ -25,7 +25,7 @@
 //!
 //! fn main() -> Result<(), Error> {
 //!     let database = Database::from_env()?; // reads DATABASE_URL
-//!     migrate(&database)?; // makes the tables
+//!     migrate(&database)?; // runs the migrations
 //!     Queue::connect(&database)?.enqueue(SendEmail { to: "ada@example.org".into() })?;
 //!     let worker = Worker::builder(()).database(database).register::<SendEmail>().build()?;
 //!     worker.run(CancellationToken::new()).map(drop) // works until the token is cancelled
@@ -57,7 +57,7 @@
 //! #[tokio::main]
 //! async fn main() -> Result<(), Error> {
 //!     let database = Database::from_env()?; // reads DATABASE_URL
-//!     migrate(&database).await?; // makes the tables
+//!     migrate(&database).await?; // runs the migrations
 //!     Queue::connect(&database).await?.enqueue(SendEmail { to: "ada@example.org".into() }).await?;
 //!     let worker = Worker::builder(()).database(database).register::<SendEmail>().spawner(tokio::spawn).build()?;
 //!     worker.run(CancellationToken::new()).await.map(drop) // works until the token is cancelled
@@ -97,7 +97,7 @@
 //! | `schedules` | [`Schedule`]: jobs at the times of a cron expression or an interval |
 //! | `metrics` | [`Metrics`] for the `metrics` facade |
 //! | `tracing` | [`Tracing`] for the `tracing` facade |
-//! | `testing` | [`testing`]: a kit for tests of applications |
+//! | `testing` | [`testing`]: test helpers for applications |
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![cfg_attr(
     not(feature = "driver"),

@@ -14,7 +14,7 @@ use venturi::{Cursor, JobStatus, Missed, OnDuplicate, PendingState, Priority, Ra
 use crate::time::{duration, instant, pause};
 
 const CODES: &str = "Exit codes: 0 done; 1 it failed, or there is no such job; 2 the arguments are wrong, or a change of \
-                     many jobs was not confirmed; 3 `doctor` has found an error. With --json, the answer is one JSON \
+                     many jobs was not confirmed; 3 `doctor` has found an error. With --json, the output is one JSON \
                      document on standard output, and `status --watch` prints one per line.";
 
 /// Shows, changes and diagnoses a venturi job queue on PostgreSQL.
@@ -40,7 +40,7 @@ pub(crate) struct Arguments {
     /// The URL leads to a pooler in transaction mode. PgBouncer is noticed without this.
     #[arg(long, global = true)]
     pub(crate) pooled: bool,
-    /// Print JSON. `completions`, `man`, `migrate --sql` and `ui` refuse this.
+    /// Print JSON. `completions`, `man`, `migrate --sql` and `ui` reject this flag.
     #[arg(long, global = true)]
     pub(crate) json: bool,
     #[command(subcommand)]
@@ -49,7 +49,7 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Makes the tables, or updates them.
+    /// Runs the migrations, which create or update the tables.
     Migrate {
         /// Show what would be applied, and change nothing.
         #[arg(long, conflicts_with = "sql")]
@@ -64,7 +64,7 @@ pub(crate) enum Command {
         #[arg(long, requires = "sql")]
         no_transaction: bool,
     },
-    /// Stores a job and prints its number, or with --lines one for each line.
+    /// Stores a job and prints its ID, or with --lines one for each line.
     Enqueue(Enqueue),
     /// Counts the jobs of each kind.
     Status {
@@ -92,13 +92,13 @@ pub(crate) enum Command {
     /// Lists the largest lanes, and resumes one that a dead job has stopped.
     #[command(subcommand)]
     Lanes(Lanes),
-    /// Lists the kinds and lanes that handlers hold back, as after a 429, and lets one go on.
+    /// Lists the kinds and lanes that handlers hold back, as after a 429, and resumes one.
     #[command(subcommand)]
     Cooldowns(Cooldowns),
     /// Lists, stores, pauses, resumes, runs and removes schedules.
     #[command(subcommand)]
     Schedules(Schedules),
-    /// Puts back jobs whose leases have run out.
+    /// Puts back jobs whose leases have expired.
     ///
     /// Workers do this by themselves. Do not run it within half a minute after an outage, or after the server's clock
     /// was changed. Live workers need that time to renew their leases, or their jobs run twice.
@@ -254,7 +254,7 @@ pub(crate) enum Jobs {
     Cancel(Target),
     /// Sends a signal to a job, whose handler waits for it with `signal`.
     Signal {
-        /// The number of the job.
+        /// The job ID.
         id: i64,
         /// The name that the handler uses.
         name: String,
@@ -388,7 +388,7 @@ pub(crate) enum AfterDeath {
 pub(crate) enum Lanes {
     /// Lists the 100 lanes with the most ready jobs.
     List,
-    /// Lets a lane go on that a dead job has stopped. The dead job stays dead.
+    /// Resumes a lane that a dead job has stopped. The dead job stays dead.
     Resume {
         kind: String,
         #[arg(allow_negative_numbers = true)]
@@ -417,7 +417,7 @@ pub(crate) enum Schedules {
     Set(NewSchedule),
     /// Stops a schedule until it is resumed.
     Pause { name: String },
-    /// Lets a schedule go on from now.
+    /// Resumes a schedule from now.
     Resume { name: String },
     /// Stores a job of a schedule now, even if the schedule is paused.
     Run { name: String },
@@ -469,7 +469,7 @@ pub(crate) struct NewSchedule {
 
 #[derive(Debug, Args)]
 pub(crate) struct Ui {
-    /// Where to listen. If others can reach the address, they may look. To change anything, they need a password.
+    /// Where to listen. If others can reach the address, they have read access. Changes need a password.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:7878")]
     pub(crate) listen: SocketAddr,
     /// Ask for this password, with any user name. The log names the user for each change.
@@ -481,7 +481,7 @@ pub(crate) struct Ui {
     /// Trust a proxy that has checked the user, and names it in this header. Nothing else may reach the address.
     #[arg(long, value_name = "NAME", conflicts_with = "password_file")]
     pub(crate) user_header: Option<HeaderName>,
-    /// Also answer under this name, such as jobs.example.org. Can be repeated. Addresses and localhost need no permission.
+    /// Also serve this host name, such as jobs.example.org. Can be repeated. Addresses and localhost need no permission.
     #[arg(long, value_name = "NAME", env = "VENTURI_UI_ALLOW_HOST", value_delimiter = ',')]
     pub(crate) allow_host: Vec<String>,
     /// Neither show nor search payloads, carries, attachments, results of steps and values of signals.

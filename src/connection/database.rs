@@ -115,7 +115,7 @@ impl Database {
     /// Creates a database from a connection string, and fills its gaps from the environment, as psql does.
     ///
     /// The string counts first, then its service in `~/.pg_service.conf`, then variables such as `PGHOST`, `PGPASSWORD`
-    /// and `PGSSLMODE`. These are read once, by this call. Without a password, each new connection looks into
+    /// and `PGSSLMODE`. These are read once, by this call. Without a password, each new connection reads
     /// `~/.pgpass`. Certificates in `~/.postgresql/` are used, too.
     ///
     /// ```no_run
@@ -189,7 +189,7 @@ impl Database {
     /// A listening worker holds one advisory lock for each of its kinds, or a single one if it has more than 16 kinds.
     /// The locks tell queues which notifications are needed.
     ///
-    /// A worker that does not listen looks for new jobs every `poll_max`. It looks as often for runs that were
+    /// A worker that does not listen polls for new jobs every `poll_max`. It checks as often for runs that were
     /// cancelled, but at most once a second.
     #[must_use]
     pub fn listen(mut self, listen: bool) -> Self {

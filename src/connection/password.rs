@@ -44,8 +44,9 @@ impl Database {
     /// It counts instead of any other password, also for [`listen_on`](Self::listen_on). [`Login`] says which host and
     /// user it is for.
     ///
-    /// Each call has a thread of its own, so the function may block. Open connections go on meanwhile, and renew leases.
-    /// To run a future, use your executor's `block_on`, such as that of a tokio `Handle`. Up to 16 calls run at once.
+    /// Each call has a thread of its own, so the function may block. Open connections continue meanwhile, and renew
+    /// leases. To run a future, use your executor's `block_on`, such as that of a tokio `Handle`. Up to 16 calls run at
+    /// once.
     ///
     /// If it fails, panics or takes longer than [`connect_timeout`](Self::connect_timeout), that attempt to connect fails
     /// with [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable). Workers and queues try again. The function's error

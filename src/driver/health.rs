@@ -56,13 +56,13 @@ impl Health {
         self.status_at(now())
     }
 
-    /// Answers HTTP requests on a thread of its own, until the process ends.
+    /// Serves HTTP requests on a thread of its own, until the process ends.
     ///
     /// `/livez` is 200 if the worker [is alive](HealthStatus::is_alive), and `/readyz` if it [is ready](HealthStatus::is_ready).
     /// Otherwise they are 503. The body is the status. A program with a web server can call [`status`](Self::status) instead.
     ///
     /// # Errors
-    /// [`ErrorKind::Internal`] when the system refuses the thread or the socket.
+    /// [`ErrorKind::Internal`] when the system fails to provide the thread or the socket.
     pub fn serve(&self, listener: TcpListener) -> Result<(), Error> {
         let refused = |error| Error::new(ErrorKind::Internal, format!("serving the health check: {error}"));
         let (listener, health) = (Async::new(listener).map_err(refused)?, self.clone());

@@ -33,7 +33,7 @@ macro_rules! migrate_functions {
         /// failure changes nothing. You may run it again, and several programs may run it at the same time: they take
         /// turns, and the later ones find nothing left to do.
         ///
-        /// Run it as the role that shall own the tables. `docs/security.md` says which rights other roles need then.
+        /// Run it as the role that shall own the tables. `docs/security.md` lists the privileges other roles need then.
         ///
         /// If a dump or a report uses the tables, it tries ten times within about a minute, and lets enqueues and
         /// claims through in between. Then it fails with [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable), and
@@ -47,7 +47,7 @@ macro_rules! migrate_functions {
         /// [`ErrorKind::ReadOnly`](crate::ErrorKind::ReadOnly) when no server that takes writes could be reached.
         /// [`ErrorKind::Authentication`](crate::ErrorKind::Authentication),
         /// [`ErrorKind::Permission`](crate::ErrorKind::Permission), [`ErrorKind::Config`](crate::ErrorKind::Config) or
-        /// [`ErrorKind::Database`](crate::ErrorKind::Database) when the server refuses.
+        /// [`ErrorKind::Database`](crate::ErrorKind::Database) when the server rejects a statement.
         /// [`ErrorKind::SchemaTooOld`](crate::ErrorKind::SchemaTooOld) when the schema has a version that was never
         /// released. [`ErrorKind::SchemaTooNew`](crate::ErrorKind::SchemaTooNew) when a later version has changed the schema in a
         /// way that this code can't work with. [`ErrorKind::SchemaDamaged`](crate::ErrorKind::SchemaDamaged) when
@@ -57,7 +57,7 @@ macro_rules! migrate_functions {
             $($block_on)* ($crate::driver::migrate::migrate(database)) $($await)*
         }
 
-        /// Says what [`migrate`] would do now, and changes nothing. A reader's rights are enough.
+        /// Says what [`migrate`] would do now, and changes nothing. A reader's privileges are enough.
         ///
         /// # Errors
         /// As [`migrate`].

@@ -13,7 +13,7 @@ use crate::job::stats::Stats;
 ///
 /// Each event is also written to the log, with the target `venturi` and with its fields as key-values. Steps of single
 /// jobs have the level debug. Retried jobs, starts, stops and connections have info. Dead jobs and other events that an
-/// operator should look at have warn.
+/// operator should check have warn.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Event {
@@ -140,7 +140,7 @@ pub enum Event {
         /// The reason, in a few words.
         reason: &'static str,
     },
-    /// The lease of a job had run out, so its worker is presumed dead.
+    /// The lease of a job had expired, so its worker is presumed dead.
     #[non_exhaustive]
     Recovered {
         /// The job.
@@ -163,7 +163,7 @@ pub enum Event {
         /// The missing content, and the reason.
         what: String,
     },
-    /// The server refused a statement. It is sent again.
+    /// The server rejected a statement. It is sent again.
     #[non_exhaustive]
     StatementFailed {
         /// The name of the statement.
@@ -173,13 +173,13 @@ pub enum Event {
         /// The time until it is sent again.
         retry_in: Duration,
     },
-    /// The server refuses to work on a job's row, because the row is damaged or a trigger raises an error. This worker
-    /// leaves the job alone for a while, and other jobs go on.
+    /// The server rejects statements on a job's row, because the row is damaged or a trigger raises an error. This
+    /// worker leaves the job alone for a while, and other jobs continue.
     #[non_exhaustive]
     Unclaimable {
         /// The job.
         job: JobId,
-        /// The server's answer.
+        /// The server's reply.
         error: String,
         /// The time until the next try.
         retry_in: Duration,
@@ -280,7 +280,7 @@ pub enum Event {
         /// The number of blocking handlers that still run.
         blocking: usize,
     },
-    /// A stopped worker could neither settle nor release a job. The job runs again when its lease has run out.
+    /// A stopped worker could neither settle nor release a job. The job runs again when its lease has expired.
     #[non_exhaustive]
     LeftClaimed {
         /// The job.

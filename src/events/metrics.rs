@@ -68,7 +68,7 @@ const OTHER_KINDS: &str = "";
 /// Turns events into metrics of the `metrics` crate. They go to the recorder that your application has installed.
 ///
 /// Give one to [`observer`](Observer) when you build a worker or a queue. `docs/observability.md` lists the names,
-/// types and labels. A label has few different values, such as a kind or an outcome. Job numbers and worker names are
+/// types and labels. A label has few different values, such as a kind or an outcome. Job IDs and worker names are
 /// never labels.
 ///
 /// The gauges of the jobs in the database need a queue that is built with `watch`.

@@ -59,7 +59,7 @@ impl Tracing {
     /// Calls this function with the span of each run, before the span is entered. It can give the span a parent or a
     /// link.
     ///
-    /// A second call replaces the function. If the function panics, the panic is logged, and the run goes on.
+    /// A second call replaces the function. If the function panics, the panic is logged, and the run continues.
     #[must_use]
     pub fn on_start(mut self, call: impl Fn(&Span, &RunInfo<'_>) + Send + Sync + 'static) -> Self {
         self.on_start = Some(Arc::new(call));

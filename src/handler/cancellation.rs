@@ -23,7 +23,7 @@ use crate::sync::{AtomicU8, Event, EventListener, Listener, Mutex, MutexGuard};
 pub enum CancelReason {
     /// The worker is shutting down.
     Shutdown,
-    /// Another worker may have the job, so the result of this run will be refused.
+    /// Another worker may have the job, so the result of this run will be rejected.
     ClaimLost,
     /// A caller asked to cancel this job.
     Requested,

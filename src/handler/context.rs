@@ -104,7 +104,7 @@ impl<C> Context<C> {
         }
     }
 
-    /// The number of the job.
+    /// The job ID.
     #[must_use]
     pub fn job_id(&self) -> JobId {
         self.facts.id.job_id()
@@ -180,7 +180,7 @@ impl<C> Context<C> {
     /// Attaches `value` as JSON to the journal entry of this run. The last call wins. Callers who wait for the job get
     /// what its last run has attached: see [`Attaches`](crate::Attaches).
     ///
-    /// An attachment has at most 64 kB of JSON. A larger one is refused, because half a JSON text is worthless. The
+    /// An attachment has at most 64 kB of JSON. A larger one is rejected, because half a JSON text is worthless. The
     /// attachment is lost when the run panics, times out or is released.
     ///
     /// # Errors
@@ -200,7 +200,7 @@ impl<C> Context<C> {
         self.worker.token.is_cancelled()
     }
 
-    /// The reason why this run should stop. `None` means that it should go on.
+    /// The reason why this run should stop. `None` means that it should continue.
     #[must_use]
     pub fn cancel_reason(&self) -> Option<CancelReason> {
         self.worker.token.reason()
@@ -226,7 +226,7 @@ impl<C> Context<C> {
     /// before the run. So a long journal does not delay other runs.
     ///
     /// # Errors
-    /// The answer is [`ErrorKind::Unavailable`] when the worker stops before it can ask the database.
+    /// The result is [`ErrorKind::Unavailable`] when the worker stops before it can ask the database.
     pub fn history(&self, most: u32) -> Answer<Vec<JournalEntry>> {
         let most = most.min(MAX_HISTORY);
         ask(&self.worker.send_request, self.facts.id, |sender| HandlerRequest::History { most, sender })
@@ -235,7 +235,7 @@ impl<C> Context<C> {
     /// Keeps the job claimed until the guard is dropped, even if the handler's future has ended.
     ///
     /// Use it for work that outlives the future, such as a closure on a thread pool. Dropping the future does not stop
-    /// that work. Without a hold, a shutdown or timeout would put the job back while the work still goes on.
+    /// that work. Without a hold, a shutdown or timeout would put the job back while the work continues.
     ///
     /// ```
     /// # use venturi::{Context, TaskError};
@@ -255,10 +255,10 @@ impl<C> Context<C> {
         self.worker.report_guard.hold()
     }
 
-    /// Lets no worker start a job of this job's lane for this time. Use it when an API answers 429 with a `Retry-After`.
+    /// Lets no worker start a job of this job's lane for this time. Use it when an API returns 429 with a `Retry-After`.
     ///
-    /// The cooldown begins at once, however this run ends. Jobs that are claimed already go on. A shared lane cools down for all its
-    /// kinds. For a job without a lane, this is [`cool_down_kind`](Self::cool_down_kind).
+    /// The cooldown begins at once, however this run ends. Jobs that are claimed already continue. A shared lane cools down for all
+    /// its kinds. For a job without a lane, this is [`cool_down_kind`](Self::cool_down_kind).
     ///
     /// A later call can make a cooldown longer, but never shorter. The limit is 100 years.
     /// [`lift_cooldown`](crate::blocking::Queue::lift_cooldown) ends it early.
@@ -383,10 +383,10 @@ impl<C: Serialize> Context<C> {
     /// Stores the carry now. The next run then starts from it, even if this run crashes, panics, times out or loses its
     /// connection.
     ///
-    /// The request is sent at once. Wait for the answer before you do work that relies on the checkpoint.
+    /// The request is sent at once. Wait for the result before you do work that relies on the checkpoint.
     ///
     /// # Errors
-    /// The answer is [`ErrorKind::Payload`] when the carry cannot be encoded as JSON, [`ErrorKind::ClaimLost`] when
+    /// The result is [`ErrorKind::Payload`] when the carry cannot be encoded as JSON, [`ErrorKind::ClaimLost`] when
     /// this run no longer has the job, and [`ErrorKind::Unavailable`] when the worker stops first. After `complete_in`
     /// it is [`ErrorKind::Conflict`], because that transaction holds the lock of the job's row.
     pub fn checkpoint(&self) -> Answer<()> {

@@ -29,7 +29,7 @@ impl<'a> RunInfo<'a> {
         Self { facts: facts.clone(), worker: Arc::clone(worker), payload }
     }
 
-    /// The number of the job.
+    /// The job ID.
     #[must_use]
     pub fn job_id(&self) -> JobId {
         self.facts.id.job_id()
@@ -271,7 +271,7 @@ impl<'a> AsyncNext<'a> {
     /// The error of the handler or of an inner layer. See [`TaskError::is_panic`].
     ///
     /// # Cancellation
-    /// If you drop this future, the handler's future is dropped, too. The run goes on until the layer returns.
+    /// If you drop this future, the handler's future is dropped, too. The run continues until the layer returns.
     pub fn run(self) -> impl Future<Output = Result<Outcome, TaskError>> + Send + use<'a> {
         let Self { run, layers, handler } = self;
         match layers.split_first() {

@@ -134,13 +134,13 @@ impl fmt::Debug for ReportGuard {
     }
 }
 
-/// Keeps a job claimed while its work goes on outside of the handler.
+/// Keeps a job claimed while its work continues outside of the handler.
 ///
 /// Give a hold to work that outlives the handler's future, such as a closure on a thread pool. Until you drop it, the
 /// job stays claimed and its lease is renewed. The job is neither settled nor released.
 ///
 /// After a timeout, and when the worker stops, the worker waits for a hold only for `abort_grace`. Then the lease may
-/// run out while the work goes on.
+/// expire while the work continues.
 #[derive(Clone, Debug)]
 pub struct Hold {
     _guard: ReportGuard,

@@ -97,12 +97,12 @@ pub(crate) fn ask<T>(
     answer
 }
 
-/// The database's answer to a handler's request. The handler can go on until the answer arrives.
+/// The database's reply to a handler's request. The handler can continue until the reply arrives.
 ///
 /// In a blocking handler, call [`wait`](Self::wait). In an async handler, await it.
 ///
 /// # Cancellation
-/// The request is already on its way, so dropping this value loses only the answer.
+/// The request is already in flight, so dropping this value loses only the reply.
 #[must_use = "call `wait` on it on a thread, or await it in a future"]
 pub struct Answer<T> {
     slot: Arc<AnswerSlot<T>>,
@@ -171,7 +171,7 @@ impl<T> Answer<T> {
         this
     }
 
-    /// Waits for the answer on this thread. Don't call this in a future, because it would block the executor.
+    /// Waits for the reply on this thread. Don't call this in a future, because it would block the executor.
     ///
     /// # Errors
     /// The error of the request.

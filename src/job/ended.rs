@@ -55,7 +55,7 @@ pub enum Ended<A> {
     /// There is no such job any more. It was deleted, or its worker
     /// [discards completed jobs](crate::blocking::WorkerBuilder::discard_completed).
     Gone,
-    /// The time is over, and the queue has not seen the job end. It goes on. You can wait for it again, or cancel it.
+    /// The time is over, and the queue has not seen the job end. It continues. You can wait for it again, or cancel it.
     Late(JobId),
 }
 

@@ -129,7 +129,7 @@ impl JobFilter {
         self
     }
 
-    /// Only this job and older ones. Jobs that are enqueued later have higher numbers.
+    /// Only this job and older ones. Jobs that are enqueued later have higher IDs.
     pub fn up_to(mut self, newest: JobId) -> Self {
         self.newest = Some(newest);
         self

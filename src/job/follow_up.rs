@@ -26,7 +26,7 @@ pub struct FollowUp {
 
 impl FollowUp {
     /// A job of the kind `F` follows each dead job. Its payload is a [`DeadJob`], so declare it as `struct F(DeadJob<YourTask>)`.
-    /// A worker's `build` refuses a task that can't be decoded from that.
+    /// A worker's `build` rejects a task that can't be decoded from that.
     pub fn on_dead<F: Task>() -> Self {
         let sample = r#"{"job": 1, "cancelled": false, "error": null, "task": null}"#;
         Self { kind: F::KIND, on_cancel: false, fits: serde_json::from_str::<F>(sample).is_ok() }

@@ -11,15 +11,15 @@ use tokio_postgres::types::{FromSql, IsNull, ToSql, Type, accepts, to_sql_checke
 
 /// The ID of a job. The database gives it when the job is enqueued.
 ///
-/// Later jobs have higher numbers. There may be gaps.
+/// Later jobs have higher IDs. There may be gaps.
 ///
-/// Your own tables can refer to a job: the number is a `bigint` in SQL, and a plain number in JSON.
+/// Your own tables can refer to a job: the ID is a `bigint` in SQL, and a plain number in JSON.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct JobId(pub(crate) i64);
 
 impl JobId {
-    /// The number, as in the column `id`.
+    /// The ID as a number, as in the column `id`.
     #[must_use]
     pub fn get(self) -> i64 {
         self.0
@@ -27,7 +27,7 @@ impl JobId {
 }
 
 impl From<i64> for JobId {
-    /// The job with this number. The conversion does not check that it exists.
+    /// The job with this ID. The conversion does not check that it exists.
     fn from(id: i64) -> Self {
         Self(id)
     }

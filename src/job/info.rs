@@ -123,7 +123,7 @@ pub enum WaitsFor {
     RateOfLane(SystemTime),
     /// An earlier job of its lane, which runs in order.
     EarlierJob,
-    /// A dead job has stopped its lane. Requeue that job, or let the lane go on with `resume_lane`.
+    /// A dead job has stopped its lane. Requeue that job, or resume the lane with `resume_lane`.
     DeadJob,
     /// A worker for its kind that has a free slot.
     FreeWorker,
@@ -201,7 +201,7 @@ impl WaitsFor {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct JobInfo {
-    /// The number of the job.
+    /// The job ID.
     pub id: JobId,
     /// The kind of the job.
     pub kind: String,

@@ -52,20 +52,20 @@ pub enum JournalEvent {
     Paused,
     /// The worker stopped and gave the job back.
     Released,
-    /// The lease ran out, so the worker was presumed dead. Another one may run the job.
+    /// The lease expired, so the worker was presumed dead. Another one may run the job.
     StaleRecovered,
     /// Another task was merged into the job.
     Merged,
     /// A caller made the ended job pending again.
     Requeued,
-    /// The running handler was asked to end. Its run goes on until it does.
+    /// The running handler was asked to end. Its run continues until it does.
     CancelRequested,
     /// A step of the handler has succeeded. The note is its name, and the attachment its result.
     Step,
     /// A signal for the job was sent. The note is its name, and the attachment its value.
     Signal,
     /// The handler has enqueued children. The note is the name of the step, and the attachment has the lowest and the
-    /// highest of their numbers, and how many they are.
+    /// highest of their IDs, and how many they are.
     Children,
 }
 

@@ -93,9 +93,9 @@ pub struct WorkerClaims {
     pub worker: String,
     /// The number of jobs that it has claimed.
     pub claims: u64,
-    /// The number of these claims whose lease has run out.
+    /// The number of these claims whose lease has expired.
     pub expired: u64,
-    /// The time until the first lease ends. `None` means that one has run out.
+    /// The time until the first lease ends. `None` means that one has expired.
     pub lease_left: Option<Duration>,
     /// The kinds of these jobs in alphabetical order, at most 20.
     pub kinds: Vec<String>,

@@ -252,7 +252,7 @@ impl<'a, T: Task> Submit<'a, T> {
 
     /// Gives the job a trace context, such as a `traceparent` of W3C. Default: none. An empty text counts as none.
     ///
-    /// A context has at most 512 bytes and no control characters. venturi does not look into it. It is stored beside
+    /// A context has at most 512 bytes and no control characters. venturi does not inspect it. It is stored beside
     /// the payload, and every run gets it: [`Context::trace`](crate::Context::trace),
     /// [`RunInfo::trace`](crate::RunInfo::trace), [`JobInfo::trace`](crate::JobInfo).
     ///
@@ -282,7 +282,7 @@ impl<'a, T: Task> Submit<'a, T> {
     /// Use it for calls that may come twice. Examples are a webhook that is delivered again, and a call that you repeat
     /// because an error left it in doubt. [`Effect::Repeated`](crate::Effect::Repeated) says that a call was a
     /// repetition. A [dedup key](Self::dedup_key) covers pending jobs only. A task can have both, and the once key is
-    /// looked at first.
+    /// checked first.
     ///
     /// The period begins with the first call, by the database's clock, and repetitions don't extend it. Periods over
     /// 100 years are cut to 100 years. Each kind has its own keys, with the limits of dedup keys.

@@ -211,7 +211,7 @@ pub(crate) fn problem_of_name(name: &str, most: usize) -> Option<String> {
 
 /// The decision of [`Task::merge`].
 ///
-/// In all cases, the pending job keeps its number, its age, its run count and its dedup key. Its journal gets an entry.
+/// In all cases, the pending job keeps its ID, its age, its run count and its dedup key. Its journal gets an entry.
 #[derive(Default)]
 #[expect(clippy::exhaustive_enums, reason = "users build it, and a way to merge that they cannot name is none")]
 pub enum Merge<T: Task> {
@@ -256,7 +256,7 @@ impl<T: Task> fmt::Debug for Merge<T> {
 /// The job is not locked. If it changes before the decision is stored, [`Task::merge`] is called again.
 #[non_exhaustive]
 pub struct Pending<T: Task> {
-    /// The number of the job.
+    /// The job ID.
     pub id: JobId,
     /// The payload of the job.
     pub task: T,
@@ -275,7 +275,7 @@ pub struct Pending<T: Task> {
 }
 
 impl<T: Task> Pending<T> {
-    /// Creates a pending job for tests of [`Task::merge`]. It has the number 0, is due at the epoch, and was never
+    /// Creates a pending job for tests of [`Task::merge`]. It has the ID 0, is due at the epoch, and was never
     /// started.
     pub fn of(task: T) -> Self {
         Self {

@@ -56,7 +56,7 @@ const CALL: &str = "SELECT {schema}.enqueue(kind => $1::text, payload => $2::tex
 ///
 /// The database can't call a task's `merge`. So a job with a dedup key needs [`on_duplicate`](Self::on_duplicate).
 ///
-/// For a two-phase commit write the call yourself, with `notify => false`. PostgreSQL refuses `PREPARE TRANSACTION`
+/// For a two-phase commit write the call yourself, with `notify => false`. PostgreSQL rejects `PREPARE TRANSACTION`
 /// after a notification.
 #[derive(Clone, Debug)]
 pub struct Prepared {

@@ -82,10 +82,10 @@ impl QueueSettings {
 #[cfg(feature = "driver")]
 macro_rules! queue_knobs {
     () => {
-        /// How long a call waits for a server that can't be reached or refuses work for now. Default: 10 seconds.
+        /// How long a call waits for a server that can't be reached or rejects work for now. Default: 10 seconds.
         ///
         /// Then it fails, an enqueue with [`ErrorKind::NotEnqueued`](crate::ErrorKind::NotEnqueued). Once the call's
-        /// statement is sent, it waits for the answer, for up to 12 seconds. `connect` waits for at least 10 seconds.
+        /// statement is sent, it waits for the reply, for up to 12 seconds. `connect` waits for at least 10 seconds.
         ///
         /// Range 10 ms to 1 hour. Values outside are clamped.
         #[must_use]
@@ -96,7 +96,7 @@ macro_rules! queue_knobs {
 
         /// How many bytes the JSON text of a payload may have. Default: 1,000,000.
         ///
-        /// A longer payload is refused with [`ErrorKind::Payload`](crate::ErrorKind::Payload). Keep large data
+        /// A longer payload is rejected with [`ErrorKind::Payload`](crate::ErrorKind::Payload). Keep large data
         /// elsewhere, and put its id into the payload. A payload has to reach the server within the 10 seconds that a
         /// statement may take.
         ///
@@ -109,8 +109,8 @@ macro_rules! queue_knobs {
 
         /// How many bytes all waiting calls may hold together. Default: 128,000,000.
         ///
-        /// More calls are refused with [`ErrorKind::Overloaded`](crate::ErrorKind::Overloaded). So the memory of
-        /// waiting calls is bounded while the server is away. Each job counts its payload and some 200 bytes.
+        /// More calls are rejected with [`ErrorKind::Overloaded`](crate::ErrorKind::Overloaded). So the memory of
+        /// waiting calls is bounded while the server is unreachable. Each job counts its payload and about 200 bytes.
         ///
         /// When no other call waits, a call of any size is accepted. So 0 means one call at a time.
         #[must_use]
@@ -135,7 +135,7 @@ macro_rules! queue_knobs {
         /// With `Metrics` as an observer, they become gauges. All queues of a schema count the same jobs, so watch from
         /// one process.
         ///
-        /// This uses a connection of its own, so no call waits for it. The server needs some 1 ms per 1,000 jobs that
+        /// This uses a connection of its own, so no call waits for it. The server needs about 1 ms per 1,000 jobs that
         /// are not completed. After a slow count the queue waits longer, so that counting takes 2 % of the time at
         /// most.
         ///
@@ -150,7 +150,7 @@ macro_rules! queue_knobs {
         ///
         /// Without notifications, enqueueing is a little cheaper, and workers find new jobs at their next poll, after
         /// `poll_max` at the latest. Turn them off to use `enqueue_with` in a two-phase commit, because PostgreSQL
-        /// refuses `PREPARE TRANSACTION` after a notification.
+        /// rejects `PREPARE TRANSACTION` after a notification.
         #[must_use]
         pub fn notify(mut self, notify: bool) -> Self {
             self.settings.notify = notify;

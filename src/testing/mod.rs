@@ -1,4 +1,4 @@
-//! A kit for tests of applications.
+//! Test helpers for applications.
 //!
 //! ```no_run
 //! use std::time::Duration;

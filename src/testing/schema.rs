@@ -57,7 +57,7 @@ impl TestSchema {
     /// Creates a schema in this database. The schema that `database` has is not used.
     ///
     /// # Errors
-    /// As the front-ends' `migrate`. The role needs the right to create schemas.
+    /// As the front-ends' `migrate`. The role needs the privilege to create schemas.
     pub fn within(database: &Database) -> Result<Self, Error> {
         let name = format!("{PREFIX}{:016x}", random_seed());
         let this = Self { database: database.clone().schema(&name)? };
@@ -77,7 +77,7 @@ impl TestSchema {
         self.database.schema_name().as_str()
     }
 
-    /// Lets time pass for the existing jobs. Scheduled jobs and retries become due, leases run out, jobs expire, cooldowns end, and
+    /// Lets time pass for the existing jobs. Scheduled jobs and retries become due, leases and jobs expire, cooldowns end, and
     /// finished jobs grow old. Schedules come to their next time, which has moved, too. [Repeated calls](crate::Submit::once) are forgotten when their periods are over.
     ///
     /// It moves all times in the tables into the past. The database's clock does not change, and handlers see the real
@@ -87,7 +87,7 @@ impl TestSchema {
     /// half a minute late.
     ///
     /// # Errors
-    /// When the server could not be reached, or refuses the statement, as it does for more than 1,000 years. Nothing
+    /// When the server could not be reached, or rejects the statement, as it does for more than 1,000 years. Nothing
     /// has moved then.
     pub fn advance(&self, time: Duration) -> Result<(), Error> {
         const TIMES: [(&str, &[&str]); 7] = [
@@ -168,7 +168,7 @@ impl TestSchema {
     /// Call it while no test runs, because it also drops schemas in use.
     ///
     /// # Errors
-    /// When the server could not be reached, or refuses the statement. Nothing was dropped then.
+    /// When the server could not be reached, or rejects the statement. Nothing was dropped then.
     pub fn drop_leftovers(database: &Database) -> Result<(), Error> {
         let drop_all = format!(
             "DO $$ DECLARE name text; BEGIN \

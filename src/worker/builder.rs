@@ -23,7 +23,7 @@ macro_rules! builder_setters {
 
         /// How many jobs run at once. Default: half the machine's cores, at least 1 and at most 8.
         ///
-        /// With 1, jobs run strictly one after the other. 0 counts as 1. `build` refuses more than 10,000.
+        /// With 1, jobs run strictly one after the other. 0 counts as 1. `build` rejects more than 10,000.
         #[must_use]
         pub fn concurrency(mut self, concurrency: usize) -> Self {
             self.config.set_concurrency(concurrency);
@@ -52,16 +52,16 @@ macro_rules! builder_setters {
         /// Then [`concurrency`](Self::concurrency) is only a limit for this worker, and without it the worker may use
         /// all of them. See [`SharedSlots`](crate::SharedSlots).
         ///
-        /// `build` refuses kinds with reserved slots, because another worker may take a shared slot at any time.
+        /// `build` rejects kinds with reserved slots, because another worker may take a shared slot at any time.
         #[must_use]
         pub fn shared_slots(mut self, slots: &$crate::worker::shared_slots::SharedSlots) -> Self {
             self.config.shared_slots = Some(slots.clone());
             self
         }
 
-        /// The longest time between two looks at an idle queue. Default: 30 seconds; at least 1 ms.
+        /// The longest time between two polls of an idle queue. Default: 30 seconds; at least 1 ms.
         ///
-        /// Usually a notification starts a job. If it gets lost, the job waits for the next look.
+        /// Usually a notification starts a job. If it gets lost, the job waits for the next poll.
         #[must_use]
         #[doc(alias = "poll interval")]
         pub fn poll_max(mut self, poll_max: std::time::Duration) -> Self {
@@ -71,8 +71,8 @@ macro_rules! builder_setters {
 
         /// How long a claim stays valid without being renewed, unless the task says otherwise. Default: 15 minutes.
         ///
-        /// Values are clamped to 1 second … 365 days. `build` refuses less than 3 seconds if leases are renewed. After
-        /// a crash, another worker runs the job again when the lease has run out. A worker that has just connected
+        /// Values are clamped to 1 second … 365 days. `build` rejects less than 3 seconds if leases are renewed. After
+        /// a crash, another worker runs the job again when the lease has expired. A worker that has just connected
         /// waits a third of its lease before it does this, but 10 to 40 seconds.
         #[must_use]
         pub fn lease(mut self, lease: std::time::Duration) -> Self {
@@ -119,7 +119,7 @@ macro_rules! builder_setters {
             self
         }
 
-        /// How long one run may take, unless the task says otherwise. Default: no limit. `build` refuses less than 1
+        /// How long one run may take, unless the task says otherwise. Default: no limit. `build` rejects less than 1
         /// ms.
         #[must_use]
         pub fn timeout(mut self, timeout: Option<std::time::Duration>) -> Self {
@@ -147,7 +147,7 @@ macro_rules! builder_setters {
         /// The random part of a backoff. It keeps jobs that failed together from running again at the same time.
         /// Default: 0.5.
         ///
-        /// Values are clamped to 0 … 1. `build` refuses NaN.
+        /// Values are clamped to 0 … 1. `build` rejects NaN.
         #[must_use]
         pub fn jitter(mut self, fraction: f64) -> Self {
             self.config.set_jitter(fraction);
@@ -180,8 +180,8 @@ macro_rules! builder_setters {
         /// Deletes completed jobs, with their payloads and journals, when this time has passed since their end.
         /// Default: they are kept.
         ///
-        /// The worker looks about once a minute, and deletes small batches beside its other work. Several workers share
-        /// this. With zero, jobs are deleted about a minute after their end. To keep none at all, use
+        /// The worker checks about once a minute, and deletes small batches beside its other work. Several workers
+        /// share this. With zero, jobs are deleted about a minute after their end. To keep none at all, use
         /// [`discard_completed`](Self::discard_completed), which costs less.
         #[must_use]
         pub fn retain_completed(mut self, age: std::time::Duration) -> Self {
@@ -196,7 +196,7 @@ macro_rules! builder_setters {
             self
         }
 
-        /// Does the same with dead jobs. Leave enough time to look at them and requeue them.
+        /// Does the same with dead jobs. Leave enough time to inspect them and requeue them.
         #[must_use]
         pub fn retain_dead(mut self, age: std::time::Duration) -> Self {
             self.config.retention = self.config.retention.dead(age);
@@ -222,7 +222,7 @@ macro_rules! builder_setters {
         ///
         /// A schedule stays when you remove it from your code. `remove_schedule` of a `Queue` deletes it.
         ///
-        /// `build` refuses a schedule whose task can't be stored, and two with the same name.
+        /// `build` rejects a schedule whose task can't be stored, and two with the same name.
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         #[must_use]
@@ -242,7 +242,7 @@ macro_rules! builder_setters {
 
         /// The name of the worker in claimed rows and in the journal. Default: `host:pid`.
         ///
-        /// A random suffix is always added, so two workers never have the same name. `build` refuses names of more than
+        /// A random suffix is always added, so two workers never have the same name. `build` rejects names of more than
         /// 200 bytes, and those with control characters.
         #[must_use]
         pub fn claimed_by(mut self, name: impl Into<String>) -> Self {

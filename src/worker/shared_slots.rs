@@ -42,7 +42,7 @@ use crate::sync::{Mutex, MutexGuard};
 /// * A worker without jobs leaves its part to the others.
 /// * A worker that stops gives all its slots back.
 ///
-/// A worker takes the slots when it sends a claim. If its server doesn't answer, it keeps them for up to 12 seconds.
+/// A worker takes the slots when it sends a claim. If its server doesn't reply, it keeps them for up to 12 seconds.
 ///
 /// A clone has the same slots.
 #[derive(Clone)]

@@ -44,7 +44,7 @@ pub struct ShutdownReport {
     /// error, a panic or a pause, or by a timeout or a shutdown. The job stays completed, and the later result was
     /// discarded.
     pub overruled: u64,
-    /// Jobs that this worker may still have claimed. Other workers recover them when their leases run out.
+    /// Jobs that this worker may still have claimed. Other workers recover them when their leases expire.
     pub left_claimed: Vec<LeftClaimed>,
     /// The runs of a worker that stopped by itself.
     pub(crate) ran: Vec<Ran>,

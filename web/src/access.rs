@@ -2,7 +2,7 @@
 
 use axum::http::header::{HOST, HeaderMap, ORIGIN};
 
-/// The rights of a request. Your application decides on them.
+/// The permissions of a request. Your application decides on them.
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct Access {
@@ -19,12 +19,12 @@ enum Level {
 }
 
 impl Access {
-    /// It may not even look.
+    /// It has no access, not even to read.
     pub fn nothing() -> Self {
         Self::refused("You may not see this queue. Log in, or ask for the right.")
     }
 
-    /// It may not even look. The page says this, so name the reason and what the visitor can do.
+    /// It has no access, not even to read. The page says this, so name the reason and what the visitor can do.
     pub fn refused(why: impl Into<String>) -> Self {
         Self { level: Level::Nothing(why.into()), hides_payloads: false }
     }

@@ -30,7 +30,7 @@
 //! # }
 //! ```
 //!
-//! Programs without axum can use the command `venturi ui`, which serves the same pages.
+//! Programs without axum can use the CLI command `venturi ui`, which serves the same pages.
 #![forbid(unsafe_code)]
 
 mod access;
@@ -77,7 +77,8 @@ pub fn router(queue: Queue, access: impl Fn(&Parts) -> Access + Send + Sync + 's
 /// The dashboard of several queues, such as one for each schema.
 ///
 /// The first page shows all of them together. The pages of each queue are below its name, and a menu leads from one queue to the
-/// others. If a queue does not answer, the others are still shown. With a single queue, this is the same as [`router`].
+/// others. If a queue does not respond, the others are still shown. With a single queue, this is the same as
+/// [`router`].
 ///
 /// `access` decides for each request what it may do, in all queues.
 ///

@@ -35,7 +35,7 @@
 //!
 //! # Without a transaction
 //!
-//! A connection can enqueue one job or send a signal. `step_via`, `complete_via` and `enqueue_many_with` refuse it.
+//! A connection can enqueue one job or send a signal. `step_via`, `complete_via` and `enqueue_many_with` reject it.
 //! A pool does not compile:
 //!
 //! ```compile_fail,E0308

@@ -95,7 +95,7 @@ impl Database {
     /// Encrypts all connections, but accepts any certificate, like `sslmode=no-verify` in the connection string.
     ///
     /// This stops an attacker who only listens, but not one who poses as the server. Use it if other clients share the
-    /// connection string, because they refuse that mode. It includes [`require_tls`](Self::require_tls), and replaces
+    /// connection string, because they reject that mode. It includes [`require_tls`](Self::require_tls), and replaces
     /// the settings of [`tls`](Self::tls) and [`tls_root_file`](Self::tls_root_file).
     #[must_use]
     pub fn tls_no_verify(mut self) -> Self {
@@ -103,7 +103,7 @@ impl Database {
         self.require_tls()
     }
 
-    /// Refuses connections in plain text, like `sslmode=require` in the connection string. This includes the connection
+    /// Rejects connections in plain text, like `sslmode=require` in the connection string. This includes the connection
     /// of [`listen_on`](Self::listen_on), in any order of the calls. Certificates are verified even if a string or
     /// `PGSSLMODE` says `no-verify`.
     ///

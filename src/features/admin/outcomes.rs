@@ -70,7 +70,7 @@ pub struct CancelledAll {
     pub requested: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,
-    /// Where to go on, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
+    /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
     /// [`after`](crate::JobFilter::after). `None` means that all jobs are done.
     pub next: Option<Cursor>,
 }
@@ -85,7 +85,7 @@ pub struct RequeuedAll {
     pub conflicts: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,
-    /// Where to go on, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
+    /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
     /// [`after`](crate::JobFilter::after). `None` means that all jobs are done.
     pub next: Option<Cursor>,
 }
@@ -98,7 +98,7 @@ pub struct RunNowAll {
     pub ready: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,
-    /// Where to go on, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
+    /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
     /// [`after`](crate::JobFilter::after). `None` means that all jobs are done.
     pub next: Option<Cursor>,
 }
@@ -111,7 +111,7 @@ pub struct DeletedAll {
     pub deleted: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,
-    /// Where to go on, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
+    /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
     /// [`after`](crate::JobFilter::after). `None` means that all jobs are done.
     pub next: Option<Cursor>,
 }

@@ -67,11 +67,11 @@ pub struct Span {
     pub run_count: u32,
     /// The name of the step or the signal.
     pub name: Option<String>,
-    /// How it has ended. `None` means a run that goes on.
+    /// How it has ended. `None` means a run in progress.
     pub event: Option<JournalEvent>,
     /// When it began. `None` means that a worker of schema 17 or older has not stored that.
     pub began_at: Option<SystemTime>,
-    /// `true` for a run or a wait that goes on.
+    /// `true` for a run or a wait in progress.
     pub is_open: bool,
     /// How long it took, or has taken so far. `None` means an instant, or an unknown beginning or end.
     pub duration: Option<Duration>,
@@ -214,7 +214,7 @@ impl SpanKind {
 }
 
 impl Span {
-    /// How it has ended, as a word such as `retried`, or that it goes on.
+    /// How it has ended, as a word such as `retried`, or that it is in progress.
     #[must_use]
     pub fn outcome(&self) -> &'static str {
         match self.kind {

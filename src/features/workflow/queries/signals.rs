@@ -23,7 +23,7 @@ pub(crate) struct SendSignal {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum SignalOutcome {
-    /// The signal is stored. If the job waits for it, the job goes on now.
+    /// The signal is stored. If the job waits for it, the job continues now.
     Sent,
     /// The job has this signal already, or it has stopped waiting. The first one counts.
     NotNeeded,

@@ -64,7 +64,7 @@ impl<'a, R> FirstOf<'a, R> {
 
     /// Enqueues these tasks as [`children`](crate::blocking::Steps::children) does, and adds the end of the last one.
     ///
-    /// If they lose, they go on. A later wait for children of this name finds them, and enqueues no others.
+    /// If they lose, they continue. A later wait for children of this name finds them, and enqueues no others.
     pub fn children<'t, T, I>(mut self, name: &str, tasks: I, then: impl FnOnce(Vec<JobInfo>) -> R + Send + 'a) -> Self
     where
         T: Task,
