@@ -348,7 +348,7 @@ fn a_handler_that_misuses_its_transaction_repeats_no_effect() {
         for (mistake, says, effects) in [
             (Mistake::BareStep, "the session is in no transaction", 0),
             (Mistake::BareCompletion, "the session is in no transaction", 1),
-            (Mistake::Savepoint, "\"second\" and went on", 0),
+            (Mistake::Savepoint, "\"second\" and continued", 0),
         ] {
             let (status, notes, stored) = pay(on_threads, Some(mistake));
             assert!(matches!(&notes[..], [note] if note.contains(says)), "{notes:?}");

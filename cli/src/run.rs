@@ -77,7 +77,7 @@ fn check(arguments: &Arguments) -> Result<(), Failure> {
         Command::Completions { .. } | Command::Man | Command::Migrate { sql: true, .. } | Command::Ui(_)
     );
     if is_for_programs && arguments.json {
-        return Err(Failure::Usage("this command has no answer in JSON; remove --json".to_owned()));
+        return Err(Failure::Usage("this command has no JSON output; remove --json".to_owned()));
     }
     let is_repeated = |(nth, schema): &(usize, &String)| schemas.iter().take(*nth).any(|it| it == *schema);
     if let Some((_, schema)) = schemas.iter().enumerate().find(is_repeated) {

@@ -39,7 +39,7 @@ impl Gate {
     fn access(&self, headers: &HeaderMap) -> Access {
         if !self.knows_host(headers) {
             return Access::refused(
-                "This dashboard does not answer under this name, because another site could pretend to be it. On the machine \
+                "This dashboard rejects requests for this host name, because another site could pretend to be it. On the machine \
                  where `venturi ui` runs, open it as localhost or 127.0.0.1. To use this name, add it with --allow-host.",
             );
         }
@@ -175,7 +175,9 @@ pub(crate) fn serve(databases: &Schemas<Database>, it: &Ui) -> Result<(), Failur
 
 fn welcome(address: SocketAddr, rights: &Rights) -> String {
     let advice = match rights {
-        Rights::Open => "\nOthers may look. To let them change something, add --password-file or --user-header.",
+        Rights::Open => {
+            "\nOthers have read access. To let them change something, add --password-file or --user-header."
+        }
         Rights::Header(_) | Rights::Password(_) | Rights::Local => "",
     };
     format!("http://{address}/{advice}")

@@ -125,7 +125,7 @@ impl Fault {
         // The server cuts a name after 63 bytes.
         let start: String = name.chars().take(15).collect();
         let Some(code) = self.code.as_ref().filter(|_| self.message.contains(&start)) else { return self };
-        let message = format!("the server refuses this user or database (SQLSTATE {})", code.code());
+        let message = format!("the server rejects this user or database (SQLSTATE {})", code.code());
         Self { message, source: None, ..self }
     }
 
@@ -153,7 +153,7 @@ impl Fault {
 
     /// The server did not reply in time. The connection is given up.
     pub(crate) fn deadline() -> Self {
-        Self::link("the server did not answer in time")
+        Self::link("the server did not reply in time")
     }
 
     /// The reply makes no sense, so the connection is given up. A new connection prepares its statements again, and the
@@ -164,7 +164,7 @@ impl Fault {
 
     /// The server refuses writes. Another host may accept them, or the same one later.
     pub(crate) fn takes_no_writes() -> Self {
-        let fault = Self::link("the server refuses writes (it is a standby, or was set to read-only)").not_sent();
+        let fault = Self::link("the server rejects writes (it is a standby, or was set to read-only)").not_sent();
         Self { code: Some(SqlState::READ_ONLY_SQL_TRANSACTION), ..fault }
     }
 
@@ -236,7 +236,7 @@ fn advice(kind: ErrorKind) -> &'static str {
     match kind {
         ErrorKind::Authentication => "; check user, password and the server's pg_hba.conf",
         ErrorKind::Config => "; check the database settings",
-        ErrorKind::Permission => "; grant the user the rights that docs/security.md lists",
+        ErrorKind::Permission => "; grant the user the privileges that docs/security.md lists",
         ErrorKind::ReadOnly => "; connect to the primary",
         ErrorKind::SchemaMissing => "; run `migrate` to create it, and check the name of the schema",
         ErrorKind::SchemaDamaged => "; the schema has a table `migration` of another program; choose another schema",

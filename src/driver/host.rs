@@ -134,7 +134,7 @@ impl fmt::Display for Address {
 pub(super) async fn within<T>(patience: Duration, work: impl Future<Output = Result<T>>) -> Result<T> {
     let alarm = async {
         Timer::after(patience).await;
-        Err(Error::new(ErrorKind::TimedOut, format!("no answer within {patience:?}")))
+        Err(Error::new(ErrorKind::TimedOut, format!("no reply within {patience:?}")))
     };
     future::or(work, alarm).await
 }

@@ -140,7 +140,7 @@ impl fmt::Display for Event {
             Self::Unclaimable { job, error, retry_in } => {
                 write!(
                     f,
-                    "job {job}: the server refuses to work on its row, next try {}: {}",
+                    "job {job}: the server rejects statements on its row, next try {}: {}",
                     RetryIn(*retry_in),
                     OneLine(error)
                 )

@@ -82,7 +82,7 @@ pub struct TaskError {
 }
 
 /// The message of the error with which a wait ends its run.
-const WAIT: &str = "the run ends here, and the job goes on later; return this error";
+const WAIT: &str = "the run ends here, and the job continues later; return this error";
 
 impl TaskError {
     fn new(source: Box<dyn StdError + Send + Sync>, permanent: bool) -> Self {

@@ -31,8 +31,8 @@ impl QueueEngine {
         let unknown = fault.kind == FaultKind::Link && fault.outcome == OutcomeKnown::Unknown;
         if unknown && call.request.writes() {
             let what = format!(
-                "{doing}: the connection ended before the answer came ({}), so it may or may not have been done; look, \
-                 or call again",
+                "{doing}: the connection ended before the reply arrived ({}), so it may or may not have been done; \
+                 check, or call again",
                 fault.message
             );
             return self.answer(call.id, Err(Error::new(ErrorKind::Unknown, what)));

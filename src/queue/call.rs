@@ -219,5 +219,5 @@ pub(super) fn unreachable_server(kind: ErrorKind, what: &str, when: &str, troubl
 /// The error of a call that would exceed `max_waiting`.
 pub(super) fn overloaded(max_waiting: usize) -> Error {
     let why = format!("waiting calls already hold more than {max_waiting} bytes; try again later");
-    Error::new(ErrorKind::Overloaded, format!("the call was refused: {why}"))
+    Error::new(ErrorKind::Overloaded, format!("the call was rejected: {why}"))
 }

@@ -453,7 +453,7 @@ impl QueueEngine {
                 self.link.pause(now);
                 let fault = fault.of_record();
                 if matches!(fault.kind, FaultKind::Fatal(_)) {
-                    self.refuse_all(&fault.to_error("looking for venturi's tables"));
+                    self.refuse_all(&fault.to_error("checking for venturi's tables"));
                 }
             }
             QueuePurpose::Enqueue(calls, news) => {

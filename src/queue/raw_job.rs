@@ -216,7 +216,7 @@ impl RawJob {
                 Ok(ids.into_iter().map(|id| Enqueued { id: JobId(id), effect: Effect::Inserted }).collect())
             }
             Response::Keyed(KeyedResponse::Stored(stored)) => Ok(vec![stored]),
-            _ => Err(Error::defect("enqueueing: the answer does not fit")),
+            _ => Err(Error::defect("enqueueing: the reply does not fit")),
         }
     }
 

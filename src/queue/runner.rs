@@ -39,7 +39,7 @@ pub(crate) fn partly_done(jobs: u64, error: &Error) -> Error {
 }
 
 pub(crate) fn unexpected_answer() -> Error {
-    Error::defect("asking the database: the answer does not fit the question")
+    Error::defect("asking the database: the reply does not fit the query")
 }
 
 #[cfg(test)]

@@ -197,7 +197,7 @@ impl QueueEngine {
             FaultKind::Link => {}
             FaultKind::Transient => _ = self.link.pause(now),
             FaultKind::Statement | FaultKind::Fatal(_) => {
-                let error = fault.to_error("looking whether it has ended");
+                let error = fault.to_error("checking whether it has ended");
                 for id in self.waiters.take_all() {
                     self.answer(id, Err(Error::new(error.kind(), error.to_string())));
                 }

@@ -31,7 +31,7 @@ impl SchemaCheck {
         let checked = match reply.map_err(|fault| fault.of_record()) {
             Ok(found) => check_version(found.version, found.compatible_from),
             Err(fault) if matches!(fault.kind, FaultKind::Fatal(_)) => {
-                Err(fault.to_error("looking for venturi's tables"))
+                Err(fault.to_error("checking for venturi's tables"))
             }
             Err(fault) => return Err((&fault).into()),
         };

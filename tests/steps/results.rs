@@ -117,5 +117,5 @@ fn a_full_journal_ends_the_job_before_the_next_work() {
     place.value(&format!("{fill} FROM generate_series(1, 99998) n"));
     assert_eq!((place.work(), place.take_notes()), (vec![Dead], vec![]));
     let note = place.status(job).1;
-    assert!(note.contains("no room for the step \"one too many\": it has 100000 steps"), "{note}");
+    assert!(note.contains("no capacity for the step \"one too many\": it has 100000 steps"), "{note}");
 }

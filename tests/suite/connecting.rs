@@ -138,7 +138,7 @@ pub(crate) fn a_callback_that_hangs_is_given_up_and_takes_a_bounded_number_of_th
     for _ in 0..20 {
         let error = front.migrate(&database.clone().connect_timeout(Duration::ZERO)).expect_err("it has no password");
         assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
-        assert!(error.to_string().contains("the password callback failed: no answer within"), "{error}");
+        assert!(error.to_string().contains("the password callback failed: no reply within"), "{error}");
     }
     assert_eq!(eventually("all have begun", || Some(calls.load(Ordering::SeqCst)).filter(|calls| *calls >= 16)), 16);
     drop(closed);

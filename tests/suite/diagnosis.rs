@@ -320,7 +320,7 @@ pub(crate) fn the_doctor_finds_schedules_that_need_a_look(front: &dyn Front) {
     assert!(severity == Severity::Error && stopped.contains("no jobs: late: its time has come"), "{stopped}");
     assert!(stopped.ends_with("; odd: nonsense"), "{stopped}");
     let (severity, odd) = found(&stage, "schedule_odd").expect("two of them");
-    assert!(severity == Severity::Warning && odd.contains("a look: both: workers declare it"), "{odd}");
+    assert!(severity == Severity::Warning && odd.contains("attention: both: workers declare it"), "{odd}");
     assert!(odd.ends_with("; old: no program has declared it for a week"), "{odd}");
 }
 

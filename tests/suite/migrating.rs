@@ -387,7 +387,7 @@ pub(crate) fn a_queue_reads_from_a_standby_where_there_is_no_primary(front: &dyn
         ];
         for error in writes.map(|error| error.expect("it takes no writes")) {
             assert_eq!(error.kind(), ErrorKind::ReadOnly, "{error}");
-            said(&error, &["refuses writes", "connect to the primary"]);
+            said(&error, &["rejects writes", "connect to the primary"]);
         }
     }
 }

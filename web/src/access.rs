@@ -21,7 +21,7 @@ enum Level {
 impl Access {
     /// It has no access, not even to read.
     pub fn nothing() -> Self {
-        Self::refused("You may not see this queue. Log in, or ask for the right.")
+        Self::refused("You may not see this queue. Log in, or ask for access.")
     }
 
     /// It has no access, not even to read. The page says this, so name the reason and what the visitor can do.

@@ -145,7 +145,7 @@ pub(crate) struct ResumeLane {
 
 pub(crate) async fn resume_lane(visit: Visit, Form(ResumeLane { kind, lane }): Form<ResumeLane>) -> Done {
     let done = if visit.queue().resume_lane(&kind, &lane).await? { "resumed" } else { "none" };
-    visit.note(&format!("let the lane {lane:?} of {kind:?} go on ({done})"));
+    visit.note(&format!("asked to resume the lane {lane:?} of {kind:?} ({done})"));
     Ok(Redirect::to(&format!("limits?done={done}")))
 }
 

@@ -122,7 +122,7 @@ impl Change {
             p { "Keep this page open until all jobs are done." }
             div #part {
                 (self.list())
-                (next_part("post", "Go on", &self.fields(), &self.which))
+                (next_part("post", "Continue", &self.fields(), &self.which))
             }
             p { a.action href=(self.back()) { "Stop here" } }
         };
@@ -134,7 +134,7 @@ impl Change {
         html! {
             p { "So far:" }
             (self.list())
-            (next_part("post", "Go on", &self.fields(), &self.which))
+            (next_part("post", "Continue", &self.fields(), &self.which))
         }
     }
 

@@ -101,12 +101,12 @@ fn explained(kind: ErrorKind) -> Option<(&'static str, &'static str)> {
         ErrorKind::SchemaTooOld => ("The tables are too old", "Run `venturi migrate` for this database and schema."),
         ErrorKind::SchemaTooNew => ("The tables are too new", "Update the program that serves this dashboard."),
         ErrorKind::Permission => (
-            "The database user lacks a right",
-            "Give the dashboard's database user the rights of a reader, or those of an operator to change something. The page \
+            "The database user lacks a privilege",
+            "Give the dashboard's database user the privileges of a reader, or those of an operator to change something. The page \
              docs/security.md of venturi lists them.",
         ),
         ErrorKind::Authentication | ErrorKind::Tls => (
-            "The database refuses the connection",
+            "The database rejects the connection",
             "Check the address, the user, the password and the encryption that the dashboard connects with.",
         ),
         ErrorKind::ReadOnly => (
@@ -116,13 +116,13 @@ fn explained(kind: ErrorKind) -> Option<(&'static str, &'static str)> {
         ),
         ErrorKind::Unknown => (
             "That may have been done or not",
-            "The connection to the database ended before the answer came. Look at the result before you try again.",
+            "The connection to the database ended before the reply arrived. Check the result before you try again.",
         ),
         ErrorKind::Database | ErrorKind::Internal => {
-            ("The database refused that", "The exact message says why. The doctor may know more.")
+            ("The database rejected that", "The exact message says why. The doctor may know more.")
         }
         _ => (
-            "The database does not answer",
+            "The database does not respond",
             "It may be starting, overloaded, or not reachable from here. If this lasts, check that it runs, and the address \
              that the dashboard connects to.",
         ),

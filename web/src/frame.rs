@@ -52,7 +52,7 @@ pub(crate) async fn around(State(frame): State<Frame>, request: Request, next: N
     let refusal = if let Some(why) = access.refusal() {
         Some(why)
     } else if changes && access.user().is_none() {
-        Some("You may look, but not change anything.")
+        Some("You may view the queue, but not change anything.")
     } else if changes && !is_from_here(&parts.headers) {
         Some("This form comes from another site, so nothing was changed.")
     } else {

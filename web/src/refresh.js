@@ -70,7 +70,7 @@ let lastAnswer = new Date();
 function setOnline(isOnline, who = "The dashboard's server") {
     const offline = document.getElementById("offline");
     lastAnswer = isOnline ? new Date() : lastAnswer;
-    offline.textContent = isOnline ? "" : `${who} does not answer. Its last answer came at ${lastAnswer.toLocaleTimeString()}.`;
+    offline.textContent = isOnline ? "" : `${who} does not respond. Its last response came at ${lastAnswer.toLocaleTimeString()}.`;
     offline.hidden = isOnline;
 }
 

@@ -41,7 +41,7 @@ async fn change_one(queue: &Queue, what: What, id: JobId) -> Result<&'static str
     Ok(match what {
         // As in each change of many jobs.
         What::Run if matches!(job.pending_state, Some(PendingState::Sleeping | PendingState::Waiting)) => {
-            "goes on waiting, because it is a workflow that sleeps or waits"
+            "keeps waiting, because it is a workflow that sleeps or waits"
         }
         What::Run => match queue.run_now(id).await? {
             RunNowOutcome::Ready | RunNowOutcome::AlreadyReady => "is ready",

@@ -146,7 +146,7 @@ async fn a_long_change_and_its_count_go_on_where_the_last_request_stopped() {
         let all = [("what", "cancel"), ("kind", "mail"), ("newest", &newest)];
         let all: Vec<_> = all.into_iter().chain(fields.iter().map(|(name, value)| (*name, value.as_str()))).collect();
         page = place.post("ada", "change", &all).await.text;
-        if !page.contains("Go on") {
+        if !page.contains("Continue") {
             break;
         }
         fields = ["changed", "others", "after"].map(|name| (name, hidden(&page, name))).into();
@@ -265,7 +265,7 @@ async fn a_page_without_tables_or_rights_says_what_to_do_and_recovers() {
     place.execute("CREATE ROLE {schema}_guest");
     let guest = place.over(&place.database(&format!("-c role={}_guest", place.schema)));
     let refused = guest.get("ada", "jobs").await;
-    assert!(refused.status == 503 && refused.text.contains("lacks a right"), "{}", refused.text);
+    assert!(refused.status == 503 && refused.text.contains("lacks a privilege"), "{}", refused.text);
     place.execute(
         "GRANT USAGE ON SCHEMA {schema} TO {schema}_guest; GRANT SELECT ON ALL TABLES IN SCHEMA {schema} TO {schema}_guest",
     );
@@ -282,11 +282,11 @@ async fn a_server_that_is_away_is_named() {
     let nowhere = Database::new("postgres://127.0.0.1:1/nowhere?connect_timeout=1").expect("settings");
     let away = place.over(&nowhere);
     let answer = away.get("ada", "overview").await;
-    assert!(answer.status == 503 && answer.text.contains("The database does not answer"), "{}", answer.text);
+    assert!(answer.status == 503 && answer.text.contains("The database does not respond"), "{}", answer.text);
     assert!(answer.text.contains("tries again by itself"), "{}", answer.text);
     let change = [("what", "cancel"), ("newest", "9"), ("changed", "700"), ("after", "jobs.5")];
     let stopped = away.post("ada", "change", &change).await.text;
-    assert!(stopped.contains("<strong>700</strong> cancelled") && stopped.contains("Go on"), "{stopped}");
+    assert!(stopped.contains("<strong>700</strong> cancelled") && stopped.contains("Continue"), "{stopped}");
     assert_eq!(hidden(&stopped, "after"), "jobs.5", "it can go on from there");
 }
 
@@ -465,7 +465,7 @@ async fn hidden_payloads_are_neither_listed_nor_searched_nor_shown_as_results() 
 async fn only_ticked_jobs_are_changed_and_no_sleep_is_ended() {
     let place = family("ticked").await;
     let done = place.post("ada", "ticked", &[("id", "4"), ("id", "5"), ("what", "run")]).await.text;
-    assert!(done.contains("Job 4</a> goes on waiting") && done.contains("Job 5</a> is ready"), "{done}");
+    assert!(done.contains("Job 4</a> keeps waiting") && done.contains("Job 5</a> is ready"), "{done}");
     for wrong in
         [&[("what", "cancel")][..], &[("id", "2"), ("id", "x"), ("what", "cancel")], &[("id", "2"), ("what", "delete")]]
     {

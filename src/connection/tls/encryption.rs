@@ -155,7 +155,7 @@ fn advice(error: &rustls::Error) -> &'static str {
             "; connect by a name that the certificate is for, with `hostaddr` beside it if that leads elsewhere; \
              sslmode=verify-ca with sslrootcert=FILE checks no name, and sslmode=no-verify checks nothing"
         }
-        rustls::Error::AlertReceived(_) => "; the server's log says why it refused",
+        rustls::Error::AlertReceived(_) => "; the server's log says why it rejected the connection",
         _ => "",
     }
 }

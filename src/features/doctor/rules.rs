@@ -192,7 +192,7 @@ fn encoding(facts: &Facts) -> Option<Finding> {
     let problem = match facts.encoding.as_str() {
         "UTF8" => return None,
         "SQL_ASCII" => "it accepts bytes that are not valid text, and a job with such bytes can't be read",
-        _ => "it lacks some characters, and a payload with one of them is refused",
+        _ => "it lacks some characters, and a payload with one of them is rejected",
     };
     let evidence = format!("the database's encoding is {}, not UTF8: {problem}", facts.encoding);
     let remedy = "Move to a database that was made with ENCODING 'UTF8' (pg_dump, pg_restore).";
@@ -250,7 +250,7 @@ fn long_run(facts: &Facts) -> Option<Finding> {
     let (seconds, who) = facts.run.as_ref().filter(|(seconds, _)| *seconds >= LONG_RUN)?;
     let severity = if *seconds >= VERY_LONG_RUN { Severity::Warning } else { Severity::Note };
     let evidence = format!("a run has been going for {:.0} min: {who}", seconds / 60.0);
-    let remedy = "If this is unusual for its kind, the handler may hang. Look at it, and give the kind a timeout. \
+    let remedy = "If this is unusual for its kind, the handler may hang. Inspect it, and give the kind a timeout. \
                   `venturi jobs list --status claimed` shows since when each job runs.";
     Some(found(severity, "long_run", evidence, remedy))
 }
@@ -265,7 +265,7 @@ fn failing(facts: &Facts) -> Option<Finding> {
 
 fn waiting_lanes(facts: &Facts) -> Option<Finding> {
     let evidence = format!("these lanes have started no job for 10 minutes: {}", joined(&facts.waiting_lanes, "; ")?);
-    let remedy = "If a dead job has stopped a lane, requeue that job, or let the lane go on with `venturi lanes resume`. \
+    let remedy = "If a dead job has stopped a lane, requeue that job, or resume the lane with `venturi lanes resume`. \
                   `venturi limits list` shows the limits, and `venturi cooldowns list` the cooldowns.";
     Some(found(Severity::Warning, "lane_waits", evidence, remedy))
 }
@@ -278,7 +278,7 @@ fn schedules(facts: &Facts) -> [Option<Finding>; 3] {
         found(Severity::Error, "schedule_stopped", evidence, remedy)
     });
     let odd = joined(&facts.odd_schedules, "; ").map(|schedules| {
-        let evidence = format!("the definitions of these schedules need a look: {schedules}");
+        let evidence = format!("the definitions of these schedules need attention: {schedules}");
         let remedy = "Raise `revision` in the newer code, or choose another name. Remove what is not needed with \
                       `venturi schedules remove`.";
         found(Severity::Warning, "schedule_odd", evidence, remedy)

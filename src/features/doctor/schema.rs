@@ -101,7 +101,7 @@ fn foreign(differences: &Differences) -> Option<Finding> {
     let foreign: Vec<&Piece> = differences.extra.iter().filter(|piece| weight(piece).is_some()).collect();
     let worst = foreign.iter().filter_map(|piece| weight(piece)).max()?;
     let evidence = format!("not made by venturi, but part of its tables or schema: {}", listed(foreign));
-    let remedy = "DROP it, or make sure that it neither refuses nor changes rows. It takes part in each enqueue, \
+    let remedy = "DROP it, or make sure that it neither rejects nor changes rows. It takes part in each enqueue, \
                   claim or settlement, and a migration may fail because of it.";
     Some(found(worst, "schema_foreign", evidence, remedy))
 }

@@ -191,7 +191,7 @@ impl Scheduler {
                 return Resend::In(Duration::ZERO);
             };
             self.skipped.push((only.name.clone(), Timer::at(cx.after(REJECTED))));
-            let problem = format!("the server refuses its job: {}", fault.message);
+            let problem = format!("the server rejects its job: {}", fault.message);
             cx.out.observe(Event::ScheduleProblem { schedule: only.name.clone(), problem });
         }
         self.retry(cx, |it| &mut it.check, fault)

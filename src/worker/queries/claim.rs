@@ -272,7 +272,7 @@ impl ClaimReply {
             Ok((id, Err(error))) => self.malformed.push(malformed(id, row, error)),
             Err(error) => log_safely(
                 Level::Warn,
-                format_args!("a claimed row is left to recovery, for its number cannot be read: {error}"),
+                format_args!("a claimed row is left to recovery, because its ID cannot be read: {error}"),
             ),
         }
     }

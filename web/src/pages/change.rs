@@ -68,10 +68,10 @@ impl What {
         match self {
             Self::Run if which.state == "retrying" || !which.error.is_empty() => None,
             Self::Delete => Some(
-                "This can't be undone. Their payloads and journals go, too. If one of them has stopped its lane, the lane goes on.",
+                "This can't be undone. Their payloads and journals go, too. If one of them has stopped its lane, the lane resumes.",
             ),
             Self::Run => Some(
-                "Delayed jobs start, too, unless the state is retrying. Workflows that sleep, or wait for a signal or children, go on waiting.",
+                "Delayed jobs start, too, unless the state is retrying. Workflows that sleep, or wait for a signal or children, keep waiting.",
             ),
             Self::Requeue | Self::Cancel => None,
         }

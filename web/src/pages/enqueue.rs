@@ -26,7 +26,7 @@ pub(crate) struct Fields {
 
 pub(crate) async fn show(Extension(access): Extension<Access>) -> Shown {
     if access.user().is_none() {
-        return Err(Failure::new(StatusCode::FORBIDDEN, "You may look, but not enqueue jobs."));
+        return Err(Failure::new(StatusCode::FORBIDDEN, "You may view the queue, but not enqueue jobs."));
     }
     let body = form(&Fields { payload: "null".to_owned(), ..Fields::default() });
     Ok(Page { name: "enqueue", title: "Enqueue a job".to_owned(), refreshes: false, body })

@@ -54,7 +54,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
 
 /// Reads the ID of a job from an address or a form.
 pub(crate) fn id_of(text: &str) -> Result<JobId, Failure> {
-    let wrong = |_| Failure::of_input(format!("{text:?} is not the ID of a job. Such a number looks like 1234."));
+    let wrong = |_| Failure::of_input(format!("{text:?} is not the ID of a job. A job ID looks like 1234."));
     text.trim().parse().map(|id: i64| JobId::from(id)).map_err(wrong)
 }
 
@@ -185,7 +185,7 @@ fn actions(access: &Access, job: &JobInfo) -> Markup {
 
 fn deleting(job: &JobInfo) -> &'static str {
     if job.status == JobStatus::Dead && job.lane.is_some() {
-        "This can't be undone. The payload and all runs go, too. If the job has stopped its lane, the lane goes on."
+        "This can't be undone. The payload and all runs go, too. If the job has stopped its lane, the lane resumes."
     } else {
         "This can't be undone. The payload and all runs go, too."
     }

@@ -27,7 +27,7 @@ pub(crate) async fn show(visit: Visit, Query(which): Query<Which>, Query(after):
         @if let Some(next) = goes_on {
             div #part {
                 p.empty { "No job fits so far. There are older ones." }
-                form method="get" action="jobs" { (next.hidden()) button { "Look further" } }
+                form method="get" action="jobs" { (next.hidden()) button { "Search further" } }
             }
         } @else if page.jobs.is_empty() {
             p.empty { "No job fits." }

@@ -208,7 +208,7 @@ fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
                     td { @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) } }
                     td {
                         @if may_stop(&it.kind) {
-                            (button(access, "lane", &[("kind", &it.kind), ("lane", &it.lane)], "Go on after a dead job"))
+                            (button(access, "lane", &[("kind", &it.kind), ("lane", &it.lane)], "Resume after a dead job"))
                         }
                     }
                 }

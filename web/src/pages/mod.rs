@@ -82,7 +82,7 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
     let sentence = match done.unwrap_or_default() {
         "cancelled" => "The job is cancelled.",
         "requested" => "The handler of the job has been asked to end.",
-        "signalled" => "The signal is sent. The job goes on.",
+        "signalled" => "The signal is sent. The job continues.",
         "signalled_key" => "The signal is sent.",
         "not_needed" => "The job has this signal already, or has stopped waiting for it.",
         "requeued" => "The job is pending again.",
@@ -98,7 +98,7 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "not_ended" => "The job has not ended, so it was not deleted. Cancel it first.",
         "paused" => "It is paused now.",
         "paused_unknown" => "It is paused now. But there is no job of this kind yet, so check its name.",
-        "resumed" => "It goes on now.",
+        "resumed" => "It resumes now.",
         "stored" => "The schedule is stored. A worker calculates its next time.",
         "changed" => "The change holds from now on.",
         "removed" => "It is removed.",

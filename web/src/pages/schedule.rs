@@ -40,7 +40,7 @@ pub(crate) struct Asked {
 
 pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     if visit.access.user().is_none() {
-        return Err(Failure::new(StatusCode::FORBIDDEN, "You may look, but not change schedules."));
+        return Err(Failure::new(StatusCode::FORBIDDEN, "You may view the queue, but not change schedules."));
     }
     let Some(name) = asked.name else {
         let title = "New schedule".to_owned();

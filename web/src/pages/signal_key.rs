@@ -24,7 +24,7 @@ pub(crate) struct Fields {
 
 pub(crate) async fn show(Extension(access): Extension<Access>, Query(after): Query<After>) -> Shown {
     if access.user().is_none() {
-        return Err(Failure::new(StatusCode::FORBIDDEN, "You may look, but not send signals."));
+        return Err(Failure::new(StatusCode::FORBIDDEN, "You may view the queue, but not send signals."));
     }
     let body = html! { (notice(after.done.as_deref())) (form(&Fields::default())) };
     Ok(Page { name: "jobs", title: "Send a signal by once key".to_owned(), refreshes: false, body })

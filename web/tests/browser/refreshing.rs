@@ -45,7 +45,7 @@ async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_g
     assert_eq!(tab.run(kept, json!([])), json!(["typed", true, 150, 300]));
 
     is_gone.store(true, Ordering::SeqCst);
-    tab.find("//*[@role = 'alert'][not(@hidden)][contains(., 'server does not answer')]");
+    tab.find("//*[@role = 'alert'][not(@hidden)][contains(., 'server does not respond')]");
     is_gone.store(false, Ordering::SeqCst);
     tab.find("//*[@id = 'offline'][@hidden]");
 
@@ -59,7 +59,7 @@ async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_g
     // While a form is in use, the page stays and gets a warning.
     tab.fill(&[("kind", "typing")]);
     place.execute("ALTER TABLE {schema}.limits RENAME TO away");
-    tab.find("//*[@role = 'alert'][not(@hidden)][contains(., 'database does not answer')]");
+    tab.find("//*[@role = 'alert'][not(@hidden)][contains(., 'database does not respond')]");
     place.execute("ALTER TABLE {schema}.away RENAME TO limits");
     tab.find("//*[@id = 'offline'][@hidden]");
 }

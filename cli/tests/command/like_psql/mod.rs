@@ -173,7 +173,7 @@ fn slow_handshake(it: &mut Bench) {
         std::io::copy(&mut client, &mut std::io::sink())
     });
     server.expect("a thread");
-    it.with_flags(&[], &format!("{URL}?port={port}&connect_timeout=1"), &format!("refused: {port}: no answer within"));
+    it.with_flags(&[], &format!("{URL}?port={port}&connect_timeout=1"), &format!("refused: {port}: no reply within"));
 }
 
 fn authorities(it: &mut Bench) {

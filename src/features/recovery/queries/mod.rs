@@ -34,7 +34,7 @@ impl Operation for Stale {
     /// Leaves out a row that cannot be read, so that the others are recovered.
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let warn = |error: &ReadError| {
-            log_safely(Level::Warn, format_args!("a claim whose lease has run out cannot be read: {error}"));
+            log_safely(Level::Warn, format_args!("a claim whose lease has expired cannot be read: {error}"));
         };
         Ok(rows.iter().filter_map(|row| stale_row(row).inspect_err(warn).ok()).collect())
     }

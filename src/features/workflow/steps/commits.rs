@@ -43,7 +43,7 @@ impl Steps {
             let is_own = own.is_some() && self.state().commits.steps.get(&*name) == own.as_ref();
             if !is_there && (completes || is_own || !is_open) {
                 let what = format!(
-                    "the handler called step_in for {name:?} and went on, but the transaction was not committed"
+                    "the handler called step_in for {name:?} and continued, but the transaction was not committed"
                 );
                 return Err(Error::new(ErrorKind::Conflict, what));
             } else if !is_open && !is_own {

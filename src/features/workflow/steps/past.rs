@@ -221,8 +221,8 @@ impl Past {
             return Ok(());
         }
         let what = format!(
-            "the journal has no room for the step {name:?}: it has {} steps, waits and signals with {} bytes, and the limits are \
-             {MAX_JOURNAL_ENTRIES} and {MAX_JOURNAL_BYTES}; go on in a new job, or keep large results elsewhere",
+            "the journal has no capacity for the step {name:?}: it has {} steps, waits and signals with {} bytes, and the limits are \
+             {MAX_JOURNAL_ENTRIES} and {MAX_JOURNAL_BYTES}; continue in a new job, or keep large results elsewhere",
             self.entries, self.bytes
         );
         Err(Error::new(ErrorKind::Payload, what))
