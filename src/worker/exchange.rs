@@ -56,8 +56,8 @@ impl Duty for Exchanger {
                 it.claimer.counted(cx, at, sent, reply)
             }));
         }
-        // A busy worker always has results, so the poll can't wait for them.
-        let polls_first = !self.settler.is_empty() && self.claimer.poll_is_due(cx);
+        // A busy worker always has results, and new jobs arrive during each slow search. So the poll can't wait for a pause.
+        let polls_first = (!self.settler.is_empty() || self.claimer.searches_slowly()) && self.claimer.poll_is_due(cx);
         let exchange = if polls_first { None } else { self.exchange(cx, link) };
         exchange.or_else(|| {
             let (poll, sent_at) = (self.claimer.poll(cx)?, cx.now);

@@ -10,6 +10,9 @@ use crate::job::lost_claim::UNBOUNDED;
 /// Look this much further back, because other clocks and transactions may be a little behind.
 const MARGIN: Duration = Duration::from_secs(10);
 
+/// A search without a limit is slow if the server needs longer.
+pub(crate) const SLOW: Duration = Duration::from_millis(50);
+
 /// The time between two searches without a limit.
 const UNBOUNDED_EVERY: Duration = Duration::from_secs(30);
 
@@ -25,7 +28,7 @@ pub(crate) struct LookBack {
     unbounded_at: Option<Instant>,
     /// The next search has no limit.
     unbounded_next: bool,
-    unbounded_takes: Duration,
+    pub(crate) unbounded_takes: Duration,
 }
 
 impl LookBack {

@@ -7,15 +7,18 @@
 use std::time::{Duration, Instant};
 
 use super::queries::Promote;
-use crate::job::lost_claim::PASS;
+use crate::job::lost_claim::{PASS, UNBOUNDED};
 use crate::time::seconds;
 use crate::worker::capacity::Capacity;
 use crate::worker::claim::contention::RETRY_LOCKED;
-use crate::worker::look_back::LookBack;
+use crate::worker::look_back::{LookBack, SLOW};
 use crate::worker::prelude::*;
 
 /// The shortest time between two scans of a busy worker.
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// With more jobs, the time of a scan says nothing about deleted rows.
+const FEW: u16 = 100;
 
 #[derive(Default)]
 pub(crate) struct Promotion {
@@ -41,8 +44,9 @@ impl Duty for Promotion {
         self.is_caught_up = true;
         self.due_since_query.stop();
         self.interval.set(cx.after(BUSY_INTERVAL));
-        let look_back = self.look_back.start(cx.now);
-        Some(Call::new(Promote { kinds: cx.rules.names(), look_back, most: PASS }, Self::promoted))
+        let (look_back, sent_at) = (self.look_back.start(cx.now), cx.now);
+        let promote = Promote { kinds: cx.rules.names(), look_back, most: PASS };
+        Some(Call::new(promote, move |it: &mut Self, cx, sent, reply| it.promoted(cx, sent_at, sent, reply)))
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
@@ -57,7 +61,10 @@ impl Duty for Promotion {
             Notice::DueAt(at) => {
                 self.next_due.set_sooner(at);
                 self.due_since_query.set_sooner(at);
-                self.look_back.search_everything();
+                // Its transaction may have been open for long. That is too rare to pay a slow scan for each job.
+                if self.look_back.unbounded_takes <= SLOW {
+                    self.look_back.search_everything();
+                }
             }
             Notice::PollSent => self.due_since_query.stop(),
             Notice::Polled(work) => {
@@ -92,8 +99,11 @@ impl Promotion {
         self.next_due.set_sooner(next_due.map(|due| cx.after(seconds(due))));
     }
 
-    fn promoted(&mut self, cx: &Context, sent: &Promote, reply: Replied<'_, Promote>) -> Handled {
+    fn promoted(&mut self, cx: &Context, sent_at: Instant, sent: &Promote, reply: Replied<'_, Promote>) -> Handled {
         let reply = reply.inspect_err(|_| self.rescan())?;
+        if sent.look_back >= UNBOUNDED && reply.promoted <= FEW.into() {
+            self.look_back.unbounded_takes = cx.on_server(Self::LINK, sent_at);
+        }
         self.learn(cx, reply.next_due);
         if reply.more_due {
             self.look_back.search_everything();

@@ -303,6 +303,10 @@ impl Claimer {
         self.start.slice(cx, self.skipped(cx).collect())
     }
 
+    pub(super) fn searches_slowly(&self) -> bool {
+        self.start.is_very_slow()
+    }
+
     pub(super) fn poll_is_due(&self, cx: &Context) -> bool {
         cx.is_running() && self.poll.is_due(cx)
     }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crate::job::lost_claim::UNBOUNDED;
 use crate::time::later;
-use crate::worker::look_back::LookBack;
+use crate::worker::look_back::{LookBack, SLOW};
 use crate::worker::prelude::*;
 use crate::worker::queries::next_work::NextWork;
 
@@ -19,9 +19,6 @@ const CHECK_LEASES_EVERY: Duration = Duration::from_secs(1);
 
 /// The shortest time between two polls of a busy worker. Otherwise a very short `poll_max` would leave no time for jobs.
 const BUSY_INTERVAL: Duration = Duration::from_millis(50);
-
-/// A poll without a bound is slow if the server needs longer.
-const SLOW: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
@@ -33,6 +30,7 @@ enum Urgency {
 
 pub(super) struct Poll {
     urgency: Urgency,
+    is_first: bool,
     interval: Timer,
     busy_interval: Timer,
     /// How far polls look back while they are slow.
@@ -47,11 +45,27 @@ impl Poll {
     pub(super) fn new(cx: &Context) -> Self {
         let interval = Timer::at(cx.after(cx.rules.config.poll_max));
         let (busy_interval, slow, leases, leases_checked, wakes_checked) = Default::default();
-        Self { urgency: Urgency::WhenIdle, interval, busy_interval, slow, leases, leases_checked, wakes_checked }
+        Self {
+            urgency: Urgency::WhenIdle,
+            is_first: true,
+            interval,
+            busy_interval,
+            slow,
+            leases,
+            leases_checked,
+            wakes_checked,
+        }
     }
 
     pub(super) fn want(&mut self) {
         self.urgency = self.urgency.max(Urgency::WhenIdle);
+    }
+
+    /// The first poll no longer waits for an idle moment.
+    pub(super) fn hurry_first(&mut self) {
+        if self.is_first {
+            self.urgency = Urgency::Due;
+        }
     }
 
     pub(super) fn is_wanted(&self) -> bool {
@@ -69,6 +83,7 @@ impl Poll {
     }
 
     pub(super) fn answered(&mut self, cx: &Context, sent_at: Instant, sent: &NextWork) {
+        self.is_first = false;
         self.busy_interval.set(cx.after(BUSY_INTERVAL));
         if sent.look_back >= UNBOUNDED {
             let took = cx.on_server(Link::Work, sent_at);

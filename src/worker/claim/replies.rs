@@ -130,6 +130,10 @@ impl Claimer {
             }
             return lanes.more;
         }
+        if got == 0 && self.start.is_very_slow() {
+            // The new jobs may all have lanes, which an empty reply doesn't tell.
+            self.poll.hurry_first();
+        }
         if got > 0 && (saw_more || !sent.past_locked && !sent.passes_busy && !self.names.are_several()) {
             self.note_locked(cx, saw_more);
         } else if sent.bounds.is_none() && !(self.start.is_very_slow() && self.plain.is_wanted()) {

@@ -99,6 +99,11 @@ impl SlicedSearch {
         !self.found.is_empty()
     }
 
+    /// The kinds and priorities in which the last slice has found jobs, with the time at which it begins.
+    pub(super) fn found(&self) -> impl Iterator<Item = (&'static str, usize, SystemTime)> {
+        self.found.iter().filter_map(|it| Some((it.kind, it.priority, self.reached?)))
+    }
+
     pub(super) fn timer(&self) -> Timer {
         self.rest
     }

@@ -12,6 +12,7 @@
 //! These step over all locked rows, so that neither a poll nor another search has to follow. If they would stop the worker for long,
 //! it makes them in slices (`slices.rs`).
 
+use std::cmp::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
 use super::slices::{Progress, SlicedSearch};
@@ -45,6 +46,8 @@ type IndexKey = (SystemTime, i64);
 pub(super) struct ClaimStart {
     /// The first job of the last claim, by kind and priority.
     first: Vec<[Option<IndexKey>; 3]>,
+    /// A time of the server before the last claim that has got a job. Older jobs were probably committed by then.
+    committed_until: Option<SystemTime>,
     /// Until this time claims start at these jobs. `None` while full searches are quick.
     bounded_until: Option<Instant>,
     /// How long bounded searches took recently. They read each priority by itself, so with many kinds they may be slower than a
@@ -129,7 +132,15 @@ impl ClaimStart {
         reply: Option<&Slice>,
     ) -> Progress {
         let counted = self.sliced.as_mut().zip(reply).map(|(search, slice)| search.counted(cx, sent_at, sent, slice));
-        self.follow(cx.now, counted.unwrap_or(Progress::GivesUp))
+        self.follow(cx.now, counted.filter(|_| !self.would_overtake(cx)).unwrap_or(Progress::GivesUp))
+    }
+
+    /// True if the last slice has found jobs that claims have not reached yet, because older ones are waiting.
+    fn would_overtake(&self, cx: &Context) -> bool {
+        self.sliced.iter().flat_map(SlicedSearch::found).any(|(kind, priority, begins)| {
+            let first = cx.rules.kind_index(kind).and_then(|kind| *self.first.get(kind)?.get(priority)?);
+            first.is_some_and(|(created_at, _)| created_at < begins)
+        })
     }
 
     fn follow(&mut self, now: Instant, progress: Progress) -> Progress {
@@ -198,8 +209,37 @@ impl ClaimStart {
         }
         // It may have missed jobs, or left locked ones. No poll looks for them.
         self.owes_search |= self.sliced.is_some() || self.is_too_slow && !is_search;
+        if let Some(job) = reply.jobs.first() {
+            self.committed_until = job.claimed_at.checked_sub(cx.since(sent_at).saturating_add(LATE_COMMITS));
+        }
+        if self.may_put_off && self.full_took > VERY_SLOW && sent.round.is_none() {
+            self.pass_empty_queues(cx, sent, reply);
+        }
         let margin = if reply.size() < sent.size() { LATE_COMMITS } else { Duration::ZERO };
         self.remember(reply.jobs.iter().filter_map(|job| Some((cx.rules.kind_index(&job.kind)?, job))), margin);
+    }
+
+    /// Moves the start of each kind and priority that the claim has read from its beginning, as far as it has left no job.
+    /// Otherwise all claims would step over the deleted rows of those that get no new jobs.
+    fn pass_empty_queues(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) {
+        let Some(until) = self.committed_until else { return };
+        let last_of_all = reply.jobs.last().filter(|_| reply.size() >= sent.size());
+        for (name, room) in sent.kinds.iter().zip(&sent.room) {
+            let Ok(most) = usize::try_from(room - 1) else { continue };
+            // The job at which the claim has stopped reading this kind.
+            let last = reply.jobs.iter().filter(|job| job.kind == *name).nth(most).or(last_of_all);
+            let queues = cx.rules.kind_index(name).and_then(|kind| self.first.get_mut(kind));
+            for (priority, first) in (0..).zip(queues.into_iter().flatten()) {
+                let clear_until = match last.map(|job| (i32::from(job.priority.code()).cmp(&priority), job)) {
+                    Some((Ordering::Less, _)) => continue,
+                    Some((Ordering::Equal, job)) => job.created_at.min(until),
+                    _ => until,
+                };
+                if priority >= sent.floor && (sent.bounds.is_none() || first.is_none()) {
+                    *first = Some((clear_until, i64::MIN));
+                }
+            }
+        }
     }
 
     /// An empty reply does not say how long the search took. But a worker that others outrun gets no other replies.

@@ -123,6 +123,46 @@ fn an_old_backlog_is_claimed_from_the_beginning() {
 }
 
 #[test]
+fn new_jobs_do_not_overtake_a_backlog() {
+    let mut world = held(1);
+    world.behave(|_, _| Behaviour::takes(ms(100)));
+    world.add(config(4), vec![kind("a")]);
+    come_back(&mut world, ms(1), S(100), 1_000);
+    (0..60).for_each(|nth| world.at(ms(333 * nth + 2), |world| world.enqueue_many("a", 1)));
+    world.run_until(S(60));
+    assert!(world.all_finished());
+    let mut rows = Vec::from_iter(world.server.finished.values().map(|(row, _)| (row.claimed, row.created)));
+    rows.sort();
+    let first_new = rows.iter().skip(4).position(|(_, created)| *created > HELD).unwrap();
+    assert!(first_new >= 990, "{first_new}");
+}
+
+#[test]
+fn claims_step_over_the_deleted_rows_of_kinds_and_priorities_that_have_no_jobs() {
+    let mut world = held(1);
+    world.enqueue_many("b", 1);
+    world.add(config(16), vec![kind("a"), kind("b")]);
+    (0..500).for_each(|nth| world.at(ms(20 * nth), |world| world.enqueue_many("b", 1)));
+    world.run_until(S(3));
+    world.refuses = |statement| {
+        let bounds = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref()?.bounds.as_ref());
+        bounds.is_some_and(|bounds| bounds.created_at.contains(&None))
+    };
+    world.run_until(S(20));
+    assert_eq!(world.nodes[0].events(|event| matches!(event, Event::StatementFailed { .. })), 0);
+    assert!(world.all_finished() && world.nodes[0].sent("claim_from") > 100);
+}
+
+#[test]
+fn delayed_jobs_cause_few_scans_without_a_bound() {
+    let mut world = busy(config(16));
+    (0..100).for_each(|nth| world.at(ms(200 * nth), |world| _ = world.enqueue("a", Priority::Normal, S(2))));
+    world.run_until(S(40));
+    let [new, _] = waits(&world, S(8));
+    assert!(new < ms(50), "{new:?}");
+}
+
+#[test]
 fn jobs_behind_many_locked_rows_start() {
     let mut world = busy(config(4));
     world.at(S(10), |world| {

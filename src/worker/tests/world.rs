@@ -18,6 +18,7 @@ use crate::connection::pooler::Route;
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::features::fleet::queries::{Declare, Heartbeat, Leave};
+use crate::features::promotion::queries::Promote;
 use crate::features::recovery::queries::Stale;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce};
 use crate::features::schedule::queries::FindDueSchedules;
@@ -640,6 +641,7 @@ impl World {
     fn search_time(&self, statement: &Statement) -> Duration {
         let is_unbounded =
             statement.get::<NextWork>().is_some_and(|poll| !poll.open.is_empty() || poll.look_back >= UNBOUNDED)
+                || statement.get::<Promote>().is_some_and(|scan| scan.look_back >= UNBOUNDED)
                 || statement.get::<CleanupBatch>().is_some_and(|batch| batch.from.is_infinite());
         match statement.get::<ReadyInSlice>() {
             Some(slice) => Duration::from_secs_f64(self.server.time_of_slice(slice)).min(self.full_searches_take),
