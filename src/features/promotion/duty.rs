@@ -17,7 +17,7 @@ use crate::worker::prelude::*;
 /// The shortest time between two scans of a busy worker.
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);
 
-/// With more jobs, the time of a scan says nothing about deleted rows.
+/// A scan that promotes more jobs than this may be slow without any deleted rows.
 const FEW: u16 = 100;
 
 #[derive(Default)]
@@ -61,7 +61,7 @@ impl Duty for Promotion {
             Notice::DueAt(at) => {
                 self.next_due.set_sooner(at);
                 self.due_since_query.set_sooner(at);
-                // Its transaction may have been open for long. That is too rare to pay a slow scan for each job.
+                // After a long transaction, the job may be far overdue. If full scans are slow, a later one finds it.
                 if self.look_back.unbounded_takes <= SLOW {
                     self.look_back.search_everything();
                 }

@@ -10,6 +10,7 @@ use super::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::connection::fault::{Fault, FaultKind};
 use crate::job::backoff::mix;
 use crate::job::info::JobStatus;
+use crate::worker::look_back::SLOW;
 use crate::worker::prelude::*;
 
 /// The average time between two rounds. The more workers there are, the sooner one of them starts the next round.
@@ -25,10 +26,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// number of journal entries.
 const BATCH: i32 = 500;
 
-/// A batch that begins at the oldest row steps over all deleted ones that an old snapshot keeps. It is slow if it takes longer.
-const SLOW: Duration = Duration::from_millis(50);
-
-/// After a slow batch, so many rounds go on where the last one has ended. They miss the rows that were locked or still needed then.
+/// A batch that begins at the oldest row steps over all deleted ones that an old snapshot keeps. If that is slow, this many rounds
+/// continue where the last one ended. They miss the rows that were locked or still needed then.
 const SHORT_ROUNDS: u8 = 9;
 
 /// What a part of a round deletes.

@@ -46,7 +46,7 @@ type IndexKey = (SystemTime, i64);
 pub(super) struct ClaimStart {
     /// The first job of the last claim, by kind and priority.
     first: Vec<[Option<IndexKey>; 3]>,
-    /// A time of the server before the last claim that has got a job. Older jobs were probably committed by then.
+    /// The last claim that got a job has probably seen all jobs that were created before this time.
     committed_until: Option<SystemTime>,
     /// Until this time claims start at these jobs. `None` while full searches are quick.
     bounded_until: Option<Instant>,
@@ -219,8 +219,8 @@ impl ClaimStart {
         self.remember(reply.jobs.iter().filter_map(|job| Some((cx.rules.kind_index(&job.kind)?, job))), margin);
     }
 
-    /// Moves the start of each kind and priority that the claim has read from its beginning, as far as it has left no job.
-    /// Otherwise all claims would step over the deleted rows of those that get no new jobs.
+    /// Lets later claims skip the part of the index in which this one has left no job.
+    /// Otherwise each claim would read the deleted rows of the kinds and priorities that get no new jobs.
     fn pass_empty_queues(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) {
         let Some(until) = self.committed_until else { return };
         let last_of_all = reply.jobs.last().filter(|_| reply.size() >= sent.size());
