@@ -64,13 +64,15 @@ pub(super) struct ClaimStart {
     is_too_slow: bool,
     /// While there is one, all claims have bounds.
     sliced: Option<SlicedSearch>,
-    /// False with lanes, whose jobs slices don't see, and in a drain, which searches in slices could keep from ending.
+    /// False with lanes, whose jobs slices don't see.
     may_slice: bool,
+    /// All searches of a drain are full ones. Otherwise the order of jobs in a test would depend on the machine's load.
+    drains: bool,
 }
 
 impl ClaimStart {
     pub(super) fn new(kinds: usize, may_put_off: bool, drains: bool) -> Self {
-        Self { first: vec![[None; 3]; kinds], may_put_off, may_slice: may_put_off && !drains, ..Self::default() }
+        Self { first: vec![[None; 3]; kinds], may_put_off, may_slice: may_put_off, drains, ..Self::default() }
     }
 
     /// A bounded claim has come back short. Returns `true` if another claim should follow at once.
@@ -189,6 +191,9 @@ impl ClaimStart {
     }
 
     pub(super) fn claimed(&mut self, cx: &Context, sent_at: Instant, sent: &Claim, settles: bool, reply: &ClaimReply) {
+        if self.drains {
+            return;
+        }
         if let Some(search) = self.sliced.as_mut().filter(|search| search.has_found()) {
             // This claim started at old jobs. Its time and its first jobs must not steer later claims.
             let progress = search.claimed(cx.now, sent, reply);

@@ -9,6 +9,7 @@ use crate::events::observer::Event;
 use crate::job::batch::Batch;
 use crate::job::filter::Cleanup;
 use crate::job::task::Priority;
+use crate::worker::drain::Drain;
 use crate::worker::kinds::KindRule;
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::settings::Config;
@@ -135,6 +136,18 @@ fn new_jobs_do_not_overtake_a_backlog() {
     rows.sort();
     let first_new = rows.iter().skip(4).position(|(_, created)| *created > HELD).unwrap();
     assert!(first_new >= 990, "{first_new}");
+}
+
+#[test]
+fn the_order_of_a_drain_does_not_depend_on_how_long_searches_take() {
+    let mut world = held(1);
+    world.behave(|_, _| Behaviour::takes(ms(100)));
+    world.enqueue_many("a", 100);
+    world.add(Config { drain: Some(Drain::default()), ..config(1) }, vec![kind("a")]);
+    come_back(&mut world, S(3), S(100), 1);
+    world.run_until(S(90));
+    let [_, old] = waits(&world, Duration::ZERO);
+    assert!(old > Duration::ZERO && old < 2 * SEARCH, "{old:?}");
 }
 
 #[test]
