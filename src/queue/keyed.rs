@@ -205,13 +205,18 @@ impl QueueEngine {
     }
 
     pub(super) fn keyed_answered(&mut self, now: Instant, calls: Vec<KeyedCall>, answers: Vec<KeyedAnswer>) {
-        let (mut answers, mut busy) = (answers.into_iter(), Vec::new());
+        let (mut answers, mut busy, mut deciding) = (answers.into_iter(), Vec::new(), BTreeSet::new());
         for mut call in calls {
             let Some(first) = answers.next() else { break };
             let others = answers.by_ref().take(call.followers.len()).collect();
             self.keyed.turns.remove(&call.key());
             if let KeyedAnswer::Changed(Some(_)) = first {
                 self.keyed.turns.insert(call.key(), later(now, TURN));
+                // Otherwise each conflict with another process would add one more caller that decides.
+                if !deciding.insert(call.key()) {
+                    busy.push(KeyedCall { held_up: true, ..call });
+                    continue;
+                }
             }
             if let KeyedAnswer::Busy = first {
                 call.held_up = true;

@@ -144,6 +144,21 @@ fn calls_with_the_same_key_wait_while_one_of_them_decides_but_not_for_long() {
 }
 
 #[test]
+fn only_one_caller_decides_after_another_process_has_changed_the_job() {
+    let mut queue = TestQueue::ready();
+    queue.enqueue(9, 0.0);
+    queue.decide(1, "k");
+    queue.enqueue_keyed(2, "k");
+    queue.store();
+    queue.notified();
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![changed(), changed()]));
+    assert!(queue.answers.contains_key(&1) && !queue.answers.contains_key(&2) && queue.is_idle());
+    queue.decide(3, "k");
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false), changed()]));
+    assert!(matches!(queue.answers[&2], Ok(Response::Keyed(KeyedResponse::Changed { .. }))));
+}
+
+#[test]
 fn a_call_that_waits_for_its_turn_until_the_timeout_reports_the_key() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
