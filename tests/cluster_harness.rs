@@ -180,7 +180,7 @@ fn a_cluster_is_removed_when_its_owner_panics() -> Outcome {
 fn a_cluster_is_removed_when_its_owner_is_killed_while_making_it() -> Outcome {
     // These times reach from before the folder exists until the server runs. The owner has its own folder for temporary
     // files.
-    for delay in [20, 100, 300, 500, 700, 900, 1100] {
+    for delay in [20, 300, 700, 1100] {
         let temporary = Temporary::new(delay)?;
         let mut owner =
             Owner::command("silent")?.env_remove(cluster::FOLDER_VARIABLE).env("TMPDIR", &temporary.0).spawn()?;

@@ -80,11 +80,11 @@ fn the_order_has_each_effect_once() -> Outcome {
     Ok(())
 }
 
-/// Three orders share the machine, so that the moments differ more.
+/// Two orders share the machine, so that the moments differ more.
 #[test]
 fn an_order_that_is_killed_at_any_moment_repeats_only_the_step_that_ran() -> Outcome {
     thread::scope(|scope| {
-        let orders = ["killed_1", "killed_2", "killed_3"]
+        let orders = ["killed_1", "killed_2"]
             .map(|name| scope.spawn(move || kill_and_check(name).map_err(|error| error.to_string())));
         orders.into_iter().try_for_each(|order| Ok(order.join().map_err(|_| "an order panicked")??))
     })

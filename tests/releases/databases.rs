@@ -61,7 +61,9 @@ fn each_way_to_migrate_keeps_all_rows_and_leads_to_a_fresh_schema() {
         |frozen, from| frozen.run_as("owner", &frozen.database("owner").migration_script(from).expect("a script")),
     ];
     let fresh = inventory(&mut Frozen::fresh());
-    for (version, migrate) in releases().into_iter().flat_map(|version| ways.map(|way| (version, way))) {
+    // All ways run the same steps, and the oldest release needs each step. So the later ones take turns with the ways.
+    let later = releases().into_iter().skip(1).zip(ways.into_iter().cycle());
+    for (version, migrate) in ways.map(|way| (4, way)).into_iter().chain(later) {
         let mut frozen = Frozen::of(version);
         let queries = queries_of_contents(&mut frozen);
         let contents = |frozen: &mut Frozen| queries.iter().flat_map(|query| frozen.rows(query)).collect();
@@ -148,7 +150,8 @@ fn assert_effects(mut found: Vec<String>, version: i32, plain: &[&str], of_workf
 
 #[test]
 fn each_job_is_finished_once_and_none_early() {
-    for (version, is_async) in releases().into_iter().flat_map(|version| [(version, false), (version, true)]) {
+    // The front-ends share all code that reads stored data.
+    for (version, is_async) in releases().into_iter().zip([false, true].into_iter().cycle()) {
         let mut frozen = Frozen::of(version);
         frozen.migrate();
         let [producer, operator] = ["producer", "operator"].map(|role| Queue::lazy(&frozen.database(role)));

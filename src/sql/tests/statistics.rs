@@ -47,7 +47,7 @@ const SURVEYS: [&str; 13] = [
 ];
 
 /// The reads of a statement in the schema's tables and indexes, also inside functions.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Cost {
     buffers: i64,
     /// The most rows of one table or index, and its name.
@@ -178,22 +178,29 @@ impl Session {
     /// Runs each statement in each scene, and undoes it.
     fn costs(&mut self, db: &Db) -> Vec<(&'static str, Cost)> {
         let Self { client, statements, prepared } = self;
-        let counters = "SELECT c.relname::text, pg_stat_get_xact_blocks_fetched(c.oid), \
-             pg_stat_get_xact_tuples_returned(c.oid) FROM pg_class c \
-             WHERE c.oid >= 16384 AND c.relnamespace = 'venturi'::regnamespace ORDER BY c.oid";
-        let counters = client.prepare(counters).unwrap();
+        let relations = "SELECT array_agg(oid), array_agg(relname::text) FROM pg_class WHERE relnamespace = 'venturi'::regnamespace";
+        let (oids, names): (Vec<u32>, Vec<String>) =
+            client.query_one(relations, &[]).map(|it| (it.get(0), it.get(1))).unwrap();
+        let counters = format!(
+            "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint, array_agg(pg_stat_get_xact_tuples_returned(oid)) \
+             FROM unnest(ARRAY{oids:?}::oid[]) oid"
+        );
+        let counters = client.prepare(&counters).unwrap();
+        let read = |client: &mut Client| client.query_one(&counters, &[]).map(|it| (it.get(0), it.get(1))).unwrap();
         let mut costs = Vec::new();
         let mut scenes = SCENES.split("\n\n");
         let common = scenes.next().unwrap();
         for scene in scenes {
             client.batch_execute(&db.render(&format!("BEGIN; {common}\n{scene}\nSAVEPOINT scene"))).unwrap();
+            // A rollback leaves the counters as they are.
+            let mut counted = read(client);
             for statement in &*statements {
                 for Command { text, params, .. } in statement.commands().into_iter().filter(|it| it.data.is_none()) {
                     let sql = prepared.entry(text.name).or_insert_with(|| client.prepare(&db.texts.sql(text)).unwrap());
                     let params: Vec<_> = params.iter().map(|param| param.as_sql()).collect();
-                    let before = client.query(&counters, &[]).unwrap();
                     client.execute(&*sql, &params).unwrap_or_else(|error| panic!("{text:?}: {error:?}"));
-                    costs.push((text.name, Cost::between(&before, &client.query(&counters, &[]).unwrap())));
+                    let before = std::mem::replace(&mut counted, read(client));
+                    costs.push((text.name, Cost::between(&before, &counted, &names)));
                 }
                 client.batch_execute("ROLLBACK TO scene").unwrap();
             }
@@ -204,11 +211,13 @@ impl Session {
     }
 }
 
+/// The buffers of all tables and indexes, and the rows of each.
+type Counters = (i64, Vec<i64>);
+
 impl Cost {
-    fn between(before: &[Row], after: &[Row]) -> Self {
-        before.iter().zip(after).fold(Self::default(), |cost, (before, after)| {
-            let growth = |column: usize| after.get::<_, i64>(column) - before.get::<_, i64>(column);
-            Self { buffers: cost.buffers + growth(1), rows: cost.rows.max((growth(2), after.get(0))) }
-        })
+    fn between(before: &Counters, after: &Counters, names: &[String]) -> Self {
+        let (rows, name) =
+            before.1.iter().zip(&after.1).map(|(before, after)| after - before).zip(names).max().unwrap();
+        Self { buffers: after.0 - before.0, rows: (rows, name.clone()) }
     }
 }

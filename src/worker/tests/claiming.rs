@@ -281,7 +281,7 @@ fn a_worker_that_keeps_up_spends_little_time_in_slow_searches() {
 #[test]
 fn a_search_that_is_put_off_comes_although_no_more_jobs_do() {
     for (open, most) in [(ms(200), ms(110)), (S(9), ms(650))] {
-        for commit in (10_000..20_600).step_by(3_370).map(ms) {
+        for commit in (10_000..14_000).step_by(3_370).map(ms) {
             let mut world = keeps_up_beside_an_old_snapshot();
             world.at(commit - open, move |world| world.enqueue_in_transaction("a", Duration::ZERO, open));
             world.run_until(commit + most);

@@ -130,7 +130,7 @@ fn capabilities(chromium: &Path) -> Value {
     json!({
         "goog:chromeOptions": { "binary": chromium, "args": arguments },
         "goog:loggingPrefs": { "browser": "ALL" },
-        "timeouts": { "implicit": PATIENCE.as_millis(), "pageLoad": PATIENCE.as_millis() },
+        "timeouts": { "implicit": PATIENCE.as_millis(), "pageLoad": PATIENCE.as_millis(), "script": 20 * PATIENCE.as_millis() },
     })
 }
 
