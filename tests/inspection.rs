@@ -194,6 +194,8 @@ fn failures_are_grouped_by_their_errors_and_a_filter_reaches_one_group() {
         assert!(is_complete && groups.len() == 6 && groups.iter().all(|it| it.is_exact), "{groups:#?}");
         assert_eq!((&*groups[0].pattern, groups[0].jobs, groups[0].newest), ("order # is #% gone", 3, step));
         assert_eq!(site.ids(groups[0].filter()), [first, second, step]);
+        let few = ask!(site, failures_up_to(0)).unwrap();
+        assert!(!few.is_complete && (1..4).contains(&few.groups.len()), "{few:#?}");
         for job in [longer, unavailable, dead, silent] {
             let group = groups.iter().find(|it| it.newest == job).unwrap();
             assert_eq!((site.ids(group.filter()), group.is_dead), (vec![job], job >= dead), "{group:?}");
@@ -234,6 +236,9 @@ fn a_search_finds_whole_words_in_keys_lanes_and_payloads() {
             (r#""\ud83e\udd80""#, "🦀"),
             (r#""(.*""#, "(.*"),
             (r#""οδος""#, "ΟΔΟΣ"),
+            (r#""Straße""#, "STRASSE"),
+            (r#""Ma\u00dfstab""#, "massstab"),
+            (r#""Grüsse""#, "grüße"),
             (r#""заказ\u2014 8\u2026""#, "ЗАКАЗ 8"),
         ] {
             let job = site.store(payload);
@@ -335,6 +340,52 @@ fn each_run_keeps_its_duration_over_a_requeue_and_pages_lose_no_step() {
         let (before, last) = (step(&first, "198"), step(&ask!(site, timeline(long, first.next)).unwrap(), "last"));
         assert_eq!(last.began_at, Some(before.began_at.unwrap() + before.duration.unwrap()));
         assert!(site.timeline(JobId::from(0)).spans.is_empty());
+    });
+}
+
+#[test]
+fn a_timeline_shows_an_end_by_recovery_and_says_that_a_requeue_has_deleted_steps() {
+    on_both(|site| {
+        let [steps] = site.run([Order::Steps(1)]);
+        site.queue.as_user("ada").requeue(steps).unwrap();
+        let requeued = "event: requeued by ada; the job begins again, so any earlier steps and signals are deleted";
+        assert_eq!(story(&site.timeline(steps)), ["run 1: completed", requeued]);
+
+        let lost = site.store("1");
+        site.sql(&format!(
+            "UPDATE {{schema}}.live SET state = 2, run_count = 1, claimed_by = 'w', claim_expires_at = '2020-01-01' WHERE id = {lost}"
+        ));
+        site.queue.cancel(lost).unwrap();
+        site.queue.recover_stale().unwrap();
+        let outcomes = Vec::from_iter(site.timeline(lost).spans.iter().map(venturi::Span::outcome));
+        assert_eq!(outcomes, ["stale-recovered", "cancel-requested", "cancelled"]);
+    });
+}
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "joined")]
+struct Joined;
+
+impl r#async::Handler<()> for Joined {
+    async fn handle(&self, context: &mut Context<()>, _: &()) -> Result<Outcome, TaskError> {
+        let step = |name, times: u32| {
+            r#async::Steps::step(context, name, async move || Ok(_ = smol::Timer::after(WORK * times).await))
+        };
+        futures_lite::future::try_zip(step("quick", 3), step("slow", 4)).await?;
+        Ok(Outcome::completed())
+    }
+}
+
+#[test]
+fn steps_that_run_side_by_side_have_their_own_durations() {
+    on_both(|site| {
+        let job = site.queue.enqueue(Joined).unwrap().id;
+        let worker = r#async::Worker::builder(()).database(site.schema.database()).register::<Joined>();
+        block_on(worker.build().unwrap().drain()).unwrap();
+        let spans = site.timeline(job).spans;
+        let took = |name| spans.iter().find(|it| it.name.as_deref() == name).unwrap().duration.unwrap();
+        let [run, quick, slow] = [None, Some("quick"), Some("slow")].map(took);
+        assert!(quick >= 3 * WORK && slow >= 4 * WORK && run >= quick.max(slow), "{spans:#?}");
     });
 }
 

@@ -4,6 +4,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, Waker};
+use std::time::SystemTime;
 
 use crate::error::{Error, ErrorKind};
 use crate::features::cooldown::queries::NewCooldown;
@@ -71,7 +72,8 @@ impl fmt::Debug for Fallback {
 /// Says whether a step may begin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    Begin,
+    /// With the server's time.
+    Begin(SystemTime),
     /// The server could not be asked. The step may begin, and has to check its claim in its own transaction.
     Unconfirmed,
     End(CancelReason),

@@ -81,7 +81,7 @@ SELECT now() AS at,
         AND (d.name IS NULL OR r.kind = ANY (d.kinds))
         AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = r.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now())))
     ORDER BY w.worker LIMIT 20) AS full_workers,
-  -- Kinds whose jobs fail again and again, each with the last error of its newest one.
+  -- Kinds whose jobs fail again and again, each with the last error of its newest one. They are among the oldest failed jobs.
   ARRAY(SELECT format('%s (jobs: %s; the last error of job %s: %s)', g.kind, g.jobs, g.newest, g.error)
     FROM (
       SELECT j.kind, count(*) AS jobs, max(j.id) AS newest, (array_agg(left(r.error, 200) ORDER BY j.id DESC))[1] AS error
@@ -92,8 +92,7 @@ SELECT now() AS at,
         -- Order them by both columns of live_again, or the planner may take live_pkey.
         FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
         WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) BETWEEN p.has_failed AND p.has_failed
-          AND l.state + 0 = 1 AND l.failure_count >= 5
-        ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT 5000) j
+        ORDER BY l.failure_count > 0, l.id LIMIT 10000) j
       CROSS JOIN LATERAL (
         -- One row about the unfinished job `j`: its pending_state, its error if it is retrying, and the note of its last run.
         -- Index: journal_run; journal_pkey for the error of a step.
@@ -113,7 +112,7 @@ SELECT now() AS at,
                       WHEN e.waits <> '[]' THEN 'sleeping'
                       ELSE 'delayed' END AS pending_state) s
         OFFSET 0) r
-      WHERE r.error IS NOT NULL GROUP BY j.kind) g
+      WHERE j.state = 1 AND j.failure_count >= 5 AND r.error IS NOT NULL GROUP BY j.kind) g
     ORDER BY g.jobs DESC, g.kind LIMIT 20) AS failing,
   -- Schedules that store no jobs, each with the reason.
   ARRAY(SELECT format('%s: %s', s.name, coalesce(s.problem,
@@ -137,7 +136,7 @@ SELECT now() AS at,
       ("venturi".waits_for(w.oldest)).reason)
     FROM (
       SELECT r.kind, r.lane, count(*) AS jobs, min(r.visible_at) AS since, (array_agg(r.id ORDER BY r.created_at, r.id))[1] AS oldest
-      FROM (SELECT l.* FROM "venturi".live l ORDER BY l.id LIMIT 50000) r
+      FROM (SELECT l.* FROM "venturi".live l ORDER BY l.id LIMIT 25000) r
       WHERE r.state = -1 AND r.lane IS NOT NULL GROUP BY r.kind, r.lane) w
     WHERE w.since < now() - interval '10 minutes'
       AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = w.kind AND s.paused_at IS NOT NULL)

@@ -16,7 +16,12 @@ use crate::driver::block_on;
 impl crate::r#async::Queue {
     #[doc = include_str!("docs/failures.md")]
     pub async fn failures(&self) -> Result<Failures, Error> {
-        calls::failures(&self.handle).await
+        self.failures_up_to(calls::FAILURES).await
+    }
+
+    #[doc = include_str!("docs/failures_up_to.md")]
+    pub async fn failures_up_to(&self, most: u32) -> Result<Failures, Error> {
+        calls::failures(&self.handle, most).await
     }
 
     #[doc = include_str!("docs/search.md")]
@@ -35,7 +40,12 @@ impl crate::r#async::Queue {
 impl crate::blocking::Queue {
     #[doc = include_str!("docs/failures.md")]
     pub fn failures(&self) -> Result<Failures, Error> {
-        block_on(calls::failures(&self.handle))
+        self.failures_up_to(calls::FAILURES)
+    }
+
+    #[doc = include_str!("docs/failures_up_to.md")]
+    pub fn failures_up_to(&self, most: u32) -> Result<Failures, Error> {
+        block_on(calls::failures(&self.handle, most))
     }
 
     #[doc = include_str!("docs/search.md")]

@@ -11,14 +11,14 @@ use crate::job::id::JobId;
 use crate::queue::runner::Runner;
 
 /// Each of these takes the server about 50 ms at most, so that a page of the dashboard is quick.
-const FAILURES: i32 = 5_000;
+pub(super) const FAILURES: u32 = 5_000;
 const SEARCHED_JOBS: i32 = 10_000;
 const SEARCHED_BYTES: i64 = 2_000_000;
 const CHILDREN: i32 = 50_000;
 const ENTRIES: u16 = 200;
 
-pub(super) async fn failures(queue: &impl Runner) -> Result<Failures, Error> {
-    queue.run(ListFailures(FAILURES)).await
+pub(super) async fn failures(queue: &impl Runner, most: u32) -> Result<Failures, Error> {
+    queue.run(ListFailures(i32::try_from(most.max(1)).unwrap_or(i32::MAX))).await
 }
 
 pub(super) async fn search(queue: &impl Runner, search: Search) -> Result<SearchPage, Error> {

@@ -100,9 +100,16 @@ impl Search {
         let start = if has_edge(first) { format!("(?:^|{gap})") } else { String::new() };
         let end =
             if has_edge(last) { format!(r"(?:$|[^{LETTERS}\\]|\\(?:$|[^u])|{OTHER_ESCAPE})") } else { String::new() };
-        let words: Vec<String> = words.iter().map(|word| word.chars().map(any_form).collect()).collect();
+        let words: Vec<String> = words.iter().map(|word| any_spelling(word)).collect();
         Ok(format!("{start}{}{end}", words.join(&format!("{gap}+"))))
     }
+}
+
+/// The capital of `ß` is `SS`, so both spellings fit.
+fn any_spelling(word: &str) -> String {
+    let word = word.replace(['ß', 'ẞ'], "ss").to_ascii_lowercase();
+    let parts: Vec<String> = word.split("ss").map(|part| part.chars().map(any_form).collect()).collect();
+    parts.join(&format!("(?:[sS][sS]|{})", any_form('ẞ')))
 }
 
 /// A character in each case. JSON may write it as an escape, unless it is ASCII.

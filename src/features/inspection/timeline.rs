@@ -7,6 +7,8 @@ use crate::job::filter::Cursor;
 use crate::job::journal::JournalEvent;
 use crate::job::wait::Wait;
 
+const BEGINS_AGAIN: &str = "the job begins again, so any earlier steps and signals are deleted";
+
 /// One page of what a job has done and waited for.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -43,7 +45,7 @@ pub struct ChildCounts {
 pub enum SpanKind {
     /// A run, from its claim to its end.
     Run,
-    /// A step that has succeeded. It begins with its run, or with the end of the step before it, even if the two ran side by side.
+    /// A step that has succeeded. If its worker has not stored its beginning, it begins with its run or with the end of the step before it.
     Step,
     /// A failed attempt of a `step_with`. The note is its error. The error of a plain step is that of its run.
     FailedAttempt,
@@ -53,7 +55,7 @@ pub enum SpanKind {
     Signal,
     /// The time from a pause or a failure until the next run is claimed.
     Wait,
-    /// Something that a caller did, such as a requeue.
+    /// Something that a caller did, such as a requeue, or the end of a job whose lease has expired.
     Event,
 }
 
@@ -99,6 +101,9 @@ pub(crate) struct Entry {
     /// The step that venturi has written it for.
     pub(super) part_of: Option<String>,
     pub(super) error: Option<String>,
+    pub(super) step_began: Option<SystemTime>,
+    /// The job's final status, if a recovery has ended it.
+    pub(super) ended_as: Option<JournalEvent>,
     pub(super) run_began: Option<SystemTime>,
     /// The next claim, or else the job's end, or else the present.
     pub(super) wait_ended: Option<SystemTime>,
@@ -108,14 +113,17 @@ pub(crate) struct Entry {
 
 /// The first `seen` entries were on the page before.
 pub(super) fn spans(entries: &[Entry], seen: usize) -> Vec<Span> {
-    let (mut spans, mut last_step) = (Vec::new(), None);
+    let (mut spans, mut last_step, mut last_event) = (Vec::new(), None, None);
     for (nth, entry) in entries.iter().enumerate() {
-        let step_began = last_step.filter(|(run, _)| *run == entry.run_count).map(|(_, at)| at).or(entry.run_began);
+        let step_before = last_step.filter(|(run, _)| *run == entry.run_count).map(|(_, at)| at);
+        let step_began = entry.step_began.or(step_before).or(entry.run_began);
+        let event_before = std::mem::replace(&mut last_event, entry.event);
         if matches!(entry.event, Some(JournalEvent::Step | JournalEvent::Children)) {
             last_step = Some((entry.run_count, entry.at));
         }
         if nth >= seen {
-            spans.extend(entry.span(step_began));
+            spans.extend(entry.span(step_began, event_before));
+            spans.extend(entry.ended_as.map(|end| Span { event: Some(end), ..entry.instant(SpanKind::Event) }));
             spans.extend(entry.wait(entries.get(nth + 1..).unwrap_or_default()));
         }
     }
@@ -144,7 +152,7 @@ impl Entry {
         Span { began_at, duration: between(began_at, Some(self.at)), ..self.instant(kind) }
     }
 
-    fn span(&self, step_began: Option<SystemTime>) -> Option<Span> {
+    fn span(&self, step_began: Option<SystemTime>, event_before: Option<JournalEvent>) -> Option<Span> {
         let (note, result) = (self.note.clone(), self.result.clone());
         Some(match self.event {
             // The other parts only steer a replay.
@@ -160,6 +168,10 @@ impl Entry {
                 Span { name: note, note: count, ..self.since(SpanKind::Children, step_began) }
             }
             Some(JournalEvent::Signal) => Span { name: note, result, ..self.instant(SpanKind::Signal) },
+            Some(JournalEvent::Requeued) if event_before == Some(JournalEvent::Completed) => {
+                let note = Some(note.map_or(BEGINS_AGAIN.to_owned(), |by| format!("{by}; {BEGINS_AGAIN}")));
+                Span { note, ..self.instant(SpanKind::Event) }
+            }
             _ if self.claimed_by.is_none() => Span { note, ..self.instant(SpanKind::Event) },
             event => Span {
                 is_open: event.is_none(),
@@ -234,7 +246,7 @@ impl fmt::Display for Span {
         let waits = Vec::from_iter(self.waits.iter().map(|it| format!("{} {:?}", it.cause.as_str(), it.name)));
         match (self.kind, &self.name) {
             (SpanKind::Run, _) => write!(f, "run {}", self.run_count),
-            (SpanKind::Wait, _) if !waits.is_empty() => write!(f, "wait for {}", waits.join(" or ")),
+            (SpanKind::Wait, _) if !waits.is_empty() => write!(f, "wait for {}", waits.join(", ")),
             (SpanKind::Wait, _) if self.event == Some(JournalEvent::Paused) => f.write_str("pause"),
             (SpanKind::Wait, _) => f.write_str("wait for the retry"),
             (kind, Some(name)) => write!(f, "{} {name:?}", kind.as_str()),

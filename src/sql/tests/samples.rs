@@ -222,7 +222,13 @@ fn workflows() -> Vec<Statement> {
         ReadSteps { job: 1, after: 0 }.into(),
         StoreSteps {
             worker: ME.into(),
-            steps: vec![StepResult { id, name: "s".into(), result: Some(json("1")), part_of: None }],
+            steps: vec![StepResult {
+                id,
+                name: "s".into(),
+                result: Some(json("1")),
+                part_of: None,
+                began_at: Some(UNIX_EPOCH),
+            }],
         }
         .into(),
         SendSignalInside { signal: signal.clone(), notifies: true }.into(),

@@ -36,7 +36,7 @@ fn ask(world: &mut World, job: i64) -> Answer<Verdict> {
 fn after(seconds: u64, world: &mut World, answer: &mut Answer<Verdict>) -> Poll<Option<CancelReason>> {
     world.run_until(world.time + S(seconds));
     Pin::new(answer).poll(&mut Context::from_waker(Waker::noop())).map(|verdict| match verdict.unwrap() {
-        Verdict::Begin => None,
+        Verdict::Begin(_) => None,
         Verdict::End(reason) => Some(reason),
         Verdict::Unconfirmed => panic!("only for a step in a transaction"),
     })

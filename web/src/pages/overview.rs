@@ -96,15 +96,17 @@ impl Overview {
         for kind in workers.flat_map(|it| it.kinds).map(|it| it.kind).chain(by_kind.keys().cloned()) {
             stats.kinds.entry(kind).or_default();
         }
-        let (failures, unserved) = (queue.failures().await?, queue.unserved_kinds().await?);
+        let (failures, unserved) = (queue.failures_up_to(MOST).await?, queue.unserved_kinds().await?);
         Ok(Self { period, stats, runs: by_kind, failures, unserved })
     }
 
     /// The number of retrying jobs, of one kind or of all. `None` means that there are none.
     fn retrying(&self, kind: Option<&str>) -> Option<String> {
-        let groups = self.failures.groups.iter().filter(|it| !it.is_dead && kind.is_none_or(|kind| it.kind == kind));
-        let (jobs, is_exact) = groups.map(|it| (it.jobs, it.is_exact)).reduce(|a, b| (a.0 + b.0, a.1 && b.1))?;
-        Some(count(jobs, if is_exact { u64::MAX } else { 0 }))
+        let groups = || self.failures.groups.iter().filter(|it| !it.is_dead);
+        let jobs: u64 = groups().filter(|it| kind.is_none_or(|kind| it.kind == kind)).map(|it| it.jobs).sum();
+        // The jobs of other kinds may have used up the limit.
+        let is_exact = groups().all(|it| it.is_exact);
+        (jobs > 0 || !is_exact).then(|| count(jobs, if is_exact { u64::MAX } else { 0 }))
     }
 
     fn row(&self, access: &Access, kind: &str, it: &KindStats) -> Markup {

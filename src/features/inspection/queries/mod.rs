@@ -124,6 +124,8 @@ fn entry(row: &Row) -> Result<Entry, ReadError> {
         waits: waits(row, None)?,
         part_of: get(row, "part_of")?,
         error: get(row, "error")?,
+        step_began: get(row, "step_began")?,
+        ended_as: get::<Option<i16>>(row, "ended_as")?.map(event).transpose()?,
         run_began: get(row, "run_began")?,
         wait_ended: get(row, "wait_ended")?,
         still_waits: get(row, "still_waits")?,

@@ -5,21 +5,21 @@
 -- Locks: none.  Index: journal_pkey, journal_run, live_pkey, finished_pkey.
 WITH job AS MATERIALIZED (
   SELECT l.run_count, NULL::smallint AS outcome, clock_timestamp() AS at, l.claimed_at, l.claimed_by, NULL::text AS note,
-    NULL::json AS attachment, l.state < 2 AS is_pending
+    NULL::json AS attachment, l.state < 2 AS is_pending, NULL::smallint AS status
   FROM {schema}.live l WHERE l.id = $1::bigint
   UNION ALL
-  SELECT f.run_count, f.outcome, f.finished_at, f.claimed_at, f.claimed_by, f.note, f.attachment, false
+  SELECT f.run_count, f.outcome, f.finished_at, f.claimed_at, f.claimed_by, f.note, f.attachment, false, f.status
   FROM {schema}.finished f WHERE f.id = $1::bigint
   ORDER BY outcome NULLS FIRST LIMIT 1),
 entry AS MATERIALIZED (
-  (SELECT e.id AS entry, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of
+  (SELECT e.id AS entry, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of, e.claimed_at
    FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id <= $2::bigint AND e.event IN (13, 15)
    ORDER BY e.job_id DESC, e.id DESC LIMIT 1)
   UNION ALL
-  (SELECT e.id, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of
+  (SELECT e.id, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of, e.claimed_at
    FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id > $2::bigint ORDER BY e.job_id, e.id LIMIT $3::int)
   UNION ALL
-  SELECT NULL, j.run_count, j.outcome, j.at, j.claimed_by, j.note, j.attachment, NULL, NULL FROM job j WHERE NOT j.is_pending
+  SELECT NULL, j.run_count, j.outcome, j.at, j.claimed_by, j.note, j.attachment, NULL, NULL, NULL FROM job j WHERE NOT j.is_pending
   ORDER BY entry LIMIT $3::int),
 run AS MATERIALIZED (
   SELECT r.run_no, coalesce((
@@ -30,6 +30,7 @@ run AS MATERIALIZED (
 SELECT e.entry, e.run_no, e.event, e.at, e.claimed_by, left(e.note, 2000) AS note, e.waits, e.part_of,
   CASE WHEN e.part_of IS NULL THEN left(e.attachment::text, 2000) END AS result,
   CASE WHEN e.part_of IS NOT NULL AND e.attachment::text ^@ '{"failed"' THEN left(e.attachment -> 'failed' ->> 2, 2000) END AS error,
+  CASE WHEN e.event = 13 THEN e.claimed_at END AS step_began, CASE WHEN e.entry IS NULL THEN nullif(j.status, j.outcome) END AS ended_as,
   own.claimed_at AS run_began, CASE WHEN e.run_no < j.run_count THEN next.claimed_at ELSE j.at END AS wait_ended,
   e.run_no = j.run_count AND j.is_pending AS still_waits
 FROM entry e

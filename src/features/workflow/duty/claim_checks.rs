@@ -91,17 +91,17 @@ impl ClaimChecks {
             ClaimState::Lost => Verdict::End(CancelReason::ClaimLost),
             ClaimState::Cancelled => Verdict::End(CancelReason::Requested),
             // The reply may be old, so the lease counts from the question.
-            ClaimState::Held(lease) if cx.now < later(sent_at, seconds(lease)) => Verdict::Begin,
+            ClaimState::Held { lease, at } if cx.now < later(sent_at, seconds(lease)) => Verdict::Begin(at),
             // If the job is recovered meanwhile, the work is rolled back.
-            ClaimState::Held(lease) if check.in_transaction && lease <= 0.0 => Verdict::Begin,
+            ClaimState::Held { lease, at } if check.in_transaction && lease <= 0.0 => Verdict::Begin(at),
             // A renewal may never succeed, and the worker waits for its threads.
-            ClaimState::Held(_) if !cx.is_running() => Verdict::End(CancelReason::Shutdown),
+            ClaimState::Held { .. } if !cx.is_running() => Verdict::End(CancelReason::Shutdown),
             // Another worker may recover the job at any moment.
-            ClaimState::Held(_) if cx.rules.config.renew_leases => {
+            ClaimState::Held { .. } if cx.rules.config.renew_leases => {
                 cx.out.notice(Notice::RenewalWanted);
                 return self.waiting.push(Check { not_before: Timer::at(cx.after(CHECK_AGAIN)), ..check });
             }
-            ClaimState::Held(_) => Verdict::End(CancelReason::ClaimLost),
+            ClaimState::Held { .. } => Verdict::End(CancelReason::ClaimLost),
         };
         check.sender.send(Ok(verdict));
     }

@@ -1,13 +1,15 @@
 -- check_claims: do these runs still have their jobs? A run asks before it begins a step.
 --   $1 worker text  $2 ids bigint[]  $3 runs int[] (run_count as claimed)
--- Rows: one per run, in the order of the input: cancelled bool; lease float8, the seconds that are left (NULL: the claim is lost).
+-- Rows: one per run, in the order of the input: cancelled bool; lease float8, the seconds that are left (NULL: the claim is lost);
+--   at timestamptz, which counts as the beginning of the step.
 -- Locks: none.  Index: live_pkey, wake_pkey.
 -- Trap: this also runs in handlers' transactions, without our session settings. OFFSET 0 makes it a look-up for each id.
 SELECT l.cancel_requested_at IS NOT NULL OR (
     -- A cancel has met a lock on the job.
     SELECT true FROM {schema}.wake w, generate_series(1, (SELECT 1)) in_order
     WHERE w.job_id BETWEEN r.id AND r.id AND w.cancels > false ORDER BY w.job_id LIMIT 1) IS NOT NULL AS cancelled,
-  extract(epoch FROM l.claim_expires_at)::float8 - extract(epoch FROM clock_timestamp())::float8 AS lease
+  extract(epoch FROM l.claim_expires_at)::float8 - extract(epoch FROM clock_timestamp())::float8 AS lease,
+  statement_timestamp() AS at
 FROM unnest($2::bigint[], $3::int[]) WITH ORDINALITY r (id, run_count, nth)
 LEFT JOIN LATERAL (
   SELECT l.cancel_requested_at, l.claim_expires_at

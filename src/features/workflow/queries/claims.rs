@@ -1,6 +1,7 @@
 //! The check of a claim before a step.
 
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use crate::job::id::RunId;
 use crate::sql::prelude::*;
@@ -15,8 +16,12 @@ pub(crate) struct CheckClaims {
 /// A run's claim, as the server sees it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ClaimState {
-    /// With the seconds that are left of the lease. They are negative if it has expired.
-    Held(f64),
+    Held {
+        /// The seconds that are left. They are negative if the lease has expired.
+        lease: f64,
+        /// The server's time.
+        at: SystemTime,
+    },
     Cancelled,
     Lost,
 }
@@ -36,7 +41,7 @@ impl Operation for CheckClaims {
             Ok(match (get(row, "lease")?, get(row, "cancelled")?) {
                 (None, _) => ClaimState::Lost,
                 (Some(_), true) => ClaimState::Cancelled,
-                (Some(lease), false) => ClaimState::Held(lease),
+                (Some(lease), false) => ClaimState::Held { lease, at: get(row, "at")? },
             })
         })
     }

@@ -9,6 +9,7 @@ use crate::connection::batch_size::PORTION;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
 use crate::job::wait::Wait;
+use crate::sql::param::Stamp;
 use crate::sql::prelude::*;
 use crate::sql::rows::waits;
 use crate::text::Json;
@@ -78,6 +79,7 @@ pub(crate) struct StepResult {
     pub(crate) result: Option<Json>,
     /// The step that it belongs to, if it is not the handler's.
     pub(crate) part_of: Option<Arc<str>>,
+    pub(crate) began_at: Option<SystemTime>,
 }
 
 #[derive(Clone, Debug)]
@@ -115,6 +117,7 @@ impl Operation for StoreSteps {
             column(&steps, |step| &*step.name),
             column(&steps, |step| step.result.as_deref().map(AsJson)),
             column(&steps, |step| step.part_of.as_deref()),
+            column(&steps, |step| step.began_at.map(Stamp::from)),
         ]
     }
 

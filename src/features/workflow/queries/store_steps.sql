@@ -1,6 +1,7 @@
 -- store_steps: store the results of steps, if their runs still have their jobs. It may be sent again.
 --   $1 worker text  $2 ids bigint[]  $3 runs int[] (run_count as claimed)  $4 names text[]
 --   $5 results json[] (NULL: a wait for the signal of this name has ended without one)  $6 parts_of text[]
+--   $7 began timestamptz[] (from check_claims, or NULL)
 -- Rows: one per step, in the order of the input: answer, result, xid (of this transaction)
 --   0 stored
 --   1 there already: `result` is what was stored, by an earlier attempt or, for the end of a wait, by the sender of the signal
@@ -9,7 +10,8 @@
 -- Locks: FOR KEY SHARE on the jobs, which lets renewals pass. It waits for a transaction that stores the same name.
 -- Index: live_pkey, journal_step.
 WITH asked AS MATERIALIZED (
-  SELECT * FROM unnest($2::bigint[], $3::int[], $4::text[], $5::json[], $6::text[]) WITH ORDINALITY a (id, run, name, result, part_of, nth)),
+  SELECT * FROM unnest($2::bigint[], $3::int[], $4::text[], $5::json[], $6::text[], $7::timestamptz[])
+    WITH ORDINALITY a (id, run, name, result, part_of, began, nth)),
 held AS MATERIALIZED (
   SELECT a.*
   FROM asked a
@@ -18,8 +20,8 @@ held AS MATERIALIZED (
     WHERE l.id = a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = 2
     FOR KEY SHARE) l),
 stored AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, at, note, attachment, part_of)
-  SELECT h.id, h.run, CASE WHEN h.result IS NULL THEN 14 ELSE 13 END, statement_timestamp(), h.name, h.result, h.part_of
+  INSERT INTO {schema}.journal (job_id, run_no, event, at, note, attachment, part_of, claimed_at)
+  SELECT h.id, h.run, CASE WHEN h.result IS NULL THEN 14 ELSE 13 END, statement_timestamp(), h.name, h.result, h.part_of, h.began
   FROM held h ORDER BY h.id, h.name
   ON CONFLICT DO NOTHING
   RETURNING job_id, note, event = 14 AS is_signal)

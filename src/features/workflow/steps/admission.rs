@@ -67,7 +67,7 @@ impl Step {
     pub(crate) fn checked_in_transaction(&self, states: &[ClaimState]) -> Result<(), TaskError> {
         match states.first() {
             // An expired lease does no harm. If the job is recovered meanwhile, the work is rolled back.
-            Some(ClaimState::Held(_)) => Ok(()),
+            Some(ClaimState::Held { .. }) => Ok(()),
             Some(ClaimState::Cancelled) => Err(self.refuse(CancelReason::Requested)),
             Some(ClaimState::Lost) | None => Err(self.refuse(CancelReason::ClaimLost)),
         }
@@ -84,11 +84,13 @@ impl Step {
     pub(crate) fn admit(&self, checked: Result<Verdict, Error>) -> Result<Result<Running<'_>, CancelReason>, Error> {
         // The run may have been told to end during the check.
         let verdict = self.reason_to_end().map_or(checked, |reason| Ok(Verdict::End(reason)))?;
-        if let Verdict::End(reason) = verdict {
-            return Ok(Err(reason));
+        match verdict {
+            Verdict::End(reason) => return Ok(Err(reason)),
+            Verdict::Begin(at) => _ = self.began_at.set(at),
+            Verdict::Unconfirmed => {}
         }
         self.steps.state().admission.running.insert(Arc::clone(&self.name), None);
-        Ok(Ok(Running { steps: &self.steps, name: &self.name, is_confirmed: verdict == Verdict::Begin }))
+        Ok(Ok(Running { steps: &self.steps, name: &self.name, is_confirmed: verdict != Verdict::Unconfirmed }))
     }
 
     /// Ends the run, whatever the handler makes of this error.

@@ -178,7 +178,7 @@ fn note(waits: &[Wait]) -> String {
         _ => {
             let each: Vec<String> =
                 waits.iter().map(|wait| format!("{} {:?}", wait.cause.as_str(), wait.name)).collect();
-            format!("waits for the first of {}", each.join(", "))
+            format!("waits for several things ({})", each.join(", "))
         }
     }
 }

@@ -13,7 +13,8 @@ mod reading;
 pub(crate) mod waits;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
+use std::time::SystemTime;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -94,7 +95,7 @@ impl Steps {
         if !self.state().used.insert(name.to_owned()) {
             return Err(used_twice(name));
         }
-        Ok(Step { steps: self.clone(), name: name.into(), ticket: None })
+        Ok(Step { steps: self.clone(), name: name.into(), ticket: None, began_at: OnceLock::new() })
     }
 
     pub(crate) fn has_children(&self) -> bool {
@@ -116,6 +117,8 @@ pub(crate) struct Step {
     pub(crate) name: Arc<str>,
     /// Only a future has one, because only it may be dropped by another step's end.
     ticket: Option<Ticket>,
+    /// When the server let its work begin.
+    began_at: OnceLock<SystemTime>,
 }
 
 impl Step {
@@ -164,7 +167,8 @@ impl Step {
     /// This step with its result, as it is stored. `None` means that the job has stopped waiting for a signal.
     pub(crate) fn entry(&self, result: Option<Json>) -> StepResult {
         self.steps.state().past.add_own(result.as_ref());
-        StepResult { id: self.steps.0.facts.id, name: Arc::clone(&self.name), result, part_of: None }
+        let (id, began_at) = (self.steps.0.facts.id, self.began_at.get().copied());
+        StepResult { id, name: Arc::clone(&self.name), result, part_of: None, began_at }
     }
 
     /// An entry that belongs to the step with this name.
@@ -172,7 +176,13 @@ impl Step {
         let (id, json) = (self.steps.0.facts.id, part.encode()?);
         let name = format!("{of} ({}, run {})", part.label(), id.run).into();
         self.steps.state().past.add_own_part(of, part, &json);
-        Ok(StepResult { id, name, result: Some(json), part_of: Some(of.into()) })
+        Ok(StepResult {
+            id,
+            name,
+            result: Some(json),
+            part_of: Some(of.into()),
+            began_at: self.began_at.get().copied(),
+        })
     }
 
     pub(crate) fn store(&self, step: StepResult) -> Answer<StepAnswer> {

@@ -91,7 +91,9 @@ impl Server {
     fn claim_state(&self, id: RunId, worker: &str) -> ClaimState {
         match self.live.get(&id.job).filter(|row| row.is_of(id.run, worker)) {
             Some(row) if row.cancel_requested => ClaimState::Cancelled,
-            Some(Row { state: State::Claimed { expires, .. }, .. }) => ClaimState::Held(seconds_to(*expires, self.now)),
+            Some(Row { state: State::Claimed { expires, .. }, .. }) => {
+                ClaimState::Held { lease: seconds_to(*expires, self.now), at: std::time::UNIX_EPOCH + self.now }
+            }
             _ => ClaimState::Lost,
         }
     }
