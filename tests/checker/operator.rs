@@ -174,6 +174,18 @@ pub(super) fn hold_snapshot(stage: &mut Stage<'_>) -> Outcomes {
     Ok(block_on(client.batch_execute("SET application_name = holder; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT"))?)
 }
 
+/// The rows are never committed. Like deleted ones, they are invisible and stay in the index.
+pub(super) fn litter(stage: &mut Stage<'_>, rows: u32) -> Outcomes {
+    // An old job may wait for 20 full searches.
+    stage.beat *= 1 + rows / 250_000;
+    let insert = format!(
+        "SET application_name = holder; SET session_replication_role = replica; BEGIN;
+         INSERT INTO venturi.live (id, kind, created_at)
+         SELECT -n, (n % 2)::text, now() - ({rows} - n) * interval '2 ms' FROM generate_series(1, {rows}) n"
+    );
+    Ok(block_on(stage.holder.insert(stage.site.connect()?).batch_execute(&insert))?)
+}
+
 /// Runs VACUUM or ANALYZE on each table of the queue.
 pub(super) fn maintain(stage: &Stage<'_>, command: &str) -> Outcomes {
     let client = stage.site.connect()?;

@@ -122,6 +122,7 @@ impl Play<'_> {
             Action::CutReply(nth) => crew.nth(nth).proxy.cut_next_reply(),
             Action::LockRows(each, time) => operator::lock_rows(stage, each, time)?,
             Action::HoldSnapshot => operator::hold_snapshot(stage)?,
+            Action::Litter(rows) => operator::litter(stage, rows)?,
             Action::Vacuum => operator::maintain(stage, "VACUUM")?,
             Action::Analyze => operator::maintain(stage, "ANALYZE")?,
         }

@@ -26,6 +26,8 @@ pub(super) struct Stage<'a> {
     pub(super) slots: SharedSlots,
     /// The session that holds a snapshot.
     pub(super) holder: Option<tokio_postgres::Client>,
+    /// The least time of a beat.
+    pub(super) beat: Duration,
     // The database is dropped last.
     pub(super) site: Site<'a>,
 }
@@ -47,6 +49,7 @@ impl<'a> Stage<'a> {
             queue,
             slots: SharedSlots::new(setup.shared_slots),
             holder: None,
+            beat: BEAT,
             site,
         })
     }
@@ -66,7 +69,7 @@ impl<'a> Stage<'a> {
     /// A beat takes some time. Then it lasts until all workers are connected, and until the server has ended each
     /// transaction that was open. So nobody has waited for a reply or a lock throughout a beat.
     pub(super) fn beat(&self) -> Outcomes {
-        thread::sleep(BEAT);
+        thread::sleep(self.beat);
         self.await_workers()?;
         self.await_transactions(false)
     }

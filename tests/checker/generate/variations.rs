@@ -8,7 +8,9 @@ impl Generator {
         self.add_workflows(workload);
         workload.actions.iter_mut().for_each(|action| self.vary_action(action));
         if self.uses(F::HeldSnapshots, 100) {
-            workload.actions.insert(self.below(workload.actions.len() / 2), Action::HoldSnapshot);
+            let rows = self.pick(&[0, 50_000, 50_000, 400_000]);
+            let action = if rows == 0 { Action::HoldSnapshot } else { Action::Litter(rows) };
+            workload.actions.insert(self.below(workload.actions.len() / 2), action);
         }
         workload.setup.renamed = self.uses(F::FormerNames, 100);
         // A killed program would take all workers with it that share its slots.

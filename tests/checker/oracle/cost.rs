@@ -31,7 +31,11 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     let passed = history.tasks.len() / 4;
     let units = work(history, since) + (news + passed + START * history.workers.len()) as f64 + looks(history, since);
     // Claims must step over the index entries that a snapshot keeps.
-    let buffers = if history.has(|it| *it == Action::HoldSnapshot) { f64::INFINITY } else { EACH.buffers };
+    let buffers = if history.has(|it| matches!(it, Action::HoldSnapshot | Action::Litter(_))) {
+        f64::INFINITY
+    } else {
+        EACH.buffers
+    };
     let reads = units + lanes_without_runs(history) / 2.0;
     let counts = [
         (Check::Statements, cost.statements, EACH.statements * units),
