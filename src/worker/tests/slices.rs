@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::dice::Dice;
+use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::job::batch::Batch;
 use crate::job::filter::Cleanup;
+use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::worker::drain::Drain;
 use crate::worker::kinds::KindRule;
@@ -164,6 +166,31 @@ fn claims_step_over_the_deleted_rows_of_kinds_and_priorities_that_have_no_jobs()
     world.run_until(S(20));
     assert_eq!(world.nodes[0].events(|event| matches!(event, Event::StatementFailed { .. })), 0);
     assert!(world.all_finished() && world.nodes[0].sent("claim_from") > 100);
+}
+
+#[test]
+fn a_new_worker_finds_lanes_soon_and_then_makes_few_slow_polls() {
+    let mut world = held(1);
+    world.add(Config { poll_max: S(1_000), ..config(16) }, vec![kind("a")]);
+    for nth in 0..400 {
+        world.at(ms(100 * nth), |world| {
+            world.server.enqueue_new(&NewJob { lane: Some("x".into()), ..new_job("a") });
+            world.announce("a", Duration::ZERO);
+        });
+        // Another worker has taken this job, so the claim comes back empty.
+        world.at(ms(100 * nth + 50), |world| world.announce("a", Duration::ZERO));
+    }
+    world.at(S(39), |world| {
+        let id = world.enqueue("a", Priority::Normal, Duration::ZERO);
+        world.server.locked.insert(id);
+    });
+    world.at(S(55), |world| world.server.locked.clear());
+    world.run_until(S(70));
+    assert!(world.all_finished());
+    let in_lanes = world.server.finished.values().map(|(row, _)| row).filter(|row| row.lane.is_some());
+    let mut waits = Vec::from_iter(in_lanes.map(|row| row.claimed - row.visible));
+    waits.sort();
+    assert!(waits[300] < ms(50) && waits[399] < 10 * SEARCH, "{:?}, {:?}", waits[300], waits[399]);
 }
 
 #[test]

@@ -137,7 +137,8 @@ impl Server {
         let cursor = serde_json::to_string(&reached).ok();
         let limited = claim.kinds.iter().any(|kind| self.has_limits(kind));
         let jobs = found.into_iter().map(|(_, _, (_, _, id))| id).collect();
-        (jobs, LanesReply { free_in, busy, limited, served, cursor, ..LanesReply::default() })
+        let took = Some(self.full_look).filter(|took| *took > 0.001 && !round.bounded);
+        (jobs, LanesReply { free_in, busy, limited, served, cursor, took, ..LanesReply::default() })
     }
 
     fn ready_in_lanes(&self, claim: &Claim, kind: &str, priority: Priority) -> BTreeMap<String, Ready> {
