@@ -195,7 +195,7 @@ fn failures_are_grouped_by_their_errors_and_a_filter_reaches_one_group() {
         assert_eq!((&*groups[0].pattern, groups[0].jobs, groups[0].newest), ("order # is #% gone", 3, step));
         assert_eq!(site.ids(groups[0].filter()), [first, second, step]);
         let few = ask!(site, failures_up_to(0)).unwrap();
-        assert!(!few.is_complete && (1..4).contains(&few.groups.len()), "{few:#?}");
+        assert!(!few.is_complete && !few.has_all_retrying && (1..4).contains(&few.groups.len()), "{few:#?}");
         for job in [longer, unavailable, dead, silent] {
             let group = groups.iter().find(|it| it.newest == job).unwrap();
             assert_eq!((site.ids(group.filter()), group.is_dead), (vec![job], job >= dead), "{group:?}");
@@ -239,6 +239,9 @@ fn a_search_finds_whole_words_in_keys_lanes_and_payloads() {
             (r#""Straße""#, "STRASSE"),
             (r#""Ma\u00dfstab""#, "massstab"),
             (r#""Grüsse""#, "grüße"),
+            (r#""asßb""#, "asßb"),
+            (r#""ışık \u0130stanbul""#, "IŞIK istanbul"),
+            (r#""33×44\u00f755""#, "33 44 55"),
             (r#""заказ\u2014 8\u2026""#, "ЗАКАЗ 8"),
         ] {
             let job = site.store(payload);
@@ -357,8 +360,20 @@ fn a_timeline_shows_an_end_by_recovery_and_says_that_a_requeue_has_deleted_steps
         ));
         site.queue.cancel(lost).unwrap();
         site.queue.recover_stale().unwrap();
-        let outcomes = Vec::from_iter(site.timeline(lost).spans.iter().map(venturi::Span::outcome));
-        assert_eq!(outcomes, ["stale-recovered", "cancel-requested", "cancelled"]);
+        let outcomes = |job| Vec::from_iter(site.timeline(job).spans.iter().map(venturi::Span::outcome));
+        assert_eq!(outcomes(lost), ["stale-recovered", "cancel-requested", "cancelled"]);
+        site.queue.requeue(lost).unwrap();
+        assert_eq!(outcomes(lost), ["stale-recovered", "cancel-requested", "cancelled", "requeued"]);
+
+        // The first page ends with the pause.
+        let job = site.queue.enqueue(Order::Pauses).unwrap().id;
+        site.sql(&format!(
+            "INSERT INTO {{schema}}.journal (job_id, run_no, event) SELECT {job}, 0, 10 FROM generate_series(1, 199)"
+        ));
+        site.drain();
+        site.queue.cancel(job).unwrap();
+        site.queue.requeue(job).unwrap();
+        assert_eq!(outcomes(job)[199..], ["paused", "over"]);
     });
 }
 
@@ -372,6 +387,8 @@ impl r#async::Handler<()> for Joined {
             r#async::Steps::step(context, name, async move || Ok(_ = smol::Timer::after(WORK * times).await))
         };
         futures_lite::future::try_zip(step("quick", 3), step("slow", 4)).await?;
+        smol::Timer::after(WORK).await;
+        r#async::Steps::children(context, "none", Vec::<Self>::new()).await?;
         Ok(Outcome::completed())
     }
 }
@@ -386,6 +403,8 @@ fn steps_that_run_side_by_side_have_their_own_durations() {
         let took = |name| spans.iter().find(|it| it.name.as_deref() == name).unwrap().duration.unwrap();
         let [run, quick, slow] = [None, Some("quick"), Some("slow")].map(took);
         assert!(quick >= 3 * WORK && slow >= 4 * WORK && run >= quick.max(slow), "{spans:#?}");
+        assert!(run >= slow + WORK + took(Some("none")), "{spans:#?}");
+        assert!(spans.is_sorted_by_key(|it| it.began_at), "{spans:#?}");
     });
 }
 

@@ -40,7 +40,12 @@ pub(crate) enum HandlerRequest {
     /// Put this signal aside, because the handler can't read its value.
     RefuseSignal { name: Arc<str>, sender: AnswerSender<()> },
     /// Enqueue the children of a step.
-    StoreChildren { name: Arc<str>, jobs: Arc<Vec<NewJob>>, sender: AnswerSender<StepAnswer> },
+    StoreChildren {
+        name: Arc<str>,
+        jobs: Arc<Vec<NewJob>>,
+        began_at: Option<SystemTime>,
+        sender: AnswerSender<StepAnswer>,
+    },
     /// Read how the children with these ids have ended.
     Children { first: i64, last: i64, rest: bool, sender: AnswerSender<ChildrenPage> },
     /// The handler waits for another request while it has an open transaction.

@@ -1,7 +1,7 @@
 //! Calls that store a job with a dedup key or a once key: which of them share the next statement, and what its answers mean.
 //!
 //! While a caller decides how to merge its task with a pending job, other calls with the same key wait, because each
-//! would undo the other's decision. They wait for a short time only. A decision that comes too late is made again.
+//! would undo the other's decision. They wait for a short time only. A decision that comes too late is made again, in a longer turn.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -29,6 +29,9 @@ pub(crate) const MAX_KEYED: usize = 100;
 
 /// How long other calls with the key wait for a caller that decides.
 const TURN: Duration = Duration::from_millis(50);
+
+/// The same for a caller that decides again. So a slow `merge` does not lose each time.
+const LONG_TURN: Duration = Duration::from_secs(1);
 
 /// The first and the longest wait for another transaction that holds a key.
 const BUSY: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(100));
@@ -79,14 +82,21 @@ impl KeyedCall {
     }
 }
 
+/// A caller decides about a key.
+#[derive(Debug)]
+struct Turn {
+    until: Instant,
+    /// In a long turn, other decisions wait, too. A task is known by its deadline, which all its requests have.
+    only_for: Option<Instant>,
+}
+
 /// The waiting calls with dedup keys.
 #[derive(Debug)]
 pub(super) struct KeyedCalls {
     /// Differs between processes, so that those that want the same key don't try again at the same time.
     seed: u64,
     waiting: VecDeque<KeyedCall>,
-    /// Keys about which a caller is deciding, and until when other calls wait for it.
-    turns: BTreeMap<Key, Instant>,
+    turns: BTreeMap<Key, Turn>,
     /// Bytes that the calls hold. An estimate.
     bytes: usize,
     /// How many calls still go one by one, because the statement that they shared was refused.
@@ -126,12 +136,12 @@ impl KeyedCalls {
 
     pub(super) fn deadline(&self) -> Option<Instant> {
         let calls = self.waiting.iter().filter_map(|call| sooner(Some(call.deadline), call.retry_at)).min();
-        let turns = if self.waiting.is_empty() { None } else { self.turns.values().min().copied() };
+        let turns = if self.waiting.is_empty() { None } else { self.turns.values().map(|turn| turn.until).min() };
         sooner(calls, turns)
     }
 
     pub(super) fn pass_time(&mut self, now: Instant) {
-        self.turns.retain(|_, until| *until > now);
+        self.turns.retain(|_, turn| turn.until > now);
         for call in &mut self.waiting {
             call.retry_at.take_if(|at| *at <= now);
         }
@@ -161,7 +171,7 @@ impl KeyedCalls {
         let (mut calls, mut bytes) = (Vec::new(), 0);
         let (decided, others): (Vec<_>, Vec<_>) =
             mem::take(&mut self.waiting).into_iter().partition(KeyedCall::has_decided);
-        let (mut deciders, mut askers) = (BTreeSet::new(), BTreeSet::new());
+        let (mut deciders, mut askers, mut left_behind) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         for call in decided.into_iter().chain(others) {
             if call.is_chain() && call.retry_at.is_none() && !calls.is_empty() {
                 // Later calls wait, or the chain might never be first.
@@ -170,12 +180,13 @@ impl KeyedCalls {
             let fits = calls.len() < max_calls && (calls.is_empty() || bytes + call.weight() <= max_bytes);
             let goes = call.retry_at.is_none() && fits && {
                 let key = call.key();
+                let turn = self.turns.get(&key);
                 if !call.takes_turns() {
                     true
                 } else if call.has_decided() {
-                    deciders.insert(key)
+                    turn.and_then(|turn| turn.only_for).is_none_or(|task| task == call.deadline) && deciders.insert(key)
                 } else {
-                    (deciders.contains(&key) || !self.turns.contains_key(&key)) && askers.insert(key)
+                    (deciders.contains(&key) || turn.is_none()) && !left_behind.contains(&key) && askers.insert(key)
                 }
             };
             if goes {
@@ -183,6 +194,7 @@ impl KeyedCalls {
                 bytes += call.weight();
                 calls.push(call);
             } else {
+                left_behind.extend(call.has_decided().then(|| call.key()));
                 self.waiting.push_back(KeyedCall { held_up: true, ..call });
             }
         }
@@ -209,14 +221,21 @@ impl QueueEngine {
         for mut call in calls {
             let Some(first) = answers.next() else { break };
             let others = answers.by_ref().take(call.followers.len()).collect();
-            self.keyed.turns.remove(&call.key());
-            if let KeyedAnswer::Changed(Some(_)) = first {
-                self.keyed.turns.insert(call.key(), later(now, TURN));
-                // Otherwise each conflict with another process would add one more caller that decides.
-                if !deciding.insert(call.key()) {
-                    busy.push(KeyedCall { held_up: true, ..call });
-                    continue;
-                }
+            let is_changed = matches!(first, KeyedAnswer::Changed(Some(_)));
+            // Otherwise each conflict with another process would add one more caller that decides.
+            if is_changed && deciding.contains(&call.key()) {
+                busy.push(KeyedCall { held_up: true, ..call });
+                continue;
+            }
+            if call.has_decided() && (is_changed || matches!(first, KeyedAnswer::Busy)) {
+                deciding.insert(call.key());
+            }
+            if is_changed {
+                let only_for = call.has_decided().then_some(call.deadline);
+                let until = later(now, if only_for.is_some() { LONG_TURN } else { TURN });
+                self.keyed.turns.insert(call.key(), Turn { until, only_for });
+            } else if !deciding.contains(&call.key()) {
+                self.keyed.turns.remove(&call.key());
             }
             if let KeyedAnswer::Busy = first {
                 call.held_up = true;

@@ -2,6 +2,7 @@
 --   $1 worker text  $2 id bigint  $3 run int (run_count as claimed)  $4 name text   the step
 --   The jobs, as in enqueue: $5 kinds text[]  $6 priorities smallint[]  $7 payloads json[]  $8 dedup_keys text[] (not stored)
 --     $9 delays float8[]  $10 due timestamptz[]  $11 traces text[]  $12 start_within float8[]  $13 lanes text[]
+--   $14 began timestamptz (as store_steps)
 -- Rows: one: answer, result, xid (as store_steps), kinds text[] of the new jobs.
 -- Locks: as store_steps.  Index: live_pkey, journal_step.  Writes live, payload and journal.
 -- The result of the step has the lowest and the highest id of the children, and their number. Other jobs may have ids between them.
@@ -18,8 +19,8 @@ given AS MATERIALIZED (
               $13::text[])
     t (kind, priority, payload, dedup_key, delay, due, trace, start_within, lane)),
 stored AS (
-  INSERT INTO "venturi".journal (job_id, run_no, event, note, attachment)
-  SELECT h.id, h.run_count, 15, $4::text,
+  INSERT INTO "venturi".journal (job_id, run_no, event, note, claimed_at, attachment)
+  SELECT h.id, h.run_count, 15, $4::text, $14::timestamptz,
     (SELECT json_build_array(coalesce(min(g.id), 0), coalesce(max(g.id), 0), count(*)) FROM given g)
   FROM held h
   ON CONFLICT DO NOTHING

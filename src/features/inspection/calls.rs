@@ -17,6 +17,9 @@ const SEARCHED_BYTES: i64 = 2_000_000;
 const CHILDREN: i32 = 50_000;
 const ENTRIES: u16 = 200;
 
+/// The entries before and after a page, in all. They say how its first steps began and its last waits ended.
+const AROUND: i32 = 20;
+
 pub(super) async fn failures(queue: &impl Runner, most: u32) -> Result<Failures, Error> {
     queue.run(ListFailures(i32::try_from(most.max(1)).unwrap_or(i32::MAX))).await
 }
@@ -44,11 +47,13 @@ pub(super) async fn search(queue: &impl Runner, search: Search) -> Result<Search
 pub(super) async fn timeline(queue: &impl Runner, id: JobId, after: Option<Cursor>) -> Result<Timeline, Error> {
     let (job, most) = (id.get(), usize::from(ENTRIES));
     let from = after.map_or(Ok(0), |cursor| cursor.entry(job))?;
-    // The last step before the page says when the first step began. One more shows whether there is a next page.
-    let mut entries = queue.run(ReadTimeline { job, from, most: i32::from(ENTRIES) + 2 }).await?;
+    let entries = queue.run(ReadTimeline { job, from, most: i32::from(ENTRIES) + AROUND }).await?;
     let seen = entries.iter().take_while(|it| it.entry.is_some_and(|entry| entry <= from)).count();
     let last = entries.get(seen + most).and(entries.get(seen + most - 1)).and_then(|it| it.entry);
-    entries.truncate(seen + most);
     let children = queue.run(CountChildren { job, most: CHILDREN }).await?;
-    Ok(Timeline { spans: spans(&entries, seen), children, next: last.map(|entry| Cursor::behind(job, entry)) })
+    Ok(Timeline {
+        spans: spans(&entries, seen..seen + most),
+        children,
+        next: last.map(|entry| Cursor::behind(job, entry)),
+    })
 }

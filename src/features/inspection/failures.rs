@@ -17,6 +17,8 @@ pub struct Failures {
     pub groups: Vec<FailureGroup>,
     /// `false` means that there were too many jobs to read. Older ones may belong to other groups.
     pub is_complete: bool,
+    /// The same for retrying jobs alone.
+    pub has_all_retrying: bool,
 }
 
 /// The retrying or the dead jobs of one kind whose errors are alike.
@@ -60,7 +62,7 @@ impl FailureGroup {
 
 impl Failures {
     /// Joins the groups that have the same pattern.
-    pub(super) fn new(parts: Vec<FailureGroup>, is_complete: bool) -> Self {
+    pub(super) fn new(parts: Vec<FailureGroup>, is_complete: bool, has_all_retrying: bool) -> Self {
         let mut groups: BTreeMap<_, FailureGroup> = BTreeMap::new();
         for part in parts {
             let key = (part.is_dead, part.kind.clone(), part.pattern.clone());
@@ -68,6 +70,6 @@ impl Failures {
         }
         let mut groups = Vec::from_iter(groups.into_values());
         groups.sort_by_key(|group| Reverse(group.jobs));
-        Self { groups, is_complete }
+        Self { groups, is_complete, has_all_retrying }
     }
 }

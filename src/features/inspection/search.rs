@@ -12,11 +12,11 @@ use crate::limits::{DEFAULT_PAGE, MAX_PAGE};
 const LONGEST: usize = 1_000;
 
 /// The letters of scripts that have gaps between their words: Latin, Greek and Cyrillic.
-const LETTERS: &str = r"0-9A-Za-z\u00C0-\u052F";
+const LETTERS: &str = r"0-9A-Za-z\u00C0-\u00D6\u00D8-\u00F6\u00F8-\u052F";
 
 /// The escapes of JSON for all other characters.
 const OTHER_ESCAPE: &str =
-    r"\\u(?:00[0-9ABab]|05[3-9A-Fa-f]|0[6-9A-Fa-f][0-9A-Fa-f]|[1-9A-Fa-f][0-9A-Fa-f]{2})[0-9A-Fa-f]";
+    r"\\u(?:00[DFdf]7|(?:00[0-9ABab]|05[3-9A-Fa-f]|0[6-9A-Fa-f][0-9A-Fa-f]|[1-9A-Fa-f][0-9A-Fa-f]{2})[0-9A-Fa-f])";
 
 /// The text and the options of a [`search`](crate::blocking::Queue::search).
 ///
@@ -108,13 +108,18 @@ impl Search {
 /// The capital of `ß` is `SS`, so both spellings fit.
 fn any_spelling(word: &str) -> String {
     let word = word.replace(['ß', 'ẞ'], "ss").to_ascii_lowercase();
-    let parts: Vec<String> = word.split("ss").map(|part| part.chars().map(any_form).collect()).collect();
-    parts.join(&format!("(?:[sS][sS]|{})", any_form('ẞ')))
+    let double = format!("(?:[sS][sS]|{})", any_form('ẞ'));
+    let letters = |part: &str| String::from_iter(part.chars().map(any_form));
+    let doubles = |part: &str| Vec::from_iter(part.split("ss").map(letters)).join(&double);
+    Vec::from_iter(word.split("sss").map(doubles)).join(&format!("(?:{double}[sS]|[sS]{double})"))
 }
 
 /// A character in each case. JSON may write it as an escape, unless it is ASCII.
 fn any_form(letter: char) -> String {
-    if letter.is_ascii_alphanumeric() {
+    // Turkish pairs these in another way.
+    if "iIİı".contains(letter) {
+        return r"(?:[iI]|İ|ı|\\u013[01])".to_owned();
+    } else if letter.is_ascii_alphanumeric() {
         return format!("[{}{}]", letter.to_ascii_lowercase(), letter.to_ascii_uppercase());
     } else if letter.is_ascii() {
         return format!(r"\u{:04x}", u32::from(letter));

@@ -1,6 +1,7 @@
 //! The journal of a job as spans of time.
 
 use std::fmt;
+use std::ops::Range;
 use std::time::{Duration, SystemTime};
 
 use crate::job::filter::Cursor;
@@ -111,8 +112,8 @@ pub(crate) struct Entry {
     pub(super) still_waits: bool,
 }
 
-/// The first `seen` entries were on the page before.
-pub(super) fn spans(entries: &[Entry], seen: usize) -> Vec<Span> {
+/// The entries outside `page` are on other pages.
+pub(super) fn spans(entries: &[Entry], page: Range<usize>) -> Vec<Span> {
     let (mut spans, mut last_step, mut last_event) = (Vec::new(), None, None);
     for (nth, entry) in entries.iter().enumerate() {
         let step_before = last_step.filter(|(run, _)| *run == entry.run_count).map(|(_, at)| at);
@@ -121,13 +122,15 @@ pub(super) fn spans(entries: &[Entry], seen: usize) -> Vec<Span> {
         if matches!(entry.event, Some(JournalEvent::Step | JournalEvent::Children)) {
             last_step = Some((entry.run_count, entry.at));
         }
-        if nth >= seen {
+        if page.contains(&nth) {
+            let later = entries.get(nth + 1..).unwrap_or_default();
+            let end = entry.ended_as.or_else(|| entry.end_before_requeue(entries, later.first()));
             spans.extend(entry.span(step_began, event_before));
-            spans.extend(entry.ended_as.map(|end| Span { event: Some(end), ..entry.instant(SpanKind::Event) }));
-            spans.extend(entry.wait(entries.get(nth + 1..).unwrap_or_default()));
+            spans.extend(end.map(|end| Span { event: Some(end), ..entry.instant(SpanKind::Event) }));
+            spans.extend(entry.wait(later).filter(|_| end.is_none()));
         }
     }
-    spans.sort_by_key(|span| (span.run_count, span.kind != SpanKind::Run));
+    spans.sort_by_key(|span| (span.run_count, span.kind != SpanKind::Run, span.began_at));
     spans
 }
 
@@ -184,17 +187,17 @@ impl Entry {
         })
     }
 
+    /// The journal does not say as what a recovery has ended a job. It was cancelled if a caller had asked for that.
+    fn end_before_requeue(&self, all: &[Self], next: Option<&Self>) -> Option<JournalEvent> {
+        let has_ended = self.event? == JournalEvent::StaleRecovered && next?.event? == JournalEvent::Requeued;
+        let is_cancel = |it: &Self| it.run_count == self.run_count && it.event == Some(JournalEvent::CancelRequested);
+        has_ended.then(|| if all.iter().any(is_cancel) { JournalEvent::Cancelled } else { JournalEvent::Dead })
+    }
+
     fn wait(&self, later: &[Self]) -> Option<Span> {
         let before_next_run = || later.iter().take_while(|it| it.run_count == self.run_count);
         let next = |event| before_next_run().find(|it| it.event == Some(event));
-        let waits = match self.event? {
-            JournalEvent::Paused | JournalEvent::Retried => true,
-            // It may also have been the job's end.
-            JournalEvent::StaleRecovered => {
-                self.entry.is_some() && later.first().is_none_or(|it| it.event != Some(JournalEvent::Requeued))
-            }
-            _ => false,
-        };
+        let waits = matches!(self.event?, JournalEvent::Paused | JournalEvent::Retried | JournalEvent::StaleRecovered);
         let cancel = next(JournalEvent::Cancelled);
         waits.then(|| Span {
             is_open: self.still_waits && cancel.is_none(),

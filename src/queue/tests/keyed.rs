@@ -153,9 +153,30 @@ fn only_one_caller_decides_after_another_process_has_changed_the_job() {
     queue.notified();
     queue.reply(Reply::new::<EnqueueKeyed>(vec![changed(), changed()]));
     assert!(queue.answers.contains_key(&1) && !queue.answers.contains_key(&2) && queue.is_idle());
+    // That caller may take long now. Decisions of other tasks wait for it, too.
+    queue.pass(Duration::from_millis(900));
     queue.decide(3, "k");
+    assert!(queue.is_idle());
+    let Ok(Response::Keyed(KeyedResponse::Changed { until, .. })) = queue.answers[&1] else { panic!("it has lost") };
+    let Request::Keyed(again) = keyed("k", Some(Decision::Keep)) else { panic!("a keyed request") };
+    queue.tell(QueueInput::Call(4, Request::Keyed(KeyedRequest { until, ..again })));
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false)]));
     queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false), changed()]));
-    assert!(matches!(queue.answers[&2], Ok(Response::Keyed(KeyedResponse::Changed { .. }))));
+    assert!([2, 3, 4].iter().all(|call| queue.answers[call].is_ok()));
+}
+
+#[test]
+fn no_caller_begins_to_decide_while_a_decision_waits_for_another_process() {
+    let mut queue = TestQueue::ready();
+    queue.enqueue(9, 0.0);
+    queue.decide(1, "k");
+    queue.enqueue_keyed(2, "k");
+    queue.store();
+    queue.notified();
+    queue.reply(Reply::new::<EnqueueKeyed>(vec![KeyedAnswer::Busy, changed()]));
+    assert!(!queue.answers.contains_key(&2) && queue.is_idle());
+    queue.pass(Duration::from_millis(100));
+    assert_eq!(queue.keys(), ["k", "k"]);
 }
 
 #[test]

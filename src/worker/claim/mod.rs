@@ -87,7 +87,7 @@ enum Last {
 impl Claimer {
     pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
         let rules = &cx.rules;
-        let names = NameTurns::new(rules);
+        let (names, drains) = (NameTurns::new(rules), rules.config.drain.is_some());
         let batches: usize =
             rules.kinds.iter().filter_map(|kind| kind.batch).map(|batch| batch.jobs).max().unwrap_or(0);
         Self {
@@ -105,9 +105,10 @@ impl Claimer {
                 .collect(),
             cooling: BTreeSet::new(),
             size: BatchSize::of_jobs(rules.config.concurrency.max(batches)),
-            start: ClaimStart::new(rules.kinds.len(), !names.are_several(), rules.config.drain.is_some()),
+            start: ClaimStart::new(rules.kinds.len(), !names.are_several(), drains),
             contention: Contention::default(),
-            priorities: PriorityTurns::new(rules.config.priority_ratio, rules.seed),
+            // A test should see the same order each time.
+            priorities: PriorityTurns::new(rules.config.priority_ratio, if drains { 0 } else { rules.seed }),
             names,
             yielding: Yielding::default(),
             throttle: Throttle::default(),

@@ -153,6 +153,20 @@ fn the_order_of_a_drain_does_not_depend_on_how_long_searches_take() {
 }
 
 #[test]
+fn the_turns_of_priorities_are_the_same_in_each_drain() {
+    let order = |seed| {
+        let mut world = World::new(seed);
+        for priority in [Priority::High, Priority::Normal, Priority::Low].repeat(20) {
+            world.enqueue("a", priority, Duration::ZERO);
+        }
+        world.add(Config { drain: Some(Drain::default()), ..config(1) }, vec![kind("a")]);
+        world.run_until(S(600));
+        Vec::from_iter(world.stopped(0).unwrap().1.ran.iter().map(|ran| ran.job))
+    };
+    assert!(order(1).len() == 60 && (2..5).all(|seed| order(seed) == order(1)));
+}
+
+#[test]
 fn claims_step_over_the_deleted_rows_of_kinds_and_priorities_that_have_no_jobs() {
     let mut world = held(1);
     world.enqueue_many("b", 1);

@@ -79,7 +79,7 @@ pub(crate) fn sums(stats: &Stats, retrying: Option<&str>) -> Markup {
             div { dt { "Ready" } dd { (sum(|it| it.ready)) } }
             div { dt { "Running" } dd { (sum(|it| it.claimed)) } }
             div { dt { "Scheduled" } dd { (sum(|it| it.scheduled)) } }
-            @if let Some(jobs) = retrying { div.odd[jobs != "0"] { dt { "Retrying" } dd { (jobs) } } }
+            @if let Some(jobs) = retrying { div.odd[!jobs.starts_with('0')] { dt { "Retrying" } dd { (jobs) } } }
             div.bad[all.dead > 0] { dt { "Dead" } dd { (sum(|it| it.dead)) } }
             div { dt { "Oldest ready" } dd { (oldest) } }
             div { dt { "Ended last minute" } dd { (number(all.finished_last_minute)) } }
@@ -102,11 +102,13 @@ impl Overview {
 
     /// The number of retrying jobs, of one kind or of all. `None` means that there are none.
     fn retrying(&self, kind: Option<&str>) -> Option<String> {
-        let groups = || self.failures.groups.iter().filter(|it| !it.is_dead);
-        let jobs: u64 = groups().filter(|it| kind.is_none_or(|kind| it.kind == kind)).map(|it| it.jobs).sum();
-        // The jobs of other kinds may have used up the limit.
-        let is_exact = groups().all(|it| it.is_exact);
-        (jobs > 0 || !is_exact).then(|| count(jobs, if is_exact { u64::MAX } else { 0 }))
+        let groups = self.failures.groups.iter().filter(|it| !it.is_dead && kind.is_none_or(|kind| it.kind == kind));
+        let jobs: u64 = groups.map(|it| it.jobs).sum();
+        // Other jobs may have used up the limit. Most retrying jobs count as scheduled.
+        let is_exact = self.failures.has_all_retrying;
+        let may_have_some =
+            !is_exact && kind.is_none_or(|kind| self.stats.kinds.get(kind).is_some_and(|it| it.scheduled > 0));
+        (jobs > 0 || may_have_some).then(|| count(jobs, if is_exact { u64::MAX } else { 0 }))
     }
 
     fn row(&self, access: &Access, kind: &str, it: &KindStats) -> Markup {

@@ -23,14 +23,15 @@ impl Operation for ListFailures {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        let (mut groups, mut is_complete) = (Vec::new(), true);
+        let (mut groups, mut is_complete, mut has_all_retrying) = (Vec::new(), true, true);
         for row in rows {
-            let is_exact: bool = get(row, "is_exact")?;
+            let (is_exact, is_dead): (bool, bool) = (get(row, "is_exact")?, get(row, "is_dead")?);
+            has_all_retrying &= is_exact || is_dead;
             is_complete &= is_exact;
             let Some(error) = get::<Option<String>>(row, "error")? else { continue };
             groups.push(FailureGroup {
                 kind: get(row, "kind")?,
-                is_dead: get(row, "is_dead")?,
+                is_dead,
                 pattern: pattern(&error),
                 jobs: count(row, "jobs")?,
                 is_exact,
@@ -39,7 +40,7 @@ impl Operation for ListFailures {
                 at: get(row, "at")?,
             });
         }
-        Ok(Failures::new(groups, is_complete))
+        Ok(Failures::new(groups, is_complete, has_all_retrying))
     }
 }
 

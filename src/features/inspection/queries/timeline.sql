@@ -1,6 +1,6 @@
 -- timeline: one page of a job's journal, with the times of the claims around each entry.
 --   $1 id bigint  $2 after bigint (the last entry of the page before)  $3 most int
--- Rows, in order: the fields of Entry in timeline.rs. The first one may be the last step before the page.
+-- Rows, in order: the fields of Entry in timeline.rs. The first ones are up to ten entries before the page.
 -- The last one may be the job's end, or its run that goes on.
 -- Locks: none.  Index: journal_pkey, journal_run, live_pkey, finished_pkey.
 WITH job AS MATERIALIZED (
@@ -13,8 +13,8 @@ WITH job AS MATERIALIZED (
   ORDER BY outcome NULLS FIRST LIMIT 1),
 entry AS MATERIALIZED (
   (SELECT e.id AS entry, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of, e.claimed_at
-   FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id <= $2::bigint AND e.event IN (13, 15)
-   ORDER BY e.job_id DESC, e.id DESC LIMIT 1)
+   FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id <= $2::bigint
+   ORDER BY e.job_id DESC, e.id DESC LIMIT 10)
   UNION ALL
   (SELECT e.id, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of, e.claimed_at
    FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id > $2::bigint ORDER BY e.job_id, e.id LIMIT $3::int)
@@ -30,7 +30,7 @@ run AS MATERIALIZED (
 SELECT e.entry, e.run_no, e.event, e.at, e.claimed_by, left(e.note, 2000) AS note, e.waits, e.part_of,
   CASE WHEN e.part_of IS NULL THEN left(e.attachment::text, 2000) END AS result,
   CASE WHEN e.part_of IS NOT NULL AND e.attachment::text ^@ '{"failed"' THEN left(e.attachment -> 'failed' ->> 2, 2000) END AS error,
-  CASE WHEN e.event = 13 THEN e.claimed_at END AS step_began, CASE WHEN e.entry IS NULL THEN nullif(j.status, j.outcome) END AS ended_as,
+  CASE WHEN e.event IN (13, 15) THEN e.claimed_at END AS step_began, CASE WHEN e.entry IS NULL THEN nullif(j.status, j.outcome) END AS ended_as,
   own.claimed_at AS run_began, CASE WHEN e.run_no < j.run_count THEN next.claimed_at ELSE j.at END AS wait_ended,
   e.run_no = j.run_count AND j.is_pending AS still_waits
 FROM entry e

@@ -99,8 +99,8 @@ impl Duty for Requests {
             HandlerRequest::RefuseSignal { name, sender } => {
                 ask(RefuseSignal { worker, id, name }, "putting a signal aside", sender, answer)
             }
-            HandlerRequest::StoreChildren { name, jobs, sender } => {
-                store_children(StoreChildren { worker, id, name, jobs }, sender)
+            HandlerRequest::StoreChildren { name, jobs, began_at, sender } => {
+                store_children(StoreChildren { worker, id, name, jobs, began_at }, sender)
             }
             HandlerRequest::Children { first, last, rest, sender } => {
                 read_children(ReadChildren { parent: id.job, first, last, after: 0, rest }, Vec::new(), sender)

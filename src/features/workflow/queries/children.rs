@@ -1,6 +1,7 @@
 //! Storing the children of a job, and reading how they have ended.
 
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use super::steps::{StepAnswer, step_answer};
 use crate::connection::batch_size::PORTION;
@@ -9,6 +10,7 @@ use crate::features::enqueue::queries::columns;
 use crate::job::id::RunId;
 use crate::job::info::JobInfo;
 use crate::job::submit::NewJob;
+use crate::sql::param::Stamp;
 use crate::sql::prelude::*;
 
 /// Enqueues the children of a job.
@@ -18,6 +20,7 @@ pub(crate) struct StoreChildren {
     pub(crate) id: RunId,
     pub(crate) name: Arc<str>,
     pub(crate) jobs: Arc<Vec<NewJob>>,
+    pub(crate) began_at: Option<SystemTime>,
 }
 
 impl Operation for StoreChildren {
@@ -29,7 +32,8 @@ impl Operation for StoreChildren {
 
     fn params(&self) -> Vec<Param<'_>> {
         let step = [param(&*self.worker), param(self.id.job), param(self.id.run), param(&*self.name)];
-        step.into_iter().chain(columns(&self.jobs.iter().collect::<Vec<_>>())).collect()
+        let jobs = columns(&self.jobs.iter().collect::<Vec<_>>());
+        step.into_iter().chain(jobs).chain([param(self.began_at.map(Stamp::from))]).collect()
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

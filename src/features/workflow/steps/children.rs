@@ -64,7 +64,8 @@ impl Step {
     }
 
     pub(crate) fn enqueue(&self, name: &str, jobs: Vec<NewJob>) -> Answer<StepAnswer> {
-        self.steps.ask(|sender| HandlerRequest::StoreChildren { name: name.into(), jobs: Arc::new(jobs), sender })
+        let (name, jobs, began_at) = (name.into(), Arc::new(jobs), self.began_at.get().copied());
+        self.steps.ask(|sender| HandlerRequest::StoreChildren { name, jobs, began_at, sender })
     }
 
     pub(crate) fn enqueued(&self, name: &str, answer: StepAnswer) -> Result<Range, Error> {
