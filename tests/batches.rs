@@ -380,7 +380,7 @@ fn a_batch_completes_in_its_transaction_or_not_at_all() {
 fn a_batch_that_has_lost_a_job_does_not_complete_in_its_transaction() {
     on_both(|site| {
         let ids = site.enqueue([Item::Waits, Item::Stores(true), Item::Stores(true)]);
-        let worker = site.start(of(Batch::up_to(3)));
+        let worker = site.start(of(Batch::up_to(3).linger(HOUR)));
         site.call();
         site.client.execute("UPDATE live SET claimed_by = 'another' WHERE id = $1", &[&ids[2].get()]).unwrap();
         site.gate.cancel();
@@ -394,7 +394,7 @@ fn a_batch_that_has_lost_a_job_does_not_complete_in_its_transaction() {
 fn a_timeout_fails_the_jobs_without_an_outcome() {
     on_both(|site| {
         site.enqueue([Item::Completes, Item::Waits, Item::Completes]);
-        let worker = site.start(Setup { timeout: Some(Duration::from_secs(3)), ..of(Batch::up_to(3)) });
+        let worker = site.start(Setup { timeout: Some(Duration::from_secs(3)), ..of(Batch::up_to(3).linger(HOUR)) });
         site.wait_for(&[COMPLETED, RETRIED, RETRIED]);
         site.gate.cancel();
         assert_eq!(site.stop(worker).timed_out, 2);
@@ -405,7 +405,7 @@ fn a_timeout_fails_the_jobs_without_an_outcome() {
 fn a_shutdown_drops_a_future_and_waits_for_a_thread() {
     on_both(|site| {
         site.enqueue([Item::Completes, Item::Waits, Item::Completes]);
-        let worker = site.start(Setup { shutdown_timeout: Duration::ZERO, ..of(Batch::up_to(3)) });
+        let worker = site.start(Setup { shutdown_timeout: Duration::ZERO, ..of(Batch::up_to(3).linger(HOUR)) });
         site.wait_for(&[COMPLETED, "claimed 0", "claimed 0"]);
         site.stop.cancel();
         if site.front == Front::Threads {

@@ -80,7 +80,7 @@ impl Filling {
             cx.runs.open_batches().filter(|(kind, it)| it.lingers_until <= cx.now && Some(*kind) != claiming)
         {
             let Some(supply) = self.kinds.get_mut(&kind) else { continue };
-            if supply.exhausted_at >= Some(open.lingers_until) || latest_start(open) <= cx.now {
+            if supply.exhausted_at >= Some(open.lingers_until) || latest_start(open) <= cx.now && !waits_for_claim(cx) {
                 cx.out.effect(Effect::StartBatch(kind));
             } else if supply.demand == Demand::Idle {
                 supply.demand.raise();
@@ -91,6 +91,11 @@ impl Filling {
     fn of(&mut self, kind: Option<usize>) -> impl Iterator<Item = &mut Supply> {
         self.kinds.iter_mut().filter(move |(it, _)| kind.is_none_or(|kind| kind == **it)).map(|(_, supply)| supply)
     }
+}
+
+/// In a test, the size of a batch must not depend on the machine's load.
+fn waits_for_claim(cx: &Context) -> bool {
+    cx.rules.config.drain.is_some() && cx.is_running() && cx.shutdown.claims_left() > 0
 }
 
 fn latest_start(open: &OpenBatch) -> Instant {

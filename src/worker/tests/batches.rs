@@ -4,12 +4,15 @@ use std::time::Duration;
 
 use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
+use crate::events::observer::Event;
 use crate::handler::report::RunEnd;
 use crate::job::batch::Batch;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
+use crate::worker::drain::Drain;
 use crate::worker::kinds::KindRule;
+use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
@@ -77,6 +80,20 @@ fn a_batch_starts_although_the_server_is_away_and_keeps_its_leases_until_then() 
     world.take_server_away(S(2));
     world.run_until(ms(100_200));
     assert_eq!((sizes(&world), world.entries("stale-recovered")), (vec![3], 0));
+}
+
+#[test]
+fn in_a_drain_a_batch_waits_for_its_claim_however_long_that_takes() {
+    for (drain, expected) in [(Drain::default(), vec![7]), (Drain::next(), vec![1])] {
+        let mut world = World::new(1);
+        world.enqueue_many("a", 7);
+        world.add(Config { drain: Some(drain), ..config(1) }, vec![in_batches(Batch::up_to(50))]);
+        assert!(world.run_while(S(1), |world| world.nodes[0].events(|it| matches!(it, Event::Claimed { .. })) == 0));
+        world.take_server_away(S(2));
+        world.run_until(S(60));
+        assert!(world.stopped(0).is_some());
+        assert_eq!(sizes(&world), expected);
+    }
 }
 
 #[test]
