@@ -12,17 +12,13 @@ use std::hint::black_box;
 use std::time::{Duration, Instant, SystemTime};
 
 use crate::connection::pooler::Route;
-use crate::features::promotion::queries::{Promote, Promoted};
-use crate::features::recovery::queries::Stale;
 use crate::handler::report::{RunEnd, RunReport};
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
-use crate::schema::check::{CheckVersion, Version};
-use crate::sql::notify::{Listen, ShowInterest};
+use crate::sql::notify::ShowInterest;
 use crate::sql::statement::{Reply, Statement};
 use crate::worker::engine::Engine;
-use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::claim::{Claim, ClaimReply};
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
@@ -69,6 +65,11 @@ fn engine_steps() {
     println!("{}", serde_json::json!({ "bench": "engine", "settings": settings, "cases": cases }));
 }
 
+#[test]
+fn the_measured_engine_needs_few_steps_for_a_job() {
+    assert!(CONCURRENCIES.iter().all(|slots| drive(*slots, 300).steps < 6_000));
+}
+
 fn median(figures: impl Iterator<Item = f64>) -> f64 {
     let mut figures: Vec<f64> = figures.collect();
     figures.sort_by(f64::total_cmp);
@@ -84,7 +85,7 @@ struct Run {
 /// The driver's loop. The server replies at once, and handlers end when they start.
 fn drive(concurrency: usize, jobs: usize) -> Run {
     let began = Instant::now();
-    let mut server = Server { next: 0 };
+    let mut server = Server::default();
     let mut engine = Engine::new(rules(concurrency), crate::features::duties, began, || {});
     let (mut steps, mut done, mut inputs) = (0, 0, Vec::new());
     while done < jobs {
@@ -104,6 +105,7 @@ fn drive(concurrency: usize, jobs: usize) -> Run {
             }
         }
         assert!(!inputs.is_empty(), "there is always something to do");
+        assert!(steps < 1_000 + 100 * done as u64, "it sends statements, but starts no jobs");
         steps += inputs.len() as u64;
         inputs.drain(..).for_each(|input| engine.input(now, input));
         black_box(engine.deadline());
@@ -114,7 +116,7 @@ fn drive(concurrency: usize, jobs: usize) -> Run {
 /// The least work that the same replies can cause: remember each run, and forget it.
 fn keep_book(concurrency: usize, jobs: usize) -> Duration {
     let began = Instant::now();
-    let (mut server, mut running) = (Server { next: 0 }, BTreeMap::new());
+    let (mut server, mut running) = (Server::default(), BTreeMap::new());
     let mut done = 0;
     while done < jobs {
         for job in server.jobs(concurrency) {
@@ -144,8 +146,11 @@ fn accepted(ids: impl Iterator<Item = RunId>) -> Vec<(RunId, Settled)> {
 }
 
 /// A server with an endless supply of jobs.
+#[derive(Default)]
 struct Server {
     next: i64,
+    /// It replies to the rare statements.
+    model: super::server::Server,
 }
 
 impl Server {
@@ -155,10 +160,6 @@ impl Server {
                 settled: accepted(settle.iter().flat_map(|settle| settle.rows.iter().map(|row| row.id))),
                 claim: claim.as_ref().map(|claim| self.claim(claim)),
             })
-        } else if statement.is::<Stale>() {
-            Reply::new::<Stale>(Vec::new())
-        } else if statement.is::<Promote>() {
-            Reply::new::<Promote>(Promoted { promoted: 0, more_due: false, next_due: None })
         } else if statement.is::<NextWork>() {
             let at = SystemTime::UNIX_EPOCH;
             Reply::new::<NextWork>(WorkAhead {
@@ -173,15 +174,10 @@ impl Server {
             })
         } else if let Some(renew) = statement.get::<Renew>() {
             Reply::new::<Renew>((renew.rows.iter().map(|(id, _)| (*id, false)).collect(), None))
-        } else if statement.is::<CheckVersion>() {
-            let (version, at) = (crate::schema::migration::latest(), SystemTime::UNIX_EPOCH);
-            Reply::new::<CheckVersion>(Version { version, compatible_from: 1, at })
-        } else if let Some(Cancellations { .. }) = statement.get() {
-            Reply::new::<Cancellations>(Vec::new())
         } else if statement.is::<ShowInterest>() {
             Reply::new::<ShowInterest>(Vec::new())
         } else {
-            Reply::new::<Listen>(())
+            self.model.execute(statement)
         }
     }
 
