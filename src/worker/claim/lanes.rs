@@ -30,8 +30,10 @@ pub(super) struct Lanes {
     pub(super) vacancies: Vacancies,
     /// Where the last claim has ended.
     cursor: Option<String>,
-    /// Claims begin at the cursor until then, because a full search was slow.
+    /// Claims begin at the cursor until then, because full searches were slow.
     bounded: Timer,
+    /// The time of the last full search. A single slow one may be the fault of a lock or of a busy machine.
+    full_took: Duration,
     /// The same, for as long as claims are full and no new job is announced.
     backlog: Timer,
     /// The last claim began there, so a full search has to follow.
@@ -51,6 +53,7 @@ impl Lanes {
             vacancies,
             cursor,
             bounded,
+            full_took: Duration::ZERO,
             backlog,
             may_have_missed,
             spare,
@@ -116,7 +119,8 @@ impl Lanes {
         self.vacancies.claimed(cx, &reply.jobs, &seen);
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
-            self.bounded.set(seen.took.map(|took| cx.after(seconds(took).saturating_mul(FULL_SEARCH_EVERY))));
+            let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());
+            self.bounded.set(cx.after(self.full_took.min(earlier).saturating_mul(FULL_SEARCH_EVERY)));
             self.backlog.set(seen.took.map(|_| cx.after(FULL_SEARCH_IN_BACKLOG)));
         }
         if reply.size() < sent.size() {

@@ -8,6 +8,7 @@ use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::worker::Input;
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::settings::Config;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
@@ -296,4 +297,22 @@ fn a_job_that_comes_between_the_claims_for_two_names_starts_at_once() {
         world.tell(0, Input::Notified(crate::sql::notification::encode(&[name], Duration::ZERO)));
         assert!(world.run_while(S(2), |world| !world.all_finished()), "{name} {nth}");
     }
+}
+
+#[test]
+fn a_single_slow_search_does_not_put_off_the_next_one() {
+    let mut world = World::new(1);
+    world.add(config(4), vec![limited(Limits::none().per_lane(2))]);
+    world.run_until(S(1));
+    world.server.full_look = 8.0;
+    world.enqueue_in("x", 1);
+    assert!(world.run_while(S(2), |world| world.server.claims.is_empty()));
+    world.server.full_look = 0.0;
+    world.refuses = |statement| {
+        let round = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref()?.round.as_ref());
+        round.is_some_and(|round| round.bounded)
+    };
+    world.at(S(3), |world| world.enqueue_in("y", 1));
+    world.run_until(S(5));
+    assert!(world.all_finished());
 }
