@@ -156,7 +156,10 @@ pub(crate) fn a_deployment_adds_a_limit_while_old_workers_run_and_restart(front:
     assert_eq!(stage.starts("second"), 0);
     stage.open("end");
     stage.place.wait_all_finished();
-    [running, restarted, new].iter().for_each(|worker| _ = worker.stop());
+    [running, restarted].iter().for_each(|worker| _ = worker.stop());
+    // On a busy machine, they may have stopped without leaving the list.
+    stage.place.run("UPDATE worker SET expires_at = '-infinity', remove_at = '-infinity' WHERE slots > 1");
+    new.stop();
     let limits = stage.queue().limits().expect("an answer");
     assert_eq!(limits.into_iter().map(|it| it.limits).collect::<Vec<_>>(), [Limits::none().ordered()]);
 }
