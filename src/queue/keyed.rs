@@ -86,7 +86,7 @@ impl KeyedCall {
 #[derive(Debug)]
 struct Turn {
     until: Instant,
-    /// In a long turn, other decisions wait, too. A task is known by its deadline, which all its requests have.
+    /// In a long turn, only the task with this deadline may store its decision. All requests of a task have the same deadline.
     only_for: Option<Instant>,
 }
 
@@ -171,7 +171,9 @@ impl KeyedCalls {
         let (mut calls, mut bytes) = (Vec::new(), 0);
         let (decided, others): (Vec<_>, Vec<_>) =
             mem::take(&mut self.waiting).into_iter().partition(KeyedCall::has_decided);
-        let (mut deciders, mut askers, mut left_behind) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        let (mut deciders, mut askers) = (BTreeSet::new(), BTreeSet::new());
+        // The keys with a decision that waits for a later statement.
+        let mut left_behind = BTreeSet::new();
         for call in decided.into_iter().chain(others) {
             if call.is_chain() && call.retry_at.is_none() && !calls.is_empty() {
                 // Later calls wait, or the chain might never be first.
@@ -217,25 +219,27 @@ impl QueueEngine {
     }
 
     pub(super) fn keyed_answered(&mut self, now: Instant, calls: Vec<KeyedCall>, answers: Vec<KeyedAnswer>) {
-        let (mut answers, mut busy, mut deciding) = (answers.into_iter(), Vec::new(), BTreeSet::new());
+        let (mut answers, mut busy) = (answers.into_iter(), Vec::new());
+        // The keys for which this statement could not store a caller's decision.
+        let mut unstored = BTreeSet::new();
         for mut call in calls {
             let Some(first) = answers.next() else { break };
             let others = answers.by_ref().take(call.followers.len()).collect();
-            let is_changed = matches!(first, KeyedAnswer::Changed(Some(_)));
-            // Otherwise each conflict with another process would add one more caller that decides.
-            if is_changed && deciding.contains(&call.key()) {
+            let (key, is_changed) = (call.key(), matches!(first, KeyedAnswer::Changed(Some(_))));
+            if is_changed && unstored.contains(&key) {
+                // It waits for that caller. Otherwise each conflict with another process would add a caller that decides.
                 busy.push(KeyedCall { held_up: true, ..call });
                 continue;
             }
             if call.has_decided() && (is_changed || matches!(first, KeyedAnswer::Busy)) {
-                deciding.insert(call.key());
+                unstored.insert(key.clone());
             }
             if is_changed {
                 let only_for = call.has_decided().then_some(call.deadline);
                 let until = later(now, if only_for.is_some() { LONG_TURN } else { TURN });
-                self.keyed.turns.insert(call.key(), Turn { until, only_for });
-            } else if !deciding.contains(&call.key()) {
-                self.keyed.turns.remove(&call.key());
+                self.keyed.turns.insert(key, Turn { until, only_for });
+            } else if !unstored.contains(&key) {
+                self.keyed.turns.remove(&key);
             }
             if let KeyedAnswer::Busy = first {
                 call.held_up = true;

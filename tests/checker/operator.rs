@@ -176,14 +176,15 @@ pub(super) fn hold_snapshot(stage: &mut Stage<'_>) -> Outcomes {
 
 /// The rows are never committed. Like deleted ones, they are invisible and stay in the index.
 pub(super) fn litter(stage: &mut Stage<'_>, rows: u32) -> Outcomes {
-    // An old job may wait for 20 full searches.
+    // An old job may wait for 20 full searches, so many rows need longer beats.
     stage.beat *= 1 + rows / 250_000;
+    hold_snapshot(stage)?;
     let insert = format!(
-        "SET application_name = holder; SET session_replication_role = replica; BEGIN;
+        "SET session_replication_role = replica;
          INSERT INTO venturi.live (id, kind, created_at)
          SELECT -n, (n % 2)::text, now() - ({rows} - n) * interval '2 ms' FROM generate_series(1, {rows}) n"
     );
-    Ok(block_on(stage.holder.insert(stage.site.connect()?).batch_execute(&insert))?)
+    Ok(block_on(stage.holder.as_ref().ok_or("no session holds a snapshot")?.batch_execute(&insert))?)
 }
 
 /// Runs VACUUM or ANALYZE on each table of the queue.

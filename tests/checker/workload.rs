@@ -140,7 +140,7 @@ pub(super) enum Action {
     LockRows(usize, u64),
     /// Keeps a snapshot until the play ends, so that no deleted row can be removed.
     HoldSnapshot,
-    /// The same, with so many rows that claims must step over. With enough of them, workers use bounds and slices.
+    /// The same, and adds this many invisible rows that claims must step over. With enough of them, workers use bounds and slices.
     Litter(u32),
     Vacuum,
     Analyze,

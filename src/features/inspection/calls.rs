@@ -17,7 +17,7 @@ const SEARCHED_BYTES: i64 = 2_000_000;
 const CHILDREN: i32 = 50_000;
 const ENTRIES: u16 = 200;
 
-/// The entries before and after a page, in all. They say how its first steps began and its last waits ended.
+/// Extra entries: up to ten before a page, and the rest after it. They say how its first steps began and its last waits ended.
 const AROUND: i32 = 20;
 
 pub(super) async fn failures(queue: &impl Runner, most: u32) -> Result<Failures, Error> {

@@ -17,7 +17,7 @@ pub struct Failures {
     pub groups: Vec<FailureGroup>,
     /// `false` means that there were too many jobs to read. Older ones may belong to other groups.
     pub is_complete: bool,
-    /// The same for retrying jobs alone.
+    /// `true` means that all retrying jobs were read, even if some dead ones were not.
     pub has_all_retrying: bool,
 }
 

@@ -116,7 +116,7 @@ fn any_spelling(word: &str) -> String {
 
 /// A character in each case. JSON may write it as an escape, unless it is ASCII.
 fn any_form(letter: char) -> String {
-    // Turkish pairs these in another way.
+    // In Turkish, the capital of `i` is `İ`, and that of `ı` is `I`.
     if "iIİı".contains(letter) {
         return r"(?:[iI]|İ|ı|\\u013[01])".to_owned();
     } else if letter.is_ascii_alphanumeric() {

@@ -102,6 +102,7 @@ pub(crate) struct Entry {
     /// The step that venturi has written it for.
     pub(super) part_of: Option<String>,
     pub(super) error: Option<String>,
+    /// Only the entry of a step has its own beginning here.
     pub(super) step_began: Option<SystemTime>,
     /// The job's final status, if a recovery has ended it.
     pub(super) ended_as: Option<JournalEvent>,
@@ -187,7 +188,7 @@ impl Entry {
         })
     }
 
-    /// The journal does not say as what a recovery has ended a job. It was cancelled if a caller had asked for that.
+    /// The status that a recovery gave the job before its requeue. The journal lacks it, but has each request to cancel.
     fn end_before_requeue(&self, all: &[Self], next: Option<&Self>) -> Option<JournalEvent> {
         let has_ended = self.event? == JournalEvent::StaleRecovered && next?.event? == JournalEvent::Requeued;
         let is_cancel = |it: &Self| it.run_count == self.run_count && it.event == Some(JournalEvent::CancelRequested);

@@ -42,6 +42,17 @@ impl TestQueue {
         self.tell(QueueInput::Call(id, keyed(key, Some(Decision::Keep))));
     }
 
+    /// One statement is in flight for the key "k". It has the decision of call 1, and the first request of call 2.
+    fn with_decision_and_question() -> Self {
+        let mut queue = Self::ready();
+        queue.enqueue(9, 0.0);
+        queue.decide(1, "k");
+        queue.enqueue_keyed(2, "k");
+        queue.store();
+        queue.notified();
+        queue
+    }
+
     /// The keys of the statement in flight.
     fn keys(&self) -> Vec<String> {
         let it = self.sent().get::<EnqueueKeyed>().unwrap();
@@ -145,12 +156,7 @@ fn calls_with_the_same_key_wait_while_one_of_them_decides_but_not_for_long() {
 
 #[test]
 fn only_one_caller_decides_after_another_process_has_changed_the_job() {
-    let mut queue = TestQueue::ready();
-    queue.enqueue(9, 0.0);
-    queue.decide(1, "k");
-    queue.enqueue_keyed(2, "k");
-    queue.store();
-    queue.notified();
+    let mut queue = TestQueue::with_decision_and_question();
     queue.reply(Reply::new::<EnqueueKeyed>(vec![changed(), changed()]));
     assert!(queue.answers.contains_key(&1) && !queue.answers.contains_key(&2) && queue.is_idle());
     // That caller may take long now. Decisions of other tasks wait for it, too.
@@ -167,12 +173,7 @@ fn only_one_caller_decides_after_another_process_has_changed_the_job() {
 
 #[test]
 fn no_caller_begins_to_decide_while_a_decision_waits_for_another_process() {
-    let mut queue = TestQueue::ready();
-    queue.enqueue(9, 0.0);
-    queue.decide(1, "k");
-    queue.enqueue_keyed(2, "k");
-    queue.store();
-    queue.notified();
+    let mut queue = TestQueue::with_decision_and_question();
     queue.reply(Reply::new::<EnqueueKeyed>(vec![KeyedAnswer::Busy, changed()]));
     assert!(!queue.answers.contains_key(&2) && queue.is_idle());
     queue.pass(Duration::from_millis(100));

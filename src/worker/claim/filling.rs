@@ -95,7 +95,7 @@ impl Filling {
 
 /// In a test, the size of a batch must not depend on the machine's load.
 fn waits_for_claim(cx: &Context) -> bool {
-    cx.rules.config.drain.is_some() && cx.is_running() && cx.shutdown.claims_left() > 0
+    cx.shutdown.stops_by_itself() && cx.shutdown.claims_left() > 0
 }
 
 fn latest_start(open: &OpenBatch) -> Instant {

@@ -32,10 +32,10 @@ pub(super) struct Lanes {
     cursor: Option<String>,
     /// Claims begin at the cursor until then, because full searches were slow.
     bounded: Timer,
-    /// The time of the last full search. A single slow one may be the fault of a lock or of a busy machine.
-    full_took: Duration,
     /// The same, for as long as claims are full and no new job is announced.
     backlog: Timer,
+    /// The time of the last full search. A single slow one may be the fault of a lock or of a busy machine.
+    full_took: Duration,
     /// The last claim began there, so a full search has to follow.
     may_have_missed: bool,
     /// It grows while claims only meet blocked lanes or late jobs.
@@ -53,8 +53,8 @@ impl Lanes {
             vacancies,
             cursor,
             bounded,
-            full_took: Duration::ZERO,
             backlog,
+            full_took: Duration::ZERO,
             may_have_missed,
             spare,
             backoff: RETRY,

@@ -327,7 +327,7 @@ impl Claimer {
         let batches = cx.runs.open_batches().filter(|(kind, _)| self.may_claim(*kind));
         let rules = batches.filter_map(|(kind, _)| cx.rules.kind(kind));
         let with_slots = capacity.kinds.iter().filter(|_| !lingers).map(|kind| kind.rule);
-        // To look for ready jobs is as slow as a full search. So it can wait if one is to follow.
+        // Looking for ready jobs is as slow as a full search. So the poll skips it if such a search follows.
         let search_follows = self.start.replaces_poll() || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
         let open = with_slots.chain(rules).filter(|_| !search_follows);
         Some(NextWork {

@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use super::server::new_job;
-use super::world::{Behaviour, World, config, kind, ms};
+use super::world::{Behaviour, World, begins_at_cursor, config, kind, ms};
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::worker::Input;
 use crate::worker::kinds::KindRule;
-use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::settings::Config;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
@@ -308,10 +307,7 @@ fn a_single_slow_search_does_not_put_off_the_next_one() {
     world.enqueue_in("x", 1);
     assert!(world.run_while(S(2), |world| world.server.claims.is_empty()));
     world.server.full_look = 0.0;
-    world.refuses = |statement| {
-        let round = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref()?.round.as_ref());
-        round.is_some_and(|round| round.bounded)
-    };
+    world.refuses = begins_at_cursor;
     world.at(S(3), |world| world.enqueue_in("y", 1));
     world.run_until(S(5));
     assert!(world.all_finished());

@@ -77,6 +77,12 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The time between two attempts to get a lock.
 const LOOK: Duration = Duration::from_millis(10);
 
+/// True for a claim through lanes that is no full search.
+pub(super) fn begins_at_cursor(statement: &Statement) -> bool {
+    let round = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref()?.round.as_ref());
+    round.is_some_and(|round| round.bounded)
+}
+
 pub(super) fn ms(n: u64) -> Duration {
     Duration::from_millis(n)
 }
@@ -643,9 +649,8 @@ impl World {
             statement.get::<NextWork>().is_some_and(|poll| !poll.open.is_empty() || poll.look_back >= UNBOUNDED)
                 || statement.get::<Promote>().is_some_and(|scan| scan.look_back >= UNBOUNDED)
                 || statement.get::<CleanupBatch>().is_some_and(|batch| batch.from.is_infinite());
-        let round = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref()?.round.as_ref());
         match statement.get::<ReadyInSlice>() {
-            None if round.is_some_and(|round| round.bounded) => Duration::ZERO,
+            None if begins_at_cursor(statement) => Duration::ZERO,
             Some(slice) => Duration::from_secs_f64(self.server.time_of_slice(slice)).min(self.full_searches_take),
             None if is_unbounded || matches!(statement.name(), "claim" | "exchange") => self.full_searches_take,
             None => Duration::ZERO,
