@@ -72,8 +72,9 @@ impl Lanes {
         self.backlog.stop();
     }
 
+    /// Never in a drain, whose order must not depend on the machine's load.
     fn is_bounded(&self, cx: &Context) -> bool {
-        cx.soonest([self.bounded, self.backlog]).is_some()
+        !cx.shutdown.stops_by_itself() && cx.soonest([self.bounded, self.backlog]).is_some()
     }
 
     pub(super) fn may_have_missed(&self) -> bool {

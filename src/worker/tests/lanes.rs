@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use super::server::new_job;
 use super::world::{Behaviour, World, begins_at_cursor, config, kind, ms};
+use crate::events::observer::Event;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::worker::Input;
+use crate::worker::drain::Drain;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 
@@ -311,4 +313,16 @@ fn a_single_slow_search_does_not_put_off_the_next_one() {
     world.at(S(3), |world| world.enqueue_in("y", 1));
     world.run_until(S(5));
     assert!(world.all_finished());
+}
+
+#[test]
+fn each_claim_of_a_drain_is_a_full_search() {
+    let mut world = World::new(1);
+    (world.server.full_look, world.refuses) = (1.0, begins_at_cursor);
+    world.enqueue_in("x", 20);
+    let node =
+        world.add(Config { drain: Some(Drain::default()), ..config(1) }, vec![limited(Limits::none().per_lane(2))]);
+    world.run_until(S(600));
+    assert!(world.all_finished());
+    assert_eq!(world.nodes[node].events(|event| matches!(event, Event::StatementFailed { .. })), 0);
 }
