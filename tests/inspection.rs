@@ -240,6 +240,9 @@ fn a_search_finds_whole_words_in_keys_lanes_and_payloads() {
             (r#""Ma\u00dfstab""#, "massstab"),
             (r#""Grüsse""#, "grüße"),
             (r#""asßb""#, "asßb"),
+            (r#""ßß""#, "ßß"),
+            (r#""i\u0307zmir""#, "İzmir"),
+            (r#""İznik""#, "i\u{307}znik"),
             (r#""ışık \u0130stanbul""#, "IŞIK istanbul"),
             (r#""33×44\u00f755""#, "33 44 55"),
             (r#""заказ\u2014 8\u2026""#, "ЗАКАЗ 8"),
@@ -405,6 +408,23 @@ fn steps_that_run_side_by_side_have_their_own_durations() {
         assert!(quick >= 3 * WORK && slow >= 4 * WORK && run >= quick.max(slow), "{spans:#?}");
         assert!(run >= slow + WORK + took(Some("none")), "{spans:#?}");
         assert!(spans.is_sorted_by_key(|it| it.began_at), "{spans:#?}");
+    });
+}
+
+#[test]
+fn the_doctor_counts_the_runs_of_jobs_that_are_ready_again() {
+    on_both(|site| {
+        let finds = |code: &str| ask!(site, doctor()).unwrap().iter().any(|it| it.code == code);
+        let job = site.queue.enqueue(Submit::new(Order::Fails("busy".into())).lane("x")).unwrap().id;
+        for _ in 0..5 {
+            site.drain();
+            site.queue.run_now(job).unwrap();
+        }
+        site.queue.enqueue(Submit::new(Order::Passes).lane("x")).unwrap();
+        site.sql("UPDATE {schema}.live SET visible_at = now() - interval '11 minutes'");
+        assert_eq!((finds("failing"), finds("lane_waits")), (true, false));
+        site.schema.advance(HOUR).unwrap();
+        assert!(finds("lane_waits"));
     });
 }
 

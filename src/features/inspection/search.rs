@@ -88,7 +88,9 @@ impl Search {
             text if text.len() > LONGEST => return wrong(&format!("has more than {LONGEST} bytes; give a part of it")),
             _ => {}
         }
-        let mut words = Vec::from_iter(self.text.split(|it: char| !it.is_alphanumeric()).filter(|it| !it.is_empty()));
+        // The lower case of `İ` has a combining dot, which would split the word.
+        let text = self.text.replace("i\u{307}", "i");
+        let mut words = Vec::from_iter(text.split(|it: char| !it.is_alphanumeric()).filter(|it| !it.is_empty()));
         if words.is_empty() {
             words.push(&self.text);
         }
@@ -111,14 +113,16 @@ fn any_spelling(word: &str) -> String {
     let double = format!("(?:[sS][sS]|{})", any_form('ẞ'));
     let letters = |part: &str| String::from_iter(part.chars().map(any_form));
     let doubles = |part: &str| Vec::from_iter(part.split("ss").map(letters)).join(&double);
-    Vec::from_iter(word.split("sss").map(doubles)).join(&format!("(?:{double}[sS]|[sS]{double})"))
+    let triple = format!("(?:{double}[sS]|[sS]{double})");
+    let triples = |part: &str| Vec::from_iter(part.split("sss").map(doubles)).join(&triple);
+    Vec::from_iter(word.split("ssss").map(triples)).join(&format!("(?:{double}{double}|[sS]{double}[sS])"))
 }
 
 /// A character in each case. JSON may write it as an escape, unless it is ASCII.
 fn any_form(letter: char) -> String {
     // In Turkish, the capital of `i` is `İ`, and that of `ı` is `I`.
     if "iIİı".contains(letter) {
-        return r"(?:[iI]|İ|ı|\\u013[01])".to_owned();
+        return r"(?:[iI](?:\u0307|\\u0307)?|İ|ı|\\u013[01])".to_owned();
     } else if letter.is_ascii_alphanumeric() {
         return format!("[{}{}]", letter.to_ascii_lowercase(), letter.to_ascii_uppercase());
     } else if letter.is_ascii() {

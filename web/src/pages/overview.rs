@@ -104,10 +104,10 @@ impl Overview {
     fn retrying(&self, kind: Option<&str>) -> Option<String> {
         let groups = self.failures.groups.iter().filter(|it| !it.is_dead && kind.is_none_or(|kind| it.kind == kind));
         let jobs: u64 = groups.map(|it| it.jobs).sum();
-        // Other jobs may have used up the limit. Most retrying jobs count as scheduled.
+        // Other jobs may have used up the limit. A retrying job also counts as ready or scheduled.
         let is_exact = self.failures.has_all_retrying;
-        let may_have_some =
-            !is_exact && kind.is_none_or(|kind| self.stats.kinds.get(kind).is_some_and(|it| it.scheduled > 0));
+        let may_have_some = !is_exact
+            && kind.is_none_or(|kind| self.stats.kinds.get(kind).is_some_and(|it| it.ready + it.scheduled > 0));
         (jobs > 0 || may_have_some).then(|| count(jobs, if is_exact { u64::MAX } else { 0 }))
     }
 

@@ -8,7 +8,9 @@ WITH RECURSIVE
 {pending_kinds},
 served_lanes AS MATERIALIZED (
   SELECT f.kind, f.lane FROM {schema}.finished f
-  WHERE f.status = ANY ('{3,4}'::smallint[]) AND f.finished_at > now() - interval '10 minutes' AND f.lane > '' GROUP BY f.kind, f.lane)
+  WHERE f.status = ANY ('{3,4,5}'::smallint[]) AND f.finished_at > now() - interval '10 minutes' AND f.lane > ''
+    AND (f.status < 5 OR f.claimed_at > now() - interval '10 minutes')
+  GROUP BY f.kind, f.lane)
 SELECT now() AS at,
   (SELECT max(m.version) FROM {schema}.migration m) AS version,
   x.seconds AS transaction_seconds, x.who AS transaction_who,
@@ -78,7 +80,7 @@ SELECT now() AS at,
       CROSS JOIN LATERAL (
         {last_run}
         OFFSET 0) r
-      WHERE j.state = 1 AND j.failure_count >= 5 AND r.error IS NOT NULL GROUP BY j.kind) g
+      WHERE j.state < 2 AND j.failure_count >= 5 AND r.error IS NOT NULL GROUP BY j.kind) g
     ORDER BY g.jobs DESC, g.kind LIMIT 20) AS failing,
   -- Schedules that store no jobs, each with the reason.
   ARRAY(SELECT format('%s: %s', s.name, coalesce(s.problem,
@@ -101,10 +103,11 @@ SELECT now() AS at,
   ARRAY(SELECT format('%s of %s (jobs: %s; the oldest waits for: %s)', w.lane, w.kind, w.jobs,
       ({schema}.waits_for(w.oldest)).reason)
     FROM (
-      SELECT r.kind, r.lane, count(*) AS jobs, min(r.visible_at) AS since, (array_agg(r.id ORDER BY r.created_at, r.id))[1] AS oldest
+      SELECT r.kind, r.lane, count(*) AS jobs, min(r.visible_at) AS since, max(r.claimed_at) AS claimed_at,
+        (array_agg(r.id ORDER BY r.created_at, r.id))[1] AS oldest
       FROM (SELECT l.* FROM {schema}.live l ORDER BY l.id LIMIT 25000) r
       WHERE r.state = -1 AND r.lane IS NOT NULL GROUP BY r.kind, r.lane) w
-    WHERE w.since < now() - interval '10 minutes'
+    WHERE greatest(w.since, w.claimed_at) < now() - interval '10 minutes'
       AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = w.kind AND s.paused_at IS NOT NULL)
       AND NOT EXISTS (SELECT FROM {schema}.live b
         WHERE b.state > 0 AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
