@@ -314,6 +314,8 @@ fn the_backstop_of_a_worker_is_the_policy_of_its_kinds_until_other_code_runs() {
         };
         drain!(site, .backstop(Some(1)).register::<Plain>());
         assert_eq!(status_after_a_crash(), JobStatus::Dead);
+        // On a busy machine, the worker may have stopped without leaving the list.
+        site.sql("DELETE FROM {schema}.worker");
         drain!(site, .register::<Plain>());
         assert_eq!(status_after_a_crash(), JobStatus::Pending);
     }
@@ -369,6 +371,11 @@ fn a_policy_outlasts_its_worker_until_another_one_shows_that_it_lives() {
          INSERT INTO {schema}.declaration (kind, worker, names) VALUES ('hang', 'old', '{hang}')",
     );
     site.work();
+    // On a busy machine, the worker may have stopped without leaving the list.
+    site.sql(
+        "UPDATE {schema}.worker SET expires_at = '-infinity', remove_at = '-infinity' WHERE name <> 'old';
+         SELECT {schema}.expire_workers(false)",
+    );
     assert_eq!(follow_ups_of_a_cancel(), 1);
     site.sql("UPDATE {schema}.worker SET seen_at = now(); SELECT {schema}.expire_workers(false)");
     assert_eq!(follow_ups_of_a_cancel(), 0);

@@ -131,8 +131,11 @@ macro_rules! front {
                     }
                     times(&ran, 3)
                 });
-                let times: Vec<_> = times.into_iter().collect();
-                for pair in times.windows(2) {
+                // A slow worker may not have started its job yet.
+                let jobs = schema.jobs(venturi::JobFilter::new()).expect("jobs");
+                let stored = BTreeSet::from_iter(jobs.iter().map(|job| job.created_at));
+                assert!(stored.len() == jobs.len() && times.is_subset(&stored), "{times:?} of {stored:?}");
+                for pair in Vec::from_iter(stored).windows(2) {
                     assert_eq!(pair[1].duration_since(pair[0]).expect("in order"), Duration::from_secs(1));
                 }
             }

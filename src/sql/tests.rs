@@ -228,9 +228,10 @@ pub(crate) fn schema_named(name: &str) -> SchemaName {
     SchemaName::new(name).unwrap()
 }
 
+/// A session with the settings of the front-ends, but with more time. On a busy machine, filling a table takes long.
 pub(crate) fn session() -> Client {
     let mut client = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
-    client.batch_execute(SESSION).unwrap();
+    client.batch_execute(&format!("{SESSION} SET statement_timeout = '10min'")).unwrap();
     client
 }
 

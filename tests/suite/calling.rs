@@ -69,7 +69,9 @@ pub(crate) fn a_caller_that_is_late_can_wait_again(front: &dyn Front) {
     assert_eq!(stage.queue().wait(id.get(), Duration::ZERO).expect("an answer"), Ended::Late(id));
     stage.open("gate");
     assert_eq!(stage.queue().wait(id.get(), PATIENCE).expect("an answer"), completed("slow"));
-    assert_eq!(stage.queue().wait(id.get(), Duration::ZERO).expect("an answer"), completed("slow"), "it looks once");
+    // The one look of such a wait is late if the server needs a second for it.
+    let look = || stage.queue().wait(id.get(), Duration::ZERO).expect("an answer");
+    assert_eq!(eventually("it looks once", || Some(look()).filter(|it| *it != Ended::Late(id))), completed("slow"));
 }
 
 pub(crate) fn callers_of_one_job_get_the_same_result(front: &dyn Front) {

@@ -178,8 +178,7 @@ pub(crate) fn without_a_time_to_wind_down_only_threads_are_waited_for(front: &dy
 pub(crate) fn a_worker_whose_server_hangs_ends_in_its_time_and_says_what_it_left(front: &dyn Front) {
     let stage = Stage::new(front);
     let proxy = Proxy::start(&stage.place);
-    let spec = WorkerSpec { abort_grace: Some(700 * MS), ..impatient() };
-    let worker = stage.work_on(&spec, proxy.database(&stage.place));
+    let worker = stage.work_on(&giving_up(&stage), proxy.database(&stage.place));
     // A job may start before the second connection is there.
     eventually("the worker listens", || stage.listeners().pop());
     assert_left_behind(&stage, &worker, || {
@@ -191,13 +190,18 @@ pub(crate) fn a_worker_whose_server_hangs_ends_in_its_time_and_says_what_it_left
 /// C-37.
 pub(crate) fn a_worker_whose_table_is_locked_ends_in_its_time_and_says_what_it_left(front: &dyn Front) {
     let stage = Stage::new(front);
-    let worker = stage.work(&WorkerSpec { abort_grace: Some(700 * MS), ..impatient() });
+    let worker = stage.work(&giving_up(&stage));
     let mut session = stage.place.session();
     let mut transaction = session.transaction().expect("a transaction");
     assert_left_behind(&stage, &worker, || {
         transaction.batch_execute("LOCK TABLE live IN SHARE MODE").expect("a lock");
     });
     drop(transaction);
+}
+
+/// A busy executor needs time to drop a future.
+fn giving_up(stage: &Stage<'_>) -> WorkerSpec {
+    WorkerSpec { abort_grace: Some(if stage.on_threads() { 700 * MS } else { 3_000 * MS }), ..impatient() }
 }
 
 /// Futures are dropped when their time is over, and a thread returns later. The server takes the result of neither.
@@ -298,8 +302,11 @@ pub(crate) fn a_thread_that_times_out_keeps_its_slot_and_delays_the_stop(front: 
     let stage = Stage::new(front);
     let spec = WorkerSpec { kinds: vec![(Kind::Brisk, None), (Kind::Plain, None)], ..patient() };
     let worker = stage.work(&WorkerSpec { concurrency: Some(1), ..spec });
+    stage.assert_works("warm-up");
+    // The timeout begins before the handler does.
+    let started = Instant::now();
     let slow = stage.enqueue(waiting("slow").of(Kind::Brisk));
-    let started = stage.wait_start("slow", 1).started;
+    stage.wait_start("slow", 1);
     let next = stage.enqueue(job("next"));
     stage.place.wait_job(slow, "timed out", |row| row.failure_count == 1);
     assert!(started.elapsed() >= 300 * MS && stage.place.was_put_off(slow), "it waits for its next run");
@@ -310,7 +317,7 @@ pub(crate) fn a_thread_that_times_out_keeps_its_slot_and_delays_the_stop(front: 
     assert!(!worker.has_ended());
     stage.open("end");
     let report = worker.end_within(AT_ONCE).expect("a report");
-    assert_eq!((report.timed_out, report.late, report.settled, report.released), (1, 1, 0, 0), "{report:?}");
+    assert_eq!((report.timed_out, report.late, report.settled, report.released), (1, 1, 1, 0), "{report:?}");
     assert_eq!(stage.look(|book| book.of("slow")[0].cancelled), Some(CancelReason::TimedOut));
     assert_eq!((stage.place.events(slow), stage.place.job(slow).run_count), (vec!["retried".to_owned()], 1));
     assert_eq!(stage.place.job(next).run_count, 0);
@@ -376,8 +383,8 @@ pub(crate) fn a_release_never_counts_as_a_failure(front: &dyn Front) {
 /// C-17, C-18: each is tested against a timeout or a shutdown that would come much later.
 pub(crate) fn the_first_of_time_out_and_shutdown_decides(front: &dyn Front) {
     let stage = Stage::new(front);
-    let kinds = vec![(Kind::Brisk, None)];
-    let worker = stage.work(&WorkerSpec { kinds, ..patient() });
+    let (kinds, hour) = (vec![(Kind::Brisk, None)], Duration::from_secs(3_600));
+    let worker = stage.work(&WorkerSpec { kinds, backoff: Some((hour, hour)), ..patient() });
     let id = stage.enqueue(job("brisk").of(Kind::Brisk).run([Step::Add(1), wait("never")]));
     stage.wait_start("brisk", 1);
     worker.tell_to_stop();

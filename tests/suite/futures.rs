@@ -145,7 +145,9 @@ pub(crate) fn an_enqueue_that_is_dropped_may_be_stored_and_one_that_never_began_
     let task = |tag: String| Probe::<Plain>::from(job(tag).script);
     drop(queue.enqueue(task("never".to_owned())));
     let begun = Box::pin(queue.enqueue(task("begun".to_owned())));
+    stage.place.run("BEGIN; LOCK TABLE live IN SHARE MODE");
     assert!(future::block_on(future::poll_once(begun)).is_none(), "the answer takes its time");
+    stage.place.run("ROLLBACK");
     eventually("the job is stored all the same", || (live() == 1).then_some(()));
     let many = Box::pin(queue.enqueue_many((0..50_000).map(|nth| task(format!("{nth}")))));
     assert!(future::block_on(future::poll_once(many)).is_none(), "only the first batch has been sent");

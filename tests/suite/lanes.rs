@@ -21,7 +21,8 @@ pub(crate) fn a_lane_has_its_limit_and_no_customer_waits_behind_another(front: &
     let small = stage.enqueue(job("small").in_lane("small"));
     let workers = [stage.work(&WorkerSpec::default()), stage.work(&WorkerSpec::default())];
     stage.place.wait_status(small, "completed");
-    assert!(stage.starts("large") < 150, "{} jobs were before it", stage.starts("large"));
+    let before = stage.order().iter().position(|tag| tag == "small").expect("it has run");
+    assert!(before < 150, "{before} jobs were before it");
     eventually("all jobs have ended", || {
         assert!(stage.place.number(MOST) <= 2);
         (stage.place.number("SELECT count(*) FROM live") == 0).then_some(())

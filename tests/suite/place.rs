@@ -17,6 +17,11 @@ use crate::spare_schemas;
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
 const LOOK_AGAIN_AT_LAST: Duration = Duration::from_millis(80);
 
+/// True for the row of a listening worker in `pg_stat_activity`. It shows only the latest statement. But a worker holds
+/// the locks of its interest from just before LISTEN until its connection ends.
+pub(crate) const LISTENS: &str = "query LIKE '%LISTEN%' OR (query NOT LIKE '-- interest:%' \
+    AND pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND mode = 'ShareLock'))";
+
 /// The server for the whole program.
 pub(crate) fn url() -> String {
     cluster::shared_url().expect("a server")

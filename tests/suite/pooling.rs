@@ -273,8 +273,9 @@ pub(crate) fn a_worker_behind_a_pooler_listens_on_the_direct_connection(front: &
     let spec = WorkerSpec { lease: Some(Duration::from_secs(3)), ..WorkerSpec::without_polls() };
     let worker = stage.work_on(&spec, database);
     let direct = format!(
-        "SELECT count(*) FROM pg_stat_activity WHERE application_name = '{}_direct' AND (query LIKE '%LISTEN%' OR query LIKE '-- due_schedules:%')",
-        place.name
+        "SELECT count(*) FROM pg_stat_activity WHERE application_name = '{}_direct' AND ({})",
+        place.name,
+        place::LISTENS
     );
     eventually("the worker listens", || (place.number(&direct) == 1).then_some(()));
     let enqueue = |job| queue.enqueue(job).expect("stored").id.get();

@@ -29,8 +29,6 @@ pub(crate) fn connections_that_are_cut_while_idle_come_back(front: &dyn Front) {
         let jobs = stage.enqueue_many(Kind::Plain, (0..5).map(|nth| job(format!("{round}.{nth}"))));
         jobs.iter().for_each(|id| drop(stage.place.wait_status(*id, "completed")));
         assert_one_result_each(&stage, &jobs);
-        // The last statement of a connection is not always LISTEN. It may have notified others of a job that it gave
-        // back.
         eventually("both are there again", || (stage.place.backends("true").len() == 2).then_some(()));
     }
     stage.assert_works("after");
@@ -243,21 +241,28 @@ pub(crate) fn a_worker_that_cannot_listen_at_first_listens_when_it_can(front: &d
 }
 
 pub(crate) fn a_busy_worker_exchanges_over_two_connections_and_losing_them_costs_no_job(front: &dyn Front) {
-    const JOBS: usize = 5_000;
+    const JOBS: i64 = 5_000;
     let stage = Stage::new(front);
-    stage.enqueue_many(Kind::Plain, (0..JOBS).map(|nth| job(format!("job {nth}"))));
+    let fill = || stage.enqueue_many(Kind::Plain, (0..JOBS).map(|nth| job(format!("job {nth}"))));
+    fill();
     stage.work(&WorkerSpec { concurrency: Some(256), ..WorkerSpec::default() });
-    let exchanging = || stage.place.backends("query LIKE '-- exchange_%'");
-    let done = || stage.place.number("SELECT count(*) FROM finished");
+    let mut jobs = JOBS;
     for part in 1..=2 {
         let pids = eventually("two connections exchange", || {
-            let pids = exchanging();
-            (pids.len() == 2 || done() == JOBS as i64).then_some(pids)
+            let pids = stage.place.backends("query LIKE '-- exchange_%'");
+            let is_over = pids.len() != 2 && stage.place.number("SELECT count(*) FROM finished") == jobs;
+            // This thread may have missed the moment.
+            if is_over && part == 1 {
+                fill();
+                jobs += JOBS;
+            }
+            (pids.len() == 2 || (is_over && part > 1)).then_some(pids)
         });
-        assert!(part > 1 || pids.len() == 2, "all done over one connection");
         stage.place.terminate(&pids);
     }
     stage.place.wait_all_finished();
-    let once = "SELECT count(*) FROM finished WHERE run_count = 1 AND status = 3 AND failure_count = 0";
-    assert_eq!(stage.place.number(once), JOBS as i64);
+    // A claim whose reply was lost is released.
+    let once = "SELECT count(*) FROM finished f WHERE status = 3 AND failure_count = 0 \
+        AND run_count = 1 + (SELECT count(*) FROM journal_entries j WHERE j.job_id = f.id AND j.event = 'released')";
+    assert_eq!(stage.place.number(once), jobs);
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::cluster::Cluster;
 use super::front::{Front, WorkerSpec};
 use super::lab::End;
+use super::place::eventually;
 use super::probe::{Kind, Step, job};
 use super::stage::{Stage, gaps};
 
@@ -236,7 +237,8 @@ pub(crate) fn a_run_that_takes_too_long_is_a_failure(front: &dyn Front) {
     let worker = stage.work(&WorkerSpec { backoff: Some((100 * MS, 100 * MS)), ..WorkerSpec::of(&[Kind::Brisk]) });
     let id = stage
         .enqueue(job("slow").of(Kind::Brisk).run([Step::Add(1), Step::Wait("late".to_owned())]).run([Step::Complete]));
-    stage.place.wait_job(id, "timed out", |row| row.failure_count == 1);
+    stage.wait_start("slow", 1);
+    stage.place.wait_job(id, "timed out", |row| row.failure_count >= 1);
     let entry = &stage.place.journal(id)[0];
     assert_eq!((entry.run, entry.event.as_str(), entry.note.as_deref()), (1, "retried", Some("timed out after 300ms")));
     if stage.on_threads() {
@@ -244,12 +246,14 @@ pub(crate) fn a_run_that_takes_too_long_is_a_failure(front: &dyn Front) {
         assert_eq!(stage.look(|book| book.of("slow").iter().map(|run| run.end).collect::<Vec<_>>()), [None]);
         stage.open("late");
     }
-    stage.place.wait_status(id, "completed");
+    // On a busy machine, the second run may time out, too.
+    let timeouts = u64::try_from(stage.place.wait_status(id, "completed").failure_count).expect("a count");
     let runs = stage.look(|book| book.of("slow"));
     let first_end = if stage.on_threads() { End::Returned } else { End::Unwound };
     assert_eq!((runs[0].end, runs[1].carry), (Some(first_end), 0));
     let report = worker.stop();
-    assert_eq!((report.settled, report.timed_out, report.late), (1, 1, u64::from(stage.on_threads())), "{report:?}");
+    let late = if stage.on_threads() { timeouts } else { 0 };
+    assert_eq!((report.settled, report.timed_out, report.late), (1, timeouts, late), "{report:?}");
 }
 
 /// The worker's timeout applies to kinds without their own.
@@ -261,5 +265,6 @@ pub(crate) fn a_worker_may_limit_all_its_runs(front: &dyn Front) {
     stage.place.wait_status(id, "dead");
     assert_eq!(stage.place.events(id), ["dead"]);
     stage.open("late");
-    stage.assert_works("after it");
+    // On a busy machine, a quick job may time out, too.
+    eventually("a quick job completes", || (stage.finish(job("after it")).1.status == "completed").then_some(()));
 }

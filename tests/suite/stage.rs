@@ -113,11 +113,9 @@ impl<'a> Stage<'a> {
         self.place.run(&format!("DELETE FROM live WHERE id = {bait}; DELETE FROM journal WHERE job_id = {bait}"));
     }
 
-    /// The connections whose latest statement was LISTEN. A worker that has sent another statement since is missing, so
-    /// do not count them.
+    /// The connections on which workers listen.
     pub(crate) fn listeners(&self) -> Vec<i32> {
-        // A worker that has begun to listen looks for due schedules over the same connection.
-        self.place.backends("query LIKE '%LISTEN%' OR query LIKE '-- due_schedules:%'")
+        self.place.backends(place::LISTENS)
     }
 
     /// Enqueues a job and waits until the worker has completed it.

@@ -19,6 +19,8 @@ fn wait_for_standby(cluster: &Cluster, name: &str) {
     eventually("the server has read it", || {
         (cluster.psql("SHOW synchronous_standby_names").ok()? == name).then_some(())
     });
+    // Commits follow the setting only after the checkpointer has read it.
+    cluster.psql("CHECKPOINT").expect("a superuser");
 }
 
 /// Stores jobs without waiting for the standby.

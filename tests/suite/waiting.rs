@@ -125,18 +125,18 @@ pub(crate) fn each_write_that_makes_a_job_claimable_notifies(front: &dyn Front) 
     hear("an enqueue", &about("third", 0..=0));
     stage.enqueue(job("later").of(Kind::Third).delayed(Duration::from_secs(60)));
     hear("an enqueue for later", &about("third", 50_000..=60_000));
-    let kinds = WorkerSpec::of(&[Kind::Plain, Kind::Steady, Kind::Other]);
-    let lease = Some(Duration::from_secs(3));
-    let worker = stage.work(&WorkerSpec { shutdown_timeout: Some(MS), lease, ..kinds });
+    let kinds = WorkerSpec::of(&[Kind::Plain, Kind::Day, Kind::Other]);
+    let (lease, backoff) = (Some(Duration::from_secs(3)), Some((600_000 * MS, 600_000 * MS)));
+    let worker = stage.work(&WorkerSpec { shutdown_timeout: Some(MS), lease, backoff, ..kinds });
     stage.enqueue(job("paused").run([Step::Pause(Duration::from_secs(30))]));
     hear("a pause", &about("plain", 20_000..=30_000));
     // The first two retries start at once, and the third one waits.
-    stage.enqueue(job("retried").of(Kind::Steady).failing(3));
-    hear("a retry", &about("steady", 300..=700));
+    stage.enqueue(job("retried").of(Kind::Day).failing(3));
+    hear("a retry", &about("day", 500_000..=600_000));
     let expired = "INSERT INTO live (kind, payload, state, run_count, claimed_by, claim_expires_at) \
-         VALUES ('steady', '{}', 2, 1, 'ghost', now() - interval '1 second') RETURNING id";
+         VALUES ('day', '{}', 2, 1, 'ghost', now() - interval '1 second') RETURNING id";
     stage.place.insert(expired);
-    hear("a recovery", &about("steady", 300..=700));
+    hear("a recovery", &about("day", 500_000..=600_000));
     if !stage.on_threads() {
         let held = stage.enqueue(job("held").of(Kind::Other).waiting("never"));
         stage.wait_start("held", 1);

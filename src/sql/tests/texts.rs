@@ -100,6 +100,7 @@ fn a_schema_is_spliced_in_once_and_quoted_wherever_it_stands() {
 #[test]
 fn the_session_settings_are_in_force_whatever_the_role_has_set() {
     let mut client = session();
+    client.batch_execute(SESSION).unwrap();
     let mut setting =
         |name: &str| client.query_one("SELECT current_setting($1)", &[&name]).unwrap().get::<_, String>(0);
     for name in ["enable_seqscan", "enable_bitmapscan", "enable_hashjoin", "enable_mergejoin", "enable_memoize", "jit"]

@@ -256,7 +256,6 @@ fn counts_are_of_one_instant_and_by_kind() {
 #[test]
 fn history_costs_what_it_returns_beside_a_million_finished_jobs() {
     let mut db = Db::new();
-    db.run("SET statement_timeout = 0");
     db.run(
         "INSERT INTO {schema}.finished (id, created_at, visible_at, finished_at, run_count, failure_count, priority, \
            status, outcome, kind, claimed_by, payload) \
