@@ -39,6 +39,8 @@ pub(crate) async fn end_batch<T: Task>(mut call: BatchCall<T>, returned: Returne
         };
         guards.push(job.report(result));
     }
+    // The last job came first. Released jobs must start again in their order, even if the reports arrive one by one.
+    guards.reverse();
     guards
 }
 
