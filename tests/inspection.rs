@@ -49,7 +49,7 @@ impl Handler<()> for Order {
             Self::Sleeps if context.run_count() == 1 => return Err(TaskError::from("at first").after(Duration::ZERO)),
             Self::Sleeps => context.sleep("night", 72 * HOUR)?,
             Self::StepFails(error) => {
-                let attempts = Attempts::at_most(3).backoff(Backoff::delays([HOUR]));
+                let attempts = Attempts::at_most(9).backoff(Backoff::delays([HOUR]));
                 context.step_with("call", attempts, || Err::<(), TaskError>(error.as_str().into()))??;
             }
             Self::Ships => {
@@ -425,6 +425,20 @@ fn the_doctor_counts_the_runs_of_jobs_that_are_ready_again() {
         assert_eq!((finds("failing"), finds("lane_waits")), (true, false));
         site.schema.advance(HOUR).unwrap();
         assert!(finds("lane_waits"));
+    });
+}
+
+#[test]
+fn the_doctor_counts_the_attempts_of_a_step() {
+    on_both(|site| {
+        let job = site.queue.enqueue(Order::StepFails("busy".into())).unwrap().id;
+        let evidence = (0..5).map(|_| {
+            site.schema.advance(2 * HOUR).unwrap();
+            site.drain();
+            ask!(site, doctor()).unwrap().into_iter().find(|it| it.code == "failing").map(|it| it.evidence)
+        });
+        let [None, None, None, None, Some(evidence)] = &Vec::from_iter(evidence)[..] else { panic!("another count") };
+        assert!(evidence.ends_with(&format!("the last error of job {job}: busy)")), "{evidence}");
     });
 }
 

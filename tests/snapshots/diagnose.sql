@@ -83,11 +83,11 @@ SELECT now() AS at,
         AND (d.name IS NULL OR r.kind = ANY (d.kinds))
         AND NOT EXISTS (SELECT FROM "venturi".kind_state s WHERE s.kind = r.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now())))
     ORDER BY w.worker LIMIT 20) AS full_workers,
-  -- Kinds whose jobs fail again and again, each with the last error of its newest one. They are among the oldest failed jobs.
+  -- Kinds whose jobs fail again and again, each with the last error of its newest one. They are among the oldest that have run.
   ARRAY(SELECT format('%s (jobs: %s; the last error of job %s: %s)', g.kind, g.jobs, g.newest, g.error)
     FROM (
       SELECT j.kind, count(*) AS jobs, max(j.id) AS newest, (array_agg(left(r.error, 200) ORDER BY j.id DESC))[1] AS error
-      FROM (VALUES (true)) p (has_failed)
+      FROM (VALUES (true), (false)) p (has_failed)
       CROSS JOIN LATERAL (
         SELECT l.*
         -- The rows of live that have ended a run: those with failures if `p.has_failed`, else the others.
@@ -96,9 +96,9 @@ SELECT now() AS at,
         WHERE l.run_count > (l.state = 2)::int AND (l.failure_count > 0) BETWEEN p.has_failed AND p.has_failed
         ORDER BY l.failure_count > 0, l.id LIMIT 10000) j
       CROSS JOIN LATERAL (
-        -- One row about the unfinished job `j`: its pending_state, its error if it is retrying, and the note of its last run.
+        -- One row about the unfinished job `j`: its pending_state, its error and its failed step if it is retrying, and the note of its last run.
         -- Index: journal_run; journal_pkey for the error of a step.
-        SELECT s.pending_state, e.note, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
+        SELECT s.pending_state, e.note, e.step, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
             SELECT a.attachment -> 'failed' ->> 2 FROM "venturi".journal a, generate_series(1, (SELECT 1)) in_order
             WHERE e.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = e.step THEN a.attachment::text ^@ '{"failed"' END
             ORDER BY a.id DESC LIMIT 1), e.note, '') END AS error
@@ -114,7 +114,12 @@ SELECT now() AS at,
                       WHEN e.waits <> '[]' THEN 'sleeping'
                       ELSE 'delayed' END AS pending_state) s
         OFFSET 0) r
-      WHERE j.state < 2 AND j.failure_count >= 5 AND r.error IS NOT NULL GROUP BY j.kind) g
+      WHERE j.state < 2 AND greatest(j.run_count, j.failure_count) >= 5 AND r.error IS NOT NULL
+        AND (j.failure_count >= 5 OR 5 <= (
+          SELECT (a.attachment -> 'failed' ->> 0)::bigint FROM "venturi".journal a, generate_series(1, (SELECT 1)) in_order
+          WHERE r.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = r.step THEN a.attachment::text ^@ '{"failed"' END
+          ORDER BY a.id DESC LIMIT 1))
+      GROUP BY j.kind) g
     ORDER BY g.jobs DESC, g.kind LIMIT 20) AS failing,
   -- Schedules that store no jobs, each with the reason.
   ARRAY(SELECT format('%s: %s', s.name, coalesce(s.problem,

@@ -36,9 +36,9 @@ look AS MATERIALIZED (
         SELECT ($14::text IS NULL OR strpos(lower(concat_ws(E'\n', r.note, nullif(r.error, r.note))), lower($14::text)) > 0)
           AND ($17::text IS NULL OR r.error LIKE $17::text) AND (cardinality($16::text[]) = 0 OR r.pending_state = ANY ($16::text[]))
         FROM (
-          -- One row about the unfinished job `j`: its pending_state, its error if it is retrying, and the note of its last run.
+          -- One row about the unfinished job `j`: its pending_state, its error and its failed step if it is retrying, and the note of its last run.
           -- Index: journal_run; journal_pkey for the error of a step.
-          SELECT s.pending_state, e.note, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
+          SELECT s.pending_state, e.note, e.step, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
               SELECT a.attachment -> 'failed' ->> 2 FROM "venturi".journal a, generate_series(1, (SELECT 1)) in_order
               WHERE e.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = e.step THEN a.attachment::text ^@ '{"failed"' END
               ORDER BY a.id DESC LIMIT 1), e.note, '') END AS error
@@ -109,9 +109,9 @@ job AS MATERIALIZED (
   FROM asked a, page p
   JOIN LATERAL (SELECT j.* FROM "venturi".jobs j WHERE j.id = p.id OFFSET 0) j ON (j.finished_at IS NULL) = (p.part = 1)
   LEFT JOIN LATERAL (
-    -- One row about the unfinished job `j`: its pending_state, its error if it is retrying, and the note of its last run.
+    -- One row about the unfinished job `j`: its pending_state, its error and its failed step if it is retrying, and the note of its last run.
     -- Index: journal_run; journal_pkey for the error of a step.
-    SELECT s.pending_state, e.note, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
+    SELECT s.pending_state, e.note, e.step, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
         SELECT a.attachment -> 'failed' ->> 2 FROM "venturi".journal a, generate_series(1, (SELECT 1)) in_order
         WHERE e.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = e.step THEN a.attachment::text ^@ '{"failed"' END
         ORDER BY a.id DESC LIMIT 1), e.note, '') END AS error

@@ -1,6 +1,6 @@
--- One row about the unfinished job `j`: its pending_state, its error if it is retrying, and the note of its last run.
+-- One row about the unfinished job `j`: its pending_state, its error and its failed step if it is retrying, and the note of its last run.
 -- Index: journal_run; journal_pkey for the error of a step.
-SELECT s.pending_state, e.note, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
+SELECT s.pending_state, e.note, e.step, CASE WHEN s.pending_state = 'retrying' THEN coalesce((
     SELECT a.attachment -> 'failed' ->> 2 FROM {schema}.journal a, generate_series(1, (SELECT 1)) in_order
     WHERE e.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = e.step THEN a.attachment::text ^@ '{"failed"' END
     ORDER BY a.id DESC LIMIT 1), e.note, '') END AS error

@@ -68,11 +68,11 @@ SELECT now() AS at,
         AND (d.name IS NULL OR r.kind = ANY (d.kinds))
         AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = r.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now())))
     ORDER BY w.worker LIMIT 20) AS full_workers,
-  -- Kinds whose jobs fail again and again, each with the last error of its newest one. They are among the oldest failed jobs.
+  -- Kinds whose jobs fail again and again, each with the last error of its newest one. They are among the oldest that have run.
   ARRAY(SELECT format('%s (jobs: %s; the last error of job %s: %s)', g.kind, g.jobs, g.newest, g.error)
     FROM (
       SELECT j.kind, count(*) AS jobs, max(j.id) AS newest, (array_agg(left(r.error, 200) ORDER BY j.id DESC))[1] AS error
-      FROM (VALUES (true)) p (has_failed)
+      FROM (VALUES (true), (false)) p (has_failed)
       CROSS JOIN LATERAL (
         SELECT l.*
         {again}
@@ -80,7 +80,12 @@ SELECT now() AS at,
       CROSS JOIN LATERAL (
         {last_run}
         OFFSET 0) r
-      WHERE j.state < 2 AND j.failure_count >= 5 AND r.error IS NOT NULL GROUP BY j.kind) g
+      WHERE j.state < 2 AND greatest(j.run_count, j.failure_count) >= 5 AND r.error IS NOT NULL
+        AND (j.failure_count >= 5 OR 5 <= (
+          SELECT (a.attachment -> 'failed' ->> 0)::bigint FROM {schema}.journal a, generate_series(1, (SELECT 1)) in_order
+          WHERE r.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = r.step THEN a.attachment::text ^@ '{"failed"' END
+          ORDER BY a.id DESC LIMIT 1))
+      GROUP BY j.kind) g
     ORDER BY g.jobs DESC, g.kind LIMIT 20) AS failing,
   -- Schedules that store no jobs, each with the reason.
   ARRAY(SELECT format('%s: %s', s.name, coalesce(s.problem,
