@@ -126,6 +126,7 @@ fn a_transaction_over_a_pooler_has_the_settings_of_a_session_and_takes_them_with
         names.iter().map(row).collect()
     };
     let mut own = session();
+    own.batch_execute(SESSION).unwrap();
     let mut lent = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
     let database = crate::connection::database::Database::new("host=localhost").unwrap();
     lent.batch_execute("SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY, ISOLATION LEVEL SERIALIZABLE").unwrap();
