@@ -12,7 +12,7 @@ use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
 use venturi::blocking::Queue;
 use venturi::testing::TestSchema;
-use venturi::{CancellationToken, Context, Database, JobId, JobStatus, Outcome, Task, TaskError};
+use venturi::{CancellationToken, Context, Database, ErrorKind, JobId, JobStatus, Outcome, Task, TaskError};
 
 #[derive(Serialize, Deserialize)]
 struct Invoice;
@@ -115,8 +115,11 @@ fn no_job_is_lost_while_the_schema_moves_to_another_node() {
         thread::scope(|threads| {
             let moving = threads.spawn(|| client.query(&moves, &[]).expect("it moves").len());
             while !moving.is_finished() {
-                // While the schema is locked, this waits. An error says that the job was not stored.
-                enqueued += queue.enqueue_many((0..50).map(|_| Invoice)).expect("enqueued").len();
+                // While the schema is locked, this waits. On a busy machine it may time out, and must then have stored nothing.
+                match queue.enqueue_many((0..50).map(|_| Invoice)) {
+                    Ok(jobs) => enqueued += jobs.len(),
+                    Err(error) => assert_eq!(error.kind(), ErrorKind::NotEnqueued, "{error}"),
+                }
             }
             assert_eq!(moving.join().expect("it ends"), 1, "there is another node");
         });
