@@ -125,6 +125,31 @@ BEGIN
 END
 $venturi_sweep_lanes$;
 
+-- Bulk enqueues often write to the same lanes again. This deletes what the next transactions add to the changes that a claim has taken.
+--   held   changes of the transaction `last`. Their lanes are neighbours in the index
+CREATE OR REPLACE FUNCTION {schema}.drop_repeated_changes(queue {schema}.claim_queue, held {schema}.held_lane[], last bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_drop_repeated_changes$
+DECLARE
+  taken   record;
+  dropped int;
+BEGIN
+  SELECT array_agg(h.lane) AS lanes, min(h.lane) AS low, max(h.lane) AS high, max(coalesce(h.since, 'infinity')) AS since
+  INTO taken FROM unnest(held) h;
+  FOR nth IN 1 .. 25 LOOP
+    SELECT c.xid INTO last FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid > last ORDER BY c.xid LIMIT 1;
+    DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(
+      SELECT c.ctid FROM (
+        SELECT c.ctid, c.lane, c.since, c.sweeps FROM lane_change c
+        WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid = last AND c.lane BETWEEN taken.low AND taken.high
+        ORDER BY c.lane LIMIT 2 * cardinality(held)) c
+      WHERE (c.lane IN (SELECT unnest(taken.lanes))) IS TRUE AND c.since >= taken.since AND NOT c.sweeps));
+    GET DIAGNOSTICS dropped = ROW_COUNT;
+    EXIT WHEN dropped < cardinality(held) / 4 + 1;
+  END LOOP;
+END
+$venturi_drop_repeated_changes$;
+
 -- Locks the lanes of some changes, and deletes those. The newest come first, so that a flood of changes hides no new job. The oldest
 -- follow, so that lanes join the round in order.
 --   repeats   many changes of a few lanes are left. They may hide a lane whose turn it is
@@ -150,7 +175,7 @@ BEGIN
           LIMIT 10000) c
         WHERE NOT (swept AND c.sweeps) AND lock_lane(queue.kind, queue.names, c.lane) LIMIT most))
       RETURNING c.xid, c.sweeps, (c.kind, queue.names, c.lane, c.priority, c.since, c.at)::held_lane AS held)
-    SELECT count(*) AS size, max(t.xid) AS last,
+    SELECT count(*) AS size, min(t.xid) AS first, max(t.xid) AS last,
       array_agg(t.held) FILTER (WHERE NOT t.sweeps) AS lanes, array_agg(t.held) FILTER (WHERE t.sweeps) AS sweeps
     INTO batch FROM taken t;
     lanes   := lanes || batch.lanes;
@@ -159,6 +184,8 @@ BEGIN
     IF batch.sweeps IS NOT NULL THEN
       PERFORM sweep_lanes(unnest(batch.sweeps), most / cardinality(batch.sweeps));
       swept := true;
+    ELSIF pass > 1 AND batch.first = batch.last THEN
+      PERFORM drop_repeated_changes(queue, batch.lanes, batch.last);
     END IF;
     queue.first_change := least(CASE WHEN pass > 1 THEN batch.last ELSE queue.first_change END, txid_current());
     lanes := ARRAY(

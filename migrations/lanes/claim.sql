@@ -253,21 +253,17 @@ SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_claim_jobs$
 #variable_conflict use_variable
 DECLARE
+  backlog CONSTANT lane_backlog := nullif(split_part(start, '/', 2), '')::lane_backlog;
   vacated CONSTANT held_lane[] :=
-    CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated(vacated_kinds, vacated_lanes, 100, clock_timestamp()) END;
-  backlog lane_backlog;
+    CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated_beside(backlog.turns, vacated_kinds, vacated_lanes) END;
   known   claim_cursor;
   choice  record;
   tids    tid[];
-  at      timestamptz;
+  at      timestamptz := clock_timestamp();
 BEGIN
-  IF bounded AND strpos(start, '/') > 0 THEN
-    backlog := split_part(start, '/', 2)::lane_backlog;
-    at      := clock_timestamp();
-    IF may_go_on(claim, backlog, at) THEN
-      choice := serve_round(claim, backlog, vacated, claim.want, at);
-      tids   := choice.tids;
-    END IF;
+  IF bounded AND may_go_on(claim, backlog, at) THEN
+    choice := serve_round(claim, backlog, vacated, claim.want, at);
+    tids   := choice.tids;
   END IF;
   IF tids IS NOT NULL THEN
     more    := false;

@@ -8,7 +8,8 @@
 CREATE OR REPLACE FUNCTION {schema}.lane_key(kind text, lane text) RETURNS bigint
 LANGUAGE sql STABLE
 AS $venturi_lane_key$
-  SELECT hashtextextended(lane, hashtextextended(CASE WHEN lane ^@ '/' THEN '' ELSE kind END, 'turn'::regclass::oid::bigint))
+  SELECT hashtextextended(lane, hashtextextended(
+    CASE WHEN lane >= '/' COLLATE "C" AND lane < '0' COLLATE "C" THEN '' ELSE kind END, 'turn'::regclass::oid::bigint))
 $venturi_lane_key$;
 
 CREATE OR REPLACE FUNCTION {schema}.lock_under_names(names text[], lane text) RETURNS boolean

@@ -153,6 +153,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0018_add_run_times.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 19,
+        name: "shorten_searches_in_lanes",
+        sql: include_str!("../../migrations/0019_shorten_searches_in_lanes.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.

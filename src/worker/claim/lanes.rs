@@ -19,7 +19,7 @@ use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply, Round};
 const RETRY: Duration = Duration::from_millis(2);
 
 /// While claims fill all slots, the least time between two full searches that are slow.
-const FULL_SEARCH_IN_BACKLOG: Duration = Duration::from_millis(50);
+const FULL_SEARCH_IN_BACKLOG: Duration = Duration::from_millis(200);
 
 /// The least and the most by which a search is widened.
 const SPARE: (i32, i32) = (4, 4_096);

@@ -13,6 +13,10 @@ impl Generator {
             let scene = self.cancel_past_an_ended_child();
             workload.actions.insert(self.below(workload.actions.len()), scene);
         }
+        if self.on.contains(&F::Lanes) && self.uses(F::Bulk, 15) {
+            let scene = self.bulks_to_the_same_lanes();
+            workload.actions.insert(self.below(workload.actions.len()), scene);
+        }
     }
 
     /// Some bursts end before their bound, and some after it.
@@ -33,6 +37,16 @@ impl Generator {
             1,
             vec![Action::Limit(kind, Some("0".to_owned()), Some(caps)), Action::Enqueue(batch), Action::Rest],
         )
+    }
+
+    /// More lanes than a claim locks. Their changes pile up while slow jobs hold the slots. Then they are a backlog of short jobs.
+    fn bulks_to_the_same_lanes(&mut self) -> Action {
+        let bulk = Batch { count: 230, lanes: 230, via: Some(Via::Bulk), ..self.placed() };
+        let mut actions = vec![self.backlog()];
+        actions
+            .extend((0..3).map(|_| Action::Enqueue(Batch { first_lane: self.pick(&[0, 0, 7, 90]), ..bulk.clone() })));
+        actions.extend([Action::OpenGate, Action::Rest]);
+        Action::Repeat(1, actions)
     }
 
     /// The child completes, and leaves a child of its own that has lost a race.

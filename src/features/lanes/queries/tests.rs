@@ -22,6 +22,10 @@ fn of_both() -> Claim {
     Claim { round: Some(Round::default()), spare: 0, ..claim(ME) }
 }
 
+fn from(cursor: Option<String>, want: i32) -> Claim {
+    Claim { want, round: Some(Round { cursor, bounded: true, ..Round::default() }), ..in_lanes(ME) }
+}
+
 impl Db {
     fn limit(&mut self, kind: &str, lane: &str, limits: Limits) {
         self.ask(SetLimits { kind: kind.to_owned(), lane: lane.to_owned(), limits });

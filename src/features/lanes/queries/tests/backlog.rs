@@ -18,8 +18,10 @@ impl Db {
         let backlog = cursor.split_once('/').unwrap().1;
         self.run(&format!("BEGIN; SET LOCAL search_path = pg_catalog, {{schema}}; {change}"));
         let jobs = self.value(&format!(
-            "SELECT coalesce(cardinality(tids), 0) FROM serve_round(('{{a}}', '{{2}}', 0, 2, 0, '{{}}', false), '{backlog}',
-               ARRAY(SELECT ('a', NULL, v.lane, 0, NULL, now())::held_lane FROM ({vacated}) v), 2, clock_timestamp())"
+            "SELECT coalesce(cardinality(tids), 0)
+             FROM (SELECT array_agg('a'::text), array_agg(v.lane) FROM ({vacated}) v) v (kinds, lanes),
+               LATERAL (SELECT take_vacated_beside(('{backlog}'::lane_backlog).turns, v.kinds, v.lanes)) h (held),
+               serve_round(('{{a}}', '{{2}}', 0, 2, 0, '{{}}', false), '{backlog}', h.held, 2, clock_timestamp())"
         ));
         self.run("ROLLBACK");
         jobs
@@ -60,6 +62,42 @@ fn a_claim_without_a_survey_gives_way_if_one_of_its_ended_jobs_has_blocked_a_lan
 }
 
 #[test]
+fn a_job_of_the_last_claim_that_ends_while_another_claim_fills_its_lane_is_not_missed() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(3));
+    db.enqueue(vec![in_lane("x"); 5]);
+    db.claim(Claim { want: 1, ..in_lanes(ME) });
+    let last = db.claim(Claim { want: 1, ..in_lanes(ME) });
+    let mut other = session();
+    other.batch_execute("BEGIN").unwrap();
+    ask_inside(&mut other, &db.texts, &SettleAndClaim { settle: None, claim: Some(in_lanes(OTHER)) }).unwrap();
+    let exchange = brief(vec![bare(last.jobs[0].id, JournalEvent::Completed)], false);
+    let seen = last.lanes.unwrap();
+    assert!(seen.one_backlog);
+    assert!(db.ask(SettleAndClaim { claim: Some(from(seen.cursor, 1)), ..exchange }).claim.unwrap().jobs.is_empty());
+    other.batch_execute("COMMIT").unwrap();
+    assert_eq!(db.start().len(), 1);
+}
+
+#[test]
+fn a_backlog_keeps_the_order_of_a_lane_whatever_the_gaps_between_its_jobs_are() {
+    let mut db = Db::new();
+    let all = db.enqueue(vec![in_lane("x"); 13]);
+    db.run(&format!(
+        "UPDATE {{schema}}.live SET created_at = ('{{-infinity, -infinity, 4000-01-01 BC, 2000-01-01, 2000-01-01, 2000-01-01, 2000-01-02,
+           2000-01-06, 2000-01-23, 2020-01-01, 294000-01-01, infinity, infinity}}'::timestamptz[])[id - {} + 1]",
+        all[0]
+    ));
+    let mut order = ids(&db.claim(Claim { want: 1, ..in_lanes(ME) }));
+    for _ in 1..all.len() {
+        let reply = db.claim(Claim { want: 1, ..in_lanes(ME) });
+        order.extend(ids(&reply));
+        assert!(reply.lanes.unwrap().one_backlog, "after {order:?}");
+    }
+    assert_eq!(order, all);
+}
+
+#[test]
 fn a_reply_tells_of_one_backlog_only_while_no_other_job_waits() {
     let is_one = |db: &mut Db| db.claim(Claim { want: 1, ..in_lanes(ME) }).lanes.unwrap().one_backlog;
     for other in [job("a"), in_lane("0")] {
@@ -75,11 +113,7 @@ fn a_backlog_keeps_its_round_and_a_late_claim_sees_other_work() {
     let (mut db, cursor) = with_backlog();
     let (mut cursor, mut lanes) = (Some(cursor), Vec::new());
     let mut claim = |db: &mut Db, want| {
-        let reply = db.claim(Claim {
-            want,
-            round: Some(Round { cursor: cursor.take(), bounded: true, ..Round::default() }),
-            ..in_lanes(ME)
-        });
+        let reply = db.claim(from(cursor.take(), want));
         cursor.clone_from(&reply.lanes.as_ref().unwrap().cursor);
         reply
     };

@@ -44,10 +44,6 @@ fn first_cursor() -> Option<String> {
     Some("({},,,,,,,)".to_owned())
 }
 
-fn from(cursor: Option<String>, want: i32) -> Claim {
-    Claim { want, round: Some(Round { cursor, bounded: true, ..Round::default() }), ..in_lanes(ME) }
-}
-
 #[test]
 fn one_slot_goes_to_a_free_lane_and_no_claim_reads_the_blocked_ones() {
     for block in blocks() {
@@ -116,6 +112,36 @@ fn a_flood_of_changes_hides_no_lane() {
         db.enqueue(vec![in_lane(lane)]);
     }
     assert_eq!([db.lanes(1), db.lanes(1), db.lanes(1)].concat(), ["large", "small", "large"]);
+}
+
+#[test]
+fn few_claims_take_the_changes_of_many_bulks_to_the_same_lanes() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.start();
+    for _ in 0..20 {
+        db.enqueue((0..300).map(|nth| in_lane(&nth.to_string())).collect());
+    }
+    for _ in 0..8 {
+        db.claim(in_lanes(ME));
+    }
+    assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.lane_change"), 0);
+}
+
+#[test]
+fn a_later_bulk_keeps_its_changes_for_other_lanes_and_for_older_jobs() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.start();
+    db.enqueue((1_000..1_600).step_by(2).map(|nth| in_lane(&nth.to_string())).collect());
+    db.run(
+        "INSERT INTO {schema}.live (kind, lane, state, payload, created_at)
+         SELECT 'a', n, -1, '1', now() - interval '1 day' * (n % 8 = 0)::int FROM generate_series(1000, 1599) n",
+    );
+    db.start();
+    let known = "SELECT count(*) FROM {schema}.turn t
+                 WHERE t.since = (SELECT min(j.created_at) FROM {schema}.live j WHERE j.lane = t.lane)";
+    assert_eq!(db.value::<i64>(known), 600);
 }
 
 #[test]
