@@ -168,6 +168,10 @@ BEGIN
   served  := served OR result.moved;
   more    := false;
   IF cardinality(tids) < claim.want THEN
+    IF cardinality(survey.queues) > 1 THEN
+      -- Slots that stay free don't pay for find_old_lanes, except for the first one.
+      reached.unpaid := reached.unpaid + 10 * greatest(least(claim.want, 50) - greatest(cardinality(tids), 1), 0);
+    END IF;
     more := result.moved OR tids <> '{}' OR changed.has_taken;
     IF more THEN
       claim.skip := claim.skip || result.ids;

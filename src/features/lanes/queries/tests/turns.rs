@@ -415,8 +415,10 @@ fn many_young_lanes_put_no_old_one_behind_another_kind_for_a_worker_with_a_curso
 }
 
 #[test]
-fn a_choice_between_queues_reads_few_turns_for_each_slot() {
-    for rival in [NewJob { priority: Priority::Low, ..job("a") }, job("b")] {
+fn a_choice_between_queues_reads_few_turns_for_each_job() {
+    let low = || NewJob { priority: Priority::Low, ..job("a") };
+    // A limit of the kind may leave most slots free.
+    for (rival, want) in [(low(), 1), (job("b"), 1), (low(), 100)] {
         let mut db = Db::new();
         let lanes = || (0..400).map(|nth| Some(nth.to_string()));
         db.enqueue(
@@ -432,8 +434,8 @@ fn a_choice_between_queues_reads_few_turns_for_each_slot() {
         db.run("BEGIN");
         let (before, mut cursor) = (db.value::<i64>(read), None);
         for _ in 0..100 {
-            let claim =
-                Some(Claim { want: 1, round: Some(Round { cursor, bounded: false, ..Round::default() }), ..of_both() });
+            let round = Some(Round { cursor, bounded: false, ..Round::default() });
+            let claim = Some(Claim { want, room: vec![1, 1], round, ..of_both() });
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
             let reply = reply.unwrap().claim.unwrap();
             assert_eq!(reply.size(), 1);
@@ -441,7 +443,7 @@ fn a_choice_between_queues_reads_few_turns_for_each_slot() {
         }
         let reads = db.value::<i64>(read) - before;
         db.run("COMMIT");
-        assert!((100..2_000).contains(&reads), "{reads} turns for 100 jobs");
+        assert!((100..2_000).contains(&reads), "{reads} turns for 100 jobs and {want} slots");
     }
 }
 
