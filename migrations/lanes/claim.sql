@@ -27,6 +27,7 @@ END
 $venturi_advance_cursor$;
 
 -- Locks the lanes that have changed, in all queues. A queue whose changes may hide a lane gets no quota.
+-- If it has many lanes, a claim takes few of their changes. Then the queues behind it wait, too, or they would get all its slots.
 CREATE OR REPLACE FUNCTION {schema}.take_all_changes(
   queues {schema}.claim_queue[], INOUT quotas int[], INOUT lanes {schema}.held_lane[], OUT has_taken boolean, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE
@@ -34,16 +35,25 @@ AS $venturi_take_all_changes$
 DECLARE
   queue   claim_queue;
   changes record;
+  most    int;
+  waits   boolean := false;
 BEGIN
   has_taken := false;
   FOREACH queue IN ARRAY queues LOOP
+    IF waits THEN
+      quotas[queue.place] := 0;
+    END IF;
     CONTINUE WHEN queue.first_change IS NULL;
     -- Each queue gets a few, and the locks stay limited.
-    changes   := take_changes(queue, greatest(100 - cardinality(lanes) / 3, 2));
+    most      := greatest(100 - cardinality(lanes) / 3, 2);
+    changes   := take_changes(queue, most);
     lanes     := lanes || changes.lanes;
     has_taken := has_taken OR changes.lanes IS NOT NULL;
     IF changes.repeats THEN
       quotas[queue.place] := 0;
+    ELSIF cardinality(changes.lanes) >= greatest(2 * most, 100) AND quotas[queue.place] > 0 AND may_hide_turn(queue, changes.lanes) THEN
+      quotas[queue.place] := 0;
+      waits := true;
     END IF;
     IF queue.kind = '' THEN
       -- Any kind may wait in a shared lane that this claim did not get.

@@ -120,6 +120,21 @@ BEGIN
 END
 $venturi_changes_that_matter$;
 
+-- True if the changes behind these may hide a lane whose turn comes before those of this claim, which takes 100 at most.
+-- Most of these lanes have to be in the round. New ones make it longer by themselves, and blocked ones must not hold it up.
+CREATE OR REPLACE FUNCTION {schema}.may_hide_turn(queue {schema}.claim_queue, held {schema}.held_lane[]) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_may_hide_turn$
+DECLARE
+  oldest CONSTANT timestamptz := (SELECT min(h.at) FROM unnest(held) h);
+  latest CONSTANT timestamptz := clock_timestamp();
+BEGIN
+  RETURN (SELECT true FROM turn t WHERE t.kind = queue.kind AND t.priority = queue.priority AND t.due BETWEEN queue.first_turn AND oldest
+          ORDER BY t.due OFFSET 99 LIMIT 1) IS NULL
+    AND cardinality(held) < 2 * (SELECT count(*) FROM unnest(held) h, turn_of(h.kind, h.lane, h.priority) t WHERE t.due <= latest);
+END
+$venturi_may_hide_turn$;
+
 -- The turns of locked lanes, for all priorities and for all kinds that share them, with their changes.
 CREATE OR REPLACE FUNCTION {schema}.turns_of_lanes(held {schema}.held_lane[])
 RETURNS TABLE (kind text, names text[], lane text, priority smallint, tid tid, was_due timestamptz, changed_at timestamptz,

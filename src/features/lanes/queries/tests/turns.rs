@@ -104,14 +104,36 @@ fn a_flood_of_changes_hides_no_lane() {
     db.limit("a", "free", Limits::none());
     db.start();
     db.enqueue((0..2_000).map(|nth| in_lane(&nth.to_string())).collect());
-    db.enqueue(vec![in_lane("free")]);
-    assert_eq!(db.lanes(1), ["free"]);
+    db.enqueue(vec![in_lane("free"); 3]);
+    assert_eq!([db.lanes(1), db.lanes(1), db.lanes(1)].concat(), ["free"; 3], "blocked lanes hold up no round");
 
     let mut db = Db::new();
     for lane in [vec!["large"; 300], vec!["small"], vec!["large"; 300]].concat() {
         db.enqueue(vec![in_lane(lane)]);
     }
     assert_eq!([db.lanes(1), db.lanes(1), db.lanes(1)].concat(), ["large", "small", "large"]);
+}
+
+#[test]
+fn no_lane_and_no_less_urgent_job_overtakes_a_lane_in_the_middle_of_a_flood() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(100));
+    db.start();
+    for nth in 0..1_750 {
+        db.enqueue(vec![in_lane(&if nth == 875 { "hidden".to_owned() } else { (nth % 250).to_string() })]);
+    }
+    db.enqueue(vec![NewJob { priority: Priority::Low, ..job("a") }]);
+    let mut before = std::collections::BTreeSet::new();
+    for _ in 0..100 {
+        let lanes = db.lanes(90);
+        if lanes.iter().any(|lane| lane == "hidden") {
+            return;
+        }
+        for lane in lanes {
+            assert!(!lane.is_empty() && before.insert(lane.clone()), "{lane:?} starts after {} others", before.len());
+        }
+    }
+    panic!("the hidden lane gets no turn");
 }
 
 #[test]
