@@ -82,12 +82,12 @@ fn a_job_of_the_last_claim_that_ends_while_another_claim_fills_its_lane_is_not_m
 #[test]
 fn a_backlog_keeps_the_order_of_a_lane_whatever_the_gaps_between_its_jobs_are() {
     let mut db = Db::new();
-    let all = db.enqueue(vec![in_lane("x"); 13]);
-    db.run(&format!(
-        "UPDATE {{schema}}.live SET created_at = ('{{-infinity, -infinity, 4000-01-01 BC, 2000-01-01, 2000-01-01, 2000-01-01, 2000-01-02,
-           2000-01-06, 2000-01-23, 2020-01-01, 294000-01-01, infinity, infinity}}'::timestamptz[])[id - {} + 1]",
-        all[0]
-    ));
+    let ages = "-infinity,-infinity,4000-01-01 BC,2000-01-01,2000-01-01,2000-01-01,2000-01-02,2000-01-06,2000-01-23,\
+                2020-01-01,294000-01-01,infinity,infinity";
+    let all = db.enqueue(vec![in_lane("x"); ages.split(',').count()]);
+    for (id, age) in all.iter().zip(ages.split(',')) {
+        db.run(&format!("UPDATE {{schema}}.live SET created_at = '{age}' WHERE id = {id}"));
+    }
     let mut order = ids(&db.claim(Claim { want: 1, ..in_lanes(ME) }));
     for _ in 1..all.len() {
         let reply = db.claim(Claim { want: 1, ..in_lanes(ME) });
