@@ -30,6 +30,7 @@ frozen! {
     16: schema_16 = "schema_16/api.rs",
     17: schema_17 = "schema_17/api.rs",
     18: schema_18 = "schema_18/api.rs",
+    19: schema_19 = "schema_19/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
