@@ -125,42 +125,18 @@ BEGIN
 END
 $venturi_sweep_lanes$;
 
--- Bulk enqueues often write to the same lanes again. This deletes what the next transactions add to the changes that a claim has taken.
---   held   changes of the transaction `last`. Their lanes are neighbours in the index
-CREATE OR REPLACE FUNCTION {schema}.drop_repeated_changes(queue {schema}.claim_queue, held {schema}.held_lane[], last bigint) RETURNS void
-LANGUAGE plpgsql VOLATILE
-AS $venturi_drop_repeated_changes$
-DECLARE
-  taken   record;
-  dropped int;
-BEGIN
-  SELECT array_agg(h.lane) AS lanes, min(h.lane) AS low, max(h.lane) AS high, max(coalesce(h.since, 'infinity')) AS since
-  INTO taken FROM unnest(held) h;
-  FOR nth IN 1 .. 25 LOOP
-    SELECT c.xid INTO last FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid > last ORDER BY c.xid LIMIT 1;
-    DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(
-      SELECT c.ctid FROM (
-        SELECT c.ctid, c.lane, c.since, c.sweeps FROM lane_change c
-        WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid = last AND c.lane BETWEEN taken.low AND taken.high
-        ORDER BY c.lane LIMIT 2 * cardinality(held)) c
-      WHERE (c.lane IN (SELECT unnest(taken.lanes))) IS TRUE AND c.since >= taken.since AND NOT c.sweeps));
-    GET DIAGNOSTICS dropped = ROW_COUNT;
-    EXIT WHEN dropped < cardinality(held) / 4 + 1;
-  END LOOP;
-END
-$venturi_drop_repeated_changes$;
-
 -- Locks the lanes of some changes, and deletes those. The newest come first, so that a flood of changes hides no new job. The oldest
 -- follow, so that lanes join the round in order.
---   repeats   many changes of a few lanes are left. They may hide a lane whose turn it is
+--   repeats   it has got few lanes, although a flood is left: these repeat, or another claim has the others
 CREATE OR REPLACE FUNCTION {schema}.take_changes(queue {schema}.claim_queue, most int, OUT lanes {schema}.held_lane[], OUT repeats boolean)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_take_changes$
 DECLARE
+  whole  CONSTANT claim_queue := queue;
   batch  record;
   swept  boolean := false;
 BEGIN
-  FOR pass IN 1 .. 100 LOOP
+  FOR pass IN 1 .. 5 LOOP
     WITH taken AS (
       DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(
         SELECT c.ctid FROM (
@@ -179,17 +155,24 @@ BEGIN
       array_agg(t.held) FILTER (WHERE NOT t.sweeps) AS lanes, array_agg(t.held) FILTER (WHERE t.sweeps) AS sweeps
     INTO batch FROM taken t;
     lanes   := lanes || batch.lanes;
-    repeats := batch.size = most OR batch.sweeps IS NOT NULL;
-    EXIT WHEN NOT repeats;
-    IF batch.sweeps IS NOT NULL THEN
-      PERFORM sweep_lanes(unnest(batch.sweeps), most / cardinality(batch.sweeps));
-      swept := true;
-    ELSIF pass > 1 AND batch.first = batch.last THEN
-      PERFORM drop_repeated_changes(queue, batch.lanes, batch.last);
+    IF batch.size < most AND batch.sweeps IS NULL THEN
+      repeats := (pass > 1 OR batch.first IS DISTINCT FROM queue.first_change) AND meets_flood(whole, clock_timestamp());
+      RETURN;
     END IF;
     queue.first_change := least(CASE WHEN pass > 1 THEN batch.last ELSE queue.first_change END, txid_current());
     lanes := ARRAY(
       SELECT (queue.kind, queue.names, l.lane, queue.priority, min(l.since), min(l.at))::held_lane FROM unnest(lanes) l GROUP BY l.lane);
+    IF batch.sweeps IS NOT NULL THEN
+      PERFORM sweep_lanes(unnest(batch.sweeps), most / cardinality(batch.sweeps));
+      swept := true;
+    ELSE
+      PERFORM pg_try_advisory_xact_lock_shared(flood_key(queue, clock_timestamp()));
+      IF pass > 1 AND batch.first = batch.last THEN
+        PERFORM drop_repeated_changes(queue, batch.lanes, batch.last);
+      ELSIF pass > 1 THEN
+        lanes := take_repeated_changes(queue, lanes, most);
+      END IF;
+    END IF;
     repeats := cardinality(lanes) < 2 * most;
     EXIT WHEN NOT repeats;
   END LOOP;

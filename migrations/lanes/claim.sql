@@ -26,8 +26,8 @@ BEGIN
 END
 $venturi_advance_cursor$;
 
--- Locks the lanes that have changed, in all queues. A queue whose changes may hide a lane gets no quota.
--- If it has many lanes, a claim takes few of their changes. Then the queues behind it wait, too, or they would get all its slots.
+-- Locks the lanes that have changed, in all queues. A queue whose flood may hide a lane gets no quota.
+-- The queues behind it wait, too, or they would get all its slots.
 CREATE OR REPLACE FUNCTION {schema}.take_all_changes(
   queues {schema}.claim_queue[], INOUT quotas int[], INOUT lanes {schema}.held_lane[], OUT has_taken boolean, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE
@@ -36,6 +36,7 @@ DECLARE
   queue   claim_queue;
   changes record;
   most    int;
+  spent   int := cardinality(lanes);
   waits   boolean := false;
 BEGIN
   has_taken := false;
@@ -44,20 +45,20 @@ BEGIN
       quotas[queue.place] := 0;
     END IF;
     CONTINUE WHEN queue.first_change IS NULL;
-    -- Each queue gets a few, and the locks stay limited.
-    most      := greatest(100 - cardinality(lanes) / 3, 2);
+    -- Each queue gets a few, so the locks and the time stay limited.
+    most      := greatest(100 - spent / 3, 2);
     changes   := take_changes(queue, most);
+    spent     := spent + CASE WHEN changes.repeats THEN 2 * most ELSE coalesce(cardinality(changes.lanes), 0) END;
     lanes     := lanes || changes.lanes;
     has_taken := has_taken OR changes.lanes IS NOT NULL;
-    IF changes.repeats THEN
-      quotas[queue.place] := 0;
-    ELSIF cardinality(changes.lanes) >= greatest(2 * most, 100) AND quotas[queue.place] > 0 AND may_hide_turn(queue, changes.lanes) THEN
-      quotas[queue.place] := 0;
-      waits := true;
-    END IF;
     IF queue.kind = '' THEN
       -- Any kind may wait in a shared lane that this claim did not get.
       wakes := ARRAY(SELECT '*' FROM changes_behind('', queue.priority, queue.first_change, NULL) LIMIT 1);
+    ELSIF quotas[queue.place] > 0
+        AND (changes.repeats OR (cardinality(changes.lanes) >= greatest(2 * most, 100)) IS TRUE AND may_hide_turn(queue, changes.lanes))
+        AND NOT is_before_flood(queue, least(quotas[queue.place], most)) THEN
+      quotas[queue.place] := 0;
+      waits := true;
     END IF;
   END LOOP;
   IF lanes <> '{}' THEN

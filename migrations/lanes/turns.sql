@@ -120,28 +120,15 @@ BEGIN
 END
 $venturi_changes_that_matter$;
 
--- True if the changes behind these may hide a lane whose turn comes before those of this claim, which takes 100 at most.
--- Most of these lanes have to be in the round. New ones make it longer by themselves, and blocked ones must not hold it up.
-CREATE OR REPLACE FUNCTION {schema}.may_hide_turn(queue {schema}.claim_queue, held {schema}.held_lane[]) RETURNS boolean
-LANGUAGE plpgsql VOLATILE
-AS $venturi_may_hide_turn$
-DECLARE
-  oldest CONSTANT timestamptz := (SELECT min(h.at) FROM unnest(held) h);
-  latest CONSTANT timestamptz := clock_timestamp();
-BEGIN
-  RETURN (SELECT true FROM turn t WHERE t.kind = queue.kind AND t.priority = queue.priority AND t.due BETWEEN queue.first_turn AND oldest
-          ORDER BY t.due OFFSET 99 LIMIT 1) IS NULL
-    AND cardinality(held) < 2 * (SELECT count(*) FROM unnest(held) h, turn_of(h.kind, h.lane, h.priority) t WHERE t.due <= latest);
-END
-$venturi_may_hide_turn$;
-
 -- The turns of locked lanes, for all priorities and for all kinds that share them, with their changes.
 CREATE OR REPLACE FUNCTION {schema}.turns_of_lanes(held {schema}.held_lane[])
 RETURNS TABLE (kind text, names text[], lane text, priority smallint, tid tid, was_due timestamptz, changed_at timestamptz,
                since timestamptz, running_since timestamptz, misses smallint)
 LANGUAGE sql STABLE
 AS $venturi_turns_of_lanes$
-  SELECT l.kind, CASE WHEN l.lane ^@ '/' OR l.is_renamed THEN names_of(l.kind) ELSE ARRAY[l.kind] END, l.lane, p.priority, t.tid, t.due, l.at,
+  SELECT l.kind, CASE WHEN l.lane ^@ '/' OR l.is_renamed THEN names_of(l.kind) ELSE ARRAY[l.kind] END, l.lane, p.priority, t.tid, t.due,
+    -- A flood or a long transaction delivers old changes. But the lane has not waited since before its last check.
+    CASE WHEN l.at < t.checked_at THEN t.checked_at ELSE l.at END,
     CASE WHEN t.tid IS NULL THEN '-infinity' ELSE least(t.since, p.since) END, coalesce(t.running_since, '-infinity'),
     CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END
   FROM (
@@ -154,7 +141,9 @@ AS $venturi_turns_of_lanes$
       FROM unnest(held) h) h
     GROUP BY h.lane, h.name) l
   CROSS JOIN LATERAL (SELECT unnest('{0,1,2}'::smallint[]), unnest(ARRAY[l.high, l.normal, l.low])) p (priority, since)
-  LEFT JOIN LATERAL turn_of(l.kind, l.lane, p.priority) t ON true
+  LEFT JOIN LATERAL (
+    SELECT t.ctid AS tid, t.* FROM turn t WHERE t.lane = l.lane AND t.kind = l.kind AND t.priority = p.priority
+    ORDER BY t.checked_at DESC LIMIT 1) t ON true
   WHERE t.tid IS NOT NULL OR p.since IS NOT NULL
 $venturi_turns_of_lanes$;
 

@@ -159,6 +159,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0019_shorten_searches_in_lanes.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 20,
+        name: "share_floods",
+        sql: include_str!("../../migrations/0020_share_floods.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
@@ -171,6 +177,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/cooldowns.sql"),
     include_str!("../../migrations/lanes/limits.sql"),
     include_str!("../../migrations/lanes/changes.sql"),
+    include_str!("../../migrations/lanes/floods.sql"),
     include_str!("../../migrations/lanes/turns.sql"),
     include_str!("../../migrations/lanes/queues.sql"),
     include_str!("../../migrations/lanes/choice.sql"),

@@ -1,0 +1,102 @@
+-- A flood is more changes than one claim takes. They may hide a lane whose turn it is, so other lanes wait before they get another one.
+
+-- Bulk enqueues often write to the same lanes again. This deletes what the next transactions add to the changes that a claim has taken.
+--   held   changes of the transaction `last`. Their lanes are neighbours in the index
+CREATE OR REPLACE FUNCTION {schema}.drop_repeated_changes(queue {schema}.claim_queue, held {schema}.held_lane[], last bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_drop_repeated_changes$
+DECLARE
+  taken   record;
+  dropped int;
+BEGIN
+  SELECT array_agg(h.lane) AS lanes, min(h.lane) AS low, max(h.lane) AS high, max(coalesce(h.since, 'infinity')) AS since
+  INTO taken FROM unnest(held) h;
+  FOR nth IN 1 .. 25 LOOP
+    SELECT c.xid INTO last FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid > last ORDER BY c.xid LIMIT 1;
+    DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(
+      SELECT c.ctid FROM (
+        SELECT c.ctid, c.lane, c.since, c.sweeps FROM lane_change c
+        WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid = last AND c.lane BETWEEN taken.low AND taken.high
+        ORDER BY c.lane LIMIT 2 * cardinality(held)) c
+      WHERE (c.lane IN (SELECT unnest(taken.lanes))) IS TRUE AND c.since >= taken.since AND NOT c.sweeps));
+    GET DIAGNOSTICS dropped = ROW_COUNT;
+    EXIT WHEN dropped < cardinality(held) / 4 + 1;
+  END LOOP;
+END
+$venturi_drop_repeated_changes$;
+
+-- Single enqueues often write to the same lanes again, too. This takes all changes of some lanes from the oldest ones of a queue.
+--   held   lanes that the claim has locked. It returns them, and locks others until there are `2 * most`
+CREATE OR REPLACE FUNCTION {schema}.take_repeated_changes(queue {schema}.claim_queue, held {schema}.held_lane[], most int)
+RETURNS {schema}.held_lane[]
+LANGUAGE plpgsql VOLATILE
+AS $venturi_take_repeated_changes$
+DECLARE
+  lanes held_lane[];
+BEGIN
+  WITH oldest AS MATERIALIZED (
+    SELECT c.ctid AS tid, c.xid, c.lane, c.sweeps FROM lane_change c
+    WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change ORDER BY c.xid LIMIT 100 * most),
+  taken AS (
+    DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(
+      SELECT o.tid FROM oldest o WHERE NOT o.sweeps AND (o.lane IN (
+        SELECT h.lane FROM unnest(held) h
+        UNION ALL
+        (SELECT l.lane FROM (SELECT o.lane FROM oldest o WHERE NOT o.sweeps GROUP BY o.lane ORDER BY min(o.xid) OFFSET 0) l
+         WHERE lock_lane(queue.kind, queue.names, l.lane) LIMIT greatest(2 * most - cardinality(held), 0)))) IS TRUE))
+    RETURNING c.lane, c.since, c.at)
+  SELECT array_agg((queue.kind, queue.names, l.lane, queue.priority, l.since, l.at)::held_lane) INTO lanes FROM (
+    SELECT l.lane, min(l.since) AS since, min(l.at) AS at
+    FROM (TABLE taken UNION ALL SELECT h.lane, h.since, h.at FROM unnest(held) h) l GROUP BY l.lane) l;
+  RETURN lanes;
+END
+$venturi_take_repeated_changes$;
+
+-- A claim that takes a flood shares this advisory lock. The key changes each second, so one that hangs soon stops only its own lanes.
+CREATE OR REPLACE FUNCTION {schema}.flood_key(queue {schema}.claim_queue, at timestamptz) RETURNS bigint
+LANGUAGE sql STABLE
+AS $venturi_flood_key$
+  SELECT hashtextextended(queue.kind, hashint8extended(
+    3 * floor(date_part('epoch', at))::bigint + queue.priority, 'lane_change'::regclass::oid::bigint))
+$venturi_flood_key$;
+
+-- True if another claim takes a flood of this queue. Until it commits, its lanes are locked or have no turn.
+CREATE OR REPLACE FUNCTION {schema}.meets_flood(queue {schema}.claim_queue, at timestamptz) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_meets_flood$
+BEGIN
+  -- Counted first, because a claim that gets these locks looks like such a claim to others.
+  PERFORM FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+  ORDER BY c.xid OFFSET 99 LIMIT 1;
+  IF NOT FOUND THEN
+    RETURN false;
+  END IF;
+  RETURN NOT (pg_try_advisory_xact_lock(flood_key(queue, at - interval '1 s')) AND pg_try_advisory_xact_lock(flood_key(queue, at)));
+END
+$venturi_meets_flood$;
+
+-- True if a flood in many lanes is worth waiting for, because most of these lanes are in the round already.
+-- New ones make the round longer by themselves, and blocked ones must not hold it up.
+CREATE OR REPLACE FUNCTION {schema}.may_hide_turn(queue {schema}.claim_queue, held {schema}.held_lane[]) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_may_hide_turn$
+DECLARE
+  latest CONSTANT timestamptz := clock_timestamp();
+BEGIN
+  RETURN cardinality(held) < 2 * (SELECT count(*) FROM unnest(held) h, turn_of(h.kind, h.lane, h.priority) t WHERE t.due <= latest);
+END
+$venturi_may_hide_turn$;
+
+-- True if a claim can lock so many turns that come before each change that is left. No hidden lane has waited longer than these.
+CREATE OR REPLACE FUNCTION {schema}.is_before_flood(queue {schema}.claim_queue, turns int) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_is_before_flood$
+DECLARE
+  oldest CONSTANT timestamptz := (
+    SELECT min(c.at) FROM (
+      SELECT c.at FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+      ORDER BY c.xid LIMIT 100) c);
+BEGIN
+  RETURN oldest IS NULL OR cardinality(take_turns(queue, turns, oldest)) = turns;
+END
+$venturi_is_before_flood$;

@@ -1,0 +1,181 @@
+//! More changes than a claim takes: they hide no lane, and they stall none.
+
+use super::*;
+
+impl Db {
+    /// Enqueues a job for each of these lanes, with the changes that so many rounds of single enqueues would leave.
+    fn flood(&mut self, lanes: usize, rounds: usize) {
+        self.enqueue((0..lanes).map(|nth| in_lane(&nth.to_string())).collect());
+        self.run(&format!(
+            "INSERT INTO {{schema}}.lane_change
+             SELECT c.xid + 1000 + n * {lanes} + c.lane::int, c.at, c.since, c.priority, false, c.kind, c.lane
+             FROM {{schema}}.lane_change c, generate_series(2, {rounds}) n WHERE c.lane ~ '^[0-9]+$'"
+        ));
+    }
+
+    /// Leaves the claim of another worker open.
+    fn claim_in_flight(&mut self) -> Client {
+        let mut other = session();
+        other.batch_execute("BEGIN").unwrap();
+        let claim = Some(Claim { want: 1, ..in_lanes(OTHER) });
+        ask_inside(&mut other, &self.texts, &SettleAndClaim { settle: None, claim }).unwrap();
+        other
+    }
+
+    fn with_wide_lanes() -> Self {
+        let mut db = Self::new();
+        db.limit("a", "", Limits::none().per_lane(100));
+        db.start();
+        db
+    }
+
+    /// Jobs in the lane "x", and a less urgent one.
+    fn enqueue_rivals(&mut self) {
+        self.enqueue(vec![in_lane("x"); 50]);
+        self.enqueue(vec![NewJob { priority: Priority::Low, ..job("a") }]);
+    }
+}
+
+#[test]
+fn a_flood_of_changes_hides_no_lane() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.limit("a", "free", Limits::none());
+    db.start();
+    db.enqueue((0..2_000).map(|nth| in_lane(&nth.to_string())).collect());
+    db.enqueue(vec![in_lane("free"); 3]);
+    assert_eq!([db.lanes(1), db.lanes(1), db.lanes(1)].concat(), ["free"; 3], "blocked lanes hold up no round");
+
+    let mut db = Db::new();
+    for lane in [vec!["large"; 300], vec!["small"], vec!["large"; 300]].concat() {
+        db.enqueue(vec![in_lane(lane)]);
+    }
+    assert_eq!([db.lanes(1), db.lanes(1), db.lanes(1)].concat(), ["large", "small", "large"]);
+}
+
+#[test]
+fn no_lane_and_no_less_urgent_job_overtakes_a_lane_in_the_middle_of_a_flood() {
+    let mut db = Db::with_wide_lanes();
+    for nth in 0..1_750 {
+        db.enqueue(vec![in_lane(&if nth == 875 { "hidden".to_owned() } else { (nth % 250).to_string() })]);
+    }
+    db.enqueue(vec![NewJob { priority: Priority::Low, ..job("a") }]);
+    let mut before = std::collections::BTreeSet::new();
+    for _ in 0..100 {
+        let lanes = db.lanes(90);
+        if lanes.iter().any(|lane| lane == "hidden") {
+            return;
+        }
+        for lane in lanes {
+            assert!(!lane.is_empty() && before.insert(lane.clone()), "{lane:?} starts after {} others", before.len());
+        }
+    }
+    panic!("the hidden lane gets no turn");
+}
+
+#[test]
+fn few_claims_take_the_changes_of_many_bulks_to_the_same_lanes() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.start();
+    for _ in 0..20 {
+        db.enqueue((0..300).map(|nth| in_lane(&nth.to_string())).collect());
+    }
+    for _ in 0..8 {
+        db.claim(in_lanes(ME));
+    }
+    assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.lane_change"), 0);
+}
+
+#[test]
+fn a_later_bulk_keeps_its_changes_for_other_lanes_and_for_older_jobs() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.start();
+    db.enqueue((1_000..1_600).step_by(2).map(|nth| in_lane(&nth.to_string())).collect());
+    db.run(
+        "INSERT INTO {schema}.live (kind, lane, state, payload, created_at)
+         SELECT 'a', n, -1, '1', now() - interval '1 day' * (n % 8 = 0)::int FROM generate_series(1000, 1599) n",
+    );
+    db.start();
+    let known = "SELECT count(*) FROM {schema}.turn t
+                 WHERE t.since = (SELECT min(j.created_at) FROM {schema}.live j WHERE j.lane = t.lane)";
+    assert_eq!(db.value::<i64>(known), 600);
+}
+
+#[test]
+fn a_flood_in_a_few_lanes_is_overtaken_only_by_lanes_that_have_waited_longer() {
+    let mut db = Db::with_wide_lanes();
+    db.enqueue_rivals();
+    assert_eq!(db.lanes(1), ["x"]);
+    db.flood(10, 9_000);
+    assert_eq!(db.lanes(1), ["x"]);
+    assert!(db.value::<bool>("SELECT EXISTS (TABLE {schema}.lane_change)"));
+    let mut lanes = (0..20).map(|_| db.lanes(10)).find(|lanes| !lanes.is_empty()).unwrap();
+    lanes.sort_unstable();
+    assert_eq!(lanes.concat(), "0123456789");
+}
+
+#[test]
+fn no_job_overtakes_the_lanes_of_a_flood_that_another_claim_takes() {
+    for (lanes, rounds) in [(10, 50), (100, 20), (200, 1)] {
+        // The mark of a claim expires, so a slow attempt proves nothing.
+        let overtakers = (0..20).find_map(|_| {
+            let mut db = Db::with_wide_lanes();
+            db.flood(lanes, rounds);
+            let began = Instant::now();
+            let _other = db.claim_in_flight();
+            db.enqueue_rivals();
+            let started = [db.lanes(1), db.lanes(1)].concat();
+            let tries_again = db.claim(in_lanes(ME)).lanes.unwrap().busy;
+            (began.elapsed() < SECOND).then_some((started, tries_again))
+        });
+        assert_eq!(overtakers, Some((Vec::new(), true)), "{lanes} lanes");
+    }
+}
+
+#[test]
+fn a_claim_that_hangs_in_a_flood_stops_only_its_own_lanes() {
+    let mut db = Db::with_wide_lanes();
+    db.flood(10, 50);
+    let _other = db.claim_in_flight();
+    db.enqueue_rivals();
+    thread::sleep(2 * SECOND);
+    assert_eq!([db.lanes(1), db.lanes(1)].concat(), ["x", "x"]);
+}
+
+#[test]
+fn one_claim_takes_many_changes_of_a_few_lanes_and_keeps_the_oldest_job_of_each() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.start();
+    db.enqueue(vec![in_lane("7")]);
+    db.start();
+    db.flood(50, 300);
+    // Only a change in the middle of the flood knows of this job.
+    db.run(
+        "INSERT INTO {schema}.live (kind, lane, state, payload, created_at) VALUES ('a', '7', -1, '1', '2020-01-01');
+         WITH own AS (DELETE FROM {schema}.lane_change WHERE since = '2020-01-01')
+         UPDATE {schema}.lane_change SET since = '2020-01-01'
+         WHERE lane = '7' AND xid = (SELECT xid FROM {schema}.lane_change WHERE lane = '7' ORDER BY xid OFFSET 100 LIMIT 1)",
+    );
+    db.claim(in_lanes(ME));
+    assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.lane_change"), 0);
+    assert_eq!(db.value::<String>("SELECT string_agg(lane, '') FROM {schema}.turn WHERE since = '2020-01-01'"), "7");
+}
+
+#[test]
+fn an_old_change_moves_no_lane_before_those_that_waited_at_its_last_turn() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(1));
+    db.start();
+    // A change that a flood has hidden is as old as that of a long transaction.
+    let mut late = session();
+    late.batch_execute(&db.render("BEGIN; SELECT {schema}.enqueue('a', lane => 'x')")).unwrap();
+    db.enqueue(vec![in_lane("x"), in_lane("x"), in_lane("y")]);
+    let first = db.claim(Claim { want: 1, ..in_lanes(ME) }).jobs.remove(0);
+    assert_eq!(first.lane.as_deref(), Some("x"));
+    late.batch_execute("COMMIT").unwrap();
+    db.ended(first.id, JournalEvent::Completed, 0.0);
+    assert_eq!([db.lanes(1), db.lanes(1)].concat(), ["y", "x"]);
+}
