@@ -3,7 +3,8 @@
 
 -- Locks the jobs that the visited lanes can give, and returns them in the order in which they should start.
 --   quotas   for each queue, how many jobs to offer. Some lanes may have few jobs, so the others offer more than their share
---   crowded  as in open_queues. No lane of such a queue gets a second turn
+--   crowded  as in open_queues. No lane of such a queue gets a second turn. One that comes after its unseen lanes starts only
+--            if none before them can, because these may all be blocked
 --   missed   the visits that had room, and offered no job
 CREATE OR REPLACE FUNCTION {schema}.offer_jobs(
   claim {schema}.claim_request, visits {schema}.lane_visit[], quotas int[], crowded timestamptz[], at timestamptz,
@@ -17,7 +18,7 @@ BEGIN
     -- A job counts as old as the oldest one behind it, so each queue keeps the order of its turns.
     SELECT v.priority, v.visit, j.id IS NOT NULL AS is_job, min(least(j.created_at, v.unseen)) OVER rest AS age, count(j.id) OVER rest AS behind,
       (j.id, j.created_at, v.scope, v.visit, v.place, v.places, v.starts, j.ctid, j.losses > 1, (j.start_by < at) IS TRUE,
-       j.round = v.depth, count(j.id) OVER rest = 1)::claim_offer AS offer
+       j.round = v.depth, 1 IN (count(j.id) OVER rest, count(j.id) FILTER (WHERE v.due <= crowded[-v.place]) OVER rest))::claim_offer AS offer
     FROM (
       SELECT v.*, v.ordinality::int AS visit, coalesce(v.names[1], v.kind) AS name,
         CASE WHEN crowded[v.place] < min(v.since) OVER queue THEN crowded[v.place] END AS unseen,

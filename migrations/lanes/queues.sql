@@ -138,7 +138,7 @@ $venturi_hold_kind$;
 -- Locks the lanes whose turn it is in the most urgent queues, and the kinds of these.
 --   quotas   for each queue, how many jobs to offer. The nth queue is asked for the nth part, so that many queues cost little more than one
 --   visits   those that need no lock
---   crowded  the age of each queue that may have more lanes than are locked
+--   crowded  for each queue that may have more lanes than are locked: its age, and at the negated place its last locked turn
 CREATE OR REPLACE FUNCTION {schema}.open_queues(
   claim {schema}.claim_request, queues {schema}.claim_queue[], reached {schema}.claim_cursor, at timestamptz,
   INOUT quotas int[], INOUT lanes {schema}.held_lane[],
@@ -180,7 +180,8 @@ BEGIN
       front := take_turns(queue, most, at);
       lanes := lanes || front;
       IF cardinality(front) = most THEN
-        crowded[queue.place] := queue.age;
+        crowded[queue.place]  := queue.age;
+        crowded[-queue.place] := (SELECT t.due FROM turn_of(queue.kind, (front[most]).lane, queue.priority) t);
       ELSIF NOT queue.limited THEN
         visits := visits || join_turns(queue, front, most - cardinality(front), at);
       END IF;

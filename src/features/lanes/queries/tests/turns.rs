@@ -98,6 +98,35 @@ fn writes_by_hand_unblock_a_lane() {
 }
 
 #[test]
+fn a_slot_that_a_locked_job_leaves_goes_to_the_next_lane_of_the_round() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(1));
+    db.start();
+    db.enqueue((0..20).map(|nth| in_lane(&(nth % 10).to_string())).collect());
+    let first = db.claim(Claim { want: 1, ..in_lanes(ME) }).jobs[0].id;
+    let mut other = session();
+    other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live WHERE lane = '1' FOR UPDATE")).unwrap();
+    db.ended(first, JournalEvent::Completed, 0.0);
+    let reply = db.claim(Claim { want: 2, spare: 0, ..in_lanes(ME) });
+    let lanes: Vec<_> = reply.jobs.iter().map(|job| job.lane.as_deref().unwrap()).collect();
+    assert_eq!((lanes, reply.lanes.as_ref().unwrap().more), (vec!["2"], true));
+    assert_eq!(db.lanes(1), ["3"]);
+}
+
+#[test]
+fn a_free_lane_starts_before_a_long_round_whose_lanes_have_just_been_blocked() {
+    let mut db = Db::new();
+    db.limit("a", "free", Limits::none());
+    db.enqueue((0..2_000).map(|nth| in_lane(&nth.to_string())).collect());
+    while db.value("SELECT EXISTS (TABLE {schema}.lane_change)") {
+        db.lanes(1);
+    }
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.enqueue(vec![in_lane("free")]);
+    assert_eq!(db.lanes(1), ["free"]);
+}
+
+#[test]
 fn each_priority_has_its_own_round() {
     let mut db = Db::new();
     db.enqueue((0..60).map(|nth| in_lane(&(nth % 20).to_string())).collect());
