@@ -34,6 +34,14 @@ AS $venturi_take_repeated_changes$
 DECLARE
   lanes held_lane[];
 BEGIN
+  -- A sample first, because each change may have a lane of its own.
+  IF cardinality(held) >= 2 * most AND NOT EXISTS (
+    SELECT FROM (
+      SELECT c.lane FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+      ORDER BY c.xid LIMIT 20 * most) c
+    WHERE (c.lane IN (SELECT h.lane FROM unnest(held) h)) IS TRUE) THEN
+    RETURN held;
+  END IF;
   WITH oldest AS MATERIALIZED (
     SELECT c.ctid AS tid, c.xid, c.lane, c.sweeps FROM lane_change c
     WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change ORDER BY c.xid LIMIT 100 * most),
