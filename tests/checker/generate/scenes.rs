@@ -17,6 +17,10 @@ impl Generator {
             let scene = self.bulks_to_the_same_lanes();
             workload.actions.insert(self.below(workload.actions.len()), scene);
         }
+        if self.on.contains(&F::Lanes) && self.uses(F::SlowHandlers, 15) {
+            let scene = self.flood_of_single_enqueues();
+            workload.actions.insert(self.below(workload.actions.len()), scene);
+        }
     }
 
     /// Some bursts end before their bound, and some after it.
@@ -45,6 +49,17 @@ impl Generator {
         let mut actions = vec![self.backlog()];
         actions
             .extend((0..3).map(|_| Action::Enqueue(Batch { first_lane: self.pick(&[0, 0, 7, 90]), ..bulk.clone() })));
+        actions.extend([Action::OpenGate, Action::Rest]);
+        Action::Repeat(1, actions)
+    }
+
+    /// More changes than a claim takes one by one, with a new lane in their middle.
+    fn flood_of_single_enqueues(&mut self) -> Action {
+        let half = Batch { count: 130, lanes: self.pick(&[2, 40, 130]), via: Some(Via::Sql), ..self.placed() };
+        let hidden = Batch { count: 1, lanes: 1, first_lane: 500, ..half.clone() };
+        let other_half = Batch { first_lane: self.pick(&[0, 130]), ..half.clone() };
+        let mut actions = vec![self.backlog()];
+        actions.extend([half, hidden, other_half].map(Action::Enqueue));
         actions.extend([Action::OpenGate, Action::Rest]);
         Action::Repeat(1, actions)
     }
