@@ -54,11 +54,14 @@ BEGIN
     IF queue.kind = '' THEN
       -- Any kind may wait in a shared lane that this claim did not get.
       wakes := ARRAY(SELECT '*' FROM changes_behind('', queue.priority, queue.first_change, NULL) LIMIT 1);
-    ELSIF quotas[queue.place] > 0
-        AND (changes.repeats OR (cardinality(changes.lanes) >= greatest(2 * most, 100)) IS TRUE AND may_hide_turn(queue, changes.lanes))
-        AND NOT is_before_flood(queue, least(quotas[queue.place], most)) THEN
+    ELSIF quotas[queue.place] > 0 AND (changes.repeats OR cardinality(changes.lanes) >= 2 * most) IS TRUE
+        AND waits_for_flood(queue, changes.repeats, least(quotas[queue.place], most), most) THEN
       quotas[queue.place] := 0;
       waits := true;
+      IF most < 50 THEN
+        -- The floods before it must not make the wait long.
+        lanes := lanes || (take_changes(queue, 100)).lanes;
+      END IF;
     END IF;
   END LOOP;
   IF lanes <> '{}' THEN

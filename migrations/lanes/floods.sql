@@ -20,7 +20,7 @@ BEGIN
         ORDER BY c.lane LIMIT 2 * cardinality(held)) c
       WHERE (c.lane IN (SELECT unnest(taken.lanes))) IS TRUE AND c.since >= taken.since AND NOT c.sweeps));
     GET DIAGNOSTICS dropped = ROW_COUNT;
-    EXIT WHEN dropped < cardinality(held) / 4 + 1;
+    EXIT WHEN dropped < cardinality(held) / 10 + 1;
   END LOOP;
 END
 $venturi_drop_repeated_changes$;
@@ -83,8 +83,7 @@ BEGIN
 END
 $venturi_meets_flood$;
 
--- True if a flood in many lanes is worth waiting for, because most of these lanes are in the round already.
--- New ones make the round longer by themselves, and blocked ones must not hold it up.
+-- True if most of these changes are in lanes of the round. They add nothing to it, and it soon ends.
 CREATE OR REPLACE FUNCTION {schema}.may_hide_turn(queue {schema}.claim_queue, held {schema}.held_lane[]) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 AS $venturi_may_hide_turn$
@@ -95,16 +94,23 @@ BEGIN
 END
 $venturi_may_hide_turn$;
 
--- True if a claim can lock so many turns that come before each change that is left. No hidden lane has waited longer than these.
-CREATE OR REPLACE FUNCTION {schema}.is_before_flood(queue {schema}.claim_queue, turns int) RETURNS boolean
+-- True if a queue should start nothing, because a lane in the rest of its flood may have waited longer than its next turns.
+-- It judges by the next `most` changes. Many new lanes make the round longer by themselves. Blocked and empty ones must not hold it up,
+-- because there may be millions.
+--   repeats   as in take_changes
+CREATE OR REPLACE FUNCTION {schema}.waits_for_flood(queue {schema}.claim_queue, repeats boolean, turns int, most int) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
-AS $venturi_is_before_flood$
+AS $venturi_waits_for_flood$
 DECLARE
-  oldest CONSTANT timestamptz := (
-    SELECT min(c.at) FROM (
-      SELECT c.at FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
-      ORDER BY c.xid LIMIT 100) c);
+  next   held_lane[];
+  oldest timestamptz;
 BEGIN
-  RETURN oldest IS NULL OR cardinality(take_turns(queue, turns, oldest)) = turns;
+  SELECT array_agg((c.kind, NULL, c.lane, c.priority, NULL, NULL)::held_lane), min(c.at) INTO next, oldest FROM (
+    SELECT * FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+    ORDER BY c.xid LIMIT most) c;
+  IF repeats THEN
+    next := ARRAY(SELECT h FROM unnest(next) h, turn_of(h.kind, h.lane, h.priority));
+  END IF;
+  RETURN oldest IS NOT NULL AND (next = '{}' OR may_hide_turn(queue, next)) AND cardinality(take_turns(queue, turns, oldest)) < turns;
 END
-$venturi_is_before_flood$;
+$venturi_waits_for_flood$;

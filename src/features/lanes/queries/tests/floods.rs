@@ -145,6 +145,43 @@ fn a_claim_that_hangs_in_a_flood_stops_only_its_own_lanes() {
 }
 
 #[test]
+fn no_job_waits_for_a_flood_in_a_few_blocked_lanes() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.enqueue((0..10).map(|nth| in_lane(&nth.to_string())).collect());
+    db.start();
+    db.flood(10, 5_000);
+    db.enqueue_rivals();
+    assert_eq!(db.lanes(1), [""]);
+    assert!(db.value::<bool>("SELECT EXISTS (TABLE {schema}.lane_change)"));
+}
+
+#[test]
+fn urgent_floods_in_blocked_lanes_leave_the_round_of_another_one_intact() {
+    let mut db = Db::with_wide_lanes();
+    db.limit("b", "", Limits::none().per_lane(0));
+    db.claim(of_both());
+    for priority in [Priority::High, Priority::Normal] {
+        db.enqueue((0..2_000).map(|nth| NewJob { priority, lane: Some(nth.to_string()), ..job("b") }).collect());
+    }
+    let low = |lane: &str| NewJob { priority: Priority::Low, ..in_lane(lane) };
+    for bulk in 0..160 {
+        let hidden = (bulk == 150).then(|| low("hidden"));
+        db.enqueue((0..30).map(|nth| low(&nth.to_string())).chain(hidden).collect());
+    }
+    let mut before = std::collections::BTreeSet::new();
+    for _ in 0..100 {
+        let jobs = db.claim(Claim { want: 16, ..of_both() }).jobs;
+        let lanes: Vec<_> = jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()).collect();
+        if lanes.iter().any(|lane| lane == "hidden") {
+            return;
+        }
+        assert!(lanes.iter().all(|lane| before.insert(lane.clone())), "{lanes:?} start after {before:?}");
+    }
+    panic!("the hidden lane gets no turn");
+}
+
+#[test]
 fn one_claim_takes_many_changes_of_a_few_lanes_and_keeps_the_oldest_job_of_each() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().per_lane(0));
