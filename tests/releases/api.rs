@@ -31,6 +31,7 @@ frozen! {
     17: schema_17 = "schema_17/api.rs",
     18: schema_18 = "schema_18/api.rs",
     19: schema_19 = "schema_19/api.rs",
+    20: schema_20 = "schema_20/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

@@ -1,0 +1,2 @@
+//! Written by `scripts/freeze-release c694e21c`. Never edit it.
+
