@@ -21,6 +21,10 @@ impl Generator {
             let scene = self.flood_of_single_enqueues();
             workload.actions.insert(self.below(workload.actions.len()), scene);
         }
+        if self.on.contains(&F::Lanes) && self.uses(F::Cancels, 20) {
+            let scene = self.flood_of_empty_lanes();
+            workload.actions.insert(self.below(workload.actions.len()), scene);
+        }
     }
 
     /// Some bursts end before their bound, and some after it.
@@ -61,6 +65,17 @@ impl Generator {
         let mut actions = vec![self.backlog()];
         actions.extend([half, hidden, other_half].map(Action::Enqueue));
         actions.extend([Action::OpenGate, Action::Rest]);
+        Action::Repeat(1, actions)
+    }
+
+    /// Slow jobs take the slots again before claims have checked the lanes of the cancelled ones.
+    fn flood_of_empty_lanes(&mut self) -> Action {
+        let bulk = Batch { count: 500, lanes: 500, via: Some(Via::Bulk), ..self.placed() };
+        let cancel = Action::All(Verb::Cancel, Some(Status::Pending), bulk.kind);
+        let hidden = Batch { count: 1, lanes: 1, first_lane: 600, ..bulk.clone() };
+        let slow = Batch { count: 20, lanes: 2, program: vec![Op::Work(50)], ..bulk.clone() };
+        let mut actions = vec![self.backlog(), Action::Enqueue(bulk), cancel];
+        actions.extend([Action::Enqueue(hidden), Action::Enqueue(slow), Action::OpenGate, Action::Rest]);
         Action::Repeat(1, actions)
     }
 
