@@ -137,26 +137,37 @@ DECLARE
   swept  boolean := false;
 BEGIN
   FOR pass IN 1 .. 5 LOOP
-    WITH taken AS (
-      DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(
-        SELECT c.ctid FROM (
-          (SELECT c.ctid, c.lane, c.sweeps FROM lane_change c
-           WHERE pass = 1 AND c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
-           ORDER BY c.xid DESC OFFSET 0)
-          UNION ALL
-          (SELECT c.ctid, c.lane, c.sweeps FROM lane_change c
-           WHERE pass > 1 AND c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
-           ORDER BY c.xid OFFSET 0)
-          -- The changes of a locked lane may be many.
-          LIMIT 10000) c
-        WHERE NOT (swept AND c.sweeps) AND lock_lane(queue.kind, queue.names, c.lane) LIMIT most))
+    WITH locked AS MATERIALIZED (
+      SELECT c.ctid AS tid FROM (
+        (SELECT c.ctid, c.lane, c.sweeps FROM lane_change c
+         WHERE pass = 1 AND c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+         ORDER BY c.xid DESC OFFSET 0)
+        UNION ALL
+        (SELECT c.ctid, c.lane, c.sweeps FROM lane_change c
+         WHERE pass > 1 AND c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+         ORDER BY c.xid OFFSET 0)
+        -- The changes of a locked lane may be many.
+        LIMIT 10000) c
+      WHERE NOT (swept AND c.sweeps) AND lock_lane(queue.kind, queue.names, c.lane) LIMIT most),
+    taken AS (
+      DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(SELECT l.tid FROM locked l))
       RETURNING c.xid, c.sweeps, (c.kind, queue.names, c.lane, c.priority, c.since, c.at)::held_lane AS held)
-    SELECT count(*) AS size, min(t.xid) AS first, max(t.xid) AS last,
-      array_agg(t.held) FILTER (WHERE NOT t.sweeps) AS lanes, array_agg(t.held) FILTER (WHERE t.sweeps) AS sweeps
-    INTO batch FROM taken t;
-    lanes   := lanes || batch.lanes;
+    SELECT b.*, (SELECT count(*) FROM locked) - b.size AS gone,
+      b.size < most AND (pass > 1 OR b.first IS DISTINCT FROM whole.first_change) AND EXISTS (
+        SELECT FROM lane_change c WHERE c.kind = whole.kind AND c.priority = whole.priority AND c.xid >= whole.first_change
+        ORDER BY c.xid OFFSET b.size + 99) AS has_passed_flood
+    INTO batch FROM (
+      SELECT count(*) AS size, min(t.xid) AS first, max(t.xid) AS last,
+        array_agg(t.held) FILTER (WHERE NOT t.sweeps) AS lanes, array_agg(t.held) FILTER (WHERE t.sweeps) AS sweeps
+      FROM taken t) b;
+    lanes := lanes || batch.lanes;
+    IF batch.size + batch.gone = most AND batch.sweeps IS NULL THEN
+      PERFORM pg_try_advisory_xact_lock_shared(flood_key(queue, clock_timestamp()));
+    END IF;
     IF batch.size < most AND batch.sweeps IS NULL THEN
-      repeats := (pass > 1 OR batch.first IS DISTINCT FROM queue.first_change) AND meets_flood(whole, clock_timestamp());
+      CONTINUE WHEN pass = 1 AND batch.has_passed_flood AND batch.gone = 0;
+      -- If changes are gone, the other claim has just committed. So the survey of this one lacks its turns.
+      repeats := batch.has_passed_flood AND (batch.gone > 0 OR meets_flood(whole, clock_timestamp()));
       RETURN;
     END IF;
     queue.first_change := least(CASE WHEN pass > 1 THEN batch.last ELSE queue.first_change END, txid_current());
@@ -165,13 +176,10 @@ BEGIN
     IF batch.sweeps IS NOT NULL THEN
       PERFORM sweep_lanes(unnest(batch.sweeps), most / cardinality(batch.sweeps));
       swept := true;
-    ELSE
-      PERFORM pg_try_advisory_xact_lock_shared(flood_key(queue, clock_timestamp()));
-      IF pass > 1 AND batch.first = batch.last THEN
-        PERFORM drop_repeated_changes(queue, batch.lanes, batch.last);
-      ELSIF pass > 1 THEN
-        lanes := take_repeated_changes(queue, lanes, most);
-      END IF;
+    ELSIF pass > 1 AND batch.first = batch.last THEN
+      PERFORM drop_repeated_changes(queue, batch.lanes, batch.last);
+    ELSIF pass > 1 THEN
+      lanes := take_repeated_changes(queue, lanes, most);
     END IF;
     repeats := cardinality(lanes) < 2 * most;
     EXIT WHEN NOT repeats;

@@ -106,7 +106,7 @@ $venturi_look_ahead$;
 --   vacated   the lanes of take_vacated
 -- Returns
 --   at        when the jobs start
---   more      another claim should follow at once
+--   more      another claim should follow at once. After a full claim: changes are left, so one without room is of use
 --   busy      other transactions hold what this claim has left
 --   free_in   seconds until a claim may find more
 --   limited   some of the kinds have limits
@@ -144,6 +144,10 @@ BEGIN
   wakes   := CASE WHEN settles AND survey.has_kin THEN '{*}' ELSE changed.wakes END;
   served  := survey.in_lanes;
   busy    := false;
+  more    := false;
+  IF changed.has_taken THEN
+    more := has_changes(survey.queues, before);
+  END IF;
   -- Even after a full claim, because the next ones may not go through lanes.
   IF survey.opens_at IS NOT NULL THEN
     free_in := date_part('epoch', survey.opens_at) - date_part('epoch', began);
@@ -164,7 +168,7 @@ BEGIN
     at   := clock_timestamp();
   END IF;
   IF tids IS NOT NULL THEN
-    more := cardinality(tids) < claim.want;
+    more := more OR cardinality(tids) < claim.want;
     RETURN;
   END IF;
 
@@ -180,7 +184,6 @@ BEGIN
   at      := result.at;
   wakes   := wakes || result.wakes;
   served  := served OR result.moved;
-  more    := false;
   IF cardinality(tids) < claim.want THEN
     IF cardinality(survey.queues) > 1 THEN
       -- Slots that stay free don't pay for find_old_lanes, except for the first one.

@@ -68,18 +68,18 @@ AS $venturi_flood_key$
     3 * floor(date_part('epoch', at))::bigint + queue.priority, 'lane_change'::regclass::oid::bigint))
 $venturi_flood_key$;
 
--- True if another claim takes a flood of this queue. Until it commits, its lanes are locked or have no turn.
+-- True if another claim takes the flood that this one has passed over. Until it commits, its lanes are locked or have no turn.
+-- It is also true if that claim has just committed.
 CREATE OR REPLACE FUNCTION {schema}.meets_flood(queue {schema}.claim_queue, at timestamptz) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 AS $venturi_meets_flood$
+DECLARE
+  passed CONSTANT text := (
+    SELECT c.lane FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+    ORDER BY c.xid OFFSET 50 LIMIT 1);
 BEGIN
-  -- Counted first, because a claim that gets these locks looks like such a claim to others.
-  PERFORM FROM lane_change c WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
-  ORDER BY c.xid OFFSET 99 LIMIT 1;
-  IF NOT FOUND THEN
-    RETURN false;
-  END IF;
-  RETURN NOT (pg_try_advisory_xact_lock(flood_key(queue, at - interval '1 s')) AND pg_try_advisory_xact_lock(flood_key(queue, at)));
+  RETURN passed IS NULL OR lock_lane(queue.kind, queue.names, passed)
+    OR NOT (pg_try_advisory_xact_lock(flood_key(queue, at - interval '1 s')) AND pg_try_advisory_xact_lock(flood_key(queue, at)));
 END
 $venturi_meets_flood$;
 
@@ -111,6 +111,20 @@ BEGIN
   IF repeats THEN
     next := ARRAY(SELECT h FROM unnest(next) h, turn_of(h.kind, h.lane, h.priority));
   END IF;
-  RETURN oldest IS NOT NULL AND (next = '{}' OR may_hide_turn(queue, next)) AND cardinality(take_turns(queue, turns, oldest)) < turns;
+  RETURN (next = '{}' OR may_hide_turn(queue, next)) IS TRUE AND cardinality(take_turns(queue, turns, oldest)) < turns;
 END
 $venturi_waits_for_flood$;
+
+-- True if a claim has left changes in these queues. Those that came after its snapshot don't count, because a busy queue always has some.
+CREATE OR REPLACE FUNCTION {schema}.has_changes(queues {schema}.claim_queue[], before txid_snapshot) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_has_changes$
+BEGIN
+  RETURN EXISTS (
+    SELECT FROM unnest(queues) q, LATERAL (
+      SELECT c.xid FROM lane_change c WHERE c.kind = q.kind AND c.priority = q.priority AND c.xid >= q.first_change
+      ORDER BY c.xid LIMIT 1) c
+    -- The rest of a sweep is a change of this transaction.
+    WHERE txid_visible_in_snapshot(c.xid, before) OR c.xid = txid_current_if_assigned());
+END
+$venturi_has_changes$;

@@ -165,6 +165,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0020_share_floods.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 21,
+        name: "check_floods_without_slots",
+        sql: include_str!("../../migrations/0021_check_floods_without_slots.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.

@@ -59,10 +59,7 @@ impl Duty for Exchanger {
         // A busy worker always has results, and new jobs arrive during each slow search. So the poll can't wait for a pause.
         let polls_first = (!self.settler.is_empty() || self.claimer.searches_slowly()) && self.claimer.poll_is_due(cx);
         let exchange = if polls_first { None } else { self.exchange(cx, link) };
-        exchange.or_else(|| {
-            let (poll, sent_at) = (self.claimer.poll(cx)?, cx.now);
-            Some(Call::new(poll, move |it: &mut Self, cx, sent, reply| it.claimer.polled(cx, sent_at, sent, reply)))
-        })
+        exchange.or_else(|| self.poll(cx)).or_else(|| self.check(cx))
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
@@ -124,6 +121,16 @@ impl Exchanger {
             && self.claimer.has_plain_backlog()
             && !self.settler.goes_alone()
             && !self.reconcile_waits
+    }
+
+    fn poll(&mut self, cx: &Context) -> Option<Call<Self>> {
+        let (poll, sent_at) = (self.claimer.poll(cx)?, cx.now);
+        Some(Call::new(poll, move |it: &mut Self, cx, sent, reply| it.claimer.polled(cx, sent_at, sent, reply)))
+    }
+
+    fn check(&mut self, cx: &Context) -> Option<Call<Self>> {
+        let check = SettleAndClaim { settle: None, claim: Some(self.claimer.check(cx)?) };
+        Some(Call::new(check, |it: &mut Self, cx, _, reply| it.claimer.checked(cx, reply)).named("exchange"))
     }
 
     /// Settles results, and claims jobs for the slots that become free.

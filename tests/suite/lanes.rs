@@ -164,3 +164,21 @@ pub(crate) fn a_deployment_adds_a_limit_while_old_workers_run_and_restart(front:
     let limits = stage.queue().limits().expect("an answer");
     assert_eq!(limits.into_iter().map(|it| it.limits).collect::<Vec<_>>(), [Limits::none().ordered()]);
 }
+
+pub(crate) fn a_flood_in_blocked_lanes_is_checked_while_all_slots_are_taken(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.queue().set_limits("plain", None, Limits::none().per_lane(0)).expect("it makes sense");
+    for lane in ["busy", "hidden"] {
+        stage.queue().set_limits("plain", Some(lane), Limits::none()).expect("it makes sense");
+    }
+    stage.enqueue_many(Kind::Plain, (0..1_500).map(|nth| job("blocked").in_lane(&nth.to_string())));
+    let hidden = stage.enqueue(job("hidden").in_lane("hidden"));
+    stage.enqueue_many(Kind::Plain, (1_500..3_000).map(|nth| job("blocked").in_lane(&nth.to_string())));
+    stage.enqueue_many(Kind::Plain, (0..20).map(|_| job("busy").in_lane("busy").waiting("end")));
+    stage.work(&WorkerSpec { concurrency: Some(1), ..WorkerSpec::without_polls() });
+    stage.wait_starts(1);
+    eventually("all lanes are checked", || (stage.place.number("SELECT count(*) FROM lane_change") == 0).then_some(()));
+    stage.open("end");
+    stage.place.wait_status(hidden, "completed");
+    assert_eq!(stage.order()[..2], ["busy", "hidden"]);
+}

@@ -3,6 +3,8 @@
 //! Such a claim also obeys the limits of kinds. It costs the server more than others, so a worker only makes one if there may be
 //! something to take. That is after a notification, when a rate allows the next start, and when a job has ended that counted for a
 //! limit. It makes more as long as they meet work in lanes, and one in each `poll_max`.
+//!
+//! A claim checks only some of the lanes that have changed. While slow jobs hold all slots, claims without room check the others.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -20,6 +22,9 @@ const RETRY: Duration = Duration::from_millis(2);
 
 /// While claims fill all slots, the least time between two full searches that are slow.
 const FULL_SEARCH_IN_BACKLOG: Duration = Duration::from_millis(200);
+
+/// How long a flood of changes is left to the next claim for jobs. Short jobs end sooner, so no check delays their results.
+const CHECK_AFTER: Duration = Duration::from_millis(10);
 
 /// The least and the most by which a search is widened.
 const SPARE: (i32, i32) = (4, 4_096);
@@ -43,11 +48,13 @@ pub(super) struct Lanes {
     backoff: Duration,
     /// A rate allows the next start, or locks may be gone.
     retry: Timer,
+    /// Changes are left. When it expires, they are checked without a free slot.
+    check: Timer,
 }
 
 impl Lanes {
     pub(super) fn new() -> Self {
-        let (vacancies, cursor, bounded, backlog, may_have_missed, spare, retry) = Default::default();
+        let (vacancies, cursor, bounded, backlog, may_have_missed, spare, retry, check) = Default::default();
         Self {
             demand: Demand::Wanted,
             vacancies,
@@ -59,6 +66,7 @@ impl Lanes {
             spare,
             backoff: RETRY,
             retry,
+            check,
         }
     }
 
@@ -84,7 +92,8 @@ impl Lanes {
     pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
         let timers =
             [self.retry].into_iter().chain([self.bounded, self.backlog].into_iter().filter(|_| self.may_have_missed));
-        sooner(self.vacancies.deadline(cx), cx.soonest(timers).filter(|_| cx.can_start_jobs()))
+        let for_jobs = cx.soonest(timers).filter(|_| cx.can_start_jobs());
+        sooner(self.vacancies.deadline(cx), sooner(for_jobs, self.check.after(cx.now)))
     }
 
     /// Returns the kinds that have capacity again.
@@ -102,6 +111,28 @@ impl Lanes {
             return;
         }
         self.demand = Demand::InFlight;
+        self.aim(cx, claim, self.is_bounded(cx));
+    }
+
+    pub(super) fn check_is_due(&self, cx: &Context) -> bool {
+        self.check.has_expired(cx.now) && cx.is_running()
+    }
+
+    /// Turns a claim without room into a check. It begins at the cursor, because no change can hide behind that.
+    pub(super) fn send_check(&mut self, cx: &Context, claim: &mut Claim) {
+        // If it fails, it must not hold up results again and again.
+        self.check.stop();
+        claim.want = 1;
+        self.aim(cx, claim, true);
+    }
+
+    pub(super) fn checked(&mut self, cx: &Context, seen: LanesReply) {
+        self.check.set(seen.more.then_some(cx.now));
+        self.vacancies.announce(&seen.wakes);
+        self.cursor = seen.cursor;
+    }
+
+    fn aim(&self, cx: &Context, claim: &mut Claim, bounded: bool) {
         // The cursor has a place for each name, so each claim has all of them.
         let mut asked = std::mem::take(&mut claim.kinds).into_iter().zip(std::mem::take(&mut claim.room)).peekable();
         claim.leases.clear();
@@ -112,7 +143,7 @@ impl Lanes {
         }
         claim.spare = self.spare;
         let reads_deadlines = cx.rules.kinds.iter().any(|rule| rule.batch.is_some_and(|it| !it.linger.is_zero()));
-        claim.round = Some(Round { cursor: self.cursor.clone(), bounded: self.is_bounded(cx), reads_deadlines });
+        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, reads_deadlines });
     }
 
     pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
@@ -132,6 +163,8 @@ impl Lanes {
         let waits = seen.busy.then_some(self.backoff).into_iter().chain(seen.free_in.map(seconds));
         self.retry.set_sooner(waits.min().map(|wait| cx.after(wait)));
         self.backoff = if seen.busy { (2 * self.backoff).min(RETRY_LOCKED) } else { RETRY };
+        // Not in a drain, for the same reason as in `is_bounded`.
+        self.check.set((seen.more && !cx.shutdown.stops_by_itself()).then(|| cx.after(CHECK_AFTER)));
         self.cursor = seen.cursor;
     }
 }

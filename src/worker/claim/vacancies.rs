@@ -48,8 +48,12 @@ impl Vacancies {
         self.limited = seen.limited;
         self.sharing
             .extend(jobs.iter().filter(|job| job.shares_lane()).filter_map(|job| cx.rules.kind_index(&job.kind)));
-        self.unsent.extend(seen.wakes.iter().cloned());
+        self.announce(&seen.wakes);
         self.claim = Some(if seen.busy || seen.free_in.is_some() { Left::Jobs } else { Left::Nothing });
+    }
+
+    pub(super) fn announce(&mut self, kinds: &[String]) {
+        self.unsent.extend(kinds.iter().cloned());
     }
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {

@@ -140,6 +140,11 @@ fn a_claim_that_hangs_in_a_flood_stops_only_its_own_lanes() {
     db.flood(10, 50);
     let _other = db.claim_in_flight();
     db.enqueue_rivals();
+    // The newest changes are all in its lanes, too.
+    db.run(
+        "INSERT INTO {schema}.lane_change
+         SELECT txid_current() + 10000 + n, now(), now(), 1, false, 'a', '0' FROM generate_series(1, 11000) n",
+    );
     thread::sleep(2 * SECOND);
     assert_eq!([db.lanes(1), db.lanes(1)].concat(), ["x", "x"]);
 }
