@@ -38,6 +38,7 @@ DECLARE
   most    int;
   spent   int := cardinality(lanes);
   waits   boolean := false;
+  flooded claim_queue[];
 BEGIN
   has_taken := false;
   FOREACH queue IN ARRAY queues LOOP
@@ -51,10 +52,13 @@ BEGIN
     spent     := spent + CASE WHEN changes.repeats THEN 2 * most ELSE coalesce(cardinality(changes.lanes), 0) END;
     lanes     := lanes || changes.lanes;
     has_taken := has_taken OR changes.lanes IS NOT NULL;
+    IF changes.repeats OR cardinality(changes.lanes) >= 2 * most THEN
+      flooded := flooded || queue;
+    END IF;
     IF queue.kind = '' THEN
       -- Any kind may wait in a shared lane that this claim did not get.
       wakes := ARRAY(SELECT '*' FROM changes_behind('', queue.priority, queue.first_change, NULL) LIMIT 1);
-    ELSIF quotas[queue.place] > 0 AND (changes.repeats OR cardinality(changes.lanes) >= 2 * most) IS TRUE
+    ELSIF quotas[queue.place] > 0 AND ((flooded[cardinality(flooded)]).place = queue.place) IS TRUE
         AND waits_for_flood(queue, changes.repeats, least(quotas[queue.place], most), most) THEN
       quotas[queue.place] := 0;
       waits := true;
@@ -66,6 +70,9 @@ BEGIN
   END LOOP;
   IF lanes <> '{}' THEN
     lanes := changes_that_matter(lanes);
+  END IF;
+  IF lanes <> '{}' AND flooded <> '{}' THEN
+    lanes := reach_into_floods(lanes, flooded);
   END IF;
 END
 $venturi_take_all_changes$;

@@ -128,3 +128,18 @@ BEGIN
     WHERE txid_visible_in_snapshot(c.xid, before) OR c.xid = txid_current_if_assigned());
 END
 $venturi_has_changes$;
+
+-- A lane may have older jobs whose changes are still in a flood. So its search begins where the flood does.
+CREATE OR REPLACE FUNCTION {schema}.reach_into_floods(held {schema}.held_lane[], flooded {schema}.claim_queue[]) RETURNS {schema}.held_lane[]
+LANGUAGE plpgsql VOLATILE
+AS $venturi_reach_into_floods$
+DECLARE
+  -- A job is as old as its transaction, and that begins before its change.
+  began CONSTANT timestamptz := (
+    SELECT min(c.at) - interval '1 s' FROM unnest(flooded) q, LATERAL (
+      SELECT c.at FROM lane_change c WHERE c.kind = q.kind AND c.priority = q.priority AND c.xid >= q.first_change ORDER BY c.xid LIMIT 1) c);
+BEGIN
+  RETURN ARRAY(
+    SELECT (h.kind, h.names, h.lane, h.priority, CASE WHEN h.since > began THEN began ELSE h.since END, h.at)::held_lane FROM unnest(held) h);
+END
+$venturi_reach_into_floods$;

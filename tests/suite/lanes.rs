@@ -182,3 +182,14 @@ pub(crate) fn a_flood_in_blocked_lanes_is_checked_while_all_slots_are_taken(fron
     stage.place.wait_status(hidden, "completed");
     assert_eq!(stage.order()[..2], ["busy", "hidden"]);
 }
+
+pub(crate) fn a_flood_that_comes_while_all_slots_are_taken_is_checked(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.enqueue(job("busy").in_lane("busy").waiting("end"));
+    stage.work(&WorkerSpec { concurrency: Some(1), ..WorkerSpec::without_polls() });
+    stage.wait_starts(1);
+    stage.queue().set_limits("plain", None, Limits::none().per_lane(0)).expect("it makes sense");
+    stage.enqueue_many(Kind::Plain, (0..1_000).map(|nth| job("blocked").in_lane(&nth.to_string())));
+    eventually("all lanes are checked", || (stage.place.number("SELECT count(*) FROM lane_change") == 0).then_some(()));
+    stage.open("end");
+}

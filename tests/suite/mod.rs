@@ -741,6 +741,7 @@ macro_rules! bodies {
                 the_place_of_a_killed_worker_comes_back_with_its_lease,
                 a_worker_that_only_polls_finds_new_jobs_with_lanes_or_limits,
                 a_flood_in_blocked_lanes_is_checked_while_all_slots_are_taken,
+                a_flood_that_comes_while_all_slots_are_taken_is_checked,
                 under_a_rate_the_next_job_starts_although_none_has_ended,
                 a_deployment_adds_a_limit_while_old_workers_run_and_restart,
                 reserved_slots_are_free_for_their_kind,

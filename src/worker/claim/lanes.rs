@@ -26,6 +26,9 @@ const FULL_SEARCH_IN_BACKLOG: Duration = Duration::from_millis(200);
 /// How long a flood of changes is left to the next claim for jobs. Short jobs end sooner, so no check delays their results.
 const CHECK_AFTER: Duration = Duration::from_millis(10);
 
+/// The time until a worker that makes no claims looks for changes again. New ones may have come, or another worker may have left some.
+const CHECK_EVERY: Duration = Duration::from_secs(1);
+
 /// The least and the most by which a search is widened.
 const SPARE: (i32, i32) = (4, 4_096);
 
@@ -48,7 +51,7 @@ pub(super) struct Lanes {
     backoff: Duration,
     /// A rate allows the next start, or locks may be gone.
     retry: Timer,
-    /// Changes are left. When it expires, they are checked without a free slot.
+    /// When to check changes without a free slot, unless a claim comes first.
     check: Timer,
 }
 
@@ -93,7 +96,8 @@ impl Lanes {
         let timers =
             [self.retry].into_iter().chain([self.bounded, self.backlog].into_iter().filter(|_| self.may_have_missed));
         let for_jobs = cx.soonest(timers).filter(|_| cx.can_start_jobs());
-        sooner(self.vacancies.deadline(cx), sooner(for_jobs, self.check.after(cx.now)))
+        let for_check = self.check.after(cx.now).filter(|_| self.needs_checks(cx));
+        sooner(self.vacancies.deadline(cx), sooner(for_jobs, for_check))
     }
 
     /// Returns the kinds that have capacity again.
@@ -115,19 +119,23 @@ impl Lanes {
     }
 
     pub(super) fn check_is_due(&self, cx: &Context) -> bool {
-        self.check.has_expired(cx.now) && cx.is_running()
+        self.check.has_expired(cx.now) && self.needs_checks(cx)
+    }
+
+    /// False if a claim for jobs would follow each notification. Also in a drain, for the same reason as in `is_bounded`.
+    fn needs_checks(&self, cx: &Context) -> bool {
+        cx.is_running() && !cx.shutdown.stops_by_itself() && (self.demand.is_wanted() || !cx.can_start_jobs())
     }
 
     /// Turns a claim without room into a check. It begins at the cursor, because no change can hide behind that.
     pub(super) fn send_check(&mut self, cx: &Context, claim: &mut Claim) {
-        // If it fails, it must not hold up results again and again.
-        self.check.stop();
+        self.check.set(cx.after(CHECK_EVERY));
         claim.want = 1;
         self.aim(cx, claim, true);
     }
 
     pub(super) fn checked(&mut self, cx: &Context, seen: LanesReply) {
-        self.check.set(seen.more.then_some(cx.now));
+        self.check.set(if seen.more { cx.now } else { cx.after(CHECK_EVERY) });
         self.vacancies.announce(&seen.wakes);
         self.cursor = seen.cursor;
     }
@@ -163,8 +171,7 @@ impl Lanes {
         let waits = seen.busy.then_some(self.backoff).into_iter().chain(seen.free_in.map(seconds));
         self.retry.set_sooner(waits.min().map(|wait| cx.after(wait)));
         self.backoff = if seen.busy { (2 * self.backoff).min(RETRY_LOCKED) } else { RETRY };
-        // Not in a drain, for the same reason as in `is_bounded`.
-        self.check.set((seen.more && !cx.shutdown.stops_by_itself()).then(|| cx.after(CHECK_AFTER)));
+        self.check.set(cx.after(if seen.more { CHECK_AFTER } else { CHECK_EVERY }));
         self.cursor = seen.cursor;
     }
 }

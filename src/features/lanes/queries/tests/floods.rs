@@ -221,3 +221,22 @@ fn an_old_change_moves_no_lane_before_those_that_waited_at_its_last_turn() {
     db.ended(first.id, JournalEvent::Completed, 0.0);
     assert_eq!([db.lanes(1), db.lanes(1)].concat(), ["y", "x"]);
 }
+
+#[test]
+fn a_job_in_the_middle_of_a_flood_starts_before_newer_ones_of_its_lane() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.limit("a", "free", Limits::none());
+    db.start();
+    // The lane has a row of its own only after a first job.
+    db.enqueue(vec![in_lane("free")]);
+    assert_eq!(db.lanes(1), ["free"]);
+    db.enqueue((0..1_000).map(|nth| in_lane(&nth.to_string())).collect());
+    db.enqueue(vec![in_lane("free")]);
+    db.enqueue((1_000..2_000).map(|nth| in_lane(&nth.to_string())).collect());
+    db.enqueue(vec![in_lane("free")]);
+    assert_eq!(db.lanes(1), ["free"]);
+    let newest_waits =
+        "SELECT count(*) FROM {schema}.live WHERE state = -1 AND id = (SELECT max(id) FROM {schema}.live)";
+    assert_eq!(db.value::<i64>(newest_waits), 1);
+}
