@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::history::{History, Run, Time};
 use super::views::Cost;
 use super::worker::POLL;
-use super::workload::{Action, Batch, Op, Via};
+use super::workload::{Action, Batch, KINDS, Op, Via, is_shared};
 use super::{Breach, Check};
 
 /// The budget for each piece of work, and for each look at the queue. It is a few times what the costliest seeds need.
@@ -36,7 +36,7 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     } else {
         EACH.buffers
     };
-    let reads = units + lanes_without_runs(history) / 2.0;
+    let reads = units + lanes_without_runs(history) / 2.0 + checks_for_other_kinds(history, since);
     let counts = [
         (Check::Statements, cost.statements, EACH.statements * units),
         (Check::Rows, cost.rows, EACH.rows * reads),
@@ -58,6 +58,12 @@ fn work(history: &History, since: Time) -> f64 {
         |op: &Op| if let Op::Step(bytes) = op { bytes / 100_000 } else { op.children().map_or(0, |it| it.count) };
     let runs = history.runs.values().filter(|run| run.began >= since);
     runs.map(|run| 1 + run.lines.iter().map(|line| 1 + size(&line.op)).sum::<usize>()).sum::<usize>() as f64
+}
+
+/// A claim checks a shared lane for each kind that may wait in it, although it starts only one job.
+fn checks_for_other_kinds(history: &History, since: Time) -> f64 {
+    let runs = history.runs.values().filter(|run| run.began >= since);
+    (runs.filter(|run| run.claim.lane.as_deref().is_some_and(is_shared)).count() * (KINDS.len() - 1)) as f64
 }
 
 /// The lanes of each batch with a job that never ran. Claims check such a lane when the job comes and when it goes, and no run pays
