@@ -51,11 +51,13 @@ pub(super) fn rest(stage: &Stage<'_>) -> Outcomes<Workers> {
 /// Counts the statements of workers that have nothing to do.
 pub(super) fn idle(stage: &Stage<'_>) -> Outcomes {
     if rest(stage)? == Workers::Idle {
-        let (since, before) = (now(), stage.views.cost()?);
+        let (since, before) = (now(), stage.views.calls()?);
         (0..IDLE_BEATS).try_for_each(|_| stage.beat())?;
-        let statements = stage.views.cost()?.statements - before.statements;
+        let mut calls = stage.views.calls()?;
+        calls.iter_mut().for_each(|(text, count)| *count -= before.get(text).unwrap_or(&0.0));
+        calls.retain(|_, count| *count > 0.0);
         let mut history = stage.history();
-        let breach = oracle::judge_idle(&history, since, statements);
+        let breach = oracle::judge_idle(&history, since, &calls);
         history.breaches.extend(breach);
     }
     Ok(())

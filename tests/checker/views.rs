@@ -111,6 +111,10 @@ const COST: &str = "
            coalesce(sum(shared_blks_hit + shared_blks_read), 0)::float8
     FROM pg_stat_statements(false) JOIN pg_database d ON d.oid = dbid WHERE d.datname = current_database()";
 
+const CALLS: &str = "
+    SELECT left(regexp_replace(query, '\\s+', ' ', 'g'), 100), sum(calls)::float8
+    FROM pg_stat_statements JOIN pg_database d ON d.oid = dbid WHERE d.datname = current_database() GROUP BY 1";
+
 impl Views {
     pub(super) fn new(client: Client) -> Outcomes<Self> {
         block_on(client.batch_execute("SET plan_cache_mode = force_generic_plan; SET enable_seqscan = off"))?;
@@ -204,6 +208,12 @@ impl Views {
     pub(super) fn cost(&self) -> Outcomes<Cost> {
         let row = block_on(self.client.query_one(COST, &[]))?;
         Ok(Cost { statements: row.get(0), rows: row.get(1), buffers: row.get(2) })
+    }
+
+    /// How often the workers have run each statement, by the start of its text.
+    pub(super) fn calls(&self) -> Outcomes<BTreeMap<String, f64>> {
+        let rows = self.query(CALLS, &[])?;
+        Ok(rows.iter().map(|row| (row.get::<_, Option<String>>(0).unwrap_or_default(), row.get(1))).collect())
     }
 
     fn query(&self, sql: &str, params: &[&(dyn ToSql + Sync)]) -> Outcomes<Vec<Row>> {

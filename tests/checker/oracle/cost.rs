@@ -1,6 +1,6 @@
 //! Nothing costs more than its work, and idle workers rest. Costs are counts. A slow play only gets a larger budget.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::history::{History, Run, Time};
@@ -47,9 +47,11 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     }
 }
 
-pub(in super::super) fn judge_idle(history: &History, since: Time, statements: f64) -> Option<Breach> {
+pub(in super::super) fn judge_idle(history: &History, since: Time, calls: &BTreeMap<String, f64>) -> Option<Breach> {
+    let statements: f64 = calls.values().sum();
     let most = STATEMENTS_OF_AN_IDLE_LOOK * (looks(history, since) + work(history, since) + lane_checks(history));
-    (statements > most).then(|| Check::Idle.broken(format!("{statements} statements, with a budget of {most:.0}")))
+    (statements > most)
+        .then(|| Check::Idle.broken(format!("{statements} statements, with a budget of {most:.0}: {calls:?}")))
 }
 
 /// Runs, their lines, their children, and the pages of large results.
