@@ -49,6 +49,8 @@ pub(super) struct Lanes {
     /// It grows while claims only meet blocked lanes or late jobs.
     spare: i32,
     backoff: Duration,
+    /// A claim for one of the names before this one has met locks.
+    met_locks: bool,
     /// A rate allows the next start, or locks may be gone.
     retry: Timer,
     /// When to check changes without a free slot, unless a claim comes first.
@@ -68,6 +70,7 @@ impl Lanes {
             may_have_missed,
             spare,
             backoff: RETRY,
+            met_locks: false,
             retry,
             check,
         }
@@ -154,13 +157,15 @@ impl Lanes {
         claim.round = Some(Round { cursor: self.cursor.clone(), bounded, reads_deadlines });
     }
 
-    pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
+    /// `goes_on` is true if a claim for another name follows. The claims for all names count as one search.
+    pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply, goes_on: bool) {
         self.demand.ended(seen.served || seen.more);
         self.vacancies.claimed(cx, &reply.jobs, &seen);
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
             let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());
-            self.bounded.set(cx.after(self.full_took.min(earlier).saturating_mul(FULL_SEARCH_EVERY)));
+            let rest = self.full_took.min(earlier).saturating_mul(FULL_SEARCH_EVERY);
+            self.bounded.set((!goes_on).then(|| cx.after(rest)));
             self.backlog.set(seen.took.map(|_| cx.after(FULL_SEARCH_IN_BACKLOG)));
         }
         if reply.size() < sent.size() {
@@ -170,7 +175,12 @@ impl Lanes {
         self.spare = if is_fruitless { (2 * self.spare).clamp(SPARE.0, SPARE.1) } else { 0 };
         let waits = seen.busy.then_some(self.backoff).into_iter().chain(seen.free_in.map(seconds));
         self.retry.set_sooner(waits.min().map(|wait| cx.after(wait)));
-        self.backoff = if seen.busy { (2 * self.backoff).min(RETRY_LOCKED) } else { RETRY };
+        if seen.busy {
+            self.backoff = (2 * self.backoff).min(RETRY_LOCKED);
+        } else if reply.size() > 0 || !goes_on && !self.met_locks {
+            self.backoff = RETRY;
+        }
+        self.met_locks = goes_on && (self.met_locks || seen.busy);
         self.check.set(cx.after(if seen.more { CHECK_AFTER } else { CHECK_EVERY }));
         self.cursor = seen.cursor;
     }

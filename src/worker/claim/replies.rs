@@ -59,6 +59,7 @@ impl Claimer {
     fn learn(&mut self, cx: &Context, scope: &Scope, sent_at: Instant, sent: &Claim, reply: &mut ClaimReply) {
         let is_full = reply.size() >= scope.want;
         let mut left_some_out = scope.class != Class::FreeSlots || scope.yielded || !scope.floor.is_none();
+        let mut asks_next_name = false;
         if let Class::Batch(kind) = scope.class {
             let may_be_more = is_full || self.widen(scope, sent) || reply.saw_more();
             self.filling.claimed(cx, Some(kind), may_be_more);
@@ -78,7 +79,9 @@ impl Claimer {
             if scope.floor.is_none() && !reply.saw_more() {
                 self.contention.ran_out();
             }
-            left_some_out = self.widen(scope, sent) || self.names.short();
+            let is_widened = self.widen(scope, sent);
+            asks_next_name = !is_widened && self.names.short();
+            left_some_out = is_widened || asks_next_name;
             let may_be_more = left_some_out || self.explain_short(cx, sent, reply);
             self.plain.ended(may_be_more);
             self.filling.claimed(cx, None, may_be_more || reply.saw_more());
@@ -97,7 +100,7 @@ impl Claimer {
             self.priorities.forgive();
         }
         let (more, has_new_turns) = (seen.more, !seen.wakes.is_empty());
-        lanes.claimed(cx, sent, reply, seen);
+        lanes.claimed(cx, sent, reply, seen, asks_next_name);
         if more || has_new_turns && is_full {
             self.claim_again();
         }

@@ -315,6 +315,44 @@ fn a_single_slow_search_does_not_put_off_the_next_one() {
     assert!(world.all_finished());
 }
 
+/// A worker that needs two claims to ask for all names.
+fn with_two_turns() -> World {
+    let mut world = World::new(1);
+    world.add(config(4), vec![KindRule { cap: Some(2), formerly: &["former"], ..limited(Limits::none().per_lane(1)) }]);
+    world
+}
+
+fn sent_in_a_minute(world: &mut World) -> usize {
+    world.run_until(S(10));
+    let before = world.nodes[0].sent_for_jobs();
+    world.run_until(S(70));
+    world.nodes[0].sent_for_jobs() - before
+}
+
+#[test]
+fn slow_searches_under_several_names_let_an_idle_worker_rest() {
+    let usual = sent_in_a_minute(&mut with_two_turns());
+    for reply_after in [0, 15, 50] {
+        let mut world = with_two_turns();
+        (world.server.full_look, world.full_searches_take) = (0.002, ms(reply_after));
+        let sent = sent_in_a_minute(&mut world);
+        assert!(sent <= usual, "{sent} statements instead of {usual}, with replies after {reply_after} ms");
+    }
+}
+
+#[test]
+fn a_lock_under_one_of_several_names_is_tried_about_once_a_second() {
+    for name in ["a", "former"] {
+        let mut world = with_two_turns();
+        let job = world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job(name) });
+        world.server.locked.insert(job.id);
+        let sent = sent_in_a_minute(&mut world);
+        assert!(sent < 300, "{name}: {sent} statements");
+        world.server.locked.clear();
+        assert!(world.run_while(S(72), |world| !world.all_finished()), "{name}");
+    }
+}
+
 #[test]
 fn each_claim_of_a_drain_is_a_full_search() {
     let mut world = World::new(1);

@@ -128,8 +128,10 @@ impl Server {
         }
         found.sort_by_key(|(priority, age, _)| (*priority, *age));
         let served = found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
-        let is_ready = |id| self.live.get(id).is_some_and(|row: &Row| row.state == State::Ready);
-        let busy = found.len() < want && self.locked.iter().any(is_ready);
+        let has_room =
+            |row: &Row| claim.kinds.iter().zip(&claim.room).any(|(kind, room)| *kind == row.kind && *room > 0);
+        let is_asked_for = |id| self.live.get(id).is_some_and(|row: &Row| row.state == State::Ready && has_room(row));
+        let busy = found.len() < want && self.locked.iter().any(is_asked_for);
         found.truncate(want);
         let in_lanes = found.iter().filter(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
         in_lanes.for_each(|(_, _, (nth, lane, _))| _ = reached.insert(*nth, lane.clone()));
