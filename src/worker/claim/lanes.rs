@@ -49,7 +49,7 @@ pub(super) struct Lanes {
     /// It grows while claims only meet blocked lanes or late jobs.
     spare: i32,
     backoff: Duration,
-    /// A claim for one of the names before this one has met locks.
+    /// An earlier claim of this search, for another name, has met locks.
     met_locks: bool,
     /// A rate allows the next start, or locks may be gone.
     retry: Timer,
@@ -157,15 +157,22 @@ impl Lanes {
         claim.round = Some(Round { cursor: self.cursor.clone(), bounded, reads_deadlines });
     }
 
-    /// `goes_on` is true if a claim for another name follows. The claims for all names count as one search.
-    pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply, goes_on: bool) {
+    /// A capped kind needs a claim for each of its names. These count as one search, which ends when `asks_next_name` is false.
+    pub(super) fn claimed(
+        &mut self,
+        cx: &Context,
+        sent: &Claim,
+        reply: &ClaimReply,
+        seen: LanesReply,
+        asks_next_name: bool,
+    ) {
         self.demand.ended(seen.served || seen.more);
         self.vacancies.claimed(cx, &reply.jobs, &seen);
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
             let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());
             let rest = self.full_took.min(earlier).saturating_mul(FULL_SEARCH_EVERY);
-            self.bounded.set((!goes_on).then(|| cx.after(rest)));
+            self.bounded.set((!asks_next_name).then(|| cx.after(rest)));
             self.backlog.set(seen.took.map(|_| cx.after(FULL_SEARCH_IN_BACKLOG)));
         }
         if reply.size() < sent.size() {
@@ -177,10 +184,10 @@ impl Lanes {
         self.retry.set_sooner(waits.min().map(|wait| cx.after(wait)));
         if seen.busy {
             self.backoff = (2 * self.backoff).min(RETRY_LOCKED);
-        } else if reply.size() > 0 || !goes_on && !self.met_locks {
+        } else if reply.size() > 0 || !(asks_next_name || self.met_locks) {
             self.backoff = RETRY;
         }
-        self.met_locks = goes_on && (self.met_locks || seen.busy);
+        self.met_locks = asks_next_name && (self.met_locks || seen.busy);
         self.check.set(cx.after(if seen.more { CHECK_AFTER } else { CHECK_EVERY }));
         self.cursor = seen.cursor;
     }
