@@ -221,6 +221,14 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Limit": [0, "1", {"per_lane": 5}]}]}"#,
     ),
     (
+        "an idle worker rests between the names of a capped kind, although its searches are slow",
+        r#"{"setup": {"renamed": true, "declared": [{"per_lane": 1}, {}, {}]},
+            "workers": [{"kinds": [0], "share": "AtMostOne", "slots": 4}],
+            "actions": ["HoldSnapshot", {"Pause": 0}, {"Enqueue": {"count": 2000, "lanes": 2000, "via": "Bulk"}},
+                {"All": ["Cancel", null, 0]}, {"Resume": 0},
+                {"Enqueue": {"count": 6, "lanes": 2, "program": [{"Work": 100}], "via": "Bulk"}}, "Rest", "Idle", "Idle"]}"#,
+    ),
+    (
         "children that have won are repaired, and nested waits use the names of the race again",
         r#"{"workers": [{"kinds": [0, 1], "slots": 2}],
             "actions": [{"Enqueue": {"count": 1, "nested": [2, 3], "program": [
