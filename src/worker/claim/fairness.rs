@@ -22,7 +22,8 @@ pub(super) struct NameTurns {
     short: usize,
     /// There may be a job under a name whose turn is over.
     is_outdated: bool,
-    full_claims: u64,
+    /// A round ends with a full claim, or when all names have had their turn.
+    rounds: u64,
 }
 
 impl NameTurns {
@@ -31,13 +32,13 @@ impl NameTurns {
             count: rules.kinds.iter().map(KindRule::turns).max().unwrap_or(1),
             short: 0,
             is_outdated: false,
-            full_claims: 0,
+            rounds: 0,
         }
     }
 
-    /// After a full claim it is random, so that no rhythm of the jobs can favour one name.
+    /// Each round begins with a random name, because the first name may fill the cap. No rhythm of the jobs can favour one.
     pub(super) fn current(&self) -> usize {
-        usize::try_from(mix(self.full_claims) >> 33).unwrap_or(0) + self.short
+        usize::try_from(mix(self.rounds) >> 33).unwrap_or(0) + self.short
     }
 
     pub(super) fn are_several(&self) -> bool {
@@ -52,13 +53,16 @@ impl NameTurns {
         self.is_outdated &= self.short > 0;
     }
 
-    pub(super) fn full(&mut self) {
-        (self.full_claims, self.short) = (self.full_claims.wrapping_add(1), 0);
+    pub(super) fn end_round(&mut self) {
+        (self.rounds, self.short) = (self.rounds.wrapping_add(1), 0);
     }
 
     /// Returns true if other names are left to ask for.
     pub(super) fn short(&mut self) -> bool {
-        self.short = (self.short + 1) % self.count;
+        self.short += 1;
+        if self.short == self.count {
+            self.end_round();
+        }
         self.short > 0 || self.is_outdated
     }
 }

@@ -73,7 +73,7 @@ impl Claimer {
         } else if is_full {
             (self.last, self.plain) = (Last::Full, Demand::Wanted);
             self.filling.claimed(cx, None, true);
-            self.names.full();
+            self.names.end_round();
             self.contention.full(cx, sent.past_locked);
         } else {
             if scope.floor.is_none() && !reply.saw_more() {

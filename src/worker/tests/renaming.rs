@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::handler::report::RunEnd;
+use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::worker::kinds::KindRule;
 
@@ -53,6 +55,29 @@ fn a_cap_counts_the_jobs_of_all_names_and_each_name_gets_its_turn() {
             assert!(first.is_some_and(|first| first < 120), "{concurrency}: {name} waits for the others: {first:?}");
         }
         world.assert_sound();
+    }
+}
+
+/// The idle kind leaves slots free, so no claim is full.
+#[test]
+fn a_backlog_under_one_name_of_a_capped_kind_does_not_hold_up_the_others() {
+    let pairs =
+        [("new", "old"), ("new", "older"), ("old", "new"), ("old", "older"), ("older", "new"), ("older", "old")];
+    for (backlog, late) in pairs {
+        for (cap, has_lanes) in [(1, false), (2, false), (1, true), (2, true)] {
+            let mut world = World::new(1);
+            world.behave(|_, _| Behaviour::takes(ms(400)));
+            let job = |name, lane: usize| NewJob { lane: has_lanes.then(|| lane.to_string()), ..new_job(name) };
+            for nth in 0..200 {
+                world.server.enqueue_new(&job(backlog, nth % 4));
+            }
+            world.add(config(4), vec![KindRule { cap: Some(cap), ..renamed() }, kind("idle")]);
+            world.run_until(S(4));
+            let id = world.server.enqueue_new(&job(late, 4)).id;
+            world.announce(late, Duration::ZERO);
+            let has_run = world.run_while(S(12), |world| !world.server.finished.contains_key(&id));
+            assert!(has_run, "{late} waits behind {backlog}, with a cap of {cap} and lanes: {has_lanes}");
+        }
     }
 }
 
