@@ -69,7 +69,10 @@ impl Play<'_> {
         self.crew.stop()?;
         let (last, views) = (self.stage.look(true)?, &self.stage.views);
         let (effects, cost) = (views.effects()?, views.cost()?);
-        let breaches = oracle::judge_end(&self.stage.history(), &last, &effects, since, cost);
+        let mut breaches = oracle::judge_end(&self.stage.history(), &last, &effects, since, cost);
+        for breach in breaches.iter_mut().filter(|it| matches!(it.check, Check::Rows | Check::Buffers)) {
+            breach.what += &views.costliest()?;
+        }
         self.stage.history().breaches.extend(breaches);
         let (follow_ups, revivals) = (views.follow_ups()?, views.revivals()?);
         let breaches = oracle::judge_follow_ups(&self.stage.history(), &last, &follow_ups, &revivals);

@@ -111,6 +111,11 @@ const COST: &str = "
            coalesce(sum(shared_blks_hit + shared_blks_read), 0)::float8
     FROM pg_stat_statements(false) JOIN pg_database d ON d.oid = dbid WHERE d.datname = current_database()";
 
+const COSTLIEST: &str = "
+    SELECT format('%s buffers in %s calls: %s', sum(shared_blks_hit + shared_blks_read), sum(calls),
+                  left(regexp_replace(query, '\\s+', ' ', 'g'), 100))
+    FROM pg_stat_statements JOIN pg_database d ON d.oid = dbid WHERE d.datname = current_database()
+    GROUP BY query ORDER BY sum(shared_blks_hit + shared_blks_read) DESC LIMIT 5";
 const CALLS: &str = "
     SELECT left(regexp_replace(query, '\\s+', ' ', 'g'), 100), sum(calls)::float8
     FROM pg_stat_statements JOIN pg_database d ON d.oid = dbid WHERE d.datname = current_database() GROUP BY 1";
@@ -208,6 +213,11 @@ impl Views {
     pub(super) fn cost(&self) -> Outcomes<Cost> {
         let row = block_on(self.client.query_one(COST, &[]))?;
         Ok(Cost { statements: row.get(0), rows: row.get(1), buffers: row.get(2) })
+    }
+
+    /// The statements of the workers that have read the most, one in each line.
+    pub(super) fn costliest(&self) -> Outcomes<String> {
+        Ok(self.query(COSTLIEST, &[])?.iter().map(|row| format!("\n  {}", row.get::<_, &str>(0))).collect())
     }
 
     /// How often the workers have run each statement, by the start of its text.
