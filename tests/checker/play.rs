@@ -30,6 +30,10 @@ pub(super) struct Verdict {
 
 /// An error means that there is no database to play in.
 pub(super) fn play(server: &Server, workload: &Workload) -> Outcomes<Verdict> {
+    // An open write transaction keeps the deleted rows of all databases. Other plays would exceed their budgets.
+    let litters = workload.actions.iter().any(|it| matches!(it, Action::Litter(_)));
+    let own_server = litters.then(Server::start).transpose()?;
+    let server = own_server.as_ref().unwrap_or(server);
     let was_slow = |it: &Breach| it.check == Check::NoError && TOO_SLOW.iter().any(|text| it.what.contains(text));
     for _ in 1..TRIES {
         let verdict = play_once(server, workload)?;
