@@ -32,6 +32,7 @@ frozen! {
     18: schema_18 = "schema_18/api.rs",
     19: schema_19 = "schema_19/api.rs",
     20: schema_20 = "schema_20/api.rs",
+    21: schema_21 = "schema_21/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

@@ -1,0 +1,2 @@
+//! Written by `scripts/freeze-release 5f820ccd`. Never edit it.
+
