@@ -245,4 +245,10 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Enqueue": {"count": 1, "program": [{"Together": ["Join", 2]},
                 {"FirstOf": {"signals": 1, "timeout": 1000, "lends_names": true}}, {"Signal": 30}]}}]}"#,
     ),
+    (
+        "a worker ends late jobs behind a slow rate, and then rests",
+        r#"{"setup": {"declared": [{"lane_rate": {"burst": 1, "period": 3600000, "starts": 1}, "per_lane": 2}, {}, {}]},
+            "workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 300, "delay": 400, "lanes": 2, "start_within": 1, "via": "Bulk"}}, "Idle", "Idle"]}"#,
+    ),
 ];

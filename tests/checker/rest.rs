@@ -1,6 +1,6 @@
 //! Waits for what the workers owe. Nothing else happens meanwhile, so nothing wakes a worker that has missed a job.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Outcomes;
 use super::history::{Time, now};
@@ -51,13 +51,15 @@ pub(super) fn rest(stage: &Stage<'_>) -> Outcomes<Workers> {
 /// Counts the statements of workers that have nothing to do.
 pub(super) fn idle(stage: &Stage<'_>) -> Outcomes {
     if rest(stage)? == Workers::Idle {
-        let (since, before) = (now(), stage.views.calls()?);
+        let unfinished = || stage.look(false).map(|it| it.unfinished().map(|job| job.id).collect::<BTreeSet<_>>());
+        let (waiting, since, before) = (unfinished()?, now(), stage.views.calls()?);
         (0..IDLE_BEATS).try_for_each(|_| stage.beat())?;
         let mut calls = stage.views.calls()?;
         calls.iter_mut().for_each(|(text, count)| *count -= before.get(text).unwrap_or(&0.0));
         calls.retain(|_, count| *count > 0.0);
+        let ended = &waiting - &unfinished()?;
         let mut history = stage.history();
-        let breach = oracle::judge_idle(&history, since, &calls);
+        let breach = oracle::judge_idle(&history, since, &calls, &ended);
         history.breaches.extend(breach);
     }
     Ok(())

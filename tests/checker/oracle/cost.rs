@@ -47,9 +47,17 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     }
 }
 
-pub(in super::super) fn judge_idle(history: &History, since: Time, calls: &BTreeMap<String, f64>) -> Option<Breach> {
+pub(in super::super) fn judge_idle(
+    history: &History,
+    since: Time,
+    calls: &BTreeMap<String, f64>,
+    ended: &BTreeSet<i64>,
+) -> Option<Breach> {
     let statements: f64 = calls.values().sum();
-    let most = STATEMENTS_OF_AN_IDLE_LOOK * (looks(history, since) + work(history, since) + lane_checks(history));
+    // Workers end late jobs without a run. Behind a slow rate, they don't owe that.
+    let late = ended.iter().filter(|job| history.runs_of(**job).next().is_none()).count() as f64;
+    let units = looks(history, since) + work(history, since) + lane_checks(history);
+    let most = STATEMENTS_OF_AN_IDLE_LOOK * units + EACH.statements * late;
     (statements > most)
         .then(|| Check::Idle.broken(format!("{statements} statements, with a budget of {most:.0}: {calls:?}")))
 }
