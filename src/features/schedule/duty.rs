@@ -228,11 +228,13 @@ fn fire(schedule: DueSchedule, at: SystemTime) -> Firing {
         if first > at {
             return Ok((Vec::new(), Ok(first)));
         }
-        let (most, oldest) = rule.missed.limits(at.duration_since(first).unwrap_or_default());
         // Several jobs at once would overlap, or be merged.
-        let most = if merges || rule.overlap == Overlap::Skip { 1 } else { most };
-        let is_recent = |time: &SystemTime| at.duration_since(*time).unwrap_or_default() <= oldest;
-        let times = timetable.latest(first, at, most).into_iter().filter(is_recent).collect();
+        let most = if merges || rule.overlap == Overlap::Skip { 1 } else { rule.missed.most() };
+        let latest = timetable.latest(first, at, most).into_iter().rev().zip(0..);
+        let kept =
+            latest.filter(|(time, later)| rule.missed.keeps(at.duration_since(*time).unwrap_or_default(), *later));
+        let mut times: Vec<SystemTime> = kept.map(|(time, _)| time).collect();
+        times.reverse();
         Ok((times, timetable.following(first, at).ok_or_else(|| "it has no more times".to_owned())))
     };
     // The expression may be anything, and what reads it is not ours.

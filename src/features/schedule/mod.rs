@@ -76,7 +76,7 @@ pub struct ScheduleBuilder {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Missed {
-    /// One job stands for all missed times. It has the latest of them. There is none if that was over a day ago.
+    /// The job of the latest time stands for all missed ones. There is none if that time was over a day ago.
     #[default]
     Once,
     /// Each of this many latest times gets a job. At most 1,000.
@@ -279,14 +279,18 @@ impl Rule {
 }
 
 impl Missed {
-    /// How many of the latest times get a job, and how long ago each may have been. `late` is the time since the first one.
-    pub(crate) fn limits(self, late: Duration) -> (u32, Duration) {
+    /// At most so many of the latest times get a job. Those of the last minute are not missed, and there may be 61.
+    pub(crate) fn most(self) -> u32 {
+        if let Self::Each(most) = self { most.clamp(61, timetable::MOST) } else { 61 }
+    }
+
+    /// True if a time gets a job that was so long ago, and that has so many later ones.
+    pub(crate) fn keeps(self, age: Duration, later: u32) -> bool {
         match self {
-            // Nothing is missed yet.
-            _ if late <= MINUTE => (timetable::MOST, MINUTE),
-            Self::Once => (1, DAY),
-            Self::Each(most) => (most.clamp(1, timetable::MOST), Duration::MAX),
-            Self::Skip => (timetable::MOST, MINUTE),
+            _ if age <= MINUTE => true,
+            Self::Once => later == 0 && age <= DAY,
+            Self::Each(most) => later < most.max(1),
+            Self::Skip => false,
         }
     }
 }

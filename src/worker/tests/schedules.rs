@@ -82,6 +82,20 @@ fn after_three_hours_without_a_worker_missed_times_are_treated_as_the_schedule_s
 }
 
 #[test]
+fn the_times_of_the_last_minute_are_not_missed_although_earlier_ones_are() {
+    for (missed, first) in [(Missed::Skip, 70), (Missed::Once, 70), (Missed::Each(2), 70), (Missed::Each(8), 50)] {
+        let mut world = World::new(1);
+        let node = world.add(fires(vec![schedule("s", "*/10 * * * * *", missed)]), vec![kind("a")]);
+        world.run_until(S(5));
+        world.kill(node);
+        world.run_until(S(125));
+        world.add(fires(Vec::new()), vec![kind("a")]);
+        world.run_until(S(129));
+        assert_eq!(times(&world), (first..=120).step_by(10).collect::<Vec<_>>(), "{missed}");
+    }
+}
+
+#[test]
 fn a_change_is_noticed_although_an_older_reply_comes_after_its_notification() {
     let mut world = World::new(1);
     let config = Config { poll_max: S(3_600), ..fires(Vec::new()) };
