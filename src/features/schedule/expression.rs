@@ -56,6 +56,11 @@ pub(super) fn fields(times: &str) -> Vec<(&'static Field, &str)> {
     }
 }
 
+/// True if the second, the minute or the hour has a step.
+pub(super) fn steps_through_day(times: &str) -> bool {
+    fields(times).iter().take_while(|(field, _)| **field != DAY).any(|(_, text)| text.contains('/'))
+}
+
 /// Spells out `5/15` and `fri-mon`. Any other text stays as it is, because a changed text restarts its schedule.
 pub(super) fn portable(times: &str) -> String {
     let written: Vec<String> = fields(times).iter().map(|(field, text)| field.portable(text)).collect();
@@ -111,7 +116,7 @@ impl Field {
         let wraps = number(from).unwrap_or(first) > last && !ends_week && *self != YEAR;
         let length = (last + self.count() - first) % self.count();
         let values = (0..=length).step_by(step.into()).map(|nth| self.min + (first - self.min + nth) % self.count());
-        if wraps && step > 1 && self.min == 0 && *self != WEEKDAY {
+        if wraps && range != item && self.min == 0 && *self != WEEKDAY {
             // A list of hours would count as fixed times when clocks change.
             let rest = values.clone().find(|value| *value < first).map(|next| format!(",{next}-{last}/{step}"));
             return Some(format!("{first}-{}/{step}{}", self.max, rest.unwrap_or_default()));

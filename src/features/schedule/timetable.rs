@@ -23,7 +23,7 @@ mod known {
     use std::time::Duration;
 
     use croner::parser::{CronParser, FixedTimeRule};
-    use croner::{Cron, CronError};
+    use croner::{Cron, CronError, Direction};
     use jiff::tz::TimeZone;
     use jiff::{SignedDuration, Span, SpanRelativeTo, Timestamp, ZonedDateTime};
 
@@ -84,7 +84,13 @@ mod known {
                 })?;
                 return interval(length).map(|_| Self::Every(length));
             }
-            let parser = CronParser::builder().fixed_time_rule(FixedTimeRule::NoWildcard).build();
+            // `NoWildcard` would take `0-23/1` for a list of fixed times.
+            let rule = if expression::steps_through_day(rest) {
+                FixedTimeRule::SingleValue
+            } else {
+                FixedTimeRule::NoWildcard
+            };
+            let parser = CronParser::builder().fixed_time_rule(rule).build();
             let cron = parser.parse(&expression::portable(rest)).map_err(|error| {
                 format!("the cron expression {times:?} is not valid: {}; {EXAMPLE}", problem(&parser, rest, &error))
             })?;
@@ -100,9 +106,7 @@ mod known {
             match self {
                 Self::Every(period) => after.checked_add(*period),
                 Self::Cron(cron, zone) => {
-                    let mut later =
-                        cron.iter_after(zoned(after, zone)?).filter(|found| !is_of_skipped_day(cron, found));
-                    SystemTime::try_from(later.next()?.timestamp()).ok().filter(|found| *found > after)
+                    search(cron, zone, after, Direction::Forward).next().filter(|found| *found > after)
                 }
             }
         }
@@ -127,10 +131,8 @@ mod known {
                 }
                 Self::Cron(cron, zone) => {
                     // The search is exclusive, and goes by whole seconds.
-                    let behind = now.checked_add(Duration::from_secs(1)).and_then(|behind| zoned(behind, zone));
-                    let before = behind.into_iter().flat_map(|behind| cron.iter_before(behind));
-                    let before = before.filter(|found| !is_of_skipped_day(cron, found));
-                    let before = before.filter_map(|found| SystemTime::try_from(found.timestamp()).ok());
+                    let behind = now.checked_add(Duration::from_secs(1));
+                    let before = behind.into_iter().flat_map(|behind| search(cron, zone, behind, Direction::Backward));
                     before.skip_while(|found| *found > now).take_while(|found| *found >= first).take(most).collect()
                 }
             };
@@ -138,6 +140,42 @@ mod known {
             // Whatever the search says, the time that has come counts.
             if times.is_empty() && most > 0 { vec![first] } else { times }
         }
+    }
+
+    /// The times after or before `from`, the nearest first.
+    fn search(
+        cron: &Cron,
+        zone: &TimeZone,
+        from: SystemTime,
+        direction: Direction,
+    ) -> impl Iterator<Item = SystemTime> {
+        let find = move |from: &ZonedDateTime, inclusive| match direction {
+            Direction::Forward => cron.find_next_occurrence(from, inclusive).ok(),
+            Direction::Backward => cron.find_previous_occurrence(from, inclusive).ok(),
+        };
+        // croner gives up in a repeated hour if its half has no more times. The other half begins where the clocks change.
+        let step = move |from: &ZonedDateTime| {
+            find(from, false).or_else(|| find(&past_change(zone, from.timestamp(), direction)?, true))
+        };
+        let mut last = zoned(from, zone);
+        std::iter::from_fn(move || {
+            last = last.as_ref().and_then(step);
+            last.clone()
+        })
+        .filter(|found| !is_of_skipped_day(cron, found))
+        .filter_map(|found| SystemTime::try_from(found.timestamp()).ok())
+    }
+
+    /// The first second on the other side of the nearest change of the clocks.
+    fn past_change(zone: &TimeZone, from: Timestamp, direction: Direction) -> Option<ZonedDateTime> {
+        let second = SignedDuration::from_secs(1);
+        let time = match direction {
+            Direction::Forward => zone.following(from).next()?.timestamp(),
+            Direction::Backward => {
+                zone.preceding(from.checked_add(second).ok()?).next()?.timestamp().checked_sub(second).ok()?
+            }
+        };
+        Some(time.to_zoned_datetime(zone.clone()))
     }
 
     /// True for a time that would have been on a day that the zone has left out, as Samoa did when it crossed the date line.

@@ -126,6 +126,30 @@ fn intervals_run_through_both_changes_of_the_clock_without_a_hole() {
 }
 
 #[test]
+fn a_step_of_one_runs_through_both_changes_of_the_clock() {
+    for times in ["30 0-23/1 * * *", "30 1/1 * * *", "30 22-5/1 * * *", "30 1,2-5/1 * * *", "30 1-3/1,4,5 * * *"] {
+        for after in ["2026-03-29", "2026-10-24T23:00:00"] {
+            assert_eq!(
+                next(times, "Europe/Berlin", after, 4),
+                next("30 * * * *", "Europe/Berlin", after, 4),
+                "{times}"
+            );
+        }
+    }
+    let fixed = next("30 2,3 1-31/1 * *", "Europe/Berlin", "2026-10-25", 2);
+    assert_eq!(fixed, ["2026-10-25 02:30:00 +0200", "2026-10-25 03:30:00 +0100"], "a step of days changes nothing");
+}
+
+#[test]
+fn a_schedule_that_begins_and_ends_in_the_repeated_hour_has_both_halves() {
+    let timetable = Timetable::parse("0 */30 2 31 10 * 2027", "Europe/Berlin").unwrap();
+    let all = ["00:00", "00:30", "01:00", "01:30"].map(|at| time(&format!("2027-10-31T{at}:00")));
+    let found = std::iter::successors(timetable.next(time("2027-01-01")), |at| timetable.next(*at));
+    assert_eq!(found.collect::<Vec<_>>(), all);
+    assert_eq!(timetable.latest(all[0], time("2027-11-01"), 10), all);
+}
+
+#[test]
 fn a_day_that_a_zone_has_skipped_is_stepped_over() {
     // Samoa crossed the date line at the end of 29 December 2011.
     assert_eq!(
