@@ -9,6 +9,33 @@ BEGIN
 END
 $venturi_room_in_kind$;
 
+-- What next_in_order will say when a worker has promoted the retries that are due. The lane has a retry.
+CREATE OR REPLACE FUNCTION {schema}.next_after_promotion(
+  names text[], lane text, stops boolean, at timestamptz, OUT reason text, OUT created_at timestamptz, OUT id bigint)
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_next_after_promotion$
+#variable_conflict use_variable
+DECLARE
+  retry record;
+BEGIN
+  SELECT j.created_at, j.id, max(j.visible_at) OVER () AS due INTO retry FROM live j
+  WHERE j.kind = ANY (names) AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = lane AND j.run_count > 0
+  ORDER BY j.created_at, j.id LIMIT 1;
+  IF retry.due > at THEN
+    reason := 'earlier job';
+  ELSIF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
+    reason := 'dead job';
+  ELSE
+    SELECT retry.created_at, retry.id INTO created_at, id
+    UNION ALL
+    SELECT j.* FROM unnest(names) n (kind), (VALUES (0::smallint), (1::smallint), (2::smallint)) p (priority), LATERAL (
+      SELECT j.created_at, j.id FROM live j WHERE j.state = -1 AND j.kind = n.kind AND j.priority = p.priority AND j.lane = lane
+      ORDER BY j.created_at, j.id LIMIT 1) j
+    ORDER BY 1, 2 LIMIT 1;
+  END IF;
+END
+$venturi_next_after_promotion$;
+
 -- How many more jobs may start now in a lane. If none may, the reason. In an ordered lane, `next` is the job that may.
 CREATE OR REPLACE FUNCTION {schema}.room_in_lane(
   names text[], lane text, at timestamptz, OUT room int, OUT reason text, OUT free_at timestamptz, OUT next_at timestamptz, OUT next_id bigint)
@@ -23,6 +50,9 @@ BEGIN
     reason := 'cooldown of lane';
   ELSIF rules.ordered THEN
     SELECT o.reason, o.created_at, o.id INTO reason, next_at, next_id FROM next_in_order(names, lane, rules.stops, '-infinity') o;
+    IF reason = 'earlier job' THEN
+      SELECT * INTO reason, next_at, next_id FROM next_after_promotion(names, lane, rules.stops, at);
+    END IF;
   END IF;
   IF reason IS NULL AND rules.most IS NOT NULL THEN
     room   := rules.most - (SELECT cardinality(r.claims) FROM runs_in_lane(names, lane, '-infinity') r);

@@ -171,6 +171,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0021_check_floods_without_slots.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 22,
+        name: "explain_due_retries",
+        sql: include_str!("../../migrations/0022_explain_due_retries.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.

@@ -197,6 +197,31 @@ fn an_ordered_lane_runs_its_jobs_by_age_and_a_retry_keeps_its_place() {
     assert_eq!(numbers(&db.start()), [all[2]], "a dead job lets the next one go on");
 }
 
+/// No worker runs, so nothing promotes the retry.
+#[test]
+fn a_due_retry_of_an_ordered_lane_waits_for_what_it_would_after_its_promotion() {
+    let changes = [
+        ("", [WaitsFor::FreeWorker, WaitsFor::EarlierJob]),
+        ("UPDATE {schema}.limits SET per_lane = 0", [WaitsFor::FullLane; 2]),
+        (
+            "UPDATE {schema}.live SET created_at = created_at - interval '1 h' WHERE run_count = 0",
+            [WaitsFor::EarlierJob, WaitsFor::FreeWorker],
+        ),
+    ];
+    for (change, expected) in changes {
+        let mut db = Db::new();
+        db.limit("a", "", Limits::none().ordered());
+        let all = db.enqueue(vec![in_lane("x"), in_lane("x")]);
+        let first = db.start();
+        db.ended(first[0], JournalEvent::Retried, 1_000.0);
+        db.run("UPDATE {schema}.live SET visible_at = now() WHERE state = 1");
+        db.run(change);
+        assert_eq!([db.waits_for(all[0]), db.waits_for(all[1])], expected.map(Some), "{change}");
+        db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 });
+        assert_eq!([db.waits_for(all[0]), db.waits_for(all[1])], expected.map(Some), "promoted: {change}");
+    }
+}
+
 #[test]
 fn limits_of_lanes_leave_jobs_without_a_lane_alone() {
     let one = Limits::none;
