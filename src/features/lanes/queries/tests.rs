@@ -204,7 +204,7 @@ fn a_due_retry_of_an_ordered_lane_waits_for_what_it_would_after_its_promotion() 
         ("", [WaitsFor::FreeWorker, WaitsFor::EarlierJob]),
         ("UPDATE {schema}.limits SET per_lane = 0", [WaitsFor::FullLane; 2]),
         (
-            "UPDATE {schema}.live SET created_at = created_at - interval '1 h' WHERE run_count = 0",
+            "UPDATE {schema}.live SET created_at = '2000-01-01' WHERE run_count = 0",
             [WaitsFor::EarlierJob, WaitsFor::FreeWorker],
         ),
     ];
