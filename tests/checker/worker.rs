@@ -170,8 +170,8 @@ fn observe(history: &mut History, number: usize, event: &Event) {
             let Some(run) = history.runs.get_mut(&(job.get(), *run)) else { return };
             run.settled = Some((now(), *outcome));
             // The server has taken the handler's result, so the run had its job to the end.
-            let may_be_timeout =
-                worker.spec.times_out && matches!(outcome, JournalEvent::Retried | JournalEvent::Cancelled);
+            let may_be_timeout = worker.spec.times_out
+                && matches!(outcome, JournalEvent::Retried | JournalEvent::Cancelled | JournalEvent::Dead);
             let completion = run.lines.last().filter(|line| line.op == Op::CompleteIn).map(|line| line.reached);
             if let Some(end) = completion.or(run.ended).filter(|_| !may_be_timeout) {
                 run.held_until = run.held_until.max(end);
