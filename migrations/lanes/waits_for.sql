@@ -9,7 +9,7 @@ BEGIN
 END
 $venturi_room_in_kind$;
 
--- What next_in_order will say when a worker has promoted the retries that are due. The lane has a retry.
+-- Like next_in_order, but retries that are due count as ready. The lane must have a retry.
 CREATE OR REPLACE FUNCTION {schema}.next_after_promotion(
   names text[], lane text, stops boolean, at timestamptz, OUT reason text, OUT created_at timestamptz, OUT id bigint)
 LANGUAGE plpgsql STABLE STRICT

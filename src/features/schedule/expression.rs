@@ -57,7 +57,7 @@ pub(super) fn fields(times: &str) -> Vec<(&'static Field, &str)> {
 }
 
 /// True if the second, the minute or the hour has a step.
-pub(super) fn steps_through_day(times: &str) -> bool {
+pub(super) fn has_step_in_time(times: &str) -> bool {
     fields(times).iter().take_while(|(field, _)| **field != DAY).any(|(_, text)| text.contains('/'))
 }
 

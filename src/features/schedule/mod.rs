@@ -279,12 +279,12 @@ impl Rule {
 }
 
 impl Missed {
-    /// At most so many of the latest times get a job. Those of the last minute are not missed, and there may be 61.
+    /// The most times that get a job at once. The last minute may have 61, and none of them is missed.
     pub(crate) fn most(self) -> u32 {
         if let Self::Each(most) = self { most.clamp(61, timetable::MOST) } else { 61 }
     }
 
-    /// True if a time gets a job that was so long ago, and that has so many later ones.
+    /// True if a time gets a job. `later` counts the times that have come after it.
     pub(crate) fn keeps(self, age: Duration, later: u32) -> bool {
         match self {
             _ if age <= MINUTE => true,

@@ -85,11 +85,8 @@ mod known {
                 return interval(length).map(|_| Self::Every(length));
             }
             // `NoWildcard` would take `0-23/1` for a list of fixed times.
-            let rule = if expression::steps_through_day(rest) {
-                FixedTimeRule::SingleValue
-            } else {
-                FixedTimeRule::NoWildcard
-            };
+            let rule =
+                if expression::has_step_in_time(rest) { FixedTimeRule::SingleValue } else { FixedTimeRule::NoWildcard };
             let parser = CronParser::builder().fixed_time_rule(rule).build();
             let cron = parser.parse(&expression::portable(rest)).map_err(|error| {
                 format!("the cron expression {times:?} is not valid: {}; {EXAMPLE}", problem(&parser, rest, &error))

@@ -54,7 +54,7 @@ pub(in super::super) fn judge_idle(
     ended: &BTreeSet<i64>,
 ) -> Option<Breach> {
     let statements: f64 = calls.values().sum();
-    // Workers end late jobs without a run. Behind a slow rate, they don't owe that.
+    // Workers end late jobs without a run. Behind a slow rate, `rest` does not wait for that.
     let late = ended.iter().filter(|job| history.runs_of(**job).next().is_none()).count() as f64;
     let units = looks(history, since) + work(history, since) + lane_checks(history);
     let most = STATEMENTS_OF_AN_IDLE_LOOK * units + EACH.statements * late;
