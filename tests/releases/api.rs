@@ -33,6 +33,7 @@ frozen! {
     19: schema_19 = "schema_19/api.rs",
     20: schema_20 = "schema_20/api.rs",
     21: schema_21 = "schema_21/api.rs",
+    22: schema_22 = "schema_22/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

@@ -1,0 +1,2 @@
+//! Written by `scripts/freeze-release bd0f1f6f`. Never edit it.
+
