@@ -79,7 +79,7 @@ pub enum Missed {
     /// The job of the latest time stands for all missed ones. There is none if that time was over a day ago.
     #[default]
     Once,
-    /// Each of this many latest times gets a job. At most 1,000.
+    /// Each of this many latest times gets a job. At least 1, and at most 1,000.
     Each(u32),
     /// Missed times have no job.
     Skip,

@@ -102,7 +102,7 @@ pub(crate) fn form(access: &Access, it: &Fields) -> Markup {
             label { "Dedup key" input name="key" value=(it.key); }
             button.strong { "Store" }
         }
-        p.small { "A change counts from now. It never makes up for earlier times." }
+        p.small { "New times or a new zone count from now. They never make up for earlier times." }
     }
 }
 

@@ -2,9 +2,9 @@
 --   $1 names text[]  $2 kinds text[]  $3 payloads json[]  $4 priorities smallint[]  $5 dedup_keys text[]  $6 traces text[]
 --   $7 start_within float8[]  $8 times text[]  $9 zones text[]  $10 missed text[]  $11 overlap bool[]
 --   $12 revisions int[]  $13 definitions text[]  $14 lanes text[]
--- An operator's schedule replaces one of the same kind. A worker's replaces one only if its code has changed since it was
--- declared last, and not if its revision is lower. One of another kind, or one that only an operator has stored, is replaced
--- only by a higher revision. The latter counts as revision 1.
+-- An operator's schedule replaces one of the same kind. A worker's replaces one with a lower revision. With the same revision,
+-- it does so only if the kind is the same, and its code has changed since it was declared last. One that only an operator has
+-- stored counts as revision 1, and as not changed.
 -- Rows: one per schedule that was stored: name
 -- Locks: the rows, in the order of the names. A transaction that holds one is waited for.  Index: schedule_pkey.
 INSERT INTO {schema}.schedule AS s (name, kind, payload, priority, dedup_key, trace, start_within, times, zone, missed, overlap,
@@ -22,5 +22,5 @@ SET kind = excluded.kind, payload = excluded.payload, priority = excluded.priori
     conflict_at = CASE WHEN excluded.revision IS NULL THEN s.conflict_at WHEN excluded.revision = s.revision THEN now() END
 WHERE CASE WHEN excluded.declared IS NULL OR excluded.revision = s.revision AND excluded.declared <> s.declared
            THEN excluded.kind = s.kind
-           ELSE excluded.revision > coalesce(s.revision, 1) AND excluded.declared IS DISTINCT FROM s.declared END
+           ELSE excluded.revision > coalesce(s.revision, 1) END
 RETURNING s.name

@@ -234,6 +234,24 @@ fn code_adopts_what_an_operator_has_stored_and_counts_it_as_revision_1() {
 }
 
 #[test]
+fn a_higher_revision_replaces_what_an_operator_has_stored_even_if_nothing_else_is_new() {
+    for is_operator_first in [true, false] {
+        let mut db = Db::new();
+        if !is_operator_first {
+            db.declare(at_times("2 * * * *"));
+        }
+        assert!(db.set(at_times("1 * * * *")));
+        for (revision, times) in [(1, "1 * * * *"), (2, "2 * * * *")] {
+            assert_eq!(db.declare(NewSchedule { revision: Some(revision), ..at_times("2 * * * *") }), None);
+            assert_eq!(db.times(), times);
+        }
+        db.next_at("'2030-01-01'");
+        db.declare(NewSchedule { revision: Some(3), ..at_times("2 * * * *") });
+        assert!(db.value::<bool>("SELECT next_at = '2030-01-01' FROM {schema}.schedule"), "it loses no time");
+    }
+}
+
+#[test]
 fn each_change_by_hand_counts_from_now_and_wakes_workers() {
     let mut db = Db::new();
     db.declare(schedule("s"));
