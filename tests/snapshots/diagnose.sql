@@ -60,6 +60,15 @@ SELECT now() AS at,
       AND NOT EXISTS (SELECT FROM "venturi".live b
         WHERE b.state = 1 AND b.kind = k.kind AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
       AND NOT EXISTS (SELECT FROM "venturi".throughput t WHERE t.minute > now() - interval '10 minutes' AND t.kind = k.kind)
+      -- A live worker is not to blame if limits hold back the first jobs.
+      AND CASE WHEN EXISTS (SELECT FROM "venturi".worker w WHERE w.expires_at > now() AND k.kind = ANY (w.kinds)) THEN EXISTS (
+        SELECT FROM (
+          (SELECT r.id FROM "venturi".live r WHERE r.state = 0 AND r.kind = k.kind LIMIT 1)
+          UNION ALL
+          (SELECT w.id FROM "venturi".live w WHERE w.state = -1 AND w.kind = k.kind LIMIT 100)
+          UNION ALL
+          (SELECT d.id FROM "venturi".live d WHERE d.state = 1 AND d.kind = k.kind AND d.visible_at < now() LIMIT 1)) j
+        WHERE ("venturi".waits_for(j.id)).reason IN ('free worker', 'newer worker')) ELSE true END
     ORDER BY k.kind) AS unserved,
   ARRAY(SELECT s.kind || s.remark FROM (
       SELECT p.kind, '' AS remark FROM "venturi".kind_state p WHERE p.paused_at IS NOT NULL
@@ -67,8 +76,8 @@ SELECT now() AS at,
       SELECT p.kind, ' (it cools down)' FROM "venturi".kind_state p WHERE p.cools_until > now()
       UNION ALL
       SELECT c.kind, ' (its limit is 0)' FROM (
-        SELECT DISTINCT ON (l.kind) l.kind, l.in_all FROM "venturi".limits l WHERE l.lane = '' ORDER BY l.kind, l.declared) c
-      WHERE c.in_all = 0) s
+        SELECT DISTINCT ON (l.kind) l.kind, l.in_all, l.per_lane FROM "venturi".limits l WHERE l.lane = '' ORDER BY l.kind, l.declared) c
+      WHERE c.in_all = 0 OR c.per_lane = 0 AND c.kind IN (SELECT kind FROM in_lanes)) s
     WHERE s.kind IN (SELECT kind FROM ready UNION ALL SELECT kind FROM in_lanes)
       OR EXISTS (SELECT FROM "venturi".live l WHERE l.state = 1 AND l.kind = s.kind AND l.visible_at < now() OFFSET 0)
     ORDER BY s.kind) AS paused,
