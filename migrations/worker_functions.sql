@@ -53,24 +53,23 @@ BEGIN
 END
 $venturi_store_kind_names$;
 
--- The strictest of all declarations for these names, field by field. If two rates are equal, the shorter period is stricter.
+-- The strictest of all declarations for these names, field by field.
 CREATE OR REPLACE FUNCTION {schema}.strictest_limits(all_names text[]) RETURNS record
 LANGUAGE plpgsql
 AS $venturi_strictest_limits$
 DECLARE
   rule record;
 BEGIN
-  SELECT min(d.per_lane) AS per_lane, min(d.in_all) AS in_all,
-         (array_agg(d.lane_starts ORDER BY d.lane_starts / d.lane_period, d.lane_period))[1] AS lane_starts,
-         (array_agg(d.lane_period ORDER BY d.lane_starts / d.lane_period, d.lane_period))[1] AS lane_period,
-         coalesce(min(d.lane_burst) FILTER (WHERE d.lane_starts IS NOT NULL), 1) AS lane_burst,
-         (array_agg(d.kind_starts ORDER BY d.kind_starts / d.kind_period, d.kind_period))[1] AS kind_starts,
-         (array_agg(d.kind_period ORDER BY d.kind_starts / d.kind_period, d.kind_period))[1] AS kind_period,
-         coalesce(min(d.kind_burst) FILTER (WHERE d.kind_starts IS NOT NULL), 1) AS kind_burst,
-         bool_or(d.ordered) AS ordered, bool_or(d.stops) AS stops
+  SELECT d.per_lane, d.in_all, l.starts AS lane_starts, l.period AS lane_period, l.burst AS lane_burst,
+         k.starts AS kind_starts, k.period AS kind_period, k.burst AS kind_burst, d.ordered, d.stops
     INTO rule
-    FROM declaration d
-    WHERE d.kind = ANY (all_names) AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0);
+    FROM (
+      SELECT min(d.per_lane) AS per_lane, min(d.in_all) AS in_all, bool_or(d.ordered) AS ordered, bool_or(d.stops) AS stops,
+             array_agg((d.lane_starts, d.lane_period, d.lane_burst)::rate) AS lane_rates,
+             array_agg((d.kind_starts, d.kind_period, d.kind_burst)::rate) AS kind_rates
+      FROM declaration d
+      WHERE d.kind = ANY (all_names) AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0)) d,
+      strictest_rate(d.lane_rates) l, strictest_rate(d.kind_rates) k;
   RETURN rule;
 END
 $venturi_strictest_limits$;

@@ -169,25 +169,32 @@ AS $venturi_next_in_order$
 #variable_conflict use_variable
 DECLARE
   name text;
+  next record;
 BEGIN
-  FOREACH name IN ARRAY names LOOP
-    PERFORM FROM live j WHERE j.kind = name AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = lane AND j.run_count > 0;
-    IF FOUND THEN
-      reason := 'earlier job';
-      RETURN;
-    END IF;
-  END LOOP;
   IF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
     reason := 'dead job';
     RETURN;
   END IF;
-  SELECT j.* INTO kind, priority, created_at, id
+  SELECT j.* INTO next
   FROM (SELECT unnest(names)) n (kind), (VALUES (0::smallint), (1::smallint), (2::smallint)) p (priority)
   CROSS JOIN LATERAL (
     SELECT j.kind, j.priority, j.created_at, j.id FROM live j
     WHERE j.state = -1 AND j.kind = n.kind AND j.priority = p.priority AND j.lane = lane AND j.created_at >= since
     ORDER BY j.created_at, j.id LIMIT 1) j
   ORDER BY j.created_at, j.id LIMIT 1;
+  -- A retry holds up only later jobs. An earlier one may have been delayed or requeued.
+  FOREACH name IN ARRAY names LOOP
+    PERFORM FROM live j WHERE j.kind = name AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = lane AND j.run_count > 0
+      AND ((j.created_at, j.id) < (next.created_at, next.id)) IS NOT FALSE;
+    IF FOUND THEN
+      reason := 'earlier job';
+      RETURN;
+    END IF;
+  END LOOP;
+  kind       := next.kind;
+  priority   := next.priority;
+  created_at := next.created_at;
+  id         := next.id;
 END
 $venturi_next_in_order$;
 

@@ -14,6 +14,22 @@ AS $venturi_rate_of$
   SELECT (starts, least(greatest(period, 0.000001), 3153600000), burst)::rate
 $venturi_rate_of$;
 
+-- The slowest of these rates. If two are equal, the shorter period is stricter. Its burst is the smallest one, or less if that and its
+-- pace would exceed another rate.
+CREATE OR REPLACE FUNCTION {schema}.strictest_rate(rates {schema}.rate[]) RETURNS {schema}.rate
+LANGUAGE plpgsql IMMUTABLE
+AS $venturi_strictest_rate$
+DECLARE
+  slowest rate := (SELECT r FROM unnest(rates) r WHERE r.starts IS NOT NULL ORDER BY r.starts / r.period, r.period LIMIT 1);
+BEGIN
+  SELECT coalesce(min(least(r.burst, CASE WHEN slowest.starts * ceil(p.periods) > r.starts
+                                          THEN greatest(floor(r.starts - slowest.starts * p.periods), 0) + 1 END)), 1)
+  INTO slowest.burst
+  FROM unnest(rates) r, LATERAL (SELECT r.period::numeric / slowest.period::numeric) p (periods) WHERE r.starts IS NOT NULL;
+  RETURN slowest;
+END
+$venturi_strictest_rate$;
+
 -- The starts of a lane, or of a whole kind if the lane is empty. They may have been counted under any name of the kind.
 CREATE OR REPLACE FUNCTION {schema}.starts_of(names text[], lane text, OUT state {schema}.lane)
 LANGUAGE plpgsql STABLE

@@ -9,29 +9,30 @@ BEGIN
 END
 $venturi_room_in_kind$;
 
--- Like next_in_order, but retries that are due count as ready. The lane must have a retry.
+-- Like next_in_order, but jobs that are due count as ready. Delayed ones have no index by lane, so it reads the first 1,000 of the kind.
 CREATE OR REPLACE FUNCTION {schema}.next_after_promotion(
   names text[], lane text, stops boolean, at timestamptz, OUT reason text, OUT created_at timestamptz, OUT id bigint)
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_next_after_promotion$
 #variable_conflict use_variable
 DECLARE
-  retry record;
+  is_due boolean;
 BEGIN
-  SELECT j.created_at, j.id, max(j.visible_at) OVER () AS due INTO retry FROM live j
-  WHERE j.kind = ANY (names) AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = lane AND j.run_count > 0
-  ORDER BY j.created_at, j.id LIMIT 1;
-  IF retry.due > at THEN
+  SELECT * INTO created_at, id, is_due FROM (
+    SELECT o.created_at, o.id, true FROM next_in_order(names, lane, false, '-infinity') o
+    UNION ALL
+    SELECT j.created_at, j.id, j.visible_at <= at FROM live j
+    WHERE j.kind = ANY (names) AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = lane AND j.run_count > 0
+    UNION ALL
+    SELECT j.created_at, j.id, true FROM unnest(names) n (kind), LATERAL (
+      SELECT j.created_at, j.id, j.lane FROM live j WHERE j.state = 1 AND j.kind = n.kind AND j.visible_at <= at
+      ORDER BY j.visible_at LIMIT 1000) j
+    WHERE j.lane = lane) j
+  ORDER BY 1, 2 LIMIT 1;
+  IF NOT is_due THEN
     reason := 'earlier job';
   ELSIF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
     reason := 'dead job';
-  ELSE
-    SELECT retry.created_at, retry.id INTO created_at, id
-    UNION ALL
-    SELECT j.* FROM unnest(names) n (kind), (VALUES (0::smallint), (1::smallint), (2::smallint)) p (priority), LATERAL (
-      SELECT j.created_at, j.id FROM live j WHERE j.state = -1 AND j.kind = n.kind AND j.priority = p.priority AND j.lane = lane
-      ORDER BY j.created_at, j.id LIMIT 1) j
-    ORDER BY 1, 2 LIMIT 1;
   END IF;
 END
 $venturi_next_after_promotion$;
@@ -49,10 +50,7 @@ BEGIN
   IF free_at IS NOT NULL THEN
     reason := 'cooldown of lane';
   ELSIF rules.ordered THEN
-    SELECT o.reason, o.created_at, o.id INTO reason, next_at, next_id FROM next_in_order(names, lane, rules.stops, '-infinity') o;
-    IF reason = 'earlier job' THEN
-      SELECT * INTO reason, next_at, next_id FROM next_after_promotion(names, lane, rules.stops, at);
-    END IF;
+    SELECT * INTO reason, next_at, next_id FROM next_after_promotion(names, lane, rules.stops, at);
   END IF;
   IF reason IS NULL AND rules.most IS NOT NULL THEN
     room   := rules.most - (SELECT cardinality(r.claims) FROM runs_in_lane(names, lane, '-infinity') r);

@@ -177,6 +177,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0022_explain_due_retries.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 23,
+        name: "repair_order_and_rates",
+        sql: include_str!("../../migrations/0023_repair_order_and_rates.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.

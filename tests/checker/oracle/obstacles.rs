@@ -95,16 +95,14 @@ impl<'a> Obstacles<'a> {
     }
 
     fn earlier(&self, job: &JobRow) -> Holds {
-        let mut holds = if job.runs > 0 { Holds::Briefly } else { Holds::No };
+        let mut holds = Holds::No;
         for other in self.lane_of(job).filter(|it| it.status == Status::Pending && it.id != job.id) {
             let (is_older, is_due) =
                 ((other.created, other.id) < (job.created, job.id), self.delay(other) == Holds::No);
             if is_older && (other.runs > 0 || other.due == other.created) {
                 return Holds::Yes;
-            } else if is_older && is_due || other.runs > 0 && !is_due {
+            } else if is_older && is_due {
                 holds = Holds::Perhaps;
-            } else if other.runs > 0 && holds == Holds::No {
-                holds = Holds::Briefly;
             }
         }
         holds

@@ -75,6 +75,28 @@ fn the_stricter_of_each_limit_holds_and_those_of_the_last_worker_stay() {
 }
 
 #[test]
+fn the_slower_rate_gets_a_burst_that_keeps_the_other_rate_too() {
+    // Starts, seconds and burst of the slower rate and of the other one. Then the burst that holds.
+    let cases = [
+        ((240, 60, 10), (10, 2, 10), 3),
+        ((10, 2, 10), (16, 3, 16), 2),
+        ((10, 1, 10), (600, 60, 50), 10),
+        ((10, 60, 10), (1, 1, 1), 1),
+        ((10, 60, 5), (100, 1, 100), 5),
+    ];
+    let rates = |(starts, seconds, burst): (u32, u32, u32)| {
+        let period = seconds * SECOND;
+        Limits::none().rate_per_lane(starts, period).burst(burst).rate_in_all(starts, period).burst(burst)
+    };
+    for (slower, other, burst) in cases {
+        let mut db = Db::new();
+        db.ask(declaration(ME, &["a"], rates(slower)));
+        db.ask(declaration(OTHER, &["a"], rates(other)));
+        assert_eq!(limits(&mut db), [rates((slower.0, slower.1, burst))], "{other:?}");
+    }
+}
+
+#[test]
 fn a_worker_that_changes_no_limit_writes_none() {
     let mut db = Db::new();
     db.ask(declaration(ME, &["a"], per_lane(1)));

@@ -223,6 +223,48 @@ fn a_due_retry_of_an_ordered_lane_waits_for_what_it_would_after_its_promotion() 
 }
 
 #[test]
+fn due_delayed_jobs_of_an_ordered_lane_wait_for_what_they_would_after_their_promotion() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().ordered());
+    let all = db.enqueue(vec![in_lane("y"), in_lane("x"), in_lane("x"), in_lane("x")]);
+    db.run(&format!("UPDATE {{schema}}.live SET state = 1 WHERE id < {}", all[3]));
+    let expected = [WaitsFor::FreeWorker, WaitsFor::FreeWorker, WaitsFor::EarlierJob, WaitsFor::EarlierJob];
+    for is_promoted in [false, true] {
+        let reasons: Vec<_> = all.iter().map(|id| db.waits_for(*id).unwrap()).collect();
+        assert_eq!(reasons, expected, "promoted: {is_promoted}");
+        db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 });
+    }
+}
+
+/// The first job was delayed, or both have failed before the lane was ordered.
+#[test]
+fn the_first_job_of_an_ordered_lane_does_not_wait_for_the_retry_of_a_later_one() {
+    for has_failed in [false, true] {
+        let mut db = Db::new();
+        let all = db.enqueue(vec![in_lane("x"), in_lane("x")]);
+        if !has_failed {
+            db.run(&format!("UPDATE {{schema}}.live SET state = 1, visible_at = 'infinity' WHERE id = {}", all[0]));
+        }
+        for run in db.start() {
+            db.ended(run, JournalEvent::Retried, 1_000.0);
+        }
+        db.limit("a", "", Limits::none().ordered());
+        let last = db.enqueue(vec![in_lane("x")])[0];
+        assert_eq!(db.start(), []);
+
+        db.run(&format!("UPDATE {{schema}}.live SET visible_at = now() WHERE id = {}", all[0]));
+        assert_eq!(db.waits_for(all[0]), Some(WaitsFor::FreeWorker), "{has_failed}");
+        db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 });
+        assert_eq!(db.waits_for(all[0]), Some(WaitsFor::FreeWorker), "{has_failed}");
+        let first = db.start();
+        assert_eq!(numbers(&first), [all[0]]);
+
+        db.ended(first[0], JournalEvent::Completed, 0.0);
+        assert_eq!((db.start(), db.waits_for(last)), (vec![], Some(WaitsFor::EarlierJob)));
+    }
+}
+
+#[test]
 fn limits_of_lanes_leave_jobs_without_a_lane_alone() {
     let one = Limits::none;
     for limits in

@@ -1,0 +1,1 @@
+-- Safe before the new code. It changes no table, only functions.
