@@ -47,7 +47,18 @@ impl Crew {
         self.code[kind] = caps;
         self.old = std::mem::take(&mut self.workers);
         let specs: Vec<_> = self.old.iter().map(|worker| worker.spec.clone()).collect();
+        self.start_all(stage, &specs)
+    }
+
+    pub(super) fn start_all(&mut self, stage: &Stage<'_>, specs: &[WorkerSpec]) -> Outcomes {
         self.change(stage, |crew| specs.iter().try_for_each(|spec| crew.start(stage, spec)))
+    }
+
+    pub(super) fn stop_all(&mut self, stage: &Stage<'_>) -> Outcomes<Vec<WorkerSpec>> {
+        self.retire(stage)?;
+        self.expect_any(stage)?;
+        let specs = self.workers.iter().map(|worker| worker.spec.clone()).collect();
+        self.stop().map(|()| specs)
     }
 
     pub(super) fn retire(&mut self, stage: &Stage<'_>) -> Outcomes {
@@ -82,15 +93,21 @@ impl Crew {
         stage.await_workers()
     }
 
-    /// While workers come and go, the limits of any of them may count. Afterwards the oracle expects the strictest of those that
-    /// run, whether the server has them or not. A worker that was killed, or could not leave, may count as long as it is listed.
-    fn change(&mut self, stage: &Stage<'_>, change: impl FnOnce(&mut Self) -> Outcomes) -> Outcomes {
+    /// While workers come and go, the limits of any of them may count.
+    fn expect_any(&self, stage: &Stage<'_>) -> Outcomes {
         let before = listed(stage)?;
         for kind in 0..KINDS.len() {
             let mut any = stage.history().policies[kind].current().declared.clone();
             any.extend(before.iter().map(|(number, _)| self.codes[*number][kind]).chain([self.code[kind]]));
             expect(stage, kind, combinations(None, any))?;
         }
+        Ok(())
+    }
+
+    /// Afterwards the oracle expects the strictest limits of the workers that run, whether the server has them or not. A worker that
+    /// was killed, or could not leave, may count as long as it is listed.
+    fn change(&mut self, stage: &Stage<'_>, change: impl FnOnce(&mut Self) -> Outcomes) -> Outcomes {
+        self.expect_any(stage)?;
         change(self)?;
         let workers: Vec<_> = stage.history().workers.iter().map(|it| (it.gone, it.spec.kinds.clone())).collect();
         let mut after = Vec::new();

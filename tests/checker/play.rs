@@ -124,6 +124,11 @@ impl Play<'_> {
             Action::Join(ref spec) => crew.add(stage, spec)?,
             Action::Retire => crew.retire(stage)?,
             Action::Restart(nth) => crew.replace(stage, nth, Worker::stop)?,
+            Action::Downtime(ref actions) => {
+                let specs = crew.stop_all(stage)?;
+                actions.iter().try_for_each(|it| self.act(it))?;
+                self.crew.start_all(&self.stage, &specs)?;
+            }
             Action::Kill(nth) => crew.replace(stage, nth, |_dropped| Ok(()))?,
             Action::Cut(nth) => crew.nth(nth).proxy.cut(),
             Action::CutReply(nth) => crew.nth(nth).proxy.cut_next_reply(),

@@ -58,7 +58,7 @@ fn smaller(workload: &Workload) -> Vec<Workload> {
 
 fn simpler(action: &Action) -> Vec<Vec<Action>> {
     match action {
-        Action::Repeat(_, actions) => vec![actions.clone()],
+        Action::Repeat(_, actions) | Action::Downtime(actions) => vec![actions.clone()],
         Action::Enqueue(batch) => {
             let Batch { kind, count, lanes, first_lane, shared, .. } = *batch;
             let bare = Batch { kind, count, program: batch.program.clone(), ..Batch::default() };

@@ -187,6 +187,17 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Join": {"kinds": [0], "slots": 1}}, "Rest", {"Restart": 0}]}"#,
     ),
     (
+        "a delayed job of an ordered lane starts before a later one that sleeps",
+        r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "lanes": 1, "delay": 400}},
+                {"Enqueue": {"count": 1, "lanes": 1, "program": [{"Sleep": 3600000}]}}, "Rest"]}"#,
+    ),
+    (
+        "while no worker runs, due jobs of an ordered lane say that they wait for the first one",
+        r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Downtime": [{"Enqueue": {"count": 3, "lanes": 1, "delay": 1}}, "Rest"]}]}"#,
+    ),
+    (
         "room in a shared lane is announced to other kinds",
         r#"{"setup": {"declared": [{"per_lane": 1}, {"per_lane": 1}, {}]},
             "workers": [{"kinds": [0], "slots": 1}, {"kinds": [1], "slots": 1}],

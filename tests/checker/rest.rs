@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Outcomes;
 use super::history::{Time, now};
-use super::oracle::{self, Debt};
+use super::oracle::{self, Check, Debt};
 use super::stage::Stage;
 use super::workload::Status;
 
@@ -73,5 +73,8 @@ fn debts(stage: &Stage<'_>, since: Time) -> Outcomes<Vec<Debt>> {
     let mut history = stage.history();
     let breaches = oracle::judge_snapshot(&history, &snapshot);
     history.breaches.extend(breaches);
-    Ok(oracle::debts(&history, &snapshot, &said, since))
+    let mut debts = oracle::debts(&history, &snapshot, &said, since);
+    // Without workers, only the view owes anything.
+    debts.retain(|debt| debt.breach.check == Check::WaitsFor || history.workers.iter().any(|it| !it.gone));
+    Ok(debts)
 }

@@ -131,6 +131,8 @@ pub(super) enum Action {
     Retire,
     Join(WorkerSpec),
     Restart(usize),
+    /// Stops all workers, and starts them again after these actions, which need none.
+    Downtime(Vec<Self>),
     /// Cuts the nth worker off for good, and starts another one.
     Kill(usize),
     /// Cuts a connection of the nth worker instead of its next reply.

@@ -27,6 +27,23 @@ impl Generator {
         }
     }
 
+    /// Delayed jobs become due while no worker runs. In an ordered lane, a later job may have begun to wait before that.
+    pub(super) fn downtime(&mut self) -> Action {
+        let plain = Batch { count: self.pick(&[1, 3]), ..self.placed() };
+        let delayed = Batch { delay: self.pick(&[50, 400]), ..plain.clone() };
+        let mut actions = Vec::new();
+        if self.uses(F::Order, 70) {
+            actions.push(Action::Limit(plain.kind, None, Some(Caps { ordered: true, ..Caps::default() })));
+        }
+        if self.uses(F::Sleeps, 70) {
+            let sleeper = Batch { program: vec![Op::Sleep(self.pick(&[300, NEVER]))], ..plain.clone() };
+            actions.extend([Action::Enqueue(delayed.clone()), Action::Enqueue(sleeper), Action::Wait(100)]);
+        }
+        let meanwhile = vec![Action::Enqueue(delayed), Action::Enqueue(plain), Action::Wait(400), Action::Rest];
+        actions.extend([Action::Downtime(meanwhile), Action::Rest]);
+        Action::Repeat(1, actions)
+    }
+
     /// Some bursts end before their bound, and some after it.
     pub(super) fn burst_of_edits(&mut self) -> Action {
         let (via, merging) =

@@ -40,6 +40,9 @@ impl Generator {
                 worker.share = Some(Share::Batches(self.pick(&[2, 5, 20]), self.pick(&[0, 0, 20, 300])));
             }
         }
+        if self.on.contains(&F::Delays) && self.uses(F::Restarts, 70) {
+            workload.actions.insert(self.below(workload.actions.len()), self.downtime());
+        }
     }
 
     fn vary_keys_and_cool_down(&mut self, action: &mut Action) {

@@ -7,6 +7,9 @@ use super::history::{History, group};
 use super::views::{JobRow, Snapshot};
 use super::workload::{Action, Caps, Kind, Rate, SOON, Status, is_shared, ms};
 
+/// Before a worker has made them ready, `waits_for` knows so many delayed jobs that are due.
+const KNOWN_DELAYED: usize = 1_000;
+
 /// How far a reason holds.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
 pub(super) enum Holds {
@@ -99,7 +102,8 @@ impl<'a> Obstacles<'a> {
         for other in self.lane_of(job).filter(|it| it.status == Status::Pending && it.id != job.id) {
             let (is_older, is_due) =
                 ((other.created, other.id) < (job.created, job.id), self.delay(other) == Holds::No);
-            if is_older && (other.runs > 0 || other.due == other.created) {
+            let is_known = other.due == other.created || is_due && self.snapshot.jobs.len() <= KNOWN_DELAYED;
+            if is_older && (other.runs > 0 || is_known) {
                 return Holds::Yes;
             } else if is_older && is_due {
                 holds = Holds::Perhaps;
