@@ -155,7 +155,9 @@ AS $venturi_visit_lanes$
 BEGIN
   RETURN ARRAY(
     SELECT (lane_key(t.names[1], t.lane), t.was_due, least(coalesce(t.was_due, t.changed_at), at), t.since,
-      CASE WHEN c.claims IS NULL THEN t.running_since ELSE least(c.claims[1], at) END, o.created_at, o.id,
+      CASE WHEN c.claims IS NULL THEN t.running_since ELSE least(c.claims[1], d.first_due, at) END,
+      -- Behind an overdue job, the lane offers none. So it is tried again, as if that job were locked. Its removal stores no change.
+      CASE WHEN (d.created_at, d.id) < (o.created_at, o.id) THEN '-infinity' ELSE o.created_at END, o.id,
       3 * array_position(kinds, t.kind) - 2 + t.priority,
       CASE WHEN r.ordered AND (o.kind = t.kind AND o.priority = t.priority) IS NOT TRUE THEN 0
            ELSE coalesce(r.most - cardinality(c.claims), 2147483647) END,
@@ -169,7 +171,9 @@ BEGIN
     -- A change that is not taken yet may stand for an older job.
     CROSS JOIN LATERAL next_in_order(t.names, t.lane, r.stops, CASE WHEN r.ordered AND c.claims = '{}' AND t.since IS NOT NULL THEN
       CASE WHEN reached.changes IS NOT NULL AND t.names <@ kinds AND t.lane <> ALL ((SELECT changed_lanes(kinds, reached))::text[])
-           THEN t.oldest ELSE '-infinity' END END) o);
+           THEN t.oldest ELSE '-infinity' END END) o
+    -- A job may be due before its transaction commits.
+    CROSS JOIN LATERAL overdue_in_lane(t.names, t.lane, CASE WHEN r.ordered THEN t.running_since - interval '10 s' END, at) d);
 END
 $venturi_visit_lanes$;
 

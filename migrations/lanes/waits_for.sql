@@ -9,7 +9,7 @@ BEGIN
 END
 $venturi_room_in_kind$;
 
--- Like next_in_order, but jobs that are due count as ready. Delayed ones have no index by lane, so it reads the first 1,000 of the kind.
+-- Like next_in_order, but jobs that are due count as ready.
 CREATE OR REPLACE FUNCTION {schema}.next_after_promotion(
   names text[], lane text, stops boolean, at timestamptz, OUT reason text, OUT created_at timestamptz, OUT id bigint)
 LANGUAGE plpgsql STABLE STRICT
@@ -24,10 +24,7 @@ BEGIN
     SELECT j.created_at, j.id, j.visible_at <= at FROM live j
     WHERE j.kind = ANY (names) AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = lane AND j.run_count > 0
     UNION ALL
-    SELECT j.created_at, j.id, true FROM unnest(names) n (kind), LATERAL (
-      SELECT j.created_at, j.id, j.lane FROM live j WHERE j.state = 1 AND j.kind = n.kind AND j.visible_at <= at
-      ORDER BY j.visible_at LIMIT 1000) j
-    WHERE j.lane = lane) j
+    SELECT d.created_at, d.id, true FROM overdue_in_lane(names, lane, '-infinity', at) d) j
   ORDER BY 1, 2 LIMIT 1;
   IF NOT is_due THEN
     reason := 'earlier job';

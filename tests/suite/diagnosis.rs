@@ -363,6 +363,24 @@ pub(crate) fn the_doctor_reports_paused_kinds_with_due_jobs(front: &dyn Front) {
     assert!(planted(&stage, "kind_paused", in_lane).1.ends_with(": held (its limit is 0)"));
 }
 
+pub(crate) fn the_doctor_reports_a_limit_of_0_only_for_the_jobs_that_it_stops(front: &dyn Front) {
+    let stage = Stage::fresh(front);
+    let limit = |kind, lane, jobs| {
+        stage.queue().set_limits(kind, lane, Limits::none().per_lane(jobs)).expect("it makes sense");
+    };
+    limit("new", None, 0);
+    let delayed = "INSERT INTO kind_state (kind, names) VALUES ('new', '{new,old}'), ('old', '{new,old}') \
+                   ON CONFLICT (kind) DO UPDATE SET names = excluded.names; \
+                   INSERT INTO live (kind, lane, state, visible_at) VALUES ('old', 'x', 1, now() - interval '1 s')";
+    assert!(planted(&stage, "kind_paused", delayed).1.ends_with(": old (its limit is 0)"));
+    limit("new", Some("x"), 1);
+    let other_lane = "INSERT INTO live (kind, lane, state) VALUES ('old', 'y', -1)";
+    assert!(planted(&stage, "kind_paused", other_lane).1.ends_with(": old (its limit is 0)"));
+    limit("old", None, 0);
+    limit("new", None, 1);
+    assert_eq!(found(&stage, "kind_paused"), None, "the limits of the current name count");
+}
+
 pub(crate) fn the_doctor_asks_for_no_worker_if_limits_hold_back_the_jobs_of_a_live_one(front: &dyn Front) {
     let stage = Stage::fresh(front);
     stage.place.run(

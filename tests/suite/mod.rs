@@ -722,6 +722,7 @@ macro_rules! bodies {
                 the_doctor_finds_lanes_that_start_no_jobs,
                 a_lane_that_cools_down_hides_no_other_jobs_from_the_doctor,
                 the_doctor_reports_paused_kinds_with_due_jobs,
+                the_doctor_reports_a_limit_of_0_only_for_the_jobs_that_it_stops,
                 the_doctor_asks_for_no_worker_if_limits_hold_back_the_jobs_of_a_live_one,
                 the_doctor_finds_that_live_has_lost_its_own_settings,
                 the_doctor_reports_a_schema_that_is_newer_than_the_code,

@@ -39,7 +39,16 @@ impl Generator {
             let sleeper = Batch { program: vec![Op::Sleep(self.pick(&[300, NEVER]))], ..plain.clone() };
             actions.extend([Action::Enqueue(delayed.clone()), Action::Enqueue(sleeper), Action::Wait(100)]);
         }
-        let meanwhile = vec![Action::Enqueue(delayed), Action::Enqueue(plain), Action::Wait(400), Action::Rest];
+        // A worker promotes 500 at a time.
+        let others = Batch { count: 520, lanes: 0, shared: false, delay: 1, via: Some(Via::Bulk), ..plain.clone() };
+        let mut meanwhile = Vec::from_iter(self.uses(F::Bulk, 50).then_some(Action::Enqueue(others)));
+        meanwhile.extend([
+            Action::Enqueue(delayed),
+            Action::Wait(self.pick(&[0, 400])),
+            Action::Enqueue(plain),
+            Action::Wait(400),
+            Action::Rest,
+        ]);
         actions.extend([Action::Downtime(meanwhile), Action::Rest]);
         Action::Repeat(1, actions)
     }

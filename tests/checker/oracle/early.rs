@@ -1,11 +1,16 @@
 //! Nothing is early: no job starts before its due time or its place in the order.
 
+use std::time::Duration;
+
 use venturi::JournalEvent;
 
 use super::history::{History, Run, Time, group};
 use super::task::Origin;
 use super::workload::{Action, Caps, Kind, SLOTS_FOR_TWO_LINKS, Verb, ms};
 use super::{Breach, Check};
+
+/// A delayed job keeps its place if it is committed by this time after it is due.
+const LATE_COMMIT: Duration = Duration::from_secs(10);
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     found.extend(history.runs.values().filter_map(|run| starts_in_time(history, run)));
@@ -38,15 +43,25 @@ fn starts_in_time(history: &History, run: &Run) -> Option<Breach> {
 fn keeps_order(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
     // Of the earlier jobs, the one that stayed unfinished for the longest time.
     let mut ahead = (Time::UNIX_EPOCH, 0);
+    // The same of the delayed ones, with its due time.
+    let mut delayed = (ahead, Time::UNIX_EPOCH);
+    let is_untouched = |run: &Run| history.calls_for(Verb::RunNow, run.kind, run.job).next().is_none();
     for runs in lane.chunk_by(|one, other| one.job == other.job) {
-        let (until, earlier) = ahead;
+        let (always, (if_due, due)) = (ahead, delayed);
         for run in runs {
             let Some(task) = history.enqueue_of(run) else { continue };
+            let (until, earlier) = if due <= run.claim.due { always.max(if_due) } else { always };
             if run.began < until && history.caps_of(run).iter().all(|caps| caps.ordered) {
                 found.push(Check::LaneOrder.of(run.job, format!("run {} has overtaken job {earlier}", run.number)));
             }
             if task.batch.delay(task.nth).is_zero() {
                 ahead = ahead.max((run.held_until, run.job));
+            } else if run.number == 1
+                && task.batch.dedup_keys == 0
+                && is_untouched(run)
+                && task.ended < run.claim.due + LATE_COMMIT
+            {
+                delayed = delayed.max(((run.held_until, run.job), run.claim.due));
             }
         }
     }

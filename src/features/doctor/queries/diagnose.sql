@@ -60,9 +60,17 @@ SELECT now() AS at,
       UNION ALL
       SELECT p.kind, ' (it cools down)' FROM {schema}.kind_state p WHERE p.cools_until > now()
       UNION ALL
-      SELECT c.kind, ' (its limit is 0)' FROM (
-        SELECT DISTINCT ON (l.kind) l.kind, l.in_all, l.per_lane FROM {schema}.limits l WHERE l.lane = '' ORDER BY l.kind, l.declared) c
-      WHERE c.in_all = 0 OR c.per_lane = 0 AND c.kind IN (SELECT kind FROM in_lanes)) s
+      SELECT k.kind, ' (its limit is 0)' FROM (SELECT kind FROM ready UNION SELECT kind FROM in_lanes UNION SELECT kind FROM scheduled) k
+      CROSS JOIN LATERAL (SELECT coalesce((SELECT n.names FROM {schema}.kind_state n WHERE n.kind = k.kind), ARRAY[k.kind])) n (names)
+      CROSS JOIN LATERAL (
+        SELECT l.in_all, l.per_lane FROM {schema}.limits l WHERE l.kind = ANY (n.names) AND l.lane = ''
+        ORDER BY l.declared, array_position(n.names, l.kind) LIMIT 1) c
+      WHERE c.in_all = 0 OR c.per_lane = 0 AND EXISTS (
+        SELECT FROM (
+          SELECT w.lane FROM {schema}.live w WHERE w.state = -1 AND w.kind = k.kind
+          UNION ALL
+          SELECT d.lane FROM {schema}.live d WHERE d.state = 1 AND d.kind = k.kind AND d.visible_at < now()) j
+        WHERE j.lane > '' AND NOT EXISTS (SELECT FROM {schema}.limits o WHERE o.kind = ANY (n.names) AND o.lane = j.lane OFFSET 0))) s
     WHERE s.kind IN (SELECT kind FROM ready UNION ALL SELECT kind FROM in_lanes)
       OR EXISTS (SELECT FROM {schema}.live l WHERE l.state = 1 AND l.kind = s.kind AND l.visible_at < now() OFFSET 0)
     ORDER BY s.kind) AS paused,
