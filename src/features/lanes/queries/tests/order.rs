@@ -131,3 +131,13 @@ fn delayed_jobs_with_one_due_time_keep_their_order_whichever_are_promoted_first(
     db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 2_000 });
     assert_eq!(numbers(&db.start()), [all[0]]);
 }
+
+/// In a stream of delayed jobs, one is nearly always due and not promoted yet. The others would wait for as long as the delay is.
+#[test]
+fn a_job_does_not_wait_for_the_promotion_of_one_that_became_due_after_it() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().ordered());
+    let all = db.enqueue(vec![in_lane("x"), in_lane("x")]);
+    db.run(&format!("UPDATE {{schema}}.live SET state = 1, visible_at = now() WHERE id = {}", all[0]));
+    assert_eq!(numbers(&db.start()), [all[1]]);
+}
