@@ -200,6 +200,18 @@ fn a_drain_with_reserved_slots_waits_for_locked_schedules_and_finds_new_jobs_in_
     assert_eq!(world.stopped(0).unwrap().1.settled, 3);
 }
 
+#[test]
+fn a_drain_waits_for_a_delayed_job_that_is_due_and_locked() {
+    let mut world = World::new(1);
+    let job = world.enqueue("a", Priority::Normal, S(1));
+    world.server.locked.insert(job);
+    world.run_until(S(2));
+    world.add(Config { drain: Some(Drain::default()), ..config(1) }, vec![kind("a")]);
+    world.at(S(5), |world| world.server.locked.clear());
+    world.run_until(S(10));
+    assert_eq!(world.stopped(0).unwrap().1.settled, 1);
+}
+
 /// A worker whose handler of the kind "a" has asked for a cooldown of 30 seconds, which the server does not take.
 fn with_unstored_cooldown() -> World {
     let mut world = World::new(1);
