@@ -200,13 +200,16 @@ $venturi_next_in_order$;
 
 -- The oldest delayed job of a lane that is due, although no worker has made it ready yet. It reads the first 1,000 from `since` on.
 --   first_due   when the first of them was due
+--   is_cut      there may be more, and so an older one
 CREATE OR REPLACE FUNCTION {schema}.overdue_in_lane(
-  names text[], lane text, since timestamptz, at timestamptz, OUT created_at timestamptz, OUT id bigint, OUT first_due timestamptz)
+  names text[], lane text, since timestamptz, at timestamptz,
+  OUT created_at timestamptz, OUT id bigint, OUT first_due timestamptz, OUT is_cut boolean)
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_overdue_in_lane$
 #variable_conflict use_variable
 BEGIN
-  SELECT j.created_at, j.id, min(j.visible_at) OVER () INTO created_at, id, first_due FROM unnest(names) n (kind), LATERAL (
+  SELECT j.created_at, j.id, min(j.visible_at) OVER (), count(*) OVER () >= 1000 INTO created_at, id, first_due, is_cut
+  FROM unnest(names) n (kind), LATERAL (
     SELECT j.created_at, j.id, j.visible_at FROM live j
     WHERE j.kind = n.kind AND j.lane = lane AND j.visible_at BETWEEN since AND at AND j.state > 0 AND j.run_count = 0 AND j.lane > ''
     ORDER BY j.visible_at, j.id LIMIT 1000) j

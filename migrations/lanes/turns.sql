@@ -158,8 +158,8 @@ BEGIN
       CASE WHEN c.claims IS NULL THEN t.running_since ELSE least(c.claims[1], d.first_due, at) END,
       -- Behind an overdue job, the lane offers none. So it is tried again, as if that job were locked. Its removal stores no change.
       -- Those that became due later don't count, because a stream of them would never end.
-      CASE WHEN (d.created_at, d.id) < (o.created_at, o.id) AND d.first_due <= (SELECT j.visible_at FROM live j WHERE j.id = o.id)
-           THEN '-infinity' ELSE o.created_at END, o.id,
+      CASE WHEN (d.is_cut OR (d.created_at, d.id) < (o.created_at, o.id))
+             AND d.first_due <= (SELECT j.visible_at FROM live j WHERE j.id = o.id) THEN '-infinity' ELSE o.created_at END, o.id,
       3 * array_position(kinds, t.kind) - 2 + t.priority,
       CASE WHEN r.ordered AND (o.kind = t.kind AND o.priority = t.priority) IS NOT TRUE THEN 0
            ELSE coalesce(r.most - cardinality(c.claims), 2147483647) END,

@@ -141,3 +141,13 @@ fn a_job_does_not_wait_for_the_promotion_of_one_that_became_due_after_it() {
     db.run(&format!("UPDATE {{schema}}.live SET state = 1, visible_at = now() WHERE id = {}", all[0]));
     assert_eq!(numbers(&db.start()), [all[1]]);
 }
+
+#[test]
+fn a_delayed_job_keeps_its_place_behind_more_overdue_ones_than_a_claim_reads() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().ordered());
+    let all = db.enqueue((0..1_200).map(|_| in_lane("x")).collect());
+    db.run(&format!("UPDATE {{schema}}.live SET state = 1 WHERE id <> {}", all[1]));
+    db.run(&format!("UPDATE {{schema}}.live SET visible_at = visible_at - interval '1 s' WHERE id > {}", all[1]));
+    assert_eq!(db.start(), []);
+}
