@@ -148,6 +148,6 @@ fn a_delayed_job_keeps_its_place_behind_more_overdue_ones_than_a_claim_reads() {
     db.limit("a", "", Limits::none().ordered());
     let all = db.enqueue((0..1_200).map(|_| in_lane("x")).collect());
     db.run(&format!("UPDATE {{schema}}.live SET state = 1 WHERE id <> {}", all[1]));
-    db.run(&format!("UPDATE {{schema}}.live SET visible_at = visible_at - interval '1 s' WHERE id > {}", all[1]));
+    db.run(&format!("UPDATE {{schema}}.live SET visible_at = '2020-01-01' WHERE id > {}", all[1]));
     assert_eq!(db.start(), []);
 }
