@@ -144,9 +144,8 @@ impl Limits {
 
     /// Runs the jobs of each lane one at a time, in the order in which they were enqueued. Their priorities don't matter.
     ///
-    /// A job that waits for its next try keeps its place, so no later job overtakes it. One that was enqueued for a later
-    /// time holds up only the jobs that are due no sooner. If two transactions are open at the same time, their jobs have
-    /// no order.
+    /// A job that waits for its next try keeps its place, so no later job overtakes it. Only jobs with an earlier due time
+    /// may overtake a delayed job. If two transactions are open at the same time, their jobs have no order.
     ///
     /// Jobs without a lane have no order.
     ///

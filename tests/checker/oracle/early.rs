@@ -43,9 +43,9 @@ fn starts_in_time(history: &History, run: &Run) -> Option<Breach> {
 fn keeps_order(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
     // Of the earlier jobs, the one that stayed unfinished for the longest time.
     let mut ahead = (Time::UNIX_EPOCH, 0);
-    // The same of the delayed ones, with its due time.
+    // The same among the earlier jobs with a delay, and its due time.
     let mut delayed = (ahead, Time::UNIX_EPOCH);
-    let is_untouched = |run: &Run| history.calls_for(Verb::RunNow, run.kind, run.job).next().is_none();
+    let keeps_due_time = |run: &Run| history.calls_for(Verb::RunNow, run.kind, run.job).next().is_none();
     for runs in lane.chunk_by(|one, other| one.job == other.job) {
         let (always, (if_due, due)) = (ahead, delayed);
         for run in runs {
@@ -58,7 +58,7 @@ fn keeps_order(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
                 ahead = ahead.max((run.held_until, run.job));
             } else if run.number == 1
                 && task.batch.dedup_keys == 0
-                && is_untouched(run)
+                && keeps_due_time(run)
                 && task.ended < run.claim.due + LATE_COMMIT
             {
                 delayed = delayed.max(((run.held_until, run.job), run.claim.due));

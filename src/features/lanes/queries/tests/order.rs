@@ -121,12 +121,18 @@ fn a_delayed_job_that_is_due_keeps_its_place_before_its_promotion() {
     }
 }
 
-#[test]
-fn delayed_jobs_with_one_due_time_keep_their_order_whichever_are_promoted_first() {
+/// An ordered lane with more due jobs than a claim reads. Only the nth one is promoted.
+fn overdue_but_one(nth: usize) -> (Db, Vec<i64>) {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().ordered());
     let all = db.enqueue((0..1_200).map(|_| in_lane("x")).collect());
-    db.run(&format!("UPDATE {{schema}}.live SET state = 1 WHERE id <> {}", all[1_100]));
+    db.run(&format!("UPDATE {{schema}}.live SET state = 1 WHERE id <> {}", all[nth]));
+    (db, all)
+}
+
+#[test]
+fn delayed_jobs_with_one_due_time_keep_their_order_whichever_are_promoted_first() {
+    let (mut db, all) = overdue_but_one(1_100);
     assert_eq!(db.start(), []);
     db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 2_000 });
     assert_eq!(numbers(&db.start()), [all[0]]);
@@ -144,10 +150,7 @@ fn a_job_does_not_wait_for_the_promotion_of_one_that_became_due_after_it() {
 
 #[test]
 fn a_delayed_job_keeps_its_place_behind_more_overdue_ones_than_a_claim_reads() {
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().ordered());
-    let all = db.enqueue((0..1_200).map(|_| in_lane("x")).collect());
-    db.run(&format!("UPDATE {{schema}}.live SET state = 1 WHERE id <> {}", all[1]));
+    let (mut db, all) = overdue_but_one(1);
     db.run(&format!("UPDATE {{schema}}.live SET visible_at = '2020-01-01' WHERE id > {}", all[1]));
     assert_eq!(db.start(), []);
 }
