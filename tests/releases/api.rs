@@ -34,6 +34,7 @@ frozen! {
     20: schema_20 = "schema_20/api.rs",
     21: schema_21 = "schema_21/api.rs",
     22: schema_22 = "schema_22/api.rs",
+    23: schema_23 = "schema_23/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
