@@ -198,21 +198,21 @@ BEGIN
 END
 $venturi_next_in_order$;
 
--- The oldest delayed job of a lane that is due, although no worker has made it ready yet. It reads the first 1,000 from `since` on.
+-- The oldest delayed job of a lane that is due, although no worker has made it ready yet. It reads the first `most` from `since` on.
 --   first_due   when the first of them was due
 --   is_cut      there may be more, and so an older one
 CREATE OR REPLACE FUNCTION {schema}.overdue_in_lane(
-  names text[], lane text, since timestamptz, at timestamptz,
+  names text[], lane text, since timestamptz, at timestamptz, most int DEFAULT 1000,
   OUT created_at timestamptz, OUT id bigint, OUT first_due timestamptz, OUT is_cut boolean)
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_overdue_in_lane$
 #variable_conflict use_variable
 BEGIN
-  SELECT j.created_at, j.id, min(j.visible_at) OVER (), count(*) OVER () >= 1000 INTO created_at, id, first_due, is_cut
+  SELECT j.created_at, j.id, min(j.visible_at) OVER (), count(*) OVER () >= most INTO created_at, id, first_due, is_cut
   FROM unnest(names) n (kind), LATERAL (
     SELECT j.created_at, j.id, j.visible_at FROM live j
     WHERE j.kind = n.kind AND j.lane = lane AND j.visible_at BETWEEN since AND at AND j.state > 0 AND j.run_count = 0 AND j.lane > ''
-    ORDER BY j.visible_at, j.id LIMIT 1000) j
+    ORDER BY j.visible_at, j.id LIMIT most) j
   ORDER BY j.created_at, j.id LIMIT 1;
 END
 $venturi_overdue_in_lane$;

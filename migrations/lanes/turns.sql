@@ -174,8 +174,9 @@ BEGIN
     CROSS JOIN LATERAL next_in_order(t.names, t.lane, r.stops, CASE WHEN r.ordered AND c.claims = '{}' AND t.since IS NOT NULL THEN
       CASE WHEN reached.changes IS NOT NULL AND t.names <@ kinds AND t.lane <> ALL ((SELECT changed_lanes(kinds, reached))::text[])
            THEN t.oldest ELSE '-infinity' END END) o
-    -- A job may be due before its transaction commits.
-    CROSS JOIN LATERAL overdue_in_lane(t.names, t.lane, CASE WHEN r.ordered THEN t.running_since - interval '10 s' END, at) d);
+    -- A job may be due before its transaction commits. The search grows with the wait for a retry, because all these jobs may be locked.
+    CROSS JOIN LATERAL overdue_in_lane(
+      t.names, t.lane, CASE WHEN r.ordered THEN t.running_since - interval '10 s' END, at, 1000 << 2 * coalesce(t.misses, 0)) d);
 END
 $venturi_visit_lanes$;
 

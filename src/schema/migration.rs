@@ -183,6 +183,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0023_repair_order_and_rates.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 24,
+        name: "widen_search_for_overdue_jobs",
+        sql: include_str!("../../migrations/0024_widen_search_for_overdue_jobs.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.

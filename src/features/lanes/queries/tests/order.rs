@@ -154,3 +154,10 @@ fn a_delayed_job_keeps_its_place_behind_more_overdue_ones_than_a_claim_reads() {
     db.run(&format!("UPDATE {{schema}}.live SET visible_at = '2020-01-01' WHERE id > {}", all[1]));
     assert_eq!(db.start(), []);
 }
+
+#[test]
+fn a_job_starts_before_more_overdue_ones_than_a_claim_reads_if_all_are_later() {
+    let (mut db, all) = overdue_but_one(0);
+    db.run(&format!("UPDATE {{schema}}.live SET visible_at = '2020-01-01' WHERE id > {}", all[0]));
+    assert_eq!(numbers(&db.start()), [all[0]]);
+}
