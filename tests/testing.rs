@@ -1,6 +1,8 @@
 //! Uses the test kit like an application, on both front-ends.
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
+mod locks;
+
 use crate::cluster;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -49,7 +49,8 @@ macro_rules! drain_methods {
         /// Runs all due jobs, and those that they make due, and returns what ran. For tests.
         ///
         /// The worker obeys all its settings and all rules of retry, merging and recovery. It stops by itself when none
-        /// of its kinds has a due job and none of its jobs is running.
+        /// of its kinds has a job that may start and none of its jobs is running. If another transaction has locked such
+        /// a job, it waits for the end of that transaction.
         ///
         /// It doesn't run scheduled jobs. [`advance`](crate::testing::TestSchema::advance) makes them due. It doesn't
         /// run jobs of paused kinds, or jobs that other workers have claimed. If a job makes itself due at once, the

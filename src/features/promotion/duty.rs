@@ -24,8 +24,6 @@ const FEW: u16 = 100;
 pub(crate) struct Promotion {
     /// No job is known to be due.
     is_caught_up: bool,
-    /// The last scan has left due jobs, which may be locked.
-    has_left_jobs: bool,
     next_due: Timer,
     /// A due time that we learned after sending the current query. The reply can't include it.
     due_since_query: Timer,
@@ -85,7 +83,7 @@ impl Duty for Promotion {
     }
 
     fn may_find_jobs(&self, _: &Context) -> bool {
-        !self.is_caught_up || self.has_left_jobs
+        !self.is_caught_up
     }
 }
 
@@ -107,7 +105,6 @@ impl Promotion {
             self.look_back.unbounded_takes = cx.on_server(Self::LINK, sent_at);
         }
         self.learn(cx, reply.next_due);
-        self.has_left_jobs = reply.more_due;
         if reply.more_due {
             self.look_back.search_everything();
             self.next_due.set_sooner(if reply.promoted > 0 { cx.now } else { cx.after(RETRY_LOCKED) });

@@ -159,6 +159,7 @@ fn a_worker_needs_no_more_than_the_page_says() {
     assert_eq!(runs.len(), ids.len());
     db.ask(OwnClaims { worker: ME.into(), runs: runs.clone() });
     db.ask(Renew { worker: ME.into(), rows: runs.iter().map(|run| (*run, 60.0)).collect() });
+    db.ask(AnyStartable { kinds: vec!["a"], skip: Vec::new() });
     db.ask(Cancellations { worker: ME.into(), runs: runs.clone() });
     db.ask(Checkpoint { worker: ME.into(), id: runs[0], carry: json("1") });
     db.ask(History { job: runs[0].job, most: 10 });

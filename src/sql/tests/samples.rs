@@ -48,6 +48,7 @@ pub(crate) use crate::handler::queries::*;
 pub(crate) use crate::schema::check::*;
 pub(crate) use crate::schema::inventory::TakeInventory;
 pub(crate) use crate::sql::notify::*;
+pub(crate) use crate::worker::queries::any_startable::*;
 pub(crate) use crate::worker::queries::cancellations::*;
 pub(crate) use crate::worker::queries::claim::*;
 pub(crate) use crate::worker::queries::exchange::*;
@@ -183,6 +184,7 @@ fn inquiries() -> Vec<Statement> {
         CleanupCount(vec![(JobStatus::Dead, 1.0)]).into(),
         CleanupKind(old_of("a")).into(),
         CleanupKindCount(old_of("a")).into(),
+        AnyStartable { kinds: vec!["a"], skip: vec![1] }.into(),
         Cancellations { worker: ME.into(), runs: vec![id] }.into(),
         ListSchedules.into(),
         SetSchedule(schedule("s")).into(),

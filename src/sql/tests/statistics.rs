@@ -29,8 +29,9 @@ const TABLES: [&str; 14] = [
     "lane_change",
 ];
 
-/// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs.
-const SURVEYS: [&str; 13] = [
+/// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs. A drain asks each lane at its end.
+const SURVEYS: [&str; 14] = [
+    "any_startable",
     "cool_down",
     "cleanup_once",
     "declare",

@@ -6,6 +6,7 @@ mod demand;
 mod fairness;
 mod filling;
 mod lanes;
+mod leftovers;
 mod poll;
 mod priority_turns;
 mod replies;
@@ -34,6 +35,7 @@ use demand::Demand;
 use fairness::{NameTurns, Yielding};
 use filling::Filling;
 use lanes::Lanes;
+use leftovers::Leftovers;
 use poll::Poll;
 use priority_turns::{Floor, PriorityTurns};
 use sharing::Sharing;
@@ -45,6 +47,7 @@ pub(super) struct Claimer {
     reserved: Demand,
     filling: Filling,
     lanes: Option<Lanes>,
+    leftovers: Leftovers,
     poll: Poll,
     /// The claim of the work connection.
     in_flight: Option<Scope>,
@@ -95,6 +98,7 @@ impl Claimer {
             reserved: Demand::Wanted,
             filling: Filling::new(rules),
             lanes: None,
+            leftovers: Leftovers::default(),
             poll: Poll::new(cx),
             in_flight: None,
             last: Last::Short,
@@ -128,6 +132,10 @@ impl Claimer {
 
     /// True if we know that there is nothing to claim now.
     pub(super) fn is_quiet(&self, cx: &Context) -> bool {
+        self.expects_no_job(cx) && !self.leftovers.are_possible
+    }
+
+    fn expects_no_job(&self, cx: &Context) -> bool {
         let waits = cx.soonest([self.contention.timer(), self.throttle.timer(), self.start.timer()]).is_some();
         let waits = waits || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
         let claims = self.claims(&self.capacity(cx, &[], cx.runs.free_slots()));
@@ -139,7 +147,7 @@ impl Claimer {
         let own = cx.soonest(self.quarantine.timers().chain(timers)).filter(|_| cx.can_start_jobs());
         let sharing = self.sharing.as_ref().and(Sharing::patience(cx).after(cx.now));
         let lanes = self.lanes.as_ref().and_then(|lanes| lanes.deadline(cx));
-        [own, sharing, lanes, Filling::deadline(cx)].into_iter().flatten().min()
+        [own, sharing, lanes, self.leftovers.retry.after(cx.now), Filling::deadline(cx)].into_iter().flatten().min()
     }
 
     pub(super) fn tick(&mut self, cx: &Context) {
@@ -154,11 +162,13 @@ impl Claimer {
         for kind in self.lanes.as_mut().map(|lanes| lanes.tick(cx)).unwrap_or_default() {
             self.vacate(cx, kind);
         }
+        self.leftovers.tick(cx);
         self.filling.tick(cx, self.in_flight.as_ref().and_then(|scope| scope.class.batch()));
     }
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         self.poll.on_notice(cx, notice);
+        self.leftovers.on_notice(cx, notice);
         self.lanes.iter_mut().for_each(|lanes| lanes.vacancies.on_notice(cx, notice));
         match notice {
             Notice::Claimable => self.wake(),

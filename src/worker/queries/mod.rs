@@ -1,5 +1,6 @@
 //! The statements that claim jobs, renew their leases and settle them.
 
+pub(crate) mod any_startable;
 pub(crate) mod cancellations;
 pub(crate) mod claim;
 pub(crate) mod exchange;

@@ -40,6 +40,7 @@ use crate::sql::session::LockWait;
 use crate::sql::statement::Statement;
 use crate::worker::engine::Engine;
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::any_startable::AnyStartable;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
@@ -835,6 +836,7 @@ fn writes(statement: &Statement) -> bool {
         || statement.is::<OwnClaims>()
         || statement.is::<CheckClaims>()
         || statement.is::<History>()
+        || statement.is::<AnyStartable>()
         || statement.is::<Cancellations>()
         || statement.is::<NextReady>()
         || statement.is::<ReadyInSlice>()

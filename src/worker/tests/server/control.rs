@@ -17,6 +17,7 @@ use crate::features::workflow::queries::claims::{CheckClaims, ClaimState};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::sql::statement::{Reply, Statement};
+use crate::worker::queries::any_startable::AnyStartable;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::queries::ready_in_slice::ReadyInSlice;
@@ -79,6 +80,8 @@ impl Server {
         } else if let Some(Leave(worker)) = inquiry.get() {
             self.workers.remove(&**worker);
             Reply::new::<Leave>(())
+        } else if let Some(search) = inquiry.get::<AnyStartable>() {
+            Reply::new::<AnyStartable>(self.any_startable(search))
         } else if let Some(search) = inquiry.get::<NextReady>() {
             Reply::new::<NextReady>(self.next_ready(search).into_iter().collect())
         } else if let Some(asked) = inquiry.get::<ReadyInSlice>() {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::job::limits::{Limits, Rate};
 use crate::job::task::Priority;
+use crate::worker::queries::any_startable::AnyStartable;
 use crate::worker::queries::claim::{Claim, LanesReply, Round};
 
 use super::{Row, Server, State};
@@ -90,6 +91,15 @@ impl Server {
         let (starts, next) = self.starts_left(&place, limits.rate_in_all);
         free_at.extend(next.filter(|_| places > 0));
         places.min(starts)
+    }
+
+    pub(super) fn any_startable(&self, search: &AnyStartable) -> bool {
+        self.live.iter().any(|(id, row)| {
+            let is_due = row.state == State::Ready || row.state == State::Scheduled && row.visible <= self.now;
+            let is_wanted = search.kinds.contains(&row.kind) && self.is_open(row.kind) && !search.skip.contains(id);
+            let room_in_lane = || self.room(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new());
+            is_due && is_wanted && self.room_in_kind(row.kind, &mut Vec::new()).min(room_in_lane()) > 0
+        })
     }
 
     /// The jobs that such a claim takes.
