@@ -126,7 +126,7 @@ BEGIN
 
   -- The next gap between two jobs is seldom four times as long as the last one.
   WITH moved AS (
-    UPDATE turn t SET checked_at = at, misses = 0, (since, next_by, running_since, due) = (
+    UPDATE turn t SET checked_at = at, misses = 0, rules_hash = NULL, (since, next_by, running_since, due) = (
       SELECT next_ages[s.nth], CASE WHEN t.since > 'epoch' AND next_ages[s.nth] < at THEN t.since + 5 * (next_ages[s.nth] - t.since) END,
         CASE WHEN most IS NULL THEN t.running_since ELSE least(first_runs[s.nth], at) END,
         CASE WHEN next_ages[s.nth] IS NOT NULL AND (most IS NULL OR runs[s.nth] + 1 < most)

@@ -68,7 +68,7 @@ RETURNS {schema}.lane_visit
 LANGUAGE sql IMMUTABLE
 AS $venturi_unlocked_visit$
   SELECT (NULL, NULL, due, since, NULL, NULL, NULL, queue.place, 2147483647, NULL, NULL, queue.priority, 0, queue.kind, lane,
-          CASE WHEN lane > '' THEN queue.names END, NULL)::lane_visit
+          CASE WHEN lane > '' THEN queue.names END, NULL, NULL)::lane_visit
 $venturi_unlocked_visit$;
 
 -- The turns that other claims hold. Without limits there is nothing to count, so any number of workers can serve one large lane.
@@ -123,14 +123,14 @@ $venturi_changes_that_matter$;
 -- The turns of locked lanes, for all priorities and for all kinds that share them, with their changes.
 CREATE OR REPLACE FUNCTION {schema}.turns_of_lanes(held {schema}.held_lane[])
 RETURNS TABLE (kind text, names text[], lane text, priority smallint, tid tid, was_due timestamptz, changed_at timestamptz,
-               since timestamptz, running_since timestamptz, misses smallint)
+               since timestamptz, running_since timestamptz, misses smallint, rules_hash bigint)
 LANGUAGE sql STABLE
 AS $venturi_turns_of_lanes$
   SELECT l.kind, CASE WHEN l.lane ^@ '/' OR l.is_renamed THEN names_of(l.kind) ELSE ARRAY[l.kind] END, l.lane, p.priority, t.tid, t.due,
     -- A flood or a long transaction delivers old changes. But the lane has not waited since before its last check.
     CASE WHEN l.at < t.checked_at THEN t.checked_at ELSE l.at END,
     CASE WHEN t.tid IS NULL THEN '-infinity' ELSE least(t.since, p.since) END, coalesce(t.running_since, '-infinity'),
-    CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END
+    CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END, t.rules_hash
   FROM (
     SELECT h.name AS kind, h.lane, min(h.at) AS at, bool_or(h.names IS NOT NULL) AS is_renamed,
       min(h.since) FILTER (WHERE h.priority = 0 AND h.kind = h.name) AS high,
@@ -155,7 +155,7 @@ AS $venturi_visit_lanes$
 BEGIN
   RETURN ARRAY(
     SELECT (lane_key(t.names[1], t.lane), t.was_due, least(coalesce(t.was_due, t.changed_at), at), t.since,
-      CASE WHEN c.claims IS NULL THEN t.running_since ELSE least(c.claims[1], d.first_due, at) END,
+      CASE WHEN c.claims IS NULL THEN b.running_since ELSE least(c.claims[1], d.first_due, at) END,
       -- Behind an overdue job, the lane offers none. So it is tried again, as if that job were locked. Its removal stores no change.
       -- Those that became due later don't count, because a stream of them would never end.
       CASE WHEN (d.is_cut OR (d.created_at, d.id) < (o.created_at, o.id))
@@ -165,18 +165,21 @@ BEGIN
            ELSE coalesce(r.most - cardinality(c.claims), 2147483647) END,
       CASE WHEN r.rate IS NOT NULL OR t.names[2] IS NOT NULL OR EXISTS (SELECT FROM cooling_lanes(kinds || ''::text, at))
            THEN (room_in_rate(t.names, t.lane, r.rate, t.since, at)).room END,
-      t.tid, t.priority, t.misses, t.kind, t.lane, t.names, r.rate)::lane_visit
+      t.tid, t.priority, t.misses, t.kind, t.lane, t.names, r.rate, h.rules_hash)::lane_visit
     FROM (SELECT t.*, min(t.since) OVER (PARTITION BY t.lane) AS oldest FROM turns_of_lanes(held) t) t
     CROSS JOIN LATERAL rules_of_lane(t.names, t.lane) r
+    -- Under other rules, the bound did not cover the same jobs.
+    CROSS JOIN LATERAL (SELECT CASE WHEN r.ordered OR t.names[2] IS NOT NULL THEN hash_array_extended(t.names, (r.ordered IS TRUE)::int) END) h (rules_hash)
+    CROSS JOIN LATERAL (SELECT CASE WHEN t.rules_hash IS DISTINCT FROM h.rules_hash THEN '-infinity' ELSE t.running_since END) b (running_since)
     CROSS JOIN LATERAL (
-      SELECT CASE WHEN r.most IS NOT NULL THEN c.claims END AS claims FROM runs_in_lane(t.names, t.lane, t.running_since) c OFFSET 0) c
+      SELECT CASE WHEN r.most IS NOT NULL THEN c.claims END AS claims FROM runs_in_lane(t.names, t.lane, b.running_since) c OFFSET 0) c
     -- A change that is not taken yet may stand for an older job.
     CROSS JOIN LATERAL next_in_order(t.names, t.lane, r.stops, CASE WHEN r.ordered AND c.claims = '{}' AND t.since IS NOT NULL THEN
       CASE WHEN reached.changes IS NOT NULL AND t.names <@ kinds AND t.lane <> ALL ((SELECT changed_lanes(kinds, reached))::text[])
            THEN t.oldest ELSE '-infinity' END END) o
     -- A job may be due before its transaction commits. The search grows with the wait for a retry, because all these jobs may be locked.
     CROSS JOIN LATERAL overdue_in_lane(
-      t.names, t.lane, CASE WHEN r.ordered THEN t.running_since - interval '10 s' END, at, 1000 << 2 * coalesce(t.misses, 0)) d);
+      t.names, t.lane, CASE WHEN r.ordered THEN b.running_since - interval '10 s' END, at, 1000 << 2 * coalesce(t.misses, 0)) d);
 END
 $venturi_visit_lanes$;
 
@@ -206,7 +209,7 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_store_turns$
 BEGIN
   WITH next AS MATERIALIZED (
-    SELECT v.tid, v.was_due, v.kind, v.lane, v.priority, j.created_at AS since, least(v.running_since, at) AS running_since,
+    SELECT v.tid, v.was_due, v.kind, v.lane, v.priority, j.created_at AS since, least(v.running_since, at) AS running_since, v.rules_hash,
       CASE WHEN v.ordinality = ANY (missed) THEN least(v.misses + 1, 9) ELSE 0 END AS misses,
       CASE WHEN j.created_at IS NOT NULL AND v.places > cardinality(array_positions(scopes, v.scope)) THEN coalesce(
         CASE WHEN v.starts IS NOT NULL THEN (room_in_rate(v.names, v.lane, v.rate, at, at)).free_at END,
@@ -220,8 +223,8 @@ BEGIN
     WHERE v.scope IS NOT NULL),
   removed AS (DELETE FROM turn t WHERE t.ctid = ANY (ARRAY(SELECT n.tid FROM next n))),
   added AS (
-    INSERT INTO turn (due, since, running_since, checked_at, priority, misses, kind, lane)
-    SELECT n.due, n.since, n.running_since, at, n.priority, n.misses, n.kind, n.lane FROM next n)
+    INSERT INTO turn (due, since, running_since, rules_hash, checked_at, priority, misses, kind, lane)
+    SELECT n.due, n.since, n.running_since, n.rules_hash, at, n.priority, n.misses, n.kind, n.lane FROM next n)
   SELECT bool_or(n.due IS DISTINCT FROM n.was_due), min(n.due) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity')),
     array_agg(n.kind) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity'))
   INTO moved, earliest, wakes FROM next n;

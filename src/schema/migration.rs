@@ -185,8 +185,8 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
     },
     Migration {
         version: 24,
-        name: "widen_search_for_overdue_jobs",
-        sql: include_str!("../../migrations/0024_widen_search_for_overdue_jobs.sql"),
+        name: "repair_bounds_of_turns",
+        sql: include_str!("../../migrations/0024_repair_bounds_of_turns.sql"),
         compatible_from: 5,
     },
 ];

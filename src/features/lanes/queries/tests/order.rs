@@ -161,3 +161,17 @@ fn a_job_starts_before_more_overdue_ones_than_a_claim_reads_if_all_are_later() {
     db.run(&format!("UPDATE {{schema}}.live SET visible_at = '2020-01-01' WHERE id > {}", all[0]));
     assert_eq!(numbers(&db.start()), [all[0]]);
 }
+
+#[test]
+fn a_delayed_job_that_is_due_keeps_its_place_when_its_kind_becomes_ordered() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(1));
+    let all = db.enqueue(vec![in_lane("x"), in_lane("x")]);
+    db.run(&format!("UPDATE {{schema}}.live SET state = 1, visible_at = now() - interval '1 h' WHERE id = {}", all[0]));
+    let second = db.start();
+    assert_eq!(numbers(&second), [all[1]]);
+    db.ended(second[0], JournalEvent::Completed, 0.0);
+    db.limit("a", "", Limits::none().ordered());
+    db.enqueue(vec![in_lane("x")]);
+    assert_eq!(db.start(), []);
+}
