@@ -1,6 +1,7 @@
 //! Uses the test kit like an application, on both front-ends.
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
+mod lanes;
 mod locks;
 
 use crate::cluster;
@@ -263,6 +264,17 @@ fn a_claim_of_a_worker_that_is_gone_runs_out_when_time_has_passed() {
 
 fn client() -> postgres::Client {
     postgres::Client::connect(&cluster::shared_url().expect("a server"), postgres::NoTls).expect("connected")
+}
+
+/// A session that finds the tables without the name of their schema.
+fn connect(schema: &TestSchema) -> postgres::Client {
+    let mut client = client();
+    client.batch_execute(&format!("SET search_path = {}", schema.name())).expect("a search path");
+    client
+}
+
+fn drain(front: &dyn Front) -> Vec<i64> {
+    front.go(How::Drain).ran.iter().map(|it| it.job.get()).collect()
 }
 
 fn exists(name: &str) -> bool {

@@ -50,7 +50,8 @@ macro_rules! drain_methods {
         ///
         /// The worker obeys all its settings and all rules of retry, merging and recovery. It stops by itself when none
         /// of its kinds has a job that may start and none of its jobs is running. If another transaction has locked such
-        /// a job, it waits for the end of that transaction.
+        /// a job, it waits for the end of that transaction. It also does so for a job whose signal has come, or whose
+        /// children have ended.
         ///
         /// It doesn't run scheduled jobs. [`advance`](crate::testing::TestSchema::advance) makes them due. It doesn't
         /// run jobs of paused kinds, or jobs that other workers have claimed. If a job makes itself due at once, the
@@ -63,9 +64,10 @@ macro_rules! drain_methods {
             self.run_until_drained($crate::worker::drain::Drain::default()) $($await)*
         }
 
-        /// Runs the next job that is due, by priority, then age. It runs once, and no other job runs. For tests.
+        /// Runs the job that a worker would claim next. It runs once, and no other job runs. For tests.
         ///
-        /// The result is empty if nothing was due.
+        /// Priority decides, then age or the round of lanes. The result is empty if no job may start. A job that has missed
+        /// its latest start is cancelled instead.
         ///
         /// # Errors
         /// As [`run`](Self::run).

@@ -29,6 +29,7 @@
 //! some milliseconds, and a new schema some tens.
 #![deny(clippy::disallowed_methods)]
 
+mod advance;
 mod crash;
 pub(crate) mod drained;
 mod expected;

@@ -15,6 +15,7 @@ use crate::job::task::Task;
 use crate::panic_boundary::log_safely;
 use crate::worker::builder::random_seed;
 
+use super::advance;
 use super::expected::Expected;
 
 /// The names of all test schemas begin with this.
@@ -77,10 +78,11 @@ impl TestSchema {
         self.database.schema_name().as_str()
     }
 
-    /// Lets time pass for the existing jobs. Scheduled jobs and retries become due, leases and jobs expire, cooldowns end, and
-    /// finished jobs grow old. Schedules come to their next time, which has moved, too. [Repeated calls](crate::Submit::once) are forgotten when their periods are over.
+    /// Lets time pass for the existing jobs. Scheduled jobs and retries become due, leases and jobs expire, cooldowns end, rates
+    /// allow new starts, and finished jobs grow old. Schedules come to their next time, which has moved, too.
+    /// [Repeated calls](crate::Submit::once) are forgotten when their periods are over.
     ///
-    /// It moves all times in the tables into the past. The database's clock does not change, and handlers see the real
+    /// It moves these times in the tables into the past. The database's clock does not change, and handlers see the real
     /// time.
     ///
     /// Call it while no worker runs. A running worker renews its leases by the real time, and may notice due jobs up to
@@ -90,28 +92,7 @@ impl TestSchema {
     /// When the server could not be reached, or rejects the statement, as it does for more than 1,000 years. Nothing
     /// has moved then.
     pub fn advance(&self, time: Duration) -> Result<(), Error> {
-        const TIMES: [(&str, &[&str]); 7] = [
-            (
-                "live",
-                &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"],
-            ),
-            ("finished", &["created_at", "visible_at", "finished_at", "claimed_at"]),
-            ("journal", &["at", "claimed_at"]),
-            ("once", &["expires_at"]),
-            ("kind_state", &["cools_until"]),
-            ("lane", &["cools_until"]),
-            ("schedule", &["counts_from", "next_at", "last_at", "declared_at"]),
-        ];
-        let (name, seconds) = (self.database.schema_name().quoted(), time.as_secs_f64());
-        // Citus refuses to subtract from a time whose zone it would have to look up.
-        let earlier = |column: &&str| {
-            format!("{column} = timezone('UTC', timezone('UTC', {column}) - make_interval(secs => {seconds}))")
-        };
-        let update = |(table, columns): (&str, &[&str])| {
-            let columns: Vec<_> = columns.iter().map(earlier).collect();
-            format!("UPDATE {name}.{table} SET {};", columns.join(", "))
-        };
-        execute(&self.database, &TIMES.map(update).concat())
+        execute(&self.database, &advance::script(&self.database.schema_name().quoted(), time))
     }
 
     /// Stores the job that a schedule has at this time, past or future, even if it has none then. So a test can check what

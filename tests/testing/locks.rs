@@ -3,15 +3,9 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
-use postgres::{Client, NoTls};
+use postgres::Client;
 
 use super::*;
-
-fn connect(schema: &TestSchema) -> Client {
-    let mut client = Client::connect(&cluster::shared_url().expect("a server"), NoTls).expect("a connection");
-    client.batch_execute(&format!("SET search_path = {}", schema.name())).expect("a search path");
-    client
-}
 
 /// Stores the reminders 1 and 2 in an ordered lane and runs `change`. Returns a session that holds the first one.
 fn lock_first(schema: &TestSchema, change: &str) -> Client {
@@ -24,7 +18,30 @@ fn lock_first(schema: &TestSchema, change: &str) -> Client {
     client
 }
 
+/// The jobs that a drain runs. The holder runs `end` and commits as soon as `until` finds a row.
+pub(super) fn drain_beside(
+    schema: &TestSchema,
+    front: &dyn Front,
+    mut holder: Client,
+    until: &str,
+    end: &str,
+) -> Vec<i64> {
+    let (mut watcher, has_ended) = (connect(schema), AtomicBool::new(false));
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            while !has_ended.load(Ordering::Relaxed) && watcher.query(until, &[]).expect("rows").is_empty() {
+                watcher.batch_execute("SELECT pg_sleep(0.01)").expect("a pause");
+            }
+            holder.batch_execute(&format!("{end}; COMMIT")).expect("a commit");
+        });
+        let ran = catch_unwind(AssertUnwindSafe(|| drain(front)));
+        has_ended.store(true, Ordering::Relaxed);
+        ran.expect("a drain")
+    })
+}
+
 const DELAY_FIRST: &str = "UPDATE live SET state = 1 WHERE id = 1";
+const AFTER_3_SECONDS: &str = "SELECT FROM live WHERE created_at < now() - interval '3 s' LIMIT 1";
 
 #[test]
 fn a_drain_runs_the_jobs_of_a_lane_when_the_lock_on_its_first_one_ends() {
@@ -33,24 +50,37 @@ fn a_drain_runs_the_jobs_of_a_lane_when_the_lock_on_its_first_one_ends() {
         [("", "", &[1, 2]), (DELAY_FIRST, "DELETE FROM live WHERE id = 1", &[2]), (DELAY_FIRST, postpone, &[2])];
     for (before, end, expected) in cases {
         with_each(|schema, front| {
-            let (mut holder, mut watcher) = (lock_first(schema, before), connect(schema));
-            let has_ended = AtomicBool::new(false);
-            let drained = thread::scope(|scope| {
-                scope.spawn(|| {
-                    // Then the lane is tried again only after a second.
-                    let rests = "SELECT FROM turn WHERE misses > 4";
-                    while !has_ended.load(Ordering::Relaxed) && watcher.query(rests, &[]).unwrap().is_empty() {
-                        watcher.batch_execute("SELECT pg_sleep(0.01)").unwrap();
-                    }
-                    holder.batch_execute(&format!("{end}; COMMIT")).unwrap();
-                });
-                let drained = catch_unwind(AssertUnwindSafe(|| front.go(How::Drain)));
-                has_ended.store(true, Ordering::Relaxed);
-                drained.unwrap()
-            });
-            assert_eq!(drained.ran.iter().map(|it| it.job.get()).collect::<Vec<_>>(), expected, "{before}; {end}");
+            // Then the lane is tried again only after a second.
+            let ran = drain_beside(schema, front, lock_first(schema, before), "SELECT FROM turn WHERE misses > 4", end);
+            assert_eq!(ran, expected, "{before}; {end}");
         });
     }
+}
+
+#[test]
+fn a_drain_waits_for_a_locked_job_behind_a_thousand_that_are_blocked() {
+    let jobs = r#"
+        INSERT INTO limits (kind, lane, per_lane) VALUES ('remind', '', 0), ('remind', 'z', 1);
+        SELECT enqueue('remind', '{"guest": "Ada"}', lane => coalesce(nullif(n, 1001)::text, 'z')) FROM generate_series(1, 1001) n;
+        UPDATE live SET state = 1"#;
+    with_each(|schema, front| {
+        let mut holder = connect(schema);
+        holder.batch_execute(jobs).unwrap();
+        holder.batch_execute("BEGIN; SELECT FROM live FOR UPDATE").unwrap();
+        assert_eq!(drain_beside(schema, front, holder, AFTER_3_SECONDS, ""), [1_001]);
+    });
+}
+
+#[test]
+fn a_drain_waits_for_a_locked_job_whose_signal_has_come() {
+    let signalled = r#"
+        SELECT signal(1, 'go', '1');
+        UPDATE live SET state = 1, run_count = 1, visible_at = now() + interval '1 h' WHERE id = 1;
+        INSERT INTO journal (job_id, run_no, event, at, claimed_by, waits) VALUES (1, 1, 7, now(), 'w', '[{"for": "signal", "name": "go"}]');
+        SELECT note_wake(1)"#;
+    with_each(|schema, front| {
+        assert_eq!(drain_beside(schema, front, lock_first(schema, signalled), AFTER_3_SECONDS, ""), [1, 2]);
+    });
 }
 
 #[test]

@@ -1,0 +1,62 @@
+//! Moving the times in the tables into the past.
+
+use std::time::Duration;
+
+/// Each table with its times. They have to move together, because claims compare them with each other.
+///
+/// `lane_change` comes first, because triggers of the others write to it.
+const TIMES: [(&str, &[&str]); 11] = [
+    ("lane_change", &["at", "since"]),
+    ("turn", &["due", "since", "running_since", "checked_at", "next_by"]),
+    ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
+    ("finished", &["created_at", "visible_at", "finished_at", "claimed_at"]),
+    ("journal", &["at", "claimed_at"]),
+    ("wake", &["at"]),
+    ("once", &["expires_at"]),
+    ("kind_state", &["paused_at", "cools_until"]),
+    ("lane", &["next_start", "released_at", "cools_until", "times"]),
+    ("worker", &["started_at", "seen_at", "expires_at", "remove_at"]),
+    ("schedule", &["counts_from", "next_at", "last_at", "declared_at", "conflict_at", "resume_at"]),
+];
+
+/// The statements that let this time pass in a schema, whose name is quoted.
+pub(super) fn script(schema: &str, time: Duration) -> String {
+    let seconds = time.as_secs_f64();
+    // Citus refuses to subtract from a time whose zone it would have to look up.
+    let earlier = |time: &str| format!("timezone('UTC', timezone('UTC', {time}) - make_interval(secs => {seconds}))");
+    let assign = |column: &&str| match *column {
+        "times" => format!("times = (SELECT array_agg({} ORDER BY t DESC) FROM unnest(times) t)", earlier("t")),
+        _ => format!("{column} = {}", earlier(column)),
+    };
+    let update = |(table, columns): (&str, &[&str])| {
+        let columns: Vec<_> = columns.iter().map(assign).collect();
+        format!("UPDATE {schema}.{table} SET {};", columns.join(", "))
+    };
+    TIMES.map(update).concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::TIMES;
+
+    #[test]
+    fn each_time_in_the_tables_moves_or_has_a_reason_to_stay() {
+        let inventory = include_str!("../schema/inventory.txt");
+        let stays = inventory.lines().filter_map(|line| match line.split(" | ").collect::<Vec<_>>()[..] {
+            ["column", table, column, kind] if kind.starts_with("timestamp") => {
+                let moves = TIMES.iter().any(|(name, columns)| *name == table && columns.contains(&column));
+                (!moves && inventory.contains(&format!("table | - | {table} |"))).then(|| format!("{table}.{column}"))
+            }
+            _ => None,
+        });
+        // Nothing waits for these. The minute is a key, and a new `paused_at` would restart the schedule.
+        let expected = [
+            "limits.changed_at",
+            "limits.held_until",
+            "migration.applied_at",
+            "schedule.paused_at",
+            "throughput.minute",
+        ];
+        assert_eq!(stays.collect::<Vec<_>>(), expected);
+    }
+}
