@@ -5,4 +5,6 @@ COMMENT ON COLUMN {schema}.turn.rules_hash IS 'Of the names and the order for wh
 ALTER TYPE {schema}.lane_visit ADD ATTRIBUTE rules_hash bigint;
 
 DROP FUNCTION IF EXISTS {schema}.overdue_in_lane(text[], text, timestamptz, timestamptz);
+DROP FUNCTION IF EXISTS {schema}.overdue_in_lane_on_node(text[], text, timestamptz, timestamptz);
 DROP FUNCTION IF EXISTS {schema}.turns_of_lanes({schema}.held_lane[]);
+DROP FUNCTION IF EXISTS {schema}.turns_of_lanes_on_node({schema}.held_lane[]);

@@ -1,6 +1,7 @@
 //! Citus passes our statements on to the node of the schema, if they obey these rules. `scripts/test-citus` tries them out.
 
 use super::*;
+use crate::schema::migration::MIGRATIONS;
 
 /// Workers listen on the coordinator, and hold their locks there. The others of these only need the catalogues or a sequence,
 /// or call a function that passes its work on.
@@ -120,4 +121,18 @@ fn each_text_goes_where_its_sql_says_and_as_a_write_if_it_is_one() {
         }
     }
     assert_eq!(wrong, []);
+}
+
+/// Citus has a copy of each function for the node. One that stays has an old result type, or makes calls ambiguous.
+#[test]
+fn a_migration_that_drops_a_function_also_drops_its_copy_for_the_node() {
+    let functions = MIGRATIONS.iter().filter(|migration| migration.version > 16).flat_map(|migration| {
+        let dropped = migration.sql.split("DROP FUNCTION ").skip(1).map(|rest| rest.split(['.', '(']).nth(1).unwrap());
+        dropped.map(move |name| (migration, name))
+    });
+    for (migration, name) in
+        functions.filter(|(_, name)| !name.ends_with("_on_node") && !name.ends_with("_coordinator"))
+    {
+        assert!(migration.sql.contains(&format!(".{name}_on_node(")), "{}: {name}", migration.version);
+    }
 }
