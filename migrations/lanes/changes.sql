@@ -71,7 +71,9 @@ BEGIN
     IF OLD.names IS DISTINCT FROM NEW.names THEN
       PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))), note_rules(coalesce(NEW.kind, OLD.kind), '');
     END IF;
-  ELSIF to_jsonb(OLD) - of_kind IS DISTINCT FROM to_jsonb(NEW) - of_kind THEN
+  ELSIF to_jsonb(OLD) - of_kind IS DISTINCT FROM to_jsonb(NEW) - of_kind
+      -- They may now count instead of those of another name.
+      OR NOT NEW.declared AND cardinality(names_of(NEW.kind)) > 1 THEN
     PERFORM note_rules(r.kind, r.lane) FROM (SELECT OLD.kind, OLD.lane UNION SELECT NEW.kind, NEW.lane) r (kind, lane);
   END IF;
   RETURN NULL;

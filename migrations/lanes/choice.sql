@@ -105,12 +105,12 @@ CREATE OR REPLACE FUNCTION {schema}.pay_rates(
 LANGUAGE plpgsql VOLATILE
 AS $venturi_pay_rates$
 BEGIN
-  PERFORM count_starts(s.names, s.lane, s.rate, count(*)::int, min(t.created_at), at)
+  PERFORM count_starts((visits[t.visit]).kind || array_remove(s.names, (visits[t.visit]).kind), s.lane, s.rate, count(*)::int, min(t.created_at), at)
   FROM unnest(taken) t, LATERAL (
     SELECT (visits[t.visit]).names, (visits[t.visit]).lane, (visits[t.visit]).rate
     UNION ALL
     SELECT (kinds[(t.place + 2) / 3]).names, '', (kinds[(t.place + 2) / 3]).rate) s
   WHERE NOT t.is_late AND (s.rate).starts IS NOT NULL
-  GROUP BY s.names, s.lane, s.rate;
+  GROUP BY (visits[t.visit]).kind, s.names, s.lane, s.rate;
 END
 $venturi_pay_rates$;

@@ -11,7 +11,7 @@ BEGIN
 END
 $venturi_names_of$;
 
--- The name under which the limits that count are stored.
+-- The name under which the limits that count are stored. Among those of operators, it has the latest.
 CREATE OR REPLACE FUNCTION {schema}.ruling_name(names text[], lane text) RETURNS text
 LANGUAGE plpgsql STABLE
 AS $venturi_ruling_name$
@@ -19,8 +19,8 @@ AS $venturi_ruling_name$
 BEGIN
   RETURN (
     SELECT n.kind FROM unnest(names) WITH ORDINALITY n (kind, nth)
-    CROSS JOIN LATERAL (SELECT l.declared FROM limits l WHERE l.kind = n.kind AND l.lane = lane OFFSET 0) l
-    ORDER BY l.declared, n.nth LIMIT 1);
+    CROSS JOIN LATERAL (SELECT l.declared, l.changed_at FROM limits l WHERE l.kind = n.kind AND l.lane = lane OFFSET 0) l
+    ORDER BY l.declared, CASE WHEN NOT l.declared THEN l.changed_at END DESC, n.nth LIMIT 1);
 END
 $venturi_ruling_name$;
 

@@ -30,7 +30,8 @@ BEGIN
 END
 $venturi_strictest_rate$;
 
--- The starts of a lane, or of a whole kind if the lane is empty. They may have been counted under any name of the kind.
+-- The starts of a lane, or of a whole kind if the lane is empty. Each name of the kind counts its own, because names come and go.
+-- The one that has started a job last knows the debt.
 CREATE OR REPLACE FUNCTION {schema}.starts_of(names text[], lane text, OUT state {schema}.lane)
 LANGUAGE plpgsql STABLE
 AS $venturi_starts_of$
@@ -39,9 +40,11 @@ BEGIN
   IF names[2] IS NULL OR lane ^@ '/' THEN
     SELECT s.* INTO state FROM lane s WHERE s.kind = CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END AND s.lane = lane;
   ELSE
-    SELECT s.* INTO state
+    SELECT array_agg(u.last ORDER BY u.last DESC, u.jobs), array_agg(u.jobs ORDER BY u.last DESC, u.jobs),
+      (array_agg(s.debt ORDER BY u.last DESC, s.debt DESC))[1]
+    INTO state.times, state.starts, state.debt
     FROM unnest(names) n (kind) CROSS JOIN LATERAL (SELECT * FROM lane s WHERE s.kind = n.kind AND s.lane = lane OFFSET 0) s
-    ORDER BY s.times[1] DESC NULLS LAST LIMIT 1;
+    CROSS JOIN LATERAL unnest(s.times, s.starts) u (last, jobs);
   END IF;
 END
 $venturi_starts_of$;
@@ -85,7 +88,7 @@ BEGIN
 END
 $venturi_room_in_rate$;
 
--- Counts starts, in 50 slices of the period. A slice counts until its last start is a period old, which costs 2 % of the rate at most.
+-- Counts starts under the first name, in 50 slices of the period. A slice counts until its last start is a period old, which costs 2 % of the rate at most.
 -- The kinds of a shared lane may have different periods, so older starts stay in the slices of the longest one.
 CREATE OR REPLACE FUNCTION {schema}.count_starts(names text[], lane text, rate {schema}.rate, jobs int, since timestamptz, at timestamptz)
 RETURNS void
@@ -93,12 +96,13 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_count_starts$
 #variable_conflict use_variable
 DECLARE
-  state  CONSTANT record := starts_of(names, lane);
+  state  CONSTANT record := starts_of(names[:1], lane);
+  debt   CONSTANT double precision := debt_of(CASE WHEN names[2] IS NULL THEN state ELSE starts_of(names, lane) END, rate, since, at);
   period CONSTANT interval := make_interval(secs => rate.period);
   memory CONSTANT double precision := greatest(state.memory, rate.period);
 BEGIN
   INSERT INTO lane AS s (kind, lane, debt, memory, times, starts, next_start)
-    SELECT CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END, lane, debt_of(state, rate, since, at) + jobs, memory,
+    SELECT CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END, lane, debt + jobs, memory,
       array_agg(c.last ORDER BY c.last DESC), array_agg(c.jobs ORDER BY c.last DESC),
       -- Whole minutes, so that most updates touch no index.
       date_bin('1 min', at + make_interval(secs => memory + 60), 'epoch')

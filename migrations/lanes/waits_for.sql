@@ -93,6 +93,10 @@ BEGIN
   SELECT * INTO state FROM kind_state s WHERE s.kind = job.kind;
   names := coalesce(state.names, ARRAY[job.kind]);
   SELECT * INTO rule FROM limits_of(names, '');
+  -- As in hold_kind.
+  IF rule.in_all IS NOT NULL AND state.unmarked THEN
+    rule.in_all := rule.in_all - (SELECT count(*) FROM live r WHERE r.state = 2 AND r.kind = ANY (names) AND r.lane IS NULL);
+  END IF;
   kind := room_under_names(names, rule, at, at);
   IF state.paused_at IS NOT NULL THEN
     reason := 'paused kind';

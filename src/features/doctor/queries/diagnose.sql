@@ -64,7 +64,7 @@ SELECT now() AS at,
       CROSS JOIN LATERAL (SELECT coalesce((SELECT n.names FROM {schema}.kind_state n WHERE n.kind = k.kind), ARRAY[k.kind])) n (names)
       CROSS JOIN LATERAL (
         SELECT l.in_all, l.per_lane FROM {schema}.limits l WHERE l.kind = ANY (n.names) AND l.lane = ''
-        ORDER BY l.declared, array_position(n.names, l.kind) LIMIT 1) c
+        ORDER BY l.declared, CASE WHEN NOT l.declared THEN l.changed_at END DESC, array_position(n.names, l.kind) LIMIT 1) c
       WHERE c.in_all = 0 OR c.per_lane = 0 AND EXISTS (
         SELECT FROM (
           SELECT w.lane FROM {schema}.live w WHERE w.state = -1 AND w.kind = k.kind

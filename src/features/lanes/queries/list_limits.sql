@@ -1,3 +1,8 @@
--- list_limits: the limits that count, by kind and lane.
--- Rows: the columns of the table.  Locks: none.  Index: limits_pkey.
-SELECT DISTINCT ON (l.kind, l.lane) l.* FROM {schema}.limits l ORDER BY l.kind, l.lane, l.declared
+-- list_limits: the limits that count, by kind and lane. All names of a kind have those of its ruling_name.
+-- Rows: the columns of the table.  Locks: none.  Index: limits_pkey, kind_state_pkey.
+SELECT DISTINCT ON (n.kind, l.lane) n.kind, l.lane, l.per_lane, l.in_all, l.lane_starts, l.lane_period, l.lane_burst,
+  l.kind_starts, l.kind_period, l.kind_burst, l.ordered, l.stops, l.declared, l.changed_at
+FROM {schema}.limits l
+CROSS JOIN LATERAL (SELECT coalesce((SELECT s.names FROM {schema}.kind_state s WHERE s.kind = l.kind), ARRAY[l.kind]) OFFSET 0) k (names)
+CROSS JOIN LATERAL unnest(k.names) n (kind)
+ORDER BY n.kind, l.lane, l.declared, CASE WHEN NOT l.declared THEN l.changed_at END DESC, array_position(k.names, l.kind)

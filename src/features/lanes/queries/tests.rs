@@ -3,6 +3,7 @@
 
 mod backlog;
 mod floods;
+mod names;
 mod order;
 mod rates;
 mod turns;
@@ -396,4 +397,16 @@ fn a_claim_that_has_too_many_lanes_to_lock_says_that_there_is_more() {
         let reply = db.claim(in_lanes(ME));
         assert!(reply.jobs.len() < 300 && reply.lanes.unwrap().more, "{limits}");
     }
+}
+
+#[test]
+fn a_job_waits_for_a_run_that_was_locked_when_its_kind_got_its_first_limit() {
+    let mut db = Db::new();
+    db.enqueue(vec![job("a")]);
+    assert_eq!(db.claim(claim(ME)).jobs.len(), 1);
+    let mut other = session();
+    other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live FOR UPDATE")).unwrap();
+    db.limit("a", "", Limits::none().in_all(1));
+    let next = db.enqueue(vec![job("a")])[0];
+    assert_eq!((db.start(), db.waits_for(next)), (vec![], Some(WaitsFor::FullKind)));
 }

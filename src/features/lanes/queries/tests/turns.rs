@@ -279,25 +279,6 @@ fn former_names_share_the_limits_and_the_order_of_their_kind() {
 }
 
 #[test]
-fn a_job_that_runs_under_a_former_name_counts_even_if_it_began_before_that_was_declared() {
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().per_lane(1));
-    for kind in ["b", "a"] {
-        db.enqueue(vec![NewJob { lane: Some("x".into()), ..job(kind) }]);
-        let run = db.claim(of_both()).jobs[0].id;
-        if kind == "a" {
-            db.ended(run, JournalEvent::Completed, 0.0);
-        }
-    }
-    db.run(
-        "INSERT INTO {schema}.kind_state (kind, names) VALUES ('a', '{a,b}'), ('b', '{a,b}')
-         ON CONFLICT (kind) DO UPDATE SET names = excluded.names",
-    );
-    let next = db.enqueue(vec![in_lane("x")])[0];
-    assert_eq!((ids(&db.claim(of_both())), db.waits_for(next)), (vec![], Some(WaitsFor::FullLane)));
-}
-
-#[test]
 fn a_job_that_an_older_worker_has_chosen_and_not_claimed_keeps_its_turn() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().ordered());

@@ -1,0 +1,88 @@
+//! Former names, while they come and go.
+
+use super::*;
+
+const JOIN: &str = "INSERT INTO {schema}.kind_state (kind, names) VALUES ('a', '{a,b}'), ('b', '{a,b}')
+    ON CONFLICT (kind) DO UPDATE SET names = excluded.names";
+const SPLIT: &str = "UPDATE {schema}.kind_state SET names = NULL";
+
+impl Db {
+    /// Adds jobs to one lane, and returns how many of any name start then.
+    fn starts_after(&mut self, kind: &'static str, jobs: usize) -> usize {
+        self.enqueue(vec![NewJob { lane: Some("x".into()), ..job(kind) }; jobs]);
+        (0..3).map(|_| self.claim(of_both()).jobs.len()).sum()
+    }
+}
+
+fn with_rates_of_4(test: impl Fn(Db)) {
+    for rate in [Limits::rate_in_all, Limits::rate_per_lane] {
+        let mut db = Db::new();
+        for kind in ["a", "b"] {
+            db.limit(kind, "", rate(Limits::none(), 4, 3_600 * SECOND).burst(4));
+        }
+        test(db);
+    }
+}
+
+#[test]
+fn a_rate_counts_the_starts_of_all_names_from_before_they_were_joined() {
+    with_rates_of_4(|mut db| {
+        assert_eq!([db.starts_after("b", 2), db.starts_after("a", 1)], [2, 1]);
+        db.run(JOIN);
+        assert_eq!(db.starts_after("b", 4), 1);
+    });
+}
+
+#[test]
+fn a_name_keeps_its_starts_when_it_is_withdrawn() {
+    with_rates_of_4(|mut db| {
+        db.run(JOIN);
+        assert_eq!(db.starts_after("b", 3), 3);
+        db.run(SPLIT);
+        assert_eq!(db.starts_after("b", 4), 1);
+    });
+}
+
+#[test]
+fn the_limits_that_were_set_last_count_under_all_names() {
+    for (first, last, lane) in [("a", "b", ""), ("b", "a", ""), ("a", "b", "x")] {
+        let mut db = Db::new();
+        db.run(JOIN);
+        for (name, most, starts) in [(first, 1, 1), (last, 0, 0), (first, 1, 1)] {
+            db.limit(name, lane, Limits::none().per_lane(most));
+            let listed: Vec<_> = db.ask(ListLimits).into_iter().map(|it| (it.kind, it.limits.per_lane)).collect();
+            assert_eq!(listed, [("a".to_owned(), Some(most)), ("b".to_owned(), Some(most))]);
+            assert_eq!(db.starts_after("a", 1), starts, "{name} {lane}");
+            db.run("DELETE FROM {schema}.live WHERE state = 2");
+        }
+        assert!(db.ask(ResetLimits { kind: first.to_owned(), lane: lane.to_owned() }));
+        assert!(db.ask(ListLimits).is_empty());
+    }
+}
+
+#[test]
+fn limits_that_are_set_again_under_another_name_free_a_blocked_lane() {
+    let mut db = Db::new();
+    db.run(JOIN);
+    db.limit("a", "", Limits::none().per_lane(1));
+    db.limit("b", "", Limits::none().per_lane(0));
+    assert_eq!(db.starts_after("a", 1), 0);
+    db.limit("a", "", Limits::none().per_lane(1));
+    assert_eq!(db.start().len(), 1);
+}
+
+#[test]
+fn a_job_that_runs_under_a_former_name_counts_even_if_it_began_before_that_was_declared() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(1));
+    for kind in ["b", "a"] {
+        db.enqueue(vec![NewJob { lane: Some("x".into()), ..job(kind) }]);
+        let run = db.claim(of_both()).jobs[0].id;
+        if kind == "a" {
+            db.ended(run, JournalEvent::Completed, 0.0);
+        }
+    }
+    db.run(JOIN);
+    let next = db.enqueue(vec![in_lane("x")])[0];
+    assert_eq!((ids(&db.claim(of_both())), db.waits_for(next)), (vec![], Some(WaitsFor::FullLane)));
+}
