@@ -71,9 +71,12 @@ BEGIN
     IF OLD.names IS DISTINCT FROM NEW.names THEN
       PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))), note_rules(coalesce(NEW.kind, OLD.kind), '');
     END IF;
-  ELSIF to_jsonb(OLD) - of_kind IS DISTINCT FROM to_jsonb(NEW) - of_kind
-      -- They may now count instead of those of another name.
-      OR NOT NEW.declared AND cardinality(names_of(NEW.kind)) > 1 THEN
+  ELSIF NOT NEW.declared AND cardinality(names_of(NEW.kind)) > 1 AND (OLD.kind, OLD.lane) = (NEW.kind, NEW.lane) THEN
+    -- They now count instead of those of another name, even if the change was made by hand.
+    UPDATE limits l SET changed_at = now()
+    WHERE l.kind = NEW.kind AND l.lane = NEW.lane AND NOT l.declared AND l.changed_at = OLD.changed_at AND l.changed_at < now();
+    PERFORM note_rules(NEW.kind, NEW.lane);
+  ELSIF to_jsonb(OLD) - of_kind IS DISTINCT FROM to_jsonb(NEW) - of_kind THEN
     PERFORM note_rules(r.kind, r.lane) FROM (SELECT OLD.kind, OLD.lane UNION SELECT NEW.kind, NEW.lane) r (kind, lane);
   END IF;
   RETURN NULL;

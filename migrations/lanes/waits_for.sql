@@ -94,7 +94,7 @@ BEGIN
   names := coalesce(state.names, ARRAY[job.kind]);
   SELECT * INTO rule FROM limits_of(names, '');
   -- As in hold_kind.
-  IF rule.in_all IS NOT NULL AND state.unmarked THEN
+  IF rule.in_all IS NOT NULL AND EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.unmarked) THEN
     rule.in_all := rule.in_all - (SELECT count(*) FROM live r WHERE r.state = 2 AND r.kind = ANY (names) AND r.lane IS NULL);
   END IF;
   kind := room_under_names(names, rule, at, at);

@@ -86,3 +86,45 @@ fn a_job_that_runs_under_a_former_name_counts_even_if_it_began_before_that_was_d
     let next = db.enqueue(vec![in_lane("x")])[0];
     assert_eq!((ids(&db.claim(of_both())), db.waits_for(next)), (vec![], Some(WaitsFor::FullLane)));
 }
+
+#[test]
+fn limits_that_are_changed_by_hand_count_as_the_latest() {
+    for name in ["a", "b"] {
+        let mut db = Db::new();
+        db.run(JOIN);
+        db.limit("a", "", Limits::none().in_all(5));
+        db.limit("b", "", Limits::none().in_all(4));
+        for (most, name) in [(3, "b"), (0, name)] {
+            db.run(&format!("UPDATE {{schema}}.limits SET in_all = {most} WHERE kind = '{name}'"));
+        }
+        assert_eq!(db.starts_after("a", 1), 0, "{name}");
+    }
+}
+
+#[test]
+fn a_name_keeps_the_decisions_of_an_operator_when_it_is_withdrawn() {
+    let mut db = Db::new();
+    db.run(JOIN);
+    db.limit("b", "", Limits::none().in_all(0));
+    db.limit("a", "", Limits::none().ordered().on_dead(OnDead::Stop));
+    db.enqueue(vec![NewJob { lane: Some("x".into()), ..job("b") }]);
+    let run = db.claim(of_both()).jobs[0].id;
+    db.ended(run, JournalEvent::Dead, 0.0);
+    assert!(db.ask(ResumeLane { kind: "a".into(), lane: "x".into() }));
+    db.run(SPLIT);
+    assert_eq!(db.starts_after("b", 2), 1);
+}
+
+#[test]
+fn a_job_waits_for_a_run_that_was_locked_when_its_name_became_a_former_one() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().in_all(1));
+    db.enqueue(vec![job("b")]);
+    assert_eq!(db.claim(claim(ME)).jobs.len(), 1);
+    db.run("UPDATE {schema}.kind_state SET unmarked = NULL");
+    let mut other = session();
+    other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live FOR UPDATE")).unwrap();
+    db.run(JOIN);
+    let next = db.enqueue(vec![job("a")])[0];
+    assert_eq!((db.start(), db.waits_for(next)), (vec![], Some(WaitsFor::FullKind)));
+}
