@@ -268,4 +268,11 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "workers": [{"kinds": [0], "slots": 1}],
             "actions": [{"Enqueue": {"count": 300, "delay": 400, "lanes": 2, "start_within": 1, "via": "Bulk"}}, "Idle", "Idle"]}"#,
     ),
+    (
+        "the suspects of a batch that has panicked run one after another",
+        r#"{"workers": [{"kinds": [0], "share": {"Batches": [20, 300]}, "slots": 4}],
+            "actions": [{"Pause": 0}, {"Enqueue": {"count": 1, "program": ["Panic"]}},
+                {"Enqueue": {"count": 3, "lanes": 3, "program": ["Gate"], "via": "Bulk"}}, {"Resume": 0}, "Rest",
+                "OpenGate", "Rest", "Rest"]}"#,
+    ),
 ];

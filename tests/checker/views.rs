@@ -37,6 +37,7 @@ pub(super) struct JobRow {
     pub(super) finished: Option<Time>,
     pub(super) runs: u32,
     pub(super) failures: u32,
+    pub(super) is_suspect: bool,
     pub(super) worker: Option<usize>,
     pub(super) cancel_requested: bool,
     pub(super) dedup_key: Option<String>,
@@ -94,8 +95,9 @@ const CLAIM: &str = "
 const JOBS: &str = "
     SELECT id, kind, lane, payload ->> 'origin', status, created_at, visible_at, finished_at, run_count,
            split_part(claimed_by, ':', 1), cancel_requested_at IS NOT NULL, dedup_key, coalesce(note, ''), parent,
-           CASE WHEN $1 THEN children END, failure_count
-    FROM venturi.jobs
+           CASE WHEN $1 THEN children END, failure_count,
+           CASE WHEN run_count > 0 AND finished_at IS NULL THEN (SELECT l.losses > 1 FROM venturi.live l WHERE l.id = j.id) END IS TRUE
+    FROM venturi.jobs j
     WHERE kind ~ '^0*[0-9]$' AND ($1 OR status <> 'completed' AND (status <> 'cancelled' OR run_count > 0)
       OR parent IS NOT NULL AND payload ->> 'program' ILIKE '%children%')
     ORDER BY id";
@@ -249,6 +251,7 @@ fn job_row(row: &Row) -> Outcomes<JobRow> {
         parent: row.get(13),
         children: row.get(14),
         failures: row.get::<_, i32>(15).try_into()?,
+        is_suspect: row.get(16),
     })
 }
 

@@ -58,8 +58,8 @@ impl<'a> Obstacles<'a> {
         policy.caps(&job.lane).iter().map(reasons).collect()
     }
 
-    /// A worker that has a slot for this kind.
-    pub(super) fn free_worker(&self, kind: Kind) -> Option<usize> {
+    /// A worker that has a slot for this kind. It runs only one suspect at a time.
+    pub(super) fn free_worker(&self, kind: Kind, for_suspect: bool) -> Option<usize> {
         let slots = |counts: &dyn Fn(usize, Kind) -> bool| {
             let jobs = self.claimed.iter().filter(|job| job.worker.is_some_and(|it| counts(it, job.kind)));
             self.history.slots(jobs.map(|job| (job.id, job.runs)))
@@ -73,6 +73,7 @@ impl<'a> Obstacles<'a> {
             !worker.gone
                 && worker.spec.kinds.contains(&kind)
                 && worker.spec.fits(first, others)
+                && !(for_suspect && self.claimed.iter().any(|job| job.is_suspect && job.worker == Some(number)))
                 && (!worker.spec.shares_slots || shared < self.history.setup.shared_slots)
         })
     }

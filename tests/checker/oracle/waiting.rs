@@ -9,10 +9,14 @@ use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE, cooldowns, waits};
 
 pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[Said], debts: &mut Vec<Debt>) {
     let obstacles = Obstacles::new(history, snapshot);
-    for kind in 0..KINDS.len() {
-        let Some(worker) = obstacles.free_worker(kind) else { continue };
+    for (kind, is_suspect) in (0..KINDS.len()).flat_map(|kind| [(kind, false), (kind, true)]) {
+        let Some(worker) = obstacles.free_worker(kind, is_suspect) else { continue };
         let may_start = |job: &&JobRow| obstacles.of(job).iter().flatten().all(|(_, holds)| *holds == Holds::Briefly);
-        for job in snapshot.with(Status::Pending).filter(|job| job.kind == kind).filter(may_start) {
+        for job in snapshot
+            .with(Status::Pending)
+            .filter(|job| (job.kind, job.is_suspect) == (kind, is_suspect))
+            .filter(may_start)
+        {
             let what =
                 format!("it may start in lane {:?} of kind {kind}, and worker {worker} has a free slot", job.lane);
             // One cooldown may follow another, so the patience for the start begins after each.
