@@ -35,6 +35,7 @@ frozen! {
     21: schema_21 = "schema_21/api.rs",
     22: schema_22 = "schema_22/api.rs",
     23: schema_23 = "schema_23/api.rs",
+    24: schema_24 = "schema_24/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

@@ -1,0 +1,2 @@
+//! Written by `scripts/freeze-release d8927522`. Never edit it.
+
