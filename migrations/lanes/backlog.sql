@@ -34,14 +34,14 @@ AS $venturi_may_go_on$
     AND claim.floor <= (backlog.place - 1) % 3 AND claim.want <= least(claim.room[(backlog.place + 2) / 3], 100)
 $venturi_may_go_on$;
 
--- Like take_vacated, but it leaves out the lanes that still have one of these turns in the round. They wait for no room.
+-- Like take_vacated, but it leaves out the lanes of the last claim that are still in the round. They wait for no room.
 -- In a backlog of short jobs, most that have ended are those of the last claim. If the kind has got names since, a sweep follows.
-CREATE OR REPLACE FUNCTION {schema}.take_vacated_beside(turns tid[], kinds text[], lanes text[]) RETURNS {schema}.held_lane[]
+CREATE OR REPLACE FUNCTION {schema}.take_vacated_beside(backlog {schema}.lane_backlog, kinds text[], lanes text[]) RETURNS {schema}.held_lane[]
 LANGUAGE plpgsql VOLATILE
 AS $venturi_take_vacated_beside$
 DECLARE
   of_kind  CONSTANT text COLLATE "C" := kinds[1];
-  is_held  boolean := turns IS NOT NULL AND of_kind = ALL (kinds) AND cardinality(lanes) <= 100;
+  is_held  boolean := backlog.served_at IS NOT NULL AND of_kind = ALL (kinds) AND cardinality(lanes) <= 100;
   vacated  text;
   in_round text[];
 BEGIN
@@ -50,7 +50,10 @@ BEGIN
   END LOOP;
   IF is_held THEN
     in_round := ARRAY(
-      SELECT t.lane FROM turn t WHERE t.ctid = ANY (turns) AND t.kind || '' = of_kind AND num_nulls(t.due) = 0 AND (t.lane < '/' OR t.lane >= '0'));
+      SELECT t.lane FROM turn t
+      WHERE t.kind = of_kind AND t.priority = (backlog.place - 1) % 3 AND NOT t.lane ^@ '/'
+        AND t.due BETWEEN to_timestamp(backlog.served_at - 0.0001) AND to_timestamp(backlog.served_at)
+      ORDER BY t.due);
     IF lanes <@ in_round THEN
       RETURN '{}';
     END IF;
@@ -60,8 +63,22 @@ BEGIN
 END
 $venturi_take_vacated_beside$;
 
+-- The oldest ready jobs of a locked lane, and at least two if it has them. Most turns have the list, which saves a search for each job.
+-- The first list is short, because any claim without the shortcut drops it.
+CREATE OR REPLACE FUNCTION {schema}.jobs_of_turn(
+  of_kind text, of_priority smallint, of_lane text, since timestamptz, job_ids bigint[], job_ages timestamptz[])
+RETURNS TABLE (ids bigint[], ages timestamptz[])
+LANGUAGE sql STABLE
+AS $venturi_jobs_of_turn$
+  SELECT coalesce(array_agg(j.id), job_ids), coalesce(array_agg(j.created_at), job_ages) FROM (
+    SELECT j.id, j.created_at FROM live j
+    WHERE job_ids[2] IS NULL AND j.state = -1 AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
+      AND (j.created_at, j.id) >= (since, job_ids[1])
+    ORDER BY j.created_at, j.id LIMIT CASE WHEN job_ages IS NULL THEN 2 ELSE 12 END) j
+$venturi_jobs_of_turn$;
+
 -- Locks the oldest job of each of the next lanes, and moves their turns. It knows no limit but `per_lane` of the kind.
--- If any of these lanes needs more care, it changes nothing, and `tids` is NULL.
+-- If any of these lanes needs more care, it changes nothing, and `tids` is NULL. After a race or under a lowered limit, it has fewer jobs.
 --   vacated   lanes that the caller has locked. It also changes nothing if one of them waits for room
 CREATE OR REPLACE FUNCTION {schema}.serve_round(
   claim {schema}.claim_request, INOUT backlog {schema}.lane_backlog, vacated {schema}.held_lane[], jobs int, at timestamptz, OUT tids tid[])
@@ -70,78 +87,61 @@ AS $venturi_serve_round$
 DECLARE
   of_kind     CONSTANT text COLLATE "C" := claim.kinds[(backlog.place + 2) / 3];
   of_priority CONSTANT smallint := (backlog.place - 1) % 3;
-  first_turn  CONSTANT timestamptz := to_timestamp(backlog.first_turn) - interval '1 us';
   surveyed_at CONSTANT timestamptz := to_timestamp(backlog.surveyed_at);
   most        int;
-  has_own     boolean;
   turns       tid[];
-  served      tid[];
-  taken       tid[];
-  runs        int[];
-  first_runs  timestamptz[];
-  next_ages   timestamptz[];
+  locked      tid[];
+  served      text[] COLLATE "C";
   last_turn   timestamptz;
 BEGIN
-  -- A turn that has seen newer limits has another tid.
-  SELECT l.per_lane, EXISTS (SELECT FROM limits o WHERE o.kind = of_kind AND o.lane > ''), ARRAY(
-      SELECT t.ctid
-      FROM (SELECT t.ctid, t.lane FROM turn t
-            WHERE t.kind = of_kind AND t.priority = of_priority AND t.due BETWEEN first_turn AND surveyed_at ORDER BY t.due OFFSET 0) t
-      WHERE lock_lane(of_kind, NULL, t.lane) LIMIT jobs)
-  INTO most, has_own, turns
-  FROM (SELECT) one LEFT JOIN limits_of(ARRAY[of_kind], '') l ON true
-  WHERE l.ordered IS NOT TRUE AND coalesce(l.in_all, l.lane_starts, l.kind_starts) IS NULL
-    AND NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = of_kind AND (num_nonnulls(s.paused_at, s.names) > 0 OR s.cools_until > at OR s.needs > 1));
-  IF cardinality(turns) IS DISTINCT FROM jobs OR vacated <> '{}' AND changes_that_matter(vacated) <> '{}' THEN
+  IF vacated <> '{}' AND changes_that_matter(vacated) <> '{}' THEN
+    RETURN;
+  END IF;
+  SELECT l.per_lane, r.* INTO most, turns, locked, last_turn
+  FROM (SELECT) one LEFT JOIN limits_of(ARRAY[of_kind], '') l ON true, LATERAL (
+    SELECT array_agg(t.ctid), array_agg(j.ctid), max(t.due)
+    FROM (
+      SELECT * FROM (
+        SELECT t.ctid, t.xmax, t.lane, t.due, t.since, t.checked_at, t.job_ids[1] AS id FROM turn t
+        WHERE t.kind = of_kind AND t.priority = of_priority AND t.due BETWEEN to_timestamp(backlog.first_turn - 0.000001) AND surveyed_at
+        ORDER BY t.due OFFSET 0) t
+      WHERE lock_lane(of_kind, NULL, t.lane) LIMIT jobs) t
+    CROSS JOIN LATERAL (
+      SELECT j.ctid FROM live j
+      WHERE j.id = t.id AND ((j.state, j.kind, j.priority, j.lane, j.created_at) = (-1, of_kind, of_priority, t.lane, t.since)) IS TRUE
+        AND j.id <> ALL (claim.skip) AND j.losses < 2
+      FOR NO KEY UPDATE SKIP LOCKED) j
+    WHERE l.ordered IS NOT TRUE AND coalesce(l.in_all, l.lane_starts, l.kind_starts) IS NULL
+      -- A lane that was checked after the survey may have turns for other priorities. So may one after the clock was set back.
+      AND t.checked_at < surveyed_at AND NOT t.lane ^@ '/'
+      -- If another claim has just moved the turn, a lock on its job would keep that worker from settling it.
+      AND t.xmax = 0
+      AND (NOT EXISTS (SELECT FROM limits o WHERE o.kind = of_kind AND o.lane > '') OR ruling_name(ARRAY[of_kind], t.lane) IS NULL)
+      AND (NOT EXISTS (SELECT FROM cooling_lanes(ARRAY[of_kind], at)) OR cooldown_of(ARRAY[of_kind], t.lane, at) IS NULL)) r
+  WHERE NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = of_kind AND (num_nonnulls(s.paused_at, s.names) > 0 OR s.cools_until > at OR s.needs > 1));
+  IF cardinality(turns) IS DISTINCT FROM jobs THEN
     RETURN;
   END IF;
 
-  -- Each lane has its oldest job, the age of the next one, and its running jobs.
-  SELECT array_agg(t.ctid), array_agg(j.tids[1]), array_agg(cardinality(t.claims)), array_agg(t.claims[1]), array_agg(j.ages[2]), max(t.due)
-  INTO served, taken, runs, first_runs, next_ages, last_turn
-  FROM (
-    SELECT t.ctid, t.lane, t.since, t.next_by, t.due, CASE WHEN most IS NOT NULL THEN r.claims END AS claims
-    FROM turn t, runs_in_own_lane(of_kind, t.lane, t.running_since) r
-    -- A lane that was checked after the survey may have turns for other priorities. So may one after the clock was set back.
-    WHERE t.ctid = ANY (turns) AND greatest(t.checked_at) < surveyed_at AND (t.lane < '/' OR t.lane >= '0')
-      AND (NOT has_own OR ruling_name(ARRAY[t.kind], t.lane) IS NULL)
-      AND (NOT EXISTS (SELECT FROM cooling_lanes(ARRAY[of_kind], at)) OR cooldown_of(ARRAY[t.kind], t.lane, at) IS NULL)
-    OFFSET 0) t
-  CROSS JOIN LATERAL (
-    SELECT array_agg(j.ctid) AS tids, array_agg(j.created_at) AS ages FROM (
-      -- A scan checks all entries of its range on an index page, even under a LIMIT. So the first range is short.
-      (SELECT j.ctid, j.created_at FROM live j
-       WHERE j.state = -1 AND j.kind = of_kind AND j.priority = of_priority AND j.lane = t.lane
-         AND j.created_at BETWEEN t.since AND coalesce(t.next_by, 'infinity')
-       ORDER BY j.created_at, j.id LIMIT 2)
-      UNION ALL
-      (SELECT j.ctid, j.created_at FROM live j
-       WHERE j.state = -1 AND j.kind = of_kind AND j.priority = of_priority AND j.lane = t.lane AND j.created_at > t.next_by
-       ORDER BY j.created_at, j.id LIMIT 2)
-      LIMIT 2) j) j
-  WHERE j.ages[1] = t.since;
-  IF cardinality(taken) IS DISTINCT FROM jobs OR most <= ANY (runs) THEN
-    RETURN;
-  END IF;
-
-  -- The next gap between two jobs is seldom four times as long as the last one.
+  -- A turn that has seen newer limits has another tid. A lane that is full has a miss, and leaves the round.
   WITH moved AS (
-    UPDATE turn t SET checked_at = at, misses = 0, rules_hash = NULL, (since, next_by, running_since, due) = (
-      SELECT next_ages[s.nth], CASE WHEN t.since > 'epoch' AND next_ages[s.nth] < at THEN t.since + 5 * (next_ages[s.nth] - t.since) END,
-        CASE WHEN most IS NULL THEN t.running_since ELSE least(first_runs[s.nth], at) END,
-        CASE WHEN next_ages[s.nth] IS NOT NULL AND (most IS NULL OR runs[s.nth] + 1 < most)
+    UPDATE turn t SET checked_at = at, rules_hash = NULL, (misses, since, job_ids, job_ages, next_by, running_since, due) = (
+      SELECT ((cardinality(n.claims) >= most) IS TRUE)::int, CASE WHEN cardinality(n.claims) >= most THEN t.since ELSE n.ages[2] END,
+        n.ids[2:], n.ages[2:], n.ages[cardinality(n.ages)], CASE WHEN most IS NULL THEN t.running_since ELSE least(n.claims[1], at) END,
+        CASE WHEN n.ids[2] IS NOT NULL AND (most IS NULL OR cardinality(n.claims) + 1 < most)
              THEN at - interval '1 us' * (jobs - array_position(turns, t.ctid)) END
-      FROM (SELECT array_position(served, t.ctid) OFFSET 0) s (nth))
-    WHERE t.ctid = ANY (served) AND jobs = (
-      SELECT count(*) FROM (
-        SELECT FROM live j WHERE j.ctid = ANY (taken) AND j.state + 0 = -1 AND j.id <> ALL (claim.skip) AND j.losses < 2
-        FOR NO KEY UPDATE SKIP LOCKED) j)
-    RETURNING t.ctid)
-  SELECT array_agg(m.ctid) INTO turns FROM moved m;
-  IF turns IS NOT NULL THEN
-    tids    := taken;
-    backlog := (backlog.place, backlog.limited, backlog.surveyed_at, date_part('epoch', last_turn), turns);
+      FROM (
+        SELECT j.*, CASE WHEN most IS NOT NULL THEN r.claims END AS claims
+        FROM jobs_of_turn(of_kind, of_priority, t.lane, t.since, t.job_ids, t.job_ages) j, runs_in_own_lane(of_kind, t.lane, t.running_since) r
+        OFFSET 0) n)
+    WHERE t.ctid = ANY (turns)
+    RETURNING t.lane, t.misses)
+  SELECT ARRAY(SELECT m.lane FROM moved m WHERE m.misses = 0) INTO served;
+  IF cardinality(served) < jobs THEN
+    locked := ARRAY(SELECT j.ctid FROM live j WHERE j.ctid = ANY (locked) AND j.lane = ANY (served));
   END IF;
+  tids    := locked;
+  backlog := (backlog.place, backlog.limited, backlog.surveyed_at, date_part('epoch', last_turn), date_part('epoch', at));
 END
 $venturi_serve_round$;
 

@@ -265,27 +265,27 @@ $venturi_serve_lanes$;
 
 -- Claims jobs for a worker. The first row has what choose_by_turns returns, and each other one has a job.
 --   leases     seconds, one for each kind
---   start      `reached` of the last claim: its cursor, and after a slash perhaps its backlog
+--   start      `reached` of the last claim: its cursor, and after two slashes perhaps its backlog. Schema 24 had another type after one
 --   bounded    begin to read there
+--   recalls    a suspect has ended in this worker
 --   vacated_*  the kinds and lanes of jobs that this statement has ended without a change.
 -- The function writes the claims itself, because the snapshot of its caller may be too old for a job. Jobs without a lane get an empty
 -- one, which counts them while they run.
-CREATE OR REPLACE FUNCTION {schema}.claim_jobs(
-  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[])
-RETURNS TABLE (more boolean, busy boolean, free_in double precision, limited boolean, served boolean, wakes text[], took double precision,
-               reached text, id bigint, run_count int, kind text, priority smallint, created_at timestamptz, visible_at timestamptz,
-               claimed_at timestamptz, too_late boolean, failure_count int, carry json, trace text, lane text, parent bigint,
-               suspect boolean, payload json)
+CREATE OR REPLACE FUNCTION {schema}.claim_by_turns(
+  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, recalls boolean,
+  vacated_kinds text[], vacated_lanes text[])
+RETURNS SETOF {schema}.claim_row
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_claim_jobs$
+AS $venturi_claim_by_turns$
 #variable_conflict use_variable
 DECLARE
-  backlog CONSTANT lane_backlog := nullif(split_part(start, '/', 2), '')::lane_backlog;
+  backlog CONSTANT lane_backlog := nullif(split_part(start, '/', 3), '')::lane_backlog;
   vacated CONSTANT held_lane[] :=
-    CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated_beside(backlog.turns, vacated_kinds, vacated_lanes) END;
+    CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated_beside(backlog, vacated_kinds, vacated_lanes) END;
   known   claim_cursor;
   choice  record;
+  seen    claim_row;
   tids    tid[];
   at      timestamptz := clock_timestamp();
 BEGIN
@@ -294,41 +294,41 @@ BEGIN
     tids   := choice.tids;
   END IF;
   IF tids IS NOT NULL THEN
-    more    := false;
-    busy    := false;
-    limited := backlog.limited;
-    served  := true;
-    reached := split_part(start, '/', 1) || '/' || choice.backlog::text;
+    seen.more    := cardinality(tids) < claim.want;
+    seen.busy    := false;
+    seen.limited := backlog.limited;
+    seen.served  := true;
+    seen.reached := split_part(start, '/', 1) || '//' || choice.backlog::text;
   ELSE
     known := split_part(start, '/', 1)::claim_cursor;
     IF NOT bounded THEN
       known := (NULL, NULL, NULL, NULL, known.laneless, known.old_ages, known.old_turns, known.unpaid);
     END IF;
-    choice  := choose_by_turns(claim, vacated, known);
-    tids    := choice.tids;
-    at      := choice.at;
-    more    := choice.more;
-    busy    := choice.busy;
-    free_in := choice.free_in;
-    limited := choice.limited;
-    served  := choice.served;
-    wakes   := choice.wakes;
-    took    := choice.took;
-    reached := choice.reached::text || coalesce('/' || choice.backlog::text, '');
+    choice       := choose_by_turns(claim, vacated, known);
+    tids         := choice.tids;
+    at           := choice.at;
+    seen.more    := choice.more;
+    seen.busy    := choice.busy;
+    seen.free_in := choice.free_in;
+    seen.limited := choice.limited;
+    seen.served  := choice.served;
+    seen.wakes   := choice.wakes;
+    seen.took    := choice.took;
+    seen.reached := choice.reached::text || coalesce('//' || choice.backlog::text, '');
   END IF;
-  RETURN NEXT;
+  RETURN NEXT seen;
   IF tids <> '{}' THEN
     RETURN QUERY
     UPDATE live j SET state = 2, claimed_by = worker, claimed_at = at, lane = coalesce(j.lane, ''),
       claim_expires_at = at + make_interval(secs => leases[array_position(claim.kinds, j.kind)]),
       run_count = least(j.run_count, 2147483646) + 1
     WHERE j.ctid = ANY (tids)
-    RETURNING more, busy, free_in, limited, served, NULL::text[], took, NULL::text, j.id, j.run_count, j.kind, j.priority, j.created_at,
-      j.visible_at, j.claimed_at, (j.start_by < j.claimed_at) IS TRUE, j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1,
-      coalesce(j.payload, (SELECT p.body FROM payload p WHERE p.job_id = j.id));
+    RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at, (j.start_by < j.claimed_at) IS TRUE, j.start_by,
+      j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1, coalesce(j.payload, (SELECT p.body FROM payload p WHERE p.job_id = j.id)),
+      NULL::boolean, NULL::boolean, NULL::double precision, NULL::boolean, NULL::boolean, NULL::text[], NULL::double precision, NULL::text;
   END IF;
 END
-$venturi_claim_jobs$;
+$venturi_claim_by_turns$;
 
 -- The same choice, for a caller that may not claim the jobs. So their lanes are checked again.
 CREATE OR REPLACE FUNCTION {schema}.propose_jobs(claim {schema}.claim_request, start {schema}.claim_cursor)

@@ -1,5 +1,24 @@
--- The functions of versions 10 and 11. Their workers claim through choose_jobs, so limits hold among old and new ones.
+-- The functions of earlier versions. Their workers claim through the same turns, so limits hold among old and new ones.
 
+-- The claim of versions 14 to 24.
+CREATE OR REPLACE FUNCTION {schema}.claim_jobs(
+  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[])
+RETURNS TABLE (more boolean, busy boolean, free_in double precision, limited boolean, served boolean, wakes text[], took double precision,
+               reached text, id bigint, run_count int, kind text, priority smallint, created_at timestamptz, visible_at timestamptz,
+               claimed_at timestamptz, too_late boolean, failure_count int, carry json, trace text, lane text, parent bigint,
+               suspect boolean, payload json)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_claim_jobs$
+BEGIN
+  RETURN QUERY
+  SELECT c.more, c.busy, c.free_in, c.limited, c.served, c.wakes, c.took, c.reached, c.id, c.run_count, c.kind, c.priority, c.created_at,
+    c.visible_at, c.claimed_at, c.too_late, c.failure_count, c.carry, c.trace, c.lane, c.parent, c.suspect, c.payload
+  FROM claim_by_turns(worker, leases, claim, start, bounded, false, vacated_kinds, vacated_lanes) c;
+END
+$venturi_claim_jobs$;
+
+-- The choice of versions 10 and 11.
 -- Returns a row without a tid, and then one for each job that is chosen and locked. `after` and `hints` have no effect.
 CREATE OR REPLACE FUNCTION {schema}.choose_jobs(
   kinds text[], room int[], after text[], floor int, want int, skip bigint[], suspect boolean, hints jsonb)

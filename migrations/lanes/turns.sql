@@ -27,10 +27,10 @@ AS $venturi_lock_lane$
 $venturi_lock_lane$;
 
 CREATE OR REPLACE FUNCTION {schema}.turn_of(of_kind text, of_lane text, of_priority smallint)
-RETURNS TABLE (tid tid, due timestamptz, since timestamptz, running_since timestamptz, misses smallint)
+RETURNS TABLE (tid tid, due timestamptz, since timestamptz, next_by timestamptz, misses smallint)
 LANGUAGE sql STABLE
 AS $venturi_turn_of$
-  SELECT t.ctid, t.due, t.since, t.running_since, t.misses FROM turn t
+  SELECT t.ctid, t.due, t.since, t.next_by, t.misses FROM turn t
   WHERE t.lane = of_lane AND t.kind = of_kind AND t.priority = of_priority ORDER BY t.checked_at DESC LIMIT 1
 $venturi_turn_of$;
 
@@ -102,7 +102,7 @@ BEGIN
 END
 $venturi_take_vacated$;
 
--- Leaves out the changes that can't move a lane which is in the round: jobs behind its oldest one, and more room.
+-- Leaves out the changes that can't move a lane which is in the round: jobs behind those that its turn lists, and more room.
 -- A change of priority 0 may stand for both.
 CREATE OR REPLACE FUNCTION {schema}.changes_that_matter(held {schema}.held_lane[]) RETURNS {schema}.held_lane[]
 LANGUAGE plpgsql VOLATILE
@@ -112,7 +112,8 @@ BEGIN
     SELECT h FROM unnest(held) h
     WHERE h.names IS NOT NULL OR h.lane ^@ '/'
       OR h.since IS NOT NULL AND (
-        SELECT t.due IS NOT NULL AND t.since < h.since AND t.misses = 0 FROM turn_of(h.kind, h.lane, h.priority) t) IS NOT TRUE
+        SELECT t.due IS NOT NULL AND greatest(t.since, t.next_by) < h.since AND t.misses = 0
+        FROM turn_of(h.kind, h.lane, h.priority) t) IS NOT TRUE
       -- If any priority of a lane is in the round, the others don't wait for room.
       OR h.priority = 0 AND (
         SELECT t.due IS NULL FROM unnest('{1,0,2}'::smallint[]) p (priority), turn_of(h.kind, h.lane, p.priority) t
@@ -209,7 +210,7 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_store_turns$
 BEGIN
   WITH next AS MATERIALIZED (
-    SELECT v.tid, v.was_due, v.kind, v.lane, v.priority, j.created_at AS since, least(v.running_since, at) AS running_since, v.rules_hash,
+    SELECT v.tid, v.was_due, v.kind, v.lane, v.priority, j.id, j.created_at AS since, least(v.running_since, at) AS running_since, v.rules_hash,
       CASE WHEN v.ordinality = ANY (missed) THEN least(v.misses + 1, 9) ELSE 0 END AS misses,
       CASE WHEN j.created_at IS NOT NULL AND v.places > cardinality(array_positions(scopes, v.scope)) THEN coalesce(
         CASE WHEN v.starts IS NOT NULL THEN (room_in_rate(v.names, v.lane, v.rate, at, at)).free_at END,
@@ -217,14 +218,14 @@ BEGIN
         CASE WHEN v.ordinality = ANY (missed) THEN retry_at(v.misses, at) ELSE v.due END) END AS due
     FROM unnest(visits) WITH ORDINALITY v
     LEFT JOIN LATERAL (
-      SELECT j.created_at FROM live j
+      SELECT j.id, j.created_at FROM live j
       WHERE j.state = -1 AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane AND j.created_at >= v.since AND j.id <> ALL (ids)
       ORDER BY j.created_at, j.id LIMIT 1) j ON true
     WHERE v.scope IS NOT NULL),
   removed AS (DELETE FROM turn t WHERE t.ctid = ANY (ARRAY(SELECT n.tid FROM next n))),
   added AS (
-    INSERT INTO turn (due, since, running_since, rules_hash, checked_at, priority, misses, kind, lane)
-    SELECT n.due, n.since, n.running_since, n.rules_hash, at, n.priority, n.misses, n.kind, n.lane FROM next n)
+    INSERT INTO turn (due, since, job_ids, running_since, rules_hash, checked_at, priority, misses, kind, lane)
+    SELECT n.due, n.since, ARRAY[n.id], n.running_since, n.rules_hash, at, n.priority, n.misses, n.kind, n.lane FROM next n)
   SELECT bool_or(n.due IS DISTINCT FROM n.was_due), min(n.due) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity')),
     array_agg(n.kind) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity'))
   INTO moved, earliest, wakes FROM next n;

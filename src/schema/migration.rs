@@ -189,6 +189,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0024_repair_bounds_of_turns.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 25,
+        name: "list_next_jobs_in_turns",
+        sql: include_str!("../../migrations/0025_list_next_jobs_in_turns.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.

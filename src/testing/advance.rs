@@ -7,7 +7,7 @@ use std::time::Duration;
 /// `lane_change` comes first, because triggers of the others write to it.
 const TIMES: [(&str, &[&str]); 11] = [
     ("lane_change", &["at", "since"]),
-    ("turn", &["due", "since", "running_since", "checked_at", "next_by"]),
+    ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages"]),
     ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
     ("finished", &["created_at", "visible_at", "finished_at", "claimed_at"]),
     ("journal", &["at", "claimed_at"]),
@@ -25,7 +25,10 @@ pub(super) fn script(schema: &str, time: Duration) -> String {
     // Citus refuses to subtract from a time whose zone it would have to look up.
     let earlier = |time: &str| format!("timezone('UTC', timezone('UTC', {time}) - make_interval(secs => {seconds}))");
     let assign = |column: &&str| match *column {
-        "times" => format!("times = (SELECT array_agg({} ORDER BY t DESC) FROM unnest(times) t)", earlier("t")),
+        "times" | "job_ages" => format!(
+            "{column} = (SELECT array_agg({} ORDER BY nth) FROM unnest({column}) WITH ORDINALITY u (t, nth))",
+            earlier("t")
+        ),
         _ => format!("{column} = {}", earlier(column)),
     };
     let update = |(table, columns): (&str, &[&str])| {

@@ -32,10 +32,6 @@ done AS (
   FROM gone
   RETURNING id, run_count, kind, lane)
 SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
-  -- The latest start of a job that claim_jobs has returned. A job that is newer than this statement counts as urgent.
-  --   $13 reads_deadlines bool
-  CASE WHEN $13::bool AND c.id IS NOT NULL THEN coalesce(
-    (SELECT coalesce(l.start_by, c.claimed_at + interval '1 year') FROM "venturi".live l WHERE l.id = c.id), c.claimed_at) END AS start_by,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()
@@ -45,5 +41,5 @@ FROM (
   SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
     array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes
   FROM done WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') d,
-  "venturi".claim_jobs($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
-                      $11::text, $12::bool, d.kinds, d.lanes) c
+  "venturi".claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
+                          $11::text, $12::bool, $13::bool, d.kinds, d.lanes) c

@@ -13,7 +13,7 @@ const WRITES: [&str; 11] = [
     "store_signal(",
     "wake_jobs(",
     "FOR NO KEY UPDATE OF r",
-    "claim_jobs(",
+    "claim_by_turns(",
     "propose_jobs(",
     "INSERT INTO ",
     "UPDATE \"",

@@ -51,6 +51,8 @@ pub(super) struct Lanes {
     backoff: Duration,
     /// An earlier claim of this search, for another name, has met locks.
     met_locks: bool,
+    /// A suspect has ended since the last claim that could take one.
+    pub(super) recalls: bool,
     /// A rate allows the next start, or locks may be gone.
     retry: Timer,
     /// When to check changes without a free slot, unless a claim comes first.
@@ -71,6 +73,7 @@ impl Lanes {
             spare,
             backoff: RETRY,
             met_locks: false,
+            recalls: false,
             retry,
             check,
         }
@@ -153,8 +156,7 @@ impl Lanes {
             claim.room.push(asked.next_if(|(kind, _)| *kind == name).map_or(0, |(_, room)| room));
         }
         claim.spare = self.spare;
-        let reads_deadlines = cx.rules.kinds.iter().any(|rule| rule.batch.is_some_and(|it| !it.linger.is_zero()));
-        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, reads_deadlines });
+        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, recalls: self.recalls && claim.suspect });
     }
 
     /// A capped kind needs a claim for each of its names. These count as one search, which ends when `asks_next_name` is false.
@@ -168,6 +170,7 @@ impl Lanes {
     ) {
         self.demand.ended(seen.served || seen.more);
         self.vacancies.claimed(cx, &reply.jobs, &seen);
+        self.recalls &= !sent.suspect;
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
             let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());

@@ -64,7 +64,6 @@ impl Look {
             ("{take}", include_str!("parts/take.sql")),
             ("{locked}", &locked),
             ("{is_free}", include_str!("parts/is_free.sql")),
-            ("{start_by}", include_str!("parts/start_by.sql")),
             ("{stale}", include_str!("parts/stale.sql")),
         ];
         parts.iter().fold(template.to_owned(), |sql, (place, part)| with_part(&sql, place, part))
@@ -112,8 +111,8 @@ pub(crate) struct Round {
     pub(crate) cursor: Option<String>,
     /// Begin to read at the cursor. The claim may then miss jobs.
     pub(crate) bounded: bool,
-    /// Read the latest start of each job, which costs a look-up.
-    pub(crate) reads_deadlines: bool,
+    /// A suspect has ended here, so lanes that wait with another one get their turns back.
+    pub(crate) recalls: bool,
 }
 
 /// The first keys that a claim reads: one for each of its kinds and, within it, each priority.
@@ -182,7 +181,7 @@ impl Claim {
             param(self.suspect),
         ];
         if let Some(round) = &self.round {
-            params.extend([param(round.cursor.as_deref()), param(round.bounded), param(round.reads_deadlines)]);
+            params.extend([param(round.cursor.as_deref()), param(round.bounded), param(round.recalls)]);
             return params;
         }
         let (created_at, ids) = self.bounds.as_ref().map_or((&[][..], &[][..]), |it| (&it.created_at, &it.ids));

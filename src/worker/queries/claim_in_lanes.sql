@@ -1,12 +1,11 @@
 -- claim_in_lanes: take up to `want` ready jobs, where some kinds have lanes or limits. migrations/lanes/claim.sql does it.
---   $7 spare int  $11 start text  $12 bounded bool   as in claim_request and claim_jobs
+--   $7 spare int  $11 start text  $12 bounded bool  $13 recalls bool   as in claim_request and claim_by_turns
 --   $1 worker text  $2 leases float8[]  $3 kinds text[]  $4 room int[]  $5 floor int  $6 want int  $8 look_back float8
 --   $9 skip bigint[]  $10 suspect bool   as claim.sql
--- Rows: those of claim_jobs, with `stale` as in claim.sql.
+-- Rows: those of claim_by_turns, with `stale` as in claim.sql.
 -- Locks: as choose_by_turns. It waits for other claims of a kind that has a limit or a rate in all.
--- Index: turn_due, turn_pkey, lane_change_pkey, live_lanes, live_ready, live_begun, live_shared, finished_stops, and the keys of limits.
+-- Index: turn_due, turn_pkey, lane_change_pkey, live_pkey, live_lanes, live_ready, live_begun, live_shared, finished_stops, and the keys of limits.
 SELECT c.*,
-  {start_by},
   {stale}
-FROM {schema}.claim_jobs($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
-                         $11::text, $12::bool, NULL, NULL) c
+FROM {schema}.claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
+                             $11::text, $12::bool, $13::bool, NULL, NULL) c

@@ -7,11 +7,10 @@
 WITH
 {settled}
 SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
-  {start_by},
   {stale}
 FROM (
   SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
     array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes
   FROM done WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') d,
-  {schema}.claim_jobs($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
-                      $11::text, $12::bool, d.kinds, d.lanes) c
+  {schema}.claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
+                          $11::text, $12::bool, $13::bool, d.kinds, d.lanes) c

@@ -53,6 +53,25 @@ impl Generator {
         Action::Repeat(1, actions)
     }
 
+    /// In a backlog, turns list their next jobs. Then jobs come and go in the middle of these lists, and the limit changes.
+    pub(super) fn changes_in_long_lanes(&mut self) -> Action {
+        let (kind, lanes, program) = (self.kind(), self.pick(&[3, 20]), vec![Op::Work(self.pick(&[0, 3]))]);
+        let bulk = Batch { kind, count: 7 * lanes, lanes, via: Some(Via::Bulk), program, ..Batch::default() };
+        let delay = if self.uses(F::Delays, 100) { self.pick(&[100, 300]) } else { 0 };
+        let middle = Batch { count: lanes, delay, ..bulk.clone() };
+        let mut actions = Vec::from([bulk.clone(), middle, bulk].map(Action::Enqueue));
+        for _ in 0..3 {
+            let caps = Caps { per_lane: Some(self.pick(&[1, 2, 9])), ..Caps::default() };
+            let cancel = Action::One(Verb::Cancel, Some(Status::Pending), self.below(10 * lanes));
+            actions.push(Action::Wait(self.pick(&[10, 60])));
+            actions.extend(self.uses(F::Cancels, 70).then_some(cancel));
+            actions.extend(self.uses(F::RowLocks, 30).then_some(Action::LockRows(7, 50)));
+            actions.extend(self.uses(F::LimitChanges, 50).then_some(Action::Limit(kind, None, Some(caps))));
+        }
+        actions.push(Action::Rest);
+        Action::Repeat(1, actions)
+    }
+
     /// Some bursts end before their bound, and some after it.
     pub(super) fn burst_of_edits(&mut self) -> Action {
         let (via, merging) =

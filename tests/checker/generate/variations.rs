@@ -43,6 +43,9 @@ impl Generator {
         if self.on.contains(&F::Delays) && self.uses(F::Restarts, 70) {
             workload.actions.insert(self.below(workload.actions.len()), self.downtime());
         }
+        if self.on.contains(&F::Lanes) && self.uses(F::Bulk, 40) {
+            workload.actions.insert(self.below(workload.actions.len()), self.changes_in_long_lanes());
+        }
     }
 
     fn vary_keys_and_cool_down(&mut self, action: &mut Action) {

@@ -15,12 +15,12 @@ fn with_backlog() -> (Db, String) {
 impl Db {
     /// How many of two jobs the next claim gets after this change, if it comes in time. It changes nothing.
     fn goes_on(&mut self, cursor: &str, change: &str, vacated: &str) -> i32 {
-        let backlog = cursor.split_once('/').unwrap().1;
+        let backlog = cursor.split_once("//").unwrap().1;
         self.run(&format!("BEGIN; SET LOCAL search_path = pg_catalog, {{schema}}; {change}"));
         let jobs = self.value(&format!(
             "SELECT coalesce(cardinality(tids), 0)
              FROM (SELECT array_agg('a'::text), array_agg(v.lane) FROM ({vacated}) v) v (kinds, lanes),
-               LATERAL (SELECT take_vacated_beside(('{backlog}'::lane_backlog).turns, v.kinds, v.lanes)) h (held),
+               LATERAL (SELECT take_vacated_beside('{backlog}', v.kinds, v.lanes)) h (held),
                serve_round(('{{a}}', '{{2}}', 0, 2, 0, '{{}}', false), '{backlog}', h.held, 2, clock_timestamp())"
         ));
         self.run("ROLLBACK");
@@ -124,4 +124,90 @@ fn a_backlog_keeps_its_round_and_a_late_claim_sees_other_work() {
     let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..job("a") }]);
     thread::sleep(SECOND / 40);
     assert_eq!(ids(&claim(&mut db, 1)), urgent);
+}
+
+/// The waiting jobs of a lane whose turn lists the first of them. Four others run.
+fn with_list() -> (Db, Vec<i64>) {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(100));
+    let mut all: Vec<_> = (0..30).flat_map(|_| db.enqueue(vec![in_lane("x")])).collect();
+    for job in all.drain(..4) {
+        assert_eq!(ids(&db.claim(Claim { want: 1, ..in_lanes(ME) })), [job]);
+    }
+    assert_eq!(db.value::<Vec<i64>>("SELECT job_ids[:6] FROM {schema}.turn"), all[..6]);
+    (db, all)
+}
+
+impl Db {
+    fn one_by_one(&mut self) -> Vec<i64> {
+        (0..32).flat_map(|_| ids(&self.claim(Claim { want: 1, ..in_lanes(ME) }))).collect()
+    }
+
+    /// Makes claims that see no change, as in the time between two surveys.
+    fn without_changes<T>(&mut self, claims: impl FnOnce(&mut Self) -> T) -> T {
+        let rows: String = self.value("SELECT json_agg(c)::text FROM {schema}.lane_change c");
+        self.run("DELETE FROM {schema}.lane_change");
+        let result = claims(self);
+        for row in serde_json::from_str::<Vec<serde_json::Map<_, _>>>(&rows).unwrap() {
+            let columns = row.keys().cloned().collect::<Vec<_>>().join(", ");
+            let values = row.values().map(|it| it.to_string().replace('"', "'")).collect::<Vec<_>>().join(", ");
+            self.run(&format!("INSERT INTO {{schema}}.lane_change ({columns}) VALUES ({values})"));
+        }
+        result
+    }
+}
+
+#[test]
+fn a_job_that_commits_between_the_listed_ones_gets_its_place_or_follows_when_its_change_is_seen() {
+    for unaware_claims in [0, 8] {
+        let (mut db, mut all) = with_list();
+        let age: String = db.value(&format!("SELECT created_at::text FROM {{schema}}.live WHERE id = {}", all[2]));
+        let late = db.enqueue(vec![in_lane("x")])[0];
+        db.run(&format!("UPDATE {{schema}}.live SET created_at = '{age}' WHERE id = {late}"));
+        let mut order: Vec<_> = db.without_changes(|db| {
+            (0..unaware_claims).flat_map(|_| ids(&db.claim(Claim { want: 1, ..in_lanes(ME) }))).collect()
+        });
+        order.extend(db.one_by_one());
+        all.insert(unaware_claims.max(3), late);
+        assert_eq!(order, all);
+    }
+}
+
+#[test]
+fn a_listed_job_that_has_left_its_lane_is_not_started_and_hides_no_other() {
+    let moves = ["state = 1, visible_at = 'infinity'", "lane = 'y'", "kind = 'z'", "priority = 2"];
+    let updates = moves.map(|to| format!("UPDATE {{schema}}.live SET {to}"));
+    for change in updates.iter().map(String::as_str).chain(["DELETE FROM {schema}.live"]) {
+        let (mut db, mut all) = with_list();
+        db.run(&format!("{change} WHERE id = {}", all.remove(2)));
+        assert_eq!(db.without_changes(Db::one_by_one), all, "{change}");
+    }
+}
+
+#[test]
+fn a_lane_that_a_lowered_limit_fills_keeps_its_job_and_the_others_of_its_claim_start() {
+    let (mut db, all) = with_list();
+    let others = db.enqueue(vec![in_lane("y"); 2]);
+    db.lanes(2);
+    db.limit("a", "", Limits::none().per_lane(5));
+    db.run("DELETE FROM {schema}.lane_change");
+    assert_eq!(ids(&db.claim(Claim { want: 2, ..in_lanes(ME) })), others[1..]);
+    assert!(db.start().is_empty());
+    db.run(&format!("DELETE FROM {{schema}}.live WHERE id = {}", all[0]));
+    assert_eq!(numbers(&db.start()), all[1..2]);
+}
+
+#[test]
+fn an_older_worker_claims_again_with_its_cursor_and_the_turns_from_before_the_migration() {
+    let (mut db, all) = with_list();
+    db.run("UPDATE {schema}.turn SET job_ids = NULL, job_ages = NULL");
+    let mut cursor = r#"({},,,,,,,)/(2,t,1,1,"{""(0,1)""}")"#.to_owned();
+    for job in all {
+        let rows = db.rows(&format!(
+            "SELECT reached, id FROM {{schema}}.claim_jobs(
+               'old', '{{9}}', ('{{a}}', '{{1}}', 0, 1, 0, '{{}}', true), '{cursor}', true, NULL, NULL)"
+        ));
+        cursor = rows[0].get(0);
+        assert_eq!(rows[1].get::<_, i64>(1), job);
+    }
 }
