@@ -410,3 +410,14 @@ fn a_job_waits_for_a_run_that_was_locked_when_its_kind_got_its_first_limit() {
     let next = db.enqueue(vec![job("a")])[0];
     assert_eq!((db.start(), db.waits_for(next)), (vec![], Some(WaitsFor::FullKind)));
 }
+
+#[test]
+fn the_list_of_lanes_counts_delayed_jobs_that_are_due_although_no_worker_runs() {
+    let mut db = Db::new();
+    let all = db.enqueue(vec![in_lane("x"), in_lane("x"), in_lane("x"), job("a")]);
+    for (id, due) in all[1..].iter().zip(["infinity", "epoch", "epoch"]) {
+        db.run(&format!("UPDATE {{schema}}.live SET state = 1, visible_at = '{due}' WHERE id = {id}"));
+    }
+    let lanes: Vec<_> = db.ask(ListLanes).into_iter().map(|it| (it.lane, it.ready)).collect();
+    assert_eq!(lanes, [("x".to_owned(), 2)]);
+}
