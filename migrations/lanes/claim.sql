@@ -289,7 +289,10 @@ DECLARE
   tids    tid[];
   at      timestamptz := clock_timestamp();
 BEGIN
-  IF bounded AND may_go_on(claim, backlog, at) THEN
+  IF recalls AND recall_suspects(claim.kinds, at) THEN
+    -- These turns are now behind the cursor.
+    bounded := false;
+  ELSIF bounded AND may_go_on(claim, backlog, at) THEN
     choice := serve_round(claim, backlog, vacated, claim.want, at);
     tids   := choice.tids;
   END IF;

@@ -180,21 +180,9 @@ BEGIN
            THEN t.oldest ELSE '-infinity' END END) o
     -- A job may be due before its transaction commits. The search grows with the wait for a retry, because all these jobs may be locked.
     CROSS JOIN LATERAL overdue_in_lane(
-      t.names, t.lane, CASE WHEN r.ordered THEN b.running_since - interval '10 s' END, at, 1000 << 2 * coalesce(t.misses, 0)) d);
+      t.names, t.lane, CASE WHEN r.ordered THEN b.running_since - interval '10 s' END, at, 1000 << 2 * least(coalesce(t.misses, 0), 9)) d);
 END
 $venturi_visit_lanes$;
-
--- When to try a lane again whose jobs could not be taken. The end of a row lock is no change, so nothing else would bring it back.
--- The wait grows to a second. The times are rounded, so that one claim tries many lanes.
-CREATE OR REPLACE FUNCTION {schema}.retry_at(misses int, at timestamptz) RETURNS timestamptz
-LANGUAGE plpgsql STABLE
-AS $venturi_retry_at$
-DECLARE
-  wait CONSTANT interval := interval '4 ms' * 4 ^ least(misses, 4);
-BEGIN
-  RETURN CASE WHEN misses = 0 THEN at ELSE date_bin(wait, at + wait, 'epoch') END;
-END
-$venturi_retry_at$;
 
 -- Stores the next turns of the visited lanes. Those that were served go to the end of the round.
 --   ids, scopes, served   for each job that starts: its id, the scope of its lane and its visit. The last job comes first
@@ -211,7 +199,7 @@ AS $venturi_store_turns$
 BEGIN
   WITH next AS MATERIALIZED (
     SELECT v.tid, v.was_due, v.kind, v.lane, v.priority, j.id, j.created_at AS since, least(v.running_since, at) AS running_since, v.rules_hash,
-      CASE WHEN v.ordinality = ANY (missed) THEN least(v.misses + 1, 9) ELSE 0 END AS misses,
+      CASE WHEN v.ordinality = ANY (missed) THEN least(v.misses + 1, 32767) ELSE 0 END AS misses,
       CASE WHEN j.created_at IS NOT NULL AND v.places > cardinality(array_positions(scopes, v.scope)) THEN coalesce(
         CASE WHEN v.starts IS NOT NULL THEN (room_in_rate(v.names, v.lane, v.rate, at, at)).free_at END,
         at - interval '1 us' * array_position(served, v.ordinality::int),

@@ -209,6 +209,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/changes.sql"),
     include_str!("../../migrations/lanes/floods.sql"),
     include_str!("../../migrations/lanes/turns.sql"),
+    include_str!("../../migrations/lanes/misses.sql"),
     include_str!("../../migrations/lanes/queues.sql"),
     include_str!("../../migrations/lanes/choice.sql"),
     include_str!("../../migrations/lanes/backlog.sql"),

@@ -66,6 +66,24 @@ pub(crate) fn the_place_of_a_killed_worker_comes_back_with_its_lease(front: &dyn
     stage.place.wait_status(lost, "completed");
 }
 
+pub(crate) fn an_urgent_suspect_in_a_lane_is_the_next_suspect(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.queue().set_limits("plain", Some("x"), Limits::none().per_lane(0)).expect("it makes sense");
+    let first = stage.enqueue(job("first").waiting("end"));
+    stage.enqueue(job("later"));
+    stage.enqueue(job("urgent").in_lane("x"));
+    stage.place.run("UPDATE live SET losses = 2, priority = CASE lane WHEN 'x' THEN 0 ELSE 1 END");
+    stage.work(&WorkerSpec { priority_ratio: Some(None), ..WorkerSpec::without_polls() });
+    stage.place.wait_status(first, "claimed");
+    stage.queue().reset_limits("plain", Some("x")).expect("an answer");
+    eventually("its lane has backed off", || {
+        (stage.place.number("SELECT count(*) FROM turn WHERE misses > 4") > 0).then_some(())
+    });
+    stage.open("end");
+    stage.place.wait_all_finished();
+    assert_eq!(stage.order(), ["first", "urgent", "later"]);
+}
+
 pub(crate) fn reserved_slots_are_free_for_their_kind(front: &dyn Front) {
     let stage = Stage::new(front);
     let spec = WorkerSpec { reserved: Some((Kind::Other, 1)), ..WorkerSpec::without_polls() };

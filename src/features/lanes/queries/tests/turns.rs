@@ -443,3 +443,21 @@ fn a_first_limit_counts_the_jobs_that_started_before_its_commit_although_they_ar
     other.batch_execute("COMMIT").unwrap();
     assert!(db.start().is_empty() && db.start().is_empty());
 }
+
+#[test]
+fn the_next_suspect_is_that_of_the_lane_which_was_passed_most_often() {
+    let mut db = Db::new();
+    let all = db.enqueue(vec![in_lane("many"), in_lane("many"), in_lane("one")]);
+    db.run("UPDATE {schema}.live SET losses = 2");
+    let pass = |db: &mut Db| assert!(db.claim(Claim { suspect: false, ..in_lanes(ME) }).jobs.is_empty());
+    pass(&mut db);
+    db.run("UPDATE {schema}.turn SET misses = CASE lane WHEN 'one' THEN 30 ELSE 20 END");
+    pass(&mut db);
+    let soon: String = db.value("SELECT (now() + interval '0.9 s')::text");
+    let later: String = db.value("SELECT (now() + interval '1 s')::text");
+    db.run(&format!(
+        "UPDATE {{schema}}.turn SET due = CASE lane WHEN 'one' THEN timestamptz '{soon}' ELSE '{later}' END"
+    ));
+    let round = Some(Round { recalls: true, bounded: true, cursor: first_cursor() });
+    assert_eq!(ids(&db.claim(Claim { round, suspect: true, ..in_lanes(ME) })), all[2..]);
+}
