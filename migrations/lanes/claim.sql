@@ -131,8 +131,8 @@ AS $venturi_choose_by_turns$
 DECLARE
   before  CONSTANT txid_snapshot := txid_current_snapshot();
   settles CONSTANT boolean := txid_current_if_assigned() IS NOT NULL;
-  began   CONSTANT timestamptz := clock_timestamp();
-  survey  record := survey_queues(claim, reached, began);
+  began   timestamptz;
+  survey  record;
   changed record;
   round   record;
   opened  record;
@@ -140,7 +140,12 @@ DECLARE
   queue   claim_queue;
   visits  lane_visit[];
 BEGIN
-  took := date_part('epoch', clock_timestamp() - began);
+  IF claim.suspect THEN
+    reached := recall_passed_lanes(reached, claim);
+  END IF;
+  began  := clock_timestamp();
+  survey := survey_queues(claim, reached, began);
+  took   := date_part('epoch', clock_timestamp() - began);
   IF reached.changes IS NOT NULL OR took > 0.0002 + 0.00005 * cardinality(claim.kinds) THEN
     reached := advance_cursor(reached, cardinality(survey.room), survey.queues, before, began);
   ELSE
@@ -253,7 +258,7 @@ BEGIN
   END IF;
   -- The visits with locks come first.
   IF (visits[1]).scope IS NOT NULL THEN
-    stored := store_turns(visits, ids, scopes, served, offered.missed, at);
+    stored := store_turns(visits, ids, scopes, served, offered.missed, NOT claim.suspect, at);
     moved  := stored.moved;
     wakes  := stored.wakes;
     IF reached.turns IS NOT NULL AND stored.earliest IS NOT NULL THEN
@@ -267,13 +272,11 @@ $venturi_serve_lanes$;
 --   leases     seconds, one for each kind
 --   start      `reached` of the last claim: its cursor, and after two slashes perhaps its backlog. Schema 24 had another type after one
 --   bounded    begin to read there
---   recalls    a suspect has ended in this worker
 --   vacated_*  the kinds and lanes of jobs that this statement has ended without a change.
 -- The function writes the claims itself, because the snapshot of its caller may be too old for a job. Jobs without a lane get an empty
 -- one, which counts them while they run.
 CREATE OR REPLACE FUNCTION {schema}.claim_by_turns(
-  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, recalls boolean,
-  vacated_kinds text[], vacated_lanes text[])
+  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[])
 RETURNS SETOF {schema}.claim_row
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -289,10 +292,7 @@ DECLARE
   tids    tid[];
   at      timestamptz := clock_timestamp();
 BEGIN
-  IF recalls AND recall_suspects(claim.kinds, at) THEN
-    -- These turns are now behind the cursor.
-    bounded := false;
-  ELSIF bounded AND may_go_on(claim, backlog, at) THEN
+  IF bounded AND may_go_on(claim, backlog, at) THEN
     choice := serve_round(claim, backlog, vacated, claim.want, at);
     tids   := choice.tids;
   END IF;

@@ -12,20 +12,25 @@ BEGIN
 END
 $venturi_retry_at$;
 
--- In each queue, moves a lane that waits with a suspect to the front of the round: the one that was passed most often.
--- Otherwise a less urgent suspect would start while that lane backs off, again and again. Returns true if it has moved any.
-CREATE OR REPLACE FUNCTION {schema}.recall_suspects(kinds text[], at timestamptz) RETURNS boolean
+-- A claim that may take a suspect gives the first lanes their places back that others have passed, and lets its cursor begin there.
+-- Otherwise a less urgent suspect would start while these lanes back off, again and again. It recalls several, because some may be locked.
+CREATE OR REPLACE FUNCTION {schema}.recall_passed_lanes(INOUT reached {schema}.claim_cursor, claim {schema}.claim_request)
 LANGUAGE plpgsql VOLATILE
-AS $venturi_recall_suspects$
+AS $venturi_recall_passed_lanes$
+DECLARE
+  passed record;
 BEGIN
-  UPDATE turn t SET due = least(greatest(t.since, 'epoch'), t.checked_at) WHERE t.ctid = ANY (ARRAY(
-    SELECT t.ctid FROM unnest(kinds) k (kind), unnest('{0,1,2}'::smallint[]) p (priority), LATERAL (
-      SELECT t.ctid, t.lane FROM (
-        SELECT t.ctid, t.lane, t.misses, t.since, t.job_ids[1] AS id FROM turn t
-        WHERE t.kind = k.kind AND t.priority = p.priority AND t.due BETWEEN at AND at + interval '1024 ms' ORDER BY t.due LIMIT 500) t
-      WHERE t.misses > 0 AND (SELECT j.losses > 1 FROM live j WHERE j.id = t.id)
-      ORDER BY t.misses DESC, t.since LIMIT 1) t
-    WHERE lock_lane(k.kind, names_of(k.kind), t.lane)));
-  RETURN FOUND;
+  FOR passed IN
+    SELECT 3 * k.nth::int - 2 + t.priority AS place, t.* FROM unnest(claim.kinds) WITH ORDINALITY k (kind, nth), LATERAL (
+      SELECT t.ctid AS tid, t.kind, t.lane, t.priority, t.passed_at FROM turn t
+      WHERE t.kind = k.kind AND t.priority >= claim.floor AND t.passed_at IS NOT NULL ORDER BY t.priority, t.passed_at LIMIT 4) t
+    WHERE claim.room[k.nth] > 0
+  LOOP
+    CONTINUE WHEN NOT lock_lane(passed.kind, names_of(passed.kind), passed.lane);
+    UPDATE turn t SET due = t.passed_at, passed_at = NULL WHERE t.ctid = passed.tid;
+    IF reached.turns[passed.place] >= date_part('epoch', passed.passed_at) THEN
+      reached.turns[passed.place] := date_part('epoch', passed.passed_at);
+    END IF;
+  END LOOP;
 END
-$venturi_recall_suspects$;
+$venturi_recall_passed_lanes$;

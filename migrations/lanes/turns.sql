@@ -124,14 +124,14 @@ $venturi_changes_that_matter$;
 -- The turns of locked lanes, for all priorities and for all kinds that share them, with their changes.
 CREATE OR REPLACE FUNCTION {schema}.turns_of_lanes(held {schema}.held_lane[])
 RETURNS TABLE (kind text, names text[], lane text, priority smallint, tid tid, was_due timestamptz, changed_at timestamptz,
-               since timestamptz, running_since timestamptz, misses smallint, rules_hash bigint)
+               since timestamptz, running_since timestamptz, misses smallint, rules_hash bigint, passed_at timestamptz)
 LANGUAGE sql STABLE
 AS $venturi_turns_of_lanes$
   SELECT l.kind, CASE WHEN l.lane ^@ '/' OR l.is_renamed THEN names_of(l.kind) ELSE ARRAY[l.kind] END, l.lane, p.priority, t.tid, t.due,
     -- A flood or a long transaction delivers old changes. But the lane has not waited since before its last check.
     CASE WHEN l.at < t.checked_at THEN t.checked_at ELSE l.at END,
     CASE WHEN t.tid IS NULL THEN '-infinity' ELSE least(t.since, p.since) END, coalesce(t.running_since, '-infinity'),
-    CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END, t.rules_hash
+    CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END, t.rules_hash, t.passed_at
   FROM (
     SELECT h.name AS kind, h.lane, min(h.at) AS at, bool_or(h.names IS NOT NULL) AS is_renamed,
       min(h.since) FILTER (WHERE h.priority = 0 AND h.kind = h.name) AS high,
@@ -155,7 +155,7 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_visit_lanes$
 BEGIN
   RETURN ARRAY(
-    SELECT (lane_key(t.names[1], t.lane), t.was_due, least(coalesce(t.was_due, t.changed_at), at), t.since,
+    SELECT (lane_key(t.names[1], t.lane), t.was_due, least(coalesce(t.passed_at, t.was_due, t.changed_at), at), t.since,
       CASE WHEN c.claims IS NULL THEN b.running_since ELSE least(c.claims[1], d.first_due, at) END,
       -- Behind an overdue job, the lane offers none. So it is tried again, as if that job were locked. Its removal stores no change.
       -- Those that became due later don't count, because a stream of them would never end.
@@ -180,26 +180,28 @@ BEGIN
            THEN t.oldest ELSE '-infinity' END END) o
     -- A job may be due before its transaction commits. The search grows with the wait for a retry, because all these jobs may be locked.
     CROSS JOIN LATERAL overdue_in_lane(
-      t.names, t.lane, CASE WHEN r.ordered THEN b.running_since - interval '10 s' END, at, 1000 << 2 * least(coalesce(t.misses, 0), 9)) d);
+      t.names, t.lane, CASE WHEN r.ordered THEN b.running_since - interval '10 s' END, at, 1000 << 2 * coalesce(t.misses, 0)) d);
 END
 $venturi_visit_lanes$;
 
 -- Stores the next turns of the visited lanes. Those that were served go to the end of the round.
 --   ids, scopes, served   for each job that starts: its id, the scope of its lane and its visit. The last job comes first
 --   missed                the visits that had room, and offered no job
+--   passes                the claim could take no suspect, so these lanes keep their places for one that can
 -- Returns
 --   moved     some turn has another place now
 --   earliest  the first turn of the lanes that have joined the round
 --   wakes     their kinds
 CREATE OR REPLACE FUNCTION {schema}.store_turns(
-  visits {schema}.lane_visit[], ids bigint[], scopes bigint[], served int[], missed int[], at timestamptz,
+  visits {schema}.lane_visit[], ids bigint[], scopes bigint[], served int[], missed int[], passes boolean, at timestamptz,
   OUT moved boolean, OUT earliest timestamptz, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_store_turns$
 BEGIN
   WITH next AS MATERIALIZED (
     SELECT v.tid, v.was_due, v.kind, v.lane, v.priority, j.id, j.created_at AS since, least(v.running_since, at) AS running_since, v.rules_hash,
-      CASE WHEN v.ordinality = ANY (missed) THEN least(v.misses + 1, 32767) ELSE 0 END AS misses,
+      CASE WHEN v.ordinality = ANY (missed) THEN least(v.misses + 1, 9) ELSE 0 END AS misses,
+      CASE WHEN passes AND v.ordinality = ANY (missed) THEN v.due END AS passed_at,
       CASE WHEN j.created_at IS NOT NULL AND v.places > cardinality(array_positions(scopes, v.scope)) THEN coalesce(
         CASE WHEN v.starts IS NOT NULL THEN (room_in_rate(v.names, v.lane, v.rate, at, at)).free_at END,
         at - interval '1 us' * array_position(served, v.ordinality::int),
@@ -212,8 +214,10 @@ BEGIN
     WHERE v.scope IS NOT NULL),
   removed AS (DELETE FROM turn t WHERE t.ctid = ANY (ARRAY(SELECT n.tid FROM next n))),
   added AS (
-    INSERT INTO turn (due, since, job_ids, running_since, rules_hash, checked_at, priority, misses, kind, lane)
-    SELECT n.due, n.since, ARRAY[n.id], n.running_since, n.rules_hash, at, n.priority, n.misses, n.kind, n.lane FROM next n)
+    INSERT INTO turn (due, since, job_ids, running_since, rules_hash, checked_at, priority, misses, kind, lane, passed_at)
+    SELECT n.due, n.since, ARRAY[n.id], n.running_since, n.rules_hash, at, n.priority, n.misses, n.kind, n.lane,
+      CASE WHEN n.due IS NOT NULL THEN n.passed_at END
+    FROM next n)
   SELECT bool_or(n.due IS DISTINCT FROM n.was_due), min(n.due) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity')),
     array_agg(n.kind) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity'))
   INTO moved, earliest, wakes FROM next n;

@@ -62,8 +62,6 @@ pub(crate) enum Notice {
     HandlerStopped(Stopped),
     /// The server has stored this result. The run still has its slot.
     Stored(Box<RunResult>),
-    /// The run of a suspect is gone, so another one may start.
-    SuspectEnded,
     /// A result was discarded. With the index of its kind, if that is known.
     LateResult(RunId, Option<usize>),
     LeftClaimed(RunId, Option<usize>, LeftReason),

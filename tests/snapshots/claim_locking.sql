@@ -7,7 +7,7 @@
 --                       rows, and then with claim_locking.
 --   stale bool          the lease of another worker has run out, so stale.sql will find something
 --   looked_for float8   seconds until the rows were found and locked
---   has_lanes bool      some of the kinds have limits or ready jobs in lanes, which this claim leaves alone
+--   has_lanes bool      NULL beside a job. A row without one says if some of the kinds have limits or ready jobs in lanes
 --   suspect bool        this job is one
 --   too_late bool       this job should have started earlier, so it must not start any more
 -- This reads candidates of all kinds, and then locks the first ones. claim_locking locks them as it reads, so it passes any number
@@ -15,6 +15,11 @@
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.
 -- Index: live_ready (one probe per kind), then TIDs; live_lease (one probe); payload_pkey for large payloads only; kind_state_pkey.
 WITH
+-- Jobs in lanes or with limits may be more urgent. So a claim takes nothing when it finds the first ones.
+--   $12 finds_lanes bool
+lanes AS MATERIALIZED (
+  SELECT $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+                        OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS found),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)
@@ -62,35 +67,34 @@ candidates AS MATERIALIZED (
       LIMIT least(k.room, $6::int + $7::int + $11::int) FOR NO KEY UPDATE OF r SKIP LOCKED) h
     LIMIT least(k.room, $6::int + $7::int + $11::int)) c
   ORDER BY c.priority, c.created_at, c.id
-  LIMIT $6::int + $7::int OFFSET $11::int)
--- Claims as many candidates as the worker wants, and of the suspects one at most.
---   $1 worker text          unique for each start of a worker
---   $2 leases float8[]      seconds, one per kind
---   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
---   $12 finds_lanes bool    answer `has_lanes`
--- Traps:
---   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
---   A ctid is only used inside the statement that read it.
---   The start is clock_timestamp(), because a lease must not begin before a wait for a table lock has ended.
---   It takes least(), because a count that was written by hand must not fail the whole claim.
-UPDATE "venturi".live j SET
-  state            = 2,
-  claimed_by       = $1::text,
-  claimed_at       = clock_timestamp(),
-  claim_expires_at = clock_timestamp() + make_interval(secs => ($2::float8[])[array_position($3::text[], j.kind)]),
-  run_count        = least(j.run_count, 2147483646) + 1
-WHERE j.ctid = ANY (ARRAY(
-    SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)))
-RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
-  j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, j.start_by,
-  j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
-  coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
-  (SELECT count(*) FROM candidates) AS looked,
-  (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
-  $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
-                 OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS has_lanes,
-  (SELECT EXISTS (
-    SELECT 1 FROM "venturi".live s
-    WHERE s.state = 2 AND s.claim_expires_at < now()
-      AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
-      AND s.claimed_by <> $1::text)) AS stale
+  LIMIT CASE WHEN (TABLE lanes) THEN 0 ELSE $6::int + $7::int END OFFSET $11::int),
+taken AS (
+  -- Claims as many candidates as the worker wants, and of the suspects one at most.
+  --   $1 worker text          unique for each start of a worker
+  --   $2 leases float8[]      seconds, one per kind
+  --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
+  -- Traps:
+  --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
+  --   A ctid is only used inside the statement that read it.
+  --   The start is clock_timestamp(), because a lease must not begin before a wait for a table lock has ended.
+  --   It takes least(), because a count that was written by hand must not fail the whole claim.
+  UPDATE "venturi".live j SET
+    state            = 2,
+    claimed_by       = $1::text,
+    claimed_at       = clock_timestamp(),
+    claim_expires_at = clock_timestamp() + make_interval(secs => ($2::float8[])[array_position($3::text[], j.kind)]),
+    run_count        = least(j.run_count, 2147483646) + 1
+  WHERE j.ctid = ANY (ARRAY(
+      SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)))
+  RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
+    j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, j.start_by,
+    j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
+    coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
+    (SELECT count(*) FROM candidates) AS looked,
+    (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
+    (SELECT EXISTS (
+      SELECT 1 FROM "venturi".live s
+      WHERE s.state = 2 AND s.claim_expires_at < now()
+        AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
+        AND s.claimed_by <> $1::text)) AS stale)
+SELECT t.*, nullif(l.found, false) AS has_lanes FROM lanes l LEFT JOIN taken t ON true WHERE l.found OR t.id IS NOT NULL

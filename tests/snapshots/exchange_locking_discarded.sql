@@ -1,7 +1,7 @@
 -- exchange_locking_discarded: a variant of this:
 -- exchange: settle runs that all completed, and claim, in one statement, which needs no BEGIN and no COMMIT around it.
 -- The parameters are those of the claim, and behind them those of the settlement without the worker, which both have.
--- Rows: the first has ids and runs as settle_completed; the others are those of claim.
+-- Rows: the first has ids and runs as settle_completed, and has_lanes; the others are those of claim.
 -- Locks: as settle_completed and claim; never waits.  Index: as these.
 WITH
 -- Deletes the jobs that a worker has completed, with payloads and journals, because the worker keeps none.
@@ -23,6 +23,11 @@ bodies AS (
   DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT d.id FROM done d WHERE d.apart))),
 entries AS (
   DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT d.id FROM done d))),
+-- Jobs in lanes or with limits may be more urgent. So a claim takes nothing when it finds the first ones.
+--   $12 finds_lanes bool
+lanes AS MATERIALIZED (
+  SELECT $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+                        OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS found),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)
@@ -70,13 +75,12 @@ candidates AS MATERIALIZED (
       LIMIT least(k.room, $6::int + $7::int + $11::int) FOR NO KEY UPDATE OF r SKIP LOCKED) h
     LIMIT least(k.room, $6::int + $7::int + $11::int)) c
   ORDER BY c.priority, c.created_at, c.id
-  LIMIT $6::int + $7::int OFFSET $11::int),
+  LIMIT CASE WHEN (TABLE lanes) THEN 0 ELSE $6::int + $7::int END OFFSET $11::int),
 taken AS (
   -- Claims as many candidates as the worker wants, and of the suspects one at most.
   --   $1 worker text          unique for each start of a worker
   --   $2 leases float8[]      seconds, one per kind
   --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
-  --   $12 finds_lanes bool    answer `has_lanes`
   -- Traps:
   --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
   --   A ctid is only used inside the statement that read it.
@@ -96,15 +100,13 @@ taken AS (
     coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
     (SELECT count(*) FROM candidates) AS looked,
     (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
-    $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
-                   OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS has_lanes,
     (SELECT EXISTS (
       SELECT 1 FROM "venturi".live s
       WHERE s.state = 2 AND s.claim_expires_at < now()
         AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
         AND s.claimed_by <> $1::text)) AS stale)
-SELECT d.ids, d.runs, t.*
+SELECT d.ids, d.runs, t.*, (TABLE lanes) AS has_lanes
 FROM (SELECT array_agg(id) AS ids, array_agg(run_count) AS runs FROM done) d
 LEFT JOIN taken t ON false
 UNION ALL
-SELECT NULL, NULL, t.* FROM taken t
+SELECT NULL, NULL, t.*, NULL FROM taken t

@@ -66,6 +66,16 @@ pub(crate) fn the_place_of_a_killed_worker_comes_back_with_its_lease(front: &dyn
     stage.place.wait_status(lost, "completed");
 }
 
+pub(crate) fn a_new_worker_starts_an_urgent_job_in_a_lane_first(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.enqueue(job("plain"));
+    stage.enqueue(job("urgent").in_lane("x"));
+    stage.place.run("UPDATE live SET priority = 0 WHERE lane = 'x'");
+    stage.work(&WorkerSpec { priority_ratio: Some(None), ..WorkerSpec::serial() });
+    stage.place.wait_all_finished();
+    assert_eq!(stage.order(), ["urgent", "plain"]);
+}
+
 pub(crate) fn an_urgent_suspect_in_a_lane_is_the_next_suspect(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.queue().set_limits("plain", Some("x"), Limits::none().per_lane(0)).expect("it makes sense");

@@ -747,6 +747,7 @@ macro_rules! bodies {
                 under_a_rate_the_next_job_starts_although_none_has_ended,
                 a_deployment_adds_a_limit_while_old_workers_run_and_restart,
                 reserved_slots_are_free_for_their_kind,
+                a_new_worker_starts_an_urgent_job_in_a_lane_first,
                 an_urgent_suspect_in_a_lane_is_the_next_suspect,
             ]
             resilience: [

@@ -51,8 +51,6 @@ pub(super) struct Lanes {
     backoff: Duration,
     /// An earlier claim of this search, for another name, has met locks.
     met_locks: bool,
-    /// A suspect has ended since the last claim that could take one.
-    pub(super) recalls: bool,
     /// A rate allows the next start, or locks may be gone.
     retry: Timer,
     /// When to check changes without a free slot, unless a claim comes first.
@@ -73,7 +71,6 @@ impl Lanes {
             spare,
             backoff: RETRY,
             met_locks: false,
-            recalls: false,
             retry,
             check,
         }
@@ -156,7 +153,7 @@ impl Lanes {
             claim.room.push(asked.next_if(|(kind, _)| *kind == name).map_or(0, |(_, room)| room));
         }
         claim.spare = self.spare;
-        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, recalls: self.recalls && claim.suspect });
+        claim.round = Some(Round { cursor: self.cursor.clone(), bounded });
     }
 
     /// A capped kind needs a claim for each of its names. These count as one search, which ends when `asks_next_name` is false.
@@ -170,7 +167,6 @@ impl Lanes {
     ) {
         self.demand.ended(seen.served || seen.more);
         self.vacancies.claimed(cx, &reply.jobs, &seen);
-        self.recalls &= !sent.suspect;
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
             let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());

@@ -172,7 +172,6 @@ impl Claimer {
         self.lanes.iter_mut().for_each(|lanes| lanes.vacancies.on_notice(cx, notice));
         match notice {
             Notice::Claimable => self.wake(),
-            Notice::SuspectEnded => self.lanes.iter_mut().for_each(|lanes| lanes.recalls = true),
             Notice::Rescan => {
                 self.start.search_fully();
                 self.lanes.iter_mut().for_each(Lanes::search_fully);

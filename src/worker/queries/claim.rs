@@ -41,7 +41,7 @@ const ALLOWED: &str =
 
 impl Look {
     pub(super) fn params(self) -> usize {
-        if self == Self::InLanes { 13 } else { 15 }
+        if self == Self::InLanes { 12 } else { 15 }
     }
 
     /// Puts the parts of this look into a template.
@@ -100,7 +100,7 @@ pub(crate) struct Claim {
     pub(crate) passes_busy: bool,
     /// Go through lanes.
     pub(crate) round: Option<Round>,
-    /// Find out if claims have to go through lanes.
+    /// Find out if claims have to go through lanes. If so, take nothing.
     pub(crate) finds_lanes: bool,
 }
 
@@ -111,8 +111,6 @@ pub(crate) struct Round {
     pub(crate) cursor: Option<String>,
     /// Begin to read at the cursor. The claim may then miss jobs.
     pub(crate) bounded: bool,
-    /// A suspect has ended here, so lanes that wait with another one get their turns back.
-    pub(crate) recalls: bool,
 }
 
 /// The first keys that a claim reads: one for each of its kinds and, within it, each priority.
@@ -181,7 +179,7 @@ impl Claim {
             param(self.suspect),
         ];
         if let Some(round) = &self.round {
-            params.extend([param(round.cursor.as_deref()), param(round.bounded), param(round.recalls)]);
+            params.extend([param(round.cursor.as_deref()), param(round.bounded)]);
             return params;
         }
         let (created_at, ids) = self.bounds.as_ref().map_or((&[][..], &[][..]), |it| (&it.created_at, &it.ids));
@@ -209,7 +207,7 @@ pub(crate) struct ClaimReply {
     pub(crate) stale: bool,
     /// How many seconds the server needed to find the rows. `None` when nothing was claimed.
     pub(crate) looked_for: Option<f64>,
-    /// The answer to `finds_lanes`. `false` when nothing was claimed.
+    /// The answer to `finds_lanes`.
     pub(crate) has_lanes: bool,
     /// Only a claim through lanes has this.
     pub(crate) lanes: Option<LanesReply>,
@@ -255,10 +253,11 @@ impl ClaimReply {
         reply.stale = get(first, "stale").unwrap_or(false);
         if claim.round.is_some() {
             reply.lanes = lanes(first).ok();
+        } else if let Ok(Some(has_lanes)) = get(first, "has_lanes") {
+            return Self { has_lanes, ..reply };
         } else {
             reply.looked_for = get(first, "looked_for").ok();
             reply.looked = count(first, "looked").unwrap_or(0);
-            reply.has_lanes = get(first, "has_lanes").unwrap_or(false);
         }
         rows.iter().skip(claim.round.is_some().into()).for_each(|row| reply.add(row));
         reply.jobs.sort_by_key(|job| (job.priority, job.created_at, job.id));

@@ -6,7 +6,7 @@
 --                       rows, and then with claim_locking.
 --   stale bool          the lease of another worker has run out, so stale.sql will find something
 --   looked_for float8   seconds until the rows were found and locked
---   has_lanes bool      some of the kinds have limits or ready jobs in lanes, which this claim leaves alone
+--   has_lanes bool      NULL beside a job. A row without one says if some of the kinds have limits or ready jobs in lanes
 --   suspect bool        this job is one
 --   too_late bool       this job should have started earlier, so it must not start any more
 -- This reads candidates of all kinds, and then locks the first ones. claim_locking locks them as it reads, so it passes any number
@@ -14,5 +14,7 @@
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.
 -- Index: live_ready (one probe per kind), then TIDs; live_lease (one probe); payload_pkey for large payloads only; kind_state_pkey.
 WITH
-{candidates}
-{take}
+{candidates},
+taken AS (
+  {take})
+SELECT t.*, nullif(l.found, false) AS has_lanes FROM lanes l LEFT JOIN taken t ON true WHERE l.found OR t.id IS NOT NULL

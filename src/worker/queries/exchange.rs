@@ -79,7 +79,9 @@ impl Operation for SettleAndClaim {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let (settled, claimed) = match (&self.settle, &self.claim) {
-            (Some(_), Some(claim)) if claim.round.is_some() => (rows.get(..1).unwrap_or_default(), rows),
+            (Some(_), Some(claim)) if claim.round.is_some() || rows.len() == 1 => {
+                (rows.get(..1).unwrap_or_default(), rows)
+            }
             (Some(_), Some(_)) => rows.split_at(rows.len().min(1)),
             (Some(_), None) => (rows, [].as_slice()),
             (None, _) => ([].as_slice(), rows),

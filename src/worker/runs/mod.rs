@@ -286,10 +286,7 @@ impl Runs {
 
     fn remove(&mut self, id: RunId) {
         let Some(run) = self.runs.remove(&id) else { return };
-        if run.suspect {
-            self.suspects -= 1;
-            self.out.notice(Notice::SuspectEnded);
-        }
+        self.suspects -= usize::from(run.suspect);
         if run.batch.is_none_or(|batch| self.batches.leave(batch, id)) {
             self.per_kind.get_mut(run.kind).into_iter().for_each(|count| *count -= 1);
             self.slots -= 1;

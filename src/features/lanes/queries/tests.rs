@@ -26,7 +26,7 @@ fn of_both() -> Claim {
 }
 
 fn from(cursor: Option<String>, want: i32) -> Claim {
-    Claim { want, round: Some(Round { cursor, bounded: true, ..Round::default() }), ..in_lanes(ME) }
+    Claim { want, round: Some(Round { cursor, bounded: true }), ..in_lanes(ME) }
 }
 
 impl Db {
@@ -420,4 +420,28 @@ fn the_list_of_lanes_counts_delayed_jobs_that_are_due_although_no_worker_runs() 
     }
     let lanes: Vec<_> = db.ask(ListLanes).into_iter().map(|it| (it.lane, it.ready)).collect();
     assert_eq!(lanes, [("x".to_owned(), 2)]);
+}
+
+#[test]
+fn a_lane_that_goes_on_after_a_dead_job_is_not_reported_as_resumed() {
+    let mut db = Db::new();
+    db.enqueue(vec![in_lane("x")]);
+    let run = db.start()[0];
+    db.ended(run, JournalEvent::Dead, 0.0);
+    assert!(!db.ask(ResumeLane { kind: "a".into(), lane: "x".into() }));
+}
+
+#[test]
+fn a_claim_that_finds_the_first_lane_says_so_and_takes_nothing() {
+    let mut db = Db::new();
+    db.enqueue(vec![job("a"); 2]);
+    let claim = Claim { want: 1, finds_lanes: true, ..claim(ME) };
+    let run = db.claim(claim.clone()).jobs[0].id;
+    db.enqueue(vec![in_lane("x")]);
+    let exchange = brief(vec![bare(run, JournalEvent::Completed)], false);
+    let exchanged = db.ask(SettleAndClaim { claim: Some(claim.clone()), ..exchange });
+    assert_eq!(exchanged.settled.len(), 1);
+    for reply in [exchanged.claim.unwrap(), db.claim(claim)] {
+        assert!(reply.has_lanes && reply.size() == 0, "{reply:?}");
+    }
 }

@@ -1,3 +1,8 @@
+-- Jobs in lanes or with limits may be more urgent. So a claim takes nothing when it finds the first ones.
+--   $12 finds_lanes bool
+lanes AS MATERIALIZED (
+  SELECT $12::bool AND (EXISTS (SELECT FROM {schema}.live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+                        OR EXISTS (SELECT FROM {schema}.kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS found),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)
@@ -14,4 +19,4 @@ candidates AS MATERIALIZED (
   CROSS JOIN LATERAL (
     {head}) c
   ORDER BY c.priority, c.created_at, c.id
-  LIMIT $6::int + $7::int OFFSET $11::int)
+  LIMIT CASE WHEN (TABLE lanes) THEN 0 ELSE $6::int + $7::int END OFFSET $11::int)

@@ -2,7 +2,6 @@
 --   $1 worker text          unique for each start of a worker
 --   $2 leases float8[]      seconds, one per kind
 --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
---   $12 finds_lanes bool    answer `has_lanes`
 -- Traps:
 --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
 --   A ctid is only used inside the statement that read it.
@@ -22,6 +21,4 @@ RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.c
   coalesce(j.payload, (SELECT p.body FROM {schema}.payload p WHERE p.job_id = j.id)) AS payload,
   (SELECT count(*) FROM candidates) AS looked,
   (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
-  $12::bool AND (EXISTS (SELECT FROM {schema}.live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
-                 OR EXISTS (SELECT FROM {schema}.kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS has_lanes,
   {stale}

@@ -36,6 +36,9 @@ struct Chosen {
 impl Server {
     pub(super) fn claim(&mut self, claim: &Claim) -> ClaimReply {
         self.live.queue_ready();
+        if claim.round.is_none() && claim.finds_lanes && self.has_lanes(&claim.kinds) {
+            return ClaimReply { has_lanes: true, ..ClaimReply::default() };
+        }
         let Chosen { looked, jobs, lanes } = self.choose(claim);
         let worker = claim.worker.to_string();
         let jobs: Vec<_> = jobs.into_iter().map(|id| self.take(id, &worker, claim)).collect();
@@ -52,8 +55,7 @@ impl Server {
             let used_up = jobs.iter().filter_map(|job| self.free_in(&job.kind, job.lane.as_deref()?));
             LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), ..lanes }
         });
-        let has_lanes = claim.finds_lanes && self.has_lanes(&claim.kinds);
-        ClaimReply { jobs, malformed: Vec::new(), looked, stale, looked_for, has_lanes, lanes }
+        ClaimReply { jobs, malformed: Vec::new(), looked, stale, looked_for, has_lanes: false, lanes }
     }
 
     /// The server refuses this statement if it cannot return one of the rows.

@@ -38,7 +38,8 @@ impl Server {
 
     pub(super) fn has_lanes(&self, kinds: &[&str]) -> bool {
         let waits = |row: &Row| row.state == State::Ready && kinds.contains(&row.kind) && self.needs_lanes(row);
-        kinds.iter().any(|kind| self.has_limits(kind)) || self.live.has_had_lanes && self.live.values().any(waits)
+        let is_marked = |kind: &&str| self.has_limits(kind) || self.kind_needs.get(*kind) == Some(&1);
+        kinds.iter().any(is_marked) || self.live.has_had_lanes && self.live.values().any(waits)
     }
 
     /// Returns true if only a claim through lanes may take this row.

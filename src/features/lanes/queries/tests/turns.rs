@@ -145,11 +145,7 @@ fn jobs_without_a_lane_get_one_turn_in_each_round() {
     db.enqueue([job("a"), in_lane("x"), in_lane("y")].into_iter().flat_map(|job| vec![job; 3]).collect());
     let mut cursor = None;
     for expected in ["", "x", "y"].repeat(3) {
-        let reply = db.claim(Claim {
-            want: 1,
-            round: Some(Round { cursor, bounded: false, ..Round::default() }),
-            ..in_lanes(ME)
-        });
+        let reply = db.claim(Claim { want: 1, round: Some(Round { cursor, bounded: false }), ..in_lanes(ME) });
         assert_eq!(reply.jobs[0].lane.as_deref(), Some(expected));
         cursor = reply.lanes.unwrap().cursor;
     }
@@ -387,8 +383,7 @@ fn many_young_lanes_put_no_old_one_behind_another_kind_for_a_worker_with_a_curso
     db.enqueue((0..200).map(|nth| in_lane(&(nth % 100).to_string())).collect());
     let (mut cursor, mut lanes) = (None, Vec::new());
     for _ in 0..120 {
-        let reply =
-            db.claim(Claim { want: 1, round: Some(Round { cursor, bounded: false, ..Round::default() }), ..of_both() });
+        let reply = db.claim(Claim { want: 1, round: Some(Round { cursor, bounded: false }), ..of_both() });
         lanes.extend(reply.jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()));
         cursor = reply.lanes.unwrap().cursor;
     }
@@ -416,7 +411,7 @@ fn a_choice_between_queues_reads_few_turns_for_each_job() {
         db.run("BEGIN");
         let (before, mut cursor) = (db.value::<i64>(read), None);
         for _ in 0..100 {
-            let round = Some(Round { cursor, bounded: false, ..Round::default() });
+            let round = Some(Round { cursor, bounded: false });
             let claim = Some(Claim { want, room: vec![1, 1], round, ..of_both() });
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
             let reply = reply.unwrap().claim.unwrap();
@@ -445,19 +440,23 @@ fn a_first_limit_counts_the_jobs_that_started_before_its_commit_although_they_ar
 }
 
 #[test]
-fn the_next_suspect_is_that_of_the_lane_which_was_passed_most_often() {
+fn suspects_keep_their_round_and_their_priority_beside_locked_ones() {
     let mut db = Db::new();
-    let all = db.enqueue(vec![in_lane("many"), in_lane("many"), in_lane("one")]);
+    let low = NewJob { priority: Priority::Low, ..job("a") };
+    db.enqueue([job("a"), in_lane("locked"), in_lane("x"), in_lane("y"), low].map(|job| vec![job; 3]).concat());
     db.run("UPDATE {schema}.live SET losses = 2");
-    let pass = |db: &mut Db| assert!(db.claim(Claim { suspect: false, ..in_lanes(ME) }).jobs.is_empty());
-    pass(&mut db);
-    db.run("UPDATE {schema}.turn SET misses = CASE lane WHEN 'one' THEN 30 ELSE 20 END");
-    pass(&mut db);
-    let soon: String = db.value("SELECT (now() + interval '0.9 s')::text");
-    let later: String = db.value("SELECT (now() + interval '1 s')::text");
-    db.run(&format!(
-        "UPDATE {{schema}}.turn SET due = CASE lane WHEN 'one' THEN timestamptz '{soon}' ELSE '{later}' END"
-    ));
-    let round = Some(Round { recalls: true, bounded: true, cursor: first_cursor() });
-    assert_eq!(ids(&db.claim(Claim { round, suspect: true, ..in_lanes(ME) })), all[2..]);
+    let mut other = session();
+    other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live WHERE lane = 'locked' FOR UPDATE")).unwrap();
+    let mut cursor = None;
+    for expected in ["", "x", "y"].repeat(3) {
+        let round = Some(Round { cursor, bounded: false });
+        let reply = db.claim(Claim { round, suspect: true, ..in_lanes(ME) });
+        let jobs: Vec<_> = reply.jobs.iter().map(|job| (job.lane.as_deref().unwrap(), job.priority)).collect();
+        assert_eq!(jobs, [(expected, Priority::Normal)]);
+        cursor = reply.lanes.unwrap().cursor;
+        for _ in 0..2 {
+            assert!(db.claim(Claim { suspect: false, ..in_lanes(OTHER) }).jobs.is_empty());
+        }
+        db.run("UPDATE {schema}.turn SET due = '3000-01-01' WHERE misses > 0 AND lane <> 'locked'");
+    }
 }
