@@ -270,7 +270,8 @@ $venturi_serve_lanes$;
 
 -- Claims jobs for a worker. The first row has what choose_by_turns returns, and each other one has a job.
 --   leases     seconds, one for each kind
---   start      `reached` of the last claim: its cursor, and after two slashes perhaps its backlog. Schema 24 had another type after one
+--   start      `reached` of the last claim: its cursor, and after two slashes perhaps its backlog.
+--              A backlog after one slash is from schema 24, and is ignored
 --   bounded    begin to read there
 --   vacated_*  the kinds and lanes of jobs that this statement has ended without a change.
 -- The function writes the claims itself, because the snapshot of its caller may be too old for a job. Jobs without a lane get an empty

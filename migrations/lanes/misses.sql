@@ -12,7 +12,7 @@ BEGIN
 END
 $venturi_retry_at$;
 
--- A claim that may take a suspect gives the first lanes their places back that others have passed, and lets its cursor begin there.
+-- Gives passed lanes their places back, for a claim that may take a suspect. Its cursor then begins there.
 -- Otherwise a less urgent suspect would start while these lanes back off, again and again. It recalls several, because some may be locked.
 CREATE OR REPLACE FUNCTION {schema}.recall_passed_lanes(INOUT reached {schema}.claim_cursor, claim {schema}.claim_request)
 LANGUAGE plpgsql VOLATILE
