@@ -55,7 +55,7 @@ $venturi_cancel_rows$;
 
 -- Cancels these jobs as `cancel_rows` does, and then each generation of their descendants, whatever its state. A generation is read
 -- after its parents are locked, so no child is missed. A busy descendant gets a row in `wake`, and the answer 7.
--- In a very large family, so do the parents of those that are left, with the answer 8.
+-- If room or time runs out, so do the parents of those that are left, with the answer 8.
 -- `are_descendants` treats the given jobs in the same way. Its caller then asks for those two again, so no worker is notified.
 -- A given job that was not cancelled may come again as a descendant, with a higher `generation`.
 CREATE OR REPLACE FUNCTION {schema}.cancel_jobs(ids bigint[], pending boolean, claimed boolean, by_user text, are_descendants boolean)
@@ -71,23 +71,42 @@ DECLARE
   -- Each job has one parent, so a circle that was written by hand leads back to one of these.
   roots   bigint[];
   parents bigint[] := '{}';
+  -- The parents of `ids`.
+  elders  bigint[];
   is_due  boolean := are_descendants;
   -- How many more descendants this call takes. So many take about a second.
   room    int := 20000;
+  -- A slow server takes fewer, but at least one part. After the statement's timeout, it would have cancelled none.
+  part    CONSTANT int := 1000;
+  stop_at CONSTANT timestamptz := statement_timestamp() + interval '3 s';
+  taken   int := 0;
+  size    int;
 BEGIN
   generation := 0;
+  <<generations>>
   LOOP
-    FOR job, answer, held_up, parent IN SELECT * FROM cancel_rows(ids, pending OR is_due, claimed OR is_due, by_user) LOOP
-      IF answer = 4 AND is_due THEN
-        answer := 7;
-        PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
+    WHILE ids <> '{}' LOOP
+      IF taken >= part AND clock_timestamp() > stop_at THEN
+        parents := ARRAY(SELECT DISTINCT unnest(parents || elders));
+        EXIT generations;
       END IF;
-      IF answer < 2 OR is_due THEN
-        parents := parents || job;
-      END IF;
-      RETURN NEXT;
+      size := CASE generation WHEN 0 THEN cardinality(ids) ELSE part END;
+      FOR job, answer, held_up, parent IN SELECT * FROM cancel_rows(ids[:size], pending OR is_due, claimed OR is_due, by_user) LOOP
+        IF answer = 4 AND is_due THEN
+          answer := 7;
+          PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
+        END IF;
+        IF answer < 2 OR is_due THEN
+          parents := parents || job;
+        END IF;
+        -- Running and busy jobs don't count, because the next call meets them again.
+        taken := taken + (generation > 0 AND answer = 0)::int;
+        RETURN NEXT;
+      END LOOP;
+      ids := ids[size + 1:];
     END LOOP;
-    roots := coalesce(roots, parents);
+    roots  := coalesce(roots, parents);
+    elders := parents;
     EXIT WHEN room < 0;
     ids := ARRAY(
       SELECT c.id FROM unnest(parents) p (id)

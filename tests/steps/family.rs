@@ -196,17 +196,36 @@ fn an_answer_of_several_pages_is_replayed_whole() {
     assert!(matches!(&*answers, [first, replay] if first == replay));
 }
 
-#[test]
-fn workers_cancel_the_rest_of_a_very_large_family() {
-    let place = Place::new(Front::Threads);
+/// A job with a grandchild that sleeps, and so many other children.
+fn large_family(place: &Place, children: usize) -> JobId {
     let parent = place.start(&[spawn(&[&[spawn(&[&[Op::Nap(DAY)]])]])]);
     place.work();
     place.value(&format!(
-        "INSERT INTO live (kind, payload, parent) SELECT 'other', '0', {parent} FROM generate_series(1, 20010)"
+        "INSERT INTO live (kind, payload, parent) SELECT 'other', '0', {parent} FROM generate_series(1, {children})"
     ));
-    // On a busy machine, so large a statement may time out.
-    (0..10).find_map(|_| place.queue.cancel(parent).ok()).expect("an answer");
-    assert_eq!(place.value("SELECT count(*) FROM live"), "11");
+    parent
+}
+
+#[test]
+fn workers_cancel_the_rest_of_a_very_large_family() {
+    let place = Place::new(Front::Threads);
+    place.queue.cancel(large_family(&place, 20_010)).expect("an answer");
+    assert_eq!(place.value("SELECT count(*) BETWEEN 11 AND 19012 FROM live"), "t");
+    place.work();
+    assert_eq!(place.value("SELECT count(*) FROM live"), "0");
+}
+
+#[test]
+fn a_family_is_cancelled_in_parts_if_the_server_is_too_slow_for_all_of_it() {
+    let place = Place::new(Front::Futures);
+    let parent = large_family(&place, 4_000);
+    place.value(
+        "CREATE FUNCTION linger() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(3); RETURN NEW; END $$; \
+         CREATE TRIGGER linger BEFORE INSERT ON finished FOR EACH ROW WHEN (NEW.id % 1000 = 500) EXECUTE FUNCTION linger()",
+    );
+    place.queue.cancel(parent).expect("an answer");
+    assert_eq!(place.value("SELECT count(*) FROM live"), "3002");
+    place.value("DROP TRIGGER linger ON finished");
     place.work();
     assert_eq!(place.value("SELECT count(*) FROM live"), "0");
 }
