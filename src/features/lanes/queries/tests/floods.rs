@@ -119,18 +119,18 @@ fn a_flood_in_a_few_lanes_is_overtaken_only_by_lanes_that_have_waited_longer() {
 #[test]
 fn no_job_overtakes_the_lanes_of_a_flood_that_another_claim_takes() {
     for (lanes, rounds) in [(10, 50), (100, 20), (200, 1)] {
-        // The mark of a claim expires, so a slow attempt proves nothing.
-        let overtakers = (0..20).find_map(|_| {
-            let mut db = Db::with_wide_lanes();
-            db.flood(lanes, rounds);
-            let began = Instant::now();
-            let _other = db.claim_in_flight();
-            db.enqueue_rivals();
-            let started = [db.lanes(1), db.lanes(1)].concat();
-            let tries_again = db.claim(in_lanes(ME)).lanes.unwrap().busy;
-            (began.elapsed() < SECOND).then_some((started, tries_again))
-        });
-        assert_eq!(overtakers, Some((Vec::new(), true)), "{lanes} lanes");
+        let mut db = Db::with_wide_lanes();
+        // The mark of a claim would expire on a slow machine.
+        db.run(
+            "ALTER FUNCTION {schema}.flood_key RENAME TO key_at;
+             CREATE FUNCTION {schema}.flood_key({schema}.claim_queue, timestamptz) RETURNS bigint
+             LANGUAGE sql AS $$ SELECT {schema}.key_at($1, 'epoch') $$",
+        );
+        db.flood(lanes, rounds);
+        let _other = db.claim_in_flight();
+        db.enqueue_rivals();
+        assert_eq!([db.lanes(1), db.lanes(1)].concat(), [""; 0], "{lanes} lanes");
+        assert!(db.claim(in_lanes(ME)).lanes.unwrap().busy, "{lanes} lanes");
     }
 }
 
