@@ -275,4 +275,13 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"count": 3, "lanes": 3, "program": ["Gate"], "via": "Bulk"}}, {"Resume": 0}, "Rest",
                 "OpenGate", "Rest", "Rest"]}"#,
     ),
+    (
+        "a worker that stops soon after its start announces its retry",
+        r#"{"setup": {"declared": [{"ordered": true}, {"ordered": true}, {}], "shared_slots": 8},
+            "workers": [{"kinds": [0, 1], "share": "AtLeastOne", "slots": 2},
+                {"futures": true, "kinds": [0, 1], "shares_slots": true, "slots": 16, "times_out": true},
+                {"futures": true, "kinds": [0, 1], "shares_slots": true, "slots": 1, "times_out": true}],
+            "actions": [{"Enqueue": {"count": 1, "kind": 1, "program": ["Gate"]}}, {"Deploy": [1, {"ordered": true}]},
+                "Retire", "Rest"]}"#,
+    ),
 ];

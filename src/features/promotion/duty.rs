@@ -3,6 +3,7 @@
 //! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is.
 //! 2. While this worker has enough to do, scan at most twice a second. Each scan may notify other workers.
 //! 3. Usually look back only to the previous scan (`src/worker/look_back.rs`).
+//! 4. Claim the promoted jobs, or tell the others. Their own scans find nothing, so they make no claim.
 
 use std::time::{Duration, Instant};
 
@@ -29,6 +30,8 @@ pub(crate) struct Promotion {
     due_since_query: Timer,
     /// There may be jobs that are ready already.
     has_backlog: bool,
+    /// Only this worker may know of some of them.
+    has_untold: bool,
     interval: Timer,
     look_back: LookBack,
 }
@@ -46,7 +49,10 @@ impl Duty for Promotion {
         self.interval.set(cx.after(BUSY_INTERVAL));
         let (look_back, sent_at) = (self.look_back.start(cx.now), cx.now);
         let promote = Promote { kinds: cx.rules.names(), look_back, most: PASS };
-        Some(Call::new(promote, move |it: &mut Self, cx, sent, reply| it.promoted(cx, sent_at, sent, reply)))
+        Some(
+            Call::new(promote, move |it: &mut Self, cx, sent, reply| it.promoted(cx, sent_at, sent, reply))
+                .delaying_stop(),
+        )
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
@@ -56,7 +62,10 @@ impl Duty for Promotion {
     fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         match *notice {
             Notice::Claimable => self.has_backlog = true,
-            Notice::Claimed { may_be_more, .. } => self.has_backlog = may_be_more,
+            Notice::Claimed { may_be_more, .. } => {
+                self.has_backlog = may_be_more;
+                self.has_untold &= may_be_more;
+            }
             Notice::Rescan => self.rescan(),
             Notice::DueAt(at) => {
                 self.next_due.set_sooner(at);
@@ -80,6 +89,9 @@ impl Duty for Promotion {
     fn tick(&mut self, cx: &Context) {
         self.due_since_query.take(cx.now);
         self.is_caught_up &= !self.next_due.take(cx.now);
+        if self.has_untold && !cx.is_running() {
+            self.tell_others(cx);
+        }
     }
 
     fn may_find_jobs(&self, _: &Context) -> bool {
@@ -94,12 +106,19 @@ impl Promotion {
         self.look_back.search_everything();
     }
 
+    /// We don't know the kinds of the promoted jobs.
+    fn tell_others(&mut self, cx: &Context) {
+        self.has_untold = false;
+        cx.rules.names().iter().for_each(|kind| cx.announce(kind, 0.0));
+    }
+
     fn learn(&mut self, cx: &Context, next_due: Option<f64>) {
         self.next_due = self.due_since_query;
         self.next_due.set_sooner(next_due.map(|due| cx.after(seconds(due))));
     }
 
     fn promoted(&mut self, cx: &Context, sent_at: Instant, sent: &Promote, reply: Replied<'_, Promote>) -> Handled {
+        self.has_untold |= !reply.as_ref().is_ok_and(|reply| reply.promoted == 0);
         let reply = reply.inspect_err(|_| self.rescan())?;
         if sent.look_back >= UNBOUNDED && reply.promoted <= FEW.into() {
             self.look_back.unbounded_takes = cx.on_server(Self::LINK, sent_at);
@@ -111,10 +130,10 @@ impl Promotion {
         }
         if let Ok(jobs @ 1..) = usize::try_from(reply.promoted) {
             cx.out.notice(Notice::Claimable);
-            // If this worker may lack capacity, others should take some. We don't know their kinds.
+            // If this worker may lack capacity, others should take some.
             let open = Capacity::new(cx, &[], cx.usable_slots()).kinds;
             if open.iter().filter(|kind| kind.slots >= jobs).count() < cx.rules.kinds.len() {
-                sent.kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
+                self.tell_others(cx);
             }
         }
         Ok(())

@@ -30,6 +30,10 @@ impl Duty for Notifier {
     const LINK: Link = Link::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
+    fn uses(&self, cx: &Context, link: Link) -> bool {
+        link == Self::link(cx)
+    }
+
     fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
         let notify = self.unsent.next(cx.now, &cx.rules.channel).or_else(|| self.first_look.next(cx))?;
         self.echoes.push_back(notify.payload.clone());
@@ -58,11 +62,16 @@ impl Duty for Notifier {
     }
 
     fn delays_stop(&self, cx: &Context) -> bool {
-        cx.connections.is_up(Self::LINK) && self.unsent != Unsent::default()
+        cx.connections.is_up(Self::link(cx)) && self.unsent != Unsent::default()
     }
 }
 
 impl Notifier {
+    /// A worker that stops doesn't wait for its watch connection. That may be lost, or not up yet.
+    fn link(cx: &Context) -> Link {
+        if cx.is_running() || cx.connections.is_up(Self::LINK) { Self::LINK } else { Link::Work }
+    }
+
     fn heard(&mut self, cx: &Context, payload: &str) {
         let (is_ours, news) = (self.is_echo(payload), notification::parse(payload));
         self.first_look.heard(cx, &news, is_ours);

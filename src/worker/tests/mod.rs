@@ -16,6 +16,7 @@ mod expiring;
 pub(crate) mod failure;
 mod first_look;
 mod fleet;
+mod handover;
 mod interest;
 mod lanes;
 mod measuring;

@@ -60,11 +60,13 @@ impl Duty for Recovery {
             None
         } else if !self.found.is_empty() {
             let (rows, sent_at) = (self.found.drain(..self.found.len().min(self.size.get())).collect(), cx.now);
-            Some(Call::new(Recover { rows }, move |it: &mut Self, cx, sent, reply| {
+            let recover = Call::new(Recover { rows }, move |it: &mut Self, cx, sent, reply| {
                 reply.map_err(|fault| it.failed(cx, sent, fault))?.into_iter().for_each(|row| recovered(cx, row));
                 it.size.answered(sent.rows.len(), cx.since(sent_at));
                 Ok(())
-            }))
+            });
+            // The other workers only hear of these jobs after the reply.
+            Some(recover.delaying_stop())
         } else if self.wanted && !self.renewals_fail && !self.interval.is_running(cx.now) {
             self.wanted = false;
             self.interval.set(cx.after(INTERVAL));
