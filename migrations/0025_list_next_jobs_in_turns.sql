@@ -26,3 +26,5 @@ DROP FUNCTION IF EXISTS {schema}.turns_of_lanes({schema}.held_lane[]);
 DROP FUNCTION IF EXISTS {schema}.turns_of_lanes_on_node({schema}.held_lane[]);
 DROP FUNCTION IF EXISTS {schema}.store_turns({schema}.lane_visit[], bigint[], bigint[], int[], int[], timestamptz);
 DROP FUNCTION IF EXISTS {schema}.store_turns_on_node({schema}.lane_visit[], bigint[], bigint[], int[], int[], timestamptz);
+DROP FUNCTION IF EXISTS {schema}.may_go_on({schema}.claim_request, {schema}.lane_backlog, timestamptz);
+DROP FUNCTION IF EXISTS {schema}.may_go_on_on_node({schema}.claim_request, {schema}.lane_backlog, timestamptz);

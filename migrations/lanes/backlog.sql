@@ -25,12 +25,13 @@ BEGIN
 END
 $venturi_only_queue$;
 
--- True if a claim may go on with the backlog of the last one, without a survey. So other work is seen up to 20 ms late.
+-- True if a claim may go on with the backlog of the last one, without a survey. So other work is seen up to `survey_lasts` seconds late.
 -- It is not worth trying if the round is about to reach the turns that were moved since the survey.
-CREATE OR REPLACE FUNCTION {schema}.may_go_on(claim {schema}.claim_request, backlog {schema}.lane_backlog, at timestamptz) RETURNS boolean
+CREATE OR REPLACE FUNCTION {schema}.may_go_on(
+  claim {schema}.claim_request, backlog {schema}.lane_backlog, survey_lasts double precision, at timestamptz) RETURNS boolean
 LANGUAGE sql STABLE
 AS $venturi_may_go_on$
-  SELECT date_part('epoch', at) - backlog.surveyed_at BETWEEN 0 AND 0.02 AND backlog.first_turn < backlog.surveyed_at - 0.003
+  SELECT date_part('epoch', at) - backlog.surveyed_at BETWEEN 0 AND survey_lasts AND backlog.first_turn < backlog.surveyed_at - 0.003
     AND claim.floor <= (backlog.place - 1) % 3 AND claim.want <= least(claim.room[(backlog.place + 2) / 3], 100)
 $venturi_may_go_on$;
 

@@ -273,11 +273,13 @@ $venturi_serve_lanes$;
 --   start      `reached` of the last claim: its cursor, and after two slashes perhaps its backlog.
 --              A backlog after one slash is from schema 24, and is ignored
 --   bounded    begin to read there
---   vacated_*  the kinds and lanes of jobs that this statement has ended without a change.
+--   vacated_*  the kinds and lanes of jobs that this statement has ended without a change
+--   survey_lasts  seconds after a survey in which it may go on with the backlog.
 -- The function writes the claims itself, because the snapshot of its caller may be too old for a job. Jobs without a lane get an empty
 -- one, which counts them while they run.
 CREATE OR REPLACE FUNCTION {schema}.claim_by_turns(
-  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[])
+  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[],
+  survey_lasts double precision)
 RETURNS SETOF {schema}.claim_row
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -293,7 +295,7 @@ DECLARE
   tids    tid[];
   at      timestamptz := clock_timestamp();
 BEGIN
-  IF bounded AND may_go_on(claim, backlog, at) THEN
+  IF bounded AND may_go_on(claim, backlog, survey_lasts, at) THEN
     choice := serve_round(claim, backlog, vacated, claim.want, at);
     tids   := choice.tids;
   END IF;

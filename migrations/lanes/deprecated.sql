@@ -14,7 +14,7 @@ BEGIN
   RETURN QUERY
   SELECT c.more, c.busy, c.free_in, c.limited, c.served, c.wakes, c.took, c.reached, c.id, c.run_count, c.kind, c.priority, c.created_at,
     c.visible_at, c.claimed_at, c.too_late, c.failure_count, c.carry, c.trace, c.lane, c.parent, c.suspect, c.payload
-  FROM claim_by_turns(worker, leases, claim, start, bounded, vacated_kinds, vacated_lanes) c;
+  FROM claim_by_turns(worker, leases, claim, start, bounded, vacated_kinds, vacated_lanes, 0.02) c;
 END
 $venturi_claim_jobs$;
 

@@ -13,15 +13,23 @@ use super::contention::RETRY_LOCKED;
 use super::demand::Demand;
 use super::start::FULL_SEARCH_EVERY;
 use super::vacancies::Vacancies;
+use crate::job::journal::JournalEvent;
 use crate::time::{seconds, sooner};
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply, Round};
+use crate::worker::runs::result::CountsAs;
 
 /// The time until lanes are tried again that other transactions had locked. It doubles each time.
 const RETRY: Duration = Duration::from_millis(2);
 
 /// While claims fill all slots, the least time between two full searches that are slow.
 const FULL_SEARCH_IN_BACKLOG: Duration = Duration::from_millis(200);
+
+/// How long claims go on with one backlog without a survey, unless the worker hears of other work.
+const SURVEY_LASTS: Duration = Duration::from_millis(100);
+
+/// The same for a worker that hears no notifications.
+const SURVEY_LASTS_UNNOTIFIED: Duration = Duration::from_millis(20);
 
 /// How long a flood of changes is left to the next claim for jobs. Short jobs end sooner, so no check delays their results.
 const CHECK_AFTER: Duration = Duration::from_millis(10);
@@ -36,6 +44,8 @@ const SPARE: (i32, i32) = (4, 4_096);
 pub(super) struct Lanes {
     pub(super) demand: Demand,
     pub(super) vacancies: Vacancies,
+    /// Since the last claim was sent, something has happened that only a survey would see.
+    needs_survey: bool,
     /// Where the last claim has ended.
     cursor: Option<String>,
     /// Claims begin at the cursor until then, because full searches were slow.
@@ -63,6 +73,7 @@ impl Lanes {
         Self {
             demand: Demand::Wanted,
             vacancies,
+            needs_survey: true,
             cursor,
             bounded,
             backlog,
@@ -84,6 +95,16 @@ impl Lanes {
     pub(super) fn wake(&mut self) {
         self.demand.raise();
         self.backlog.stop();
+        self.needs_survey = true;
+    }
+
+    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+        self.vacancies.on_notice(cx, notice);
+        // An exchange only checks the lanes of the jobs that it completes.
+        if let Notice::Stored(result) = notice {
+            self.needs_survey |=
+                result.counts_as != CountsAs::Settled || result.settlement.outcome != JournalEvent::Completed;
+        }
     }
 
     /// Never in a drain, whose order must not depend on the machine's load.
@@ -143,7 +164,7 @@ impl Lanes {
         self.cursor = seen.cursor;
     }
 
-    fn aim(&self, cx: &Context, claim: &mut Claim, bounded: bool) {
+    fn aim(&mut self, cx: &Context, claim: &mut Claim, bounded: bool) {
         // The cursor has a place for each name, so each claim has all of them.
         let mut asked = std::mem::take(&mut claim.kinds).into_iter().zip(std::mem::take(&mut claim.room)).peekable();
         claim.leases.clear();
@@ -153,7 +174,14 @@ impl Lanes {
             claim.room.push(asked.next_if(|(kind, _)| *kind == name).map_or(0, |(_, room)| room));
         }
         claim.spare = self.spare;
-        claim.round = Some(Round { cursor: self.cursor.clone(), bounded });
+        let survey_lasts = if std::mem::take(&mut self.needs_survey) {
+            Duration::ZERO
+        } else if cx.connections.listens() && cx.connections.is_up(Link::Watch) {
+            SURVEY_LASTS
+        } else {
+            SURVEY_LASTS_UNNOTIFIED
+        };
+        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, survey_lasts });
     }
 
     /// A capped kind needs a claim for each of its names. These count as one search, which ends when `asks_next_name` is false.

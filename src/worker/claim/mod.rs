@@ -169,7 +169,7 @@ impl Claimer {
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         self.poll.on_notice(cx, notice);
         self.leftovers.on_notice(cx, notice);
-        self.lanes.iter_mut().for_each(|lanes| lanes.vacancies.on_notice(cx, notice));
+        self.lanes.iter_mut().for_each(|lanes| lanes.on_notice(cx, notice));
         match notice {
             Notice::Claimable => self.wake(),
             Notice::Rescan => {

@@ -1,7 +1,7 @@
 //! Claiming ready jobs.
 
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use log::Level;
 
@@ -41,7 +41,7 @@ const ALLOWED: &str =
 
 impl Look {
     pub(super) fn params(self) -> usize {
-        if self == Self::InLanes { 12 } else { 15 }
+        if self == Self::InLanes { 13 } else { 15 }
     }
 
     /// Puts the parts of this look into a template.
@@ -111,6 +111,8 @@ pub(crate) struct Round {
     pub(crate) cursor: Option<String>,
     /// Begin to read at the cursor. The claim may then miss jobs.
     pub(crate) bounded: bool,
+    /// So long after a survey of all queues, a bounded claim may go on with the only backlog.
+    pub(crate) survey_lasts: Duration,
 }
 
 /// The first keys that a claim reads: one for each of its kinds and, within it, each priority.
@@ -179,7 +181,11 @@ impl Claim {
             param(self.suspect),
         ];
         if let Some(round) = &self.round {
-            params.extend([param(round.cursor.as_deref()), param(round.bounded)]);
+            params.extend([
+                param(round.cursor.as_deref()),
+                param(round.bounded),
+                param(round.survey_lasts.as_secs_f64()),
+            ]);
             return params;
         }
         let (created_at, ids) = self.bounds.as_ref().map_or((&[][..], &[][..]), |it| (&it.created_at, &it.ids));

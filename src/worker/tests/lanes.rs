@@ -5,12 +5,13 @@ use std::time::Duration;
 use super::server::new_job;
 use super::world::{Behaviour, World, begins_at_cursor, config, kind, ms};
 use crate::events::observer::Event;
+use crate::handler::report::RunEnd;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
-use crate::worker::Input;
 use crate::worker::drain::Drain;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
+use crate::worker::{Input, Link};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
@@ -363,4 +364,33 @@ fn each_claim_of_a_drain_is_a_full_search() {
     world.run_until(S(600));
     assert!(world.all_finished());
     assert_eq!(world.nodes[node].events(|event| matches!(event, Event::StatementFailed { .. })), 0);
+}
+
+#[test]
+fn a_survey_lasts_until_there_is_news_and_less_long_without_notifications() {
+    let lasts_after = |event: fn(&mut World)| {
+        let mut world = World::new(1);
+        world.behave(|_, _| Behaviour::takes(ms(100)));
+        world.enqueue_in("x", 20);
+        world.add(config(1), vec![limited(Limits::none().per_lane(2))]);
+        world.run_until(ms(550));
+        world.server.rounds.clear();
+        event(&mut world);
+        world.run_until(ms(850));
+        world.server.rounds.iter().map(|round| round.survey_lasts.as_millis()).collect::<Vec<_>>()
+    };
+    assert_eq!(lasts_after(|_| ()), [100, 100, 100]);
+    assert_eq!(lasts_after(|world| world.enqueue_in("y", 1)), [0, 100, 100]);
+    let lose_watch = |world: &mut World| {
+        world.unreachable.insert(0);
+        world.cut(0, Link::Watch);
+    };
+    assert_eq!(lasts_after(lose_watch), [20, 20, 20]);
+    let pause = |world: &mut World| {
+        world.behave(|_, _| Behaviour {
+            end: RunEnd::Paused { resume_in: S(60), note: None },
+            ..Behaviour::takes(ms(100))
+        });
+    };
+    assert_eq!(lasts_after(pause), [100, 100, 0]);
 }

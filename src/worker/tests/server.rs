@@ -28,6 +28,7 @@ use crate::schema::check::{CheckVersion, Version};
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{Reply, Statement};
 use crate::text::Json;
+use crate::worker::queries::claim::Round;
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::own_claims::OwnClaims;
@@ -124,6 +125,7 @@ pub(crate) struct Server {
     /// The conditions of some kinds that a worker must know to claim them.
     pub(crate) kind_needs: BTreeMap<String, i32>,
     pub(crate) claims: Vec<(Duration, RunId, String, Priority)>,
+    pub(crate) rounds: Vec<Round>,
     /// How many seconds a claim needs that starts at the first row.
     pub(crate) full_look: f64,
     /// How many seconds a claim needs that starts at the last known row.

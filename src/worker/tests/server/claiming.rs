@@ -35,6 +35,7 @@ struct Chosen {
 
 impl Server {
     pub(super) fn claim(&mut self, claim: &Claim) -> ClaimReply {
+        self.rounds.extend(claim.round.clone());
         self.live.queue_ready();
         if claim.round.is_none() && claim.finds_lanes && self.has_lanes(&claim.kinds) {
             return ClaimReply { has_lanes: true, ..ClaimReply::default() };

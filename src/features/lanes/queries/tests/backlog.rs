@@ -109,6 +109,18 @@ fn a_reply_tells_of_one_backlog_only_while_no_other_job_waits() {
 }
 
 #[test]
+fn the_worker_decides_how_long_a_survey_lasts() {
+    for (survey_lasts, sees_urgent) in [(Duration::ZERO, true), (3_600 * SECOND, false)] {
+        let (mut db, _) = with_backlog();
+        db.run("UPDATE {schema}.turn SET due = due - interval '1 s'");
+        let cursor = db.claim(from(None, 1)).lanes.unwrap().cursor;
+        let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..job("a") }]);
+        let reply = db.claim(Claim { round: Some(Round { cursor, bounded: true, survey_lasts }), ..from(None, 1) });
+        assert_eq!((reply.jobs.len(), ids(&reply) == urgent), (1, sees_urgent));
+    }
+}
+
+#[test]
 fn a_backlog_keeps_its_round_and_a_late_claim_sees_other_work() {
     let (mut db, cursor) = with_backlog();
     let (mut cursor, mut lanes) = (Some(cursor), Vec::new());
