@@ -77,16 +77,16 @@ DECLARE
   -- How many more descendants this call takes. So many take about a second.
   room    int := 20000;
   -- A slow server takes fewer, but at least one part. After the statement's timeout, it would have cancelled none.
-  part    CONSTANT int := 1000;
-  stop_at CONSTANT timestamptz := statement_timestamp() + interval '3 s';
-  taken   int := 0;
+  part    CONSTANT int := 100;
   size    int;
+  began   timestamptz;
+  has_cancelled boolean := false;
 BEGIN
   generation := 0;
   <<generations>>
   LOOP
     WHILE ids <> '{}' LOOP
-      IF taken >= part AND clock_timestamp() > stop_at THEN
+      IF has_cancelled AND clock_timestamp() > began + interval '3 s' THEN
         parents := ARRAY(SELECT DISTINCT unnest(parents || elders));
         EXIT generations;
       END IF;
@@ -100,11 +100,13 @@ BEGIN
           parents := parents || job;
         END IF;
         -- Running and busy jobs don't count, because the next call meets them again.
-        taken := taken + (generation > 0 AND answer = 0)::int;
+        has_cancelled := has_cancelled OR generation > 0 AND answer = 0;
         RETURN NEXT;
       END LOOP;
       ids := ids[size + 1:];
     END LOOP;
+    -- The wait for a table's lock does not count.
+    began  := coalesce(began, clock_timestamp());
     roots  := coalesce(roots, parents);
     elders := parents;
     EXIT WHEN room < 0;

@@ -137,6 +137,7 @@ $venturi_resume_jobs$;
 
 -- Does what the rows of `wake` ask for: those of these jobs, and with `after` those of the next jobs behind that id.
 -- Rows, by answer: 0 jobs of `kind` may start  1 ask for the job again  2 its run was asked to end  3 the next `after`
+-- The answer 1 has an empty `kind` if a child of the job was cancelled. Older workers would reject another answer.
 CREATE OR REPLACE FUNCTION {schema}.wake_jobs(ids bigint[], after bigint, is_patient boolean)
 RETURNS TABLE (job bigint, answer int, kind text)
 LANGUAGE plpgsql VOLATILE
@@ -171,7 +172,7 @@ BEGIN
     SELECT r.* FROM cancel_jobs(wanted.ids, true, true, wanted.cancelled_by, true) c
     CROSS JOIN LATERAL (
       SELECT c.job, 0, c.held_up WHERE c.answer = 0 AND c.held_up IS NOT NULL
-      UNION ALL SELECT c.parent, 1, NULL WHERE c.parent IS NOT NULL
+      UNION ALL SELECT c.parent, 1, '' WHERE c.parent IS NOT NULL
       UNION ALL SELECT c.job, CASE c.answer WHEN 1 THEN 2 ELSE 1 END, NULL WHERE c.answer IN (1, 7, 8)) r;
   END LOOP;
   RETURN QUERY SELECT * FROM resume_jobs(ids, is_patient);

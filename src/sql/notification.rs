@@ -14,7 +14,7 @@
 //!
 //! `;schedules` says that someone has changed a schedule.
 //!
-//! `;wake=17` names a job of these kinds that has a row in the table `wake`.
+//! `;wake=17` names a job of these kinds that has a row in the table `wake`. With `;wakes`, a worker that stops leaves some rows there to the others.
 //!
 //! `;job=17` names the only new job. Then one worker looks for it first (`src/worker/notify/first_look.rs`). It tells the others
 //! `v1;*;3153600000000;first=resize,send_email;taken=17`, or `full=` instead of `first=` if it has no more room.
@@ -39,6 +39,9 @@ const SCHEDULES: &str = "schedules";
 
 /// Begins the part that names a job whose wait may be over. The SQL function `announce_wake` sends it.
 const WAKE: &str = "wake=";
+
+/// Says that a worker has left rows in the table `wake`.
+const WAKES: &str = "wakes";
 
 /// Begins the part that names jobs that a worker has taken.
 const TAKEN: &str = "taken=";
@@ -94,6 +97,8 @@ pub(crate) struct Notification {
     pub(crate) schedules: bool,
     /// The wait of this job may be over.
     pub(crate) wake: Option<i64>,
+    /// A worker has left rows in the table `wake`.
+    pub(crate) wakes: bool,
     /// The only new job.
     pub(crate) job: Option<i64>,
     /// Jobs that a worker has taken.
@@ -115,6 +120,7 @@ impl Notification {
             cancelled,
             schedules: false,
             wake: None,
+            wakes: false,
             job: None,
             taken: Vec::new(),
             looks: None,
@@ -172,6 +178,11 @@ pub(crate) fn encode_taken(kinds: &[&str], room: Room, taken: &[i64]) -> Option<
     Some(format!("{};{looks}{names};{TAKEN}{}", encode(&[], NEVER), taken.join(",")))
 }
 
+/// The text that says only that a worker has left rows in the table `wake`.
+pub(crate) fn encode_wakes() -> String {
+    format!("{};{WAKES}", encode(&[], NEVER))
+}
+
 /// The text that says only that these running jobs were asked to end.
 #[cfg(test)]
 pub(crate) fn encode_cancelled(cancelled: &[i64]) -> String {
@@ -207,6 +218,7 @@ fn parts(text: &str) -> Option<Notification> {
         cancelled,
         schedules: parts.clone().any(|part| part == SCHEDULES),
         wake: part(WAKE).and_then(|job| job.parse().ok()),
+        wakes: parts.clone().any(|part| part == WAKES),
         job: part(JOB).and_then(|job| job.parse().ok()),
         taken: part(TAKEN).and_then(ids).unwrap_or_default(),
         looks: looks(FIRST, Room::Some).or_else(|| looks(FULL, Room::Full)),

@@ -42,6 +42,8 @@ pub(crate) enum Notice {
     DueAt(Instant),
     /// The wait of this job may be over.
     MayResume(i64),
+    /// Another worker has left rows in the table `wake`.
+    WakesLeft,
     /// From now on, this worker may have a row in the table of live workers.
     Joining,
     /// The limits and the policy that this kind has in the code are stored.
@@ -100,6 +102,8 @@ pub(crate) enum Announcement {
     Any,
     /// This running job was asked to end.
     Cancelled(i64),
+    /// This worker leaves rows in the table `wake`.
+    Wakes,
 }
 
 /// A run whose handler has stopped.

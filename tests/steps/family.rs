@@ -210,22 +210,31 @@ fn large_family(place: &Place, children: usize) -> JobId {
 fn workers_cancel_the_rest_of_a_very_large_family() {
     let place = Place::new(Front::Threads);
     place.queue.cancel(large_family(&place, 20_010)).expect("an answer");
-    assert_eq!(place.value("SELECT count(*) BETWEEN 11 AND 19012 FROM live"), "t");
+    assert_eq!(place.value("SELECT count(*) BETWEEN 11 AND 19912 FROM live"), "t");
     place.work();
     assert_eq!(place.value("SELECT count(*) FROM live"), "0");
 }
 
 #[test]
 fn a_family_is_cancelled_in_parts_if_the_server_is_too_slow_for_all_of_it() {
-    let place = Place::new(Front::Futures);
-    let parent = large_family(&place, 4_000);
-    place.value(
-        "CREATE FUNCTION linger() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(3); RETURN NEW; END $$; \
-         CREATE TRIGGER linger BEFORE INSERT ON finished FOR EACH ROW WHEN (NEW.id % 1000 = 500) EXECUTE FUNCTION linger()",
-    );
-    place.queue.cancel(parent).expect("an answer");
-    assert_eq!(place.value("SELECT count(*) FROM live"), "3002");
-    place.value("DROP TRIGGER linger ON finished");
-    place.work();
-    assert_eq!(place.value("SELECT count(*) FROM live"), "0");
+    for is_deep in [false, true] {
+        let place = Place::new(Front::Futures);
+        let parent = if is_deep {
+            place.start(&[(0..4).fold(Op::Nap(DAY), |child, _| spawn(&[&[child]]))])
+        } else {
+            large_family(&place, 400)
+        };
+        place.work();
+        place.value(
+            "CREATE FUNCTION linger() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(3); RETURN NEW; END $$",
+        );
+        place.value(&format!(
+            "CREATE TRIGGER linger BEFORE INSERT ON finished FOR EACH ROW \
+             WHEN (NEW.parent > 0 AND ({is_deep} OR NEW.id % 100 = 50)) EXECUTE FUNCTION linger()"
+        ));
+        place.queue.cancel(parent).expect("an answer");
+        assert_eq!(place.value("SELECT count(*) FROM live"), if is_deep { "3" } else { "302" });
+        place.work();
+        assert_eq!(place.value("SELECT count(*) FROM live"), "0");
+    }
 }

@@ -81,6 +81,9 @@ impl Notifier {
         if news.schedules {
             cx.out.notice(Notice::SchedulesChanged);
         }
+        if news.wakes {
+            cx.out.notice(Notice::WakesLeft);
+        }
         match (&news.kinds, news.job) {
             (Kinds::Some(kinds), _) if kinds.iter().all(|kind| cx.rules.kind_index(kind).is_none()) => {}
             _ if !news.is_about_jobs() => news.wake.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job))),
@@ -121,6 +124,7 @@ struct Unsent {
     /// Kinds with jobs for later, and when the first of them is due.
     due: BTreeMap<String, Instant>,
     any: bool,
+    wakes: bool,
     cancelled: Vec<i64>,
 }
 
@@ -132,6 +136,7 @@ impl Unsent {
                 self.due.entry(kind.clone()).and_modify(|first| *first = *at.min(first)).or_insert(*at);
             }
             Announcement::Any => self.any = true,
+            Announcement::Wakes => self.wakes = true,
             Announcement::Cancelled(job) => self.cancelled.push(*job),
         }
     }
@@ -140,6 +145,8 @@ impl Unsent {
         let tell = |kinds: Vec<&str>, due_in| Some(Notify::new(channel, &kinds, due_in, &[]));
         if !self.cancelled.is_empty() {
             Some(Notify::new(channel, &[], notification::NEVER, &take(&mut self.cancelled)))
+        } else if take(&mut self.wakes) {
+            Some(Notify { payload: notification::encode_wakes(), ..tell(Vec::new(), notification::NEVER)? })
         } else if take(&mut self.any) {
             self.ready.clear();
             tell(Vec::new(), Duration::ZERO)

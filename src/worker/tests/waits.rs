@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::handler::report::RunEnd;
 use crate::job::task::Priority;
+use crate::worker::settings::Config;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
@@ -65,5 +66,21 @@ fn a_worker_that_stops_wakes_a_job_whose_row_is_locked_for_a_moment() {
     world.hold_row(job);
     world.at(world.time + ms(500), |world| world.server.locked.clear());
     world.stop(node, S(2));
+    assert!(world.server.live[&job].state == super::server::State::Ready);
+}
+
+#[test]
+fn a_worker_that_stops_leaves_a_job_whose_row_stays_locked_to_another_one() {
+    let mut world = World::new(1);
+    let node = world.add(config(1), vec![kind("a")]);
+    world.add(Config { poll_max: S(3_600), ..config(1) }, vec![kind("b")]);
+    world.run_until(S(1));
+    let job = waiting(&mut world);
+    world.run_while(S(2), |world| world.server.waiting.is_empty());
+    world.server.signalled.insert(job);
+    world.hold_row(job);
+    world.stop(node, S(4));
+    world.server.locked.clear();
+    world.run_until(world.time + S(2));
     assert!(world.server.live[&job].state == super::server::State::Ready);
 }

@@ -19,7 +19,7 @@ use crate::worker::prelude::*;
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
-/// How long a job is tried before the worker may stop. It is then left to the polls of others.
+/// How long a job is tried before the worker may stop. It then tells the others.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 pub(crate) struct Wakes {
@@ -59,6 +59,14 @@ impl Duty for Wakes {
         cx.soonest([self.pause])
     }
 
+    fn tick(&mut self, cx: &Context) {
+        let is_leaving = !cx.is_running() && cx.runs.is_empty() && !self.may_find_jobs(cx);
+        if is_leaving && (self.sweep.is_some() || !self.again.is_empty()) {
+            (self.sweep, self.again) = Default::default();
+            cx.out.notice(Notice::Announce(Announcement::Wakes));
+        }
+    }
+
     fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         let result = match notice {
             Notice::Stored(result) => {
@@ -66,6 +74,8 @@ impl Duty for Wakes {
                 &result.settlement
             }
             Notice::Polled(work) if work.wakes => return self.sweep = self.sweep.or(Some(i64::MIN)),
+            // Workers that stop would pass it back and forth.
+            Notice::WakesLeft if cx.is_running() => return self.sweep = Some(i64::MIN),
             Notice::MayResume(job) => return self.new.extend([*job]),
             _ => return,
         };
@@ -98,9 +108,13 @@ impl Wakes {
     }
 
     fn woken(&mut self, cx: &Context, sent: &Wake, reply: Replied<'_, Wake>) -> Handled {
-        self.sweep = reply.as_ref().map_or(sent.after, |woken| woken.next).or(self.sweep);
+        self.sweep = reply.as_ref().map_or(sent.after, |woken| woken.next).into_iter().chain(self.sweep).min();
         let woken = reply.map_err(|_| self.postpone(cx, &sent.jobs))?;
         announce(cx, &woken);
+        // A drain finishes a cancel, however long that takes.
+        if woken.has_progressed && cx.is_running() {
+            self.patience.set(cx.after(PATIENCE));
+        }
         if !woken.again.is_empty() {
             self.postpone(cx, &woken.again);
         }

@@ -18,6 +18,8 @@ pub(crate) struct Woken {
     pub(crate) kinds: Vec<String>,
     /// Jobs to ask for again, mostly because they are locked.
     pub(crate) again: Vec<i64>,
+    /// It has cancelled descendants, so the next call may get further.
+    pub(crate) has_progressed: bool,
     /// Running jobs that were asked to end.
     pub(crate) cancelled: Vec<i64>,
     /// The table has more jobs behind this one.
@@ -62,7 +64,10 @@ fn woken(rows: &[Row]) -> Result<Woken, ReadError> {
     for row in rows {
         match get::<i32>(row, "answer")? {
             0 => woken.kinds.push(get(row, "kind")?),
-            1 => woken.again.push(get(row, "job")?),
+            1 => {
+                woken.again.push(get(row, "job")?);
+                woken.has_progressed |= get::<Option<&str>>(row, "kind")?.is_some();
+            }
             2 => woken.cancelled.push(get(row, "job")?),
             3 => woken.next = get(row, "job")?,
             other => return Err(ReadError::new(format!("answer {other} of a wake"))),
