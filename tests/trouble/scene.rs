@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use postgres::{Client, NoTls};
 use venturi::Database;
 
-use super::chronicle::Chronicle;
+use super::chronicle::{self, Chronicle};
 use super::cluster::{Cluster, DATABASE, PASSWORD, USER};
 use super::ledger::{self, Recovery};
 use super::member::{Duty, Front, Member, Orders};
@@ -221,11 +221,13 @@ impl Scene {
     /// Stops the first server as in a power cut, and promotes the standby.
     pub(crate) fn fail_over(&mut self) -> Outcomes {
         let standby = self.standby.as_ref().ok_or("no standby")?;
+        let from = chronicle::now();
         self.chronicle.note("the primary dies");
         self.cluster.stop_immediate()?;
         standby.psql("SELECT pg_promote(true, 30)")?;
         self.promoted = true;
         self.chronicle.note("the standby is promoted");
+        self.chronicle.note_trouble(from, None);
         Ok(())
     }
 
