@@ -123,6 +123,9 @@ fn follow_all_links(tab: &Tab) -> u64 {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_operator_can_do_everything() {
     let Some(mut tab) = Tab::open() else { return };
+    // A hidden page does not refresh. A refresh between a deletion and its redirect would get a 404, which the console reports.
+    let hide = "Object.defineProperty(document, 'hidden', { value: true })";
+    tab.tell("Page.addScriptToEvaluateOnNewDocument", json!({ "source": hide }));
     take_all_steps(&mut tab, "steps").await;
 }
 
