@@ -112,7 +112,7 @@ fn a_reply_tells_of_one_backlog_only_while_no_other_job_waits() {
 fn the_worker_decides_how_long_a_survey_lasts() {
     for (survey_lasts, sees_urgent) in [(Duration::ZERO, true), (3_600 * SECOND, false)] {
         let (mut db, _) = with_backlog();
-        db.run("UPDATE {schema}.turn SET due = due - interval '1 s'");
+        db.run("UPDATE {schema}.turn SET due = now() - interval '1 s'");
         let cursor = db.claim(from(None, 1)).lanes.unwrap().cursor;
         let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..job("a") }]);
         let reply = db.claim(Claim { round: Some(Round { cursor, bounded: true, survey_lasts }), ..from(None, 1) });
