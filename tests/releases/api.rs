@@ -36,6 +36,7 @@ frozen! {
     22: schema_22 = "schema_22/api.rs",
     23: schema_23 = "schema_23/api.rs",
     24: schema_24 = "schema_24/api.rs",
+    25: schema_25 = "schema_25/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

@@ -1,0 +1,2 @@
+//! Written by `scripts/freeze-release 887369e4`. Never edit it.
+
