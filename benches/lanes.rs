@@ -10,7 +10,7 @@
 //! | `kinds` | the time of an exchange for each job, with limits on all kinds | the first number of `KINDS` |
 //! | `rates` | the starts under a backlog, and the most in any period | the limit |
 //!
-//! Settings: `BLOCKED`, `KINDS`, `SAMPLES`, `SECONDS`. The server is private, with `fsync = on`, unless `DATABASE_URL` names another
+//! Settings: `BLOCKED`, `KINDS`, `SAMPLES`, `SECONDS`, `WARM_UP`. The server is private, with `fsync = on`, unless `DATABASE_URL` names another
 //! one. The last line is JSON. Without `--bench`, which cargo adds, it is a short trial.
 #![allow(
     clippy::disallowed_methods,
@@ -46,6 +46,7 @@ struct Settings {
     kinds: Vec<usize>,
     samples: usize,
     seconds: u64,
+    warm_up: u64,
 }
 
 fn main() -> ExitCode {
@@ -59,6 +60,7 @@ fn run() -> Result<()> {
         kinds: options.counts("KINDS", &[15, 150], &[2])?,
         samples: options.count("SAMPLES", 20, 2)?,
         seconds: options.count("SECONDS", 5, 1)?.try_into()?,
+        warm_up: options.count("WARM_UP", 12, 1)?.try_into()?,
     };
     let server = Server::start()?;
     let head = Head::print("lanes", &server, json!(settings))?;

@@ -88,12 +88,12 @@ fn block(server: &Server, sql: &str, lanes: usize) -> Result<(Database, Duration
     Ok((database, took))
 }
 
-/// With a poll each second.
+/// With a poll each second. The default warm-up outlasts the worker's first cleanup, whose time is random.
 fn idle_statements(server: &Server, database: &Database, settings: &Settings) -> Result<Option<i64>> {
     server.log_statements(true)?;
     let spec = Spec { poll_max: Duration::from_secs(1), ..Spec::default() };
     let worker = Front::Blocking.start(database, &Lab::new(), spec)?;
-    thread::sleep(Duration::from_millis(1_500));
+    thread::sleep(Duration::from_secs(settings.warm_up) + Duration::from_millis(500));
     let before = server.logged_statements()?;
     thread::sleep(Duration::from_secs(settings.seconds));
     let after = server.logged_statements()?;
