@@ -5,11 +5,11 @@ use super::expression::{DAY, Field, WEEKDAY, YEAR, fields, portable, split_zone}
 /// Each warning also says how to write the expression so that it has none.
 pub(crate) fn warnings(times: &str, zone: &str) -> Vec<String> {
     let (own_zone, times) = split_zone(times);
-    let times = portable(times);
+    let (written, times) = (fields(times), portable(times));
     let fields = fields(&times);
     let text = |wanted: Field| fields.iter().find(|(field, _)| **field == wanted).map_or("*", |(_, text)| text);
     let is_quartz = fields.len() == 7 || fields.len() == 6 && times.contains('?');
-    let steps = fields.iter().flat_map(|(field, text)| text.split(',').filter_map(|item| long_step(field, item)));
+    let steps = written.iter().flat_map(|(field, text)| text.split(',').filter_map(|item| long_step(field, item)));
     steps
         .chain(weekday_number(text(WEEKDAY)).filter(|_| is_quartz))
         .chain(day_or_weekday(text(DAY), text(WEEKDAY)))
@@ -23,7 +23,7 @@ fn long_step(field: &Field, item: &str) -> Option<String> {
     let step: u16 = step.parse().ok()?;
     let (first, longest) = match range.split_once('-') {
         Some((first, _)) => (field.value(first)?, field.count()),
-        None => (field.min, field.count() / 2),
+        None => (field.value(range).unwrap_or(field.min), field.count() / 2),
     };
     (step > longest && step != field.count()).then(|| {
         let values: Vec<String> = (first..=field.max).step_by(step.into()).map(|it| field.word(it)).collect();
@@ -82,6 +82,7 @@ mod tests {
         for (times, zone, reading) in [
             ("*/120 * * * *", "UTC", "minute \"*/120\" is read as \"0\""),
             ("0/45 * * * *", "UTC", "read as \"0,45\""),
+            ("5/45 * * * *", "UTC", "read as \"5,50\""),
             ("5/90 * * * *", "UTC", "read as \"5\""),
             ("0 */48 * * *", "UTC", "hour \"*/48\" is read as \"0\""),
             ("0 0 9 ? * 2-6 *", "UTC", "2 is read as tue, but Quartz means mon"),
