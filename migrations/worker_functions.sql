@@ -12,8 +12,8 @@
 --   schema 11: KIND HASH   one for each set of limits. These workers write their limits every 30 seconds, which renews it
 --   schema 10: KIND        the last other write. Claims renew it. Its declaration stays after it has expired, so a claim can revive it
 --
--- The setting `venturi.declaring` tells the triggers whose write it is: 'derived' in store_strictest_limits, 'older' in the
--- statement of such a worker.
+-- The setting `venturi.declaring` tells the triggers whose write it is: 'derived' in store_strictest_limits, 'inherited' in
+-- inherit_rules, 'older' in the statement of such a worker.
 
 -- All names that declarations connect with this one, the current name first. NULL: no worker declares it.
 CREATE OR REPLACE FUNCTION {schema}.declared_names(kind text) RETURNS text[]
@@ -35,11 +35,40 @@ BEGIN
 END
 $venturi_declared_names$;
 
+-- Copies what counts for all these names to each of them: the limits of operators, and the cooldowns of lanes.
+-- Nothing changes while the names belong together, so the triggers on `limits` do nothing.
+CREATE OR REPLACE FUNCTION {schema}.inherit_rules(names text[]) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_inherit_rules$
+BEGIN
+  PERFORM set_config('venturi.declaring', 'inherited', true);
+  INSERT INTO limits AS l (kind, lane, per_lane, in_all, lane_starts, lane_period, lane_burst,
+                           kind_starts, kind_period, kind_burst, ordered, stops, changed_at)
+  SELECT n.kind, r.lane, r.per_lane, r.in_all, r.lane_starts, r.lane_period, r.lane_burst,
+         r.kind_starts, r.kind_period, r.kind_burst, r.ordered, r.stops, r.changed_at
+  FROM (SELECT DISTINCT ON (o.lane) o.* FROM limits o WHERE o.kind = ANY (names) AND NOT o.declared
+        ORDER BY o.lane, o.changed_at DESC, array_position(names, o.kind)) r,
+    unnest(array_remove(names, r.kind)) n (kind)
+  ON CONFLICT (kind, lane, declared) DO UPDATE
+  SET per_lane = excluded.per_lane, in_all = excluded.in_all, lane_starts = excluded.lane_starts, lane_period = excluded.lane_period,
+      lane_burst = excluded.lane_burst, kind_starts = excluded.kind_starts, kind_period = excluded.kind_period,
+      kind_burst = excluded.kind_burst, ordered = excluded.ordered, stops = excluded.stops, changed_at = excluded.changed_at
+  WHERE l.changed_at < excluded.changed_at;
+  PERFORM set_config('venturi.declaring', '', true);
+  INSERT INTO lane AS s (kind, lane, cools_until, next_start)
+  SELECT n.kind, c.lane, max(c.cools_until), max(c.cools_until) FROM lane c, unnest(array_remove(names, c.kind)) n (kind)
+  WHERE c.kind = ANY (names) AND c.cools_until > now() GROUP BY 1, 2 ORDER BY 1, 2
+  ON CONFLICT (kind, lane) DO UPDATE
+  SET cools_until = greatest(s.cools_until, excluded.cools_until), next_start = greatest(s.next_start, excluded.next_start);
+END
+$venturi_inherit_rules$;
+
 -- Stores that these are all names of one kind. A name that no longer belongs to it becomes a kind of its own.
 CREATE OR REPLACE FUNCTION {schema}.store_kind_names(all_names text[]) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_store_kind_names$
 BEGIN
+  PERFORM inherit_rules(s.names) FROM kind_state s WHERE s.kind = ANY (all_names) AND NOT s.names <@ all_names GROUP BY s.names;
   UPDATE kind_state s SET names = NULL
   WHERE s.kind = ANY (ARRAY(SELECT unnest(o.names) FROM kind_state o WHERE o.kind = ANY (all_names)))
     AND (s.kind <> ALL (all_names) OR cardinality(all_names) = 1);
@@ -61,12 +90,13 @@ DECLARE
   rule record;
 BEGIN
   SELECT d.per_lane, d.in_all, l.starts AS lane_starts, l.period AS lane_period, l.burst AS lane_burst,
-         k.starts AS kind_starts, k.period AS kind_period, k.burst AS kind_burst, d.ordered, d.stops
+         k.starts AS kind_starts, k.period AS kind_period, k.burst AS kind_burst, d.ordered, d.stops,
+         l.windows AS lane_windows, k.windows AS kind_windows
     INTO rule
     FROM (
       SELECT min(d.per_lane) AS per_lane, min(d.in_all) AS in_all, bool_or(d.ordered) AS ordered, bool_or(d.stops) AS stops,
-             array_agg((d.lane_starts, d.lane_period, d.lane_burst)::rate) AS lane_rates,
-             array_agg((d.kind_starts, d.kind_period, d.kind_burst)::rate) AS kind_rates
+             array_agg((d.lane_starts, d.lane_period, d.lane_burst, NULL)::rate) AS lane_rates,
+             array_agg((d.kind_starts, d.kind_period, d.kind_burst, NULL)::rate) AS kind_rates
       FROM declaration d
       WHERE d.kind = ANY (all_names) AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0)) d,
       strictest_rate(d.lane_rates) l, strictest_rate(d.kind_rates) k;
@@ -86,20 +116,21 @@ BEGIN
     DELETE FROM limits l WHERE l.kind = ANY (all_names) AND l.lane = '' AND l.declared;
   ELSE
     INSERT INTO limits (kind, declared, per_lane, in_all, lane_starts, lane_period, lane_burst,
-                        kind_starts, kind_period, kind_burst, ordered, stops)
+                        kind_starts, kind_period, kind_burst, ordered, stops, lane_windows, kind_windows)
     SELECT n.name, true, r.per_lane, r.in_all, r.lane_starts, r.lane_period, r.lane_burst,
-           r.kind_starts, r.kind_period, r.kind_burst, r.ordered, r.stops
+           r.kind_starts, r.kind_period, r.kind_burst, r.ordered, r.stops, r.lane_windows, r.kind_windows
     FROM unnest(all_names) n (name)
     WHERE NOT EXISTS (
       SELECT FROM limits l WHERE l.kind = n.name AND l.lane = '' AND l.declared
         AND (l.per_lane, l.in_all, l.lane_starts, l.lane_period, l.lane_burst, l.kind_starts, l.kind_period, l.kind_burst, l.ordered, l.stops)
           IS NOT DISTINCT FROM
             (r.per_lane, r.in_all, r.lane_starts, r.lane_period, r.lane_burst, r.kind_starts, r.kind_period, r.kind_burst, r.ordered, r.stops)
+        AND (l.lane_windows, l.kind_windows) IS NOT DISTINCT FROM (r.lane_windows, r.kind_windows)
       OFFSET 0)
     ON CONFLICT (kind, lane, declared) DO UPDATE
     SET per_lane = r.per_lane, in_all = r.in_all, lane_starts = r.lane_starts, lane_period = r.lane_period, lane_burst = r.lane_burst,
         kind_starts = r.kind_starts, kind_period = r.kind_period, kind_burst = r.kind_burst, ordered = r.ordered, stops = r.stops,
-        changed_at = now();
+        lane_windows = r.lane_windows, kind_windows = r.kind_windows, changed_at = now();
   END IF;
   PERFORM set_config('venturi.declaring', '', true);
 END
@@ -220,7 +251,7 @@ BEGIN
     RETURN coalesce(NEW, OLD);
   END IF;
   who := CASE WHEN NEW.held_until IS NULL THEN 'schema 10: ' || of_kind
-              ELSE format('schema 11: %s %s', of_kind, to_hex(jsonb_hash(to_jsonb(NEW) - 'changed_at' - 'held_until'))) END;
+              ELSE format('schema 11: %s %s', of_kind, to_hex(jsonb_hash(to_jsonb(NEW) - '{changed_at,held_until,lane_windows,kind_windows}'::text[]))) END;
   PERFORM renew_older_worker(who, of_kind, NEW.held_until);
   DELETE FROM declaration d WHERE d.kind = of_kind AND d.worker = who;
   INSERT INTO declaration VALUES (

@@ -65,9 +65,11 @@ SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_rules_changed$
 DECLARE
-  of_kind CONSTANT text[] := '{in_all,kind_starts,kind_period,kind_burst,changed_at,held_until}';
+  of_kind CONSTANT text[] := '{in_all,kind_starts,kind_period,kind_burst,kind_windows,changed_at,held_until}';
 BEGIN
-  IF TG_NAME ^@ 'names_changed' THEN
+  IF current_setting('venturi.declaring', true) = 'inherited' THEN
+    RETURN NULL;
+  ELSIF TG_NAME ^@ 'names_changed' THEN
     IF OLD.names IS DISTINCT FROM NEW.names THEN
       PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))), note_rules(coalesce(NEW.kind, OLD.kind), '');
     END IF;
@@ -105,7 +107,7 @@ BEGIN
   ELSE
     PERFORM recheck_from_coordinator(kind);
   END IF;
-  PERFORM wake_workers(kind);
+  PERFORM wake_workers(unnest(names_of(kind)));
 END
 $venturi_recheck_lanes$;
 

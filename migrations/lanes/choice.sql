@@ -1,18 +1,26 @@
 -- Which jobs a claim takes. Priority and age decide how many each kind gets. Within a kind and priority, lanes take turns: each gives
 -- its oldest job, and a second one only if slots are left. Jobs without a lane are a lane of their own.
 
+-- The priority of a job of this age, for one claim. Those that it favours come before all others.
+CREATE OR REPLACE FUNCTION {schema}.urgency(favour {schema}.claim_favour, priority smallint, age timestamptz) RETURNS int
+LANGUAGE sql IMMUTABLE
+AS $venturi_urgency$
+  SELECT CASE WHEN favour.floor BETWEEN 1 AND priority AND age < favour.passed_at THEN priority - 3 ELSE priority END
+$venturi_urgency$;
+
 -- Locks the jobs that the visited lanes can give, and returns them in the order in which they should start.
 --   quotas   for each queue, how many jobs to offer. Some lanes may have few jobs, so the others offer more than their share
 --   crowded  as in open_queues. No lane of such a queue gets a second turn. One that comes after its unseen lanes starts only
 --            if none before them can, because these may all be blocked
 --   missed   the visits that had room, and offered no job
 CREATE OR REPLACE FUNCTION {schema}.offer_jobs(
-  claim {schema}.claim_request, visits {schema}.lane_visit[], quotas int[], crowded timestamptz[], at timestamptz,
-  OUT offers {schema}.claim_offer[], OUT missed int[])
+  claim {schema}.claim_request, favour {schema}.claim_favour, visits {schema}.lane_visit[], quotas int[], crowded timestamptz[],
+  at timestamptz, OUT offers {schema}.claim_offer[], OUT missed int[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_offer_jobs$
 BEGIN
-  SELECT array_agg(o.offer ORDER BY o.priority, o.age, o.behind DESC) FILTER (WHERE o.is_job), array_agg(o.visit) FILTER (WHERE NOT o.is_job)
+  SELECT array_agg(o.offer ORDER BY urgency(favour, o.priority, o.age), o.age, o.behind DESC) FILTER (WHERE o.is_job),
+    array_agg(o.visit) FILTER (WHERE NOT o.is_job)
   INTO offers, missed
   FROM (
     -- A job counts as old as the oldest one behind it, so each queue keeps the order of its turns.

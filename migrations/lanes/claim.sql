@@ -123,7 +123,7 @@ $venturi_look_ahead$;
 --   backlog   where the next claim can go on, if all work is in the lanes of one queue.
 -- Locks: advisory, on the kinds and lanes that it checks, and the rows of the offered jobs, to the end of the transaction.
 CREATE OR REPLACE FUNCTION {schema}.choose_by_turns(
-  claim {schema}.claim_request, vacated {schema}.held_lane[], INOUT reached {schema}.claim_cursor,
+  claim {schema}.claim_request, favour {schema}.claim_favour, vacated {schema}.held_lane[], INOUT reached {schema}.claim_cursor,
   OUT tids tid[], OUT at timestamptz, OUT more boolean, OUT busy boolean, OUT free_in double precision, OUT limited boolean,
   OUT served boolean, OUT wakes text[], OUT took double precision, OUT backlog {schema}.lane_backlog)
 LANGUAGE plpgsql VOLATILE
@@ -187,9 +187,9 @@ BEGIN
   IF cardinality(survey.queues) > 1 THEN
     reached := find_old_lanes(reached, survey.queues, claim.want, began);
   END IF;
-  opened  := open_queues(claim, survey.queues, reached, began, changed.quotas, changed.lanes);
+  opened  := open_queues(claim, favour, survey.queues, reached, began, changed.quotas, changed.lanes);
   visits  := CASE WHEN opened.lanes <> '{}' THEN visit_lanes(opened.lanes, claim.kinds, reached, clock_timestamp()) END || opened.visits;
-  result  := serve_lanes(claim, visits, opened.quotas, opened.crowded, opened.holds_kind, opened.kinds, reached);
+  result  := serve_lanes(claim, favour, visits, opened.quotas, opened.crowded, opened.holds_kind, opened.kinds, reached);
 
   reached := result.reached;
   tids    := result.tids;
@@ -216,8 +216,8 @@ $venturi_choose_by_turns$;
 
 -- Takes jobs from the visited lanes, and stores what follows from that: starts, turns and the cursor.
 CREATE OR REPLACE FUNCTION {schema}.serve_lanes(
-  claim {schema}.claim_request, visits {schema}.lane_visit[], quotas int[], crowded timestamptz[], holds_kind boolean,
-  INOUT kinds {schema}.held_kind[], INOUT reached {schema}.claim_cursor,
+  claim {schema}.claim_request, favour {schema}.claim_favour, visits {schema}.lane_visit[], quotas int[], crowded timestamptz[],
+  holds_kind boolean, INOUT kinds {schema}.held_kind[], INOUT reached {schema}.claim_cursor,
   OUT taken {schema}.claim_offer[], OUT ids bigint[], OUT tids tid[], OUT at timestamptz, OUT moved boolean, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_serve_lanes$
@@ -237,7 +237,7 @@ BEGIN
   IF visits[1] IS NULL THEN
     RETURN;
   END IF;
-  offered  := offer_jobs(claim, visits, quotas, crowded, at);
+  offered  := offer_jobs(claim, favour, visits, quotas, crowded, at);
   accepted := accept_offers(claim, coalesce(offered.offers, '{}'), holds_kind, kinds);
   kinds    := accepted.kinds;
   taken    := coalesce(accepted.taken, '{}');
@@ -279,7 +279,7 @@ $venturi_serve_lanes$;
 -- one, which counts them while they run.
 CREATE OR REPLACE FUNCTION {schema}.claim_by_turns(
   worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[],
-  survey_lasts double precision)
+  survey_lasts double precision, favour {schema}.claim_favour)
 RETURNS SETOF {schema}.claim_row
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -310,7 +310,7 @@ BEGIN
     IF NOT bounded THEN
       known := (NULL, NULL, NULL, NULL, known.laneless, known.old_ages, known.old_turns, known.unpaid);
     END IF;
-    choice       := choose_by_turns(claim, vacated, known);
+    choice       := choose_by_turns(claim, favour, vacated, known);
     tids         := choice.tids;
     at           := choice.at;
     seen.more    := choice.more;
@@ -343,7 +343,7 @@ LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_propose_jobs$
 DECLARE
-  choice CONSTANT record := choose_by_turns(claim, '{}', start);
+  choice CONSTANT record := choose_by_turns(claim, NULL, '{}', start);
 BEGIN
   PERFORM note_change(j.kind, j.priority, j.lane, j.created_at) FROM live j WHERE j.ctid = ANY (choice.tids) AND j.lane > '';
   PERFORM wake_workers(w.kind) FROM unnest(choice.wakes) w (kind) WHERE w.kind <> ALL (claim.kinds);

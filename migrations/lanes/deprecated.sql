@@ -1,5 +1,18 @@
 -- The functions of earlier versions. Their workers claim through the same turns, so limits hold among old and new ones.
 
+-- The claim of version 25.
+CREATE OR REPLACE FUNCTION {schema}.claim_by_turns(
+  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[],
+  survey_lasts double precision)
+RETURNS SETOF {schema}.claim_row
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_claim_by_turns$
+BEGIN
+  RETURN QUERY SELECT * FROM claim_by_turns(worker, leases, claim, start, bounded, vacated_kinds, vacated_lanes, survey_lasts, NULL);
+END
+$venturi_claim_by_turns$;
+
 -- The claim of versions 14 to 24.
 CREATE OR REPLACE FUNCTION {schema}.claim_jobs(
   worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[])
@@ -14,7 +27,7 @@ BEGIN
   RETURN QUERY
   SELECT c.more, c.busy, c.free_in, c.limited, c.served, c.wakes, c.took, c.reached, c.id, c.run_count, c.kind, c.priority, c.created_at,
     c.visible_at, c.claimed_at, c.too_late, c.failure_count, c.carry, c.trace, c.lane, c.parent, c.suspect, c.payload
-  FROM claim_by_turns(worker, leases, claim, start, bounded, vacated_kinds, vacated_lanes, 0.02) c;
+  FROM claim_by_turns(worker, leases, claim, start, bounded, vacated_kinds, vacated_lanes, 0.02, NULL) c;
 END
 $venturi_claim_jobs$;
 

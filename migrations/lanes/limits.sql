@@ -39,8 +39,8 @@ RETURNS TABLE (most int, rate {schema}.rate, ordered boolean, stops boolean)
 LANGUAGE sql STABLE
 AS $venturi_rules_of_lane$
   SELECT least(CASE WHEN o.declared IS NULL THEN k.per_lane ELSE o.per_lane END, CASE WHEN k.ordered THEN 1 END),
-    CASE WHEN o.lane_starts IS NOT NULL THEN rate_of(o.lane_starts, o.lane_period, o.lane_burst)
-         WHEN o.declared IS NULL AND k.lane_starts IS NOT NULL THEN rate_of(k.lane_starts, k.lane_period, k.lane_burst) END,
+    CASE WHEN o.lane_starts IS NOT NULL THEN rate_of(o.lane_starts, o.lane_period, o.lane_burst, NULL)
+         WHEN o.declared IS NULL AND k.lane_starts IS NOT NULL THEN rate_of(k.lane_starts, k.lane_period, k.lane_burst, k.lane_windows) END,
     k.ordered, k.stops
   FROM (SELECT) one
   LEFT JOIN limits_of(names, '') k ON true
@@ -104,7 +104,8 @@ BEGIN
       WHERE j.kind = ANY (names) AND j.state > 0 AND j.state = (SELECT 2) AND j.lane IS NOT NULL AND j.run_count > 0);
   END IF;
   IF rule.kind_starts IS NOT NULL AND coalesce(places > 0, true) THEN
-    SELECT * INTO starts, free_at FROM room_in_rate(names, '', rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst), since, at);
+    SELECT * INTO starts, free_at
+    FROM room_in_rate(names, '', rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst, rule.kind_windows), since, at);
   END IF;
 END
 $venturi_room_under_names$;
@@ -271,6 +272,9 @@ SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_limits_changed$
 BEGIN
+  IF current_setting('venturi.declaring', true) = 'inherited' THEN
+    RETURN NULL;
+  END IF;
   PERFORM mark_limited(names_of(k.kind)) FROM (SELECT OLD.kind UNION SELECT NEW.kind) k (kind) WHERE k.kind IS NOT NULL;
   RETURN NULL;
 END

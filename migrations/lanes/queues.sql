@@ -79,7 +79,8 @@ $venturi_find_old_lanes$;
 
 -- Orders queues by their oldest job that may start, although younger lanes have their turns first. An old lane counts until the round
 -- has passed it. The names of one kind have one round.
-CREATE OR REPLACE FUNCTION {schema}.rank_queues(queues {schema}.claim_queue[], reached {schema}.claim_cursor, at timestamptz)
+CREATE OR REPLACE FUNCTION {schema}.rank_queues(
+  favour {schema}.claim_favour, queues {schema}.claim_queue[], reached {schema}.claim_cursor, at timestamptz)
 RETURNS {schema}.claim_queue[]
 LANGUAGE plpgsql STABLE
 AS $venturi_rank_queues$
@@ -92,7 +93,7 @@ BEGIN
         SELECT CASE WHEN q.first_turn <= to_timestamp(reached.old_turns[q.place]) THEN to_timestamp(reached.old_ages[q.place]) END) o (since)
       WHERE q.age IS NOT NULL
       WINDOW kind AS (PARTITION BY q.priority, coalesce(q.names[1], q.kind))) q
-    ORDER BY q.priority, q.oldest, q.first_turn);
+    ORDER BY urgency(favour, q.priority, q.oldest), q.oldest, q.first_turn);
 END
 $venturi_rank_queues$;
 
@@ -131,7 +132,7 @@ BEGIN
   END IF;
   -- An assignment costs much less than SELECT INTO.
   room := room_under_names(names, rule, since, clock_timestamp());
-  held := (names, held.key, room.places, room.starts, room.free_at, rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst));
+  held := (names, held.key, room.places, room.starts, room.free_at, rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst, rule.kind_windows));
 END
 $venturi_hold_kind$;
 
@@ -140,7 +141,7 @@ $venturi_hold_kind$;
 --   visits   those that need no lock
 --   crowded  for each queue that may have more lanes than are locked: its age, and at the negated place its last locked turn
 CREATE OR REPLACE FUNCTION {schema}.open_queues(
-  claim {schema}.claim_request, queues {schema}.claim_queue[], reached {schema}.claim_cursor, at timestamptz,
+  claim {schema}.claim_request, favour {schema}.claim_favour, queues {schema}.claim_queue[], reached {schema}.claim_cursor, at timestamptz,
   INOUT quotas int[], INOUT lanes {schema}.held_lane[],
   OUT kinds {schema}.held_kind[], OUT holds_kind boolean, OUT visits {schema}.lane_visit[], OUT crowded timestamptz[])
 LANGUAGE plpgsql VOLATILE
@@ -155,7 +156,7 @@ DECLARE
 BEGIN
   holds_kind := false;
   IF cardinality(queues) > 1 THEN
-    queues := rank_queues(queues, reached, at);
+    queues := rank_queues(favour, queues, reached, at);
   END IF;
   FOREACH queue IN ARRAY queues LOOP
     CONTINUE WHEN queue.age IS NULL;

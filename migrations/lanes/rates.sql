@@ -8,14 +8,15 @@ SET LOCAL check_function_bodies = off;
 -- keeps the limit. Neither stores a value that comes from the rate, so a new rate holds at once.
 
 -- The table `limits` takes periods that no time can hold. They count as a microsecond or a century.
-CREATE OR REPLACE FUNCTION {schema}.rate_of(starts int, period double precision, burst int) RETURNS {schema}.rate
+CREATE OR REPLACE FUNCTION {schema}.rate_of(starts int, period double precision, burst int, windows double precision[])
+RETURNS {schema}.rate
 LANGUAGE sql IMMUTABLE
 AS $venturi_rate_of$
-  SELECT (starts, least(greatest(period, 0.000001), 3153600000), burst)::rate
+  SELECT (starts, least(greatest(period, 0.000001), 3153600000), burst, coalesce(windows, '{}'))::rate
 $venturi_rate_of$;
 
 -- The slowest of these rates. If two are equal, the shorter period is stricter. Its burst is the smallest one, or less if that and its
--- pace would exceed another rate.
+-- pace would exceed another rate. The rates with other periods become its windows.
 CREATE OR REPLACE FUNCTION {schema}.strictest_rate(rates {schema}.rate[]) RETURNS {schema}.rate
 LANGUAGE plpgsql IMMUTABLE
 AS $venturi_strictest_rate$
@@ -26,6 +27,8 @@ BEGIN
                                           THEN greatest(floor(r.starts - slowest.starts * p.periods), 0) + 1 END)), 1)
   INTO slowest.burst
   FROM unnest(rates) r, LATERAL (SELECT r.period::numeric / slowest.period::numeric) p (periods) WHERE r.starts IS NOT NULL;
+  SELECT array_agg(ARRAY[w.starts, w.period] ORDER BY w.period) INTO slowest.windows
+  FROM (SELECT min(r.starts), (rate_of(1, r.period, 1, NULL)).period FROM unnest(rates) r WHERE r.period <> slowest.period GROUP BY 2) w (starts, period);
   RETURN slowest;
 END
 $venturi_strictest_rate$;
@@ -67,14 +70,21 @@ LANGUAGE plpgsql STABLE
 AS $venturi_room_in_rate$
 DECLARE
   state  CONSTANT record := starts_of(names, lane);
-  period CONSTANT interval := make_interval(secs => rate.period);
   paced  CONSTANT double precision := rate.burst - debt_of(state, rate, since, at);
-  unused bigint := rate.starts;
+  fewest bigint := rate.starts;
+  period interval;
+  unused bigint;
 BEGIN
-  FOR nth IN 1 .. coalesce(cardinality(state.times), 0) LOOP
-    EXIT WHEN unused <= 0 OR state.times[nth] <= at - period;
-    unused  := unused - state.starts[nth];
-    free_at := CASE WHEN unused <= 0 THEN state.times[nth] + period END;
+  -- The first pass is for the rate itself.
+  FOR pass IN 0 .. coalesce(array_length(rate.windows, 1), 0) LOOP
+    unused := coalesce(rate.windows[pass][1], rate.starts);
+    period := make_interval(secs => coalesce(rate.windows[pass][2], rate.period));
+    FOR nth IN 1 .. coalesce(cardinality(state.times), 0) LOOP
+      EXIT WHEN unused <= 0 OR state.times[nth] <= at - period;
+      unused  := unused - state.starts[nth];
+      free_at := greatest(free_at, CASE WHEN unused <= 0 THEN state.times[nth] + period END);
+    END LOOP;
+    fewest := least(fewest, unused);
   END LOOP;
   IF paced < 1 THEN
     free_at := greatest(free_at, at + make_interval(secs => (1 - paced) * rate.period / rate.starts + 0.000001));
@@ -83,13 +93,14 @@ BEGIN
     room    := 0;
     free_at := greatest(free_at, cooldown_of(names, lane, at));
   ELSIF paced IS NOT NULL THEN
-    room := greatest(least(unused, floor(paced)), 0);
+    room := greatest(least(fewest, floor(paced)), 0);
   END IF;
 END
 $venturi_room_in_rate$;
 
 -- Counts starts under the first name, in 50 slices of the period. A slice counts until its last start is a period old, which costs 2 % of the rate at most.
--- The kinds of a shared lane may have different periods, so older starts stay in the slices of the longest one.
+-- With windows, the shortest period that covers a start decides. The kinds of a shared lane may have different periods, so older starts
+-- stay in the slices of the longest one.
 CREATE OR REPLACE FUNCTION {schema}.count_starts(names text[], lane text, rate {schema}.rate, jobs int, since timestamptz, at timestamptz)
 RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -99,7 +110,7 @@ DECLARE
   state  CONSTANT record := starts_of(names[:1], lane);
   debt   CONSTANT double precision := debt_of(CASE WHEN names[2] IS NULL THEN state ELSE starts_of(names, lane) END, rate, since, at);
   period CONSTANT interval := make_interval(secs => rate.period);
-  memory CONSTANT double precision := greatest(state.memory, rate.period);
+  memory CONSTANT double precision := greatest(state.memory, rate.period, rate.windows[array_length(rate.windows, 1)][2]);
 BEGIN
   INSERT INTO lane AS s (kind, lane, debt, memory, times, starts, next_start)
     SELECT CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END, lane, debt + jobs, memory,
@@ -110,7 +121,10 @@ BEGIN
       SELECT max(u.last) AS last, least(sum(u.jobs), 2147483647)::int AS jobs
       FROM unnest(at || state.times, jobs || state.starts) u (last, jobs)
       WHERE u.last >= at - make_interval(secs => memory)
-      GROUP BY floor(date_part('epoch', u.last) * 50 / CASE WHEN u.last > at - period THEN rate.period ELSE memory END)) c
+      GROUP BY floor(date_part('epoch', u.last) * 50 / least(
+        CASE WHEN u.last > at - period THEN rate.period ELSE memory END,
+        CASE WHEN rate.windows <> '{}' THEN (
+          SELECT min(w.period) FROM unnest(rate.windows[:][2:2]) w (period) WHERE u.last > at - make_interval(secs => w.period)) END))) c
   ON CONFLICT ON CONSTRAINT lane_pkey DO UPDATE
     SET debt = excluded.debt, memory = excluded.memory, times = excluded.times, starts = excluded.starts,
       next_start = greatest(excluded.next_start, s.cools_until);

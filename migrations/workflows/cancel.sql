@@ -1,7 +1,8 @@
 -- Cancelling jobs with their descendants. No function here waits for a lock.
 
 -- Ends pending jobs, and asks the runs of claimed ones to end. The flags `pending` and `claimed` say which it may touch.
--- A cancelled job comes with its `parent`. If it may have held up its lane, `held_up` is its kind. The answers are:
+-- A cancelled job comes with its `parent`. If it may have held up its lane, `held_up` is its kind, or '*' if that has several names.
+-- The answers are:
 --   0 cancelled  1 requested  2 finished already  3 not there  4 busy  5 not touched, because of its state.
 -- A claimed row gets the weaker lock, so the open transaction of a step is not in the way.
 -- Trap: a job may move to finished between snapshot and lock. Its old row still shows in live, hence busy.
@@ -42,7 +43,10 @@ BEGIN
     SELECT g.id, greatest(g.run_count, 0), 5, NULL FROM gone g WHERE g.id NOT IN (SELECT s.id FROM stored s)
     UNION ALL
     SELECT n.id, n.run_count, 12, 'by ' || by_user FROM noted n)
-  SELECT g.id, 0, CASE WHEN g.state = 1 AND g.lane > '' AND g.run_count > 0 THEN g.kind END COLLATE "default", g.parent FROM gone g
+  SELECT g.id, 0,
+    CASE WHEN g.lane > '' AND (names_of(g.kind))[2] IS NOT NULL THEN '*'
+         WHEN g.lane > '' AND g.state = 1 AND g.run_count > 0 THEN g.kind END COLLATE "default", g.parent
+  FROM gone g
   UNION ALL
   SELECT r.id, 1, NULL, NULL FROM running r
   UNION ALL

@@ -195,6 +195,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0025_list_next_jobs_in_turns.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 26,
+        name: "add_favours_and_windows",
+        sql: include_str!("../../migrations/0026_add_favours_and_windows.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.

@@ -1,5 +1,6 @@
 -- claim_in_lanes: take up to `want` ready jobs, where some kinds have lanes or limits. migrations/lanes/claim.sql does it.
 --   $7 spare int  $11 start text  $12 bounded bool  $13 survey_lasts float8   as in claim_request and claim_by_turns
+--   $14 floor int  $15 passed_at timestamptz   as in claim_favour
 --   $1 worker text  $2 leases float8[]  $3 kinds text[]  $4 room int[]  $5 floor int  $6 want int  $8 look_back float8
 --   $9 skip bigint[]  $10 suspect bool   as claim.sql
 -- Rows: those of claim_by_turns, with `stale` as in claim.sql.
@@ -12,4 +13,4 @@ SELECT c.*,
       AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
       AND s.claimed_by <> $1::text)) AS stale
 FROM "venturi".claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
-                             $11::text, $12::bool, NULL, NULL, $13::float8) c
+                             $11::text, $12::bool, NULL, NULL, $13::float8, ($14::int, $15::timestamptz)) c

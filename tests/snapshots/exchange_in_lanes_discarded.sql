@@ -1,6 +1,6 @@
 -- exchange_in_lanes_discarded: a variant of this:
 -- exchange_in_lanes: settle runs that all completed, and claim through lanes, in one statement.
---   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13   as claim_in_lanes. Those of the settlement follow, without the worker.
+--   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13 $14 $15   as claim_in_lanes. Those of the settlement follow, without the worker.
 -- Rows: those of claim_in_lanes. The first also has ids and runs as settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.  Index: as these.
 -- Trap: the setting keeps the trigger job_removed from storing changes, because the claim gets the lanes. It has to be made before
@@ -11,11 +11,11 @@ done AS (
   DELETE FROM "venturi".live j
   WHERE j.ctid = ANY (
     -- The rows that worker $1 has claimed for these runs.
-    --   $14 ids bigint[] ascending   $15 runs int[] (run_count as claimed)
+    --   $16 ids bigint[] ascending   $17 runs int[] (run_count as claimed)
     -- ARRAY(...) makes the server lock once. It then looks all rows up together, so it asks for the table's size once, not for each.
     ARRAY(
       SELECT l.ctid
-      FROM unnest($14::bigint[], $15::int[]) r (id, run_count)
+      FROM unnest($16::bigint[], $17::int[]) r (id, run_count)
       CROSS JOIN LATERAL (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
@@ -36,4 +36,4 @@ FROM (
     array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes
   FROM done WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') d,
   "venturi".claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
-                          $11::text, $12::bool, d.kinds, d.lanes, $13::float8) c
+                          $11::text, $12::bool, d.kinds, d.lanes, $13::float8, ($14::int, $15::timestamptz)) c

@@ -346,6 +346,8 @@ macro_rules! bodies {
                 without_a_ratio_lower_priorities_wait_for_all_higher_ones,
                 every_tier_gets_its_share_while_all_have_a_backlog,
                 a_slot_reserved_for_a_tier_without_jobs_is_not_wasted,
+                limits_and_caps_are_shared_like_slots,
+                a_free_place_goes_to_the_most_urgent_of_new_jobs,
             ]
             leases: [
                 a_recovered_job_does_not_come_back_at_once,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use venturi::Priority;
+use venturi::{Limits, Priority};
 
 use super::front::{Front, WorkerSpec};
 use super::lab::Book;
@@ -95,4 +95,56 @@ pub(crate) fn a_slot_reserved_for_a_tier_without_jobs_is_not_wasted(front: &dyn 
     stage.work(&WorkerSpec { priority_ratio: Some(Some(2)), ..spec });
     stage.place.wait_all_finished();
     assert_eq!(stage.look(|book| book.runs.len()), 40);
+}
+
+/// Slots stay free here, so all claims come back short.
+pub(crate) fn limits_and_caps_are_shared_like_slots(front: &dyn Front) {
+    let (none, second) = (Limits::none, Duration::from_secs(1));
+    for (limits, cap, lanes) in [
+        (none().per_lane(1), None, &["x", "y"][..]),
+        (none().per_lane(1), None, &["/shared/x"]),
+        (none().in_all(1), None, &[""]),
+        (none().rate_in_all(100, second).in_all(1), None, &["x"]),
+        (none(), Some(1), &["x"]),
+        (none(), Some(1), &[""]),
+    ] {
+        let stage = Stage::new(front);
+        if cap.is_none() {
+            stage.queue().set_limits("plain", None, limits.clone()).expect("it makes sense");
+        }
+        for (tier, lane) in TIERS.into_iter().flat_map(|tier| lanes.iter().map(move |lane| (tier, *lane))) {
+            let order = || job(lane).with_priority(tier);
+            stage.enqueue_many(
+                Kind::Plain,
+                (0..80).map(|_| if lane.is_empty() { order() } else { order().in_lane(lane) }),
+            );
+        }
+        let kinds = vec![(Kind::Plain, cap), (Kind::Other, None)];
+        stage.work(&WorkerSpec {
+            kinds,
+            concurrency: Some(16),
+            priority_ratio: Some(Some(2)),
+            ..WorkerSpec::default()
+        });
+        for lane in lanes {
+            let order: Vec<_> =
+                stage.wait("80 starts", |book| Some(book.of(lane).get(..80)?.iter().map(|run| run.priority).collect()));
+            let shares = TIERS.map(|tier| share(&order, tier));
+            // Several lanes get the turns by chance.
+            let error = if lanes.len() == 1 { 6 } else { 18 };
+            let is_fair = shares.iter().zip([40, 20, 20]).all(|(found, wanted)| found.abs_diff(wanted) <= error);
+            assert!(is_fair, "{limits:?}, cap {cap:?}, lane {lane:?}: {shares:?}");
+        }
+    }
+}
+
+pub(crate) fn a_free_place_goes_to_the_most_urgent_of_new_jobs(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.queue().set_limits("plain", None, Limits::none().per_lane(1)).expect("it makes sense");
+    stage.work(&WorkerSpec { concurrency: Some(16), priority_ratio: Some(Some(2)), ..WorkerSpec::default() });
+    for tag in (0..8).map(|nth| nth.to_string()) {
+        stage.enqueue_many(Kind::Plain, TIERS.into_iter().rev().map(|tier| job(&tag).in_lane("x").with_priority(tier)));
+        stage.place.wait_all_finished();
+        assert_eq!(stage.look(|book| book.of(&tag)[0].priority), Priority::High);
+    }
 }

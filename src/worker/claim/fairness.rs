@@ -1,6 +1,6 @@
 //! Lets every job have its turn.
 //!
-//! 1. Some claims take only less urgent jobs (`priority_turns.rs`).
+//! 1. Some claims take only less urgent jobs (`priority_turns.rs`), or favour them (`favours.rs`).
 //! 2. A kind with a cap is claimed under one of its names at a time. A short claim continues with the next name.
 //! 3. A job that pauses without a delay is older than most others. So it yields until another job has run.
 

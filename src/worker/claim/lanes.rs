@@ -181,7 +181,7 @@ impl Lanes {
         } else {
             SURVEY_LASTS_UNNOTIFIED
         };
-        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, survey_lasts });
+        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, survey_lasts, favour: None });
     }
 
     /// A capped kind needs a claim for each of its names. These count as one search, which ends when `asks_next_name` is false.

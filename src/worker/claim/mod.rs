@@ -4,6 +4,7 @@
 pub(crate) mod contention;
 mod demand;
 mod fairness;
+mod favours;
 mod filling;
 mod lanes;
 mod leftovers;
@@ -33,6 +34,7 @@ use crate::worker::prelude::*;
 use contention::Contention;
 use demand::Demand;
 use fairness::{NameTurns, Yielding};
+use favours::Favours;
 use filling::Filling;
 use lanes::Lanes;
 use leftovers::Leftovers;
@@ -61,6 +63,7 @@ pub(super) struct Claimer {
     start: ClaimStart,
     contention: Contention,
     priorities: PriorityTurns,
+    favours: Favours,
     names: NameTurns,
     yielding: Yielding,
     throttle: Throttle,
@@ -72,6 +75,8 @@ pub(super) struct Claimer {
 struct Scope {
     want: usize,
     floor: Floor,
+    /// `Favours` has decided about its priorities, so it counts for no turn.
+    is_drawn: bool,
     /// It left out jobs that yield.
     yielded: bool,
     class: Class,
@@ -113,6 +118,7 @@ impl Claimer {
             contention: Contention::default(),
             // A test should see the same order each time.
             priorities: PriorityTurns::new(rules.config.priority_ratio, if drains { 0 } else { rules.seed }),
+            favours: Favours::new(rules.config.priority_ratio),
             names,
             yielding: Yielding::default(),
             throttle: Throttle::default(),
@@ -201,6 +207,7 @@ impl Claimer {
             Notice::HandlerStopped(run) => {
                 // The exchange that stores its result claims the next job.
                 self.vacate(cx, run.kind);
+                self.favours.handler_stopped(cx, run.kind);
                 self.throttle.handler_stopped(cx, run.how);
                 self.sharing.iter_mut().for_each(Sharing::handler_stopped);
             }
@@ -254,7 +261,7 @@ impl Claimer {
             (self.plain, self.filling.floor) = (Demand::InFlight, turn.floor);
             self.filling.sent(None);
         }
-        Some(self.narrow(cx, claim, capacity.class, turn.floor))
+        Some(self.narrow(cx, claim, &capacity, turn.floor))
     }
 
     /// The turns of priorities count slots, so they don't count these jobs.
@@ -262,8 +269,9 @@ impl Claimer {
         let (kind, room) = self.filling.next(cx, self.lanes.is_some(), |kind| self.may_claim(kind))?;
         let jobs = Some(room.min(cx.shutdown.claims_left())).filter(|jobs| *jobs > 0)?;
         self.filling.sent(Some(kind));
-        let claim = self.plain_claim(cx, &Capacity::of_batch(cx, kind, jobs));
-        Some(self.narrow(cx, claim, Class::Batch(kind), self.filling.floor))
+        let capacity = Capacity::of_batch(cx, kind, jobs);
+        let claim = self.plain_claim(cx, &capacity);
+        Some(self.narrow(cx, claim, &capacity, self.filling.floor))
     }
 
     fn plain_claim(&self, cx: &Context, capacity: &Capacity<'_>) -> Claim {
@@ -292,9 +300,18 @@ impl Claimer {
     }
 
     /// Adds what only the work connection cares for: priorities, lanes and locked rows.
-    fn narrow(&mut self, cx: &Context, mut claim: Claim, class: Class, floor: Floor) -> Claim {
-        claim.floor = floor.code();
+    fn narrow(&mut self, cx: &Context, mut claim: Claim, capacity: &Capacity<'_>, floor: Floor) -> Claim {
         self.lanes.iter_mut().for_each(|lanes| lanes.send(cx, &mut claim));
+        let drawn = match &mut claim.round {
+            _ if !floor.is_none() => None,
+            Some(round) => {
+                round.favour = self.favours.in_lanes();
+                round.favour.and(Some(Floor::None))
+            }
+            None => self.favours.floor(capacity),
+        };
+        let (class, floor, is_drawn) = (capacity.class, drawn.unwrap_or(floor), drawn.is_some());
+        claim.floor = floor.code();
         let is_last_search = self.start.is_very_slow() && !claim.passes_busy;
         claim.past_locked = claim.round.is_none()
             && if is_last_search { claim.bounds.is_none() } else { self.contention.steps_over_locks() };
@@ -302,7 +319,7 @@ impl Claimer {
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
         self.start.aim(&mut claim);
         let yielded = !self.yielding.0.is_empty();
-        self.in_flight = Some(Scope { want: claim.size(), floor, yielded, class, settles: false });
+        self.in_flight = Some(Scope { want: claim.size(), floor, is_drawn, yielded, class, settles: false });
         claim
     }
 

@@ -75,7 +75,7 @@ impl PriorityTurns {
 
     /// Decides the limits of a claim for `free` slots.
     ///
-    /// After a claim that came back short there is no floor, because no job was left waiting.
+    /// After a claim that came back short there is no floor, because no job was left waiting for a slot.
     pub(crate) fn turn(&mut self, free: u32, previous_claim_was_full: bool) -> Turn {
         let ahead = self.ahead(free);
         let turn = if free == 0 || !previous_claim_was_full {

@@ -29,6 +29,8 @@ impl Claimer {
         self.size.answered(got, cx.since(sent_at));
         let scope = self.in_flight.take_if(|_| link == Link::Work);
         let (class, floor) = scope.as_ref().map_or((Class::FreeSlots, Floor::None), |it| (it.class, it.floor));
+        let is_drawn = scope.as_ref().is_some_and(|it| it.is_drawn);
+        self.favours.claimed(sent.round.as_ref().and_then(|round| round.favour), &reply);
         match scope {
             Some(scope) => self.learn(cx, &scope, sent_at, sent, &mut reply),
             // The work connection finds out why.
@@ -44,7 +46,10 @@ impl Claimer {
         }
         let may_be_more = self.plain.is_wanted();
         if class.batch().is_none() {
-            self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), floor);
+            self.favours.slots_claimed(floor, got >= sent.size());
+            if !is_drawn {
+                self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), floor);
+            }
             self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
         }
         if got > 0 {

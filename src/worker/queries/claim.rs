@@ -32,6 +32,9 @@ pub(super) enum Look {
     InLanes,
 }
 
+/// How many parameters a claim has, however it looks for jobs.
+pub(super) const PARAMS: usize = 15;
+
 /// How many rows a claim reads.
 const ROWS: &str = "$6::int + $7::int + $11::int";
 
@@ -40,10 +43,6 @@ const ALLOWED: &str =
     "SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)";
 
 impl Look {
-    pub(super) fn params(self) -> usize {
-        if self == Self::InLanes { 13 } else { 15 }
-    }
-
     /// Puts the parts of this look into a template.
     pub(super) fn fill(self, template: &str) -> String {
         let head =
@@ -113,6 +112,16 @@ pub(crate) struct Round {
     pub(crate) bounded: bool,
     /// So long after a survey of all queues, a bounded claim may go on with the only backlog.
     pub(crate) survey_lasts: Duration,
+    pub(crate) favour: Option<Favour>,
+}
+
+/// The jobs that a claim takes before more urgent ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Favour {
+    /// The code of their most urgent priority; 0 favours none.
+    pub(crate) floor: i32,
+    /// They are older than this.
+    pub(crate) passed_at: SystemTime,
 }
 
 /// The first keys that a claim reads: one for each of its kinds and, within it, each priority.
@@ -185,6 +194,8 @@ impl Claim {
                 param(round.cursor.as_deref()),
                 param(round.bounded),
                 param(round.survey_lasts.as_secs_f64()),
+                param(round.favour.map(|it| it.floor)),
+                param(round.favour.map(|it| Stamp::from(it.passed_at))),
             ]);
             return params;
         }

@@ -26,7 +26,11 @@ fn of_both() -> Claim {
 }
 
 fn from(cursor: Option<String>, want: i32) -> Claim {
-    Claim { want, round: Some(Round { cursor, bounded: true, survey_lasts: SECOND / 50 }), ..in_lanes(ME) }
+    Claim {
+        want,
+        round: Some(Round { cursor, bounded: true, survey_lasts: SECOND / 50, favour: None }),
+        ..in_lanes(ME)
+    }
 }
 
 impl Db {

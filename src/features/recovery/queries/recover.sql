@@ -3,11 +3,11 @@
 --   $4 dead bool[]         end it: it has no attempt left
 --   $5 delay float8[]      seconds until it may run again (0: ready at once)
 -- Rows: the jobs that were still as found, still expired and not locked: id, run_count, kind, delay;
---   vacated text    the kind for whose limits it counted; '*' in a shared lane
+--   vacated text    the kind for whose limits it counted; '*' in a shared lane, or if it has several names
 --   parent bigint   the job that may go on, because this one has ended. wake.sql has to follow when this is committed.
 --   status smallint  its status now:
 --   0 pending   4 dead   5 cancelled, because someone had asked for that, whatever the caller decided
--- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits.  Index: live_pkey.
+-- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits.  Index: live_pkey, kind_state_pkey.
 -- Writes journal (event 9), or finished (outcome 9).
 -- A job that was claimed too late keeps its deadline, because no handler has begun.
 -- least(), greatest() and ON CONFLICT are for rows that were written by hand, as in settle.
@@ -47,5 +47,7 @@ noted AS (
   UNION ALL
   SELECT id, greatest(run_count, 0), 9, claimed_by, claimed_at, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
-SELECT id, run_count, kind, status::smallint AS status, delay, CASE WHEN lane ^@ '/' THEN '*' WHEN lane IS NOT NULL THEN kind END AS vacated, parent
+SELECT id, run_count, kind, status::smallint AS status, delay,
+  CASE WHEN lane IS NULL THEN NULL
+       WHEN lane ^@ '/' OR (SELECT s.names IS NOT NULL FROM {schema}.kind_state s WHERE s.kind = r.kind) THEN '*' ELSE kind END AS vacated, parent
 FROM (SELECT id, run_count, kind, status, delay, lane, parent FROM gone UNION ALL SELECT id, run_count, kind, 0, delay, lane, NULL FROM back) r

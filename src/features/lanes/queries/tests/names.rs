@@ -128,3 +128,38 @@ fn a_job_waits_for_a_run_that_was_locked_when_its_name_became_a_former_one() {
     let next = db.enqueue(vec![job("a")])[0];
     assert_eq!((db.start(), db.waits_for(next)), (vec![], Some(WaitsFor::FullKind)));
 }
+
+#[test]
+fn a_lane_that_is_freed_under_one_name_wakes_the_workers_of_the_others() {
+    let mut db = Db::new();
+    db.run(JOIN);
+    db.limit("a", "", Limits::none().ordered());
+    let retry_and_ready = db.enqueue(vec![in_lane("x"); 2]);
+    let id = db.start()[0];
+    db.expire();
+    let rows = vec![crate::job::lost_claim::ClaimRecovery { id, claimed_by: ME.into(), dead: false, delay: 100.0 }];
+    assert_eq!(db.ask(Recover { rows })[0].vacated.as_deref(), Some("*"));
+    for id in retry_and_ready {
+        let cancel = format!("SELECT held_up FROM {{schema}}.cancel_jobs('{{{id}}}', true, true, NULL, false)");
+        assert_eq!(db.value::<Option<String>>(&cancel).as_deref(), Some("*"));
+    }
+}
+
+#[test]
+fn a_kind_keeps_the_limits_and_cooldowns_of_a_name_that_is_withdrawn() {
+    for (held_by, starts) in [
+        ("limits (kind, per_lane) VALUES ('b', 1)", 1),
+        ("limits (kind, lane, per_lane) VALUES ('b', 'x', 2)", 2),
+        ("limits (kind, per_lane, changed_at) VALUES ('a', 3, 'epoch'), ('b', 1, now())", 1),
+        ("limits (kind, per_lane, changed_at) VALUES ('a', 3, now()), ('b', 1, 'epoch')", 3),
+        ("lane (kind, lane, cools_until) VALUES ('b', 'x', now() + interval '1 h')", 0),
+    ] {
+        let mut db = Db::new();
+        db.run(&format!("INSERT INTO {{schema}}.{held_by}"));
+        db.ask(declaration(OTHER, &["a", "b"], Limits::none()));
+        db.ask(declaration(ME, &["a"], Limits::none()));
+        db.ask(Leave(OTHER.into()));
+        assert_eq!(db.value::<i64>("SELECT count(names) FROM {schema}.kind_state"), 0);
+        assert_eq!(db.starts_after("a", 4), starts, "{held_by}");
+    }
+}

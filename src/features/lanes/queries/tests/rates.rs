@@ -28,7 +28,7 @@ fn a_rate_delivers_nine_tenths_of_its_limit_with_any_burst_and_never_more() {
     db.run(GREEDY);
     for (starts, period) in [(1, 1), (10, 1), (100, 1), (1_000, 1), (100, 60), (7, 86_400)] {
         for (nth, burst) in [1, starts / 10 + 1, starts / 2 + 1, starts].into_iter().enumerate() {
-            let rate = format!("({starts}, {period}, {burst})");
+            let rate = format!("({starts}, {period}, {burst}, NULL)");
             let times: Vec<f64> = db.value(&format!("SELECT ARRAY(SELECT pg_temp.greedy('{rate} {nth}', {rate}))"));
             assert!(times.len() * 10 >= 5 * starts * 9, "{rate}: {}", times.len());
             assert!(times.windows(starts + 1).all(|it| it[starts] - it[0] >= f64::from(period)), "{rate}");
@@ -179,5 +179,26 @@ fn no_period_that_the_table_takes_fails_a_claim() {
         db.enqueue(vec![in_lane("x"); 2]);
         assert_eq!(db.start().len() + db.start().len(), expected, "{period}");
         db.rows("SELECT waits_for FROM {schema}.jobs");
+    }
+}
+
+#[test]
+fn a_rate_holds_while_a_slower_one_with_a_shorter_period_comes_and_goes() {
+    let starts_after = |db: &mut Db, minutes: u32| {
+        db.run(&format!(
+            "UPDATE {{schema}}.lane SET times = ARRAY(SELECT unnest(times) - interval '{minutes} min');
+             SELECT {{schema}}.recheck_lanes('a')"
+        ));
+        db.start().len()
+    };
+    for rate in RATES {
+        let mut db = Db::new();
+        db.enqueue(vec![in_lane("x"); 30]);
+        db.ask(declaration(ME, &["a"], rate(Limits::none(), 6, 3_600 * SECOND).burst(6)));
+        assert_eq!(db.start().len(), 6);
+        db.ask(declaration(OTHER, &["a"], rate(Limits::none(), 1, 660 * SECOND)));
+        assert_eq!([30, 31, 12, 12].map(|minutes| starts_after(&mut db, minutes)), [0, 1, 1, 1]);
+        db.ask(Leave(OTHER.into()));
+        assert_eq!(db.start().len(), 3);
     }
 }

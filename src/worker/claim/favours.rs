@@ -1,0 +1,109 @@
+//! Gives lower priorities their share of limits and caps.
+//!
+//! While these hold jobs back, slots stay free, and `priority_turns.rs` has nothing to divide. Then some claims favour the less
+//! urgent jobs that were passed over.
+
+use std::collections::BTreeSet;
+use std::time::SystemTime;
+
+use super::priority_turns::Floor;
+use crate::worker::capacity::Capacity;
+use crate::worker::context::Context;
+use crate::worker::queries::claim::{ClaimReply, Favour};
+
+/// The golden ratio of a circle. Such steps spread evenly. Unlike a counter, they fall into no rhythm with the lanes.
+const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
+
+/// With the default ratio, the first four draws from here favour no job.
+const FIRST: u64 = u64::MAX / 10 * 7;
+
+pub(super) struct Favours {
+    /// `None` means strict priority.
+    ratio: Option<u64>,
+    /// The next draw, as a point on the circle.
+    point: u64,
+    slots_stay_free: bool,
+    /// By the server's clock.
+    last_start: Option<SystemTime>,
+    /// Kinds that were at their cap, and have not been claimed since.
+    at_cap: BTreeSet<usize>,
+}
+
+impl Favours {
+    pub(super) fn new(ratio: Option<u32>) -> Self {
+        let ratio = ratio.filter(|ratio| *ratio >= 2).map(u64::from);
+        Self { ratio, point: FIRST, slots_stay_free: false, last_start: None, at_cap: BTreeSet::new() }
+    }
+
+    pub(super) fn handler_stopped(&mut self, cx: &Context, kind: usize) {
+        if cx.rules.kind(kind).and_then(|rule| rule.cap).is_some_and(|cap| cx.runs.of_kind(kind) >= cap) {
+            self.at_cap.insert(kind);
+        }
+    }
+
+    /// For a claim through lanes. It takes other jobs, too, so the draw stays until a job starts.
+    pub(super) fn in_lanes(&self) -> Option<Favour> {
+        Some(Favour { floor: self.draw()?.code(), passed_at: self.last_start? })
+    }
+
+    /// For a plain claim. A floor costs a second claim, so there is only one if a cap may have held jobs back.
+    pub(super) fn floor(&mut self, capacity: &Capacity<'_>) -> Option<Floor> {
+        let freed = capacity.kinds.iter().filter(|kind| self.at_cap.remove(&kind.index)).count();
+        self.draw().filter(|_| freed > 0).inspect(|_| self.advance())
+    }
+
+    /// A claim for free slots has ended. With a floor, a short one says nothing about them.
+    pub(super) fn slots_claimed(&mut self, floor: Floor, is_full: bool) {
+        self.slots_stay_free = !is_full && (self.slots_stay_free || floor.is_none());
+    }
+
+    pub(super) fn claimed(&mut self, favour: Option<Favour>, reply: &ClaimReply) {
+        let Some(job) = reply.jobs.first() else { return };
+        self.last_start = Some(job.claimed_at);
+        if favour.is_some() {
+            self.advance();
+        }
+    }
+
+    fn draw(&self) -> Option<Floor> {
+        let ratio = self.ratio.filter(|_| self.slots_stay_free)?;
+        Some(match self.point {
+            point if point < u64::MAX / ratio / ratio => Floor::Low,
+            point if point < u64::MAX / ratio => Floor::Normal,
+            _ => Floor::None,
+        })
+    }
+
+    fn advance(&mut self) {
+        self.point = self.point.wrapping_add(STEP);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_of_the_lanes_that_end_their_jobs_in_turn_gets_the_promised_shares() {
+        for lanes in 1..=32 {
+            let mut favours = Favours::new(Some(4));
+            favours.slots_claimed(Floor::None, false);
+            let all = std::iter::from_fn(|| favours.draw().inspect(|_| favours.advance()));
+            let draws: Vec<Floor> = all.step_by(lanes).take(1_600).collect();
+            for (floor, wanted) in [(Floor::Normal, 300), (Floor::Low, 100)] {
+                let found = draws.iter().filter(|it| **it == floor).count();
+                assert!(found.abs_diff(wanted) <= 16, "{lanes} lanes: {found} for {floor:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn nothing_is_drawn_under_strict_priority_or_while_slots_are_scarce() {
+        for (ratio, is_full) in [(None, false), (Some(1), false), (Some(4), true)] {
+            let mut favours = Favours::new(ratio);
+            favours.slots_claimed(Floor::None, is_full);
+            favours.slots_claimed(Floor::Low, false);
+            assert_eq!(favours.draw(), None);
+        }
+    }
+}
