@@ -4,7 +4,7 @@ use venturi::Schedule;
 
 use super::Outcomes;
 use super::fronts::{Queue, ask};
-use super::policy::combinations;
+use super::policy::{Policy, combinations};
 use super::stage::{Stage, until};
 use super::worker::{Code, Worker};
 use super::workload::{Caps, KINDS, Kind, WorkerSpec};
@@ -26,7 +26,7 @@ impl Crew {
     }
 
     pub(super) fn add(&mut self, stage: &Stage<'_>, spec: &WorkerSpec) -> Outcomes {
-        self.change(stage, |crew| crew.start(stage, spec))
+        self.start_all(stage, std::slice::from_ref(spec))
     }
 
     pub(super) fn nth(&self, nth: usize) -> &Worker {
@@ -34,6 +34,7 @@ impl Crew {
     }
 
     pub(super) fn replace(&mut self, stage: &Stage<'_>, nth: usize, end: fn(Worker) -> Outcomes) -> Outcomes {
+        expect_stops(stage)?;
         self.change(stage, |crew| {
             let worker = crew.workers.remove(nth % crew.workers.len());
             let spec = worker.spec.clone();
@@ -56,6 +57,7 @@ impl Crew {
 
     pub(super) fn stop_all(&mut self, stage: &Stage<'_>) -> Outcomes<Vec<WorkerSpec>> {
         self.retire(stage)?;
+        expect_stops(stage)?;
         self.expect_any(stage)?;
         let specs = self.workers.iter().map(|worker| worker.spec.clone()).collect();
         self.stop().map(|()| specs)
@@ -65,6 +67,7 @@ impl Crew {
         if self.old.is_empty() {
             return Ok(());
         }
+        expect_stops(stage)?;
         self.change(stage, |crew| crew.old.drain(..).try_for_each(Worker::stop))
     }
 
@@ -99,7 +102,7 @@ impl Crew {
         for kind in 0..KINDS.len() {
             let mut any = stage.history().policies[kind].current().declared.clone();
             any.extend(before.iter().map(|(number, _)| self.codes[*number][kind]).chain([self.code[kind]]));
-            expect(stage, kind, combinations(None, any))?;
+            expect(stage, kind, |it| it.declared = combinations(None, any))?;
         }
         Ok(())
     }
@@ -119,8 +122,10 @@ impl Crew {
             let of_kind = after.iter().map(|(number, _)| *number).filter(|number| workers[*number].1.contains(&kind));
             let (gone, running): (Vec<_>, Vec<_>) = of_kind.partition(|number| workers[*number].0);
             let caps = |number: usize| self.codes[number][kind];
-            let certain = running.into_iter().map(caps).reduce(Caps::strictest).unwrap_or(self.code[kind]);
-            expect(stage, kind, combinations(Some(certain), gone.into_iter().map(caps)))
+            let running: Vec<_> = running.into_iter().map(caps).collect();
+            let certain = running.iter().copied().reduce(Caps::strictest).unwrap_or(self.code[kind]);
+            let declared = combinations(Some(certain), gone.into_iter().map(caps));
+            expect(stage, kind, |it| (it.declared, it.running) = (declared, running))
         })
     }
 }
@@ -131,9 +136,15 @@ fn listed(stage: &Stage<'_>) -> Outcomes<Vec<(usize, usize)>> {
     workers.iter().map(|it| Ok((it.name.split(':').next().unwrap_or_default().parse()?, it.kinds.len()))).collect()
 }
 
-fn expect(stage: &Stage<'_>, kind: Kind, declared: Vec<Caps>) -> Outcomes {
-    if stage.history().policies[kind].current().declared == declared {
+fn expect_stops(stage: &Stage<'_>) -> Outcomes {
+    (0..KINDS.len()).try_for_each(|kind| expect(stage, kind, |it| it.running.clear()))
+}
+
+fn expect(stage: &Stage<'_>, kind: Kind, change: impl FnOnce(&mut Policy)) -> Outcomes {
+    let mut next = stage.history().policies[kind].current().clone();
+    change(&mut next);
+    if *stage.history().policies[kind].current() == next {
         return Ok(());
     }
-    stage.change_policy(kind, |policy| policy.declared = declared, || Ok(()))
+    stage.change_policy(kind, |policy| *policy = next, || Ok(()))
 }

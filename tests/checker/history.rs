@@ -60,6 +60,8 @@ pub(super) struct History {
 #[derive(Debug, Default)]
 pub(super) struct WorkerLog {
     pub(super) spec: WorkerSpec,
+    /// The kinds that had a worker already when this one started.
+    pub(super) joined: BTreeSet<Kind>,
     pub(super) started: bool,
     pub(super) gone: bool,
     pub(super) lost_links: BTreeSet<&'static str>,
@@ -246,6 +248,13 @@ impl History {
     pub(super) fn has_retention(&self) -> bool {
         self.has(|it| matches!(it, Action::Cleanup(_)))
             || self.workers.iter().any(|it| it.spec.retains_nothing || it.spec.discards)
+    }
+
+    /// The worker of a kind that has never had two at a time. A restart keeps the settings.
+    pub(super) fn lone_worker(&self, kind: Kind) -> Option<&WorkerSpec> {
+        let mut workers = self.workers.iter().filter(|it| it.spec.kinds.contains(&kind));
+        let first = workers.next()?;
+        workers.all(|it| !it.joined.contains(&kind)).then_some(&first.spec)
     }
 
     /// True if a worker may have failed to tell others what it did.

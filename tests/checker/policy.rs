@@ -10,6 +10,8 @@ use super::workload::{Caps, Rate};
 pub(super) struct Policy {
     /// The limits that follow from the code of the workers. There are several if it is not certain which workers count.
     pub(super) declared: Vec<Caps>,
+    /// The limits in the code of workers that certainly run.
+    pub(super) running: Vec<Caps>,
     /// The operator's limits, for the kind and for single lanes.
     pub(super) set: BTreeMap<Option<String>, Caps>,
     pub(super) paused: bool,
@@ -36,6 +38,14 @@ impl Policy {
             (_, None) => *caps,
         };
         of_kind.iter().map(for_lane).collect()
+    }
+
+    /// The rates that certainly count for a job in this lane.
+    pub(super) fn rates(&self, lane: &Option<String>, limit: fn(&Caps) -> Option<Rate>) -> Vec<Rate> {
+        let possible: Vec<_> = self.caps(lane).iter().map(limit).collect();
+        let strictest = possible.iter().copied().take(1).filter(|rate| possible.iter().all(|it| it == rate));
+        let of_workers = Self { declared: self.running.clone(), ..self.clone() }.caps(lane);
+        of_workers.iter().map(limit).chain(strictest).flatten().collect()
     }
 }
 

@@ -187,6 +187,25 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Join": {"kinds": [0], "slots": 1}}, "Rest", {"Restart": 0}]}"#,
     ),
     (
+        "a job of low priority gets its share of a full lane",
+        r#"{"setup": {"declared": [{"per_lane": 1}, {}, {}]}, "workers": [{"kinds": [0], "slots": 8}],
+            "actions": [{"Enqueue": {"count": 200, "lanes": 1, "via": "Bulk"}},
+                {"Enqueue": {"count": 1, "lanes": 1, "priorities": [2]}}, {"Repeat": [8, ["Rest"]]}]}"#,
+    ),
+    (
+        "a rate holds while a slower one with a shorter period is deployed",
+        r#"{"setup": {"declared": [{"kind_rate": {"starts": 25, "period": 1000, "burst": 25}}, {}, {}]},
+            "workers": [{"kinds": [0], "slots": 8}],
+            "actions": [{"Enqueue": {"count": 35, "via": "Bulk"}}, {"Wait": 100},
+                {"Deploy": [0, {"kind_rate": {"starts": 2, "period": 100, "burst": 2}}]}, "Rest"]}"#,
+    ),
+    (
+        "an urgent job in a worker's first lane starts before plain jobs",
+        r#"{"workers": [{"kinds": [0], "slots": 2, "strict_priority": true}],
+            "actions": [{"Downtime": [{"Enqueue": {"count": 4, "priorities": [2], "program": [{"Work": 100}]}},
+                {"Enqueue": {"count": 1, "lanes": 1, "priorities": [0]}}, {"Wait": 300}]}, "Rest"]}"#,
+    ),
+    (
         "a delayed job of an ordered lane starts before a later one that sleeps",
         r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
             "actions": [{"Enqueue": {"count": 1, "lanes": 1, "delay": 400}},

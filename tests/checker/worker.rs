@@ -60,7 +60,9 @@ impl Worker {
         let (site, history) = (&stage.site, Arc::clone(&stage.history));
         let setup = stage.history().setup.clone();
         let number = stage.history().workers.len();
-        stage.history().workers.push(WorkerLog { spec: spec.clone(), ..WorkerLog::default() });
+        let joined =
+            stage.history().workers.iter().filter(|it| !it.gone).flat_map(|it| it.spec.kinds.clone()).collect();
+        stage.history().workers.push(WorkerLog { spec: spec.clone(), joined, ..WorkerLog::default() });
         let proxy = Proxy::start(site.server.socket())?;
         let database = Database::new(&proxy.dsn(WORKER, &site.name))?.pooled(spec.pooled);
         let state = State {

@@ -1,6 +1,6 @@
 //! Adds situations that need so many choices that chance alone would rarely make them.
 
-use super::super::workload::{Action, Batch, Caps, Merging, NEVER, Op, Race, Status, Verb, Via, Workload};
+use super::super::workload::{Action, Batch, Caps, Merging, NEVER, Op, Race, Rate, Status, Verb, Via, Workload};
 use super::{F, Generator};
 
 impl Generator {
@@ -70,6 +70,45 @@ impl Generator {
         }
         actions.push(Action::Rest);
         Action::Repeat(1, actions)
+    }
+
+    /// New workers meet jobs with and without lanes. Then urgent ones arrive in the middle of that backlog.
+    pub(super) fn priorities_in_lanes(&mut self) -> Action {
+        let (kind, program) = (self.kind(), vec![Op::Work(self.pick(&[3, 20]))]);
+        let mut enqueue = |priorities: &[usize]| {
+            let (count, lanes, first_lane) = (self.pick(&[3, 40]), self.pick(&[0, 1, 3, 20]), self.pick(&[0, 2]));
+            let priorities = (0..2).map(|_| self.pick(priorities)).collect();
+            let bulk = Batch { kind, via: Some(Via::Bulk), program: program.clone(), ..Batch::default() };
+            Action::Enqueue(Batch { count, lanes, first_lane, priorities, ..bulk })
+        };
+        let meanwhile = vec![enqueue(&[1, 2]), enqueue(&[0, 1, 2]), enqueue(&[2]), Action::Wait(300)];
+        Action::Repeat(1, vec![Action::Downtime(meanwhile), Action::Wait(100), enqueue(&[0, 1]), Action::Rest])
+    }
+
+    /// Urgent jobs fill a limit or a cap, while slots may be free.
+    pub(super) fn priorities_at_a_limit(&mut self) -> Action {
+        let (kind, none) = (self.kind(), Caps::default());
+        let caps = self.pick(&[None, Some(Caps { per_lane: Some(1), ..none }), Some(Caps { in_all: Some(1), ..none })]);
+        let bulk = Batch { kind, lanes: self.pick(&[0, 1, 1]), via: Some(Via::Bulk), ..Batch::default() };
+        let priorities = [vec![self.pick(&[0, 1]); 180], vec![2; 3]].concat();
+        let jobs = Action::Enqueue(Batch { count: 183, priorities, ..bulk });
+        // One rest does not wait for so many jobs.
+        let rests = Action::Repeat(8, vec![Action::Rest]);
+        Action::Repeat(1, vec![Action::Limit(kind, None, caps), jobs, rests, Action::Limit(kind, None, None)])
+    }
+
+    /// A slower rate with a shorter period is deployed just after a burst.
+    pub(super) fn rates_with_two_periods(&mut self) -> Action {
+        let (kind, of_lane) = (self.kind(), self.chance(50));
+        let deploy = |starts, period| {
+            let rate = Rate { starts, period, burst: starts };
+            Action::Deploy(
+                kind,
+                Caps { lane_rate: of_lane.then_some(rate), kind_rate: (!of_lane).then_some(rate), ..Caps::default() },
+            )
+        };
+        let jobs = Action::Enqueue(Batch { kind, count: 35, lanes: 1, via: Some(Via::Bulk), ..Batch::default() });
+        Action::Repeat(1, vec![deploy(25, 1_000), Action::Retire, jobs, deploy(2, 100), Action::Rest, Action::Retire])
     }
 
     /// Some bursts end before their bound, and some after it.

@@ -46,6 +46,18 @@ impl Generator {
         if self.on.contains(&F::Lanes) && self.uses(F::Bulk, 40) {
             workload.actions.insert(self.below(workload.actions.len()), self.changes_in_long_lanes());
         }
+        if self.on.contains(&F::Lanes) && self.uses(F::Priorities, 40) {
+            let is_strict = self.chance(70);
+            workload.workers.iter_mut().for_each(|it| it.strict_priority |= is_strict);
+            // Early, because the oracle judges no priorities after a fault or an admin call.
+            workload.actions.insert(self.below(3), self.priorities_in_lanes());
+        }
+        if self.uses(F::Priorities, 30) {
+            workload.actions.insert(self.below(3), self.priorities_at_a_limit());
+        }
+        if self.on.contains(&F::KindRates) && self.uses(F::Deployments, 50) {
+            workload.actions.insert(self.below(workload.actions.len()), self.rates_with_two_periods());
+        }
     }
 
     fn vary_keys_and_cool_down(&mut self, action: &mut Action) {

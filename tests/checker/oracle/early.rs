@@ -5,8 +5,7 @@ use std::time::Duration;
 use venturi::JournalEvent;
 
 use super::history::{History, Run, Time, group};
-use super::task::Origin;
-use super::workload::{Action, Caps, Kind, SLOTS_FOR_TWO_LINKS, Verb, ms};
+use super::workload::{Action, Verb, ms};
 use super::{Breach, Check};
 
 /// A delayed job keeps its place if it is committed by this time after it is due.
@@ -18,9 +17,6 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         lane.sort_by_key(|run| (run.origin, run.number));
         keeps_order(history, &lane, found);
         stops_at_dead_job(history, &lane, found);
-    }
-    for (kind, runs) in group(history.runs.values(), |run| Some(run.kind)) {
-        found.extend(keeps_priorities(history, kind, runs));
     }
 }
 
@@ -65,35 +61,6 @@ fn keeps_order(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
             }
         }
     }
-}
-
-/// No plain job overtakes an older one of its priority. With strict priorities, it overtakes no older, more urgent one.
-fn keeps_priorities(history: &History, kind: Kind, mut runs: Vec<&Run>) -> Option<Breach> {
-    // A claim passes over rows that others have locked. It may also miss a job that was committed after a younger one.
-    let mut workers = history.workers.iter().filter(|it| it.spec.kinds.contains(&kind));
-    let (Some(worker), None) = (workers.next(), workers.next()) else { return None };
-    let is_undisturbed = worker.spec.slots < SLOTS_FOR_TWO_LINKS
-        && !history.has_outages()
-        && !history.has(|it| matches!(it, Action::LockRows(..)))
-        && history.policies[kind].ever(&None).iter().all(|caps| *caps == Caps::default())
-        && runs.iter().all(|run| matches!(run.origin, Origin::Producer(_)));
-    let calls = history.calls.iter().filter(|it| it.kind == kind).map(|it| it.began);
-    let first_call = calls.chain(history.signals.iter().map(|it| it.began)).min();
-    runs.retain(|run| is_undisturbed && run.number == 1 && run.claim.lane.is_none());
-    runs.sort_by_key(|run| run.origin);
-    // By priority: of the older jobs, the one that was claimed last.
-    let mut ahead = [(Time::UNIX_EPOCH, 0); 3];
-    runs.iter().find_map(|run| {
-        let task = history
-            .enqueue_of(run)
-            .filter(|it| it.batch.delay == 0 && it.batch.dedup_keys + it.batch.once_keys == 0)?;
-        let priority = task.batch.priority(task.nth);
-        let &(claimed, older) =
-            ahead[if worker.spec.strict_priority { 0 } else { priority }..=priority].iter().max()?;
-        ahead[priority] = ahead[priority].max((run.claim.at, run.job));
-        (run.began < claimed && first_call.is_none_or(|it| run.began < it))
-            .then(|| Check::PriorityOrder.of(run.job, format!("it has overtaken job {older}")))
-    })
 }
 
 fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {

@@ -49,13 +49,19 @@ fn width(history: &History, runs: &[&Run], scope: &str, limit: fn(&Caps) -> Opti
 fn rate(history: &History, runs: &[&Run], scope: &str, limit: fn(&Caps) -> Option<Rate>) -> Option<Breach> {
     let mut runs = runs.to_vec();
     runs.sort_by_key(|run| run.claim.at);
-    runs.iter().enumerate().find_map(|(place, first)| {
-        let rate = limit(history.caps_of(first).first()?)?;
+    let rates_of = |run: &Run| {
+        let policy = history.policies[run.kind].between(run.claim.at, run.began).next();
+        policy.map(|it| it.rates(&run.claim.lane, limit)).unwrap_or_default()
+    };
+    let mut windows =
+        (0..runs.len()).flat_map(|place| rates_of(runs[place]).into_iter().map(move |rate| (place, rate)));
+    windows.find_map(|(place, rate)| {
+        let first = runs[place];
         let window = runs.get(place..=place + rate.starts as usize)?;
         let last = window.last().filter(|last| last.claim.at < first.claim.at + ms(rate.period))?;
         let has_stayed = |run: &&Run| {
-            let policies = history.policies[run.kind].between(first.claim.at, run.began);
-            policies.flat_map(|it| it.caps(&run.claim.lane)).all(|caps| limit(&caps) == Some(rate))
+            let mut policies = history.policies[run.kind].between(first.claim.at, run.began);
+            policies.all(|it| it.rates(&run.claim.lane, limit).contains(&rate))
         };
         window
             .iter()

@@ -1,5 +1,5 @@
 //! The seven rules, each in its file. `steps.rs` and `waits.rs` apply them to workflows, `retries.rs` and `cooldowns.rs` to
-//! failures, `keys.rs` to debounced and unique jobs, and `batches.rs` to batch handlers.
+//! failures, `keys.rs` to debounced and unique jobs, `priorities.rs` and `shares.rs` to priorities, and `batches.rs` to batch handlers.
 //! The oracle knows the documents, and shares no code with the product.
 //!
 //! A [`Breach`] is wrong however slow the machine is. A [`Debt`] is only wrong if it stays.
@@ -13,8 +13,10 @@ mod keys;
 mod limits;
 mod lost;
 mod obstacles;
+mod priorities;
 mod repeated;
 mod retries;
+mod shares;
 mod steps;
 mod waiting;
 mod waits;
@@ -52,7 +54,7 @@ rules! {
     "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
     "Nothing is early": DueTime RetryAfter Cooldown Debounce Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
     "Nothing exceeds a limit": Width Rate Slots BatchSize Paused Overlap;
-    "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn;
+    "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn Share;
     "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family;
     "Nothing costs more than its work": Runs Statements Rows Buffers Idle;
     "No call or statement fails": NoError;
@@ -78,6 +80,8 @@ pub(super) fn judge(history: &History) -> Vec<Breach> {
         lost::judge,
         repeated::judge,
         early::judge,
+        priorities::judge,
+        shares::judge,
         limits::judge,
         waiting::judge,
         cancelled::judge,

@@ -78,10 +78,9 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     }
     let in_lanes = history.runs.values().filter(|run| run.claim.lane.is_some());
     for ((kind, _), runs) in group(in_lanes, |run| Some((run.kind, run.priority.as_str()))) {
-        let mut workers = history.workers.iter().filter(|it| it.spec.kinds.contains(&kind));
-        let (Some(worker), None) = (workers.next(), workers.next()) else { continue };
+        let Some(worker) = history.lone_worker(kind) else { continue };
         let lanes = group(runs, |run| run.claim.lane.clone());
-        let most = 3 * worker.spec.slots * worker.spec.batch_size() + 3;
+        let most = 3 * worker.slots * worker.batch_size() + 3;
         let rivals: Vec<_> = lanes.values().filter(|runs| runs.len() > most).collect();
         for lane in lanes.values() {
             let has_cooled =

@@ -1,0 +1,38 @@
+//! `Low` keeps a share of a lone worker's starts, whether slots, caps or limits are scarce.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::history::{History, Run, Time, group};
+use super::priorities::{first_call, first_start, undisturbed_worker};
+use super::workload::Share;
+use super::{Breach, Check};
+
+/// One of 16 is for `Low`, but chance decides which lane gets it.
+const MOST_CLAIMS: usize = 160;
+const LOW: usize = 2;
+
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    let may_be_low = |run: &&Run| first_start(history, run).is_none_or(|(_, it)| it.batch.priority(it.nth) == LOW);
+    let turns: BTreeSet<Time> = history.runs.values().filter(may_be_low).map(|run| run.claim.at).collect();
+    for (kind, runs) in group(history.runs.values(), |run| Some(run.kind)) {
+        let worker = undisturbed_worker(history, kind, &runs);
+        if worker.is_none_or(|it| it.strict_priority || matches!(it.share, Some(Share::Batches(..)))) {
+            continue;
+        }
+        let end = first_call(history, kind);
+        for (lane, runs) in group(runs, |run| Some(run.claim.lane.clone())) {
+            if history.policies[kind].ever(&lane).iter().any(|caps| caps.ordered) {
+                continue;
+            }
+            let claims: BTreeMap<Time, usize> = runs.iter().map(|run| (run.claim.at, run.worker)).collect();
+            let low = runs.into_iter().filter(may_be_low).filter(|run| end.is_none_or(|it| run.began < it));
+            found.extend(low.filter_map(|run| first_start(history, run)).find_map(|(run, task)| {
+                let since = task.ended.max(*turns.range(..run.claim.at).next_back().unwrap_or(&task.ended));
+                let passed =
+                    claims.range(since.min(run.claim.at)..run.claim.at).filter(|it| *it.1 == run.worker).count();
+                (passed > MOST_CLAIMS)
+                    .then(|| Check::Share.of(run.job, format!("{passed} claims in its lane passed it")))
+            }));
+        }
+    }
+}
