@@ -38,6 +38,10 @@ BEGIN
   END IF;
   IF OLD.state = -1 THEN
     ignored := note_change(OLD.kind, OLD.priority, OLD.lane, OLD.created_at);
+    -- It may have held up a job under another name, whose workers don't read that change.
+    IF (names_of(OLD.kind))[2] IS NOT NULL THEN
+      ignored := note_room(OLD.kind, OLD.lane);
+    END IF;
   ELSIF OLD.lane > '' AND OLD.run_count > 0 THEN
     ignored := note_room(OLD.kind, OLD.lane);
   END IF;

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use super::priority_turns::Floor;
 use crate::job::backoff::mix;
 use crate::job::journal::JournalEvent;
 use crate::worker::Rules;
@@ -24,6 +25,8 @@ pub(super) struct NameTurns {
     is_outdated: bool,
     /// A round ends with a full claim, or when all names have had their turn.
     rounds: u64,
+    /// A floor that has found no job so far, and for how many names.
+    unused: Option<(Floor, usize)>,
 }
 
 impl NameTurns {
@@ -33,12 +36,23 @@ impl NameTurns {
             short: 0,
             is_outdated: false,
             rounds: 0,
+            unused: None,
         }
     }
 
     /// Each round begins with a random name, because the first name may fill the cap. No rhythm of the jobs can favour one.
     pub(super) fn current(&self) -> usize {
-        usize::try_from(mix(self.rounds) >> 33).unwrap_or(0) + self.short
+        usize::try_from(mix(self.rounds) >> 33).unwrap_or(0) + self.short + self.unused.map_or(0, |(_, names)| names)
+    }
+
+    /// The floor that the next name gets, too. Otherwise a name without jobs would use up turns of the lower priorities.
+    pub(super) fn floor(&self) -> Option<Floor> {
+        self.unused.map(|(floor, _)| floor)
+    }
+
+    pub(super) fn claimed(&mut self, floor: Floor, jobs: usize) {
+        let names = self.unused.map_or(1, |(_, names)| names + 1);
+        self.unused = (jobs == 0 && !floor.is_none() && names < self.count).then_some((floor, names));
     }
 
     pub(super) fn are_several(&self) -> bool {

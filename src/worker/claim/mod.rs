@@ -98,6 +98,11 @@ impl Claimer {
         let (names, drains) = (NameTurns::new(rules), rules.config.drain.is_some());
         let batches: usize =
             rules.kinds.iter().filter_map(|kind| kind.batch).map(|batch| batch.jobs).max().unwrap_or(0);
+        // A test should see the same order each time.
+        let mut priorities = PriorityTurns::new(rules.config.priority_ratio, if drains { 0 } else { rules.seed });
+        if rules.kinds.iter().any(|kind| kind.cap.is_some() || kind.reserved > 0) {
+            priorities.shuffle();
+        }
         Self {
             plain: Demand::Wanted,
             reserved: Demand::Wanted,
@@ -116,8 +121,7 @@ impl Claimer {
             size: BatchSize::of_jobs(rules.config.concurrency.max(batches)),
             start: ClaimStart::new(rules.kinds.len(), !names.are_several(), drains),
             contention: Contention::default(),
-            // A test should see the same order each time.
-            priorities: PriorityTurns::new(rules.config.priority_ratio, if drains { 0 } else { rules.seed }),
+            priorities,
             favours: Favours::new(rules.config.priority_ratio),
             names,
             yielding: Yielding::default(),
@@ -261,7 +265,7 @@ impl Claimer {
             (self.plain, self.filling.floor) = (Demand::InFlight, turn.floor);
             self.filling.sent(None);
         }
-        Some(self.narrow(cx, claim, &capacity, turn.floor))
+        Some(self.narrow(cx, claim, &capacity, self.names.floor().unwrap_or(turn.floor)))
     }
 
     /// The turns of priorities count slots, so they don't count these jobs.
@@ -451,6 +455,7 @@ impl Claimer {
     fn use_lanes(&mut self) {
         self.lanes.get_or_insert_with(Lanes::new);
         self.start.use_lanes();
+        self.priorities.shuffle();
         self.wake();
     }
 

@@ -1,5 +1,7 @@
 //! Decides which priorities the next claim takes, so that jobs of low priority don't wait forever.
 
+use crate::job::backoff::mix;
+
 /// The most urgent priority that a claim takes. In SQL this is `priority >= floor`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Floor {
@@ -18,6 +20,20 @@ impl Floor {
             Self::None => 0,
             Self::Normal => 1,
             Self::Low => 2,
+        }
+    }
+
+    /// The turn of the nth start. One of each `ratio` starts is for lower priorities, and one of each `ratio` of these for Low.
+    ///
+    /// At first it is the last one, and then a random one. So it falls into no rhythm with kinds or lanes that end their jobs in turn.
+    pub(super) fn of_start(nth: u64, ratio: u64) -> Self {
+        let is_chosen = |place: u64, salt: u64| {
+            place % ratio == if nth < ratio * ratio { ratio - 1 } else { mix((place / ratio) ^ salt) % ratio }
+        };
+        match (is_chosen(nth, 0), is_chosen(nth / ratio, u64::MAX)) {
+            (false, _) => Self::None,
+            (true, false) => Self::Normal,
+            (true, true) => Self::Low,
         }
     }
 
@@ -45,8 +61,9 @@ pub(crate) struct Turn {
 pub(crate) struct PriorityTurns {
     /// `None` means strict priority.
     ratio: Option<u64>,
-    /// The last claimed slot, modulo r².
+    /// The last claimed slot. Modulo r², unless `is_shuffled`.
     slot: u64,
+    is_shuffled: bool,
     /// The slots of the current claim.
     asked: u32,
     /// The most slots that one claim has filled.
@@ -70,7 +87,12 @@ impl PriorityTurns {
     pub(crate) fn new(ratio: Option<u32>, phase: u64) -> Self {
         let ratio = ratio.filter(|ratio| *ratio >= 2).map(u64::from);
         let slot = ratio.map_or(0, |ratio| phase % (ratio * ratio));
-        Self { ratio, slot, asked: 0, widest: 0, low: 0, normal: 0, ahead: None }
+        Self { ratio, slot, is_shuffled: false, asked: 0, widest: 0, low: 0, normal: 0, ahead: None }
+    }
+
+    /// For workers whose free slot may be of use to only one kind or lane. A fixed cycle could give all turns to the same one.
+    pub(crate) fn shuffle(&mut self) {
+        self.is_shuffled = true;
     }
 
     /// Decides the limits of a claim for `free` slots.
@@ -148,10 +170,15 @@ impl PriorityTurns {
     }
 
     fn owe(&mut self, n: u32, ratio: u64) {
-        let end = self.slot + u64::from(n);
-        let low = end / (ratio * ratio);
-        let normal = end / ratio - self.slot / ratio - low;
-        self.slot = end % (ratio * ratio);
+        let end = self.slot.saturating_add(n.into());
+        let (low, normal) = if self.is_shuffled {
+            let count = |floor| (self.slot..end).map(|nth| u64::from(Floor::of_start(nth, ratio) == floor)).sum();
+            (count(Floor::Low), count(Floor::Normal))
+        } else {
+            let low = end / (ratio * ratio);
+            (low, end / ratio - self.slot / ratio - low)
+        };
+        self.slot = if self.is_shuffled { end } else { end % (ratio * ratio) };
         self.widest = self.widest.max(n);
         // While claims come back short, no floor is used, so these numbers would grow for days. Then they would all be
         // paid at once, and High would have to wait. A full claim needs no more than its own size. The second one is

@@ -48,7 +48,12 @@ impl Claimer {
         if class.batch().is_none() {
             self.favours.slots_claimed(floor, got >= sent.size());
             if !is_drawn {
-                self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), floor);
+                // Only the first name pays for a turn.
+                let paid = if self.names.floor().is_some() { Floor::None } else { floor };
+                self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), paid);
+            }
+            if link == Link::Work {
+                self.names.claimed(floor, got);
             }
             self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
         }

@@ -163,3 +163,18 @@ fn a_kind_keeps_the_limits_and_cooldowns_of_a_name_that_is_withdrawn() {
         assert_eq!(db.starts_after("a", 4), starts, "{held_by}");
     }
 }
+
+#[test]
+fn a_worker_with_one_name_sees_that_the_first_job_under_another_is_gone() {
+    for change in
+        ["DELETE FROM {schema}.live", "UPDATE {schema}.live SET state = 1, visible_at = now() + interval '1 h'"]
+    {
+        let mut db = Db::new();
+        db.run(JOIN);
+        db.limit("a", "", Limits::none().ordered());
+        let jobs = db.enqueue(vec![NewJob { lane: Some("x".into()), ..job("b") }, in_lane("x")]);
+        assert!(db.start().is_empty());
+        db.run(&format!("{change} WHERE kind = 'b'"));
+        assert_eq!(numbers(&db.start()), [jobs[1]], "{change}");
+    }
+}
