@@ -5,8 +5,8 @@
 CREATE TYPE {schema}.claim_favour AS (floor int, passed_at timestamptz);
 
 -- A window is a further rate without a pace: its starts and its period. The shortest period comes first.
-ALTER TABLE {schema}.limits ADD COLUMN lane_windows double precision[], ADD COLUMN kind_windows double precision[],
-  ADD CONSTRAINT limits_windows CHECK (declared OR coalesce(lane_windows, kind_windows) IS NULL);
+ALTER TABLE {schema}.limits ADD COLUMN lane_windows double precision[], ADD COLUMN kind_windows double precision[];
+ALTER TABLE {schema}.limits ADD CONSTRAINT limits_windows CHECK (declared OR coalesce(lane_windows, kind_windows) IS NULL);
 COMMENT ON COLUMN {schema}.limits.lane_windows IS 'Starts and seconds of the rates that other workers declare. Only in declared rows';
 COMMENT ON COLUMN {schema}.limits.kind_windows IS 'The same for the whole kind';
 ALTER TYPE {schema}.rate ADD ATTRIBUTE windows double precision[];
