@@ -140,8 +140,8 @@ fn a_lane_that_is_freed_under_one_name_wakes_the_workers_of_the_others() {
     let rows = vec![crate::job::lost_claim::ClaimRecovery { id, claimed_by: ME.into(), dead: false, delay: 100.0 }];
     assert_eq!(db.ask(Recover { rows })[0].vacated.as_deref(), Some("*"));
     for id in retry_and_ready {
-        let cancel = format!("SELECT held_up FROM {{schema}}.cancel_jobs('{{{id}}}', true, true, NULL, false)");
-        assert_eq!(db.value::<Option<String>>(&cancel).as_deref(), Some("*"));
+        let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], patient: true, by: None };
+        assert_eq!(db.ask(Cancel(touch))[0].1, Touched::Outcome(CancelOutcome::Cancelled, Some("*".into())));
     }
 }
 
