@@ -1,4 +1,7 @@
--- Safe before the new code. Only the functions use the columns and the types.
+-- Safe before the new code. Only the functions use the columns, the index and the types.
+
+-- The expressions keep the planner from confusing it with finished_children or finished_failed.
+CREATE INDEX finished_dead_children ON {schema}.finished ((parent + 0), id) WHERE status + 0 = 4 AND parent + 0 IS NOT NULL;
 
 -- The jobs that a claim takes before more urgent ones: those of the priority `floor` or a lower one that are older than `passed_at`.
 -- A floor of 0 or NULL favours none.

@@ -98,7 +98,8 @@ BEGIN
     RETURN NOT FOUND;
   END IF;
   PERFORM FROM finished d, generate_series(1, (SELECT 1)) in_order
-    WHERE d.status > 3 AND d.id BETWEEN entry.first AND entry.last AND d.status + 0 = 4 AND d.parent + 0 = job ORDER BY d.id LIMIT 1;
+    WHERE d.parent + 0 BETWEEN job AND job AND d.id BETWEEN entry.first AND entry.last AND d.status + 0 = 4 AND d.parent + 0 IS NOT NULL
+    ORDER BY d.parent + 0, d.id LIMIT 1;
   RETURN FOUND;
 END
 $venturi_wait_is_over$;

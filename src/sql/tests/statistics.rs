@@ -222,3 +222,25 @@ impl Cost {
         Self { buffers: after.0 - before.0, rows: (rows, name.clone()) }
     }
 }
+
+/// Each child that ends asks again, so the cost would be quadratic.
+#[test]
+fn a_wait_for_a_dead_child_reads_neither_cancelled_children_nor_those_of_others() {
+    let mut db = Db::new();
+    let child = db.enqueue_one("a");
+    db.run(&format!(
+        "UPDATE {{schema}}.live SET parent = 9000;
+         INSERT INTO {{schema}}.journal (job_id, run_no, event, note, attachment) VALUES (9000, 1, 15, 'all', '[{child}, 8000]');
+         INSERT INTO {{schema}}.finished (id, kind, status, outcome, created_at, visible_at, run_count, failure_count, priority,
+                                          claimed_by, parent)
+         SELECT i, 'a', 5 - i % 2, 5 - i % 2, now(), now(), 1, 0, 1, 'w', 9000 + i % 2 FROM generate_series(6000, 8000) i;
+         BEGIN; SET LOCAL search_path = {{schema}}; SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off"
+    ));
+    let is_over = r#"SELECT wait_is_over(9000, '{"for": "children", "name": "all", "or_dead": true}')"#;
+    let read = "SELECT sum(pg_stat_get_xact_tuples_returned(indexrelid))::bigint FROM pg_index WHERE indrelid = 'finished'::regclass";
+    let before: i64 = db.value(read);
+    assert_eq!((db.value(is_over), db.value::<i64>(read) - before), (false, 0));
+    db.run("UPDATE finished SET parent = 9000 WHERE id = 7001");
+    assert!(db.value::<bool>(is_over));
+    db.run("ROLLBACK");
+}

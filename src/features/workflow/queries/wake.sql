@@ -5,5 +5,5 @@
 -- Rows: job, answer, kind
 --   0 jobs of `kind` may start   1 ask for the job again   2 its run was asked to end   3 the next `after`
 -- Locks: the jobs, in the order of their ids.
--- Index: wake_pkey, live_pkey, journal_run, journal_step, live_children, finished_failed.
+-- Index: wake_pkey, live_pkey, journal_run, journal_step, live_children, finished_dead_children.
 SELECT w.job, w.answer, w.kind FROM {schema}.wake_jobs($1::bigint[], $2::bigint, $3::bool) w
