@@ -14,6 +14,7 @@ use crate::worker::queries::claim::{ClaimReply, Favour};
 pub(super) struct Favours {
     /// `None` means strict priority.
     ratio: Option<u64>,
+    /// How many draws were used. A draw decides which priorities a claim favours.
     draws: u64,
     slots_stay_free: bool,
     /// By the server's clock.
@@ -45,7 +46,7 @@ impl Favours {
         self.draw().filter(|_| freed > 0).inspect(|_| self.advance())
     }
 
-    /// A claim for free slots has ended. With a floor, a short one says nothing about them.
+    /// A short claim shows that slots stay free, unless a floor has kept jobs out of it.
     pub(super) fn slots_claimed(&mut self, floor: Floor, is_full: bool) {
         self.slots_stay_free = !is_full && (self.slots_stay_free || floor.is_none());
     }

@@ -75,7 +75,7 @@ pub(super) struct Claimer {
 struct Scope {
     want: usize,
     floor: Floor,
-    /// `Favours` has decided about its priorities, so it counts for no turn.
+    /// `Favours` has chosen its priorities, so `PriorityTurns` does not count its jobs.
     is_drawn: bool,
     /// It left out jobs that yield.
     yielded: bool,

@@ -25,7 +25,7 @@ impl Floor {
 
     /// The turn of the nth start. One of each `ratio` starts is for lower priorities, and one of each `ratio` of these for Low.
     ///
-    /// At first it is the last one, and then a random one. So it falls into no rhythm with kinds or lanes that end their jobs in turn.
+    /// In the first `ratio²` starts, the last of each group is chosen. Later a random one is, so that no lane gets all turns.
     pub(super) fn of_start(nth: u64, ratio: u64) -> Self {
         let is_chosen = |place: u64, salt: u64| {
             place % ratio == if nth < ratio * ratio { ratio - 1 } else { mix((place / ratio) ^ salt) % ratio }

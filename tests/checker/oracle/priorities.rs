@@ -37,7 +37,7 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     }
 }
 
-/// It may have changed when a job was due.
+/// The time of the first admin call or signal. These can change due times, so later starts are not judged.
 pub(super) fn first_call(history: &History, kind: Kind) -> Option<Time> {
     let calls = history.calls.iter().filter(|it| it.kind == kind).map(|it| it.began);
     calls.chain(history.signals.iter().map(|it| it.began)).min()
