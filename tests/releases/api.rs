@@ -37,6 +37,7 @@ frozen! {
     23: schema_23 = "schema_23/api.rs",
     24: schema_24 = "schema_24/api.rs",
     25: schema_25 = "schema_25/api.rs",
+    26: schema_26 = "schema_26/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
