@@ -17,8 +17,13 @@ pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answ
             answer(as_json, || Value::from_iter(all.iter().map(to_json)), || list(&all))
         }
         Limits::Set(new) => {
-            let limits = changed(new, &queue.limits()?);
+            let before = queue.limits()?;
+            let limits = changed(new, &before);
             queue.set_limits(&new.kind, new.lane.as_deref(), limits.clone())?;
+            let declared = before.iter().filter(|it| it.kind == new.kind);
+            for rate in declared.flat_map(|it| other_rates(it, new.lane.is_none())) {
+                remark(&format!("note: some workers declare {rate}, which no longer counts here"));
+            }
             if is_unknown(queue, &new.kind) {
                 remark(&format!("note: there is no job of the kind {:?} yet", new.kind));
             }
@@ -56,29 +61,42 @@ fn changed(new: &NewLimits, all: &[LimitsInfo]) -> venturi::Limits {
     limits
 }
 
+/// Those per lane, and perhaps those of the whole kind.
+fn other_rates(it: &LimitsInfo, with_kind: bool) -> impl Iterator<Item = venturi::Limits> {
+    let none = venturi::Limits::none;
+    let per_lane = it.other_rates_per_lane.iter().map(move |rate| none().rate_per_lane(rate.starts, rate.period));
+    let in_all = it.other_rates_in_all.iter().map(move |rate| none().rate_in_all(rate.starts, rate.period));
+    per_lane.chain(in_all.filter(move |_| with_kind))
+}
+
 fn list(all: &[LimitsInfo]) -> Table {
     let row = |it: &LimitsInfo| {
         let source = if it.declared { "code" } else { "set" };
         let lane = it.lane.clone().unwrap_or_else(|| "-".to_owned());
-        vec![it.kind.clone(), lane, it.limits.to_string(), source.to_owned(), instant(it.changed_at)]
+        let limits = other_rates(it, true).fold(it.limits.to_string(), |all, rate| format!("{all}, {rate}"));
+        vec![it.kind.clone(), lane, limits, source.to_owned(), instant(it.changed_at)]
     };
     Table::new(&["KIND", "LANE", "LIMITS", "FROM", "CHANGED"], all.iter().map(row))
 }
 
 fn to_json(it: &LimitsInfo) -> Value {
-    let about =
-        json!({ "kind": it.kind, "lane": it.lane, "declared": it.declared, "changed_at": instant(it.changed_at) });
+    let rates = |rates: &[Rate]| Value::from_iter(rates.iter().copied().map(rate_json));
+    let about = json!({
+        "kind": it.kind, "lane": it.lane, "declared": it.declared, "changed_at": instant(it.changed_at),
+        "other_rates_per_lane": rates(&it.other_rates_per_lane), "other_rates_in_all": rates(&it.other_rates_in_all),
+    });
     with_limits(about, &it.limits)
+}
+
+fn rate_json(rate: Rate) -> Value {
+    json!({ "starts": rate.starts, "period_seconds": rate.period.as_secs_f64(), "burst": rate.burst })
 }
 
 /// Adds the fields of limits to an object.
 pub(crate) fn with_limits(mut object: Value, limits: &venturi::Limits) -> Value {
-    let rate = |rate: Option<Rate>| {
-        rate.map(|it| json!({ "starts": it.starts, "period_seconds": it.period.as_secs_f64(), "burst": it.burst }))
-    };
     let fields = json!({
         "per_lane": limits.per_lane, "in_all": limits.in_all,
-        "rate_per_lane": rate(limits.rate_per_lane), "rate_in_all": rate(limits.rate_in_all),
+        "rate_per_lane": limits.rate_per_lane.map(rate_json), "rate_in_all": limits.rate_in_all.map(rate_json),
         "ordered": limits.ordered, "stopped_by_dead_job": limits.on_dead == OnDead::Stop,
     });
     if let (Value::Object(object), Value::Object(fields)) = (&mut object, fields) {

@@ -265,6 +265,10 @@ pub struct LimitsInfo {
     pub lane: Option<String>,
     /// The limits.
     pub limits: Limits,
+    /// The rates per lane that hold beside that in `limits`, while workers declare different periods. They set no pace.
+    pub other_rates_per_lane: Vec<Rate>,
+    /// The same for the whole kind.
+    pub other_rates_in_all: Vec<Rate>,
     /// `true` when they come from the code of a worker, and no operator has set others.
     pub declared: bool,
     /// When they were set or declared.

@@ -37,6 +37,19 @@ fn limits_are_set_listed_changed_and_reset() {
 }
 
 #[test]
+fn each_declared_rate_is_listed_and_none_is_replaced_in_silence() {
+    let place = Place::new("rates");
+    place.value::<String>(
+        "INSERT INTO {schema}.limits (kind, declared, kind_starts, kind_period, kind_windows)
+         SELECT 'sync', true, 1, 2, '{{60,120}}' FROM set_config('venturi.declaring', 'derived', true) RETURNING kind",
+    );
+    assert!(place.venturi(&["limits", "list"]).out.contains("1 starts in all in 2s, 60 starts in all in 120s"));
+    assert_eq!(place.venturi(&["limits", "list", "--json"]).json()[0]["other_rates_in_all"][0]["starts"], 60);
+    let set = place.venturi(&["limits", "set", "sync", "--in-all", "40"]);
+    assert!(set.err.contains("declare 60 starts in all in 120s, which no longer counts"), "{}", set.err);
+}
+
+#[test]
 fn cooldowns_are_shown_listed_and_lifted() {
     let place = Place::new("cooldowns");
     let job = place.venturi(&["enqueue", "sync", "--lane", "acme", "--json"]).json()["id"].to_string();

@@ -1,7 +1,9 @@
 -- list_limits: the limits that count, by kind and lane. All names of a kind have those of its ruling_name.
--- Rows: the columns of the table.  Locks: none.  Index: limits_pkey, kind_state_pkey.
+-- Rows: the columns of the table, and the starts and periods of the windows.  Locks: none.  Index: limits_pkey, kind_state_pkey.
 SELECT DISTINCT ON (n.kind, l.lane) n.kind, l.lane, l.per_lane, l.in_all, l.lane_starts, l.lane_period, l.lane_burst,
-  l.kind_starts, l.kind_period, l.kind_burst, l.ordered, l.stops, l.declared, l.changed_at
+  l.kind_starts, l.kind_period, l.kind_burst, l.ordered, l.stops, l.declared, l.changed_at,
+  ARRAY(SELECT unnest(l.lane_windows[:][1:1])::int) AS other_lane_starts, ARRAY(SELECT unnest(l.lane_windows[:][2:2])) AS other_lane_periods,
+  ARRAY(SELECT unnest(l.kind_windows[:][1:1])::int) AS other_kind_starts, ARRAY(SELECT unnest(l.kind_windows[:][2:2])) AS other_kind_periods
 FROM {schema}.limits l
 CROSS JOIN LATERAL (SELECT coalesce((SELECT s.names FROM {schema}.kind_state s WHERE s.kind = l.kind), ARRAY[l.kind]) OFFSET 0) k (names)
 CROSS JOIN LATERAL unnest(k.names) n (kind)

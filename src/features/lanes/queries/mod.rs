@@ -107,10 +107,20 @@ pub(crate) fn read_limits(row: &Row) -> Result<Limits, ReadError> {
 
 fn info(row: &Row) -> Result<LimitsInfo, ReadError> {
     let lane: String = get(row, "lane")?;
+    let rates = |starts, periods| -> Result<_, ReadError> {
+        let rate = |(starts, period): (i32, f64)| Rate {
+            starts: starts.unsigned_abs(),
+            period: time::seconds(period),
+            burst: 1,
+        };
+        Ok(get::<Vec<i32>>(row, starts)?.into_iter().zip(get::<Vec<f64>>(row, periods)?).map(rate).collect())
+    };
     Ok(LimitsInfo {
         kind: get(row, "kind")?,
         lane: Some(lane).filter(|lane| !lane.is_empty()),
         limits: read_limits(row)?,
+        other_rates_per_lane: rates("other_lane_starts", "other_lane_periods")?,
+        other_rates_in_all: rates("other_kind_starts", "other_kind_periods")?,
         declared: get(row, "declared")?,
         changed_at: get(row, "changed_at")?,
     })
