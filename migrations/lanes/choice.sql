@@ -65,6 +65,7 @@ DECLARE
   offer   claim_offer;
   kind    held_kind;
   nth     int;
+  own     int;
   room    int[]    := claim.room;
   suspect boolean  := claim.suspect;
   cut     boolean[];
@@ -75,6 +76,7 @@ BEGIN
   FOREACH offer IN ARRAY offers LOOP
     IF nth IS DISTINCT FROM (offer.place + 2) / 3 THEN
       nth  := (offer.place + 2) / 3;
+      own  := place_of_room(claim.room, nth);
       kind := kinds[nth];
       IF kind.names IS NULL THEN
         kind       := hold_kind(names_of(claim.kinds[nth]), true, offer.created_at, NOT holds_kind);
@@ -82,11 +84,11 @@ BEGIN
         holds_kind := holds_kind OR kind.key IS NOT NULL;
       END IF;
     END IF;
-    IF room[nth] > 0 AND (suspect OR NOT offer.is_suspect) AND fits(offer.places, runs, offer.scope) AND fits(kind.places, runs, kind.key)
+    IF room[own] > 0 AND (suspect OR NOT offer.is_suspect) AND fits(offer.places, runs, offer.scope) AND fits(kind.places, runs, kind.key)
         AND (offer.is_late OR fits(offer.starts, starts, offer.scope) AND fits(kind.starts, starts, kind.key)) THEN
       taken := array_prepend(offer, taken);
       EXIT WHEN cardinality(taken) = claim.want;
-      room[nth] := room[nth] - 1;
+      room[own] := room[own] - 1;
       suspect   := suspect AND NOT offer.is_suspect;
       runs      := runs || ARRAY[offer.scope, kind.key];
       IF NOT offer.is_late AND coalesce(offer.starts, kind.starts) IS NOT NULL THEN
@@ -95,7 +97,7 @@ BEGIN
       cut[offer.place] := cut[offer.place] OR offer.is_cut;
     END IF;
     IF offer.is_last AND cut[offer.place] THEN
-      EXIT WHEN room[nth] > 0 AND fits(kind.places, runs, kind.key) AND fits(kind.starts, starts, kind.key);
+      EXIT WHEN room[own] > 0 AND fits(kind.places, runs, kind.key) AND fits(kind.starts, starts, kind.key);
     END IF;
   END LOOP;
 END

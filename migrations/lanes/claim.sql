@@ -81,8 +81,8 @@ $venturi_take_all_changes$;
 --   has_rest   there are changes, or jobs that may start
 --   free_at    when a rate allows the next start, or a lane is tried again
 CREATE OR REPLACE FUNCTION {schema}.look_ahead(
-  queues {schema}.claim_queue[], room int[], kinds {schema}.held_kind[], taken {schema}.claim_offer[], at timestamptz,
-  OUT has_rest boolean, OUT free_at timestamptz)
+  claim {schema}.claim_request, queues {schema}.claim_queue[], room int[], kinds {schema}.held_kind[], taken {schema}.claim_offer[],
+  at timestamptz, OUT has_rest boolean, OUT free_at timestamptz)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_look_ahead$
 DECLARE
@@ -96,7 +96,8 @@ BEGIN
     has_rest := has_rest OR queue.first_change IS NOT NULL;
     CONTINUE WHEN coalesce(queue.first_turn, queue.first_job) IS NULL;
     kind := kinds[(queue.place + 2) / 3];
-    jobs := (SELECT count(*) FROM unnest(taken) t WHERE (t.place + 2) / 3 = (queue.place + 2) / 3);
+    jobs := (SELECT count(*) FROM unnest(taken) t
+             WHERE place_of_room(claim.room, (t.place + 2) / 3) = place_of_room(claim.room, (queue.place + 2) / 3));
     IF least(room[queue.place], kind.places) <= jobs THEN
       free_at := least(free_at, kind.free_at);
     ELSE
@@ -209,7 +210,7 @@ BEGIN
     SELECT a.has_rest AND more, a.has_rest AND NOT more,
       date_part('epoch', least(a.free_at, survey.opens_at)) - date_part('epoch', clock_timestamp())
     INTO more, busy, free_in
-    FROM look_ahead(survey.queues, survey.room, result.kinds, result.taken, at) a;
+    FROM look_ahead(claim, survey.queues, survey.room, result.kinds, result.taken, at) a;
   END IF;
 END
 $venturi_choose_by_turns$;

@@ -24,7 +24,7 @@ BEGIN
     SELECT 3 * k.nth::int - 2 + t.priority AS place, t.* FROM unnest(claim.kinds) WITH ORDINALITY k (kind, nth), LATERAL (
       SELECT t.ctid AS tid, t.kind, t.lane, t.priority, t.passed_at FROM turn t
       WHERE t.kind = k.kind AND t.priority >= claim.floor AND t.passed_at IS NOT NULL ORDER BY t.priority, t.passed_at LIMIT 4) t
-    WHERE claim.room[k.nth] > 0
+    WHERE claim.room[k.nth] <> 0
   LOOP
     CONTINUE WHEN NOT lock_lane(passed.kind, names_of(passed.kind), passed.lane);
     UPDATE turn t SET due = t.passed_at, passed_at = NULL WHERE t.ctid = passed.tid;

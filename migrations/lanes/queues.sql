@@ -1,5 +1,12 @@
 -- The first half of a claim: which kinds and priorities have work, and how much each may offer.
 
+-- Where a claim has the room for its nth name. The names of a kind with a cap share one: a room of -n stands for that of the nth name.
+CREATE OR REPLACE FUNCTION {schema}.place_of_room(room int[], nth int) RETURNS int
+LANGUAGE sql IMMUTABLE
+AS $venturi_place_of_room$
+  SELECT CASE WHEN room[nth] < 0 THEN -room[nth] ELSE nth END
+$venturi_place_of_room$;
+
 -- The queues that have anything, the most urgent first. Changes in shared lanes have one of their own, behind those of the kinds.
 -- Its kind is empty, and it has neither turns nor jobs.
 --   room      for each queue, how many jobs the worker may take
@@ -25,7 +32,7 @@ BEGIN
     FROM (
       SELECT 3 * k.nth::int - 2 + p.priority AS place, k.kind, p.priority, s.names, coalesce(s.needs = 1, false) AS limited, s.cools_until,
         CASE WHEN s.paused_at IS NOT NULL OR s.cools_until > at OR s.needs > 1 OR p.priority < claim.floor THEN 0
-             ELSE least(claim.room[k.nth], claim.want) END AS room
+             ELSE least(claim.room[place_of_room(claim.room, k.nth::int)], claim.want) END AS room
       FROM unnest(claim.kinds || ''::text) WITH ORDINALITY k (kind, nth)
       LEFT JOIN LATERAL (SELECT * FROM kind_state s WHERE s.kind = k.kind OFFSET 0) s ON true
       CROSS JOIN LATERAL (SELECT unnest(CASE k.kind WHEN '' THEN '{0}'::smallint[] ELSE '{0,1,2}' END)) p (priority)

@@ -201,6 +201,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0026_add_favours_and_windows.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 27,
+        name: "remember_withdrawn_names",
+        sql: include_str!("../../migrations/0027_remember_withdrawn_names.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
@@ -212,6 +218,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/rates.sql"),
     include_str!("../../migrations/lanes/cooldowns.sql"),
     include_str!("../../migrations/lanes/limits.sql"),
+    include_str!("../../migrations/lanes/names.sql"),
     include_str!("../../migrations/lanes/changes.sql"),
     include_str!("../../migrations/lanes/floods.sql"),
     include_str!("../../migrations/lanes/turns.sql"),

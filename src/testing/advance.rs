@@ -13,8 +13,8 @@ const TIMES: [(&str, &[&str]); 11] = [
     ("journal", &["at", "claimed_at"]),
     ("wake", &["at"]),
     ("once", &["expires_at"]),
-    ("kind_state", &["paused_at", "cools_until"]),
-    ("lane", &["next_start", "released_at", "cools_until", "times"]),
+    ("kind_state", &["paused_at", "cools_until", "shared_cooldown"]),
+    ("lane", &["next_start", "released_at", "cools_until", "shared_cooldown", "times"]),
     ("worker", &["started_at", "seen_at", "expires_at", "remove_at"]),
     ("schedule", &["counts_from", "next_at", "last_at", "declared_at", "conflict_at", "resume_at"]),
 ];
@@ -54,6 +54,7 @@ mod tests {
         });
         // Nothing waits for these. The minute is a key, and a new `paused_at` would restart the schedule.
         let expected = [
+            "kind_state.parted_at",
             "limits.changed_at",
             "limits.held_until",
             "migration.applied_at",

@@ -50,17 +50,9 @@ impl KindRule {
         names(self.kind, self.formerly)
     }
 
-    /// The names that a claim asks for. If the kind has a cap, this is one name at a time. Otherwise a claim could take as
-    /// many jobs as the cap allows of each name.
-    pub(crate) fn names_in_turn(&self, turn: usize) -> impl Iterator<Item = &'static str> + use<> {
-        let count = 1 + self.formerly.len();
-        let (first, most) = if self.cap.is_some() { (turn % count, 1) } else { (0, count) };
-        self.names().skip(first).take(most)
-    }
-
-    /// How many turns it takes until claims have asked for all names.
-    pub(crate) fn turns(&self) -> usize {
-        if self.cap.is_some() { 1 + self.formerly.len() } else { 1 }
+    /// True if its names may have to share fewer slots than a claim is for. Only a claim through lanes can count them together.
+    pub(crate) fn shares_room(&self) -> bool {
+        !self.formerly.is_empty() && (self.cap.is_some() || self.reserved > 0)
     }
 }
 

@@ -2,7 +2,7 @@
 --   $7 spare int  $11 start text  $12 bounded bool  $13 survey_lasts float8   as in claim_request and claim_by_turns
 --   $14 floor int  $15 passed_at timestamptz   as in claim_favour
 --   $1 worker text  $2 leases float8[]  $3 kinds text[]  $4 room int[]  $5 floor int  $6 want int  $8 look_back float8
---   $9 skip bigint[]  $10 suspect bool   as claim.sql
+--   $9 skip bigint[]  $10 suspect bool   as claim.sql. Names may share a room, as place_of_room says
 -- Rows: those of claim_by_turns, with `stale` as in claim.sql.
 -- Locks: as choose_by_turns. It waits for other claims of a kind that has a limit or a rate in all.
 -- Index: turn_due, turn_pkey, lane_change_pkey, live_pkey, live_lanes, live_ready, live_begun, live_shared, finished_stops, and the keys of limits.

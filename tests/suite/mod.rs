@@ -50,7 +50,7 @@
 //! |---|---|
 //! | A kind can have a limit below N. | `a_kind_at_its_cap_leaves_its_jobs_pending_and_the_slots_to_others` |
 //! | The limit is set with the registration. | `a_cap_holds_within_each_worker` |
-//! | It counts all names of a renamed kind together. | `a_cap_counts_the_jobs_of_all_names_and_each_name_gets_its_turn` |
+//! | It counts all names of a renamed kind together. | `a_cap_counts_the_jobs_of_all_names_and_starts_them_by_age` |
 //! | It counts within one worker, so two workers run twice as many. | `a_cap_holds_within_each_worker` |
 //! | A worker does not claim a kind at its limit until one of its runs has ended. | `a_kind_at_its_cap_leaves_its_jobs_pending_and_the_slots_to_others`, `a_kind_at_its_cap_stays_pending_and_delays_no_other` |
 //! | The other jobs of that kind stay pending, without a slot or a lease. | `a_kind_at_its_cap_leaves_its_jobs_pending_and_the_slots_to_others` |
@@ -347,6 +347,10 @@ macro_rules! bodies {
                 every_tier_gets_its_share_while_all_have_a_backlog,
                 a_slot_reserved_for_a_tier_without_jobs_is_not_wasted,
                 limits_and_caps_are_shared_like_slots,
+                locked_jobs_take_no_share_from_their_priority,
+                a_locked_job_does_not_stop_its_capped_kind_beside_a_backlog,
+                the_lanes_of_a_capped_kind_take_turns_under_any_name,
+                a_cap_goes_to_the_most_urgent_job_under_any_name,
                 a_free_place_goes_to_the_most_urgent_of_new_jobs,
             ]
             leases: [

@@ -148,3 +148,69 @@ pub(crate) fn a_free_place_goes_to_the_most_urgent_of_new_jobs(front: &dyn Front
         assert_eq!(stage.look(|book| book.of(&tag)[0].priority), Priority::High);
     }
 }
+
+/// Locks the oldest jobs of a priority under a savepoint, as `enqueue_many_with` does when it merges.
+fn lock_first(stage: &Stage<'_>, priority: i32, jobs: usize) -> postgres::Client {
+    let mut session = stage.place.session();
+    let rows = format!("live WHERE priority = {priority} ORDER BY id LIMIT {jobs}");
+    session.batch_execute(&format!("BEGIN; SAVEPOINT s; SELECT 1 FROM {rows} FOR UPDATE")).expect("locks");
+    // Later snapshots then list the transaction as an open one, but not its savepoint.
+    stage.place.run("SELECT txid_current()");
+    session
+}
+
+fn first_starts(stage: &Stage<'_>, starts: usize) -> Vec<Priority> {
+    stage.wait("the starts", |book| Some(book.runs.get(..starts)?.iter().map(|run| run.priority).collect()))
+}
+
+pub(crate) fn locked_jobs_take_no_share_from_their_priority(front: &dyn Front) {
+    for (cap, slots, locked) in [(Some(1), 2, 1), (None, 1, 20)] {
+        let stage = Stage::new(front);
+        for tier in TIERS {
+            stage.enqueue_many(Kind::Plain, (0..80).map(|_| job("any").with_priority(tier)));
+        }
+        let _lock = lock_first(&stage, 2, locked);
+        let (kinds, priority_ratio) = (vec![(Kind::Plain, cap), (Kind::Other, None)], Some(Some(2)));
+        stage.work(&WorkerSpec { kinds, concurrency: Some(slots), priority_ratio, ..WorkerSpec::default() });
+        let low = share(&first_starts(&stage, 80), Priority::Low);
+        assert!(low >= 10, "cap {cap:?}: {low} of 80");
+    }
+}
+
+pub(crate) fn a_locked_job_does_not_stop_its_capped_kind_beside_a_backlog(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.enqueue_many(Kind::Plain, (0..80).map(|_| job("capped").with_priority(Priority::High)));
+    stage.enqueue_many(Kind::Other, (0..80).map(|_| job("other")));
+    let _lock = lock_first(&stage, 0, 1);
+    let kinds = vec![(Kind::Plain, Some(1)), (Kind::Other, None)];
+    stage.work(&WorkerSpec { kinds, priority_ratio: Some(None), ..WorkerSpec::serial() });
+    let high = share(&first_starts(&stage, 60), Priority::High);
+    assert!(high >= 15, "{high} of 60");
+}
+
+pub(crate) fn a_cap_goes_to_the_most_urgent_job_under_any_name(front: &dyn Front) {
+    for (has_idle, has_lane) in [(false, false), (true, false), (true, true)] {
+        let stage = Stage::new(front);
+        for (name, tier) in [Kind::Renamed, Kind::Third, Kind::Other].into_iter().zip(TIERS.into_iter().rev()) {
+            let order = || job("any").with_priority(tier);
+            stage.enqueue_many(name, (0..10).map(|_| if has_lane { order().in_lane("x") } else { order() }));
+        }
+        let kinds = [(Kind::Renamed, Some(1))].into_iter().chain(has_idle.then_some((Kind::Plain, None))).collect();
+        stage.work(&WorkerSpec { kinds, concurrency: Some(4), priority_ratio: Some(None), ..WorkerSpec::default() });
+        let order = first_starts(&stage, 30);
+        assert!(order.is_sorted(), "{has_idle}, {has_lane}: {order:?}");
+        assert_eq!(stage.look(|book| book.peaks["renamed"]), 1);
+    }
+}
+
+pub(crate) fn the_lanes_of_a_capped_kind_take_turns_under_any_name(front: &dyn Front) {
+    for (backlog, late) in [(Kind::Renamed, Kind::Other), (Kind::Other, Kind::Renamed), (Kind::Third, Kind::Other)] {
+        let stage = Stage::new(front);
+        stage.enqueue_many(backlog, (0..40).map(|nth| job("backlog").in_lane(["x", "y"][nth % 2])));
+        stage.enqueue(job("late").of(late).in_lane("z"));
+        let kinds = vec![(Kind::Renamed, Some(1)), (Kind::Plain, None)];
+        stage.work(&WorkerSpec { kinds, concurrency: Some(4), ..WorkerSpec::default() });
+        let place = stage.wait("the late job", |book| book.runs.iter().position(|run| run.tag == "late"));
+        assert!(place <= 2, "{} behind {}: {place}", late.name(), backlog.name());
+    }
+}

@@ -333,6 +333,7 @@ pub(crate) fn claim(worker: &str) -> Claim {
         finds_lanes: false,
         past_locked: false,
         passes_busy: false,
+        reads_locking: false,
         suspect: true,
     }
 }

@@ -5,10 +5,13 @@
 //! 2. Other workers may still lock some candidates first, so read 4 more than needed.
 //! 3. After a short claim, claim again at once with twice the extra rows, three times at most.
 //! 4. The next claim steps over all locked rows, however many there are. If some jobs are still locked, try again after a second.
+//! 5. A claim with a floor does not repeat itself, and other kinds can fill one in which locks hide a capped kind. So these claims
+//!    lock rows as they read them, as often as that is cheap.
 
 use std::time::Duration;
 
 use crate::worker::context::Context;
+use crate::worker::queries::claim::Claim;
 use crate::worker::timer::Timer;
 
 /// The extra rows of a claim, as long as no claim comes back short.
@@ -23,6 +26,9 @@ const SHORT_CLAIMS: u32 = 4;
 /// The time until locked jobs are tried again. A transaction that rolls back sends no notification.
 pub(crate) const RETRY_LOCKED: Duration = Duration::from_secs(1);
 
+/// The time between two locking reads, for each row that they may lock. Most of these locks are in vain if there are many kinds.
+const REST_PER_LOCK: Duration = Duration::from_micros(100);
+
 #[derive(Default)]
 pub(super) struct Contention {
     /// The last claim for all jobs was full.
@@ -31,6 +37,8 @@ pub(super) struct Contention {
     /// Claims in a row that left some jobs to other transactions.
     short_claims: u32,
     retry: Timer,
+    /// By floor: the rest after a locking read.
+    rests: [Timer; 3],
 }
 
 impl Contention {
@@ -48,6 +56,16 @@ impl Contention {
 
     pub(super) fn steps_over_locks(&self) -> bool {
         self.short_claims >= SHORT_CLAIMS
+    }
+
+    pub(super) fn needs_locking_read(&mut self, cx: &Context, claim: &Claim) -> bool {
+        let lacks_spare_rows = claim.room.iter().any(|room| *room < claim.want.saturating_add(claim.spare));
+        let may_miss = claim.round.is_none() && (claim.floor > 0 || claim.passes_busy && lacks_spare_rows);
+        let rest = usize::try_from(claim.floor).ok().and_then(|floor| self.rests.get_mut(floor));
+        let Some(rest) = rest.filter(|rest| may_miss && !rest.is_running(cx.now)) else { return false };
+        let locks = u32::try_from(claim.kinds.len().saturating_mul(claim.size())).unwrap_or(u32::MAX);
+        rest.set(cx.after(REST_PER_LOCK.saturating_mul(locks).min(RETRY_LOCKED)));
+        true
     }
 
     pub(super) fn timer(&self) -> Timer {

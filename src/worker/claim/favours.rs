@@ -14,7 +14,7 @@ use crate::worker::queries::claim::{ClaimReply, Favour};
 pub(super) struct Favours {
     /// `None` means strict priority.
     ratio: Option<u64>,
-    /// How many draws were used. A draw decides which priorities a claim favours.
+    /// The number of the next draw. A draw decides which priorities a claim favours.
     draws: u64,
     slots_stay_free: bool,
     /// By the server's clock.
@@ -24,9 +24,11 @@ pub(super) struct Favours {
 }
 
 impl Favours {
-    pub(super) fn new(ratio: Option<u32>) -> Self {
+    /// `phase` is random, so that workers that start only a few jobs keep the shares together.
+    pub(super) fn new(ratio: Option<u32>, phase: u64) -> Self {
         let ratio = ratio.filter(|ratio| *ratio >= 2).map(u64::from);
-        Self { ratio, draws: 0, slots_stay_free: false, last_start: None, at_cap: BTreeSet::new() }
+        let draws = ratio.map_or(0, |ratio| phase % (ratio * ratio));
+        Self { ratio, draws, slots_stay_free: false, last_start: None, at_cap: BTreeSet::new() }
     }
 
     pub(super) fn handler_stopped(&mut self, cx: &Context, kind: usize) {
@@ -75,7 +77,7 @@ mod tests {
     #[test]
     fn each_of_the_lanes_that_end_their_jobs_in_turn_gets_the_promised_shares() {
         for lanes in 1..=32 {
-            let mut favours = Favours::new(Some(4));
+            let mut favours = Favours::new(Some(4), 0);
             favours.slots_claimed(Floor::None, false);
             let all = std::iter::from_fn(|| favours.draw().inspect(|_| favours.advance()));
             let draws: Vec<Floor> = all.step_by(lanes).take(1_600).collect();
@@ -89,7 +91,7 @@ mod tests {
     #[test]
     fn nothing_is_drawn_under_strict_priority_or_while_slots_are_scarce() {
         for (ratio, is_full) in [(None, false), (Some(1), false), (Some(4), true)] {
-            let mut favours = Favours::new(ratio);
+            let mut favours = Favours::new(ratio, 0);
             favours.slots_claimed(Floor::None, is_full);
             favours.slots_claimed(Floor::Low, false);
             assert_eq!(favours.draw(), None);

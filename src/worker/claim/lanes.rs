@@ -59,8 +59,6 @@ pub(super) struct Lanes {
     /// It grows while claims only meet blocked lanes or late jobs.
     spare: i32,
     backoff: Duration,
-    /// An earlier claim of this search, for another name, has met locks.
-    met_locks: bool,
     /// A rate allows the next start, or locks may be gone.
     retry: Timer,
     /// When to check changes without a free slot, unless a claim comes first.
@@ -81,7 +79,6 @@ impl Lanes {
             may_have_missed,
             spare,
             backoff: RETRY,
-            met_locks: false,
             retry,
             check,
         }
@@ -133,11 +130,8 @@ impl Lanes {
         self.vacancies.tick(cx)
     }
 
-    /// Lets this claim go through lanes, if that is worth it.
+    /// Lets this claim go through lanes.
     pub(super) fn send(&mut self, cx: &Context, claim: &mut Claim) {
-        if !self.demand.is_wanted() {
-            return;
-        }
         self.demand = Demand::InFlight;
         self.aim(cx, claim, self.is_bounded(cx));
     }
@@ -181,25 +175,19 @@ impl Lanes {
         } else {
             SURVEY_LASTS_UNNOTIFIED
         };
-        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, survey_lasts, favour: None });
+        let sharers =
+            cx.rules.kinds.iter().filter(|rule| rule.shares_room()).flat_map(|rule| rule.formerly).copied().collect();
+        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, survey_lasts, favour: None, sharers });
     }
 
-    /// A capped kind needs a claim for each of its names. These count as one search, which ends when `asks_next_name` is false.
-    pub(super) fn claimed(
-        &mut self,
-        cx: &Context,
-        sent: &Claim,
-        reply: &ClaimReply,
-        seen: LanesReply,
-        asks_next_name: bool,
-    ) {
+    pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
         self.demand.ended(seen.served || seen.more);
         self.vacancies.claimed(cx, &reply.jobs, &seen);
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
             let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());
             let rest = self.full_took.min(earlier).saturating_mul(FULL_SEARCH_EVERY);
-            self.bounded.set((!asks_next_name).then(|| cx.after(rest)));
+            self.bounded.set(cx.after(rest));
             self.backlog.set(seen.took.map(|_| cx.after(FULL_SEARCH_IN_BACKLOG)));
         }
         if reply.size() < sent.size() {
@@ -211,10 +199,9 @@ impl Lanes {
         self.retry.set_sooner(waits.min().map(|wait| cx.after(wait)));
         if seen.busy {
             self.backoff = (2 * self.backoff).min(RETRY_LOCKED);
-        } else if reply.size() > 0 || !(asks_next_name || self.met_locks) {
+        } else {
             self.backoff = RETRY;
         }
-        self.met_locks = asks_next_name && (self.met_locks || seen.busy);
         self.check.set(cx.after(if seen.more { CHECK_AFTER } else { CHECK_EVERY }));
         self.cursor = seen.cursor;
     }

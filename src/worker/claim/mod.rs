@@ -3,7 +3,6 @@
 
 pub(crate) mod contention;
 mod demand;
-mod fairness;
 mod favours;
 mod filling;
 mod lanes;
@@ -16,6 +15,7 @@ mod slices;
 mod start;
 mod throttle;
 mod vacancies;
+mod yielding;
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -33,7 +33,6 @@ use crate::worker::prelude::*;
 
 use contention::Contention;
 use demand::Demand;
-use fairness::{NameTurns, Yielding};
 use favours::Favours;
 use filling::Filling;
 use lanes::Lanes;
@@ -43,6 +42,7 @@ use priority_turns::{Floor, PriorityTurns};
 use sharing::Sharing;
 use start::ClaimStart;
 use throttle::Throttle;
+use yielding::Yielding;
 
 pub(super) struct Claimer {
     plain: Demand,
@@ -64,7 +64,6 @@ pub(super) struct Claimer {
     contention: Contention,
     priorities: PriorityTurns,
     favours: Favours,
-    names: NameTurns,
     yielding: Yielding,
     throttle: Throttle,
     quarantine: Quarantine,
@@ -95,15 +94,16 @@ enum Last {
 impl Claimer {
     pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
         let rules = &cx.rules;
-        let (names, drains) = (NameTurns::new(rules), rules.config.drain.is_some());
+        let drains = rules.config.drain.is_some();
         let batches: usize =
             rules.kinds.iter().filter_map(|kind| kind.batch).map(|batch| batch.jobs).max().unwrap_or(0);
         // A test should see the same order each time.
-        let mut priorities = PriorityTurns::new(rules.config.priority_ratio, if drains { 0 } else { rules.seed });
+        let phase = if drains { 0 } else { rules.seed };
+        let mut priorities = PriorityTurns::new(rules.config.priority_ratio, phase);
         if rules.kinds.iter().any(|kind| kind.cap.is_some() || kind.reserved > 0) {
             priorities.shuffle();
         }
-        Self {
+        let mut claimer = Self {
             plain: Demand::Wanted,
             reserved: Demand::Wanted,
             filling: Filling::new(rules),
@@ -119,16 +119,19 @@ impl Claimer {
                 .collect(),
             cooling: BTreeSet::new(),
             size: BatchSize::of_jobs(rules.config.concurrency.max(batches)),
-            start: ClaimStart::new(rules.kinds.len(), !names.are_several(), drains),
+            start: ClaimStart::new(rules.kinds.len(), drains),
             contention: Contention::default(),
             priorities,
-            favours: Favours::new(rules.config.priority_ratio),
-            names,
+            favours: Favours::new(rules.config.priority_ratio, phase),
             yielding: Yielding::default(),
             throttle: Throttle::default(),
             quarantine: Quarantine::default(),
             sharing: Sharing::new(rules, wake),
+        };
+        if rules.kinds.iter().any(KindRule::shares_room) {
+            claimer.use_lanes();
         }
+        claimer
     }
 
     /// True if there are more jobs than slots, and no claim needs a special limit.
@@ -250,6 +253,9 @@ impl Claimer {
         if capacity.slots() == 0 || capacity.class == Class::Reserved && !self.reserved.is_wanted() {
             return None;
         }
+        if link != Link::Work && capacity.shares_room(capacity.slots()) {
+            return None;
+        }
         cx.out.notice(Notice::ClaimSent);
         let mut claim = self.plain_claim(cx, &capacity);
         if link != Link::Work {
@@ -258,14 +264,13 @@ impl Claimer {
         let turn = self.priorities.turn(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
         claim.want = claim.want.min(i32::try_from(turn.slots).unwrap_or(i32::MAX));
         claim.suspect = !cx.runs.have_suspect();
-        self.names.sent();
         if capacity.class == Class::Reserved {
             self.reserved = Demand::InFlight;
         } else {
             (self.plain, self.filling.floor) = (Demand::InFlight, turn.floor);
             self.filling.sent(None);
         }
-        Some(self.narrow(cx, claim, &capacity, self.names.floor().unwrap_or(turn.floor)))
+        Some(self.narrow(cx, claim, &capacity, turn.floor))
     }
 
     /// The turns of priorities count slots, so they don't count these jobs.
@@ -279,9 +284,7 @@ impl Claimer {
     }
 
     fn plain_claim(&self, cx: &Context, capacity: &Capacity<'_>) -> Claim {
-        let turn = self.names.current();
-        let named =
-            || capacity.kinds.iter().flat_map(|kind| kind.rule.names_in_turn(turn).map(move |name| (name, kind)));
+        let named = || capacity.kinds.iter().flat_map(|kind| kind.rule.names().map(move |name| (name, kind)));
         Claim {
             worker: cx.rules.worker.clone(),
             kinds: named().map(|(name, _)| name).collect(),
@@ -298,6 +301,7 @@ impl Claimer {
             bounds: self.start.bounds(cx.now, named().map(|(_, kind)| kind.index)),
             past_locked: false,
             passes_busy: self.contention.passes_busy_rows(),
+            reads_locking: false,
             round: None,
             finds_lanes: self.lanes.is_none(),
         }
@@ -305,7 +309,11 @@ impl Claimer {
 
     /// Adds what only the work connection cares for: priorities, lanes and locked rows.
     fn narrow(&mut self, cx: &Context, mut claim: Claim, capacity: &Capacity<'_>, floor: Floor) -> Claim {
-        self.lanes.iter_mut().for_each(|lanes| lanes.send(cx, &mut claim));
+        if let Some(lanes) =
+            self.lanes.as_mut().filter(|it| it.demand.is_wanted() || capacity.shares_room(claim.size()))
+        {
+            lanes.send(cx, &mut claim);
+        }
         let drawn = match &mut claim.round {
             _ if !floor.is_none() => None,
             Some(round) => {
@@ -321,6 +329,7 @@ impl Claimer {
             && if is_last_search { claim.bounds.is_none() } else { self.contention.steps_over_locks() };
         claim.passes_busy &= claim.round.is_none();
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
+        claim.reads_locking = self.contention.needs_locking_read(cx, &claim);
         self.start.aim(&mut claim);
         let yielded = !self.yielding.0.is_empty();
         self.in_flight = Some(Scope { want: claim.size(), floor, is_drawn, yielded, class, settles: false });
@@ -448,7 +457,6 @@ impl Claimer {
     fn vacate(&mut self, cx: &Context, kind: usize) {
         let Some(lanes) = self.lanes.as_mut().filter(|lanes| lanes.vacancies.counts(kind)) else { return };
         lanes.demand.raise();
-        self.names.wake();
         if cx.rules.kind(kind).is_some_and(|rule| rule.reserved > 0) { self.claim_again() } else { self.plain.raise() }
     }
 
@@ -466,7 +474,6 @@ impl Claimer {
     }
 
     fn claim_again(&mut self) {
-        self.names.wake();
         self.plain.raise();
         self.reserved.raise();
         self.filling.raise();

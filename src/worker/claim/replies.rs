@@ -48,12 +48,7 @@ impl Claimer {
         if class.batch().is_none() {
             self.favours.slots_claimed(floor, got >= sent.size());
             if !is_drawn {
-                // Only the first name pays for a turn.
-                let paid = if self.names.floor().is_some() { Floor::None } else { floor };
-                self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), paid);
-            }
-            if link == Link::Work {
-                self.names.claimed(floor, got);
+                self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), floor);
             }
             self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
         }
@@ -69,7 +64,6 @@ impl Claimer {
     fn learn(&mut self, cx: &Context, scope: &Scope, sent_at: Instant, sent: &Claim, reply: &mut ClaimReply) {
         let is_full = reply.size() >= scope.want;
         let mut left_some_out = scope.class != Class::FreeSlots || scope.yielded || !scope.floor.is_none();
-        let mut asks_next_name = false;
         if let Class::Batch(kind) = scope.class {
             let may_be_more = is_full || self.widen(scope, sent) || reply.saw_more();
             self.filling.claimed(cx, Some(kind), may_be_more);
@@ -83,15 +77,12 @@ impl Claimer {
         } else if is_full {
             (self.last, self.plain) = (Last::Full, Demand::Wanted);
             self.filling.claimed(cx, None, true);
-            self.names.end_round();
             self.contention.full(cx, sent.past_locked);
         } else {
             if scope.floor.is_none() && !reply.saw_more() {
                 self.contention.ran_out();
             }
-            let is_widened = self.widen(scope, sent);
-            asks_next_name = !is_widened && self.names.short();
-            left_some_out = is_widened || asks_next_name;
+            left_some_out = self.widen(scope, sent);
             let may_be_more = left_some_out || self.explain_short(cx, sent, reply);
             self.plain.ended(may_be_more);
             self.filling.claimed(cx, None, may_be_more || reply.saw_more());
@@ -110,7 +101,7 @@ impl Claimer {
             self.priorities.forgive();
         }
         let (more, has_new_turns) = (seen.more, !seen.wakes.is_empty());
-        lanes.claimed(cx, sent, reply, seen, asks_next_name);
+        lanes.claimed(cx, sent, reply, seen);
         if more || has_new_turns && is_full {
             self.claim_again();
         }
@@ -148,10 +139,10 @@ impl Claimer {
             // The new jobs may all have lanes, which an empty reply doesn't tell.
             self.poll.hurry_first();
         }
-        if got > 0 && (saw_more || !sent.past_locked && !sent.passes_busy && !self.names.are_several()) {
+        if got > 0 && (saw_more || !sent.past_locked && !sent.passes_busy) {
             self.note_locked(cx, saw_more);
         } else if sent.bounds.is_none() && !(self.start.is_very_slow() && self.plain.is_wanted()) {
-            // An empty reply doesn't tell whether other transactions hold all jobs. Nor does the last one of several turns.
+            // An empty reply doesn't tell whether other transactions hold all jobs.
             // A poll is as slow as a full search. So it waits for one during which no new job has come.
             self.poll.want();
         }

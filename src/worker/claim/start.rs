@@ -58,8 +58,6 @@ pub(super) struct ClaimStart {
     earlier_took: Duration,
     /// A full search was put off until `bounded_until`, or until the search in slices begins again.
     owes_search: bool,
-    /// False if claims take turns with the names of a kind, because one full search does not cover them all.
-    may_put_off: bool,
     /// Full searches begin in slices, if claims are for all kinds.
     is_too_slow: bool,
     /// While there is one, all claims have bounds.
@@ -71,8 +69,8 @@ pub(super) struct ClaimStart {
 }
 
 impl ClaimStart {
-    pub(super) fn new(kinds: usize, may_put_off: bool, drains: bool) -> Self {
-        Self { first: vec![[None; 3]; kinds], may_put_off, may_slice: may_put_off, drains, ..Self::default() }
+    pub(super) fn new(kinds: usize, drains: bool) -> Self {
+        Self { first: vec![[None; 3]; kinds], may_slice: true, drains, ..Self::default() }
     }
 
     /// A bounded claim has come back short. Returns `true` if another claim should follow at once.
@@ -172,7 +170,7 @@ impl ClaimStart {
     }
 
     pub(super) fn is_very_slow(&self) -> bool {
-        self.may_put_off && self.full_took.min(self.earlier_took) > VERY_SLOW
+        self.full_took.min(self.earlier_took) > VERY_SLOW
     }
 
     /// The next claim starts at the beginning.
@@ -217,7 +215,7 @@ impl ClaimStart {
         if let Some(job) = reply.jobs.first() {
             self.committed_until = job.claimed_at.checked_sub(cx.since(sent_at).saturating_add(LATE_COMMITS));
         }
-        if self.may_put_off && self.full_took > VERY_SLOW && sent.round.is_none() {
+        if self.full_took > VERY_SLOW && sent.round.is_none() {
             self.pass_empty_queues(cx, sent, reply);
         }
         let margin = if reply.size() < sent.size() { LATE_COMMITS } else { Duration::ZERO };

@@ -97,6 +97,8 @@ pub(crate) struct Claim {
     pub(crate) past_locked: bool,
     /// Pass over the rows that other workers are claiming. The reply does not tell if there were any.
     pub(crate) passes_busy: bool,
+    /// Lock rows while reading them, so that locked ones hide no others. The reply does not tell if there were any.
+    pub(crate) reads_locking: bool,
     /// Go through lanes.
     pub(crate) round: Option<Round>,
     /// Find out if claims have to go through lanes. If so, take nothing.
@@ -113,6 +115,8 @@ pub(crate) struct Round {
     /// So long after a survey of all queues, a bounded claim may go on with the only backlog.
     pub(crate) survey_lasts: Duration,
     pub(crate) favour: Option<Favour>,
+    /// Names that share the room of the name before them.
+    pub(crate) sharers: Vec<&'static str>,
 }
 
 /// The jobs that a claim takes before more urgent ones.
@@ -152,7 +156,7 @@ impl Claim {
 
     /// True if it locks rows as it reads them. For one kind, that locks no more than it takes.
     pub(crate) fn locks_at_once(&self) -> bool {
-        self.past_locked || self.passes_busy && self.kinds.len() == 1
+        self.past_locked || self.reads_locking || self.passes_busy && self.kinds.len() == 1
     }
 
     pub(super) fn look(&self) -> Look {
@@ -171,6 +175,19 @@ impl Claim {
         }
     }
 
+    /// The rooms as `place_of_room` reads them.
+    pub(crate) fn rooms(&self) -> Vec<i32> {
+        let (mut rooms, mut owner) = (self.room.clone(), 0);
+        for ((nth, name), room) in (1..).zip(&self.kinds).zip(&mut rooms) {
+            if *room > 0 && self.round.as_ref().is_some_and(|round| round.sharers.contains(name)) {
+                *room = -owner;
+            } else {
+                owner = nth;
+            }
+        }
+        rooms
+    }
+
     pub(super) fn params(&self) -> Vec<Param<'_>> {
         debug_assert!(
             self.kinds.len() == self.leases.len() && self.kinds.len() == self.room.len(),
@@ -181,7 +198,7 @@ impl Claim {
             param(&*self.worker),
             param(self.leases.iter().copied().map(seconds).collect::<Vec<_>>()),
             param(&self.kinds),
-            param(&self.room),
+            param(self.rooms()),
             param(self.floor),
             param(self.want),
             param(spare),

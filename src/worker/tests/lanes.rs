@@ -284,7 +284,7 @@ fn a_kind_takes_no_slot_that_is_reserved_for_another() {
 }
 
 #[test]
-fn a_job_that_comes_between_the_claims_for_two_names_starts_at_once() {
+fn a_job_that_comes_during_a_claim_for_two_names_starts_at_once() {
     for (name, nth) in ["a", "former"].into_iter().flat_map(|name| (0..40).map(move |nth| (name, nth))) {
         let mut world = World::new(1);
         world.add(
@@ -316,8 +316,7 @@ fn a_single_slow_search_does_not_put_off_the_next_one() {
     assert!(world.all_finished());
 }
 
-/// A worker that needs two claims to ask for all names.
-fn with_two_turns() -> World {
+fn with_two_names() -> World {
     let mut world = World::new(1);
     world.add(config(4), vec![KindRule { cap: Some(2), formerly: &["former"], ..limited(Limits::none().per_lane(1)) }]);
     world
@@ -332,9 +331,9 @@ fn sent_in_a_minute(world: &mut World) -> usize {
 
 #[test]
 fn slow_searches_under_several_names_let_an_idle_worker_rest() {
-    let usual = sent_in_a_minute(&mut with_two_turns());
+    let usual = sent_in_a_minute(&mut with_two_names());
     for reply_after in [0, 15, 50] {
-        let mut world = with_two_turns();
+        let mut world = with_two_names();
         (world.server.full_look, world.full_searches_take) = (0.002, ms(reply_after));
         let sent = sent_in_a_minute(&mut world);
         assert!(sent <= usual, "{sent} statements instead of {usual}, with replies after {reply_after} ms");
@@ -344,7 +343,7 @@ fn slow_searches_under_several_names_let_an_idle_worker_rest() {
 #[test]
 fn a_lock_under_one_of_several_names_is_tried_about_once_a_second() {
     for name in ["a", "former"] {
-        let mut world = with_two_turns();
+        let mut world = with_two_names();
         let job = world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job(name) });
         world.server.locked.insert(job.id);
         let sent = sent_in_a_minute(&mut world);

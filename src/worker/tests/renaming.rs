@@ -9,6 +9,7 @@ use crate::handler::report::RunEnd;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::worker::kinds::KindRule;
+use crate::worker::settings::Config;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
@@ -39,7 +40,7 @@ fn jobs_with_a_former_name_run_as_all_others_and_events_say_the_new_name() {
 }
 
 #[test]
-fn a_cap_counts_the_jobs_of_all_names_and_each_name_gets_its_turn() {
+fn a_cap_counts_the_jobs_of_all_names_and_starts_them_by_age() {
     for concurrency in [1, 3, 8] {
         let mut world = World::new(1);
         world.behave(|_, _| Behaviour::takes(ms(10)));
@@ -49,18 +50,17 @@ fn a_cap_counts_the_jobs_of_all_names_and_each_name_gets_its_turn() {
         world.add(config(concurrency), vec![KindRule { cap: Some(2), ..renamed() }, kind("free")]);
         // The world checks at each start that no cap is exceeded.
         assert!(world.run_while(S(10), |world| !world.all_finished()), "{concurrency}");
-        let order = claimed(&world);
-        for name in ["new", "old", "older"] {
-            let first = order.iter().position(|it| *it == name);
-            assert!(first.is_some_and(|first| first < 120), "{concurrency}: {name} waits for the others: {first:?}");
-        }
+        let mut order = claimed(&world);
+        order.retain(|name| *name != "free");
+        order.dedup();
+        assert_eq!(order, ["new", "old", "older"], "{concurrency}");
         world.assert_sound();
     }
 }
 
 /// The idle kind leaves slots free, so no claim is full.
 #[test]
-fn a_backlog_under_one_name_of_a_capped_kind_does_not_hold_up_the_others() {
+fn a_backlog_under_one_name_of_a_capped_kind_holds_up_no_urgent_job_under_another() {
     let pairs =
         [("new", "old"), ("new", "older"), ("old", "new"), ("old", "older"), ("older", "new"), ("older", "old")];
     for (backlog, late) in pairs {
@@ -73,9 +73,9 @@ fn a_backlog_under_one_name_of_a_capped_kind_does_not_hold_up_the_others() {
             }
             world.add(config(4), vec![KindRule { cap: Some(cap), ..renamed() }, kind("idle")]);
             world.run_until(S(4));
-            let id = world.server.enqueue_new(&job(late, 4)).id;
+            let id = world.server.enqueue_new(&NewJob { priority: Priority::High, ..job(late, 4) }).id;
             world.announce(late, Duration::ZERO);
-            let has_run = world.run_while(S(12), |world| !world.server.finished.contains_key(&id));
+            let has_run = world.run_while(S(6), |world| !world.server.finished.contains_key(&id));
             assert!(has_run, "{late} waits behind {backlog}, with a cap of {cap} and lanes: {has_lanes}");
         }
     }
@@ -150,4 +150,34 @@ fn each_capped_kind_shares_its_starts_among_priorities_under_any_name() {
             assert!(matches!(shares, [69..=80, 14..=23, 3..=9]), "{name}, {has_idle}: {of} has {shares:?}");
         }
     }
+}
+
+#[test]
+fn a_kind_with_several_names_takes_no_slot_that_is_reserved_for_another() {
+    let mut world = World::new(1);
+    world.behave(|_, _| Behaviour::takes(S(100)));
+    for name in ["new", "old", "older"] {
+        world.enqueue_many(name, 3);
+    }
+    world.add(
+        Config { priority_ratio: None, ..config(2) },
+        [renamed(), kind("other")].map(|rule| KindRule { reserved: 1, ..rule }).into(),
+    );
+    world.run_until(S(1));
+    assert_eq!(world.server.claims.len(), 1);
+}
+
+#[test]
+fn workers_that_start_few_jobs_give_low_its_share_of_a_cap_together() {
+    let low_starts = |seed| {
+        let mut world = World::new(seed);
+        world.behave(|_, _| Behaviour::takes(S(1)));
+        (0..60)
+            .for_each(|nth| _ = world.enqueue("a", [Priority::High, Priority::Normal, Priority::Low][nth % 3], S(0)));
+        world.add(config(8), vec![KindRule { cap: Some(1), ..kind("a") }, kind("idle")]);
+        world.run_until(S(10));
+        world.server.finished.values().filter(|it| it.0.priority == Priority::Low).count()
+    };
+    let low: usize = (0..100).map(low_starts).sum();
+    assert!((30..=80).contains(&low), "{low} of 900");
 }

@@ -28,7 +28,7 @@ fn of_both() -> Claim {
 fn from(cursor: Option<String>, want: i32) -> Claim {
     Claim {
         want,
-        round: Some(Round { cursor, bounded: true, survey_lasts: SECOND / 50, favour: None }),
+        round: Some(Round { cursor, bounded: true, survey_lasts: SECOND / 50, ..Round::default() }),
         ..in_lanes(ME)
     }
 }

@@ -328,6 +328,7 @@ impl Stage<'_> {
             finds_lanes: true,
             past_locked: it.past_locked && bounds.is_none(),
             passes_busy: it.passes_busy,
+            reads_locking: false,
             suspect: true,
             bounds,
             kinds,

@@ -115,7 +115,7 @@ impl Server {
                 && !claim.skip.contains(id)
                 && !self.needs_lanes(row)
                 && !is_behind(claim, kind, *id, row)
-                && !((claim.past_locked || claim.passes_busy) && self.locked.contains(id))
+                && !((claim.locks_at_once() || claim.passes_busy) && self.locked.contains(id))
                 && (claim.suspect || row.losses < 2)
         };
         let queued = self.live.queued(kind, claim.floor).filter(is_seen).take(most);

@@ -114,7 +114,9 @@ impl Server {
                 continue;
             }
             let mut slots = want.min(usize::try_from(*room).unwrap()).min(self.room_in_kind(kind, &mut free_at));
-            for priority in [Priority::High, Priority::Normal, Priority::Low] {
+            let mut tiers = [Priority::High, Priority::Normal, Priority::Low];
+            tiers.rotate_left(round.favour.map_or(0, |it| it.floor.try_into().unwrap()));
+            for priority in tiers {
                 let mut lanes = self.ready_in_lanes(claim, kind, priority);
                 // The round begins behind the lane where the last one ended.
                 let mut order: Vec<String> = lanes.keys().cloned().collect();
@@ -137,8 +139,20 @@ impl Server {
                 found.extend(ages.into_iter().zip(jobs).map(|(age, job)| (priority, age, job)));
             }
         }
-        found.sort_by_key(|(priority, age, _)| (*priority, *age));
+        let is_favoured = |priority: Priority, age| {
+            round.favour.is_some_and(|it| {
+                (1..=priority.code().into()).contains(&it.floor) && std::time::UNIX_EPOCH + age < it.passed_at
+            })
+        };
+        found.sort_by_key(|(priority, age, _)| (!is_favoured(*priority, *age), *priority, *age));
         let served = found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
+        let mut rooms = claim.rooms();
+        found.retain(|(_, _, (nth, ..))| {
+            let place = usize::try_from(-rooms[*nth] - 1).unwrap_or(*nth);
+            let fits = rooms[place] > 0;
+            rooms[place] -= i32::from(fits);
+            fits
+        });
         let has_room =
             |row: &Row| claim.kinds.iter().zip(&claim.room).any(|(kind, room)| *kind == row.kind && *room > 0);
         let is_asked_for = |id| self.live.get(id).is_some_and(|row: &Row| row.state == State::Ready && has_room(row));

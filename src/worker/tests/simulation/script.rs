@@ -153,7 +153,7 @@ pub(super) struct Worker {
     pub(super) slots: usize,
     /// The connections for claims and settlements.
     pub(super) connections: usize,
-    /// The cap of the kind "slow".
+    /// The cap of one kind. In odd workers that is "slow", whose former name leads claims through lanes.
     pub(super) cap: Option<usize>,
     /// The size of batches and how long they linger. They are for each kind without a cap.
     #[serde(default)]

@@ -247,13 +247,14 @@ fn start(world: &mut World, worker: &Worker) -> usize {
     rules.handler_grace = Some(ms(worker.handler_grace));
     rules.abort_grace = ms(1_000);
     let batch = worker.batch.map(|(jobs, linger)| Batch::up_to(jobs).linger(ms(linger)));
+    let cap = |slow| worker.cap.filter(|_| slow == (worker.worker % 2 == 1));
     let rule = |slow| KindRule {
         formerly: if slow { &["slower"] } else { &[] },
         lease: ms(if slow { 3_000 } else { 4_000 }),
         backoff: rules.backoff,
         timeout: worker.timeout.map(ms),
-        cap: worker.cap.filter(|_| slow),
-        batch: batch.filter(|_| !slow || worker.cap.is_none()),
+        cap: cap(slow),
+        batch: batch.filter(|_| cap(slow).is_none()),
         blocking: worker.threads && slow,
         ..kind(kind_of(slow))
     };

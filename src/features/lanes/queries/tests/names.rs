@@ -178,3 +178,33 @@ fn a_worker_with_one_name_sees_that_the_first_job_under_another_is_gone() {
         assert_eq!(numbers(&db.start()), [jobs[1]], "{change}");
     }
 }
+
+/// The second step happens while the name `b` is withdrawn.
+#[test]
+fn a_name_that_is_declared_again_brings_back_nothing_that_was_undone_meanwhile() {
+    let of_kind = "INSERT INTO {schema}.limits (kind, in_all) VALUES ('b', 0)";
+    let of_lane = "INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ('b', 'x', 0)";
+    let cool_lane = "INSERT INTO {schema}.lane (kind, lane, cools_until) VALUES ('b', 'x', now() + interval '1 h')";
+    let cool_kind =
+        "UPDATE {schema}.kind_state SET cools_until = now() + interval '1 h' WHERE kind = 'b' OR names IS NOT NULL";
+    let undo = |name: &str| {
+        let ways = [
+            "DELETE FROM {schema}.limits",
+            "UPDATE {schema}.lane SET cools_until = NULL",
+            "UPDATE {schema}.kind_state SET cools_until = NULL",
+        ];
+        ways.map(|way| format!("{way} WHERE kind = '{name}';")).concat()
+    };
+    for rule in [of_kind, of_lane, cool_lane, cool_kind] {
+        for (first, second, starts) in [(rule, &*undo("a"), 1), (rule, &undo("b"), 0), (rule, "", 0), ("", rule, 0)] {
+            let mut db = Db::new();
+            db.ask(declaration(OTHER, &["a", "b"], Limits::none()));
+            db.run(first);
+            db.ask(declaration(ME, &["a"], Limits::none()));
+            db.ask(Leave(OTHER.into()));
+            db.run(second);
+            db.ask(declaration(OTHER, &["a", "b"], Limits::none()));
+            assert_eq!(db.starts_after("a", 1), starts, "{first}; {second}");
+        }
+    }
+}
