@@ -17,7 +17,7 @@ use super::task::Job;
 use super::workload::Op;
 use crate::text_only::TextOnly;
 
-impl<const KIND: usize, const RENAMED: bool> blocking::BatchHandler<State> for Job<KIND, RENAMED> {
+impl<const KIND: usize, const NAMES: u8> blocking::BatchHandler<State> for Job<KIND, NAMES> {
     fn handle_batch(jobs: &mut [BatchJob<Self>], state: &State) -> Result<(), TaskError> {
         let call = record(jobs, state);
         let run = |job: &mut BatchJob<Self>| {
@@ -39,7 +39,7 @@ impl<const KIND: usize, const RENAMED: bool> blocking::BatchHandler<State> for J
     }
 }
 
-impl<const KIND: usize, const RENAMED: bool> r#async::BatchHandler<State> for Job<KIND, RENAMED> {
+impl<const KIND: usize, const NAMES: u8> r#async::BatchHandler<State> for Job<KIND, NAMES> {
     async fn handle_batch(jobs: &mut [BatchJob<Self>], state: &State) -> Result<(), TaskError> {
         let (call, mut runs) = (record(jobs, state), Vec::new());
         for job in &mut *jobs {
@@ -62,7 +62,7 @@ impl<const KIND: usize, const RENAMED: bool> r#async::BatchHandler<State> for Jo
 }
 
 /// Returns the number of the call.
-fn record<const KIND: usize, const RENAMED: bool>(jobs: &[BatchJob<Job<KIND, RENAMED>>], state: &State) -> usize {
+fn record<const KIND: usize, const NAMES: u8>(jobs: &[BatchJob<Job<KIND, NAMES>>], state: &State) -> usize {
     let mut history = lock(&state.history);
     let runs: Vec<_> = jobs.iter().map(|job| (job.context().job_id().get(), job.context().run_count())).collect();
     let call = history.batches.len();
@@ -72,8 +72,8 @@ fn record<const KIND: usize, const RENAMED: bool>(jobs: &[BatchJob<Job<KIND, REN
 }
 
 /// Each third call leaves the jobs that complete to one transaction. They have no outcome if another job panics.
-fn end<const KIND: usize, const RENAMED: bool>(
-    job: &mut BatchJob<Job<KIND, RENAMED>>,
+fn end<const KIND: usize, const NAMES: u8>(
+    job: &mut BatchJob<Job<KIND, NAMES>>,
     result: Result<Outcome, TaskError>,
     call: usize,
 ) {

@@ -14,12 +14,17 @@ use super::{Outcomes, lock};
 
 /// A play mostly waits, so this many keep about one core busy.
 pub(super) const SIDE_BY_SIDE: usize = 10;
+const SLOW_PLAY: Duration = Duration::from_secs(300);
 
 /// Begins no seed after a failure, and reduces the first workload that failed for about this time.
 pub(super) fn check(server: &Server, seeds: impl Iterator<Item = u64> + Send, reduce_for: Duration) -> Outcomes {
     let (began, has_failed) = (Instant::now(), AtomicBool::new(false));
     let played = side_by_side(seeds.take_while(|_| !has_failed.load(Relaxed)), |seed| {
+        let play_began = Instant::now();
         let verdict = play(server, &generate(seed).0).inspect_err(|_| has_failed.store(true, Relaxed))?;
+        if play_began.elapsed() > SLOW_PLAY {
+            eprintln!("seed {seed} took {:.0?}", play_began.elapsed());
+        }
         if let Some((breach, story)) = &verdict.failure {
             has_failed.store(true, Relaxed);
             eprintln!("seed {seed} fails after {:.0?}: {breach}\n{story}", began.elapsed());

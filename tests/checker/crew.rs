@@ -1,16 +1,21 @@
 //! The workers of a play, with their restarts and deployments.
 
+use std::collections::BTreeSet;
+
 use venturi::Schedule;
 
 use super::Outcomes;
 use super::fronts::{Queue, ask};
+use super::history::History;
+use super::names::Names;
 use super::policy::{Policy, combinations};
 use super::stage::{Stage, until};
 use super::worker::{Code, Worker};
-use super::workload::{Caps, KINDS, Kind, WorkerSpec};
+use super::workload::{Caps, KINDS, Kind, Setup, WorkerSpec};
 
 pub(super) struct Crew {
     code: Code,
+    names: Names,
     /// The schedule that new workers declare.
     schedule: Option<Schedule>,
     workers: Vec<Worker>,
@@ -21,8 +26,9 @@ pub(super) struct Crew {
 }
 
 impl Crew {
-    pub(super) fn new(code: Code) -> Self {
-        Self { code, schedule: None, workers: Vec::new(), old: Vec::new(), codes: Vec::new() }
+    pub(super) fn new(setup: &Setup) -> Self {
+        let (code, names) = (setup.declared, setup.names.unwrap_or_default());
+        Self { code, names, schedule: None, workers: Vec::new(), old: Vec::new(), codes: Vec::new() }
     }
 
     pub(super) fn add(&mut self, stage: &Stage<'_>, spec: &WorkerSpec) -> Outcomes {
@@ -46,6 +52,22 @@ impl Crew {
     pub(super) fn deploy(&mut self, stage: &Stage<'_>, kind: Kind, caps: Caps) -> Outcomes {
         self.retire(stage)?;
         self.code[kind] = caps;
+        self.start_twins(stage)
+    }
+
+    /// The way from one name to the other leads through code with both. Otherwise they would be two kinds.
+    pub(super) fn rename(&mut self, stage: &Stage<'_>, names: Names) -> Outcomes {
+        for step in [Names::Both, names] {
+            if self.names != names && self.names != step && stage.history().setup.names.is_some() {
+                self.retire(stage)?;
+                self.names = step;
+                self.start_twins(stage)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn start_twins(&mut self, stage: &Stage<'_>) -> Outcomes {
         self.old = std::mem::take(&mut self.workers);
         let specs: Vec<_> = self.old.iter().map(|worker| worker.spec.clone()).collect();
         self.start_all(stage, &specs)
@@ -92,7 +114,7 @@ impl Crew {
 
     fn start(&mut self, stage: &Stage<'_>, spec: &WorkerSpec) -> Outcomes {
         self.codes.push(self.code);
-        self.workers.push(Worker::start(stage, spec, self.code, self.schedule.as_ref())?);
+        self.workers.push(Worker::start(stage, spec, self.code, self.names, self.schedule.as_ref())?);
         stage.await_workers()
     }
 
@@ -102,7 +124,13 @@ impl Crew {
         for kind in 0..KINDS.len() {
             let mut any = stage.history().policies[kind].current().declared.clone();
             any.extend(before.iter().map(|(number, _)| self.codes[*number][kind]).chain([self.code[kind]]));
-            expect(stage, kind, |it| it.declared = combinations(None, any))?;
+            let names: Vec<_> = before.iter().map(|(number, _)| stage.history().workers[*number].names).collect();
+            expect(stage, kind, |it| {
+                it.declared = combinations(None, any);
+                if !it.names.is_empty() {
+                    it.names.extend(names.into_iter().chain([self.names]));
+                }
+            })?;
         }
         Ok(())
     }
@@ -121,13 +149,34 @@ impl Crew {
         (0..KINDS.len()).try_for_each(|kind| {
             let of_kind = after.iter().map(|(number, _)| *number).filter(|number| workers[*number].1.contains(&kind));
             let (gone, running): (Vec<_>, Vec<_>) = of_kind.partition(|number| workers[*number].0);
+            gone.iter().for_each(|number| stage.history().workers[*number].lingered = true);
+            let names = names_that_count(&stage.history(), kind, &running, &gone);
             let caps = |number: usize| self.codes[number][kind];
             let running: Vec<_> = running.into_iter().map(caps).collect();
             let certain = running.iter().copied().reduce(Caps::strictest).unwrap_or(self.code[kind]);
             let declared = combinations(Some(certain), gone.into_iter().map(caps));
-            expect(stage, kind, |it| (it.declared, it.running) = (declared, running))
+            expect(stage, kind, |it| (it.declared, it.running, it.names) = (declared, running, names))
         })
     }
+}
+
+/// Only workers of the current name withdraw a former one. A rollback to the former name leaves them together.
+fn names_that_count(history: &History, kind: Kind, running: &[usize], gone: &[usize]) -> BTreeSet<Names> {
+    let has = |workers: &[usize], names| workers.iter().any(|it| history.workers[*it].names == names);
+    let had = |names| history.workers.iter().any(|it| it.names == names && it.spec.kinds.contains(&kind));
+    let (likely, other) = if has(running, Names::Both) {
+        (Some(Names::Both), None)
+    } else if has(running, Names::Current) {
+        (Some(Names::Current), has(gone, Names::Both).then_some(Names::Both))
+    } else if had(Names::Both) {
+        (
+            Some(Names::Both),
+            history.workers.iter().any(|it| it.lingered && it.names == Names::Current).then_some(Names::Former),
+        )
+    } else {
+        (had(Names::Former).then_some(Names::Former), None)
+    };
+    likely.into_iter().chain(other).collect()
 }
 
 /// The number of each live worker, and how many kinds it has declared.

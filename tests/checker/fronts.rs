@@ -33,13 +33,13 @@ macro_rules! ask {
 }
 pub(super) use ask;
 
-impl<const KIND: usize, const RENAMED: bool> blocking::Handler<State> for Job<KIND, RENAMED> {
+impl<const KIND: usize, const NAMES: u8> blocking::Handler<State> for Job<KIND, NAMES> {
     fn handle(&self, context: &mut Run, state: &State) -> Tried<Outcome> {
         block_on(handle::<Threads>(KIND, &self.0, context, state))
     }
 }
 
-impl<const KIND: usize, const RENAMED: bool> r#async::Handler<State> for Job<KIND, RENAMED> {
+impl<const KIND: usize, const NAMES: u8> r#async::Handler<State> for Job<KIND, NAMES> {
     async fn handle(&self, context: &mut Run, state: &State) -> Tried<Outcome> {
         handle::<Futures>(KIND, &self.0, context, state).await
     }

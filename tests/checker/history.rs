@@ -7,6 +7,7 @@ use std::time::SystemTime;
 
 use venturi::{CancelReason, CancellationToken, JournalEvent, Priority, SignalOutcome};
 
+use super::names::Names;
 use super::oracle::Breach;
 use super::policy::Policies;
 use super::task::{Carry, Origin};
@@ -60,10 +61,13 @@ pub(super) struct History {
 #[derive(Debug, Default)]
 pub(super) struct WorkerLog {
     pub(super) spec: WorkerSpec,
+    pub(super) names: Names,
     /// The kinds that had a worker already when this one started.
     pub(super) joined: BTreeSet<Kind>,
     pub(super) started: bool,
     pub(super) gone: bool,
+    /// The server still listed it after it was gone.
+    pub(super) lingered: bool,
     pub(super) lost_links: BTreeSet<&'static str>,
 }
 
@@ -267,6 +271,12 @@ impl History {
         self.policies[run.kind].between(run.claim.at, run.began).flat_map(|it| it.caps(&run.claim.lane)).collect()
     }
 
+    /// True if the claim of `run` had to count `other`, as far as their names go.
+    pub(super) fn had_to_count(&self, run: &Run, other: &Run) -> bool {
+        run.claim.name == other.claim.name
+            || self.policies[run.kind].between(run.claim.at, run.began).all(|it| it.covers(Names::Both))
+    }
+
     /// The call that stored this run's job, unless a merge or a requeue has changed the job since.
     pub(super) fn enqueue_of(&self, run: &Run) -> Option<&Enqueue> {
         let Origin::Producer(task) = run.origin else { return None };
@@ -289,6 +299,12 @@ impl History {
     pub(super) fn visits(&self) -> BTreeMap<(i64, i64, &str), Vec<Visit<'_>>> {
         let all = self.runs.values().flat_map(|run| run.lines.iter().map(move |line| (run, line)));
         group(all, |&(run, line)| Some((run.job, run.claim.life, line.name.as_str())))
+    }
+}
+
+impl WorkerLog {
+    pub(super) fn serves(&self, job: &JobRow) -> bool {
+        !self.gone && self.spec.kinds.contains(&job.kind) && self.names.has(job.name)
     }
 }
 

@@ -16,6 +16,7 @@ use crate::trouble::dice;
 // What is played
 mod features;
 mod generate;
+mod names;
 mod task;
 mod workload;
 

@@ -7,6 +7,7 @@ use super::Outcomes;
 use super::crew::Crew;
 use super::fronts::{Queue, ask};
 use super::history::{Call, now};
+use super::names::Names;
 use super::oracle::Check;
 use super::stage::{Stage, until};
 use super::task::{Origin, with_kind};
@@ -16,7 +17,19 @@ const SCHEDULE: &str = "each second";
 
 /// Filters and pauses go by the name that a job has.
 fn names(stage: &Stage<'_>, kind: Kind) -> Vec<&'static str> {
-    [KINDS[kind]].into_iter().chain(stage.history().setup.renamed.then_some(FORMER[kind])).collect()
+    stage.history().setup.names.map_or(Names::Current, |_| Names::Both).texts(kind)
+}
+
+/// While the names belong together, limits and lanes can be reached under either. Otherwise each needs a call.
+fn names_for_limits(stage: &Stage<'_>, kind: Kind) -> Vec<&'static str> {
+    let (names, history) = (names(stage, kind), stage.history());
+    if history.policies[kind].current().covers(Names::Both) { vec![names[history.actions.len() % 2]] } else { names }
+}
+
+pub(super) fn resume_lane(stage: &Stage<'_>, kind: Kind, lane: &str) -> Outcomes {
+    Ok(names_for_limits(stage, kind)
+        .into_iter()
+        .try_for_each(|name| ask!(stage.queue, resume_lane(name, lane)).map(drop))?)
 }
 
 pub(super) fn call_one(stage: &Stage<'_>, verb: Verb, kind: Kind, job: i64) -> Outcomes {
@@ -76,11 +89,15 @@ pub(super) fn lift(stage: &Stage<'_>) -> Outcomes {
 }
 
 pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: Option<Caps>) -> Outcomes {
+    let mut names = names_for_limits(stage, kind).into_iter();
     if let Some(caps) = caps {
-        let call = || ask!(stage.queue, set_limits(KINDS[kind], lane.as_deref(), caps.limits()));
+        // The other name gets them when it is declared.
+        let only = stage.history().policies[kind].current().names.clone();
+        let mut names = names.filter(|name| only.is_empty() || only.iter().any(|it| it.has(Names::of_job(name))));
+        let call = || names.try_for_each(|name| ask!(stage.queue, set_limits(name, lane.as_deref(), caps.limits())));
         stage.change_policy(kind, |policy| _ = policy.set.insert(lane.clone(), caps), call)
     } else {
-        let call = || ask!(stage.queue, reset_limits(KINDS[kind], lane.as_deref()));
+        let call = || names.try_for_each(|name| ask!(stage.queue, reset_limits(name, lane.as_deref())).map(drop));
         stage.change_policy(kind, |policy| _ = policy.set.remove(lane), call)
     }
 }
@@ -156,11 +173,20 @@ pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
     super::inspection::inspect(stage)
 }
 
-/// Returns when it has the locks. A view can't be locked, so this names the table.
 pub(super) fn lock_rows(stage: &Stage<'_>, each: usize, time: u64) -> Outcomes {
+    lock(stage, &format!("id % {each} = 0 AND kind ~ '^0*[0-9]$'"), time)
+}
+
+pub(super) fn lock_oldest_low(stage: &Stage<'_>, kind: Kind, time: u64) -> Outcomes {
+    lock(stage, &format!("kind = '{kind}' AND priority = 2 ORDER BY id LIMIT 1"), time)
+}
+
+/// Returns when it has the locks. A view can't be locked, so this names the table.
+fn lock(stage: &Stage<'_>, rows: &str, time: u64) -> Outcomes {
     let client = stage.site.connect()?;
-    let rows = format!("venturi.live WHERE id % {each} = 0 AND kind ~ '^0*[0-9]$'");
-    block_on(client.batch_execute(&format!("BEGIN; SELECT FROM {rows} FOR UPDATE SKIP LOCKED")))?;
+    // Claims can't tell from a row that a subtransaction has locked it.
+    let begin = ["BEGIN", "BEGIN; SAVEPOINT s"][stage.history().actions.len() % 2];
+    block_on(client.batch_execute(&format!("{begin}; SELECT FROM venturi.live WHERE {rows} FOR UPDATE SKIP LOCKED")))?;
     stage.site.server.runtime().spawn(async move {
         tokio::time::sleep(ms(time)).await;
         drop(client);

@@ -6,6 +6,7 @@ use std::thread;
 use super::crew::Crew;
 use super::fronts::{Queue, ask};
 use super::history::now;
+use super::names::Names;
 use super::oracle::{self, Breach, Check};
 use super::rest::{Workers, idle, rest};
 use super::server::Server;
@@ -47,7 +48,7 @@ pub(super) fn play(server: &Server, workload: &Workload) -> Outcomes<Verdict> {
 
 fn play_once(server: &Server, workload: &Workload) -> Outcomes<Verdict> {
     let stage = Stage::new(server, &workload.setup)?;
-    let mut play = Play { crew: Crew::new(workload.setup.declared), stage, verdict: Verdict::default() };
+    let mut play = Play { crew: Crew::new(&workload.setup), stage, verdict: Verdict::default() };
     if let Err(error) = play.all(workload) {
         let breach = Check::NoError.broken(format!("{error}\n{error:?}"));
         let story = report::story(&play.stage.history(), &breach);
@@ -114,13 +115,14 @@ impl Play<'_> {
             Action::Pause(kind) => operator::pause(stage, kind, true)?,
             Action::Resume(kind) => operator::pause(stage, kind, false)?,
             Action::Limit(kind, ref lane, caps) => operator::limit(stage, kind, lane, caps)?,
-            Action::ResumeLane(kind, ref lane) => _ = ask!(stage.queue, resume_lane(KINDS[kind], lane))?,
+            Action::ResumeLane(kind, ref lane) => operator::resume_lane(stage, kind, lane)?,
             Action::Lift => operator::lift(stage)?,
             Action::Cleanup(status) => operator::clean_up(stage, status)?,
             Action::RecoverStale => _ = ask!(stage.queue, recover_stale())?,
             Action::Inspect => operator::inspect(stage)?,
             Action::Schedule(ref call) => operator::schedule(stage, crew, call)?,
             Action::Deploy(kind, caps) => crew.deploy(stage, kind, caps)?,
+            Action::Rename(names) => crew.rename(stage, names)?,
             Action::Join(ref spec) => crew.add(stage, spec)?,
             Action::Retire => crew.retire(stage)?,
             Action::Restart(nth) => crew.replace(stage, nth, Worker::stop)?,
@@ -133,6 +135,7 @@ impl Play<'_> {
             Action::Cut(nth) => crew.nth(nth).proxy.cut(),
             Action::CutReply(nth) => crew.nth(nth).proxy.cut_next_reply(),
             Action::LockRows(each, time) => operator::lock_rows(stage, each, time)?,
+            Action::LockOldestLow(kind, time) => operator::lock_oldest_low(stage, kind, time)?,
             Action::HoldSnapshot => operator::hold_snapshot(stage)?,
             Action::Litter(rows) => operator::litter(stage, rows)?,
             Action::Vacuum => operator::maintain(stage, "VACUUM")?,
@@ -141,7 +144,7 @@ impl Play<'_> {
         Ok(())
     }
 
-    /// Opens the gate for good. Then it lifts all pauses and limits, and adds a worker for all kinds.
+    /// Opens the gate for good. Then it lifts all pauses and limits, and adds a worker for all kinds and names.
     fn clear_the_way(&mut self) -> Outcomes {
         self.act(&Action::Schedule(ScheduleCall::Remove))?;
         self.act(&Action::Retire)?;
@@ -150,6 +153,8 @@ impl Play<'_> {
         if self.stage.look(false)?.unfinished().next().is_none() {
             return Ok(());
         }
+        self.act(&Action::Rename(Names::Both))?;
+        self.act(&Action::Retire)?;
         for kind in 0..KINDS.len() {
             let policy = self.stage.history().policies[kind].current().clone();
             let declared = (policy.declared != [Caps::default()]).then_some(None);

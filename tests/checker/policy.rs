@@ -1,8 +1,9 @@
 //! The limits and pauses that count, by what the checker has asked for. It never reads them from the server.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::history::{Time, now};
+use super::names::Names;
 use super::workload::{Caps, Rate};
 
 /// The settings of one kind.
@@ -15,6 +16,8 @@ pub(super) struct Policy {
     /// The operator's limits, for the kind and for single lanes.
     pub(super) set: BTreeMap<Option<String>, Caps>,
     pub(super) paused: bool,
+    /// The names for which the limits count. There are several if that is not certain, and none before the first worker.
+    pub(super) names: BTreeSet<Names>,
 }
 
 /// All policies that a kind has had. While a change is on its way, both the old and the new one may count.
@@ -29,6 +32,11 @@ struct Era {
 }
 
 impl Policy {
+    /// True if the limits certainly count for this name.
+    pub(super) fn covers(&self, name: Names) -> bool {
+        !self.names.is_empty() && self.names.iter().all(|it| it.has(name))
+    }
+
     /// The limits that may count for a job in this lane.
     pub(super) fn caps(&self, lane: &Option<String>) -> Vec<Caps> {
         let of_kind = self.set.get(&None).map_or(&self.declared[..], std::slice::from_ref);

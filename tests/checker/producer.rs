@@ -101,14 +101,14 @@ fn by_sql(stage: &Stage<'_>, batch: &Batch, origin: impl Fn(usize) -> Origin) ->
     let client = stage.site.connect()?;
     let statement = block_on(client.prepare(sql))?;
     let seconds = |time| ms(time).as_secs_f64();
-    let (renamed, within) = (stage.history().setup.renamed, batch.start_within.map(seconds));
+    let (renamed, within) = (stage.history().setup.names.is_some(), batch.start_within.map(seconds));
     let (once_for, notify) =
         ((batch.once_keys > 0 && !batch.until_ended).then(|| seconds(NEVER)), !stage.history().setup.silent_queue);
     let enqueue = |nth| {
         let (payload, priority) =
             (serde_json::to_value(batch.payload(origin(nth)))?, i32::try_from(batch.priority(nth))?);
         let (lane, dedup, once) = (batch.lane(nth), batch.dedup_key(nth), batch.once_key(nth));
-        let is_former = renamed && nth % 2 == 0 && lane.is_some() && dedup.is_none() && once.is_none();
+        let is_former = renamed && nth % 2 == 0 && dedup.is_none() && once.is_none();
         let (kind, delay) = (if is_former { FORMER } else { KINDS }[batch.kind], batch.delay(nth).as_secs_f64());
         let at_most = batch.debounce(nth).map(|it| it.as_secs_f64());
         let (delay, quiet, unique) = (at_most.map_or(delay, |_| 0.0), at_most.and(Some(delay)), batch.until_ended);

@@ -252,13 +252,13 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
     ),
     (
         "late jobs do not use up the cap of their kind",
-        r#"{"setup": {"renamed": true}, "workers": [{"kinds": [0, 1, 2], "share": "AtMostOne", "slots": 4}],
+        r#"{"setup": {"names": "Both"}, "workers": [{"kinds": [0, 1, 2], "share": "AtMostOne", "slots": 4}],
             "actions": [{"Enqueue": {"count": 12, "lanes": 2, "priorities": [1, 1, 0], "start_within": 1, "via": "Commit"}},
                 {"Limit": [0, "1", {"per_lane": 5}]}]}"#,
     ),
     (
         "an idle worker rests between the names of a capped kind, although its searches are slow",
-        r#"{"setup": {"renamed": true, "declared": [{"per_lane": 1}, {}, {}]},
+        r#"{"setup": {"names": "Both", "declared": [{"per_lane": 1}, {}, {}]},
             "workers": [{"kinds": [0], "share": "AtMostOne", "slots": 4}],
             "actions": ["HoldSnapshot", {"Pause": 0}, {"Enqueue": {"count": 2000, "lanes": 2000, "via": "Bulk"}},
                 {"All": ["Cancel", null, 0]}, {"Resume": 0},

@@ -8,6 +8,7 @@ use venturi::{DeadJob, FollowUp, Lane, Limits, Merge, Pending, Priority, RawJob,
 
 use super::Outcomes;
 use super::dice::Dice;
+use super::names::Names;
 use super::workload::{Batch, Caps, FORMER, KINDS, Merging, NEVER, Op, Retries, ms};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -49,7 +50,7 @@ pub(super) enum Origin {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(super) struct Job<const KIND: usize, const RENAMED: bool = false>(pub(super) Payload);
+pub(super) struct Job<const KIND: usize, const NAMES: u8 = { Names::Current as u8 }>(pub(super) Payload);
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Ballast;
@@ -64,9 +65,9 @@ thread_local! {
     pub(super) static RETRIES: Cell<Retries> = Cell::default();
 }
 
-impl<const KIND: usize, const RENAMED: bool> Task for Job<KIND, RENAMED> {
-    const KIND: &'static str = KINDS[KIND];
-    const FORMERLY: &'static [&'static str] = if RENAMED { &[FORMER[KIND]] } else { &[] };
+impl<const KIND: usize, const NAMES: u8> Task for Job<KIND, NAMES> {
+    const KIND: &'static str = if NAMES == Names::Former as u8 { FORMER[KIND] } else { KINDS[KIND] };
+    const FORMERLY: &'static [&'static str] = if NAMES == Names::Both as u8 { &[FORMER[KIND]] } else { &[] };
     type Carry = Carry;
 
     fn merge(&self, pending: &Pending<Self>) -> Merge<Self> {

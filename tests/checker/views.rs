@@ -8,6 +8,7 @@ use tokio_postgres::{Client, Row, Statement};
 
 use super::Outcomes;
 use super::history::{Time, now};
+use super::names::Names;
 use super::server::WORKER;
 use super::task::{Obituary, Origin};
 use super::workload::{Kind, Op, Status};
@@ -29,6 +30,7 @@ pub(super) struct Snapshot {
 pub(super) struct JobRow {
     pub(super) id: i64,
     pub(super) kind: Kind,
+    pub(super) name: Names,
     pub(super) lane: Option<String>,
     pub(super) origin: Origin,
     pub(super) status: Status,
@@ -62,6 +64,7 @@ pub(super) struct Claim {
     pub(super) at: Time,
     pub(super) due: Time,
     pub(super) lane: Option<String>,
+    pub(super) name: Names,
     /// How often the job has completed before. It begins again each time.
     pub(super) life: i64,
     pub(super) requeues: i64,
@@ -82,7 +85,7 @@ pub(super) struct Cost {
 }
 
 const CLAIM: &str = "
-    SELECT j.claimed_at, j.visible_at, j.lane, e.*
+    SELECT j.claimed_at, j.visible_at, j.lane, e.*, j.kind
     FROM venturi.jobs j, (
       SELECT count(*) FILTER (WHERE event = 'completed'), count(*) FILTER (WHERE event = 'requeued'),
              count(*) FILTER (WHERE event IN ('completed', 'dead', 'cancelled')), count(claimed_by),
@@ -135,6 +138,7 @@ impl Views {
             at: row.get(0),
             due: row.get(1),
             lane: row.get(2),
+            name: Names::of_job(row.get(10)),
             life: row.get(3),
             requeues: row.get(4),
             ends: row.get(5),
@@ -237,6 +241,7 @@ fn job_row(row: &Row) -> Outcomes<JobRow> {
     Ok(JobRow {
         id: row.get(0),
         kind: row.get::<_, &str>(1).parse()?,
+        name: Names::of_job(row.get(1)),
         lane: row.get(2),
         origin: serde_json::from_str(row.try_get(3)?)?,
         status: serde_json::from_value(row.get::<_, &str>(4).into())?,

@@ -13,6 +13,7 @@ use venturi::{
 use super::cluster::USER;
 use super::handler::State;
 use super::history::{Cooldown, History, WorkerLog, now};
+use super::names::Names;
 use super::oracle::Check;
 use super::proxy::Proxy;
 use super::server::WORKER;
@@ -38,16 +39,17 @@ pub(super) struct Worker {
 }
 
 macro_rules! register {
-    ($it:ident, $kind:ident, $share:ident, $renamed:literal) => {
+    ($it:ident, $kind:ident, $share:ident, $names:ident) => {{
+        const NAMES: u8 = Names::$names as u8;
         match $share {
-            None => with_kind!(K = $kind, $it.register::<Job<K, $renamed>>()),
-            Some(Share::AtMostOne) => with_kind!(K = $kind, $it.register_capped::<Job<K, $renamed>>(1)),
-            Some(Share::AtLeastOne) => with_kind!(K = $kind, $it.register_reserved::<Job<K, $renamed>>(1)),
+            None => with_kind!(K = $kind, $it.register::<Job<K, NAMES>>()),
+            Some(Share::AtMostOne) => with_kind!(K = $kind, $it.register_capped::<Job<K, NAMES>>(1)),
+            Some(Share::AtLeastOne) => with_kind!(K = $kind, $it.register_reserved::<Job<K, NAMES>>(1)),
             Some(Share::Batches(jobs, linger)) => {
-                with_kind!(K = $kind, $it.register_batch::<Job<K, $renamed>>(Batch::up_to(jobs).linger(ms(linger))))
+                with_kind!(K = $kind, $it.register_batch::<Job<K, NAMES>>(Batch::up_to(jobs).linger(ms(linger))))
             }
         }
-    };
+    }};
 }
 
 impl Worker {
@@ -55,6 +57,7 @@ impl Worker {
         stage: &Stage<'_>,
         spec: &WorkerSpec,
         code: Code,
+        names: Names,
         schedule: Option<&Schedule>,
     ) -> Outcomes<Self> {
         let (site, history) = (&stage.site, Arc::clone(&stage.history));
@@ -62,7 +65,7 @@ impl Worker {
         let number = stage.history().workers.len();
         let joined =
             stage.history().workers.iter().filter(|it| !it.gone).flat_map(|it| it.spec.kinds.clone()).collect();
-        stage.history().workers.push(WorkerLog { spec: spec.clone(), joined, ..WorkerLog::default() });
+        stage.history().workers.push(WorkerLog { spec: spec.clone(), names, joined, ..WorkerLog::default() });
         let proxy = Proxy::start(site.server.socket())?;
         let database = Database::new(&proxy.dsn(WORKER, &site.name))?.pooled(spec.pooled);
         let state = State {
@@ -101,10 +104,10 @@ impl Worker {
                 }
                 for (place, &kind) in spec.kinds.iter().enumerate() {
                     let share = spec.share.filter(|_| place == 0);
-                    it = if setup.renamed {
-                        register!(it, kind, share, true)
-                    } else {
-                        register!(it, kind, share, false)
+                    it = match names {
+                        Names::Current => register!(it, kind, share, Current),
+                        Names::Both => register!(it, kind, share, Both),
+                        Names::Former => register!(it, kind, share, Former),
                     };
                 }
                 it.build()?

@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use venturi::{JobStatus, Limits, OnDead};
 
+use super::names::Names;
+
 /// The kinds that workers serve. A [`Kind`] is a position here.
 pub(super) const KINDS: [&str; 3] = ["0", "1", "2"];
 /// Their former names, which read as the same numbers.
@@ -39,8 +41,9 @@ pub(super) struct Setup {
     pub(super) declared: [Caps; KINDS.len()],
     /// Without polls, only notifications and timers start jobs.
     pub(super) polls: bool,
-    /// The kinds have former names. Each second job in a lane that SQL enqueues without a key gets that name.
-    pub(super) renamed: bool,
+    /// If the kinds have former names: those in the code of the first workers. Each second job that SQL enqueues without a key
+    /// then gets the former name.
+    pub(super) names: Option<Names>,
     pub(super) silent_queue: bool,
     pub(super) async_queue: bool,
     /// All workers have the async front-end. Only then do lines run side by side.
@@ -127,6 +130,8 @@ pub(super) enum Action {
 
     /// Starts a twin of each worker, whose code has these limits.
     Deploy(Kind, Caps),
+    /// The same for code with these names.
+    Rename(Names),
     /// Stops the workers with old code.
     Retire,
     Join(WorkerSpec),
@@ -140,6 +145,8 @@ pub(super) enum Action {
     Cut(usize),
     /// Locks each nth unfinished job for a while.
     LockRows(usize, u64),
+    /// Locks the oldest `Low` job of a kind for a while. The others keep their share.
+    LockOldestLow(Kind, u64),
     /// Keeps a snapshot until the play ends, so that no deleted row can be removed.
     HoldSnapshot,
     /// The same, and adds this many invisible rows that claims must step over. With enough of them, workers use bounds and slices.

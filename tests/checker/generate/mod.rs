@@ -1,5 +1,6 @@
 //! Makes the workload of a seed.
 
+mod renames;
 mod scenes;
 mod variations;
 mod workflows;
@@ -84,7 +85,7 @@ impl Generator {
         let limited = if self.on.contains(&F::Deployments) { 40 } else { 85 };
         let setup = Setup {
             retries: Default::default(),
-            renamed: false,
+            names: None,
             only_futures: false,
             declared: std::array::from_fn(|kind| {
                 if kind < self.kinds && self.chance(limited) { self.caps() } else { Caps::default() }

@@ -90,8 +90,14 @@ impl Generator {
         let (kind, none) = (self.kind(), Caps::default());
         let caps = self.pick(&[None, Some(Caps { per_lane: Some(1), ..none }), Some(Caps { in_all: Some(1), ..none })]);
         let bulk = Batch { kind, lanes: self.pick(&[0, 1, 1]), via: Some(Via::Bulk), ..Batch::default() };
-        let priorities = [vec![self.pick(&[0, 1]); 180], vec![2; 3]].concat();
-        let jobs = Action::Enqueue(Batch { count: 183, priorities, ..bulk });
+        let priorities = [vec![self.pick(&[0, 1]); 180], vec![2; 20]].concat();
+        let mut jobs = Action::Enqueue(Batch { count: 200, priorities, ..bulk });
+        if self.uses(F::RowLocks, 70) {
+            jobs = Action::Repeat(
+                1,
+                vec![Action::Pause(kind), jobs, Action::LockOldestLow(kind, 10_000), Action::Resume(kind)],
+            );
+        }
         // One rest does not wait for so many jobs.
         let rests = Action::Repeat(8, vec![Action::Rest]);
         Action::Repeat(1, vec![Action::Limit(kind, None, caps), jobs, rests, Action::Limit(kind, None, None)])

@@ -1,5 +1,6 @@
 //! Adds features to a finished workload. They have dice of their own, so one more changes nothing else in a seed.
 
+use super::super::names::Names;
 use super::super::workload::{Action, Batch, Merging, NEVER, Op, Retries, ScheduleCall, Share, Via, Workload};
 use super::{F, Generator};
 
@@ -12,7 +13,7 @@ impl Generator {
             let action = if rows == 0 { Action::HoldSnapshot } else { Action::Litter(rows) };
             workload.actions.insert(self.below(workload.actions.len() / 2), action);
         }
-        workload.setup.renamed = self.uses(F::FormerNames, 100);
+        workload.setup.names = self.uses(F::FormerNames, 100).then_some(Names::Both);
         // A killed program would take all workers with it that share its slots.
         if workload.workers.len() > 1 && !self.on.contains(&F::Kills) && self.uses(F::SharedSlots, 100) {
             workload.setup.shared_slots = self.pick(&[1, 3, 8]);
@@ -57,6 +58,11 @@ impl Generator {
         }
         if self.on.contains(&F::KindRates) && self.uses(F::Deployments, 50) {
             workload.actions.insert(self.below(workload.actions.len()), self.rates_with_two_periods());
+        }
+        if self.uses(F::FormerNames, 70) {
+            self.add_renames(workload);
+        } else if self.uses(F::FormerNames, 70) {
+            self.add_cap_over_names(workload);
         }
     }
 

@@ -41,5 +41,5 @@ pub(super) fn holds(history: &History, job: &JobRow, of_lane: bool, at: Time) ->
         Some(_) if history.lifts.iter().all(|lift| lift.end < it.asked) => Holds::Yes,
         _ => Holds::Perhaps,
     };
-    each.map(holds).fold(Holds::No, |most, it| if it > most { it } else { most })
+    each.map(holds).max().unwrap_or(Holds::No)
 }

@@ -15,7 +15,10 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     found.extend(history.runs.values().filter_map(|run| starts_in_time(history, run)));
     for mut lane in group(history.runs.values(), |run| Some((run.kind, run.claim.lane.clone()?))).into_values() {
         lane.sort_by_key(|run| (run.origin, run.number));
-        keeps_order(history, &lane, found);
+        keeps_order(history, &lane, |run| lane.iter().all(|it| history.had_to_count(run, it)), found);
+        for of_name in group(lane.iter().copied(), |run| Some(run.claim.name)).values() {
+            keeps_order(history, of_name, |_| true, found);
+        }
         stops_at_dead_job(history, &lane, found);
     }
 }
@@ -36,7 +39,7 @@ fn starts_in_time(history: &History, run: &Run) -> Option<Breach> {
 }
 
 /// `lane` has the runs in the order in which their jobs were enqueued.
-fn keeps_order(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
+fn keeps_order(history: &History, lane: &[&Run], is_judged: impl Fn(&Run) -> bool, found: &mut Vec<Breach>) {
     // Of the earlier jobs, the one that stayed unfinished for the longest time.
     let mut ahead = (Time::UNIX_EPOCH, 0);
     // The same among the earlier jobs with a delay, and its due time.
@@ -47,7 +50,7 @@ fn keeps_order(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
         for run in runs {
             let Some(task) = history.enqueue_of(run) else { continue };
             let (until, earlier) = if due <= run.claim.due { always.max(if_due) } else { always };
-            if run.began < until && history.caps_of(run).iter().all(|caps| caps.ordered) {
+            if run.began < until && history.caps_of(run).iter().all(|caps| caps.ordered) && is_judged(run) {
                 found.push(Check::LaneOrder.of(run.job, format!("run {} has overtaken job {earlier}", run.number)));
             }
             if task.batch.delay(task.nth).is_zero() {
@@ -69,7 +72,7 @@ fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) 
         let resumes = |it: &Action| matches!(it, Action::ResumeLane(kind, lane) if *kind == dead.kind && dead.claim.lane.as_ref() == Some(lane));
         let decides = |verb| history.calls_for(verb, dead.kind, dead.job).any(|call| call.ended > dead.began);
         if !(history.has_since(dead.began, resumes) || decides(Verb::Requeue) || decides(Verb::Delete)) {
-            let next = under_stop.iter().find(|run| run.claim.at > dead.began);
+            let next = under_stop.iter().find(|run| run.claim.at > dead.began && history.had_to_count(run, dead));
             found.extend(
                 next.map(|run| Check::StoppedLane.of(dead.job, format!("it is dead, and job {} began", run.job))),
             );

@@ -38,7 +38,10 @@ fn width(history: &History, runs: &[&Run], scope: &str, limit: fn(&Caps) -> Opti
         let most = limits.into_iter().flatten().max().map_or(usize::MAX, |it| it as usize);
         together.retain(|(other, _)| other.held_until >= run.began);
         together.push((run, most));
-        if together.iter().all(|(other, most)| together.len() > *most || other.began < run.claim.at) {
+        let exceeds = |run, most| {
+            together.len() > most && together.iter().filter(|it| history.had_to_count(run, it.0)).count() > most
+        };
+        if together.iter().all(|(other, most)| exceeds(other, *most) || other.began < run.claim.at) {
             let jobs: Vec<_> = together.iter().map(|(run, _)| run.job).collect();
             return Some(Check::Width.of(run.job, format!("its {scope} allows {most}, and ran {jobs:?} at once")));
         }
@@ -62,6 +65,7 @@ fn rate(history: &History, runs: &[&Run], scope: &str, limit: fn(&Caps) -> Optio
         let has_stayed = |run: &&Run| {
             let mut policies = history.policies[run.kind].between(first.claim.at, run.began);
             policies.all(|it| it.rates(&run.claim.lane, limit).contains(&rate))
+                && window.iter().all(|it| history.had_to_count(run, it))
         };
         window
             .iter()

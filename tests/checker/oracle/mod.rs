@@ -28,7 +28,7 @@ pub(super) use self::retries::judge_follow_ups;
 use super::history::{self, History, Time};
 use super::task::{self, Origin};
 use super::views::{self, Cost, Said, Snapshot};
-use super::{handler, worker, workload};
+use super::{handler, names, worker, workload};
 
 /// The beats for what is promised at once, within a second or at the next poll.
 const PATIENCE: u32 = 50;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::cooldowns;
 use super::history::{History, group};
+use super::names::Names;
 use super::views::{JobRow, Snapshot};
 use super::workload::{Action, Caps, Kind, Rate, SOON, Status, is_shared, ms};
 
@@ -11,7 +12,7 @@ use super::workload::{Action, Caps, Kind, Rate, SOON, Status, is_shared, ms};
 const KNOWN_DELAYED: usize = 1_000;
 
 /// How far a reason holds.
-#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Holds {
     No,
     /// It may hold now, but it ends by itself within the oracle's patience.
@@ -36,9 +37,11 @@ impl<'a> Obstacles<'a> {
     /// The reasons in the words of `waits_for`. There is a list for each set of limits that may count.
     pub(super) fn of(&self, job: &JobRow) -> Vec<Vec<(&'static str, Holds)>> {
         let policy = self.history.policies[job.kind].current();
-        let of_kind = |kind: Kind, _: &Option<String>| kind == job.kind;
-        let of_lane = |kind: Kind, lane: &Option<String>| {
-            *lane == job.lane && (kind == job.kind || lane.as_deref().is_some_and(is_shared))
+        let of_kind = |other: &JobRow| self.is_same_kind(job, other);
+        let of_lane = |other: &JobRow| match other.lane.as_deref() {
+            _ if other.lane != job.lane => Holds::No,
+            Some(lane) if is_shared(lane) => Holds::Yes,
+            _ => of_kind(other),
         };
         let reasons = |caps: &Caps| {
             let all = [
@@ -58,8 +61,9 @@ impl<'a> Obstacles<'a> {
         policy.caps(&job.lane).iter().map(reasons).collect()
     }
 
-    /// A worker that has a slot for this kind. It runs only one suspect at a time.
-    pub(super) fn free_worker(&self, kind: Kind, for_suspect: bool) -> Option<usize> {
+    /// A worker that has a slot for this job. It runs only one suspect at a time.
+    pub(super) fn free_worker(&self, job: &JobRow) -> Option<usize> {
+        let (kind, for_suspect) = (job.kind, job.is_suspect);
         let slots = |counts: &dyn Fn(usize, Kind) -> bool| {
             let jobs = self.claimed.iter().filter(|job| job.worker.is_some_and(|it| counts(it, job.kind)));
             self.history.slots(jobs.map(|job| (job.id, job.runs)))
@@ -70,8 +74,7 @@ impl<'a> Obstacles<'a> {
                 let counts = |kind| (kind == worker.spec.kinds[0]) == is_first;
                 slots(&|owner, kind| owner == number && counts(kind)) + usize::from(counts(kind))
             });
-            !worker.gone
-                && worker.spec.kinds.contains(&kind)
+            worker.serves(job)
                 && worker.spec.fits(first, others)
                 && !(for_suspect && self.claimed.iter().any(|job| job.is_suspect && job.worker == Some(number)))
                 && (!worker.spec.shares_slots || shared < self.history.setup.shared_slots)
@@ -86,9 +89,20 @@ impl<'a> Obstacles<'a> {
         }
     }
 
-    fn full(&self, most: Option<u32>, counts: impl Fn(Kind, &Option<String>) -> bool) -> Holds {
-        let running = || self.claimed.iter().filter(|job| counts(job.kind, &job.lane)).count();
-        if most.is_some_and(|most| running() >= most as usize) { Holds::Yes } else { Holds::No }
+    fn is_same_kind(&self, job: &JobRow, other: &JobRow) -> Holds {
+        let policy = self.history.policies[job.kind].current();
+        match job.name == other.name || policy.covers(Names::Both) {
+            _ if job.kind != other.kind => Holds::No,
+            true => Holds::Yes,
+            false if policy.names.contains(&Names::Both) => Holds::Perhaps,
+            false => Holds::No,
+        }
+    }
+
+    fn full(&self, most: Option<u32>, counts: impl Fn(&JobRow) -> Holds) -> Holds {
+        let running = |holds| self.claimed.iter().filter(|job| counts(job) >= holds).count();
+        let is_full = |holds: &Holds| most.is_some_and(|most| running(*holds) >= most as usize);
+        [Holds::Yes, Holds::Perhaps].into_iter().find(is_full).unwrap_or(Holds::No)
     }
 
     /// The kinds of a shared lane may have different rates.
@@ -104,9 +118,10 @@ impl<'a> Obstacles<'a> {
             let (is_older, is_due) =
                 ((other.created, other.id) < (job.created, job.id), self.delay(other) == Holds::No);
             let is_known = other.due == other.created || is_due && self.snapshot.jobs.len() <= KNOWN_DELAYED;
-            if is_older && (other.runs > 0 || is_known) {
+            let is_ahead = other.runs > 0 || is_known;
+            if is_older && is_ahead && self.is_same_kind(job, other) == Holds::Yes {
                 return Holds::Yes;
-            } else if is_older && is_due {
+            } else if is_older && (is_ahead || is_due) {
                 holds = Holds::Perhaps;
             }
         }
@@ -127,7 +142,9 @@ impl<'a> Obstacles<'a> {
             .all(|it| settled(it).is_some() && settled(it) < resumed)
         {
             Holds::No
-        } else if self.history.has_since(died, resumes) {
+        } else if self.history.has_since(died, resumes)
+            || self.lane_of(job).any(|it| self.is_same_kind(job, it) < Holds::Yes)
+        {
             Holds::Perhaps
         } else {
             Holds::Yes
@@ -135,7 +152,8 @@ impl<'a> Obstacles<'a> {
     }
 
     fn lane_of<'b>(&'b self, job: &'b JobRow) -> impl Iterator<Item = &'b JobRow> {
-        job.lane.as_deref().and_then(|lane| self.lanes.get(&(job.kind, lane))).into_iter().flatten().copied()
+        let lane = job.lane.as_deref().and_then(|lane| self.lanes.get(&(job.kind, lane)));
+        lane.into_iter().flatten().copied().filter(|other| self.is_same_kind(job, other) > Holds::No)
     }
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::history::{Enqueue, History, Run, Time, group};
 use super::task::Origin;
-use super::workload::{Action, Caps, Kind, SLOTS_FOR_TWO_LINKS, Via, WorkerSpec, ms};
+use super::workload::{Action, Caps, Kind, SLOTS_FOR_TWO_LINKS, WorkerSpec, ms};
 use super::{Breach, Check};
 
 /// Beside a backlog in lanes, a worker may see a new job 0.2 seconds late.
@@ -17,15 +17,15 @@ type Overtaking<'a> = (&'a Run, i64);
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     for (kind, mut runs) in group(history.runs.values(), |run| Some(run.kind)) {
         let Some(worker) = undisturbed_worker(history, kind, &runs) else { continue };
+        if history.has(|it| matches!(it, Action::LockOldestLow(locked, _) if *locked == kind)) {
+            continue;
+        }
         runs.sort_by_key(|run| run.origin);
         let starts: Vec<_> = runs.into_iter().filter_map(|run| free_start(history, run)).collect();
         let mut all = Vec::new();
         // A lane has a turn for each name.
-        let queue = |(run, task): &Start<'_>| {
-            let is_former = history.setup.renamed && task.batch.via == Some(Via::Sql) && task.nth % 2 == 0;
-            Some(run.claim.lane.clone().map(|lane| (lane, is_former)))
-        };
-        for (lane, starts) in group(starts.iter().copied(), queue) {
+        let queue = |(run, _): &Start<'_>| Some((run.claim.lane.clone(), run.claim.name));
+        for ((lane, _), starts) in group(starts.iter().copied(), queue) {
             all.extend(by_age(&starts, worker.strict_priority && lane.is_none()));
         }
         if worker.strict_priority {

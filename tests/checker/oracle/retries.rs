@@ -51,7 +51,7 @@ pub(in super::super) fn judge_follow_ups(
 ) -> Vec<Breach> {
     let retries = history.setup.retries;
     let by_job = group(follow_ups, |it| Some(it.0.id().get()));
-    let first_claims: BTreeMap<_, _> = group(history.runs.values(), |run| Some(run.kind))
+    let first_claims: BTreeMap<_, _> = group(history.runs.values(), |run| Some((run.kind, run.claim.name)))
         .into_iter()
         .map(|(kind, runs)| (kind, runs.iter().map(|run| run.began).min()))
         .collect();
@@ -62,8 +62,8 @@ pub(in super::super) fn judge_follow_ups(
             job.status == Status::Dead && retries.on_dead || job.status == Status::Cancelled && retries.on_cancel;
         let revived = usize::try_from(revivals.get(&job.id).copied().unwrap_or(0)).unwrap_or(0);
         let most = usize::from(is_due) + if retries.on_dead { revived } else { 0 };
-        // The policy is certainly stored when a job of the kind has begun.
-        let stored = first_claims.get(&job.kind).copied().flatten();
+        // The policy is certainly stored when a job with that name has begun.
+        let stored = first_claims.get(&(job.kind, job.name)).copied().flatten();
         let is_known = |time| stored.is_some_and(|stored| stored < time);
         let is_owed = is_due && job.finished.is_some_and(is_known);
         let least = if retries.on_cancel && is_known(job.created) { most } else { is_owed.into() };

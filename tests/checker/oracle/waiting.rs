@@ -4,19 +4,15 @@ use super::history::{History, Run, group};
 use super::obstacles::{Holds, Obstacles};
 use super::task::Origin;
 use super::views::{JobRow, Said, Snapshot};
-use super::workload::{Action, Caps, KINDS, Status};
+use super::workload::{Action, Caps, Status};
 use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE, cooldowns, waits};
 
 pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[Said], debts: &mut Vec<Debt>) {
     let obstacles = Obstacles::new(history, snapshot);
-    for (kind, is_suspect) in (0..KINDS.len()).flat_map(|kind| [(kind, false), (kind, true)]) {
-        let Some(worker) = obstacles.free_worker(kind, is_suspect) else { continue };
+    for ((kind, ..), jobs) in group(snapshot.with(Status::Pending), |job| Some((job.kind, job.name, job.is_suspect))) {
+        let Some(worker) = obstacles.free_worker(jobs[0]) else { continue };
         let may_start = |job: &&JobRow| obstacles.of(job).iter().flatten().all(|(_, holds)| *holds == Holds::Briefly);
-        for job in snapshot
-            .with(Status::Pending)
-            .filter(|job| (job.kind, job.is_suspect) == (kind, is_suspect))
-            .filter(may_start)
-        {
+        for job in jobs.into_iter().filter(may_start) {
             let what =
                 format!("it may start in lane {:?} of kind {kind}, and worker {worker} has a free slot", job.lane);
             // One cooldown may follow another, so the patience for the start begins after each.
@@ -44,8 +40,8 @@ fn says_why(history: &History, snapshot: &Snapshot, obstacles: &Obstacles<'_>, s
         return (said != first)
             .then(|| Check::WaitsFor.of(job.id, format!("the view says {said:?} for {waits:?}")).after(PATIENCE));
     }
-    // The server knows no limits of code that has never run.
-    history.workers.iter().find(|worker| worker.spec.kinds.contains(&job.kind))?;
+    // The server knows no limits of code that has never run, and a name without workers may have other ones.
+    history.policies[job.kind].current().covers(job.name).then_some(())?;
     let reasons = obstacles.of(job);
     let is_right = reasons.iter().any(|reasons| match said {
         "free worker" => reasons.iter().all(|(_, holds)| *holds < Holds::Yes),
@@ -73,7 +69,10 @@ fn fires(history: &History, snapshot: &Snapshot) -> Option<Debt> {
 /// While a lane without limits waits, a lone worker takes only a few claims' worth from another lane of that priority.
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     // A claim passes over the rows that others have locked.
-    if history.has_outages() || !history.calls.is_empty() || history.has(|it| matches!(it, Action::LockRows(..))) {
+    if history.has_outages()
+        || !history.calls.is_empty()
+        || history.has(|it| matches!(it, Action::LockRows(..) | Action::LockOldestLow(..)))
+    {
         return;
     }
     let in_lanes = history.runs.values().filter(|run| run.claim.lane.is_some());

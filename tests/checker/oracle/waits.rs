@@ -146,7 +146,7 @@ fn may_die(run: &Run) -> bool {
 
 /// A job is due once one of its waits is over. A worker of its kind sees to that.
 pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt>) {
-    let is_served = |job: &&JobRow| history.workers.iter().any(|it| !it.gone && it.spec.kinds.contains(&job.kind));
+    let is_served = |job: &&JobRow| history.workers.iter().any(|it| it.serves(job));
     for job in snapshot.with(Status::Pending).filter(is_served) {
         let Some(run) = waiting_run(history, snapshot, job) else { continue };
         let is_over = |line: &&Line| {
