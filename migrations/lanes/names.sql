@@ -46,12 +46,12 @@ BEGIN
   ON CONFLICT (kind, lane) DO UPDATE
   SET cools_until = greatest(s.cools_until, excluded.cools_until), next_start = greatest(s.next_start, excluded.next_start);
   UPDATE lane s SET shared_cooldown = s.cools_until WHERE s.kind = ANY (names[2:]) AND s.cools_until > now();
-  UPDATE kind_state s SET parted_from = inherit_rules.names[1], parted_at = now(), shared_cooldown = s.cools_until
+  UPDATE kind_state s SET parted_from = inherit_rules.names, parted_at = now(), shared_cooldown = s.cools_until
   WHERE s.kind = ANY (inherit_rules.names[2:]);
 END
 $venturi_inherit_rules$;
 
--- For a withdrawn name that is declared again. It loses the limits and cooldowns that were since reset or lifted under the current name.
+-- For a withdrawn name that is declared again. It loses the limits and cooldowns that were since reset or lifted under a newer name.
 CREATE OR REPLACE FUNCTION {schema}.drop_undone_rules(former text, parted_from text, parted_at timestamptz) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_drop_undone_rules$
@@ -73,8 +73,9 @@ CREATE OR REPLACE FUNCTION {schema}.store_kind_names(all_names text[]) RETURNS v
 LANGUAGE plpgsql
 AS $venturi_store_kind_names$
 BEGIN
-  PERFORM drop_undone_rules(s.kind, s.parted_from, s.parted_at) FROM kind_state s
-  WHERE s.kind = ANY (all_names) AND s.parted_from = ANY (all_names) AND (s.parted_from = ANY (s.names)) IS NOT TRUE;
+  PERFORM drop_undone_rules(s.kind, newest.name, s.parted_at) FROM kind_state s, LATERAL (
+    SELECT n.name FROM unnest(s.parted_from) WITH ORDINALITY n (name, nth) WHERE n.name = ANY (all_names) ORDER BY n.nth LIMIT 1) newest
+  WHERE s.kind = ANY (all_names) AND newest.name <> ALL (s.names || s.kind);
   PERFORM inherit_rules(s.names) FROM kind_state s WHERE s.kind = ANY (all_names) AND NOT s.names <@ all_names GROUP BY s.names;
   UPDATE kind_state s SET names = NULL
   WHERE s.kind = ANY (ARRAY(SELECT unnest(o.names) FROM kind_state o WHERE o.kind = ANY (all_names)))

@@ -208,3 +208,16 @@ fn a_name_that_is_declared_again_brings_back_nothing_that_was_undone_meanwhile()
         }
     }
 }
+
+#[test]
+fn the_rollback_of_a_second_rename_brings_back_no_limit() {
+    let mut db = Db::new();
+    db.ask(declaration(OTHER, &["a", "b"], Limits::none()));
+    db.limit("a", "x", Limits::none().per_lane(0));
+    db.ask(declaration(ME, &["c", "a"], Limits::none()));
+    db.ask(Leave(OTHER.into()));
+    db.run("DELETE FROM {schema}.limits WHERE kind <> 'b'");
+    db.ask(Leave(ME.into()));
+    db.ask(declaration(OTHER, &["a", "b"], Limits::none()));
+    assert_eq!(db.starts_after("a", 1), 1);
+}
