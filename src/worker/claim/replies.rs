@@ -128,10 +128,12 @@ impl Claimer {
     fn explain_short(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) -> bool {
         let (got, saw_more) = (reply.size(), reply.saw_more());
         if let Some(lanes) = &reply.lanes {
-            // Limits may hold back the rest, and then there is nothing to try again.
-            self.note_locked(cx, false);
             if got == 0 {
+                // The poll tells if jobs are locked.
                 self.poll.want();
+            } else {
+                // Limits may hold back the rest, and then there is nothing to try again.
+                self.note_locked(cx, false);
             }
             return lanes.more;
         }

@@ -181,3 +181,20 @@ fn workers_that_start_few_jobs_give_low_its_share_of_a_cap_together() {
     let low: usize = (0..100).map(low_starts).sum();
     assert!((30..=80).contains(&low), "{low} of 900");
 }
+
+#[test]
+fn a_locked_job_lets_a_worker_rest_whose_names_share_a_cap() {
+    for name in ["new", "old", "other"] {
+        let mut world = World::new(1);
+        let job = world.server.enqueue(name, Priority::Normal, S(0));
+        world.server.locked.insert(job);
+        let node = world.add(config(4), vec![KindRule { cap: Some(1), ..renamed() }, kind("other")]);
+        world.run_until(S(5));
+        let before = world.nodes[node].statements.len();
+        world.run_until(S(10));
+        let sent = world.nodes[node].statements.len() - before;
+        assert!(sent <= 50, "{name}: {sent} statements");
+        world.server.locked.clear();
+        assert!(world.run_while(S(12), |world| !world.all_finished()), "{name}");
+    }
+}
