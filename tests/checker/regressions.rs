@@ -303,4 +303,11 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Enqueue": {"count": 1, "kind": 1, "program": ["Gate"]}}, {"Deploy": [1, {"ordered": true}]},
                 "Retire", "Rest"]}"#,
     ),
+    (
+        "a backlog uses its reserved slot while that of another kind is free",
+        r#"{"workers": [{"kinds": [0, 1], "slots": 2, "share": "OneForEach"},
+                {"kinds": [2, 1], "slots": 2, "share": "OneForEach", "futures": true}],
+            "actions": [{"Enqueue": {"count": 10, "via": "Bulk", "program": [{"Work": 20}]}},
+                {"Enqueue": {"kind": 2, "count": 10, "via": "Bulk", "program": [{"Work": 20}]}}, "Rest"]}"#,
+    ),
 ];

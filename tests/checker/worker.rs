@@ -44,7 +44,9 @@ macro_rules! register {
         match $share {
             None => with_kind!(K = $kind, $it.register::<Job<K, NAMES>>()),
             Some(Share::AtMostOne) => with_kind!(K = $kind, $it.register_capped::<Job<K, NAMES>>(1)),
-            Some(Share::AtLeastOne) => with_kind!(K = $kind, $it.register_reserved::<Job<K, NAMES>>(1)),
+            Some(Share::AtLeastOne | Share::OneForEach) => {
+                with_kind!(K = $kind, $it.register_reserved::<Job<K, NAMES>>(1))
+            }
             Some(Share::Batches(jobs, linger)) => {
                 with_kind!(K = $kind, $it.register_batch::<Job<K, NAMES>>(Batch::up_to(jobs).linger(ms(linger))))
             }
@@ -103,7 +105,7 @@ impl Worker {
                     it = it.retain_completed(ms(0)).retain_cancelled(ms(0)).retain_dead(ms(0));
                 }
                 for (place, &kind) in spec.kinds.iter().enumerate() {
-                    let share = spec.share.filter(|_| place == 0);
+                    let share = spec.share.filter(|it| place == 0 || *it == Share::OneForEach && spec.kinds.len() == 2);
                     it = match names {
                         Names::Current => register!(it, kind, share, Current),
                         Names::Both => register!(it, kind, share, Both),

@@ -89,6 +89,8 @@ pub(super) struct WorkerSpec {
 pub(super) enum Share {
     AtMostOne,
     AtLeastOne,
+    /// The same, and so has the second kind if there are just two.
+    OneForEach,
     /// Any, and each takes a batch of so many jobs, which lingers for this time.
     Batches(usize, u64),
 }
@@ -366,7 +368,8 @@ impl WorkerSpec {
         match self.share {
             None | Some(Share::Batches(..)) => first + others <= self.slots,
             Some(Share::AtMostOne) => first <= 1 && first + others <= self.slots,
-            Some(Share::AtLeastOne) => first.max(1) + others <= self.slots,
+            Some(Share::OneForEach) if self.kinds.len() == 2 => first.max(1) + others.max(1) <= self.slots,
+            Some(Share::AtLeastOne | Share::OneForEach) => first.max(1) + others <= self.slots,
         }
     }
 }

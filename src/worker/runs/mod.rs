@@ -291,13 +291,15 @@ impl Runs {
             self.per_kind.get_mut(run.kind).into_iter().for_each(|count| *count -= 1);
             self.slots -= 1;
         }
-        if run.superseded
-            || run.suspect
-            || self.has_job(id.job)
-            || self.rules.kind(run.kind).is_some_and(|rule| rule.cap.is_some())
-        {
+        if run.superseded || run.suspect || self.has_job(id.job) || self.may_have_lacked_room(run.kind) {
             self.out.notice(Notice::Claimable);
         }
+    }
+
+    /// True if a claim may have come back short although jobs of this kind were waiting.
+    fn may_have_lacked_room(&self, kind: usize) -> bool {
+        let several_reserve = || self.rules.kinds.iter().filter(|rule| rule.reserved > 0).count() > 1;
+        self.rules.kind(kind).is_some_and(|rule| rule.cap.is_some() || rule.reserved > 0 && several_reserve())
     }
 
     /// Stops handlers that take too long.

@@ -393,3 +393,16 @@ fn a_survey_lasts_until_there_is_news_and_less_long_without_notifications() {
     };
     assert_eq!(lasts_after(pause), [100, 100, 0]);
 }
+
+#[test]
+fn a_backlog_keeps_its_reserved_slots_busy_while_those_of_another_kind_are_free() {
+    for (slots, lane) in [(4, None), (4, Some("x")), (5, None)] {
+        let mut world = World::new(1);
+        world.behave(|_, _| Behaviour::takes(ms(100)));
+        for _ in 0..40 {
+            world.server.enqueue_new(&NewJob { lane: lane.map(str::to_owned), ..new_job("a") });
+        }
+        world.add(config(slots), ["a", "b"].map(|name| KindRule { reserved: 2, ..kind(name) }).into());
+        assert!(world.run_while(ms(2_500), |world| !world.all_finished()), "{slots} slots, {lane:?}");
+    }
+}

@@ -64,6 +64,11 @@ impl Generator {
         } else if self.uses(F::FormerNames, 70) {
             self.add_cap_over_names(workload);
         }
+        for worker in workload.workers.iter_mut().filter(|it| it.kinds.len() == 2 && !it.shares_slots) {
+            if self.uses(F::Shares, 50) {
+                (worker.share, worker.slots) = (Some(Share::OneForEach), self.pick(&[2, 3]));
+            }
+        }
     }
 
     fn vary_keys_and_cool_down(&mut self, action: &mut Action) {
