@@ -26,7 +26,7 @@ const SHORT_CLAIMS: u32 = 4;
 /// The time until locked jobs are tried again. A transaction that rolls back sends no notification.
 pub(crate) const RETRY_LOCKED: Duration = Duration::from_secs(1);
 
-/// The time between two locking reads, for each row that they may lock. Most of these locks are in vain if there are many kinds.
+/// The time between two locking reads, for each row that they may lock. With many kinds, most locked rows are not claimed.
 const REST_PER_LOCK: Duration = Duration::from_micros(100);
 
 #[derive(Default)]
