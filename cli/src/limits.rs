@@ -61,7 +61,7 @@ fn changed(new: &NewLimits, all: &[LimitsInfo]) -> venturi::Limits {
     limits
 }
 
-/// Those per lane, and perhaps those of the whole kind.
+/// The other rates per lane. `with_kind` adds those of the whole kind.
 fn other_rates(it: &LimitsInfo, with_kind: bool) -> impl Iterator<Item = venturi::Limits> {
     let none = venturi::Limits::none;
     let per_lane = it.other_rates_per_lane.iter().map(move |rate| none().rate_per_lane(rate.starts, rate.period));

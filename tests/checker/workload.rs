@@ -89,7 +89,7 @@ pub(super) struct WorkerSpec {
 pub(super) enum Share {
     AtMostOne,
     AtLeastOne,
-    /// The same, and so has the second kind if there are just two.
+    /// Like `AtLeastOne`. If the worker has just two kinds, each reserves a slot.
     OneForEach,
     /// Any, and each takes a batch of so many jobs, which lingers for this time.
     Batches(usize, u64),

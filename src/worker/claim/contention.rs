@@ -5,7 +5,7 @@
 //! 2. Other workers may still lock some candidates first, so read 4 more than needed.
 //! 3. After a short claim, claim again at once with twice the extra rows, three times at most.
 //! 4. The next claim steps over all locked rows, however many there are. If some jobs are still locked, try again after a second.
-//! 5. A claim with a floor does not repeat itself, and other kinds can fill one in which locks hide a capped kind. So these claims
+//! 5. Two misses lead to no retry: that of a claim with a floor, and that of a capped kind in a full claim. So these claims
 //!    lock rows as they read them, as often as that is cheap.
 
 use std::time::Duration;
