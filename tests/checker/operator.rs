@@ -79,27 +79,36 @@ pub(super) fn pause(stage: &Stage<'_>, kind: Kind, paused: bool) -> Outcomes {
     )
 }
 
+/// It leaves the cooldowns of withdrawn names, which must end when these are declared again.
 pub(super) fn lift(stage: &Stage<'_>) -> Outcomes {
     let began = now();
     for cooldown in ask!(stage.queue, cooldowns())? {
-        ask!(stage.queue, lift_cooldown(&cooldown.kind, cooldown.lane.as_deref()))?;
+        let former = FORMER.iter().position(|name| *name == cooldown.kind);
+        if !former.is_some_and(|kind| stage.history().policies[kind].current().has_only_current_name()) {
+            ask!(stage.queue, lift_cooldown(&cooldown.kind, cooldown.lane.as_deref()))?;
+        }
     }
     stage.history().lifts.push(began..now());
     Ok(())
 }
 
+/// A name that is not declared gets the change when it is.
 pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: Option<Caps>) -> Outcomes {
-    let mut names = names_for_limits(stage, kind).into_iter();
+    let mut names = names_for_limits(stage, kind);
+    let mut next = stage.history().policies[kind].current().clone();
+    next.set.remove(lane);
     if let Some(caps) = caps {
-        // The other name gets them when it is declared.
-        let only = stage.history().policies[kind].current().names.clone();
-        let mut names = names.filter(|name| only.is_empty() || only.iter().any(|it| it.has(Names::of_job(name))));
-        let call = || names.try_for_each(|name| ask!(stage.queue, set_limits(name, lane.as_deref(), caps.limits())));
-        stage.change_policy(kind, |policy| _ = policy.set.insert(lane.clone(), caps), call)
-    } else {
-        let call = || names.try_for_each(|name| ask!(stage.queue, reset_limits(name, lane.as_deref())).map(drop));
-        stage.change_policy(kind, |policy| _ = policy.set.remove(lane), call)
+        names.retain(|name| next.names.is_empty() || next.names.iter().any(|it| it.has(Names::of_job(name))));
+        next.set.insert(lane.clone(), caps);
+        next.set_twice.extend((names.len() > 1).then(|| lane.clone()));
+    } else if !next.set_twice.remove(lane) && next.has_only_current_name() {
+        names = Names::Current.texts(kind);
     }
+    let call = |name| match caps {
+        Some(caps) => ask!(stage.queue, set_limits(name, lane.as_deref(), caps.limits())),
+        None => ask!(stage.queue, reset_limits(name, lane.as_deref())).map(drop),
+    };
+    stage.change_policy(kind, |policy| *policy = next, || names.into_iter().try_for_each(call))
 }
 
 pub(super) fn schedule(stage: &Stage<'_>, crew: &mut Crew, call: &ScheduleCall) -> Outcomes {

@@ -18,6 +18,8 @@ pub(super) struct Policy {
     pub(super) paused: bool,
     /// The names for which the limits count. There are several if that is not certain, and none before the first worker.
     pub(super) names: BTreeSet<Names>,
+    /// The keys of `set` whose limits were set under each name. A withdrawn name keeps those as its own.
+    pub(super) set_twice: BTreeSet<Option<String>>,
 }
 
 /// All policies that a kind has had. While a change is on its way, both the old and the new one may count.
@@ -35,6 +37,11 @@ impl Policy {
     /// True if the limits certainly count for this name.
     pub(super) fn covers(&self, name: Names) -> bool {
         !self.names.is_empty() && self.names.iter().all(|it| it.has(name))
+    }
+
+    /// True if the former name is certainly withdrawn, or was never declared.
+    pub(super) fn has_only_current_name(&self) -> bool {
+        self.names.iter().eq(&[Names::Current])
     }
 
     /// The limits that may count for a job in this lane.

@@ -310,4 +310,11 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Enqueue": {"count": 10, "via": "Bulk", "program": [{"Work": 20}]}},
                 {"Enqueue": {"kind": 2, "count": 10, "via": "Bulk", "program": [{"Work": 20}]}}, "Rest"]}"#,
     ),
+    (
+        "a rollback brings back no limit that was reset, and no cooldown that was lifted",
+        r#"{"setup": {"names": "Both"}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 4, "lanes": 1, "program": [{"CoolLane": 3600000}]}}, "Rest",
+                {"Limit": [0, null, {"in_all": 0}]}, {"Rename": "Current"}, "Retire", {"Limit": [0, null, null]}, "Lift",
+                {"Rename": "Both"}, "Retire", {"Enqueue": {"count": 4, "lanes": 1, "via": "Sql"}}, "Rest"]}"#,
+    ),
 ];

@@ -23,7 +23,7 @@ impl Generator {
         workload.actions.splice(..0, [Action::Downtime(meanwhile), Action::Rest]);
     }
 
-    /// The same lanes get jobs under both names before, during and after the deployment.
+    /// The same lanes get jobs under both names before, during and after the deployment. A reset and a rollback may follow.
     fn rename(&mut self) -> Action {
         let jobs =
             Batch { count: 6, lanes: self.pick(&[0, 1, 1, 3]), first_lane: 0, via: Some(Via::Sql), ..self.placed() };
@@ -35,6 +35,11 @@ impl Generator {
         actions.extend(self.work_under_both_names(&jobs));
         actions.extend([Action::Retire, Action::Rest]);
         actions.extend(self.work_under_both_names(&jobs));
+        if self.chance(50) {
+            actions.extend([Action::Limit(jobs.kind, None, None), Action::Lift]);
+            actions.extend([Action::Rename(Names::Both), Action::Retire, Action::Rest]);
+            actions.extend(self.work_under_both_names(&jobs));
+        }
         Action::Repeat(1, actions)
     }
 
