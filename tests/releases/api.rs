@@ -38,6 +38,7 @@ frozen! {
     24: schema_24 = "schema_24/api.rs",
     25: schema_25 = "schema_25/api.rs",
     26: schema_26 = "schema_26/api.rs",
+    27: schema_27 = "schema_27/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
