@@ -79,7 +79,7 @@ pub(super) fn pause(stage: &Stage<'_>, kind: Kind, paused: bool) -> Outcomes {
     )
 }
 
-/// It leaves the cooldowns of withdrawn names, which must end when these are declared again.
+/// Skips withdrawn names. The server has to lift their cooldowns when a worker declares them again.
 pub(super) fn lift(stage: &Stage<'_>) -> Outcomes {
     let began = now();
     for cooldown in ask!(stage.queue, cooldowns())? {
@@ -92,7 +92,7 @@ pub(super) fn lift(stage: &Stage<'_>) -> Outcomes {
     Ok(())
 }
 
-/// A name that is not declared gets the change when it is.
+/// Sets or resets limits. The server has to apply the change to an undeclared name when a worker declares it.
 pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: Option<Caps>) -> Outcomes {
     let mut names = names_for_limits(stage, kind);
     let mut next = stage.history().policies[kind].current().clone();
