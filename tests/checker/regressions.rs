@@ -311,6 +311,17 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"kind": 2, "count": 10, "via": "Bulk", "program": [{"Work": 20}]}}, "Rest"]}"#,
     ),
     (
+        "Low gets its share of a reserved slot while that of another kind is free",
+        r#"{"workers": [{"kinds": [0, 1], "slots": 2, "share": "OneForEach"},
+                {"kinds": [2, 1], "slots": 2, "share": "OneForEach", "futures": true}],
+            "actions": [{"Pause": 0}, {"Pause": 2},
+                {"Enqueue": {"kind": 0, "count": 180, "via": "Bulk", "priorities": [0]}},
+                {"Enqueue": {"kind": 0, "count": 20, "via": "Bulk", "priorities": [2]}},
+                {"Enqueue": {"kind": 2, "count": 180, "via": "Bulk", "priorities": [0]}},
+                {"Enqueue": {"kind": 2, "count": 20, "via": "Bulk", "priorities": [2]}},
+                {"Resume": 0}, {"Resume": 2}, "Rest"]}"#,
+    ),
+    (
         "a rollback brings back no limit that was reset, and no cooldown that was lifted",
         r#"{"setup": {"names": "Both"}, "workers": [{"kinds": [0], "slots": 2}],
             "actions": [{"Enqueue": {"count": 4, "lanes": 1, "program": [{"CoolLane": 3600000}]}}, "Rest",

@@ -1,4 +1,4 @@
-//! Gives lower priorities their share of limits and caps.
+//! Gives lower priorities their share of limits, caps and reserved slots.
 //!
 //! While these hold jobs back, slots stay free, and `priority_turns.rs` has nothing to divide. Then some claims favour the less
 //! urgent jobs that were passed over.
@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use super::priority_turns::Floor;
-use crate::worker::capacity::Capacity;
+use crate::worker::capacity::{Capacity, Class};
 use crate::worker::context::Context;
 use crate::worker::queries::claim::{ClaimReply, Favour};
 
@@ -19,8 +19,8 @@ pub(super) struct Favours {
     slots_stay_free: bool,
     /// By the server's clock.
     last_start: Option<SystemTime>,
-    /// Kinds that were at their cap, and have not been claimed since.
-    at_cap: BTreeSet<usize>,
+    /// Kinds that had filled their cap or their reserved slots, and have not been claimed since.
+    were_full: BTreeSet<usize>,
 }
 
 impl Favours {
@@ -28,24 +28,26 @@ impl Favours {
     pub(super) fn new(ratio: Option<u32>, phase: u64) -> Self {
         let ratio = ratio.filter(|ratio| *ratio >= 2).map(u64::from);
         let draws = ratio.map_or(0, |ratio| phase % (ratio * ratio));
-        Self { ratio, draws, slots_stay_free: false, last_start: None, at_cap: BTreeSet::new() }
+        Self { ratio, draws, slots_stay_free: false, last_start: None, were_full: BTreeSet::new() }
     }
 
     pub(super) fn handler_stopped(&mut self, cx: &Context, kind: usize) {
-        if cx.rules.kind(kind).and_then(|rule| rule.cap).is_some_and(|cap| cx.runs.of_kind(kind) >= cap) {
-            self.at_cap.insert(kind);
+        let slots = cx.rules.kind(kind).and_then(|rule| rule.cap.or((rule.reserved > 0).then_some(rule.reserved)));
+        if slots.is_some_and(|slots| cx.runs.of_kind(kind) >= slots) {
+            self.were_full.insert(kind);
         }
     }
 
     /// For a claim through lanes. It takes other jobs, too, so the draw stays until a job starts.
-    pub(super) fn in_lanes(&self) -> Option<Favour> {
-        Some(Favour { floor: self.draw()?.code(), passed_at: self.last_start? })
+    pub(super) fn in_lanes(&self, class: Class) -> Option<Favour> {
+        Some(Favour { floor: self.draw(class)?.code(), passed_at: self.last_start? })
     }
 
-    /// For a plain claim. A floor costs a second claim, so there is only one if a cap may have held jobs back.
+    /// For a plain claim. A floor costs a second claim, so there is only one if a kind may have lacked slots.
     pub(super) fn floor(&mut self, capacity: &Capacity<'_>) -> Option<Floor> {
-        let freed = capacity.kinds.iter().filter(|kind| self.at_cap.remove(&kind.index)).count();
-        self.draw().filter(|_| freed > 0).inspect(|_| self.advance())
+        let freed = capacity.kinds.iter().filter(|kind| self.were_full.remove(&kind.index));
+        let held_back = freed.filter(|kind| kind.rule.cap.is_some() || capacity.class == Class::Reserved).count();
+        self.draw(capacity.class).filter(|_| held_back > 0).inspect(|_| self.advance())
     }
 
     /// A short claim shows that slots stay free, unless a floor has kept jobs out of it.
@@ -61,8 +63,10 @@ impl Favours {
         }
     }
 
-    fn draw(&self) -> Option<Floor> {
-        self.ratio.filter(|_| self.slots_stay_free).map(|ratio| Floor::of_start(self.draws, ratio))
+    fn draw(&self, class: Class) -> Option<Floor> {
+        self.ratio
+            .filter(|_| self.slots_stay_free || class == Class::Reserved)
+            .map(|ratio| Floor::of_start(self.draws, ratio))
     }
 
     fn advance(&mut self) {
@@ -79,7 +83,7 @@ mod tests {
         for lanes in 1..=32 {
             let mut favours = Favours::new(Some(4), 0);
             favours.slots_claimed(Floor::None, false);
-            let all = std::iter::from_fn(|| favours.draw().inspect(|_| favours.advance()));
+            let all = std::iter::from_fn(|| favours.draw(Class::FreeSlots).inspect(|_| favours.advance()));
             let draws: Vec<Floor> = all.step_by(lanes).take(1_600).collect();
             for (floor, wanted) in [(Floor::Normal, 300), (Floor::Low, 100)] {
                 let found = draws.iter().filter(|it| **it == floor).count();
@@ -94,7 +98,7 @@ mod tests {
             let mut favours = Favours::new(ratio, 0);
             favours.slots_claimed(Floor::None, is_full);
             favours.slots_claimed(Floor::Low, false);
-            assert_eq!(favours.draw(), None);
+            assert_eq!(favours.draw(Class::FreeSlots), None);
         }
     }
 }

@@ -261,15 +261,15 @@ impl Claimer {
         if link != Link::Work {
             return Some(claim);
         }
-        let turn = self.priorities.turn(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
-        claim.want = claim.want.min(i32::try_from(turn.slots).unwrap_or(i32::MAX));
         claim.suspect = !cx.runs.have_suspect();
         if capacity.class == Class::Reserved {
             self.reserved = Demand::InFlight;
-        } else {
-            (self.plain, self.filling.floor) = (Demand::InFlight, turn.floor);
-            self.filling.sent(None);
+            return Some(self.narrow(cx, claim, &capacity, Floor::None));
         }
+        let turn = self.priorities.turn(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
+        claim.want = claim.want.min(i32::try_from(turn.slots).unwrap_or(i32::MAX));
+        (self.plain, self.filling.floor) = (Demand::InFlight, turn.floor);
+        self.filling.sent(None);
         Some(self.narrow(cx, claim, &capacity, turn.floor))
     }
 
@@ -317,7 +317,7 @@ impl Claimer {
         let drawn = match &mut claim.round {
             _ if !floor.is_none() => None,
             Some(round) => {
-                round.favour = self.favours.in_lanes();
+                round.favour = self.favours.in_lanes(capacity.class);
                 round.favour.and(Some(Floor::None))
             }
             None => self.favours.floor(capacity),

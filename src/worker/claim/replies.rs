@@ -45,11 +45,13 @@ impl Claimer {
             self.wake();
         }
         let may_be_more = self.plain.is_wanted();
-        if class.batch().is_none() {
+        if class == Class::FreeSlots {
             self.favours.slots_claimed(floor, got >= sent.size());
             if !is_drawn {
                 self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), floor);
             }
+        }
+        if class.batch().is_none() {
             self.sharing.iter_mut().for_each(|sharing| sharing.claimed(got >= sent.size(), may_be_more));
         }
         if got > 0 {

@@ -154,3 +154,47 @@ fn a_receipt_that_pauses_without_a_delay_goes_on_while_all_other_slots_are_taken
     world.run_until(S(20));
     assert!(world.nodes[node].sent_for_jobs() - before < 10, "it rests afterwards");
 }
+
+/// Returns the percent of starts for each priority of receipts. Charges of this length fill the common slots.
+fn shares_in_reserve(
+    reserved: usize,
+    others: &[&'static str],
+    charge: Option<Duration>,
+    lane: Option<&str>,
+) -> [usize; 3] {
+    let tiers = [Priority::High, Priority::Normal, Priority::Low];
+    let mut world = World::new(1);
+    world.behave(move |kind, run| {
+        Behaviour::takes(charge.filter(|_| kind == "charge").unwrap_or(ms(10 + run.job.unsigned_abs() % 7 * 9)))
+    });
+    let rules = ["receipt"].iter().chain(others).map(|name| KindRule { reserved, ..kind(name) });
+    let slots = reserved * (1 + others.len()) + usize::from(charge.is_some());
+    for name in ["charge", "busy", "receipt"] {
+        for priority in tiers.into_iter().cycle().take(900) {
+            world.server.enqueue_new(&NewJob { priority, lane: lane.map(str::to_owned), ..new_job(name) });
+        }
+    }
+    world.add(config(slots), rules.chain(charge.map(|_| kind("charge"))).collect());
+    let starts = |world: &World, tier| {
+        world.server.finished.values().filter(|it| it.0.kind == "receipt" && it.0.priority == tier).count()
+    };
+    assert!(world.run_while(S(100), |world| starts(world, Priority::High) < 250));
+    let starts = tiers.map(|tier| starts(&world, tier));
+    starts.map(|it| 100 * it / starts.iter().sum::<usize>())
+}
+
+#[test]
+fn reserved_slots_are_shared_among_priorities() {
+    let mut unfair = Vec::new();
+    for (reserved, lane) in [(1, None), (4, None), (4, Some("x"))] {
+        for others in [&[][..], &["idle"], &["busy"]] {
+            for charge in [None, Some(ms(70)), Some(S(1_000))] {
+                let shares = shares_in_reserve(reserved, others, charge, lane);
+                if !matches!(shares, [66..=82, 12..=25, 3..=10]) {
+                    unfair.push(format!("{reserved} beside {others:?} and {charge:?}, in {lane:?}: {shares:?}"));
+                }
+            }
+        }
+    }
+    assert!(unfair.is_empty(), "{unfair:#?}");
+}

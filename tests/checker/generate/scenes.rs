@@ -1,6 +1,6 @@
 //! Adds situations that need so many choices that chance alone would rarely make them.
 
-use super::super::workload::{Action, Batch, Caps, Merging, NEVER, Op, Race, Rate, Status, Verb, Via, Workload};
+use super::super::workload::{Action, Batch, Caps, Kind, Merging, NEVER, Op, Race, Rate, Status, Verb, Via, Workload};
 use super::{F, Generator};
 
 impl Generator {
@@ -89,6 +89,11 @@ impl Generator {
     pub(super) fn priorities_at_a_limit(&mut self) -> Action {
         let (kind, none) = (self.kind(), Caps::default());
         let caps = self.pick(&[None, Some(Caps { per_lane: Some(1), ..none }), Some(Caps { in_all: Some(1), ..none })]);
+        self.urgent_backlog(kind, caps)
+    }
+
+    /// `Low` waits behind more urgent jobs than may pass it.
+    pub(super) fn urgent_backlog(&mut self, kind: Kind, caps: Option<Caps>) -> Action {
         let bulk = Batch { kind, lanes: self.pick(&[0, 1, 1]), via: Some(Via::Bulk), ..Batch::default() };
         let priorities = [vec![self.pick(&[0, 1]); 180], vec![2; 20]].concat();
         let mut jobs = Action::Enqueue(Batch { count: 200, priorities, ..bulk });

@@ -67,6 +67,9 @@ impl Generator {
         for worker in workload.workers.iter_mut().filter(|it| it.kinds.len() == 2 && !it.shares_slots) {
             if self.uses(F::Shares, 50) {
                 (worker.share, worker.slots) = (Some(Share::OneForEach), self.pick(&[2, 3]));
+                if self.uses(F::Priorities, 70) {
+                    workload.actions.insert(0, self.urgent_backlog(worker.kinds[0], None));
+                }
             }
         }
     }
