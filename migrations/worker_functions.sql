@@ -83,7 +83,7 @@ BEGIN
   kinds := ARRAY(
     SELECT k.kind FROM (SELECT DISTINCT unnest(kinds)) k (kind)
     WHERE EXISTS (SELECT FROM limits l WHERE l.kind = k.kind AND l.lane = '' AND l.declared OFFSET 0)
-       OR EXISTS (SELECT FROM kind_state s WHERE s.kind = k.kind AND s.names IS NOT NULL OFFSET 0)
+       OR EXISTS (SELECT FROM kind_state s WHERE s.kind = k.kind AND num_nonnulls(s.names, s.used_at) > 0 OFFSET 0)
        OR EXISTS (SELECT FROM policy p WHERE p.kind = k.kind OFFSET 0)
        OR EXISTS (SELECT FROM declaration d WHERE d.kind = k.kind AND (
             d.delays IS NOT NULL OR coalesce(d.per_lane, d.in_all, d.lane_starts, d.kind_starts) IS NOT NULL OR d.ordered OR cardinality(d.names) > 1) OFFSET 0));
@@ -103,6 +103,10 @@ BEGIN
     PERFORM store_strictest_limits(all_names);
     PERFORM store_policy(all_names);
   END LOOP;
+  UPDATE kind_state s SET used_at = now() WHERE s.kind = ANY (ARRAY(
+    SELECT u.kind FROM kind_state u
+    WHERE u.kind = ANY (ARRAY(SELECT unnest(names_of(k.kind)) FROM unnest(kinds) k (kind))) AND num_nonnulls(u.names, u.used_at) > 0
+    FOR NO KEY UPDATE SKIP LOCKED));
 END
 $venturi_apply_declarations$;
 

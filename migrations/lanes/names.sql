@@ -45,26 +45,68 @@ BEGIN
   WHERE c.kind = ANY (names) AND c.cools_until > now() GROUP BY 1, 2 ORDER BY 1, 2
   ON CONFLICT (kind, lane) DO UPDATE
   SET cools_until = greatest(s.cools_until, excluded.cools_until), next_start = greatest(s.next_start, excluded.next_start);
-  UPDATE lane s SET shared_cooldown = s.cools_until WHERE s.kind = ANY (names[2:]) AND s.cools_until > now();
-  UPDATE kind_state s SET parted_from = inherit_rules.names, parted_at = now(), shared_cooldown = s.cools_until
-  WHERE s.kind = ANY (inherit_rules.names[2:]);
 END
 $venturi_inherit_rules$;
 
--- For a withdrawn name that is declared again. It loses the limits and cooldowns that were since reset or lifted under a newer name.
-CREATE OR REPLACE FUNCTION {schema}.drop_undone_rules(former text, parted_from text, parted_at timestamptz) RETURNS void
+-- The limits of operators and the cooldowns under these names, in the form of `shared_rule`. All copies of a rule have the same times.
+CREATE OR REPLACE FUNCTION {schema}.rules_under(of_names text[]) RETURNS TABLE (lane text, changed_at timestamptz, cools_until timestamptz)
+LANGUAGE sql STABLE
+AS $venturi_rules_under$
+  SELECT l.lane, l.changed_at, timestamptz '-infinity' FROM limits l WHERE l.kind = ANY (of_names) AND NOT l.declared
+  UNION ALL
+  SELECT s.lane, '-infinity', s.cools_until FROM lane s WHERE s.kind = ANY (of_names) AND s.cools_until > now()
+  UNION ALL
+  SELECT '' COLLATE "C", '-infinity', s.cools_until FROM kind_state s WHERE s.kind = ANY (of_names) AND s.cools_until > now()
+$venturi_rules_under$;
+
+-- Before these names part, each one learns which rules they have or had. If it lacks one of them later, that rule was undone.
+CREATE OR REPLACE FUNCTION {schema}.remember_rules(names text[]) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_remember_rules$
+BEGIN
+  DELETE FROM shared_rule r WHERE r.kind = ANY (names) AND r.cools_until > '-infinity' AND r.cools_until <= now();
+  INSERT INTO shared_rule (kind, lane, changed_at, cools_until)
+  SELECT unnest(names), r.* FROM (
+    SELECT * FROM rules_under(names) UNION SELECT o.lane, o.changed_at, o.cools_until FROM shared_rule o WHERE o.kind = ANY (names)) r
+  ON CONFLICT DO NOTHING;
+END
+$venturi_remember_rules$;
+
+-- Ranks names that are about to join. Those with workers of their own come first, then those that had workers last.
+CREATE OR REPLACE FUNCTION {schema}.names_by_use(all_names text[]) RETURNS TABLE (kind text, nth bigint)
+LANGUAGE sql STABLE
+AS $venturi_names_by_use$
+  SELECT n.kind, row_number() OVER (ORDER BY CASE
+    WHEN EXISTS (SELECT FROM declaration d WHERE d.kind = ANY (own) AND d.names <@ own
+                   AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker AND w.expires_at > now() OFFSET 0) OFFSET 0) THEN 'infinity'
+    ELSE (SELECT s.used_at FROM kind_state s WHERE s.kind = n.kind) END DESC NULLS LAST, n.nth)
+  FROM unnest(all_names) WITH ORDINALITY n (kind, nth), names_of(n.kind) own
+$venturi_names_by_use$;
+
+-- Before these names join, they lose the copies of undone rules. Of the names that have had a rule, the one in use decides.
+-- It groups instead of joining, so that no plan is quadratic.
+CREATE OR REPLACE FUNCTION {schema}.drop_undone_rules(all_names text[]) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_drop_undone_rules$
-#variable_conflict use_variable
+DECLARE
+  undone record;
 BEGIN
-  DELETE FROM limits l WHERE l.kind = former AND NOT l.declared AND l.changed_at <= parted_at
-    AND NOT EXISTS (SELECT FROM limits c WHERE c.kind = parted_from AND c.lane = l.lane AND NOT c.declared OFFSET 0);
-  UPDATE lane s SET cools_until = NULL
-  WHERE s.kind = former AND s.cools_until > now() AND s.cools_until = s.shared_cooldown
-    AND NOT EXISTS (SELECT FROM lane c WHERE c.kind = parted_from AND c.lane = s.lane AND c.cools_until >= s.cools_until OFFSET 0);
-  UPDATE kind_state s SET cools_until = NULL
-  WHERE s.kind = former AND s.cools_until = s.shared_cooldown
-    AND NOT EXISTS (SELECT FROM kind_state c WHERE c.kind = parted_from AND c.cools_until >= s.cools_until OFFSET 0);
+  FOR undone IN
+    SELECT r.lane, r.changed_at, r.cools_until, array_agg(DISTINCT n.kind) FILTER (WHERE r.is_held) AS names
+    FROM names_by_use(all_names) n, LATERAL (
+      SELECT *, true AS is_held FROM rules_under(names_of(n.kind))
+      UNION ALL
+      SELECT o.lane, o.changed_at, o.cools_until, false FROM shared_rule o WHERE o.kind = n.kind) r
+    GROUP BY 1, 2, 3 HAVING min(n.nth) < min(n.nth) FILTER (WHERE r.is_held) ORDER BY 1
+  LOOP
+    IF undone.cools_until = '-infinity' THEN
+      DELETE FROM limits l WHERE l.kind = ANY (undone.names) AND l.lane = undone.lane AND NOT l.declared AND l.changed_at = undone.changed_at;
+    ELSIF undone.lane = '' THEN
+      UPDATE kind_state s SET cools_until = NULL WHERE s.kind = ANY (undone.names) AND s.cools_until = undone.cools_until;
+    ELSE
+      UPDATE lane s SET cools_until = NULL WHERE s.kind = ANY (undone.names) AND s.lane = undone.lane AND s.cools_until = undone.cools_until;
+    END IF;
+  END LOOP;
 END
 $venturi_drop_undone_rules$;
 
@@ -73,10 +115,11 @@ CREATE OR REPLACE FUNCTION {schema}.store_kind_names(all_names text[]) RETURNS v
 LANGUAGE plpgsql
 AS $venturi_store_kind_names$
 BEGIN
-  PERFORM drop_undone_rules(s.kind, newest.name, s.parted_at) FROM kind_state s, LATERAL (
-    SELECT n.name FROM unnest(s.parted_from) WITH ORDINALITY n (name, nth) WHERE n.name = ANY (all_names) ORDER BY n.nth LIMIT 1) newest
-  WHERE s.kind = ANY (all_names) AND newest.name <> ALL (s.names || s.kind);
-  PERFORM inherit_rules(s.names) FROM kind_state s WHERE s.kind = ANY (all_names) AND NOT s.names <@ all_names GROUP BY s.names;
+  PERFORM inherit_rules(s.names), remember_rules(s.names)
+  FROM kind_state s WHERE s.kind = ANY (all_names) AND NOT s.names <@ all_names GROUP BY s.names;
+  IF NOT names_of(all_names[1]) @> all_names AND EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (all_names) AND s.used_at IS NOT NULL) THEN
+    PERFORM drop_undone_rules(all_names);
+  END IF;
   UPDATE kind_state s SET names = NULL
   WHERE s.kind = ANY (ARRAY(SELECT unnest(o.names) FROM kind_state o WHERE o.kind = ANY (all_names)))
     AND (s.kind <> ALL (all_names) OR cardinality(all_names) = 1);

@@ -207,6 +207,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0027_remember_withdrawn_names.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 28,
+        name: "remember_shared_rules",
+        sql: include_str!("../../migrations/0028_remember_shared_rules.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.

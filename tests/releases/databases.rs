@@ -352,6 +352,28 @@ fn new_workers_write_steps_and_pauses_in_the_words_of_the_release() {
 }
 
 #[test]
+fn a_name_that_schema_27_has_withdrawn_brings_back_nothing_that_was_undone() {
+    let mut frozen = Frozen::of(27);
+    let store = |names| format!("SET search_path = frozen_schema; SELECT store_kind_names('{{{names}}}')");
+    frozen.run(&store("new,old"));
+    frozen.run(
+        "INSERT INTO limits (kind, lane, per_lane) VALUES ('new', 'undone', 0), ('new', 'limited', 0);
+         INSERT INTO lane (kind, lane, cools_until) VALUES ('new', 'undone', 'infinity'), ('new', 'cool', 'infinity');
+         UPDATE kind_state SET cools_until = 'infinity' WHERE kind IN ('new', 'old')",
+    );
+    frozen.run(&store("new"));
+    frozen.run(
+        "DELETE FROM limits WHERE kind = 'new' AND lane = 'undone';
+         DELETE FROM lane WHERE kind = 'new' AND lane = 'undone';
+         UPDATE kind_state SET cools_until = NULL WHERE kind = 'new'",
+    );
+    frozen.migrate();
+    frozen.run_as("worker", &store("old,new"));
+    let left = frozen.rows("SELECT lane FROM rules_under('{old}')");
+    assert_eq!(Vec::from_iter(left), ["(cool)", "(limited)"]);
+}
+
+#[test]
 fn roles_end_with_the_privileges_that_the_manual_names_today() {
     let mut fresh = Frozen::fresh();
     let page = file("docs/security.md");

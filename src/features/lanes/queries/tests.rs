@@ -2,6 +2,7 @@
 #![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
 mod backlog;
+mod deployments;
 mod floods;
 mod names;
 mod order;
