@@ -113,7 +113,7 @@ fn the_worker_decides_how_long_a_survey_lasts() {
     for (survey_lasts, sees_urgent) in [(Duration::ZERO, true), (3_600 * SECOND, false)] {
         let (mut db, _) = with_backlog();
         db.run("UPDATE {schema}.turn SET due = now() - interval '1 s'");
-        let cursor = db.claim(from(None, 1)).lanes.unwrap().cursor;
+        let cursor = db.claim(Claim { want: 1, ..in_lanes(ME) }).lanes.unwrap().cursor;
         let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..job("a") }]);
         let reply = db.claim(Claim {
             round: Some(Round { cursor, bounded: true, survey_lasts, ..Round::default() }),
