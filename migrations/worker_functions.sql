@@ -13,7 +13,7 @@
 --   schema 10: KIND        the last other write. Claims renew it. Its declaration stays after it has expired, so a claim can revive it
 --
 -- The setting `venturi.declaring` tells the triggers whose write it is: 'derived' in store_strictest_limits, 'inherited' in
--- inherit_rules, 'older' in the statement of such a worker.
+-- inherit_rules and drop_undone_rules, 'older' in the statement of such a worker.
 
 -- The strictest of all declarations for these names, field by field.
 CREATE OR REPLACE FUNCTION {schema}.strictest_limits(all_names text[]) RETURNS record
@@ -103,10 +103,10 @@ BEGIN
     PERFORM store_strictest_limits(all_names);
     PERFORM store_policy(all_names);
   END LOOP;
-  UPDATE kind_state s SET used_at = now() WHERE s.kind = ANY (ARRAY(
-    SELECT u.kind FROM kind_state u
-    WHERE u.kind = ANY (ARRAY(SELECT unnest(names_of(k.kind)) FROM unnest(kinds) k (kind))) AND num_nonnulls(u.names, u.used_at) > 0
-    FOR NO KEY UPDATE SKIP LOCKED));
+  UPDATE kind_state s SET used_at = greatest(s.used_at, (
+    SELECT max((SELECT w.started_at FROM worker w WHERE w.name = d.worker)) FROM declaration d WHERE d.kind = s.kind))
+  WHERE s.kind = ANY (ARRAY(
+    SELECT u.kind FROM kind_state u WHERE u.kind = ANY (kinds) AND num_nonnulls(u.names, u.used_at) > 0 FOR NO KEY UPDATE SKIP LOCKED));
 END
 $venturi_apply_declarations$;
 

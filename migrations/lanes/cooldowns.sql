@@ -28,7 +28,7 @@ SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_cooldown_lifted$
 BEGIN
-  IF OLD.cools_until <= greatest(NEW.cools_until, clock_timestamp()) THEN
+  IF OLD.cools_until <= greatest(NEW.cools_until, clock_timestamp()) OR current_setting('venturi.declaring', true) = 'inherited' THEN
     RETURN NULL;
   ELSIF OLD.kind = '' THEN
     PERFORM note_room(OLD.kind, OLD.lane), wake_workers('*');

@@ -271,9 +271,17 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_limits_changed$
+DECLARE
+  -- The kinds that this DELETE has marked. Each further mark would read all deleted rows again.
+  marked CONSTANT text[] := nullif(current_setting('venturi.marked', true), '')::text[];
 BEGIN
-  IF current_setting('venturi.declaring', true) = 'inherited' THEN
+  IF TG_LEVEL = 'STATEMENT' THEN
+    PERFORM set_config('venturi.marked', '', true);
     RETURN NULL;
+  ELSIF current_setting('venturi.declaring', true) = 'inherited' OR TG_OP = 'DELETE' AND OLD.kind = ANY (marked) THEN
+    RETURN NULL;
+  ELSIF TG_OP = 'DELETE' THEN
+    PERFORM set_config('venturi.marked', array_append(marked, OLD.kind)::text, true);
   END IF;
   PERFORM mark_limited(names_of(k.kind)) FROM (SELECT OLD.kind UNION SELECT NEW.kind) k (kind) WHERE k.kind IS NOT NULL;
   RETURN NULL;

@@ -26,6 +26,13 @@ fn names_for_limits(stage: &Stage<'_>, kind: Kind) -> Vec<&'static str> {
     if history.policies[kind].current().covers(Names::Both) { vec![names[history.actions.len() % 2]] } else { names }
 }
 
+/// The server may still list a worker of the former name that did not stop in order.
+fn uses_only_current_name(stage: &Stage<'_>, kind: Kind) -> bool {
+    let history = stage.history();
+    history.policies[kind].current().has_only_current_name()
+        && !history.workers.iter().any(|it| it.lingered && it.names == Names::Former)
+}
+
 pub(super) fn resume_lane(stage: &Stage<'_>, kind: Kind, lane: &str) -> Outcomes {
     Ok(names_for_limits(stage, kind)
         .into_iter()
@@ -84,7 +91,7 @@ pub(super) fn lift(stage: &Stage<'_>) -> Outcomes {
     let began = now();
     for cooldown in ask!(stage.queue, cooldowns())? {
         let former = FORMER.iter().position(|name| *name == cooldown.kind);
-        if !former.is_some_and(|kind| stage.history().policies[kind].current().has_only_current_name()) {
+        if !former.is_some_and(|kind| uses_only_current_name(stage, kind)) {
             ask!(stage.queue, lift_cooldown(&cooldown.kind, cooldown.lane.as_deref()))?;
         }
     }
@@ -101,7 +108,7 @@ pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: 
         names.retain(|name| next.names.is_empty() || next.names.iter().any(|it| it.has(Names::of_job(name))));
         next.set.insert(lane.clone(), caps);
         next.set_twice.extend((names.len() > 1).then(|| lane.clone()));
-    } else if !next.set_twice.remove(lane) && next.has_only_current_name() {
+    } else if !next.set_twice.remove(lane) && uses_only_current_name(stage, kind) {
         names = Names::Current.texts(kind);
     }
     let call = |name| match caps {

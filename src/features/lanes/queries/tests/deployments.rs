@@ -5,7 +5,7 @@ use crate::worker::tests::dice::Dice;
 
 const SET: &str = "
     INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ($1, '', 0), ($1, 'x', 0)
-    ON CONFLICT (kind, lane, declared) DO UPDATE SET changed_at = now();
+    ON CONFLICT (kind, lane, declared) DO UPDATE SET changed_at = excluded.changed_at;
     INSERT INTO {schema}.lane (kind, lane, cools_until) VALUES ($1, 'y', now() + interval '1 h')
     ON CONFLICT (kind, lane) DO UPDATE SET cools_until = excluded.cools_until;
     INSERT INTO {schema}.kind_state (kind, cools_until) VALUES ($1, now() + interval '1 h')
@@ -20,7 +20,8 @@ const COUNT: &str = "SELECT (SELECT count(DISTINCT lane) FROM {schema}.limits WH
     + (SELECT count(DISTINCT lane) FROM {schema}.lane WHERE kind = ANY ($2) AND cools_until IS NOT NULL)
     + (SELECT count(cools_until) FROM {schema}.kind_state WHERE kind = $1)";
 
-/// Each letter is a name. `ba` is a rolling deployment of `b`, formerly `a`. `&a` adds a worker, and `.` stops all.
+/// Each letter is a name. `ba` is a rolling deployment of `b`, formerly `a`.
+/// `&a` adds a worker, `.` stops all, and `!` lets them expire.
 /// `+a` sets four rules under a name, `-a` undoes them, and `~a` edits the two limits by hand.
 struct Deployments {
     db: Db,
@@ -40,6 +41,7 @@ impl Deployments {
             ("-", name) => self.change(UNDO, name),
             ("~", name) => self.change(EDIT, name),
             ("&", names) => self.start(names),
+            ("!", _) => self.db.run("UPDATE {schema}.worker SET expires_at = now()"),
             (".", _) => self.stop_all_but(0),
             _ => {
                 self.start(step);
@@ -92,10 +94,10 @@ fn rules_that_were_undone_under_the_name_in_use_stay_undone() {
         "ba +b b cb c -c ca",
         "a +a ba b a -a ba",
         "a +a ba b a . -a ba",
-        "a +a ba b a &b . -a ba",
         "cba +c c ba -b cba",
         "cba cb +c c -c a cba",
-        "ba +b b &a -b ba",
+        "ba +b b +b cb c -c ca",
+        "ba +b b ! a -a ba",
     ];
     assert_rules_after(&histories, 0);
 }
@@ -107,11 +109,29 @@ fn rules_stay_that_were_undone_only_under_another_name() {
         "ba +b b -a ab",
         "ba +b b a b -a ba",
         "ba +b b a b . -a ba",
-        "ba +b b &a -a ba",
+        "ba +b b &a -a . ba",
+        "ba +b b &a -b ba",
+        "ba +b b a -b ! ba",
+        "ba +b b a ! -b ba",
+        "ba +b b -a a ba",
+        "ba +b b +a -a ba",
         "ba +b b -b +a ba",
         "ba b +b cb c a ca",
     ];
     assert_rules_after(&histories, 4);
+}
+
+#[test]
+fn jobs_start_that_only_the_copies_have_held_back() {
+    let mut deployments = Deployments::new();
+    ["ba", "+b", "b", "-b"].into_iter().for_each(|step| deployments.step(step));
+    deployments
+        .db
+        .run("UPDATE {schema}.kind_state SET cools_until = NULL; DELETE FROM {schema}.limits WHERE lane = ''");
+    deployments.db.enqueue(vec![in_lane("x"), in_lane("y")]);
+    assert!((0..3).all(|_| deployments.db.start().is_empty()));
+    deployments.step("ba");
+    assert_eq!((0..3).flat_map(|_| deployments.db.start()).count(), 2);
 }
 
 #[test]
@@ -144,4 +164,25 @@ fn no_deployment_that_keeps_a_name_changes_the_rules() {
             deployments.assert_rules(&names[..1], rules);
         }
     }
+}
+
+#[test]
+fn the_reset_of_many_limits_reads_few_rows_for_each() {
+    let mut deployments = Deployments::new();
+    deployments.step("ba");
+    deployments
+        .change("INSERT INTO {schema}.limits (kind, lane, per_lane) SELECT $1, generate_series(1, 1000), 1", "b");
+    deployments.step("b");
+    let db = &mut deployments.db;
+    let read = "SELECT sum(pg_stat_get_xact_tuples_returned(oid))::bigint FROM pg_class
+                WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
+    db.run("BEGIN; SET LOCAL search_path = pg_catalog, {schema}; SET LOCAL enable_seqscan = off");
+    let before: i64 = db.value(read);
+    db.run("DELETE FROM limits WHERE kind = 'b' AND lane <> '999'; DELETE FROM limits WHERE kind = 'b'");
+    assert!(db.value::<bool>("SELECT needs = 0 FROM kind_state WHERE kind = 'b'"));
+    db.run("SELECT store_kind_names('{b,a}')");
+    let rows = db.value::<i64>(read) - before;
+    db.run("COMMIT");
+    assert!(rows < 100_000, "{rows} rows");
+    deployments.assert_rules("b", 0);
 }
