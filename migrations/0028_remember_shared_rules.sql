@@ -14,7 +14,7 @@ ALTER TABLE {schema}.kind_state ADD COLUMN used_at timestamptz;
 COMMENT ON TABLE {schema}.shared_rule IS 'Limits and cooldowns that a name has had, and of which other names may have copies';
 COMMENT ON COLUMN {schema}.shared_rule.changed_at IS 'Identifies limits. It is -infinity for a cooldown';
 COMMENT ON COLUMN {schema}.shared_rule.cools_until IS 'Identifies a cooldown. It is -infinity for limits';
-COMMENT ON COLUMN {schema}.kind_state.used_at IS 'When a worker last started under this name. NULL: it never had another name';
+COMMENT ON COLUMN {schema}.kind_state.used_at IS 'The latest start of a removed worker. Only for a kind that has or had other names';
 COMMENT ON COLUMN {schema}.kind_state.parted_from IS 'Unused';
 COMMENT ON COLUMN {schema}.kind_state.parted_at IS 'Unused';
 COMMENT ON COLUMN {schema}.kind_state.shared_cooldown IS 'Unused';
@@ -48,9 +48,7 @@ WHERE r.kind IN (SELECT s.kind FROM {schema}.kind_state s WHERE s.parted_at IS N
   WHEN r.lane = '' THEN NOT EXISTS (SELECT FROM {schema}.kind_state k WHERE k.kind = r.kind AND k.cools_until >= r.cools_until)
   ELSE NOT EXISTS (SELECT FROM {schema}.lane c WHERE c.kind = r.kind AND c.lane = r.lane AND c.cools_until >= r.cools_until) END;
 
-UPDATE {schema}.kind_state SET used_at = parted_at WHERE parted_at IS NOT NULL AND names IS NULL;
-UPDATE {schema}.kind_state s SET used_at = now()
-WHERE s.used_at IS NULL AND (s.names IS NOT NULL OR s.kind IN (SELECT p.parted_from[1] FROM {schema}.kind_state p));
+UPDATE {schema}.kind_state s SET used_at = '-infinity' WHERE s.kind IN (SELECT unnest(p.parted_from) FROM {schema}.kind_state p);
 
 DROP FUNCTION IF EXISTS {schema}.drop_undone_rules(text, text, timestamptz);
 DROP FUNCTION IF EXISTS {schema}.drop_undone_rules_on_node(text, text, timestamptz);

@@ -83,7 +83,7 @@ BEGIN
   kinds := ARRAY(
     SELECT k.kind FROM (SELECT DISTINCT unnest(kinds)) k (kind)
     WHERE EXISTS (SELECT FROM limits l WHERE l.kind = k.kind AND l.lane = '' AND l.declared OFFSET 0)
-       OR EXISTS (SELECT FROM kind_state s WHERE s.kind = k.kind AND num_nonnulls(s.names, s.used_at) > 0 OFFSET 0)
+       OR EXISTS (SELECT FROM kind_state s WHERE s.kind = k.kind AND s.names IS NOT NULL OFFSET 0)
        OR EXISTS (SELECT FROM policy p WHERE p.kind = k.kind OFFSET 0)
        OR EXISTS (SELECT FROM declaration d WHERE d.kind = k.kind AND (
             d.delays IS NOT NULL OR coalesce(d.per_lane, d.in_all, d.lane_starts, d.kind_starts) IS NOT NULL OR d.ordered OR cardinality(d.names) > 1) OFFSET 0));
@@ -103,10 +103,6 @@ BEGIN
     PERFORM store_strictest_limits(all_names);
     PERFORM store_policy(all_names);
   END LOOP;
-  UPDATE kind_state s SET used_at = greatest(s.used_at, (
-    SELECT max((SELECT w.started_at FROM worker w WHERE w.name = d.worker)) FROM declaration d WHERE d.kind = s.kind))
-  WHERE s.kind = ANY (ARRAY(
-    SELECT u.kind FROM kind_state u WHERE u.kind = ANY (kinds) AND num_nonnulls(u.names, u.used_at) > 0 FOR NO KEY UPDATE SKIP LOCKED));
 END
 $venturi_apply_declarations$;
 
@@ -117,10 +113,13 @@ AS $venturi_remove_workers$
 DECLARE
   gone    record;
   changed text[];
+  used    text[];
+  starts  timestamptz[];
 BEGIN
-  FOR gone IN SELECT w.name, w.version, w.kinds FROM worker w WHERE w.remove_at <= now() ORDER BY w.name FOR UPDATE SKIP LOCKED LOOP
+  FOR gone IN SELECT w.name, w.version, w.kinds, w.started_at FROM worker w WHERE w.remove_at <= now() ORDER BY w.name FOR UPDATE SKIP LOCKED LOOP
     IF gone.version <> 'schema 10' THEN
-      DELETE FROM declaration d WHERE d.kind = ANY (gone.kinds) AND d.worker = gone.name;
+      WITH removed AS (DELETE FROM declaration d WHERE d.kind = ANY (gone.kinds) AND d.worker = gone.name RETURNING d.kind, d.names)
+      SELECT used || array_agg(r.kind), starts || array_agg(gone.started_at) INTO used, starts FROM removed r WHERE r.kind = r.names[1];
     -- A worker of version 10 makes no claims while its slots are taken.
     ELSIF EXISTS (SELECT FROM live j WHERE j.state = 2 AND j.claim_expires_at > now() AND j.kind = ANY (gone.kinds)
                     AND NOT EXISTS (SELECT FROM worker w WHERE w.name = j.claimed_by COLLATE "C" OFFSET 0)) THEN
@@ -131,6 +130,8 @@ BEGIN
     changed := changed || gone.kinds;
   END LOOP;
   PERFORM apply_declarations(changed);
+  UPDATE kind_state s SET used_at = greatest(s.used_at, (SELECT max(u.at) FROM unnest(used, starts) u (kind, at) WHERE u.kind = s.kind))
+  WHERE s.kind = ANY (used) AND num_nonnulls(s.names, s.used_at) > 0;
 EXCEPTION WHEN lock_not_available THEN
   RETURN;
 END

@@ -274,6 +274,8 @@ AS $venturi_limits_changed$
 DECLARE
   -- The kinds that this DELETE has marked. Each further mark would read all deleted rows again.
   marked CONSTANT text[] := nullif(current_setting('venturi.marked', true), '')::text[];
+  name   text;
+  names  text[];
 BEGIN
   IF TG_LEVEL = 'STATEMENT' THEN
     PERFORM set_config('venturi.marked', '', true);
@@ -283,7 +285,13 @@ BEGIN
   ELSIF TG_OP = 'DELETE' THEN
     PERFORM set_config('venturi.marked', array_append(marked, OLD.kind)::text, true);
   END IF;
-  PERFORM mark_limited(names_of(k.kind)) FROM (SELECT OLD.kind UNION SELECT NEW.kind) k (kind) WHERE k.kind IS NOT NULL;
+  FOREACH name IN ARRAY array_remove(ARRAY[OLD.kind, NEW.kind], NULL) LOOP
+    -- The mark may have waited for a deployment that adds a name, and that has not seen this row.
+    WHILE names IS DISTINCT FROM names_of(name) LOOP
+      names := names_of(name);
+      PERFORM mark_limited(names);
+    END LOOP;
+  END LOOP;
   RETURN NULL;
 END
 $venturi_limits_changed$;

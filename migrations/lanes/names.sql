@@ -1,4 +1,4 @@
--- Joins the names of a kind, and parts them again. apply_declarations calls these functions under its lock.
+-- Joins the names of a kind, and parts them again. apply_declarations does that under its lock.
 
 -- All names that declarations connect with this one, the current name first. NULL: no worker declares it.
 CREATE OR REPLACE FUNCTION {schema}.declared_names(kind text) RETURNS text[]
@@ -48,17 +48,37 @@ BEGIN
 END
 $venturi_inherit_rules$;
 
+CREATE OR REPLACE FUNCTION {schema}.name_key(kind text) RETURNS bigint
+LANGUAGE sql STABLE
+AS $venturi_name_key$
+  SELECT hashtextextended(format('venturi name %L %L', (current_schemas(false))[2], kind), 0)
+$venturi_name_key$;
+
+-- Waits until a change of the kind's names has committed, and returns them. They stay the same to the end of the transaction.
+CREATE OR REPLACE FUNCTION {schema}.hold_names(kind text) RETURNS text[]
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_hold_names$
+BEGIN
+  PERFORM pg_advisory_xact_lock_shared(name_key(kind));
+  RETURN names_of(kind);
+END
+$venturi_hold_names$;
+
 -- Stores that these are all names of one kind. A name that no longer belongs to it becomes a kind of its own.
 CREATE OR REPLACE FUNCTION {schema}.store_kind_names(all_names text[]) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_store_kind_names$
 BEGIN
+  IF names_of(all_names[1]) <> all_names THEN
+    PERFORM pg_advisory_xact_lock(name_key(n.name)) FROM unnest(all_names) a (name), unnest(names_of(a.name)) n (name);
+  END IF;
   PERFORM inherit_rules(s.names), remember_rules(s.names)
   FROM kind_state s WHERE s.kind = ANY (all_names) AND NOT s.names <@ all_names GROUP BY s.names;
   IF NOT names_of(all_names[1]) @> all_names AND EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (all_names) AND s.used_at IS NOT NULL) THEN
     PERFORM drop_undone_rules(all_names);
   END IF;
-  UPDATE kind_state s SET names = NULL
+  UPDATE kind_state s SET names = NULL, used_at = coalesce(s.used_at, '-infinity')
   WHERE s.kind = ANY (ARRAY(SELECT unnest(o.names) FROM kind_state o WHERE o.kind = ANY (all_names)))
     AND (s.kind <> ALL (all_names) OR cardinality(all_names) = 1);
   INSERT INTO kind_state (kind, names)

@@ -34,9 +34,9 @@ LANGUAGE plpgsql STABLE
 AS $venturi_last_use$
 #variable_conflict use_variable
 BEGIN
-  PERFORM FROM declaration d
-  WHERE d.kind = ANY (names) AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker AND w.expires_at > now() OFFSET 0) LIMIT 1;
-  RETURN CASE WHEN FOUND THEN 'infinity' ELSE (SELECT coalesce(max(s.used_at), '-infinity') FROM kind_state s WHERE s.kind = ANY (names)) END;
+  RETURN greatest('-infinity', (SELECT max(s.used_at) FROM kind_state s WHERE s.kind = ANY (names)), (
+    SELECT max((SELECT CASE WHEN w.expires_at > now() THEN 'infinity' ELSE w.started_at END FROM worker w WHERE w.name = d.worker))
+    FROM declaration d WHERE d.kind = ANY (names)));
 END
 $venturi_last_use$;
 

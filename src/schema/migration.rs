@@ -226,6 +226,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/limits.sql"),
     include_str!("../../migrations/lanes/names.sql"),
     include_str!("../../migrations/lanes/shared_rules.sql"),
+    include_str!("../../migrations/lanes/undo.sql"),
     include_str!("../../migrations/lanes/changes.sql"),
     include_str!("../../migrations/lanes/floods.sql"),
     include_str!("../../migrations/lanes/turns.sql"),

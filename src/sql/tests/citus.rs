@@ -8,7 +8,7 @@ use crate::schema::migration::MIGRATIONS;
 const FOR_COORDINATOR: [&str; 7] = ["check", "interest", "inventory", "listen", "notify", "reserve", "signal_inside"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 11] = [
+const WRITES: [&str; 13] = [
     "cancel_jobs(",
     "store_signal(",
     "wake_jobs(",
@@ -19,6 +19,8 @@ const WRITES: [&str; 11] = [
     "UPDATE \"",
     "DELETE FROM ",
     "enqueue_keyed(",
+    "reset_limits(",
+    "lift_cooldown(",
     "pg_try_advisory_xact_lock(",
 ];
 

@@ -8,7 +8,7 @@ WITH given AS MATERIALIZED (
 kinds AS (
   INSERT INTO {schema}.kind_state AS s (kind, cools_until)
   SELECT n.kind, max(g.until)
-  FROM given g, unnest(coalesce((SELECT k.names FROM {schema}.kind_state k WHERE k.kind = g.kind), ARRAY[g.kind])) n (kind)
+  FROM given g, unnest({schema}.hold_names(g.kind)) n (kind)
   WHERE g.lane IS NULL GROUP BY 1 ORDER BY 1
   ON CONFLICT (kind) DO UPDATE SET cools_until = greatest(s.cools_until, excluded.cools_until))
 INSERT INTO {schema}.lane AS s (kind, lane, cools_until, next_start)

@@ -1,6 +1,8 @@
 //! Limits and cooldowns, while deployments rename a kind and roll back.
 
 use super::*;
+use crate::features::cooldown::queries::{CoolDown, LiftCooldown, NewCooldown};
+use crate::sql::tests::{Question, ask, session};
 use crate::worker::tests::dice::Dice;
 
 const SET: &str = "
@@ -32,6 +34,12 @@ struct Deployments {
 impl Deployments {
     fn new() -> Self {
         Self { db: Db::new(), workers: Vec::new(), steps: Vec::new() }
+    }
+
+    fn after(history: &'static str) -> Self {
+        let mut deployments = Self::new();
+        history.split(' ').for_each(|step| deployments.step(step));
+        deployments
     }
 
     fn step(&mut self, step: &'static str) {
@@ -81,9 +89,7 @@ impl Deployments {
 
 fn assert_rules_after(histories: &[&'static str], expected: i64) {
     for history in histories {
-        let mut deployments = Deployments::new();
-        history.split(' ').for_each(|step| deployments.step(step));
-        deployments.assert_rules(&history.rsplit(' ').next().unwrap()[..1], expected);
+        Deployments::after(history).assert_rules(&history.rsplit(' ').next().unwrap()[..1], expected);
     }
 }
 
@@ -98,6 +104,7 @@ fn rules_that_were_undone_under_the_name_in_use_stay_undone() {
         "cba cb +c c -c a cba",
         "ba +b b +b cb c -c ca",
         "ba +b b ! a -a ba",
+        "ba +b b &ba . -b ba",
     ];
     assert_rules_after(&histories, 0);
 }
@@ -123,8 +130,7 @@ fn rules_stay_that_were_undone_only_under_another_name() {
 
 #[test]
 fn jobs_start_that_only_the_copies_have_held_back() {
-    let mut deployments = Deployments::new();
-    ["ba", "+b", "b", "-b"].into_iter().for_each(|step| deployments.step(step));
+    let mut deployments = Deployments::after("ba +b b -b");
     deployments
         .db
         .run("UPDATE {schema}.kind_state SET cools_until = NULL; DELETE FROM {schema}.limits WHERE lane = ''");
@@ -185,4 +191,57 @@ fn the_reset_of_many_limits_reads_few_rows_for_each() {
     db.run("COMMIT");
     assert!(rows < 100_000, "{rows} rows");
     deployments.assert_rules("b", 0);
+}
+
+/// Makes the call while a transaction changes the names. That one commits when the call has ended or waits for it.
+fn during(deployments: &mut Deployments, names: &[&'static str], call: impl Question + Send) {
+    let (db, mut other) = (&mut deployments.db, session());
+    let pid: i32 = other.query_one("SELECT pg_backend_pid()", &[]).unwrap().get(0);
+    db.run("BEGIN");
+    ask_inside(&mut db.client, &db.texts, &declaration(ME, names, Limits::none())).unwrap();
+    thread::scope(|scope| {
+        let texts = &db.texts;
+        let call = scope.spawn(move || _ = ask(&mut other, texts, &call));
+        while !call.is_finished() && db.client.query("SELECT unnest(pg_blocking_pids($1))", &[&pid]).unwrap().is_empty()
+        {
+            thread::sleep(SECOND / 200);
+        }
+        db.client.batch_execute("COMMIT").unwrap();
+    });
+}
+
+#[test]
+fn a_call_during_a_deployment_undoes_the_copies_too() {
+    for (history, names) in [("ba +b b", &["b", "a"][..]), ("ba +a .", &["b"])] {
+        for call in 0..4 {
+            let mut deployments = Deployments::after(history);
+            match call {
+                0 | 1 => during(&mut deployments, names, ResetLimits { kind: "b".into(), lane: "x".repeat(call) }),
+                _ => during(&mut deployments, names, LiftCooldown::new("b", (call == 2).then_some("y")).unwrap()),
+            }
+            names.iter().for_each(|name| deployments.assert_rules(name, 3));
+        }
+    }
+}
+
+#[test]
+fn a_call_during_a_deployment_holds_back_all_names() {
+    for is_limit in [true, false] {
+        let mut deployments = Deployments::new();
+        if is_limit {
+            during(
+                &mut deployments,
+                &["a", "b"],
+                SetLimits { kind: "b".into(), lane: String::new(), limits: Limits::none().in_all(0) },
+            );
+        } else {
+            during(
+                &mut deployments,
+                &["a", "b"],
+                CoolDown(vec![NewCooldown { kind: "b", lane: None, time: 3_600 * SECOND }]),
+            );
+        }
+        deployments.db.enqueue_one("a");
+        assert!(deployments.db.start().is_empty(), "{is_limit}");
+    }
 }
