@@ -319,7 +319,7 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"kind": 0, "count": 20, "via": "Bulk", "priorities": [2]}},
                 {"Enqueue": {"kind": 2, "count": 180, "via": "Bulk", "priorities": [0]}},
                 {"Enqueue": {"kind": 2, "count": 20, "via": "Bulk", "priorities": [2]}},
-                {"Resume": 0}, {"Resume": 2}, "Rest"]}"#,
+                {"Resume": 0}, {"Resume": 2}, {"Repeat": [8, ["Rest"]]}]}"#,
     ),
     (
         "a rollback brings back no limit that was reset, and no cooldown that was lifted",
