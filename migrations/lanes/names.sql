@@ -48,6 +48,7 @@ BEGIN
 END
 $venturi_inherit_rules$;
 
+-- The advisory lock of a name. hold_names shares it, and store_kind_names takes it alone.
 CREATE OR REPLACE FUNCTION {schema}.name_key(kind text) RETURNS bigint
 LANGUAGE sql STABLE
 AS $venturi_name_key$

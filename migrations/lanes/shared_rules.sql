@@ -70,7 +70,7 @@ BEGIN
 END
 $venturi_rule_undone$;
 
--- Before these names join, they lose the copies of undone rules. The join has all lanes checked, so the triggers do nothing.
+-- Before these names join, they lose the copies of undone rules. A sweep of all lanes follows, so the triggers do nothing.
 CREATE OR REPLACE FUNCTION {schema}.drop_undone_rules(all_names text[]) RETURNS void
 LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan

@@ -22,9 +22,15 @@ const COUNT: &str = "SELECT (SELECT count(DISTINCT lane) FROM {schema}.limits WH
     + (SELECT count(DISTINCT lane) FROM {schema}.lane WHERE kind = ANY ($2) AND cools_until IS NOT NULL)
     + (SELECT count(cools_until) FROM {schema}.kind_state WHERE kind = $1)";
 
-/// Each letter is a name. `ba` is a rolling deployment of `b`, formerly `a`.
-/// `&a` adds a worker, `.` stops all, and `!` lets them expire.
-/// `+a` sets four rules under a name, `-a` undoes them, and `~a` edits the two limits by hand.
+/// Plays steps in which each letter is a name.
+///
+/// * `ba`: a rolling deployment of `b`, formerly `a`.
+/// * `&a`: one more worker starts.
+/// * `.`: all workers stop.
+/// * `!`: all workers expire.
+/// * `+a`: two limits and two cooldowns are set.
+/// * `-a`: they are reset and lifted.
+/// * `~a`: the limits are edited by hand.
 struct Deployments {
     db: Db,
     workers: Vec<String>,
