@@ -39,6 +39,7 @@ frozen! {
     25: schema_25 = "schema_25/api.rs",
     26: schema_26 = "schema_26/api.rs",
     27: schema_27 = "schema_27/api.rs",
+    28: schema_28 = "schema_28/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

@@ -1,0 +1,2 @@
+//! Written by `scripts/freeze-release 6776aa26`. Never edit it.
+
