@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use postgres::{Client, NoTls};
 use tokio_postgres::config::Host;
-use venturi::{CancelOutcome, Cleanup, Database, ErrorKind, JobFilter, JobStatus, RequeueOutcome, Severity};
+use venturi::{CancelOutcome, Cleanup, Database, ErrorKind, JobFilter, JobStatus, Limits, RequeueOutcome, Severity};
 
 use super::front::{Front, WorkerSpec, refusals};
 use super::place::{self, Place, eventually, for_a_while, fresh_name};
@@ -184,6 +184,31 @@ pub(crate) fn over_a_pooler_everything_works_by_polling(front: &dyn Front) {
     assert!(stage.look(|book| book.runs.iter().all(|run| run.trace.as_deref() == Some("over a pooler"))));
     workers.iter().for_each(|worker| drop(worker.stop()));
     drop(queues);
+    pooler.assert_nothing_is_left_behind();
+}
+
+pub(crate) fn over_a_pooler_lanes_keep_their_order_and_limits(front: &dyn Front) {
+    let Some((pooler, stage, database)) = polling(front) else { return };
+    let (place, queue) = (&stage.place, front.connect(&database).expect("connecting"));
+    queue.set_limits("plain", None, Limits::none().ordered().in_all(3)).expect("limits");
+    queue.set_limits("plain", Some("0"), Limits::none().per_lane(0)).expect("limits");
+    let lanes = || (0..6).map(|lane| lane.to_string());
+    let work = Step::Block(Duration::from_millis(5));
+    let jobs = lanes().cycle().take(60).map(|lane| job(&lane).in_lane(&lane).run([work.clone()]));
+    let stored = queue.enqueue_many(Kind::Plain, jobs.collect()).expect("stored");
+    let spec = WorkerSpec { poll_max: Some(Duration::from_millis(200)), ..WorkerSpec::of(&[Kind::Plain]) };
+    let workers = [database.clone().pooled(true), database].map(|database| stage.work_on(&spec, database));
+    eventually("the free lanes are done", || (place.number("SELECT count(*) FROM live") == 10).then_some(()));
+    assert!(stage.look(|book| book.of("0").is_empty()));
+    assert!(queue.reset_limits("plain", Some("0")).expect("an answer"));
+    place.wait_all_finished();
+    for (nth, lane) in lanes().enumerate() {
+        let given: Vec<_> = stored.iter().skip(nth).step_by(6).map(|it| it.id.get()).collect();
+        assert_eq!(stage.look(|book| book.of(&lane).iter().map(|run| run.job).collect::<Vec<_>>()), given);
+    }
+    assert!(stage.look(|book| book.peak) <= 3);
+    workers.iter().for_each(|worker| drop(worker.stop()));
+    drop(queue);
     pooler.assert_nothing_is_left_behind();
 }
 
