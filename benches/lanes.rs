@@ -9,6 +9,7 @@
 //! | `blocked/REASON` | the wait and the buffers of a job in a free lane, and the statements of an idle worker | the first number of `BLOCKED` lanes; an empty queue |
 //! | `kinds` | the time of an exchange for each job, with limits on all kinds | the first number of `KINDS` |
 //! | `rates` | the starts under a backlog, and the most in any period | the limit |
+//! | `renames` | the time to withdraw a name and to declare it again, if each lane has a limit | the first number of `BLOCKED` lanes |
 //!
 //! Settings: `BLOCKED`, `KINDS`, `SAMPLES`, `SECONDS`, `WARM_UP`. The server is private, with `fsync = on`, unless `DATABASE_URL` names another
 //! one. The last line is JSON. Without `--bench`, which cargo adds, it is a short trial.
@@ -28,6 +29,8 @@ mod cluster;
 mod kinds;
 #[path = "lanes/rates.rs"]
 mod rates;
+#[path = "lanes/renames.rs"]
+mod renames;
 mod support;
 
 use std::process::ExitCode;
@@ -70,6 +73,9 @@ fn run() -> Result<()> {
     }
     if "rates".contains(&options.filter) {
         cases.extend(rates::measure(&server, &settings)?);
+    }
+    if "renames".contains(&options.filter) {
+        cases.extend(renames::measure(&server, &settings)?);
     }
     head.finish(&cases)
 }

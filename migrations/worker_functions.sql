@@ -1,7 +1,7 @@
 -- The functions for live workers and their declarations. `migrate` runs this file after functions.sql, under the same rules.
 --
 --   apply_declarations     derives the limits, policies and names of kinds from their declarations
---   expire_workers         removes workers that have stopped or stay silent, and confirms policies
+--   expire_workers         removes workers that have stopped or stay silent, confirms policies and continues walks
 --   older_worker_declares  a trigger, which turns a write to `limits` into a declaration
 --   older_worker_declared  a trigger, which applies these declarations
 --   older_worker_claims    the heartbeat of workers of version 10
@@ -77,8 +77,6 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_apply_declarations$
-DECLARE
-  all_names text[];
 BEGIN
   kinds := ARRAY(
     SELECT k.kind FROM (SELECT DISTINCT unnest(kinds)) k (kind)
@@ -91,18 +89,12 @@ BEGIN
     RETURN;
   END IF;
   PERFORM pg_advisory_xact_lock(hashtextextended('venturi declarations ' || (current_schemas(false))[2], 0));
-  FOR all_names IN
-    SELECT DISTINCT declared_names(k.kind)
-    FROM (SELECT unnest(kinds) UNION SELECT unnest(s.names) FROM kind_state s WHERE s.kind = ANY (kinds)) k (kind) ORDER BY 1
-  LOOP
-    CONTINUE WHEN all_names IS NULL;
-    -- While no worker has the current name, as in a restart or a rollback, its jobs and starts still count.
-    all_names := coalesce(
-      (SELECT s.names FROM kind_state s WHERE s.kind = all_names[1] AND s.names @> all_names AND declared_names(s.names[1]) IS NULL), all_names);
-    PERFORM store_kind_names(all_names);
-    PERFORM store_strictest_limits(all_names);
-    PERFORM store_policy(all_names);
-  END LOOP;
+  kinds := ARRAY(
+    SELECT DISTINCT declared[1]
+    FROM (SELECT unnest(kinds) UNION SELECT unnest(s.names) FROM kind_state s WHERE s.kind = ANY (kinds)) k (kind), declared_names(k.kind) declared
+    WHERE declared IS NOT NULL ORDER BY 1);
+  PERFORM derive_names(kinds);
+  PERFORM store_strictest_limits(names_of(k.kind)), store_policy(wanted_names(k.kind)) FROM unnest(kinds) k (kind);
 END
 $venturi_apply_declarations$;
 
@@ -139,7 +131,7 @@ $venturi_remove_workers$;
 
 -- After an outage or a jump of the clock, the rows of live workers have expired, too. So an expired row first gets a grace period.
 -- It is long enough to connect again, or to hear of the jump. A caller that comes `after_outage` starts all of them again.
--- Returns the seconds until the next grace period ends. NULL: there is none.
+-- Returns the seconds until the next grace period ends, or 0 during a walk. NULL: there is neither.
 CREATE OR REPLACE FUNCTION {schema}.expire_workers(after_outage boolean) RETURNS double precision
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -151,14 +143,16 @@ DECLARE
   expired CONSTANT text[] := ARRAY(SELECT w.name FROM worker w WHERE w.expires_at <= now() ORDER BY w.name);
 BEGIN
   PERFORM confirm_policies();
-  IF expired = '{}' THEN
-    RETURN NULL;
+  IF expired <> '{}' THEN
+    UPDATE worker u SET remove_at = now() + grace WHERE u.name = ANY (ARRAY(
+      SELECT w.name FROM worker w
+      WHERE w.name = ANY (expired) AND w.expires_at <= now() AND (w.remove_at IS NULL OR after_outage AND isfinite(w.remove_at))
+      FOR UPDATE SKIP LOCKED));
+    PERFORM remove_workers();
   END IF;
-  UPDATE worker u SET remove_at = now() + grace WHERE u.name = ANY (ARRAY(
-    SELECT w.name FROM worker w
-    WHERE w.name = ANY (expired) AND w.expires_at <= now() AND (w.remove_at IS NULL OR after_outage AND isfinite(w.remove_at))
-    FOR UPDATE SKIP LOCKED));
-  PERFORM remove_workers();
+  IF continue_walks(kinds_of_caller()) THEN
+    RETURN 0;
+  END IF;
   RETURN (SELECT min(extract(epoch FROM greatest(w.remove_at, now()) - now())) FROM worker w WHERE w.name = ANY (expired));
 END
 $venturi_expire_workers$;

@@ -20,35 +20,19 @@ BEGIN
 END
 $venturi_declared_names$;
 
--- Copies what counts for all these names to each of them: the limits of operators, and the cooldowns of lanes.
--- Nothing changes while the names belong together, so the triggers on `limits` do nothing.
-CREATE OR REPLACE FUNCTION {schema}.inherit_rules(names text[]) RETURNS void
+-- The names that should belong together. While no worker has the current name, as in a restart or a rollback, its jobs and starts still count.
+CREATE OR REPLACE FUNCTION {schema}.wanted_names(kind text) RETURNS text[]
 LANGUAGE plpgsql
-AS $venturi_inherit_rules$
+AS $venturi_wanted_names$
+DECLARE
+  declared CONSTANT text[] := declared_names(kind);
+  stored   CONSTANT text[] := names_of(kind);
 BEGIN
-  PERFORM set_config('venturi.declaring', 'inherited', true);
-  INSERT INTO limits AS l (kind, lane, per_lane, in_all, lane_starts, lane_period, lane_burst,
-                           kind_starts, kind_period, kind_burst, ordered, stops, changed_at)
-  SELECT n.kind, r.lane, r.per_lane, r.in_all, r.lane_starts, r.lane_period, r.lane_burst,
-         r.kind_starts, r.kind_period, r.kind_burst, r.ordered, r.stops, r.changed_at
-  FROM (SELECT DISTINCT ON (o.lane) o.* FROM limits o WHERE o.kind = ANY (names) AND NOT o.declared
-        ORDER BY o.lane, o.changed_at DESC, array_position(names, o.kind)) r,
-    unnest(array_remove(names, r.kind)) n (kind)
-  ON CONFLICT (kind, lane, declared) DO UPDATE
-  SET per_lane = excluded.per_lane, in_all = excluded.in_all, lane_starts = excluded.lane_starts, lane_period = excluded.lane_period,
-      lane_burst = excluded.lane_burst, kind_starts = excluded.kind_starts, kind_period = excluded.kind_period,
-      kind_burst = excluded.kind_burst, ordered = excluded.ordered, stops = excluded.stops, changed_at = excluded.changed_at
-  WHERE l.changed_at < excluded.changed_at;
-  PERFORM set_config('venturi.declaring', '', true);
-  INSERT INTO lane AS s (kind, lane, cools_until, next_start)
-  SELECT n.kind, c.lane, max(c.cools_until), max(c.cools_until) FROM lane c, unnest(array_remove(names, c.kind)) n (kind)
-  WHERE c.kind = ANY (names) AND c.cools_until > now() GROUP BY 1, 2 ORDER BY 1, 2
-  ON CONFLICT (kind, lane) DO UPDATE
-  SET cools_until = greatest(s.cools_until, excluded.cools_until), next_start = greatest(s.next_start, excluded.next_start);
+  RETURN CASE WHEN stored @> declared AND declared_names(stored[1]) IS NULL THEN stored ELSE declared END;
 END
-$venturi_inherit_rules$;
+$venturi_wanted_names$;
 
--- The advisory lock of a name. hold_names shares it, and store_kind_names takes it alone.
+-- The advisory lock of a name. hold_names shares it, and lock_names takes it alone.
 CREATE OR REPLACE FUNCTION {schema}.name_key(kind text) RETURNS bigint
 LANGUAGE sql STABLE
 AS $venturi_name_key$
@@ -66,28 +50,84 @@ BEGIN
 END
 $venturi_hold_names$;
 
--- Stores that these are all names of one kind. A name that no longer belongs to it becomes a kind of its own.
+-- Waits for all that change the limits or the cooldown of these names, and keeps them out.
+CREATE OR REPLACE FUNCTION {schema}.lock_names(all_names text[]) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_lock_names$
+BEGIN
+  PERFORM pg_advisory_xact_lock(name_key(unnest(all_names)));
+  -- A change by hand calls no hold_names, but its trigger locks these rows.
+  PERFORM FROM unnest(all_names) n (kind), LATERAL (SELECT FROM kind_state s WHERE s.kind = n.kind FOR NO KEY UPDATE) s;
+END
+$venturi_lock_names$;
+
+-- Stores that these are all names of one kind. Another name of it becomes a kind of its own, unless its copies are not complete yet.
 CREATE OR REPLACE FUNCTION {schema}.store_kind_names(all_names text[]) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_store_kind_names$
+DECLARE
+  stored  CONSTANT text[] := names_of(all_names[1]);
+  joins   CONSTANT boolean := NOT stored @> all_names;
+  touched CONSTANT text[] := ARRAY(SELECT unnest(names_of(n.kind)) FROM unnest(all_names) n (kind));
+  staying CONSTANT text[] := ARRAY(
+    SELECT s.kind FROM kind_state s WHERE s.kind = ANY (touched) AND s.kind <> ALL (all_names) AND s.next_lane IS NOT NULL ORDER BY 1);
 BEGIN
-  IF names_of(all_names[1]) <> all_names THEN
-    PERFORM pg_advisory_xact_lock(name_key(n.name)) FROM unnest(all_names) a (name), unnest(names_of(a.name)) n (name);
+  IF stored = all_names OR staying <> '{}' AND NOT joins THEN
+    RETURN;
   END IF;
-  PERFORM inherit_rules(s.names), remember_rules(s.names)
-  FROM kind_state s WHERE s.kind = ANY (all_names) AND NOT s.names <@ all_names GROUP BY s.names;
-  IF NOT names_of(all_names[1]) @> all_names AND EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (all_names) AND s.used_at IS NOT NULL) THEN
-    PERFORM drop_undone_rules(all_names);
+  all_names := all_names || staying;
+  PERFORM lock_names(touched);
+  UPDATE kind_state s SET names = NULL, is_parting = false, used_at = coalesce(s.used_at, '-infinity')
+  WHERE s.kind = ANY (touched) AND (s.kind <> ALL (all_names) OR cardinality(all_names) = 1);
+  IF joins THEN
+    PERFORM drop_undone_rules(all_names, '', '');
   END IF;
-  UPDATE kind_state s SET names = NULL, used_at = coalesce(s.used_at, '-infinity')
-  WHERE s.kind = ANY (ARRAY(SELECT unnest(o.names) FROM kind_state o WHERE o.kind = ANY (all_names)))
-    AND (s.kind <> ALL (all_names) OR cardinality(all_names) = 1);
-  INSERT INTO kind_state (kind, names)
-  SELECT n.name, all_names FROM unnest(all_names) n (name)
-  WHERE cardinality(all_names) > 1 AND NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = n.name AND s.names = all_names OFFSET 0)
-  ON CONFLICT (kind) DO UPDATE SET names = excluded.names;
+  INSERT INTO kind_state (kind, names) SELECT unnest(all_names), all_names WHERE cardinality(all_names) > 1
+  ON CONFLICT (kind) DO UPDATE SET names = excluded.names, is_parting = false;
+  IF joins THEN
+    PERFORM join_kinds(all_names, staying <> '{}');
+  END IF;
+END
+$venturi_store_kind_names$;
+
+-- These names have just joined. They get one cooldown and the same relatives, and lose the copies of undone rules.
+CREATE OR REPLACE FUNCTION {schema}.join_kinds(all_names text[], some_part boolean) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_join_kinds$
+DECLARE
+  family CONSTANT text[] := ARRAY(SELECT DISTINCT unnest(s.relatives || s.kind) FROM kind_state s WHERE s.kind = ANY (all_names) ORDER BY 1);
+BEGIN
+  UPDATE kind_state s SET relatives = family WHERE s.kind = ANY (family) AND s.relatives IS DISTINCT FROM family;
   UPDATE kind_state s SET cools_until = c.until
   FROM (SELECT max(k.cools_until) FROM kind_state k WHERE k.kind = ANY (all_names)) c (until)
   WHERE s.kind = ANY (all_names) AND c.until > coalesce(s.cools_until, now());
+  IF some_part THEN
+    UPDATE kind_state s SET is_parting = true, next_lane = '' WHERE s.kind = ANY (all_names);
+  ELSE
+    PERFORM start_walk(all_names, false);
+  END IF;
 END
-$venturi_store_kind_names$;
+$venturi_join_kinds$;
+
+-- Derives the names of kinds from their declarations.
+CREATE OR REPLACE FUNCTION {schema}.derive_names(kinds text[]) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_derive_names$
+DECLARE
+  stored record;
+BEGIN
+  FOR stored IN
+    SELECT s.names, bool_or(s.is_parting) AS is_parting, bool_or(NOT s.names <@ wanted) AS has_to_part
+    FROM unnest(kinds) k (kind), wanted_names(k.kind) wanted,
+      LATERAL (SELECT * FROM kind_state s WHERE s.kind = ANY (wanted) AND s.names IS NOT NULL OFFSET 0) s
+    GROUP BY 1 ORDER BY 1
+  LOOP
+    IF stored.has_to_part AND NOT stored.is_parting THEN
+      PERFORM start_walk(stored.names, true);
+    ELSIF stored.is_parting AND NOT stored.has_to_part THEN
+      UPDATE kind_state s SET is_parting = false WHERE s.kind = ANY (stored.names);
+    END IF;
+  END LOOP;
+  PERFORM store_kind_names(wanted_names(k.kind)) FROM unnest(kinds) k (kind);
+END
+$venturi_derive_names$;

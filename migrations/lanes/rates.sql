@@ -89,7 +89,7 @@ BEGIN
   IF paced < 1 THEN
     free_at := greatest(free_at, at + make_interval(secs => (1 - paced) * rate.period / rate.starts + 0.000001));
   END IF;
-  IF state.cools_until > at OR names[2] IS NOT NULL AND cooldown_of(names, lane, at) IS NOT NULL THEN
+  IF (state.cools_until > at OR names[2] IS NOT NULL) AND cooldown_of(names, lane, at) IS NOT NULL THEN
     room    := 0;
     free_at := greatest(free_at, cooldown_of(names, lane, at));
   ELSIF paced IS NOT NULL THEN

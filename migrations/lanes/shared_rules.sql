@@ -1,33 +1,6 @@
 -- Names that part keep copies of their limits and cooldowns. When they join again, no copy may bring back a rule that was undone.
 -- In doubt the rule stays, because a lost limit does more harm.
 
--- The limits of operators and the cooldowns under these names, in the form of `shared_rule`. All copies of a rule have the same times.
-CREATE OR REPLACE FUNCTION {schema}.rules_under(of_names text[]) RETURNS TABLE (lane text, changed_at timestamptz, cools_until timestamptz)
-LANGUAGE sql STABLE
-AS $venturi_rules_under$
-  SELECT l.lane, l.changed_at, timestamptz '-infinity' FROM limits l WHERE l.kind = ANY (of_names) AND NOT l.declared
-  UNION ALL
-  SELECT s.lane, '-infinity', s.cools_until FROM lane s WHERE s.kind = ANY (of_names) AND s.cools_until > now()
-  UNION ALL
-  SELECT '' COLLATE "C", '-infinity', s.cools_until FROM kind_state s WHERE s.kind = ANY (of_names) AND s.cools_until > now()
-$venturi_rules_under$;
-
--- Before these names part, each one learns which rules they have or had.
-CREATE OR REPLACE FUNCTION {schema}.remember_rules(names text[]) RETURNS void
-LANGUAGE plpgsql
-AS $venturi_remember_rules$
-BEGIN
-  DELETE FROM shared_rule r WHERE r.kind = ANY (names) AND r.cools_until > '-infinity' AND r.cools_until <= now();
-  INSERT INTO shared_rule AS s (kind, lane, changed_at, cools_until, is_undone)
-  SELECT unnest(names), r.lane, r.changed_at, r.cools_until, bool_or(r.is_undone) AND NOT bool_or(r.is_held) FROM (
-    SELECT o.lane, o.changed_at, o.cools_until, o.is_undone, false AS is_held FROM shared_rule o WHERE o.kind = ANY (names)
-    UNION ALL
-    SELECT *, false, true FROM rules_under(names)) r
-  GROUP BY 2, 3, 4
-  ON CONFLICT (kind, lane, changed_at, cools_until) DO UPDATE SET is_undone = excluded.is_undone WHERE s.is_undone <> excluded.is_undone;
-END
-$venturi_remember_rules$;
-
 -- When a worker last started under one of these names. It is infinity while one runs.
 CREATE OR REPLACE FUNCTION {schema}.last_use(names text[]) RETURNS timestamptz
 LANGUAGE plpgsql STABLE
@@ -40,63 +13,88 @@ BEGIN
 END
 $venturi_last_use$;
 
--- Limits were reset, or a cooldown may have been lifted. That counts for the copies, too, if no other name is in use.
+-- Limits were reset, or a cooldown was lifted. That counts for the copies, too, if no other name is in use.
+CREATE OR REPLACE FUNCTION {schema}.mark_undone(of_kind text, of_lane text, is_limit boolean) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_mark_undone$
+DECLARE
+  own    CONSTANT text[] := names_of(of_kind);
+  family CONSTANT text[] := (SELECT s.relatives FROM kind_state s WHERE s.kind = of_kind);
+  used   timestamptz;
+BEGIN
+  IF family IS NULL OR family <@ own THEN
+    RETURN;
+  END IF;
+  used := last_use(own);
+  UPDATE shared_rule r SET is_undone = true
+  WHERE r.kind = ANY (own) AND r.lane = of_lane AND (r.cools_until = '-infinity') = is_limit AND NOT r.is_undone
+    AND used >= last_use(family)
+    AND used > last_use(ARRAY(
+      SELECT unnest(names_of(o.kind)) FROM shared_rule o
+      WHERE o.kind = ANY (family) AND (o.lane, o.changed_at, o.cools_until) = (of_lane, r.changed_at, r.cools_until) AND o.kind <> ALL (own)))
+    -- After a change by hand, the kind may still have the rule.
+    AND (r.lane, r.changed_at, r.cools_until) NOT IN (SELECT * FROM rules_under(own, of_lane, of_lane));
+END
+$venturi_mark_undone$;
+
 CREATE OR REPLACE FUNCTION {schema}.rule_undone() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 SET plan_cache_mode = force_generic_plan
 AS $venturi_rule_undone$
-DECLARE
-  is_limit CONSTANT boolean := TG_NAME ^@ 'limits';
-  of_lane  text COLLATE "C";
-  own      text[] COLLATE "C";
 BEGIN
   IF current_setting('venturi.declaring', true) = 'inherited' THEN
     RETURN NULL;
-  ELSIF NOT is_limit THEN
-    IF OLD.cools_until <= greatest(NEW.cools_until, now()) THEN
-      RETURN NULL;
-    END IF;
+  ELSIF TG_NAME ^@ 'limits' THEN
+    PERFORM mark_undone(OLD.kind, OLD.lane, true);
+  ELSIF OLD.cools_until > greatest(NEW.cools_until, now()) THEN
+    PERFORM mark_undone(OLD.kind, coalesce(to_jsonb(OLD) ->> 'lane', ''), false);
   END IF;
-  own     := names_of(OLD.kind);
-  of_lane := coalesce(to_jsonb(OLD) ->> 'lane', '');
-  UPDATE shared_rule r SET is_undone = true
-  WHERE r.kind = ANY (own) AND r.lane = of_lane AND (r.cools_until = '-infinity') = is_limit AND NOT r.is_undone
-    AND last_use(own) > last_use(ARRAY(
-      SELECT unnest(names_of(o.kind)) FROM shared_rule o
-      WHERE (o.lane, o.changed_at, o.cools_until) = (of_lane, r.changed_at, r.cools_until) AND o.kind <> ALL (own)));
   RETURN NULL;
 END
 $venturi_rule_undone$;
 
--- Before these names join, they lose the copies of undone rules. A sweep of all lanes follows, so the triggers do nothing.
-CREATE OR REPLACE FUNCTION {schema}.drop_undone_rules(all_names text[]) RETURNS void
-LANGUAGE plpgsql
+-- Limits or a cooldown were stored. While names part, it copies them, because the walk may have passed their lane.
+CREATE OR REPLACE FUNCTION {schema}.rule_stored() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
 SET plan_cache_mode = force_generic_plan
-AS $venturi_drop_undone_rules$
+AS $venturi_rule_stored$
 DECLARE
-  undone record;
+  state record;
+  rule  record;
 BEGIN
-  PERFORM set_config('venturi.declaring', 'inherited', true);
-  FOR undone IN
-    -- After a change by hand, the kind may still have the rule.
-    SELECT DISTINCT u.* FROM unnest(all_names) n (kind), names_of(n.kind) own, LATERAL (
-      SELECT r.lane, r.changed_at, r.cools_until FROM shared_rule r WHERE r.kind = n.kind AND r.is_undone
-      EXCEPT
-      SELECT * FROM rules_under(own)) u
-    ORDER BY 1
-  LOOP
-    IF undone.cools_until = '-infinity' THEN
-      DELETE FROM limits l WHERE l.kind = ANY (all_names) AND l.lane = undone.lane AND NOT l.declared AND l.changed_at = undone.changed_at;
-    ELSIF undone.lane = '' THEN
-      UPDATE kind_state s SET cools_until = NULL WHERE s.kind = ANY (all_names) AND s.cools_until = undone.cools_until;
-    ELSE
-      -- With `=`, it might read all lanes whose cooldowns end at this time.
-      UPDATE lane s SET cools_until = NULL
-      WHERE s.kind = ANY (all_names) AND s.lane = undone.lane AND s.cools_until IS NOT DISTINCT FROM undone.cools_until;
-    END IF;
-  END LOOP;
-  PERFORM set_config('venturi.declaring', '', true);
+  SELECT coalesce(s.names, ARRAY[s.kind]) AS names, s.is_parting INTO state FROM kind_state s WHERE s.kind = NEW.kind AND s.relatives IS NOT NULL;
+  IF NOT FOUND THEN
+    RETURN NULL;
+  END IF;
+  SELECT * INTO rule FROM jsonb_to_record('{"lane": "", "changed_at": "-infinity", "cools_until": "-infinity"}' || to_jsonb(NEW))
+    n (lane text, changed_at timestamptz, cools_until timestamptz);
+  -- A change by hand can store an undone rule again.
+  UPDATE shared_rule r SET is_undone = false
+  WHERE r.kind = ANY (state.names) AND (r.lane, r.changed_at, r.cools_until) = (rule.lane, rule.changed_at, rule.cools_until) AND r.is_undone;
+  IF state.is_parting THEN
+    PERFORM walk_lanes(state.names, true, rule.lane, rule.lane);
+  END IF;
+  RETURN NULL;
 END
-$venturi_drop_undone_rules$;
+$venturi_rule_stored$;
+
+-- True for the copy of an undone rule that a walk has yet to drop. It does not count.
+CREATE OR REPLACE FUNCTION {schema}.is_undone_copy(kind text, lane text, changed_at timestamptz, cools_until timestamptz) RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_is_undone_copy$
+#variable_conflict use_variable
+DECLARE
+  own CONSTANT text[] := (SELECT s.names FROM kind_state s WHERE s.kind = kind AND s.next_lane <= lane);
+BEGIN
+  IF own IS NULL THEN
+    RETURN false;
+  END IF;
+  RETURN EXISTS (
+    SELECT FROM shared_rule r WHERE r.kind = ANY (own) AND (r.lane, r.changed_at, r.cools_until) = (lane, changed_at, cools_until) AND r.is_undone);
+END
+$venturi_is_undone_copy$;

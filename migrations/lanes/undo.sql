@@ -1,4 +1,5 @@
 -- Resets and lifts under all names of a kind. They are functions because they need a snapshot from after hold_names.
+-- Where they find no row, no trigger marks the copies under other names.
 
 -- Returns true if there were limits. An empty lane means the kind.
 CREATE OR REPLACE FUNCTION {schema}.reset_limits(of_kind text, of_lane text) RETURNS boolean
@@ -10,7 +11,11 @@ DECLARE
   own CONSTANT text[] := hold_names(of_kind);
 BEGIN
   DELETE FROM limits l WHERE l.kind = ANY (own) AND l.lane = of_lane AND NOT l.declared;
-  RETURN FOUND;
+  IF FOUND THEN
+    RETURN true;
+  END IF;
+  PERFORM mark_undone(of_kind, of_lane, true);
+  RETURN false;
 END
 $venturi_reset_limits$;
 
@@ -30,6 +35,10 @@ BEGIN
     UPDATE lane s SET cools_until = NULL, next_start = s.times[1] + make_interval(secs => s.memory)
     WHERE s.kind = ANY (own) AND s.lane = of_lane AND coalesce(s.cools_until, '-infinity') > now();
   END IF;
-  RETURN FOUND;
+  IF FOUND THEN
+    RETURN true;
+  END IF;
+  PERFORM mark_undone(of_kind, coalesce(of_lane, ''), false);
+  RETURN false;
 END
 $venturi_lift_cooldown$;

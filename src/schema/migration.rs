@@ -213,6 +213,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0028_remember_shared_rules.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 29,
+        name: "rename_in_steps",
+        sql: include_str!("../../migrations/0029_rename_in_steps.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
@@ -225,6 +231,8 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/cooldowns.sql"),
     include_str!("../../migrations/lanes/limits.sql"),
     include_str!("../../migrations/lanes/names.sql"),
+    include_str!("../../migrations/lanes/copies.sql"),
+    include_str!("../../migrations/lanes/walks.sql"),
     include_str!("../../migrations/lanes/shared_rules.sql"),
     include_str!("../../migrations/lanes/undo.sql"),
     include_str!("../../migrations/lanes/changes.sql"),

@@ -13,7 +13,7 @@ const TIMES: [(&str, &[&str]); 12] = [
     ("journal", &["at", "claimed_at"]),
     ("wake", &["at"]),
     ("once", &["expires_at"]),
-    ("kind_state", &["paused_at", "cools_until", "used_at"]),
+    ("kind_state", &["paused_at", "cools_until", "used_at", "walked_at"]),
     ("lane", &["next_start", "released_at", "cools_until", "times"]),
     ("shared_rule", &["cools_until"]),
     ("worker", &["started_at", "seen_at", "expires_at", "remove_at"]),

@@ -146,6 +146,7 @@ impl Crew {
             after = listed(stage)?;
             Ok((0..).zip(&workers).all(|(number, (gone, kinds))| *gone || after.contains(&(number, kinds.len()))))
         })?;
+        until("the names have parted", || stage.views.part_names())?;
         (0..KINDS.len()).try_for_each(|kind| {
             let of_kind = after.iter().map(|(number, _)| *number).filter(|number| workers[*number].1.contains(&kind));
             let (gone, running): (Vec<_>, Vec<_>) = of_kind.partition(|number| workers[*number].0);

@@ -123,6 +123,7 @@ impl Play<'_> {
             Action::Schedule(ref call) => operator::schedule(stage, crew, call)?,
             Action::Deploy(kind, caps) => crew.deploy(stage, kind, caps)?,
             Action::Rename(names) => crew.rename(stage, names)?,
+            Action::ManyLimits(kind, lanes) => stage.views.add_limits(kind, lanes)?,
             Action::Join(ref spec) => crew.add(stage, spec)?,
             Action::Retire => crew.retire(stage)?,
             Action::Restart(nth) => crew.replace(stage, nth, Worker::stop)?,

@@ -232,6 +232,18 @@ impl Views {
         Ok(rows.iter().map(|row| (row.get::<_, Option<String>>(0).unwrap_or_default(), row.get(1))).collect())
     }
 
+    /// Their lanes sort before those of all jobs.
+    pub(super) fn add_limits(&self, kind: Kind, lanes: i32) -> Outcomes {
+        let sql = "INSERT INTO venturi.limits (kind, lane, per_lane) SELECT $1, '!' || generate_series(1, $2), 1 ON CONFLICT DO NOTHING";
+        self.query(sql, &[&kind.to_string(), &lanes]).map(drop)
+    }
+
+    /// Does what the next heartbeat would do for names that part. Returns true if there are none.
+    pub(super) fn part_names(&self) -> Outcomes<bool> {
+        let sql = "SELECT FROM venturi.kind_state WHERE is_parting AND venturi.continue_walks(ARRAY[kind])";
+        Ok(self.query(sql, &[])?.is_empty())
+    }
+
     fn query(&self, sql: &str, params: &[&(dyn ToSql + Sync)]) -> Outcomes<Vec<Row>> {
         Ok(block_on(self.client.query(sql, params))?)
     }

@@ -134,6 +134,8 @@ pub(super) enum Action {
     Deploy(Kind, Caps),
     /// The same for code with these names.
     Rename(Names),
+    /// Gives limits to this many unused lanes, so that a rename takes several steps.
+    ManyLimits(Kind, i32),
     /// Stops the workers with old code.
     Retire,
     Join(WorkerSpec),

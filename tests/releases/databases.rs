@@ -353,24 +353,42 @@ fn new_workers_write_steps_and_pauses_in_the_words_of_the_release() {
 
 #[test]
 fn a_name_that_schema_27_has_withdrawn_brings_back_nothing_that_was_undone() {
-    let mut frozen = Frozen::of(27);
-    let store = |names| format!("SET search_path = frozen_schema; SELECT store_kind_names('{{{names}}}')");
-    frozen.run(&store("new,old"));
-    frozen.run(
-        "INSERT INTO limits (kind, lane, per_lane) VALUES ('new', 'undone', 0), ('new', 'limited', 0);
-         INSERT INTO lane (kind, lane, cools_until) VALUES ('new', 'undone', 'infinity'), ('new', 'cool', 'infinity');
-         UPDATE kind_state SET cools_until = 'infinity' WHERE kind IN ('new', 'old')",
-    );
-    frozen.run(&store("new"));
-    frozen.run(
-        "DELETE FROM limits WHERE kind = 'new' AND lane = 'undone';
-         DELETE FROM lane WHERE kind = 'new' AND lane = 'undone';
-         UPDATE kind_state SET cools_until = NULL WHERE kind = 'new'",
-    );
-    frozen.migrate();
-    frozen.run_as("worker", &store("old,new"));
-    let left = frozen.rows("SELECT lane FROM rules_under('{old}')");
-    assert_eq!(Vec::from_iter(left), ["(cool)", "(limited)"]);
+    let rollback = "INSERT INTO worker (name, version, kinds, expires_at) VALUES ('w', '1', '{old}', 'infinity')";
+    let kept = ["(cool)", "(limited)"];
+    for (renames, then, expected) in [
+        (&["new,old", "new"][..], "", &kept[..]),
+        (
+            &["mid,old", "mid", "new,mid"],
+            "UPDATE kind_state SET parted_at = now() - interval '1 s' WHERE kind = 'old'",
+            &kept,
+        ),
+        (&["new,old", "new"], rollback, &["(\"\")", "(cool)", "(limited)", "(undone)"]),
+    ] {
+        let mut frozen = Frozen::of(27);
+        let store =
+            |names| format!("SET search_path = pg_catalog, frozen_schema; SELECT store_kind_names('{{{names}}}')");
+        frozen.run(
+            "SET search_path = frozen_schema;
+             INSERT INTO limits (kind, lane, per_lane, changed_at) VALUES ('old', 'undone', 0, 'epoch'), ('old', 'limited', 0, 'epoch');
+             INSERT INTO lane (kind, lane, cools_until) VALUES ('old', 'undone', 'infinity'), ('old', 'cool', 'infinity');
+             UPDATE kind_state SET cools_until = 'infinity' WHERE kind = 'old'",
+        );
+        renames.iter().for_each(|names| frozen.run(&store(*names)));
+        frozen.run(then);
+        frozen.run(
+            "DELETE FROM limits WHERE kind <> 'old' AND lane = 'undone';
+             DELETE FROM lane WHERE kind <> 'old' AND lane = 'undone';
+             UPDATE kind_state SET cools_until = NULL WHERE kind <> 'old'",
+        );
+        frozen.run(&store("new"));
+        frozen.migrate();
+        frozen.run_as("worker", &store("old,new"));
+        let left = frozen.rows(
+            "SELECT lane FROM limits WHERE kind = 'old' UNION SELECT lane FROM lane WHERE kind = 'old' AND cools_until > now()
+             UNION SELECT '' FROM kind_state WHERE kind = 'old' AND cools_until > now()",
+        );
+        assert_eq!(Vec::from_iter(left), expected, "{renames:?}");
+    }
 }
 
 #[test]

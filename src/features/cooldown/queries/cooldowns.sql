@@ -6,6 +6,9 @@ SELECT c.kind, c.lane, least(c.cools_until, now() + interval '100 years') AS unt
 FROM (
   SELECT s.kind, NULL AS lane, s.cools_until FROM {schema}.kind_state s WHERE s.cools_until > now()
   UNION ALL
-  SELECT s.kind, s.lane, s.cools_until FROM {schema}.lane s WHERE s.cools_until > now()) c
+  SELECT s.kind, s.lane, s.cools_until FROM {schema}.lane s
+  WHERE s.cools_until > now() AND (
+    s.kind <> ALL (ARRAY(SELECT k.kind FROM {schema}.kind_state k WHERE k.next_lane IS NOT NULL))
+    OR NOT {schema}.is_undone_copy(s.kind, s.lane, '-infinity', s.cools_until))) c
 ORDER BY c.cools_until DESC, c.kind, c.lane
 LIMIT 1000

@@ -18,7 +18,7 @@ use crate::worker::prelude::*;
 /// A heartbeat that is this late has met an outage.
 const LATE: Duration = Duration::from_secs(5);
 
-/// The least time until the next heartbeat, if a lock keeps an expired worker from being removed.
+/// The least time until the next heartbeat, if the last one has left work: a locked worker, or a large rename.
 const SHORTEST_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(crate) struct Presence {

@@ -74,7 +74,7 @@ pub(crate) struct HeartbeatReply {
     pub(crate) at: SystemTime,
     /// How many kinds of the worker are declared.
     pub(crate) kinds: u64,
-    /// The time until a heartbeat can remove an expired worker.
+    /// The time until a heartbeat can remove an expired worker, or continue a rename.
     pub(crate) again_in: Option<Duration>,
 }
 

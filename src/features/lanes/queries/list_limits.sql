@@ -5,6 +5,7 @@ SELECT DISTINCT ON (n.kind, l.lane) n.kind, l.lane, l.per_lane, l.in_all, l.lane
   ARRAY(SELECT unnest(l.lane_windows[:][1:1])::int) AS other_lane_starts, ARRAY(SELECT unnest(l.lane_windows[:][2:2])) AS other_lane_periods,
   ARRAY(SELECT unnest(l.kind_windows[:][1:1])::int) AS other_kind_starts, ARRAY(SELECT unnest(l.kind_windows[:][2:2])) AS other_kind_periods
 FROM {schema}.limits l
-CROSS JOIN LATERAL (SELECT coalesce((SELECT s.names FROM {schema}.kind_state s WHERE s.kind = l.kind), ARRAY[l.kind]) OFFSET 0) k (names)
-CROSS JOIN LATERAL unnest(k.names) n (kind)
+LEFT JOIN LATERAL (SELECT s.names, s.next_lane FROM {schema}.kind_state s WHERE s.kind = l.kind OFFSET 0) k ON true
+CROSS JOIN LATERAL unnest(coalesce(k.names, ARRAY[l.kind])) n (kind)
+WHERE k.next_lane IS NULL OR NOT {schema}.is_undone_copy(l.kind, l.lane, l.changed_at, '-infinity')
 ORDER BY n.kind, l.lane, l.declared, CASE WHEN NOT l.declared THEN l.changed_at END DESC, array_position(k.names, l.kind)

@@ -1,5 +1,7 @@
 //! Limits and cooldowns, while deployments rename a kind and roll back.
 
+mod walks;
+
 use super::*;
 use crate::features::cooldown::queries::{CoolDown, LiftCooldown, NewCooldown};
 use crate::sql::tests::{Question, ask, session};
@@ -30,6 +32,7 @@ const COUNT: &str = "SELECT (SELECT count(DISTINCT lane) FROM {schema}.limits WH
 /// * `!`: all workers expire.
 /// * `+a`: two limits and two cooldowns are set.
 /// * `-a`: they are reset and lifted.
+/// * `/a`: the same through the calls, instead of by hand.
 /// * `~a`: the limits are edited by hand.
 struct Deployments {
     db: Db,
@@ -53,6 +56,12 @@ impl Deployments {
         match step.split_at(1) {
             ("+", name) => self.change(SET, name),
             ("-", name) => self.change(UNDO, name),
+            ("/", name) => {
+                for (limited, cooling) in [("", None), ("x", Some("y"))] {
+                    self.db.ask(ResetLimits { kind: name.into(), lane: limited.into() });
+                    self.db.ask(LiftCooldown::new(name, cooling).unwrap());
+                }
+            }
             ("~", name) => self.change(EDIT, name),
             ("&", names) => self.start(names),
             ("!", _) => self.db.run("UPDATE {schema}.worker SET expires_at = now()"),
@@ -111,6 +120,8 @@ fn rules_that_were_undone_under_the_name_in_use_stay_undone() {
         "ba +b b +b cb c -c ca",
         "ba +b b ! a -a ba",
         "ba +b b &ba . -b ba",
+        "ba +b b &a -b b /b ba",
+        "ba b +b cb c &a -c cb",
     ];
     assert_rules_after(&histories, 0);
 }
@@ -130,6 +141,9 @@ fn rules_stay_that_were_undone_only_under_another_name() {
         "ba +b b +a -a ba",
         "ba +b b -b +a ba",
         "ba b +b cb c a ca",
+        "ba b +b cb c a -c cba",
+        "ba b +b cb c a . -c cba",
+        "ba +b b -a /a ba",
     ];
     assert_rules_after(&histories, 4);
 }
@@ -182,8 +196,7 @@ fn no_deployment_that_keeps_a_name_changes_the_rules() {
 fn the_reset_of_many_limits_reads_few_rows_for_each() {
     let mut deployments = Deployments::new();
     deployments.step("ba");
-    deployments
-        .change("INSERT INTO {schema}.limits (kind, lane, per_lane) SELECT $1, generate_series(1, 1000), 1", "b");
+    deployments.change("INSERT INTO {schema}.limits (kind, lane, per_lane) SELECT $1, generate_series(1, 999), 1", "b");
     deployments.step("b");
     let db = &mut deployments.db;
     let read = "SELECT sum(pg_stat_get_xact_tuples_returned(oid))::bigint FROM pg_class

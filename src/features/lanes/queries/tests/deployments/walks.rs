@@ -1,0 +1,138 @@
+//! Renames of kinds that have too many rules for one statement.
+
+use super::*;
+use crate::features::cooldown::queries::ListCooldowns;
+use crate::sql::tests::heartbeat;
+
+/// Prefixes for the many lanes. They decide if the first step of a walk reaches the lanes `x` and `y`.
+const BEFORE: &str = "a";
+const BEHIND: &str = "z";
+
+impl Deployments {
+    /// Only `a` has run. It has a limit or a cooldown in each of 2,200 lanes.
+    fn large(prefix: &str) -> Self {
+        let mut it = Self::after("a");
+        it.db.run(&format!(
+            "INSERT INTO {{schema}}.limits (kind, lane, per_lane) SELECT 'a', '{prefix}' || generate_series(1, 2200, 2), 1;
+             INSERT INTO {{schema}}.lane (kind, lane, cools_until)
+             SELECT 'a', '{prefix}' || generate_series(2, 2200, 2), now() + interval '30 min'"
+        ));
+        it
+    }
+
+    /// Walks rest until the step `=`, which ends them.
+    fn play(&mut self, history: &'static str) {
+        for step in history.split(' ') {
+            self.db.run("UPDATE {schema}.kind_state SET walked_at = now()");
+            if step == "=" {
+                self.steps.push(step);
+                assert!((0..50).any(|_| !self.walks_on()));
+            } else {
+                self.step(step);
+            }
+        }
+    }
+
+    fn walks_on(&mut self) -> bool {
+        self.db.run("UPDATE {schema}.kind_state SET walked_at = NULL WHERE walked_at IS NOT NULL");
+        self.db.ask(heartbeat(&self.workers[0])).again_in.is_some()
+    }
+
+    fn names(&mut self, name: &str) -> String {
+        self.under(name, "$2").replace(|it: char| !it.is_alphabetic(), "")
+    }
+
+    /// Counts the four rules of the step `+`, as an operator sees them.
+    fn assert_listed(&mut self, name: &str, expected: usize) {
+        let names = self.names(name);
+        let limits = self.db.ask(ListLimits).into_iter().map(|it| (it.kind, it.lane, true));
+        let cooldowns = self.db.ask(ListCooldowns).into_iter().map(|it| (it.kind, it.lane, false));
+        let rules: std::collections::BTreeSet<_> = (limits.chain(cooldowns))
+            .filter(|(kind, lane, _)| names.contains(kind) && lane.as_ref().is_none_or(|it| it.len() == 1))
+            .map(|(_, lane, is_limit)| (lane, is_limit))
+            .collect();
+        assert_eq!(rules.len(), expected, "{}", self.steps.join(" "));
+    }
+}
+
+#[test]
+fn names_part_only_when_heartbeats_have_copied_all_rules() {
+    for prefix in [BEFORE, BEHIND] {
+        let mut it = Deployments::large(prefix);
+        it.play("ba b +a");
+        assert_eq!(it.names("b"), "ba");
+        it.play("=");
+        assert_eq!(it.names("b"), "b");
+        it.assert_rules("a", 2_204);
+        it.assert_rules("b", 2_204);
+        it.play("/b ba =");
+        it.assert_rules("b", 2_200);
+    }
+}
+
+#[test]
+fn a_name_joins_at_once_while_another_parts() {
+    let mut it = Deployments::large(BEFORE);
+    it.play("ba . cb");
+    assert_eq!(it.names("c"), "cba");
+    it.play("&a cba =");
+    assert_eq!(it.names("c"), "cba");
+    it.play("cb =");
+    assert_eq!((it.names("c"), it.names("a")), ("cb".into(), "a".into()));
+    it.assert_rules("c", 2_200);
+}
+
+#[test]
+fn a_copy_that_has_yet_to_be_dropped_holds_no_job_back() {
+    let mut it = Deployments::large(BEFORE);
+    it.play("+a ba b = /b ba");
+    it.assert_rules("a", 2_202);
+    it.assert_listed("a", 0);
+    it.db.enqueue(vec![in_lane("x"), in_lane("y")]);
+    assert_eq!((0..30).flat_map(|_| it.db.start()).count(), 2);
+
+    it.db.ask(CoolDown(vec![NewCooldown { kind: "a", lane: Some("y".into()), time: 600 * SECOND }]));
+    it.play("=");
+    assert!(
+        it.db.value::<bool>("SELECT max(cools_until) < now() + interval '11 min' FROM {schema}.lane WHERE lane = 'y'")
+    );
+}
+
+#[test]
+fn a_walk_that_meets_a_lock_fails_no_heartbeat_and_no_declaration() {
+    let (mut it, mut other) = (Deployments::large(BEFORE), session());
+    it.play("ba b");
+    it.db.run("UPDATE {schema}.kind_state SET walked_at = NULL");
+    let schema: String = it.db.value("SELECT E'{schema_in_text}'");
+    other
+        .batch_execute(&format!("BEGIN; INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ('a', '0', 1)"))
+        .unwrap();
+    assert!(it.walks_on());
+    it.step("&b");
+    assert_eq!(it.names("b"), "ba");
+    other.batch_execute("COMMIT").unwrap();
+    it.play("=");
+    it.assert_rules("b", 2_201);
+}
+
+#[test]
+fn no_deployment_during_a_walk_changes_the_rules() {
+    let steps = ["a", "b", "c", "ba", "ab", "cb", "ca", "cba", "+a", "+b", "+c", "/a", "/b", "/c", "=", "="];
+    for (seed, prefix) in (0..).zip([BEFORE, BEHIND]) {
+        let (mut dice, mut it, mut names, mut rules) = (Dice::new(seed), Deployments::large(prefix), "a", 0);
+        for _ in 0..70 {
+            let step = dice.pick(&steps);
+            match &step[..1] {
+                "=" => {}
+                _ if !step.contains(|name| names.contains(name)) => continue,
+                "+" => rules = 4,
+                "/" => rules = 0,
+                _ => names = step,
+            }
+            it.play(step);
+            it.assert_listed(&names[..1], rules);
+        }
+        it.play("= +a +b +c");
+        it.assert_rules(&names[..1], 2_204);
+    }
+}
