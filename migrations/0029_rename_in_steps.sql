@@ -18,36 +18,36 @@ CREATE TRIGGER rules_stored AFTER UPDATE OF cools_until ON {schema}.kind_state F
   WHEN (NEW.cools_until IS NOT NULL) EXECUTE FUNCTION {schema}.rule_stored();
 
 -- Migration 28 has passed the rules of a withdrawn name on only through one rename. A rule is undone if the newest name lacks it.
+INSERT INTO {schema}.shared_rule (kind, lane, changed_at, cools_until, is_undone)
 WITH RECURSIVE heir (origin, kind, since) AS (
   SELECT s.kind, unnest(s.parted_from), s.parted_at FROM {schema}.kind_state s
   UNION
   SELECT h.origin, unnest(s.parted_from), s.parted_at FROM heir h JOIN {schema}.kind_state s ON s.kind = h.kind AND s.parted_at > h.since),
-held AS NOT MATERIALIZED (
-  SELECT l.kind, l.lane, l.changed_at, timestamptz '-infinity' AS cools_until, true AS is_shared FROM {schema}.limits l WHERE NOT l.declared
+held AS (
+  SELECT l.kind, l.lane, l.changed_at, timestamptz '-infinity' AS cools_until FROM {schema}.limits l WHERE NOT l.declared
   UNION ALL
-  SELECT c.kind, c.lane, '-infinity', c.cools_until, c.cools_until = c.shared_cooldown FROM {schema}.lane c WHERE c.cools_until > now()
+  SELECT c.kind, c.lane, '-infinity', c.cools_until FROM {schema}.lane c WHERE c.cools_until = c.shared_cooldown
   UNION ALL
-  SELECT k.kind, '', '-infinity', k.cools_until, k.cools_until = k.shared_cooldown FROM {schema}.kind_state k WHERE k.cools_until > now()),
-added AS (
-  INSERT INTO {schema}.shared_rule (kind, lane, changed_at, cools_until, is_undone)
-  SELECT DISTINCT h.kind, r.lane, r.changed_at, r.cools_until, s.parted_at IS NULL AND s.used_at IS NOT DISTINCT FROM '-infinity' AND NOT EXISTS (
-    SELECT FROM held n
-    WHERE n.kind = h.kind AND n.lane = r.lane AND (n.cools_until = '-infinity') = (r.cools_until = '-infinity') AND n.cools_until >= r.cools_until)
-  FROM heir h JOIN {schema}.kind_state s ON s.kind = h.kind JOIN {schema}.kind_state o ON o.kind = h.origin AND o.parted_at < h.since
-  JOIN held r ON r.kind = o.kind AND r.changed_at <= o.parted_at AND r.is_shared
-  ON CONFLICT DO NOTHING)
-SELECT;
+  SELECT k.kind, '', '-infinity', k.cools_until FROM {schema}.kind_state k WHERE k.cools_until = k.shared_cooldown)
+SELECT DISTINCT h.kind, r.lane, r.changed_at, r.cools_until, s.parted_at IS NULL AND s.used_at IS NOT DISTINCT FROM '-infinity' AND CASE
+  WHEN r.cools_until = '-infinity' THEN NOT EXISTS (SELECT FROM {schema}.limits l WHERE l.kind = h.kind AND l.lane = r.lane AND NOT l.declared)
+  WHEN r.lane = '' THEN coalesce(s.cools_until, '-infinity') < r.cools_until
+  ELSE NOT EXISTS (SELECT FROM {schema}.lane c WHERE c.kind = h.kind AND c.lane = r.lane AND coalesce(c.cools_until, '-infinity') >= r.cools_until) END
+FROM heir h JOIN {schema}.kind_state s ON s.kind = h.kind JOIN {schema}.kind_state o ON o.kind = h.origin AND o.parted_at < h.since
+JOIN held r ON r.kind = o.kind AND r.changed_at <= o.parted_at
+ON CONFLICT DO NOTHING;
 
-WITH RECURSIVE together (names) AS (
-  SELECT s.names || s.parted_from FROM {schema}.kind_state s
-  UNION
-  SELECT array_agg(r.kind) FROM {schema}.shared_rule r GROUP BY r.lane, r.changed_at, r.cools_until),
-related (kind, other) AS (
-  SELECT n.kind, n.kind FROM together t, unnest(t.names) n (kind)
-  UNION
-  SELECT r.kind, unnest(t.names) FROM related r JOIN together t ON r.other = ANY (t.names))
-UPDATE {schema}.kind_state s SET relatives = r.names
-FROM (SELECT r.kind, array_agg(r.other ORDER BY r.other) FROM related r GROUP BY 1) r (kind, names) WHERE s.kind = r.kind;
+UPDATE {schema}.kind_state s SET relatives = r.names FROM (
+  WITH RECURSIVE together (names) AS (
+    SELECT s.names || s.parted_from FROM {schema}.kind_state s
+    UNION
+    SELECT array_agg(r.kind) FROM {schema}.shared_rule r GROUP BY r.lane, r.changed_at, r.cools_until),
+  related (kind, other) AS (
+    SELECT n.kind, n.kind FROM together t, unnest(t.names) n (kind)
+    UNION
+    SELECT r.kind, unnest(t.names) FROM related r JOIN together t ON r.other = ANY (t.names))
+  SELECT r.kind, array_agg(r.other ORDER BY r.other) FROM related r GROUP BY 1) r (kind, names)
+WHERE s.kind = r.kind;
 
 -- Schema 27 did not ask which name is in use. If only another one has workers, the rule is in doubt, and stays.
 UPDATE {schema}.shared_rule r SET is_undone = false FROM {schema}.kind_state s

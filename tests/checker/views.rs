@@ -233,9 +233,9 @@ impl Views {
     }
 
     /// Their lanes sort before those of all jobs.
-    pub(super) fn add_limits(&self, kind: Kind, lanes: i32) -> Outcomes {
+    pub(super) fn add_limits(&self, kind: Kind, lanes: usize) -> Outcomes {
         let sql = "INSERT INTO venturi.limits (kind, lane, per_lane) SELECT $1, '!' || generate_series(1, $2), 1 ON CONFLICT DO NOTHING";
-        self.query(sql, &[&kind.to_string(), &lanes]).map(drop)
+        self.query(sql, &[&kind.to_string(), &i32::try_from(lanes)?]).map(drop)
     }
 
     /// Does what the next heartbeat would do for names that part. Returns true if there are none.

@@ -135,7 +135,7 @@ pub(super) enum Action {
     /// The same for code with these names.
     Rename(Names),
     /// Gives limits to this many unused lanes, so that a rename takes several steps.
-    ManyLimits(Kind, i32),
+    ManyLimits(Kind, usize),
     /// Stops the workers with old code.
     Retire,
     Join(WorkerSpec),

@@ -29,14 +29,22 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     let news = (tasks + history.actions.len() + history.calls.len()) * history.workers.len();
     // Claims step over cancelled jobs, and retention deletes them.
     let passed = history.tasks.len() / 4;
-    let units = work(history, since) + (news + passed + START * history.workers.len()) as f64 + looks(history, since);
+    let checks = checks_for_limits(history);
+    let units = work(history, since)
+        + (news + passed + checks / LANES_OF_A_CLAIM + START * history.workers.len()) as f64
+        + looks(history, since);
     // Claims must step over the index entries that a snapshot keeps.
     let buffers = if history.has(|it| matches!(it, Action::HoldSnapshot | Action::Litter(_))) {
         f64::INFINITY
     } else {
         EACH.buffers
     };
-    let reads = units + lanes_without_runs(history) / 2.0 + checks_for_other_kinds(history, since);
+    // A rename reads fewer rows for a limit than its checks do.
+    let renames = history.actions.iter().filter(|(_, it)| matches!(it, Action::Rename(_))).count();
+    let reads = units
+        + (checks * (3 + renames) / 12) as f64
+        + lanes_without_runs(history) / 2.0
+        + checks_for_other_kinds(history, since);
     let counts = [
         (Check::Statements, cost.statements, EACH.statements * units),
         (Check::Rows, cost.rows, EACH.rows * reads),
@@ -84,6 +92,11 @@ fn lanes_without_runs(history: &History) -> f64 {
     lanes.collect::<BTreeSet<_>>().len() as f64
 }
 
+/// A new limit lets claims check its lane for three priorities and two names.
+fn checks_for_limits(history: &History) -> usize {
+    history.actions.iter().map(|(_, it)| if let Action::ManyLimits(_, lanes) = it { 6 * lanes } else { 0 }).sum()
+}
+
 /// The claims that check changed lanes. No job waits for these if the lanes are blocked, so they may go on when the workers owe nothing.
 /// A measurement that follows another one gets no such budget.
 fn lane_checks(history: &History) -> f64 {
@@ -93,7 +106,8 @@ fn lane_checks(history: &History) -> f64 {
     let batches = history.tasks.iter().filter(|task| task.nth == 0).map(|task| &*task.batch);
     let stops = history.runs.values().filter_map(Run::stopped_at);
     let children = stops.filter_map(Op::children);
-    (batches.chain(children).map(|batch| batch.count.min(batch.lanes)).sum::<usize>() / LANES_OF_A_CLAIM) as f64
+    let lanes: usize = batches.chain(children).map(|batch| batch.count.min(batch.lanes)).sum();
+    ((lanes + checks_for_limits(history)) / LANES_OF_A_CLAIM) as f64
 }
 
 /// Polls, and once a second the other duties of each worker.
