@@ -2,13 +2,22 @@
 
 ALTER TABLE {schema}.kind_state
   ADD COLUMN relatives text[] COLLATE "C", ADD COLUMN is_parting boolean NOT NULL DEFAULT false,
-  ADD COLUMN next_lane text COLLATE "C", ADD COLUMN walked_at timestamptz;
+  ADD COLUMN next_names text[] COLLATE "C", ADD COLUMN next_lane text COLLATE "C", ADD COLUMN walked_at timestamptz;
 COMMENT ON COLUMN {schema}.kind_state.relatives IS 'All names that renames have ever connected with this one';
 COMMENT ON COLUMN {schema}.kind_state.is_parting IS 'A name is withdrawn. It stays until the walk has copied the limits and cooldowns';
+COMMENT ON COLUMN {schema}.kind_state.next_names IS 'The names of its kind after that walk';
 COMMENT ON COLUMN {schema}.kind_state.next_lane IS 'Where the walk through the limits and cooldowns continues. NULL: there is none';
 COMMENT ON COLUMN {schema}.kind_state.walked_at IS 'When the last step of a walk has ended';
 
--- lanes/shared_rules.sql replaces it. Triggers fire by name, and rules_changed has to come first.
+ALTER TABLE {schema}.shared_rule ADD COLUMN is_late boolean NOT NULL DEFAULT false;
+COMMENT ON COLUMN {schema}.shared_rule.is_late IS 'It was stored during a walk, which has to return to its lane';
+
+-- lanes/shared_rules.sql replaces both functions.
+CREATE FUNCTION {schema}.replace_undone_cooldown() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+CREATE TRIGGER cooldown_begins BEFORE INSERT ON {schema}.lane FOR EACH ROW
+  WHEN (NEW.cools_until IS NOT NULL AND current_setting('venturi.declaring', true) IS DISTINCT FROM 'inherited')
+  EXECUTE FUNCTION {schema}.replace_undone_cooldown();
+-- Triggers fire by name. limits_changed has to come first, because it waits for a step.
 CREATE FUNCTION {schema}.rule_stored() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
 CREATE TRIGGER rules_stored AFTER INSERT OR UPDATE ON {schema}.limits FOR EACH ROW
   WHEN (NOT NEW.declared AND current_setting('venturi.declaring', true) IS DISTINCT FROM 'inherited') EXECUTE FUNCTION {schema}.rule_stored();
@@ -64,6 +73,8 @@ WHERE s.kind = r.kind AND r.is_undone AND (
   OR EXISTS (SELECT FROM {schema}.lane c WHERE c.kind = ANY (s.names || s.kind) AND c.lane = r.lane AND c.cools_until IS NOT DISTINCT FROM r.cools_until));
 
 DROP INDEX {schema}.shared_rule_copies;
+CREATE INDEX shared_rule_undone ON {schema}.shared_rule (kind, lane) WHERE is_undone;
+CREATE INDEX shared_rule_late ON {schema}.shared_rule (kind, lane) WHERE is_late;
 DROP FUNCTION IF EXISTS {schema}.inherit_rules(text[]);
 DROP FUNCTION IF EXISTS {schema}.inherit_rules_on_node(text[]);
 DROP FUNCTION IF EXISTS {schema}.remember_rules(text[]);

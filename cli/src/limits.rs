@@ -17,11 +17,10 @@ pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answ
             answer(as_json, || Value::from_iter(all.iter().map(to_json)), || list(&all))
         }
         Limits::Set(new) => {
-            let before = queue.limits()?;
+            let before = queue.limits_for(&new.kind, new.lane.as_deref())?;
             let limits = changed(new, &before);
             queue.set_limits(&new.kind, new.lane.as_deref(), limits.clone())?;
-            let declared = before.iter().filter(|it| it.kind == new.kind);
-            for rate in declared.flat_map(|it| other_rates(it, new.lane.is_none())) {
+            for rate in before.iter().flat_map(|it| other_rates(it, new.lane.is_none())) {
                 remark(&format!("note: some workers declare {rate}, which no longer counts here"));
             }
             if is_unknown(queue, &new.kind) {
@@ -40,7 +39,7 @@ pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answ
 
 /// The limits with the given changes.
 fn changed(new: &NewLimits, all: &[LimitsInfo]) -> venturi::Limits {
-    let find = |lane: Option<&str>| all.iter().find(|it| it.kind == new.kind && it.lane.as_deref() == lane);
+    let find = |lane: Option<&str>| all.iter().find(|it| it.lane.as_deref() == lane);
     let of_kind = || find(None).map(|it| it.limits.clone()).unwrap_or_default();
     let mut limits = match new.lane.as_deref() {
         _ if new.replace => venturi::Limits::none(),

@@ -24,9 +24,10 @@ $venturi_declared_names$;
 CREATE OR REPLACE FUNCTION {schema}.wanted_names(kind text) RETURNS text[]
 LANGUAGE plpgsql
 AS $venturi_wanted_names$
+#variable_conflict use_variable
 DECLARE
   declared CONSTANT text[] := declared_names(kind);
-  stored   CONSTANT text[] := names_of(kind);
+  stored   CONSTANT text[] := (SELECT coalesce(s.next_names, s.names) FROM kind_state s WHERE s.kind = kind);
 BEGIN
   RETURN CASE WHEN stored @> declared AND declared_names(stored[1]) IS NULL THEN stored ELSE declared END;
 END
@@ -71,21 +72,25 @@ DECLARE
   touched CONSTANT text[] := ARRAY(SELECT unnest(names_of(n.kind)) FROM unnest(all_names) n (kind));
   staying CONSTANT text[] := ARRAY(
     SELECT s.kind FROM kind_state s WHERE s.kind = ANY (touched) AND s.kind <> ALL (all_names) AND s.next_lane IS NOT NULL ORDER BY 1);
+  united  CONSTANT text[] := CASE WHEN staying <> '{}' AND NOT joins THEN stored ELSE all_names || staying END;
 BEGIN
-  IF stored = all_names OR staying <> '{}' AND NOT joins THEN
+  IF stored = all_names OR staying <> '{}' AND EXISTS (SELECT FROM kind_state s WHERE s.kind = all_names[1] AND s.next_names = all_names) THEN
     RETURN;
   END IF;
-  all_names := all_names || staying;
   PERFORM lock_names(touched);
-  UPDATE kind_state s SET names = NULL, is_parting = false, used_at = coalesce(s.used_at, '-infinity')
-  WHERE s.kind = ANY (touched) AND (s.kind <> ALL (all_names) OR cardinality(all_names) = 1);
+  UPDATE kind_state s SET next_names = ARRAY[s.kind] WHERE s.kind = ANY (touched) AND coalesce(s.next_names, s.names) && all_names;
+  UPDATE kind_state s
+  SET names = nullif(s.next_names, ARRAY[s.kind]), next_names = NULL, is_parting = false, used_at = coalesce(s.used_at, '-infinity')
+  WHERE s.kind = ANY (touched) AND (s.kind <> ALL (united) OR cardinality(united) = 1);
   IF joins THEN
-    PERFORM drop_undone_rules(all_names, '', '');
+    PERFORM drop_undone_rules(united, '', '');
   END IF;
-  INSERT INTO kind_state (kind, names) SELECT unnest(all_names), all_names WHERE cardinality(all_names) > 1
-  ON CONFLICT (kind) DO UPDATE SET names = excluded.names, is_parting = false;
+  INSERT INTO kind_state AS s (kind, names, is_parting, next_names)
+  SELECT unnest(united), united, staying <> '{}', CASE WHEN staying <> '{}' THEN all_names END WHERE cardinality(united) > 1
+  ON CONFLICT (kind) DO UPDATE
+  SET names = united, is_parting = excluded.is_parting, next_names = CASE WHEN s.kind = ANY (staying) THEN s.next_names ELSE excluded.next_names END;
   IF joins THEN
-    PERFORM join_kinds(all_names, staying <> '{}');
+    PERFORM join_kinds(united, staying <> '{}');
   END IF;
 END
 $venturi_store_kind_names$;
@@ -102,7 +107,7 @@ BEGIN
   FROM (SELECT max(k.cools_until) FROM kind_state k WHERE k.kind = ANY (all_names)) c (until)
   WHERE s.kind = ANY (all_names) AND c.until > coalesce(s.cools_until, now());
   IF some_part THEN
-    UPDATE kind_state s SET is_parting = true, next_lane = '' WHERE s.kind = ANY (all_names);
+    UPDATE kind_state s SET next_lane = '' WHERE s.kind = ANY (all_names);
   ELSE
     PERFORM start_walk(all_names, false);
   END IF;
@@ -117,7 +122,9 @@ DECLARE
   stored record;
 BEGIN
   FOR stored IN
-    SELECT s.names, bool_or(s.is_parting) AS is_parting, bool_or(NOT s.names <@ wanted) AS has_to_part
+    SELECT s.names, bool_or(s.is_parting) AS is_parting, bool_or(NOT s.names <@ wanted) AS has_to_part,
+      bool_or(s.next_lane IS NOT NULL AND NOT wanted <@ s.names
+        AND last_use(ARRAY(SELECT unnest(s.names) EXCEPT SELECT unnest(wanted))) = 'infinity') AS mixes_kinds
     FROM unnest(kinds) k (kind), wanted_names(k.kind) wanted,
       LATERAL (SELECT * FROM kind_state s WHERE s.kind = ANY (wanted) AND s.names IS NOT NULL OFFSET 0) s
     GROUP BY 1 ORDER BY 1
@@ -125,7 +132,10 @@ BEGIN
     IF stored.has_to_part AND NOT stored.is_parting THEN
       PERFORM start_walk(stored.names, true);
     ELSIF stored.is_parting AND NOT stored.has_to_part THEN
-      UPDATE kind_state s SET is_parting = false WHERE s.kind = ANY (stored.names);
+      UPDATE kind_state s SET is_parting = false, next_names = NULL WHERE s.kind = ANY (stored.names);
+    ELSIF stored.is_parting AND stored.mixes_kinds THEN
+      -- The worker tries again, and claims no job of the kind meanwhile. Those of the other kind end the walk.
+      RAISE lock_not_available USING MESSAGE = format('the limits of the kinds %s are still being copied, so no other name can join yet', stored.names);
     END IF;
   END LOOP;
   PERFORM store_kind_names(wanted_names(k.kind)) FROM unnest(kinds) k (kind);

@@ -55,7 +55,7 @@ BEGIN
 END
 $venturi_rule_undone$;
 
--- Limits or a cooldown were stored. While names part, it copies them, because the walk may have passed their lane.
+-- Limits or a cooldown were stored. A walk may have passed their lane. Only a step may copy them, because it keeps resets out.
 CREATE OR REPLACE FUNCTION {schema}.rule_stored() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -76,7 +76,9 @@ BEGIN
   UPDATE shared_rule r SET is_undone = false
   WHERE r.kind = ANY (state.names) AND (r.lane, r.changed_at, r.cools_until) = (rule.lane, rule.changed_at, rule.cools_until) AND r.is_undone;
   IF state.is_parting THEN
-    PERFORM walk_lanes(state.names, true, rule.lane, rule.lane);
+    INSERT INTO shared_rule (kind, lane, changed_at, cools_until, is_undone, is_late)
+    VALUES (NEW.kind, rule.lane, rule.changed_at, rule.cools_until, false, true)
+    ON CONFLICT (kind, lane, changed_at, cools_until) DO UPDATE SET is_late = true;
   END IF;
   RETURN NULL;
 END
@@ -98,3 +100,23 @@ BEGIN
     SELECT FROM shared_rule r WHERE r.kind = ANY (own) AND (r.lane, r.changed_at, r.cools_until) = (lane, changed_at, cools_until) AND r.is_undone);
 END
 $venturi_is_undone_copy$;
+
+-- A new cooldown would be merged with such a copy, and bring it back. It deletes the row, because ON CONFLICT refuses one that a trigger has updated.
+CREATE OR REPLACE FUNCTION {schema}.replace_undone_cooldown() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+AS $venturi_replace_undone_cooldown$
+DECLARE
+  stored record;
+BEGIN
+  DELETE FROM lane s WHERE s.kind = NEW.kind AND s.lane = NEW.lane AND is_undone_copy(s.kind, s.lane, '-infinity', s.cools_until)
+  RETURNING s.* INTO stored;
+  IF NOT FOUND THEN
+    RETURN NEW;
+  END IF;
+  stored.cools_until := NEW.cools_until;
+  stored.next_start  := greatest(stored.next_start, NEW.next_start);
+  RETURN stored;
+END
+$venturi_replace_undone_cooldown$;

@@ -13,13 +13,13 @@ BEGIN
 END
 $venturi_walk_lanes$;
 
--- Where a step ends that reads 1,000 rows of each table and name.
+-- Where a step ends that reads 100 rows of each table and name. A worker that leaves has no time for more.
 CREATE OR REPLACE FUNCTION {schema}.end_of_step(names text[], is_parting boolean, first_lane text, OUT last_lane text, OUT is_cut boolean)
 LANGUAGE plpgsql STABLE
 SET enable_bitmapscan = off
 AS $venturi_end_of_step$
 DECLARE
-  most  CONSTANT int := 1000;
+  most  CONSTANT int := 100;
   cools CONSTANT boolean := is_parting AND EXISTS (SELECT FROM cooling_lanes(names, now()));
 BEGIN
   SELECT coalesce(min(p.lanes[most]), max(p.lanes[cardinality(p.lanes)]), first_lane), count(p.lanes[most]) > 0 INTO last_lane, is_cut
@@ -29,6 +29,20 @@ BEGIN
     (ARRAY(SELECT s.lane FROM lane s WHERE cools AND s.kind = n.kind AND s.lane > first_lane ORDER BY 1 LIMIT most))) p (lanes);
 END
 $venturi_end_of_step$;
+
+-- Returns to some lanes whose rules were stored during the walk. Returns true if there may be more.
+CREATE OR REPLACE FUNCTION {schema}.walk_late_lanes(names text[]) RETURNS boolean
+LANGUAGE plpgsql
+AS $venturi_walk_late_lanes$
+DECLARE
+  most  CONSTANT int := 100;
+  lanes CONSTANT text[] := ARRAY(SELECT r.lane FROM shared_rule r WHERE r.kind = ANY (names) AND r.is_late LIMIT most);
+BEGIN
+  UPDATE shared_rule r SET is_late = false WHERE r.kind = ANY (names) AND r.lane = ANY (lanes) AND r.is_late;
+  PERFORM walk_lanes(names, true, l.lane, l.lane) FROM (SELECT DISTINCT unnest(lanes)) l (lane);
+  RETURN cardinality(lanes) = most;
+END
+$venturi_walk_late_lanes$;
 
 -- Returns true if lanes are left.
 CREATE OR REPLACE FUNCTION {schema}.walk_one_step(all_names text[]) RETURNS boolean
@@ -44,6 +58,9 @@ BEGIN
     RETURN false;
   END IF;
   PERFORM walk_lanes(all_names, walk.is_parting, walk.next_lane, walk.last_lane);
+  IF walk.is_parting AND NOT walk.is_cut THEN
+    walk.is_cut := walk_late_lanes(all_names);
+  END IF;
   UPDATE kind_state s SET next_lane = CASE WHEN walk.is_cut THEN walk.last_lane END, walked_at = clock_timestamp() WHERE s.kind = ANY (all_names);
   IF NOT walk.is_cut THEN
     PERFORM mark_limited(all_names);

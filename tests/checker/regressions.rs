@@ -331,7 +331,7 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
     (
         "a rename in several steps keeps the limit of a lane, and brings back none that was reset",
         r#"{"setup": {"names": "Former"}, "workers": [{"kinds": [0], "slots": 2}, {"kinds": [0], "slots": 2, "futures": true}],
-            "actions": [{"ManyLimits": [0, 2500]}, {"Limit": [0, "0", {"per_lane": 0}]}, {"Rename": "Both"}, "Retire",
+            "actions": [{"ManyLimits": [0, 250]}, {"Limit": [0, "0", {"per_lane": 0}]}, {"Rename": "Both"}, "Retire",
                 {"Enqueue": {"count": 12, "lanes": 3, "program": [{"Work": 20}]}}, {"Rename": "Current"}, "Retire", "Rest",
                 {"Limit": [0, "0", null]}, {"Rename": "Both"}, "Retire", {"Enqueue": {"count": 4, "lanes": 1, "via": "Sql"}}, "Rest"]}"#,
     ),

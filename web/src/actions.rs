@@ -157,7 +157,7 @@ pub(crate) async fn change_limits(visit: Visit, Form(form): Form<limits::Fields>
         "reset" | "lift" => "none",
         "set" => {
             let set = async {
-                let limits = form.applied_to(&visit.queue().limits().await?)?;
+                let limits = form.applied_to(&visit.queue().limits_for(&form.kind, lane).await?)?;
                 Ok(visit.queue().set_limits(&form.kind, lane, limits).await?)
             };
             set.await.map_err(|failure: Failure| failure.with(limits::form(&form)))?;

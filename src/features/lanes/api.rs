@@ -41,6 +41,11 @@ impl crate::r#async::Queue {
         self.handle.run(ListLimits).await
     }
 
+    #[doc = include_str!("docs/limits_for.md")]
+    pub async fn limits_for(&self, kind: &str, lane: Option<&str>) -> Result<Vec<LimitsInfo>, Error> {
+        calls::read(&self.handle, kind, lane).await
+    }
+
     #[doc = include_str!("docs/resume_lane.md")]
     pub async fn resume_lane(&self, kind: &str, lane: &str) -> Result<bool, Error> {
         calls::resume_lane(&self.handle, kind, lane).await
@@ -80,6 +85,11 @@ impl crate::blocking::Queue {
     #[doc = include_str!("docs/limits.md")]
     pub fn limits(&self) -> Result<Vec<LimitsInfo>, Error> {
         block_on(self.handle.run(ListLimits))
+    }
+
+    #[doc = include_str!("docs/limits_for.md")]
+    pub fn limits_for(&self, kind: &str, lane: Option<&str>) -> Result<Vec<LimitsInfo>, Error> {
+        block_on(calls::read(&self.handle, kind, lane))
     }
 
     #[doc = include_str!("docs/resume_lane.md")]

@@ -1,11 +1,16 @@
-//! The calls that change limits.
+//! The calls that read and change limits.
 
 use crate::error::Error;
-use crate::features::lanes::queries::{ResetLimits, ResumeLane, SetLimits};
+use crate::features::lanes::queries::{LimitsFor, ResetLimits, ResumeLane, SetLimits};
 use crate::job::lane::Lane;
-use crate::job::limits::Limits;
+use crate::job::limits::{Limits, LimitsInfo};
 use crate::job::task::check_kind;
 use crate::queue::runner::Runner;
+
+pub(crate) async fn read(queue: &impl Runner, kind: &str, lane: Option<&str>) -> Result<Vec<LimitsInfo>, Error> {
+    let lane = checked(kind, lane)?;
+    queue.run(LimitsFor { kind: kind.to_owned(), lane }).await
+}
 
 pub(crate) async fn set(queue: &impl Runner, kind: &str, lane: Option<&str>, limits: Limits) -> Result<(), Error> {
     let lane = checked(kind, lane)?;

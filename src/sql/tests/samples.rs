@@ -177,6 +177,7 @@ fn inquiries() -> Vec<Statement> {
         SetLimits { kind: "a".into(), lane: "x".into(), limits: Limits::none().per_lane(1) }.into(),
         ResetLimits { kind: "a".into(), lane: String::new() }.into(),
         ListLimits.into(),
+        LimitsFor { kind: "a".into(), lane: "x".into() }.into(),
         SettleAndClaim { settle: None, claim: Some(Claim { finds_lanes: true, ..claim(ME) }) }.into(),
         ResumeLane { kind: "a".into(), lane: "x".into() }.into(),
         ResumeKind("a".into()).into(),

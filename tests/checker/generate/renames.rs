@@ -30,7 +30,7 @@ impl Generator {
         let order = Caps { ordered: true, stops: self.chance(60), ..Caps::default() };
         let caps = if self.chance(50) { order } else { self.caps() };
         let mut actions = Vec::from_iter(self.chance(70).then_some(Action::Limit(jobs.kind, None, Some(caps))));
-        actions.extend(self.chance(40).then_some(Action::ManyLimits(jobs.kind, 2_500)));
+        actions.extend(self.chance(40).then_some(Action::ManyLimits(jobs.kind, 250)));
         actions.extend(self.work_under_both_names(&jobs));
         actions.push(Action::Rename(self.pick(&[Names::Current, Names::Current, Names::Both, Names::Former])));
         actions.extend(self.work_under_both_names(&jobs));

@@ -87,6 +87,26 @@ impl Operation for ListLimits {
     }
 }
 
+#[derive(Clone, Debug)]
+pub(crate) struct LimitsFor {
+    pub(crate) kind: String,
+    pub(crate) lane: String,
+}
+
+impl Operation for LimitsFor {
+    type Output = Vec<LimitsInfo>;
+    const TEXT: Text = sql!("limits_for");
+    const DOING: &'static str = "reading limits";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&*self.kind), param(&*self.lane)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, info)
+    }
+}
+
 pub(crate) fn read_limits(row: &Row) -> Result<Limits, ReadError> {
     let number = |name| Ok(get::<Option<i32>>(row, name)?.map(|number| number.max(0).unsigned_abs()));
     let rate = |starts, period, burst| -> Result<_, ReadError> {

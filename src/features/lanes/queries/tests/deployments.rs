@@ -196,8 +196,9 @@ fn no_deployment_that_keeps_a_name_changes_the_rules() {
 fn the_reset_of_many_limits_reads_few_rows_for_each() {
     let mut deployments = Deployments::new();
     deployments.step("ba");
-    deployments.change("INSERT INTO {schema}.limits (kind, lane, per_lane) SELECT $1, generate_series(1, 999), 1", "b");
-    deployments.step("b");
+    deployments
+        .change("INSERT INTO {schema}.limits (kind, lane, per_lane) SELECT $1, generate_series(1, 1000), 1", "b");
+    deployments.play("b =");
     let db = &mut deployments.db;
     let read = "SELECT sum(pg_stat_get_xact_tuples_returned(oid))::bigint FROM pg_class
                 WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
@@ -205,7 +206,7 @@ fn the_reset_of_many_limits_reads_few_rows_for_each() {
     let before: i64 = db.value(read);
     db.run("DELETE FROM limits WHERE kind = 'b' AND lane <> '999'; DELETE FROM limits WHERE kind = 'b'");
     assert!(db.value::<bool>("SELECT needs = 0 FROM kind_state WHERE kind = 'b'"));
-    db.run("SELECT store_kind_names('{b,a}')");
+    db.run("SELECT store_kind_names('{b,a}'); SELECT walk_one_step('{b,a}') FROM generate_series(1, 10)");
     let rows = db.value::<i64>(read) - before;
     db.run("COMMIT");
     assert!(rows < 100_000, "{rows} rows");

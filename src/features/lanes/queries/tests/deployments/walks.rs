@@ -2,26 +2,29 @@
 
 use super::*;
 use crate::features::cooldown::queries::ListCooldowns;
-use crate::sql::tests::heartbeat;
+use crate::sql::tests::{heartbeat, try_ask};
 
 /// Prefixes for the many lanes. They decide if the first step of a walk reaches the lanes `x` and `y`.
 const BEFORE: &str = "a";
 const BEHIND: &str = "z";
 
 impl Deployments {
-    /// Only `a` has run. It has a limit or a cooldown in each of 2,200 lanes.
+    /// Only `a` has run. It has a limit or a cooldown in each of 220 lanes.
     fn large(prefix: &str) -> Self {
         let mut it = Self::after("a");
+        let rows = |first, value| {
+            Vec::from_iter((first..220).step_by(2).map(|nth| format!("('a', '{prefix}{nth}', {value})"))).join(", ")
+        };
+        it.db.run(&format!("INSERT INTO {{schema}}.limits (kind, lane, per_lane) VALUES {}", rows(0, "1")));
         it.db.run(&format!(
-            "INSERT INTO {{schema}}.limits (kind, lane, per_lane) SELECT 'a', '{prefix}' || generate_series(1, 2200, 2), 1;
-             INSERT INTO {{schema}}.lane (kind, lane, cools_until)
-             SELECT 'a', '{prefix}' || generate_series(2, 2200, 2), now() + interval '30 min'"
+            "INSERT INTO {{schema}}.lane (kind, lane, cools_until) VALUES {}",
+            rows(1, "now() + '30 min'")
         ));
         it
     }
 
     /// Walks rest until the step `=`, which ends them.
-    fn play(&mut self, history: &'static str) {
+    pub(super) fn play(&mut self, history: &'static str) {
         for step in history.split(' ') {
             self.db.run("UPDATE {schema}.kind_state SET walked_at = now()");
             if step == "=" {
@@ -52,6 +55,7 @@ impl Deployments {
             .map(|(_, lane, is_limit)| (lane, is_limit))
             .collect();
         assert_eq!(rules.len(), expected, "{}", self.steps.join(" "));
+        assert_eq!(self.db.ask(LimitsFor { kind: name.into(), lane: "x".into() }).len(), expected / 2);
     }
 }
 
@@ -63,10 +67,10 @@ fn names_part_only_when_heartbeats_have_copied_all_rules() {
         assert_eq!(it.names("b"), "ba");
         it.play("=");
         assert_eq!(it.names("b"), "b");
-        it.assert_rules("a", 2_204);
-        it.assert_rules("b", 2_204);
+        it.assert_rules("a", 224);
+        it.assert_rules("b", 224);
         it.play("/b ba =");
-        it.assert_rules("b", 2_200);
+        it.assert_rules("b", 220);
     }
 }
 
@@ -79,14 +83,57 @@ fn a_name_joins_at_once_while_another_parts() {
     assert_eq!(it.names("c"), "cba");
     it.play("cb =");
     assert_eq!((it.names("c"), it.names("a")), ("cb".into(), "a".into()));
-    it.assert_rules("c", 2_200);
+    it.assert_rules("c", 220);
+}
+
+#[test]
+fn a_rollback_during_a_walk_undoes_no_withdrawal() {
+    for (history, names) in [
+        ("ba b a =", ["a", "b"]),
+        ("cba cb a =", ["a", "cb"]),
+        ("cba cb b =", ["a", "cb"]),
+        ("ba b ba a =", ["ba", "ba"]),
+    ] {
+        let mut it = Deployments::large(BEFORE);
+        it.play(history);
+        assert_eq!([it.names("a"), it.names("b")], names, "{history}");
+    }
+}
+
+#[test]
+fn another_kind_gets_a_name_only_after_it_has_parted() {
+    let mut it = Deployments::large(BEFORE);
+    it.play("ba b +c");
+    let refusal = try_ask(&mut it.db.client, &it.db.texts, &declaration(ME, &["c", "a"], Limits::none())).unwrap_err();
+    assert!(format!("{refusal:?}").contains("are still being copied"), "{refusal:?}");
+    it.play("= &ca =");
+    it.assert_rules("b", 220);
+    it.assert_rules("c", 224);
+
+    // Nobody else would end this walk.
+    let mut it = Deployments::large(BEFORE);
+    it.play("ba b ! ca =");
+    assert_eq!(it.names("a"), "ca");
+}
+
+#[test]
+fn a_cooldown_during_a_walk_neither_waits_for_a_reset_nor_undoes_it() {
+    let (mut it, mut other) = (Deployments::large(BEHIND), session());
+    it.play("+a ba b");
+    other.batch_execute("BEGIN").unwrap();
+    ask_inside(&mut other, &it.db.texts, &ResetLimits { kind: "b".into(), lane: "x".into() }).unwrap();
+    it.db.ask(CoolDown(vec![NewCooldown { kind: "b", lane: Some("x".into()), time: 3_600 * SECOND }]));
+    other.batch_execute("COMMIT").unwrap();
+    it.play("=");
+    it.assert_rules("a", 224);
+    it.assert_rules("b", 224);
 }
 
 #[test]
 fn a_copy_that_has_yet_to_be_dropped_holds_no_job_back() {
     let mut it = Deployments::large(BEFORE);
     it.play("+a ba b = /b ba");
-    it.assert_rules("a", 2_202);
+    it.assert_rules("a", 222);
     it.assert_listed("a", 0);
     it.db.enqueue(vec![in_lane("x"), in_lane("y")]);
     assert_eq!((0..30).flat_map(|_| it.db.start()).count(), 2);
@@ -112,13 +159,13 @@ fn a_walk_that_meets_a_lock_fails_no_heartbeat_and_no_declaration() {
     assert_eq!(it.names("b"), "ba");
     other.batch_execute("COMMIT").unwrap();
     it.play("=");
-    it.assert_rules("b", 2_201);
+    it.assert_rules("b", 221);
 }
 
 #[test]
 fn no_deployment_during_a_walk_changes_the_rules() {
     let steps = ["a", "b", "c", "ba", "ab", "cb", "ca", "cba", "+a", "+b", "+c", "/a", "/b", "/c", "=", "="];
-    for (seed, prefix) in (0..).zip([BEFORE, BEHIND]) {
+    for (seed, prefix) in (0..).zip([BEFORE, BEHIND].repeat(3)) {
         let (mut dice, mut it, mut names, mut rules) = (Dice::new(seed), Deployments::large(prefix), "a", 0);
         for _ in 0..70 {
             let step = dice.pick(&steps);
@@ -133,6 +180,6 @@ fn no_deployment_during_a_walk_changes_the_rules() {
             it.assert_listed(&names[..1], rules);
         }
         it.play("= +a +b +c");
-        it.assert_rules(&names[..1], 2_204);
+        it.assert_rules(&names[..1], 224);
     }
 }
