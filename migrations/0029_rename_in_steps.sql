@@ -9,15 +9,12 @@ COMMENT ON COLUMN {schema}.kind_state.next_names IS 'The names of its kind after
 COMMENT ON COLUMN {schema}.kind_state.next_lane IS 'Where the walk through the limits and cooldowns continues. NULL: there is none';
 COMMENT ON COLUMN {schema}.kind_state.walked_at IS 'When the last step of a walk has ended';
 
-ALTER TABLE {schema}.shared_rule ADD COLUMN is_late boolean NOT NULL DEFAULT false;
-COMMENT ON COLUMN {schema}.shared_rule.is_late IS 'It was stored during a walk, which has to return to its lane';
-
 -- lanes/shared_rules.sql replaces both functions.
-CREATE FUNCTION {schema}.replace_undone_cooldown() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+CREATE FUNCTION {schema}.cooldown_begins() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
 CREATE TRIGGER cooldown_begins BEFORE INSERT ON {schema}.lane FOR EACH ROW
   WHEN (NEW.cools_until IS NOT NULL AND current_setting('venturi.declaring', true) IS DISTINCT FROM 'inherited')
-  EXECUTE FUNCTION {schema}.replace_undone_cooldown();
--- Triggers fire by name. limits_changed has to come first, because it waits for a step.
+  EXECUTE FUNCTION {schema}.cooldown_begins();
+-- Triggers fire by name. Before this one, limits_changed waits for a step, and rules_changed renews `changed_at`.
 CREATE FUNCTION {schema}.rule_stored() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
 CREATE TRIGGER rules_stored AFTER INSERT OR UPDATE ON {schema}.limits FOR EACH ROW
   WHEN (NOT NEW.declared AND current_setting('venturi.declaring', true) IS DISTINCT FROM 'inherited') EXECUTE FUNCTION {schema}.rule_stored();
@@ -74,7 +71,6 @@ WHERE s.kind = r.kind AND r.is_undone AND (
 
 DROP INDEX {schema}.shared_rule_copies;
 CREATE INDEX shared_rule_undone ON {schema}.shared_rule (kind, lane) WHERE is_undone;
-CREATE INDEX shared_rule_late ON {schema}.shared_rule (kind, lane) WHERE is_late;
 DROP FUNCTION IF EXISTS {schema}.inherit_rules(text[]);
 DROP FUNCTION IF EXISTS {schema}.inherit_rules_on_node(text[]);
 DROP FUNCTION IF EXISTS {schema}.remember_rules(text[]);

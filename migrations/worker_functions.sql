@@ -13,7 +13,7 @@
 --   schema 10: KIND        the last other write. Claims renew it. Its declaration stays after it has expired, so a claim can revive it
 --
 -- The setting `venturi.declaring` tells the triggers whose write it is: 'derived' in store_strictest_limits, 'inherited' in
--- inherit_rules and drop_undone_rules, 'older' in the statement of such a worker.
+-- lanes/copies.sql, 'older' in the statement of such a worker.
 
 -- The strictest of all declarations for these names, field by field.
 CREATE OR REPLACE FUNCTION {schema}.strictest_limits(all_names text[]) RETURNS record
@@ -94,7 +94,9 @@ BEGIN
     FROM (SELECT unnest(kinds) UNION SELECT unnest(s.names) FROM kind_state s WHERE s.kind = ANY (kinds)) k (kind), declared_names(k.kind) declared
     WHERE declared IS NOT NULL ORDER BY 1);
   PERFORM derive_names(kinds);
-  PERFORM store_strictest_limits(names_of(k.kind)), store_policy(wanted_names(k.kind)) FROM unnest(kinds) k (kind);
+  PERFORM store_strictest_limits(g.names)
+  FROM (SELECT DISTINCT names_of(n.kind) FROM unnest(kinds) k (kind), unnest(declared_names(k.kind)) n (kind) ORDER BY 1) g (names);
+  PERFORM store_policy(wanted_names(k.kind)) FROM unnest(kinds) k (kind);
 END
 $venturi_apply_declarations$;
 

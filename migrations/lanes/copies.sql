@@ -1,11 +1,11 @@
 -- Makes and drops the copies of limits and cooldowns, for a range of lanes. The empty lane means the kind.
 -- Conditions on `cools_until` avoid the index lane_cooling, which would read the cooldowns of all lanes.
 
--- Copies what counts for all these names to each of them: the limits of operators, and the cooldowns of lanes.
+-- Copies the limits of operators that count for all these names to each of them.
 -- Nothing changes while the names belong together, so the triggers do nothing.
-CREATE OR REPLACE FUNCTION {schema}.inherit_rules(names text[], first_lane text, last_lane text) RETURNS void
+CREATE OR REPLACE FUNCTION {schema}.inherit_limits(names text[], first_lane text, last_lane text) RETURNS void
 LANGUAGE plpgsql
-AS $venturi_inherit_rules$
+AS $venturi_inherit_limits$
 BEGIN
   PERFORM set_config('venturi.declaring', 'inherited', true);
   INSERT INTO limits AS l (kind, lane, per_lane, in_all, lane_starts, lane_period, lane_burst,
@@ -20,14 +20,25 @@ BEGIN
       lane_burst = excluded.lane_burst, kind_starts = excluded.kind_starts, kind_period = excluded.kind_period,
       kind_burst = excluded.kind_burst, ordered = excluded.ordered, stops = excluded.stops, changed_at = excluded.changed_at
   WHERE l.changed_at < excluded.changed_at;
+  PERFORM set_config('venturi.declaring', '', true);
+END
+$venturi_inherit_limits$;
+
+-- The same for the cooldowns of lanes. With `source`, only those of that name are read.
+CREATE OR REPLACE FUNCTION {schema}.inherit_cooldowns(names text[], first_lane text, last_lane text, source text DEFAULT NULL) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_inherit_cooldowns$
+BEGIN
+  PERFORM set_config('venturi.declaring', 'inherited', true);
   INSERT INTO lane AS s (kind, lane, cools_until, next_start)
   SELECT n.kind, c.lane, max(c.cools_until), max(c.cools_until) FROM lane c, unnest(array_remove(names, c.kind)) n (kind)
-  WHERE c.kind = ANY (names) AND c.lane BETWEEN first_lane AND last_lane AND coalesce(c.cools_until, '-infinity') > now() GROUP BY 1, 2 ORDER BY 1, 2
+  WHERE c.kind = ANY (names) AND c.kind = coalesce(source, c.kind)
+    AND c.lane BETWEEN first_lane AND last_lane AND coalesce(c.cools_until, '-infinity') > now() GROUP BY 1, 2 ORDER BY 1, 2
   ON CONFLICT (kind, lane) DO UPDATE
   SET cools_until = greatest(s.cools_until, excluded.cools_until), next_start = greatest(s.next_start, excluded.next_start);
   PERFORM set_config('venturi.declaring', '', true);
 END
-$venturi_inherit_rules$;
+$venturi_inherit_cooldowns$;
 
 -- The limits of operators and the cooldowns under these names, in the form of `shared_rule`. All copies of a rule have the same times.
 CREATE OR REPLACE FUNCTION {schema}.rules_under(of_names text[], first_lane text, last_lane text)

@@ -62,6 +62,29 @@ BEGIN
 END
 $venturi_lock_names$;
 
+-- True if the names that are still parting might get the rules of another kind through this join.
+CREATE OR REPLACE FUNCTION {schema}.would_mix_kinds(all_names text[], parting text[]) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_would_mix_kinds$
+DECLARE
+  others CONSTANT text[] := ARRAY(SELECT unnest(all_names || parting) EXCEPT SELECT unnest(names_of(parting[1])));
+BEGIN
+  RETURN last_use(parting) = 'infinity' OR EXISTS (SELECT FROM limits l WHERE l.kind = ANY (others) AND NOT l.declared)
+    OR EXISTS (SELECT FROM cooling_lanes(others, now())) OR EXISTS (SELECT FROM rules_under(others, '', ''))
+    OR EXISTS (SELECT FROM shared_rule r WHERE r.kind = ANY (others) AND r.is_undone);
+END
+$venturi_would_mix_kinds$;
+
+-- Those of the current names that a declared name has not joined yet. The arrays form pairs.
+CREATE OR REPLACE FUNCTION {schema}.unjoined_kinds(declared text[], current_names text[]) RETURNS text[]
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_unjoined_kinds$
+BEGIN
+  RETURN ARRAY(SELECT DISTINCT n.kind FROM unnest(declared, current_names) n (name, kind) WHERE n.name <> n.kind AND n.name <> ALL (names_of(n.kind)));
+END
+$venturi_unjoined_kinds$;
+
 -- Stores that these are all names of one kind. Another name of it becomes a kind of its own, unless its copies are not complete yet.
 CREATE OR REPLACE FUNCTION {schema}.store_kind_names(all_names text[]) RETURNS void
 LANGUAGE plpgsql
@@ -75,6 +98,9 @@ DECLARE
   united  CONSTANT text[] := CASE WHEN staying <> '{}' AND NOT joins THEN stored ELSE all_names || staying END;
 BEGIN
   IF stored = all_names OR staying <> '{}' AND EXISTS (SELECT FROM kind_state s WHERE s.kind = all_names[1] AND s.next_names = all_names) THEN
+    RETURN;
+  ELSIF joins AND staying <> '{}' AND would_mix_kinds(all_names, staying) THEN
+    -- They join when the walk ends. Their workers wait for that.
     RETURN;
   END IF;
   PERFORM lock_names(touched);
@@ -122,9 +148,7 @@ DECLARE
   stored record;
 BEGIN
   FOR stored IN
-    SELECT s.names, bool_or(s.is_parting) AS is_parting, bool_or(NOT s.names <@ wanted) AS has_to_part,
-      bool_or(s.next_lane IS NOT NULL AND NOT wanted <@ s.names
-        AND last_use(ARRAY(SELECT unnest(s.names) EXCEPT SELECT unnest(wanted))) = 'infinity') AS mixes_kinds
+    SELECT s.names, bool_or(s.is_parting) AS is_parting, bool_or(NOT s.names <@ wanted) AS has_to_part
     FROM unnest(kinds) k (kind), wanted_names(k.kind) wanted,
       LATERAL (SELECT * FROM kind_state s WHERE s.kind = ANY (wanted) AND s.names IS NOT NULL OFFSET 0) s
     GROUP BY 1 ORDER BY 1
@@ -133,9 +157,6 @@ BEGIN
       PERFORM start_walk(stored.names, true);
     ELSIF stored.is_parting AND NOT stored.has_to_part THEN
       UPDATE kind_state s SET is_parting = false, next_names = NULL WHERE s.kind = ANY (stored.names);
-    ELSIF stored.is_parting AND stored.mixes_kinds THEN
-      -- The worker tries again, and claims no job of the kind meanwhile. Those of the other kind end the walk.
-      RAISE lock_not_available USING MESSAGE = format('the limits of the kinds %s are still being copied, so no other name can join yet', stored.names);
     END IF;
   END LOOP;
   PERFORM store_kind_names(wanted_names(k.kind)) FROM unnest(kinds) k (kind);

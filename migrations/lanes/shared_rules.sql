@@ -55,7 +55,7 @@ BEGIN
 END
 $venturi_rule_undone$;
 
--- Limits or a cooldown were stored. A walk may have passed their lane. Only a step may copy them, because it keeps resets out.
+-- Limits or a cooldown were stored. If a walk has passed their lane, it copies them. It copies no other rule, which a reset may be removing.
 CREATE OR REPLACE FUNCTION {schema}.rule_stored() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -66,7 +66,8 @@ DECLARE
   state record;
   rule  record;
 BEGIN
-  SELECT coalesce(s.names, ARRAY[s.kind]) AS names, s.is_parting INTO state FROM kind_state s WHERE s.kind = NEW.kind AND s.relatives IS NOT NULL;
+  SELECT coalesce(s.names, ARRAY[s.kind]) AS names, s.is_parting, s.next_lane INTO state
+  FROM kind_state s WHERE s.kind = NEW.kind AND s.relatives IS NOT NULL;
   IF NOT FOUND THEN
     RETURN NULL;
   END IF;
@@ -75,11 +76,15 @@ BEGIN
   -- A change by hand can store an undone rule again.
   UPDATE shared_rule r SET is_undone = false
   WHERE r.kind = ANY (state.names) AND (r.lane, r.changed_at, r.cools_until) = (rule.lane, rule.changed_at, rule.cools_until) AND r.is_undone;
-  IF state.is_parting THEN
-    INSERT INTO shared_rule (kind, lane, changed_at, cools_until, is_undone, is_late)
-    VALUES (NEW.kind, rule.lane, rule.changed_at, rule.cools_until, false, true)
-    ON CONFLICT (kind, lane, changed_at, cools_until) DO UPDATE SET is_late = true;
+  IF NOT state.is_parting OR rule.lane > state.next_lane THEN
+    RETURN NULL;
+  ELSIF rule.cools_until = '-infinity' THEN
+    PERFORM inherit_limits(state.names, rule.lane, rule.lane);
+  ELSE
+    PERFORM inherit_cooldowns(state.names, rule.lane, rule.lane, NEW.kind);
   END IF;
+  INSERT INTO shared_rule (kind, lane, changed_at, cools_until, is_undone)
+  SELECT unnest(state.names), rule.lane, rule.changed_at, rule.cools_until, false ON CONFLICT DO NOTHING;
   RETURN NULL;
 END
 $venturi_rule_stored$;
@@ -101,15 +106,17 @@ BEGIN
 END
 $venturi_is_undone_copy$;
 
--- A new cooldown would be merged with such a copy, and bring it back. It deletes the row, because ON CONFLICT refuses one that a trigger has updated.
-CREATE OR REPLACE FUNCTION {schema}.replace_undone_cooldown() RETURNS trigger
+-- A new cooldown of a lane waits for a step of a walk. It replaces an undone copy, because a merge would bring that back.
+-- It deletes the row, because ON CONFLICT refuses one that a trigger has updated.
+CREATE OR REPLACE FUNCTION {schema}.cooldown_begins() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
-AS $venturi_replace_undone_cooldown$
+AS $venturi_cooldown_begins$
 DECLARE
   stored record;
 BEGIN
+  PERFORM hold_names(NEW.kind);
   DELETE FROM lane s WHERE s.kind = NEW.kind AND s.lane = NEW.lane AND is_undone_copy(s.kind, s.lane, '-infinity', s.cools_until)
   RETURNING s.* INTO stored;
   IF NOT FOUND THEN
@@ -119,4 +126,4 @@ BEGIN
   stored.next_start  := greatest(stored.next_start, NEW.next_start);
   RETURN stored;
 END
-$venturi_replace_undone_cooldown$;
+$venturi_cooldown_begins$;

@@ -1,17 +1,5 @@
 -- A million lanes may have rules of their own. So a walk makes and drops their copies in steps, and heartbeats continue it.
--- Names join before their walk, and part after it.
-
-CREATE OR REPLACE FUNCTION {schema}.walk_lanes(names text[], is_parting boolean, first_lane text, last_lane text) RETURNS void
-LANGUAGE plpgsql
-SET plan_cache_mode = force_generic_plan
-AS $venturi_walk_lanes$
-BEGIN
-  PERFORM drop_undone_rules(names, first_lane, last_lane);
-  IF is_parting THEN
-    PERFORM inherit_rules(names, first_lane, last_lane), remember_rules(names, first_lane, last_lane);
-  END IF;
-END
-$venturi_walk_lanes$;
+-- Names join before their walk, and part after it. Rules that are stored behind a walk are copied by rule_stored.
 
 -- Where a step ends that reads 100 rows of each table and name. A worker that leaves has no time for more.
 CREATE OR REPLACE FUNCTION {schema}.end_of_step(names text[], is_parting boolean, first_lane text, OUT last_lane text, OUT is_cut boolean)
@@ -30,23 +18,10 @@ BEGIN
 END
 $venturi_end_of_step$;
 
--- Returns to some lanes whose rules were stored during the walk. Returns true if there may be more.
-CREATE OR REPLACE FUNCTION {schema}.walk_late_lanes(names text[]) RETURNS boolean
-LANGUAGE plpgsql
-AS $venturi_walk_late_lanes$
-DECLARE
-  most  CONSTANT int := 100;
-  lanes CONSTANT text[] := ARRAY(SELECT r.lane FROM shared_rule r WHERE r.kind = ANY (names) AND r.is_late LIMIT most);
-BEGIN
-  UPDATE shared_rule r SET is_late = false WHERE r.kind = ANY (names) AND r.lane = ANY (lanes) AND r.is_late;
-  PERFORM walk_lanes(names, true, l.lane, l.lane) FROM (SELECT DISTINCT unnest(lanes)) l (lane);
-  RETURN cardinality(lanes) = most;
-END
-$venturi_walk_late_lanes$;
-
 -- Returns true if lanes are left.
 CREATE OR REPLACE FUNCTION {schema}.walk_one_step(all_names text[]) RETURNS boolean
 LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan
 AS $venturi_walk_one_step$
 DECLARE
   walk record;
@@ -57,9 +32,11 @@ BEGIN
   IF NOT FOUND THEN
     RETURN false;
   END IF;
-  PERFORM walk_lanes(all_names, walk.is_parting, walk.next_lane, walk.last_lane);
-  IF walk.is_parting AND NOT walk.is_cut THEN
-    walk.is_cut := walk_late_lanes(all_names);
+  PERFORM drop_undone_rules(all_names, walk.next_lane, walk.last_lane);
+  IF walk.is_parting THEN
+    PERFORM inherit_limits(all_names, walk.next_lane, walk.last_lane);
+    PERFORM inherit_cooldowns(all_names, walk.next_lane, walk.last_lane);
+    PERFORM remember_rules(all_names, walk.next_lane, walk.last_lane);
   END IF;
   UPDATE kind_state s SET next_lane = CASE WHEN walk.is_cut THEN walk.last_lane END, walked_at = clock_timestamp() WHERE s.kind = ANY (all_names);
   IF NOT walk.is_cut THEN

@@ -42,7 +42,7 @@ pub(crate) struct KindRule {
 impl KindRule {
     /// No job may start before the server knows these rules.
     pub(crate) fn needs_declaration(&self) -> bool {
-        !self.limits.is_none() || self.attempts.is_some() || self.follow_up.is_some()
+        !self.limits.is_none() || self.attempts.is_some() || self.follow_up.is_some() || !self.formerly.is_empty()
     }
 
     /// The names that its jobs may be stored with.

@@ -745,6 +745,7 @@ macro_rules! bodies {
             ]
             lanes: [
                 a_lane_has_its_limit_and_no_customer_waits_behind_another,
+                a_renamed_kind_starts_no_job_before_its_names_have_joined,
                 a_limit_can_be_changed_while_workers_run,
                 the_place_of_a_killed_worker_comes_back_with_its_lease,
                 a_worker_that_only_polls_finds_new_jobs_with_lanes_or_limits,

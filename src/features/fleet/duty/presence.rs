@@ -26,6 +26,8 @@ pub(crate) struct Presence {
     batches: VecDeque<Vec<usize>>,
     /// The kinds that the server has, as far as this worker knows.
     declared: BTreeSet<usize>,
+    /// The kinds to declare again after the next heartbeat.
+    unjoined: Vec<usize>,
     /// The latest time for the next heartbeat. `None` before the first declaration.
     due: Option<Instant>,
     is_beating: bool,
@@ -69,7 +71,14 @@ impl Duty for Presence {
 impl Presence {
     pub(crate) fn new(cx: &Context) -> Self {
         let batches = [(0..cx.rules.kinds.len()).collect()].into();
-        Self { batches, declared: BTreeSet::new(), due: None, is_beating: false, expiry: Timer::default() }
+        Self {
+            batches,
+            declared: BTreeSet::new(),
+            unjoined: Vec::new(),
+            due: None,
+            is_beating: false,
+            expiry: Timer::default(),
+        }
     }
 
     fn declare(&self, cx: &Context, batch: Vec<usize>) -> Call<Self> {
@@ -81,10 +90,20 @@ impl Presence {
         let policies = policies.filter(|(_, policy)| *policy != Policy::default()).collect();
         let declare = Declare { heartbeat: self.heartbeat(cx), version, slots, names, kinds, policies };
         Call::new(declare, move |it: &mut Self, cx, _, reply| {
-            let again_in = reply.inspect_err(|_| it.batches.extend(halves(&batch)))?;
-            it.renewed(cx, sent_at, again_in);
-            it.declared.extend(&batch);
-            batch.into_iter().for_each(|kind| cx.out.notice(Notice::Declared(kind)));
+            let reply = reply.inspect_err(|_| it.batches.extend(halves(&batch)))?;
+            it.renewed(cx, sent_at, reply.again_in);
+            for kind in batch {
+                let name = cx.rules.kind_name(kind);
+                if reply.unjoined.iter().any(|it| it == name) {
+                    it.unjoined.push(kind);
+                    it.due = it.due.min(Some(cx.after(SHORTEST_INTERVAL)));
+                    let error = format!("the kind {name:?} waits until the limits of a withdrawn name are copied");
+                    cx.out.observe(Event::StatementFailed { statement: "declare", error, retry_in: SHORTEST_INTERVAL });
+                } else {
+                    it.declared.insert(kind);
+                    cx.out.notice(Notice::Declared(kind));
+                }
+            }
             Ok(())
         })
     }
@@ -96,6 +115,9 @@ impl Presence {
             it.is_beating = false;
             let reply = reply?;
             it.renewed(cx, sent_at, reply.again_in);
+            if !it.unjoined.is_empty() {
+                it.batches.push_back(std::mem::take(&mut it.unjoined));
+            }
             if reply.kinds < expected {
                 it.declare_again();
             }

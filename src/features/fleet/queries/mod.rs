@@ -24,9 +24,16 @@ pub(crate) struct Declare {
     pub(crate) policies: BTreeMap<&'static str, Policy>,
 }
 
-impl Operation for Declare {
+#[derive(Clone, Debug)]
+pub(crate) struct DeclareReply {
     /// As [`HeartbeatReply::again_in`].
-    type Output = Option<Duration>;
+    pub(crate) again_in: Option<Duration>,
+    /// The kinds that don't share the limits of their former names yet.
+    pub(crate) unjoined: Vec<String>,
+}
+
+impl Operation for Declare {
+    type Output = DeclareReply;
     const TEXT: Text = sql!("declare");
     const WRITES: bool = true;
 
@@ -56,7 +63,8 @@ impl Operation for Declare {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        again_in(only(rows)?)
+        let row = only(rows)?;
+        Ok(DeclareReply { again_in: again_in(row)?, unjoined: get(row, "unjoined")? })
     }
 }
 

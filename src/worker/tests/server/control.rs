@@ -9,7 +9,7 @@ use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::cooldown::queries::CoolDown;
-use crate::features::fleet::queries::{Declare, Heartbeat, HeartbeatReply, Leave};
+use crate::features::fleet::queries::{Declare, DeclareReply, Heartbeat, HeartbeatReply, Leave};
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
@@ -68,7 +68,7 @@ impl Server {
                 .entry(heartbeat.worker.to_string())
                 .or_default()
                 .extend(kinds.iter().map(|it| it.kind.clone()));
-            Reply::new::<Declare>(self.removal.checked_sub(self.now))
+            Reply::new::<Declare>(DeclareReply { again_in: self.removal.checked_sub(self.now), unjoined: Vec::new() })
         } else if let Some(Heartbeat { worker, after_outage, .. }) = inquiry.get() {
             self.late_heartbeats += usize::from(*after_outage);
             let kinds = self.workers.get(&**worker).map_or(0, |kinds| kinds.len() as u64);

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::features::cooldown::queries::ListCooldowns;
-use crate::sql::tests::{heartbeat, try_ask};
+use crate::sql::tests::heartbeat;
 
 /// Prefixes for the many lanes. They decide if the first step of a walk reaches the lanes `x` and `y`.
 const BEFORE: &str = "a";
@@ -102,18 +102,33 @@ fn a_rollback_during_a_walk_undoes_no_withdrawal() {
 
 #[test]
 fn another_kind_gets_a_name_only_after_it_has_parted() {
-    let mut it = Deployments::large(BEFORE);
-    it.play("ba b +c");
-    let refusal = try_ask(&mut it.db.client, &it.db.texts, &declaration(ME, &["c", "a"], Limits::none())).unwrap_err();
-    assert!(format!("{refusal:?}").contains("are still being copied"), "{refusal:?}");
-    it.play("= &ca =");
-    it.assert_rules("b", 220);
-    it.assert_rules("c", 224);
+    for history in ["ba b &ca +c", "ba b +c . ca", "ba +c . ca &b"] {
+        let mut it = Deployments::large(BEFORE);
+        it.play(history);
+        assert_eq!(it.names("c"), "c", "{history}");
+        it.play("=");
+        assert_eq!(it.names("c"), "ca");
+        it.assert_rules("b", 220);
+        it.assert_rules("c", 224);
+    }
+}
 
-    // Nobody else would end this walk.
-    let mut it = Deployments::large(BEFORE);
-    it.play("ba b ! ca =");
-    assert_eq!(it.names("a"), "ca");
+#[test]
+fn rules_that_are_stored_behind_a_walk_are_copied_at_once() {
+    let mut it = Deployments::large(BEHIND);
+    it.play("ba b +b");
+    let copies =
+        "SELECT (SELECT count(*) FROM {schema}.limits WHERE lane = 'x') + count(*) FROM {schema}.lane WHERE lane = 'y'";
+    assert_eq!(it.db.value::<i64>(copies), 4);
+}
+
+#[test]
+fn a_call_during_a_deployment_is_not_missed_by_the_walk() {
+    let mut it = Deployments::large(BEHIND);
+    it.play("ba .");
+    during(&mut it, &["b"], CoolDown(vec![NewCooldown { kind: "a", lane: Some("y".into()), time: 3_600 * SECOND }]));
+    it.play("b =");
+    it.assert_rules("b", 221);
 }
 
 #[test]
@@ -177,6 +192,10 @@ fn no_deployment_during_a_walk_changes_the_rules() {
                 _ => names = step,
             }
             it.play(step);
+            let joined = it.names(&names[..1]);
+            if !names.chars().all(|name| joined.contains(name)) {
+                it.play("=");
+            }
             it.assert_listed(&names[..1], rules);
         }
         it.play("= +a +b +c");
