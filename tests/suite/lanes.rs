@@ -131,11 +131,14 @@ pub(crate) fn a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks(fr
     for lane in free {
         stage.finish(job("free").in_lane(lane));
     }
-    eventually("the worker rests", || {
+    let rests = || {
         let before = stage.place.last_statement();
-        for_a_while(Duration::from_secs(1), "it would claim again");
+        for_a_while(Duration::from_millis(1_500), "it would claim again");
         (stage.place.last_statement() == before).then_some(())
-    });
+    };
+    eventually("the worker rests", rests);
+    stage.enqueue(job("blocked").in_lane("new"));
+    eventually("the worker rests after a claim that has only checked a lane", rests);
     assert_eq!((stage.starts("free"), stage.starts("blocked")), (3, 0));
 }
 

@@ -63,6 +63,8 @@ pub(super) struct Lanes {
     retry: Timer,
     /// When to check changes without a free slot, unless a claim comes first.
     check: Timer,
+    /// The last claim has taken no job and left no change, and nothing has happened since.
+    is_idle: bool,
 }
 
 impl Lanes {
@@ -81,6 +83,7 @@ impl Lanes {
             backoff: RETRY,
             retry,
             check,
+            is_idle: false,
         }
     }
 
@@ -93,6 +96,7 @@ impl Lanes {
         self.demand.raise();
         self.backlog.stop();
         self.needs_survey = true;
+        self.is_idle = false;
     }
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
@@ -142,7 +146,8 @@ impl Lanes {
 
     /// False if a claim for jobs would follow each notification. Also in a drain, for the same reason as in `is_bounded`.
     fn needs_checks(&self, cx: &Context) -> bool {
-        cx.is_running() && !cx.shutdown.stops_by_itself() && (self.demand.is_wanted() || !cx.can_start_jobs())
+        let waits_for_room = self.demand.is_wanted() && !self.is_idle;
+        cx.is_running() && !cx.shutdown.stops_by_itself() && (waits_for_room || !cx.can_start_jobs())
     }
 
     /// Turns a claim without room into a check. It begins at the cursor, because no change can hide behind that.
@@ -182,6 +187,7 @@ impl Lanes {
 
     pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
         self.demand.ended(seen.served || seen.more);
+        self.is_idle = reply.size() == 0 && !(seen.more || seen.busy || self.needs_survey);
         self.vacancies.claimed(cx, &reply.jobs, &seen);
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
