@@ -33,35 +33,6 @@ BEGIN
 END
 $venturi_wanted_names$;
 
--- The advisory lock of a name. hold_names shares it, and lock_names takes it alone.
-CREATE OR REPLACE FUNCTION {schema}.name_key(kind text) RETURNS bigint
-LANGUAGE sql STABLE
-AS $venturi_name_key$
-  SELECT hashtextextended(format('venturi name %L %L', (current_schemas(false))[2], kind), 0)
-$venturi_name_key$;
-
--- Waits until a change of the kind's names has committed, and returns them. They stay the same to the end of the transaction.
-CREATE OR REPLACE FUNCTION {schema}.hold_names(kind text) RETURNS text[]
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_hold_names$
-BEGIN
-  PERFORM pg_advisory_xact_lock_shared(name_key(kind));
-  RETURN names_of(kind);
-END
-$venturi_hold_names$;
-
--- Waits for all that change the limits or the cooldown of these names, and keeps them out.
-CREATE OR REPLACE FUNCTION {schema}.lock_names(all_names text[]) RETURNS void
-LANGUAGE plpgsql
-AS $venturi_lock_names$
-BEGIN
-  PERFORM pg_advisory_xact_lock(name_key(unnest(all_names)));
-  -- A change by hand calls no hold_names, but its trigger locks these rows.
-  PERFORM FROM unnest(all_names) n (kind), LATERAL (SELECT FROM kind_state s WHERE s.kind = n.kind FOR NO KEY UPDATE) s;
-END
-$venturi_lock_names$;
-
 -- True if the names that are still parting might get the rules of another kind through this join.
 CREATE OR REPLACE FUNCTION {schema}.would_mix_kinds(all_names text[], parting text[]) RETURNS boolean
 LANGUAGE plpgsql STABLE

@@ -116,7 +116,7 @@ AS $venturi_cooldown_begins$
 DECLARE
   stored record;
 BEGIN
-  PERFORM hold_names(NEW.kind);
+  PERFORM lock_cooldowns(hold_names(NEW.kind));
   DELETE FROM lane s WHERE s.kind = NEW.kind AND s.lane = NEW.lane AND is_undone_copy(s.kind, s.lane, '-infinity', s.cools_until)
   RETURNING s.* INTO stored;
   IF NOT FOUND THEN

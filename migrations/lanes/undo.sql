@@ -1,4 +1,4 @@
--- Resets and lifts under all names of a kind. They are functions because they need a snapshot from after hold_names.
+-- Resets and lifts under all names of a kind. They are functions because they need a snapshot from after hold_joined_names.
 -- Where they find no row, no trigger marks the copies under other names.
 
 -- Returns true if there were limits. An empty lane means the kind.
@@ -8,7 +8,7 @@ SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_reset_limits$
 DECLARE
-  own CONSTANT text[] := hold_names(of_kind);
+  own CONSTANT text[] := hold_joined_names(of_kind);
 BEGIN
   DELETE FROM limits l WHERE l.kind = ANY (own) AND l.lane = of_lane AND NOT l.declared;
   IF FOUND THEN
@@ -26,11 +26,12 @@ SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_lift_cooldown$
 DECLARE
-  own CONSTANT text[] := hold_names(of_kind);
+  own CONSTANT text[] := hold_joined_names(of_kind);
 BEGIN
   IF of_lane IS NULL THEN
     UPDATE kind_state s SET cools_until = NULL WHERE s.kind = ANY (own) AND s.cools_until > now();
   ELSE
+    PERFORM lock_cooldowns(own);
     -- Only a rate may still need the row.
     UPDATE lane s SET cools_until = NULL, next_start = s.times[1] + make_interval(secs => s.memory)
     WHERE s.kind = ANY (own) AND s.lane = of_lane AND coalesce(s.cools_until, '-infinity') > now();

@@ -231,6 +231,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/cooldowns.sql"),
     include_str!("../../migrations/lanes/limits.sql"),
     include_str!("../../migrations/lanes/names.sql"),
+    include_str!("../../migrations/lanes/name_locks.sql"),
     include_str!("../../migrations/lanes/copies.sql"),
     include_str!("../../migrations/lanes/walks.sql"),
     include_str!("../../migrations/lanes/shared_rules.sql"),

@@ -119,6 +119,24 @@ pub(crate) fn many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_sta
     assert_eq!((stage.starts("lane"), stage.starts("kind")), (3_000, 3_000));
 }
 
+fn await_rest(stage: &Stage<'_>) {
+    eventually("the worker rests", || {
+        let before = stage.place.last_statement();
+        for_a_while(Duration::from_millis(1_500), "it would check its lanes again");
+        (stage.place.last_statement() == before).then_some(())
+    });
+}
+
+pub(crate) fn a_worker_rests_during_and_after_a_job_in_a_lane_without_limits(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.work_idle(&WorkerSpec { concurrency: Some(8), ..WorkerSpec::without_polls() });
+    stage.finish(job("short").in_lane("x").run([Step::Block(Duration::from_millis(200))]));
+    await_rest(&stage);
+    let long = stage.enqueue(job("long").in_lane("x").run([Step::WaitForSignal]));
+    stage.place.wait_status(long, "claimed");
+    await_rest(&stage);
+}
+
 pub(crate) fn a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.queue().set_limits("plain", None, Limits::none().per_lane(0)).expect("it makes sense");
@@ -131,14 +149,9 @@ pub(crate) fn a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks(fr
     for lane in free {
         stage.finish(job("free").in_lane(lane));
     }
-    let rests = || {
-        let before = stage.place.last_statement();
-        for_a_while(Duration::from_millis(1_500), "it would claim again");
-        (stage.place.last_statement() == before).then_some(())
-    };
-    eventually("the worker rests", rests);
+    await_rest(&stage);
     stage.enqueue(job("blocked").in_lane("new"));
-    eventually("the worker rests after a claim that has only checked a lane", rests);
+    await_rest(&stage);
     assert_eq!((stage.starts("free"), stage.starts("blocked")), (3, 0));
 }
 

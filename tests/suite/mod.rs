@@ -746,6 +746,7 @@ macro_rules! bodies {
             lanes: [
                 a_lane_has_its_limit_and_no_customer_waits_behind_another,
                 a_renamed_kind_starts_no_job_before_its_names_have_joined,
+                a_worker_rests_during_and_after_a_job_in_a_lane_without_limits,
                 a_limit_can_be_changed_while_workers_run,
                 the_place_of_a_killed_worker_comes_back_with_its_lease,
                 a_worker_that_only_polls_finds_new_jobs_with_lanes_or_limits,

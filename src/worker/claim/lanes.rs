@@ -63,7 +63,7 @@ pub(super) struct Lanes {
     retry: Timer,
     /// When to check changes without a free slot, unless a claim comes first.
     check: Timer,
-    /// The last claim has taken no job and left no change, and nothing has happened since.
+    /// The last claim or check has taken no job and left no change, and nothing has happened since.
     is_idle: bool,
 }
 
@@ -159,6 +159,7 @@ impl Lanes {
 
     pub(super) fn checked(&mut self, cx: &Context, seen: LanesReply) {
         self.check.set(if seen.more { cx.now } else { cx.after(CHECK_EVERY) });
+        self.is_idle = !(seen.more || self.needs_survey);
         self.vacancies.announce(&seen.wakes);
         self.cursor = seen.cursor;
     }

@@ -6,7 +6,7 @@
 INSERT INTO {schema}.limits AS l (kind, lane, per_lane, in_all, lane_starts, lane_period, lane_burst,
                                   kind_starts, kind_period, kind_burst, ordered, stops)
 SELECT n.kind, $2::text, g.*
-FROM unnest({schema}.hold_names($1::text)) n (kind),
+FROM unnest({schema}.hold_joined_names($1::text)) n (kind),
   unnest($3::int[], $4::int[], $5::int[], $6::float8[], $7::int[], $8::int[], $9::float8[], $10::int[], $11::bool[], $12::bool[]) g
 ON CONFLICT (kind, lane, declared) DO UPDATE
 SET per_lane = excluded.per_lane, in_all = excluded.in_all, lane_starts = excluded.lane_starts, lane_period = excluded.lane_period,

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::features::cooldown::queries::ListCooldowns;
-use crate::sql::tests::heartbeat;
+use crate::sql::tests::{heartbeat, try_ask};
 
 /// Prefixes for the many lanes. They decide if the first step of a walk reaches the lanes `x` and `y`.
 const BEFORE: &str = "a";
@@ -111,6 +111,40 @@ fn another_kind_gets_a_name_only_after_it_has_parted() {
         it.assert_rules("b", 220);
         it.assert_rules("c", 224);
     }
+}
+
+#[test]
+fn calls_under_a_name_that_waits_for_its_join_name_the_former_one() {
+    let mut it = Deployments::large(BEFORE);
+    it.play("+a ba b &a &cb");
+    let set = SetLimits { kind: "c".into(), lane: String::new(), limits: Limits::none().in_all(40) };
+    let refusal = try_ask(&mut it.db.client, &it.db.texts, &set).unwrap_err();
+    assert!(refusal.as_db_error().unwrap().message().contains(r#"has not joined "b" yet"#), "{refusal:?}");
+    it.play("/b = /c");
+    it.assert_listed("c", 0);
+}
+
+#[test]
+fn cooldowns_and_lifts_behind_a_walk_never_deadlock() {
+    let mut it = Deployments::large(BEHIND);
+    it.play("ba b");
+    thread::scope(|scope| {
+        for kind in ["a", "b"] {
+            let (mut client, texts) = (session(), &it.db.texts);
+            client.batch_execute("SET lock_timeout = 0").unwrap();
+            scope.spawn(move || {
+                for _ in 0..100 {
+                    ask(
+                        &mut client,
+                        texts,
+                        &CoolDown(vec![NewCooldown { kind, lane: Some("y".into()), time: 600 * SECOND }]),
+                    );
+                    ask(&mut client, texts, &LiftCooldown::new(kind, Some("y")).unwrap());
+                }
+            });
+        }
+    });
+    it.assert_listed("b", 0);
 }
 
 #[test]
