@@ -33,7 +33,8 @@ BEGIN
   WHERE d.kind = kind AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker AND w.expires_at > now() OFFSET 0)
   HAVING bool_and(coalesce(s.kind <> ALL (own), false));
   IF former IS NOT NULL THEN
-    RAISE object_in_use USING MESSAGE = format('the name "%s" has not joined "%s" yet; use that name, or try again later', kind, former);
+    -- The client must not retry by itself, because its values may come from the wrong limits.
+    RAISE invalid_parameter_value USING MESSAGE = format('the name "%s" has not joined "%s" yet; use that name, or try again later', kind, former);
   END IF;
   RETURN own;
 END

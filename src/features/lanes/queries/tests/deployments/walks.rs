@@ -120,6 +120,7 @@ fn calls_under_a_name_that_waits_for_its_join_name_the_former_one() {
     let set = SetLimits { kind: "c".into(), lane: String::new(), limits: Limits::none().in_all(40) };
     let refusal = try_ask(&mut it.db.client, &it.db.texts, &set).unwrap_err();
     assert!(refusal.as_db_error().unwrap().message().contains(r#"has not joined "b" yet"#), "{refusal:?}");
+    assert_eq!(refusal.code().unwrap().code(), "22023");
     it.play("/b = /c");
     it.assert_listed("c", 0);
 }
