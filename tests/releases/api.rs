@@ -40,6 +40,7 @@ frozen! {
     26: schema_26 = "schema_26/api.rs",
     27: schema_27 = "schema_27/api.rs",
     28: schema_28 = "schema_28/api.rs",
+    29: schema_29 = "schema_29/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
