@@ -10,8 +10,8 @@ use futures_lite::future::block_on;
 use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
 use venturi::{
-    Backoff, Batch, BatchJob, CancellationToken, ErrorKind, JobId, Limits, Outcome, PanicPolicy, ShutdownReport,
-    Submit, Task, TaskError, r#async, blocking,
+    Backoff, Batch, BatchJob, CancellationToken, ErrorKind, JobId, Limits, Outcome, PanicPolicy, Priority,
+    ShutdownReport, Submit, Task, TaskError, r#async, blocking,
 };
 
 use crate::cluster;
@@ -111,10 +111,11 @@ struct Setup {
     shutdown_timeout: Duration,
     /// It stops when no job may start.
     drains: bool,
+    priority_ratio: Option<u32>,
 }
 
 fn of(batch: Batch) -> Setup {
-    Setup { batch, slots: 1, timeout: None, shutdown_timeout: HOUR, drains: false }
+    Setup { batch, slots: 1, timeout: None, shutdown_timeout: HOUR, drains: false, priority_ratio: None }
 }
 
 struct Site {
@@ -165,7 +166,7 @@ impl Site {
                 let worker = $front::Worker::builder(state).database(database).$register::<Item>(setup.batch);
                 let worker =
                     worker.concurrency(setup.slots).timeout(setup.timeout).shutdown_timeout(setup.shutdown_timeout);
-                let worker = worker.poll_max(HOUR).priority_ratio(None).panic_policy(PanicPolicy::Dead);
+                let worker = worker.poll_max(HOUR).priority_ratio(setup.priority_ratio).panic_policy(PanicPolicy::Dead);
                 worker.backoff(Backoff::delays([HOUR])).build().unwrap()
             }};
         }
@@ -327,6 +328,23 @@ fn limits_count_jobs_and_ordered_lanes_keep_their_order() {
             let each: Vec<_> = calls.iter().map(of_lane).filter(|jobs| !jobs.is_empty()).collect();
             assert_eq!(each, Vec::from_iter((0..6).map(|nth| vec![10 * nth + lane])));
         }
+    });
+}
+
+#[test]
+fn batches_share_a_limit_among_priorities() {
+    on_both(|site| {
+        site.queue.set_limits("item", None, Limits::none().in_all(20)).unwrap();
+        let tiers = [Priority::High, Priority::Normal, Priority::Low].into_iter().cycle();
+        let jobs = tiers.take(3_000).map(|tier| Submit::new(Item::Completes).priority(tier));
+        let first = site.queue.enqueue_many(jobs).unwrap()[0].id.get();
+        let worker = site.start(Setup { slots: 2, priority_ratio: Some(2), ..of(Batch::up_to(50)) });
+        let mut shares = [0_usize; 3];
+        for id in std::iter::repeat_with(|| site.call()).flatten().take(1_000) {
+            shares[usize::try_from((id.get() - first) % 3).unwrap()] += 1;
+        }
+        site.stop(worker);
+        assert!(shares.iter().zip([500, 250, 250]).all(|(found, wanted)| found.abs_diff(wanted) <= 160), "{shares:?}");
     });
 }
 

@@ -9,7 +9,7 @@ use std::time::SystemTime;
 use super::priority_turns::Floor;
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::context::Context;
-use crate::worker::queries::claim::{ClaimReply, Favour};
+use crate::worker::queries::claim::{Claim, ClaimReply, Favour};
 
 pub(super) struct Favours {
     /// `None` means strict priority.
@@ -21,6 +21,8 @@ pub(super) struct Favours {
     last_start: Option<SystemTime>,
     /// Kinds that had filled their cap or their reserved slots, and have not been claimed since.
     were_full: BTreeSet<usize>,
+    /// Kinds whose batches stay short beside limits.
+    short_batches: BTreeSet<usize>,
 }
 
 impl Favours {
@@ -28,7 +30,14 @@ impl Favours {
     pub(super) fn new(ratio: Option<u32>, phase: u64) -> Self {
         let ratio = ratio.filter(|ratio| *ratio >= 2).map(u64::from);
         let draws = ratio.map_or(0, |ratio| phase % (ratio * ratio));
-        Self { ratio, draws, slots_stay_free: false, last_start: None, were_full: BTreeSet::new() }
+        Self {
+            ratio,
+            draws,
+            slots_stay_free: false,
+            last_start: None,
+            were_full: BTreeSet::new(),
+            short_batches: BTreeSet::new(),
+        }
     }
 
     pub(super) fn handler_stopped(&mut self, cx: &Context, kind: usize) {
@@ -55,6 +64,20 @@ impl Favours {
         self.slots_stay_free = !is_full && (self.slots_stay_free || floor.is_none());
     }
 
+    /// The same for the room in a batch. It takes several claims, so a full one shows nothing unless it fills the batch.
+    pub(super) fn batch_claimed(&mut self, cx: &Context, kind: usize, sent: &Claim, reply: &ClaimReply) {
+        if cx.runs.open_batches().any(|(it, open)| it == kind && open.room <= reply.size()) {
+            self.short_batches.remove(&kind);
+        } else if reply.size() < sent.size() && sent.floor == 0 && reply.lanes.as_ref().is_some_and(|it| it.limited) {
+            self.short_batches.insert(kind);
+        }
+    }
+
+    /// True if draws decide about the priorities in the batches of this kind, instead of the turn in which each has begun.
+    pub(super) fn fills_batches(&self, kind: usize) -> bool {
+        self.short_batches.contains(&kind)
+    }
+
     pub(super) fn claimed(&mut self, favour: Option<Favour>, reply: &ClaimReply) {
         let Some(job) = reply.jobs.first() else { return };
         self.last_start = Some(job.claimed_at);
@@ -64,9 +87,8 @@ impl Favours {
     }
 
     fn draw(&self, class: Class) -> Option<Floor> {
-        self.ratio
-            .filter(|_| self.slots_stay_free || class == Class::Reserved)
-            .map(|ratio| Floor::of_start(self.draws, ratio))
+        let has_room = self.slots_stay_free || class.batch().is_some_and(|kind| self.fills_batches(kind));
+        self.ratio.filter(|_| has_room || class == Class::Reserved).map(|ratio| Floor::of_start(self.draws, ratio))
     }
 
     fn advance(&mut self) {

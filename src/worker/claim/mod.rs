@@ -280,7 +280,8 @@ impl Claimer {
         self.filling.sent(Some(kind));
         let capacity = Capacity::of_batch(cx, kind, jobs);
         let claim = self.plain_claim(cx, &capacity);
-        Some(self.narrow(cx, claim, &capacity, self.filling.floor))
+        let floor = if self.favours.fills_batches(kind) { Floor::None } else { self.filling.floor };
+        Some(self.narrow(cx, claim, &capacity, floor))
     }
 
     fn plain_claim(&self, cx: &Context, capacity: &Capacity<'_>) -> Claim {

@@ -31,6 +31,7 @@ impl Claimer {
         let (class, floor) = scope.as_ref().map_or((Class::FreeSlots, Floor::None), |it| (it.class, it.floor));
         let is_drawn = scope.as_ref().is_some_and(|it| it.is_drawn);
         self.favours.claimed(sent.round.as_ref().and_then(|round| round.favour), &reply);
+        class.batch().into_iter().for_each(|kind| self.favours.batch_claimed(cx, kind, sent, &reply));
         match scope {
             Some(scope) => self.learn(cx, &scope, sent_at, sent, &mut reply),
             // The work connection finds out why.
