@@ -169,6 +169,20 @@ SELECT now() AS at,
         WHERE b.state > 0 AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
       AND NOT EXISTS (SELECT FROM served_lanes s WHERE s.kind = w.kind AND s.lane = w.lane)
     ORDER BY w.since LIMIT 20) AS waiting_lanes,
+  -- Limits of operators that lack something which the code has declared since.
+  ARRAY(SELECT format('%s%s (%s)', 'lane ' || nullif(o.lane, '') || ' of ', d.kind, m.missing)
+    FROM "venturi".limits d
+    CROSS JOIN LATERAL (SELECT l.* FROM "venturi".limits l WHERE l.kind = d.kind ORDER BY l.lane LIMIT 1000) o
+    CROSS JOIN LATERAL concat_ws(', ',
+      CASE WHEN d.ordered AND NOT o.ordered AND o.lane = '' THEN 'order' END,
+      CASE WHEN d.stops AND NOT o.stops AND o.lane = '' THEN 'stop at a dead job' END,
+      CASE WHEN d.in_all IS NOT NULL AND o.in_all IS NULL AND o.lane = '' THEN 'limit in all' END,
+      CASE WHEN d.kind_starts IS NOT NULL AND o.kind_starts IS NULL AND o.lane = '' THEN 'rate in all' END,
+      CASE WHEN d.per_lane IS NOT NULL AND o.per_lane IS NULL THEN 'limit per lane' END,
+      CASE WHEN d.lane_starts IS NOT NULL AND o.lane_starts IS NULL THEN 'rate per lane' END) m (missing)
+    WHERE d.kind = ANY (ARRAY(SELECT DISTINCT c.kind FROM "venturi".declaration c)) AND d.lane = '' AND d.declared
+      AND NOT o.declared AND o.changed_at < d.changed_at AND m.missing <> ''
+    ORDER BY d.kind, o.lane LIMIT 20) AS hidden_limits,
   -- NULL means that it gave none since it was made or restarted. It is read later than the rows that this statement
   -- sees.
   coalesce(q.readable, false) AS sequence_readable,

@@ -124,3 +124,34 @@ fn live_workers_are_listed_and_the_doctor_says_that_their_limits_differ() {
     place.run("UPDATE {schema}.declaration SET per_lane = 3");
     assert!(!place.venturi(&["doctor"]).out.contains("limits_differ"));
 }
+
+#[test]
+fn the_doctor_names_new_limits_in_the_code_that_older_ones_of_an_operator_hide() {
+    let place = Place::new("hidden_limits");
+    let deploy = |columns: &str| {
+        place.run(&format!(
+            "UPDATE {{schema}}.declaration SET {columns}; SELECT {{schema}}.apply_declarations('{{sync}}')"
+        ));
+    };
+    let finding = || {
+        let found = place.venturi(&["doctor"]).out;
+        found.contains("limits_hidden").then_some(found)
+    };
+    place.run(
+        "INSERT INTO {schema}.worker (name, version, kinds, slots, expires_at) VALUES ('ada', '2', '{sync}', 8, now() + '1 hour'); \
+         INSERT INTO {schema}.declaration VALUES ('sync', 'ada', '{sync}')",
+    );
+    deploy("per_lane = 3");
+    place.venturi(&["limits", "set", "sync", "--in-all", "10"]);
+    place.venturi(&["limits", "set", "sync", "--lane", "42", "--per-lane", "10"]);
+    deploy("per_lane = 4");
+    assert_eq!(finding(), None);
+    deploy("ordered = true");
+    assert!(finding().unwrap().contains("sync (order)"));
+    place.venturi(&["limits", "reset", "sync"]);
+    assert_eq!(finding(), None);
+    deploy("lane_starts = 2, lane_period = 1");
+    assert!(finding().unwrap().contains("lane 42 of sync (rate per lane)"));
+    place.venturi(&["limits", "set", "sync", "--lane", "42", "--per-lane", "11"]);
+    assert_eq!(finding(), None);
+}

@@ -243,7 +243,7 @@ fn work(facts: &Facts) -> Vec<Finding> {
         )
     });
     let of_jobs = [expired, slots_taken(facts), unserved, failing(facts), paused, long_run(facts)];
-    of_jobs.into_iter().chain(schedules(facts)).chain([waiting_lanes(facts)]).flatten().collect()
+    of_jobs.into_iter().chain(schedules(facts)).chain([waiting_lanes(facts), hidden_limits(facts)]).flatten().collect()
 }
 
 fn long_run(facts: &Facts) -> Option<Finding> {
@@ -268,6 +268,13 @@ fn waiting_lanes(facts: &Facts) -> Option<Finding> {
     let remedy = "If a dead job has stopped a lane, requeue that job, or resume the lane with `venturi lanes resume`. \
                   `venturi limits list` shows the limits, and `venturi cooldowns list` the cooldowns.";
     Some(found(Severity::Warning, "lane_waits", evidence, remedy))
+}
+
+fn hidden_limits(facts: &Facts) -> Option<Finding> {
+    let evidence =
+        format!("older limits of an operator hide those in the code: {}", joined(&facts.hidden_limits, "; ")?);
+    let remedy = "Return to the limits in the code with `venturi limits reset`. To keep yours, set them again.";
+    Some(found(Severity::Warning, "limits_hidden", evidence, remedy))
 }
 
 fn schedules(facts: &Facts) -> [Option<Finding>; 3] {
@@ -341,6 +348,7 @@ mod tests {
             odd_schedules: Vec::new(),
             misleading_schedules: Vec::new(),
             waiting_lanes: Vec::new(),
+            hidden_limits: Vec::new(),
             numbers: Some(Numbers { last: Some(7), highest: 7 }),
             entries: Some(Numbers { last: Some(9), highest: 9 }),
             commits: "on".to_owned(),

@@ -45,6 +45,8 @@ pub(crate) struct Facts {
     pub(crate) misleading_schedules: Vec<String>,
     /// Lanes that have not started a job for 10 minutes although some are ready, each with the reason.
     pub(crate) waiting_lanes: Vec<String>,
+    /// Kinds and lanes whose operator's limits lack newer ones in the code, each with what is missing.
+    pub(crate) hidden_limits: Vec<String>,
     /// The sequence of ids, if this role may see it and there are jobs.
     pub(crate) numbers: Option<Numbers>,
     /// The sequence of journal entries, likewise.

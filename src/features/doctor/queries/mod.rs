@@ -51,6 +51,7 @@ fn facts(row: &Row) -> Result<Facts, ReadError> {
         odd_schedules: get(row, "odd_schedules")?,
         misleading_schedules: misleading(&get::<Vec<String>>(row, "schedule_times")?),
         waiting_lanes: get(row, "waiting_lanes")?,
+        hidden_limits: get(row, "hidden_limits")?,
         numbers: numbers(row, ["sequence_readable", "sequence_last", "highest"])?,
         entries: numbers(row, ["journal_readable", "journal_last", "journal_highest"])?,
         commits: get(row, "commits")?,
