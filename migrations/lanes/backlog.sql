@@ -126,7 +126,7 @@ BEGIN
 
   -- A turn that has seen newer limits has another tid. A lane that is full has a miss, and leaves the round.
   WITH moved AS (
-    UPDATE turn t SET checked_at = at, rules_hash = NULL, passed_at = NULL, (misses, since, job_ids, job_ages, next_by, running_since, due) = (
+    UPDATE turn t SET checked_at = at, rules_hash = NULL, passed_at = NULL, kept_at = NULL, (misses, since, job_ids, job_ages, next_by, running_since, due) = (
       SELECT ((cardinality(n.claims) >= most) IS TRUE)::int, CASE WHEN cardinality(n.claims) >= most THEN t.since ELSE n.ages[2] END,
         n.ids[2:], n.ages[2:], n.ages[cardinality(n.ages)], CASE WHEN most IS NULL THEN t.running_since ELSE least(n.claims[1], at) END,
         CASE WHEN n.ids[2] IS NOT NULL AND (most IS NULL OR cardinality(n.claims) + 1 < most)

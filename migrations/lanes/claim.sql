@@ -188,6 +188,9 @@ BEGIN
   IF cardinality(survey.queues) > 1 THEN
     reached := find_old_lanes(reached, survey.queues, claim.want, began);
   END IF;
+  IF claim.floor > 0 THEN
+    changed.lanes := changed.lanes || take_lanes_with_kept_places(claim, survey.queues, began);
+  END IF;
   opened  := open_queues(claim, favour, survey.queues, reached, began, changed.quotas, changed.lanes);
   visits  := CASE WHEN opened.lanes <> '{}' THEN visit_lanes(opened.lanes, claim.kinds, reached, clock_timestamp()) END || opened.visits;
   result  := serve_lanes(claim, favour, visits, opened.quotas, opened.crowded, opened.holds_kind, opened.kinds, reached);
@@ -347,7 +350,8 @@ DECLARE
   choice CONSTANT record := choose_by_turns(claim, NULL, '{}', start);
 BEGIN
   PERFORM note_change(j.kind, j.priority, j.lane, j.created_at) FROM live j WHERE j.ctid = ANY (choice.tids) AND j.lane > '';
-  PERFORM wake_workers(w.kind) FROM unnest(choice.wakes) w (kind) WHERE w.kind <> ALL (claim.kinds);
+  PERFORM wake_workers(w.kind) FROM unnest(choice.wakes) w (kind)
+  WHERE w.kind <> ALL (claim.kinds) OR cardinality(choice.tids) >= claim.want;
   RETURN QUERY
   SELECT t.tid, (SELECT j.id FROM live j WHERE j.ctid = t.tid), choice.at, choice.more OR choice.busy,
     CASE WHEN choice.more THEN 0 ELSE choice.free_in END, choice.limited, choice.served AND choice.tids <> '{}'

@@ -21,6 +21,7 @@ END
 $venturi_declared_names$;
 
 -- The names that should belong together. While no worker has the current name, as in a restart or a rollback, its jobs and starts still count.
+-- The workers that run meanwhile can withdraw only the names that they have declared.
 CREATE OR REPLACE FUNCTION {schema}.wanted_names(kind text) RETURNS text[]
 LANGUAGE plpgsql
 AS $venturi_wanted_names$
@@ -28,8 +29,15 @@ AS $venturi_wanted_names$
 DECLARE
   declared CONSTANT text[] := declared_names(kind);
   stored   CONSTANT text[] := (SELECT coalesce(s.next_names, s.names) FROM kind_state s WHERE s.kind = kind);
+  gone     text[];
 BEGIN
-  RETURN CASE WHEN stored @> declared AND declared_names(stored[1]) IS NULL THEN stored ELSE declared END;
+  IF (stored @> declared AND declared_names(stored[1]) IS NULL) IS NOT TRUE THEN
+    RETURN declared;
+  END IF;
+  gone := ARRAY(
+    SELECT unnest(s.kind || declared_names(s.kind)) FROM kind_state s
+    WHERE s.kind = ANY (stored[2:]) AND s.declared_by = ANY (stored) AND s.kind <> ALL (declared_names(s.declared_by)));
+  RETURN CASE WHEN declared && gone THEN declared ELSE ARRAY(SELECT n.name FROM unnest(stored) n (name) WHERE n.name <> ALL (gone)) END;
 END
 $venturi_wanted_names$;
 
@@ -131,5 +139,9 @@ BEGIN
     END IF;
   END LOOP;
   PERFORM store_kind_names(wanted_names(k.kind)) FROM unnest(kinds) k (kind);
+  UPDATE kind_state s SET declared_by = d.name
+  FROM unnest(kinds) k (kind), unnest(declared_names(k.kind)) n (kind),
+    LATERAL (SELECT min(d.names[1]) FROM declaration d WHERE d.kind = n.kind AND d.names[1] <> d.kind) d (name)
+  WHERE s.kind = ANY (ARRAY[n.kind]) AND coalesce(s.declared_by, '') <> d.name;
 END
 $venturi_derive_names$;

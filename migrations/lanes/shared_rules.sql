@@ -14,24 +14,27 @@ END
 $venturi_last_use$;
 
 -- Limits were reset, or a cooldown was lifted. That counts for the copies, too, if no other name is in use.
+-- A name that waits for its join is no other name.
 CREATE OR REPLACE FUNCTION {schema}.mark_undone(of_kind text, of_lane text, is_limit boolean) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_mark_undone$
 DECLARE
   own    CONSTANT text[] := names_of(of_kind);
   family CONSTANT text[] := (SELECT s.relatives FROM kind_state s WHERE s.kind = of_kind);
+  joined text[];
   used   timestamptz;
 BEGIN
   IF family IS NULL OR family <@ own THEN
     RETURN;
   END IF;
-  used := last_use(own);
+  joined := own || ARRAY(SELECT unnest(names_of(n.kind)) FROM unnest(own) o (kind), unnest(declared_names(o.kind)) n (kind));
+  used   := last_use(joined);
   UPDATE shared_rule r SET is_undone = true
   WHERE r.kind = ANY (own) AND r.lane = of_lane AND (r.cools_until = '-infinity') = is_limit AND NOT r.is_undone
     AND used >= last_use(family)
     AND used > last_use(ARRAY(
       SELECT unnest(names_of(o.kind)) FROM shared_rule o
-      WHERE o.kind = ANY (family) AND (o.lane, o.changed_at, o.cools_until) = (of_lane, r.changed_at, r.cools_until) AND o.kind <> ALL (own)))
+      WHERE o.kind = ANY (family) AND (o.lane, o.changed_at, o.cools_until) = (of_lane, r.changed_at, r.cools_until) AND o.kind <> ALL (joined)))
     -- After a change by hand, the kind may still have the rule.
     AND (r.lane, r.changed_at, r.cools_until) NOT IN (SELECT * FROM rules_under(own, of_lane, of_lane));
 END

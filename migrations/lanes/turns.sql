@@ -62,6 +62,26 @@ BEGIN
 END
 $venturi_take_turns$;
 
+-- Locks the lanes in which a more urgent job is about to take the room, although a priority of this claim has kept its place.
+-- After a wait for their rate, these lanes are at the end of that priority's round.
+CREATE OR REPLACE FUNCTION {schema}.take_lanes_with_kept_places(claim {schema}.claim_request, queues {schema}.claim_queue[], at timestamptz)
+RETURNS {schema}.held_lane[]
+LANGUAGE plpgsql VOLATILE
+AS $venturi_take_lanes_with_kept_places$
+BEGIN
+  RETURN ARRAY(
+    SELECT (t.kind, t.names, t.lane, t.priority, NULL, NULL)::held_lane FROM (
+      SELECT q.kind, q.names, t.lane, q.priority FROM unnest(queues) q, LATERAL (
+        SELECT t.lane FROM turn t WHERE t.kind = q.kind AND t.priority = q.priority AND t.due BETWEEN q.first_turn AND at
+        ORDER BY t.due LIMIT claim.want) t
+      WHERE q.priority < claim.floor AND q.limited LIMIT 50) t
+    WHERE CASE WHEN EXISTS (
+      SELECT FROM unnest('{1,2}'::smallint[]) p (priority), LATERAL (
+        SELECT k.kept_at FROM turn k WHERE k.lane = t.lane AND k.kind = t.kind AND k.priority = p.priority ORDER BY k.checked_at DESC LIMIT 1) k
+      WHERE p.priority >= claim.floor AND k.kept_at IS NOT NULL) THEN lock_lane(t.kind, t.names, t.lane) END);
+END
+$venturi_take_lanes_with_kept_places$;
+
 -- A visit that counts nothing, and stores no turn.
 CREATE OR REPLACE FUNCTION {schema}.unlocked_visit(queue {schema}.claim_queue, lane text, due timestamptz, since timestamptz)
 RETURNS {schema}.lane_visit
@@ -131,7 +151,7 @@ AS $venturi_turns_of_lanes$
     -- A flood or a long transaction delivers old changes. But the lane has not waited since before its last check.
     CASE WHEN l.at < t.checked_at THEN t.checked_at ELSE l.at END,
     CASE WHEN t.tid IS NULL THEN '-infinity' ELSE least(t.since, p.since) END, coalesce(t.running_since, '-infinity'),
-    CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END, t.rules_hash, t.passed_at
+    CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END, t.rules_hash, coalesce(t.passed_at, t.kept_at)
   FROM (
     SELECT h.name AS kind, h.lane, min(h.at) AS at, bool_or(h.names IS NOT NULL) AS is_renamed,
       min(h.since) FILTER (WHERE h.priority = 0 AND h.kind = h.name) AS high,
@@ -185,6 +205,7 @@ END
 $venturi_visit_lanes$;
 
 -- Stores the next turns of the visited lanes. Those that were served go to the end of the round.
+-- A priority keeps its place if another one uses up the room of its lane. Otherwise it would never reach the front.
 --   ids, scopes, served   for each job that starts: its id, the scope of its lane and its visit. The last job comes first
 --   missed                the visits that had room, and offered no job
 --   passes                the claim could take no suspect, so these lanes keep their places for one that can
@@ -202,6 +223,9 @@ BEGIN
     SELECT v.tid, v.was_due, v.kind, v.lane, v.priority, j.id, j.created_at AS since, least(v.running_since, at) AS running_since, v.rules_hash,
       CASE WHEN v.ordinality = ANY (missed) THEN least(v.misses + 1, 9) ELSE 0 END AS misses,
       CASE WHEN passes AND v.ordinality = ANY (missed) THEN v.due END AS passed_at,
+      CASE WHEN v.ordinality = ANY (served) OR j.id IS NULL THEN NULL
+           WHEN v.scope = ANY (scopes) AND least(v.places, v.starts) > 0 THEN v.due
+           ELSE (SELECT t.kept_at FROM turn t WHERE t.ctid = v.tid) END AS kept_at,
       CASE WHEN j.created_at IS NOT NULL AND v.places > cardinality(array_positions(scopes, v.scope)) THEN coalesce(
         CASE WHEN v.starts IS NOT NULL THEN (room_in_rate(v.names, v.lane, v.rate, at, at)).free_at END,
         at - interval '1 us' * array_position(served, v.ordinality::int),
@@ -214,9 +238,9 @@ BEGIN
     WHERE v.scope IS NOT NULL),
   removed AS (DELETE FROM turn t WHERE t.ctid = ANY (ARRAY(SELECT n.tid FROM next n))),
   added AS (
-    INSERT INTO turn (due, since, job_ids, running_since, rules_hash, checked_at, priority, misses, kind, lane, passed_at)
+    INSERT INTO turn (due, since, job_ids, running_since, rules_hash, checked_at, priority, misses, kind, lane, passed_at, kept_at)
     SELECT n.due, n.since, ARRAY[n.id], n.running_since, n.rules_hash, at, n.priority, n.misses, n.kind, n.lane,
-      CASE WHEN n.due IS NOT NULL THEN n.passed_at END
+      CASE WHEN n.due IS NOT NULL THEN n.passed_at END, nullif(n.kept_at, n.due)
     FROM next n)
   SELECT bool_or(n.due IS DISTINCT FROM n.was_due), min(n.due) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity')),
     array_agg(n.kind) FILTER (WHERE n.due < coalesce(n.was_due, 'infinity'))

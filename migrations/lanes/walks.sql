@@ -46,14 +46,16 @@ BEGIN
 END
 $venturi_walk_one_step$;
 
--- It makes the first step, too, unless other kinds have used up the time of the statement.
+-- It makes a walk of one step at once, unless other kinds have used up the time of the statement.
 CREATE OR REPLACE FUNCTION {schema}.start_walk(all_names text[], parts boolean) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_start_walk$
 BEGIN
   PERFORM lock_names(all_names);
-  UPDATE kind_state s SET is_parting = parts, next_lane = '' WHERE s.kind = ANY (all_names);
-  PERFORM walk_one_step(all_names) WHERE clock_timestamp() < statement_timestamp() + interval '3 s';
+  UPDATE kind_state s SET is_parting = parts, next_lane = '', walked_at = clock_timestamp() WHERE s.kind = ANY (all_names);
+  IF clock_timestamp() < statement_timestamp() + interval '3 s' AND NOT (end_of_step(all_names, parts, '')).is_cut THEN
+    PERFORM walk_one_step(all_names);
+  END IF;
 END
 $venturi_start_walk$;
 

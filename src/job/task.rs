@@ -49,7 +49,7 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     ///
     /// A worker also claims the jobs that are stored under these names. It runs them with the same handler, under the
     /// same rules and within the same limit. New jobs get the new name. Remove an old name when no job with it is
-    /// pending and no program enqueues it any more.
+    /// pending and no program enqueues it any more. A dead job with a removed name no longer stops its lane.
     ///
     /// A job keeps the name that it was stored with. [`JobInfo`](crate::JobInfo), filters, counts and paused kinds go
     /// by that name. Events, metrics and the handler's context say `KIND`. Tasks are only merged into jobs with the same

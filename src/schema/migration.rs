@@ -7,6 +7,7 @@
 
 pub(crate) mod attempts;
 pub(crate) mod commands;
+pub(crate) mod locks;
 
 use log::Level;
 
@@ -219,6 +220,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0029_rename_in_steps.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 30,
+        name: "repair_rollbacks_and_shares",
+        sql: include_str!("../../migrations/0030_repair_rollbacks_and_shares.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
@@ -244,6 +251,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/choice.sql"),
     include_str!("../../migrations/lanes/backlog.sql"),
     include_str!("../../migrations/lanes/claim.sql"),
+    include_str!("../../migrations/lanes/unserved.sql"),
     include_str!("../../migrations/lanes/waits_for.sql"),
     include_str!("../../migrations/lanes/deprecated.sql"),
     include_str!("../../migrations/workflows/wakes.sql"),
@@ -359,9 +367,10 @@ pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]
     Ok(if steps.is_empty() && !functions.is_empty() { vec![all_functions(schema)] } else { steps })
 }
 
-/// The steps that a schema of this version lacks, and behind them the functions.
+/// The steps that a schema of this version lacks. Their locks come before them, and the functions behind them.
 fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
-    let mut batches: Vec<String> = after(version).map(|step| batch(step, schema)).collect();
+    let steps = after(version).map(|step| batch(step, schema));
+    let mut batches: Vec<String> = locks::take(schema, version).into_iter().chain(steps).collect();
     if !batches.is_empty() {
         batches.push(all_functions(schema));
     }

@@ -1,6 +1,7 @@
 //! Migrations against a server.
 #![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hasher, RandomState};
 
 use crate::job::journal::JournalEvent;
@@ -46,6 +47,25 @@ fn functions_of_version_5_are_replaced_and_their_calls_still_work() {
     db.rows("SELECT {schema}.enqueue('a')");
     let keyed = "SELECT answer FROM {schema}.enqueue_keyed('a', '1', 1, 0, NULL, 'k', NULL, NULL, NULL, NULL, false, false, NULL)";
     assert_eq!(db.value::<String>(keyed), "inserted");
+}
+
+#[test]
+fn the_tables_that_steps_change_are_the_ones_that_are_locked_first() {
+    let (mut db, mut changed) = (Db::without_schema(), BTreeMap::new());
+    db.run(&migration::bootstrap(&db.schema));
+    let tables = "SELECT relname::text FROM pg_class c WHERE relnamespace = to_regnamespace(E'{schema_in_text}')
+        AND relkind IN ('r', 'v') AND relname <> 'migration'";
+    let is_locked =
+        "EXISTS (SELECT FROM pg_locks WHERE relation = c.oid AND pid = pg_backend_pid() AND mode <> 'AccessShareLock')";
+    let names = |db: &mut Db, sql: &str| Vec::<String>::from_iter(db.rows(sql).iter().map(|row| row.get(0)));
+    for (step, batch) in migration::MIGRATIONS.iter().zip(migration::plan(&db.schema, &[], &[]).unwrap()) {
+        let before = names(&mut db, tables);
+        db.client.batch_execute(&format!("BEGIN; {batch}")).unwrap();
+        let locked = names(&mut db, &format!("{tables} AND {is_locked}"));
+        changed.extend(locked.into_iter().filter(|name| before.contains(name)).map(|name| (name, step.version)));
+        db.run("COMMIT");
+    }
+    assert_eq!(changed, migration::locks::CHANGED_UNTIL.iter().map(|(name, last)| ((*name).into(), *last)).collect());
 }
 
 #[test]

@@ -7,7 +7,7 @@ use std::time::Duration;
 /// `lane_change` comes first, because triggers of the others write to it.
 const TIMES: [(&str, &[&str]); 12] = [
     ("lane_change", &["at", "since"]),
-    ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at"]),
+    ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
     ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
     ("finished", &["created_at", "visible_at", "finished_at", "claimed_at"]),
     ("journal", &["at", "claimed_at"]),

@@ -193,6 +193,13 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"count": 1, "lanes": 1, "priorities": [2]}}, {"Repeat": [8, ["Rest"]]}]}"#,
     ),
     (
+        "a full lane shares its starts while other lanes wait for slots",
+        r#"{"setup": {"declared": [{"per_lane": 1}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Pause": 0}, {"Enqueue": {"count": 200, "lanes": 1, "via": "Bulk", "priorities": [0]}},
+                {"Enqueue": {"count": 400, "lanes": 8, "via": "Bulk", "priorities": [2]}},
+                {"Resume": 0}, {"Repeat": [12, ["Rest"]]}]}"#,
+    ),
+    (
         "a rate holds while a slower one with a shorter period is deployed",
         r#"{"setup": {"declared": [{"kind_rate": {"starts": 25, "period": 1000, "burst": 25}}, {}, {}]},
             "workers": [{"kinds": [0], "slots": 8}],

@@ -486,6 +486,53 @@ fn a_call_that_waits_for_the_migration_stores_its_job() {
 }
 
 #[test]
+fn a_migration_that_waits_for_a_caller_holds_no_table_that_it_needs_next() {
+    for table in ["once", "journal", "kind_state", "limits"] {
+        let mut frozen = Frozen::of(10);
+        let mut caller = Client::connect(&frozen.url("owner"), NoTls).expect("a connection");
+        caller.batch_execute(&frozen.named(&format!("BEGIN; TABLE frozen_schema.{table}"))).expect("it reads");
+        let owner = frozen.database("owner");
+        let migration = thread::spawn(move || blocking::migrate(&owner));
+        let waits_with_no_table = format!(
+            "SELECT pid FROM pg_locks WHERE mode = 'AccessExclusiveLock' AND locktype = 'relation' GROUP BY pid
+             HAVING bool_and(NOT granted AND relation = 'frozen_schema.{table}'::regclass)"
+        );
+        while frozen.rows(&waits_with_no_table).is_empty() {
+            assert!(!migration.is_finished(), "{table}");
+            thread::sleep(Duration::from_millis(10));
+        }
+        let call = "SELECT frozen_schema.enqueue('mail', once_key => 'key', once_for => 60); COMMIT";
+        caller.batch_execute(&frozen.named(call)).expect("no deadlock");
+        migration.join().expect("no panic").expect("it migrates");
+        assert_eq!(frozen.rows("SELECT id FROM frozen_schema.jobs WHERE kind = 'mail'").len(), 1);
+    }
+}
+
+#[test]
+fn a_shared_lane_keeps_the_rate_of_its_own_kind_beside_a_longer_one() {
+    let mut frozen = Frozen::of(10);
+    // Each lane has just started a job.
+    frozen.run(
+        "SET search_path = frozen_schema;
+         INSERT INTO limits (kind, lane_starts, lane_period) VALUES ('mail', 10, 36000), ('rare', 1, 864000), ('many', 99999, 86400);
+         INSERT INTO lane (kind, lane, next_start)
+         VALUES ('', '/waits/1', now() + '1 h'), ('', '/ended/1', now() + '1 h'), ('', '/rare/1', now() + '10 days');
+         INSERT INTO finished (id, kind, lane, created_at, visible_at, run_count, failure_count, priority, status, outcome, claimed_by)
+         VALUES (-1, 'mail', '/ended/1', now(), now(), 1, 0, 1, 3, 3, 'old');
+         SELECT enqueue('mail', lane => '/waits/1'), enqueue('rare', lane => '/rare/1')",
+    );
+    frozen.migrate();
+    let waits = frozen.rows(
+        "SELECT lane, round(extract(epoch FROM waits_until - now()) / 3600) FROM frozen_schema.jobs
+         WHERE lane ^@ '/' AND status = 'pending'",
+    );
+    assert_eq!(Vec::from_iter(waits), ["(/rare/1,240)", "(/waits/1,1)"]);
+    let histories =
+        frozen.rows("SELECT DISTINCT memory, debt, starts FROM frozen_schema.lane WHERE lane ~ 'waits|ended'");
+    assert_eq!(histories.len(), 1, "{histories:?}");
+}
+
+#[test]
 fn a_role_with_only_the_view_and_the_short_enqueue_keyed_of_schema_4_keep_working() {
     let mut frozen = Frozen::of(4);
     frozen.run("GRANT USAGE ON SCHEMA frozen_schema TO PUBLIC; GRANT SELECT ON frozen_schema.jobs TO PUBLIC");

@@ -347,6 +347,7 @@ macro_rules! bodies {
                 every_tier_gets_its_share_while_all_have_a_backlog,
                 a_slot_reserved_for_a_tier_without_jobs_is_not_wasted,
                 limits_and_caps_are_shared_like_slots,
+                a_full_lane_shares_its_starts_while_others_wait_for_slots,
                 locked_jobs_take_no_share_from_their_priority,
                 a_locked_job_does_not_stop_its_capped_kind_beside_a_backlog,
                 the_lanes_of_a_capped_kind_take_turns_under_any_name,

@@ -6,7 +6,7 @@ use venturi::{Limits, Priority};
 
 use super::front::{Front, WorkerSpec};
 use super::lab::Book;
-use super::probe::{Kind, job};
+use super::probe::{Kind, Step, job};
 use super::stage::Stage;
 
 const TIERS: [Priority; 3] = [Priority::High, Priority::Normal, Priority::Low];
@@ -135,6 +135,23 @@ pub(crate) fn limits_and_caps_are_shared_like_slots(front: &dyn Front) {
             let is_fair = shares.iter().zip([40, 20, 20]).all(|(found, wanted)| found.abs_diff(wanted) <= error);
             assert!(is_fair, "{limits:?}, cap {cap:?}, lane {lane:?}: {shares:?}");
         }
+    }
+}
+
+/// Its less urgent jobs compete with those of other lanes, and the lane has room only for moments.
+pub(crate) fn a_full_lane_shares_its_starts_while_others_wait_for_slots(front: &dyn Front) {
+    for limits in [Limits::none().per_lane(1), Limits::none().rate_per_lane(20, Duration::from_secs(1))] {
+        let stage = Stage::new(front);
+        stage.queue().set_limits("plain", Some("x"), limits.clone()).expect("it makes sense");
+        for tier in [Priority::High, Priority::Low] {
+            stage.enqueue_many(Kind::Plain, (0..60).map(|_| job("x").in_lane("x").with_priority(tier)));
+        }
+        let slow = || job("other").run([Step::Block(Duration::from_millis(20))]).with_priority(Priority::Low);
+        stage.enqueue_many(Kind::Plain, (0..2_000).map(|nth| slow().in_lane(&(nth % 5).to_string())));
+        stage.work(&WorkerSpec { concurrency: Some(2), priority_ratio: Some(Some(2)), ..WorkerSpec::default() });
+        let order: Vec<_> =
+            stage.wait("60 starts", |book| Some(book.of("x").get(..60)?.iter().map(|run| run.priority).collect()));
+        assert!((4..=45).contains(&share(&order, Priority::Low)), "{limits:?}: {order:?}");
     }
 }
 

@@ -92,6 +92,18 @@ impl Generator {
         self.urgent_backlog(kind, caps)
     }
 
+    /// The same in one lane, while the `Low` jobs of other lanes wait for slots.
+    pub(super) fn full_lane_beside_a_backlog(&mut self) -> Action {
+        let bulk = Batch { kind: self.kind(), via: Some(Via::Bulk), ..Batch::default() };
+        let (kind, caps) = (bulk.kind, Caps { per_lane: Some(1), ..Caps::default() });
+        let urgent = Batch { count: 200, lanes: 1, priorities: vec![self.pick(&[0, 1])], ..bulk.clone() };
+        let low = Batch { count: 400, lanes: self.pick(&[4, 8, 20]), priorities: vec![2], ..bulk };
+        let mut actions = vec![Action::Limit(kind, None, Some(caps)), Action::Pause(kind)];
+        actions.extend([Action::Enqueue(urgent), Action::Enqueue(low), Action::Resume(kind)]);
+        actions.extend([Action::Repeat(12, vec![Action::Rest]), Action::Limit(kind, None, None)]);
+        Action::Repeat(1, actions)
+    }
+
     /// `Low` waits behind more urgent jobs than may pass it.
     pub(super) fn urgent_backlog(&mut self, kind: Kind, caps: Option<Caps>) -> Action {
         let bulk = Batch { kind, lanes: self.pick(&[0, 1, 1]), via: Some(Via::Bulk), ..Batch::default() };

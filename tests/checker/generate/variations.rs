@@ -54,7 +54,8 @@ impl Generator {
             workload.actions.insert(self.below(3), self.priorities_in_lanes());
         }
         if self.uses(F::Priorities, 30) {
-            workload.actions.insert(self.below(3), self.priorities_at_a_limit());
+            let scene = if self.chance(30) { self.full_lane_beside_a_backlog() } else { self.priorities_at_a_limit() };
+            workload.actions.insert(self.below(3), scene);
         }
         if self.on.contains(&F::KindRates) && self.uses(F::Deployments, 50) {
             workload.actions.insert(self.below(workload.actions.len()), self.rates_with_two_periods());

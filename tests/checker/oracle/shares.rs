@@ -20,14 +20,23 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
             continue;
         }
         let end = first_call(history, kind);
-        for (lane, runs) in group(runs, |run| Some(run.claim.lane.clone())) {
+        let lanes = group(runs, |run| Some(run.claim.lane.clone()));
+        let low_turns =
+            |runs: &[&Run]| BTreeSet::from_iter(runs.iter().copied().filter(may_be_low).map(|run| run.claim.at));
+        let rounds: BTreeMap<_, _> = lanes.iter().map(|(lane, runs)| (lane.clone(), low_turns(runs))).collect();
+        for (lane, runs) in lanes {
             if history.policies[kind].ever(&lane).iter().any(|caps| caps.ordered) {
                 continue;
             }
             let claims: BTreeMap<Time, usize> = runs.iter().map(|run| (run.claim.at, run.worker)).collect();
             let low = runs.into_iter().filter(may_be_low).filter(|run| end.is_none_or(|it| run.began < it));
             found.extend(low.filter_map(|run| first_start(history, run)).find_map(|(run, task)| {
-                let since = task.ended.max(*turns.range(..run.claim.at).next_back().unwrap_or(&task.ended));
+                let last =
+                    |of: &BTreeSet<Time>| task.ended.max(*of.range(..run.claim.at).next_back().unwrap_or(&task.ended));
+                // Other lanes may go first for one round.
+                let own = last(&rounds[&lane]);
+                let next_round = rounds.values().filter_map(|it| it.range(own..).nth(2)).filter(|_| lane.is_some());
+                let since = next_round.fold(last(&turns), |since, at| since.min(*at));
                 let passed =
                     claims.range(since.min(run.claim.at)..run.claim.at).filter(|it| *it.1 == run.worker).count();
                 (passed > MOST_CLAIMS)

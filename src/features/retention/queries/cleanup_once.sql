@@ -1,8 +1,9 @@
 -- cleanup_once: delete once keys whose time is over, the oldest first. Also delete what no lane needs any more, and the throughput
---   of more than a day ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again.
+--   of more than a day ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again. Check the lanes of kinds without workers.
 --   $1 from float8   as cleanup  $2 most int  rows of each table
 -- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup.
--- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: once_age, lane_age, turn_idle and throughput_pkey, then TIDs; kind_state_pkey, all of it.
+-- Locks: FOR UPDATE SKIP LOCKED, and those of check_unserved_lanes; never waits.
+-- Index: once_age, lane_age, turn_idle and throughput_pkey, then TIDs; kind_state_pkey, all of it.
 -- Signals find a job by its key. So the key of a job that has not ended stays for another day.
 WITH expired AS MATERIALIZED (
   SELECT e.ctid AS tid, e.expires_at, EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = e.job_id OFFSET 0) AS stays
@@ -41,6 +42,7 @@ old AS (
     SELECT e.ctid FROM {schema}.throughput e
     WHERE e.minute < now() - interval '24 hours' ORDER BY e.minute, e.kind LIMIT $2::int FOR UPDATE SKIP LOCKED))
   RETURNING 1)
-SELECT greatest(count(*), (SELECT count(*) FROM idle), (SELECT count(*) FROM empty), (SELECT count(*) FROM old)) AS deleted,
+SELECT greatest((SELECT $2::int WHERE {schema}.check_unserved_lanes()), count(*),
+                (SELECT count(*) FROM idle), (SELECT count(*) FROM empty), (SELECT count(*) FROM old)) AS deleted,
   extract(epoch FROM max(g.expires_at))::float8 AS reached
 FROM expired g

@@ -91,6 +91,10 @@ impl Deployments {
         sql.replace("$1", &format!("'{name}'")).replace("$2", &format!("'{names}'"))
     }
 
+    fn names(&mut self, name: &str) -> String {
+        self.under(name, "$2").replace(|it: char| !it.is_alphabetic(), "")
+    }
+
     fn change(&mut self, sql: &str, name: &str) {
         let sql = self.under(name, sql);
         self.db.run(&sql);
@@ -149,6 +153,24 @@ fn rules_stay_that_were_undone_only_under_another_name() {
 }
 
 #[test]
+fn a_name_is_withdrawn_after_the_rollback_of_a_later_rename() {
+    for history in ["ba cb ba b", "cba ba b", "cba . ba . b", "ba cb ba &a &b ! b", "dc cba dcba ba ca c"] {
+        let mut deployments = Deployments::after(history);
+        assert_eq!(deployments.names("a"), "a", "{history}");
+        assert!(deployments.names("c").contains('b'), "{history}");
+    }
+    let mut deployments = Deployments::after("+a ba cb ba b /a");
+    deployments.assert_rules("b", 4);
+}
+
+#[test]
+fn a_rollback_withdraws_no_name() {
+    for history in ["ba cb ba a", "ba cba b", "cba ba a", "bc cba b", "ba cba &a &b ! a"] {
+        assert_eq!(Deployments::after(history).names("a").len(), 3, "{history}");
+    }
+}
+
+#[test]
 fn jobs_start_that_only_the_copies_have_held_back() {
     let mut deployments = Deployments::after("ba +b b -b");
     deployments
@@ -185,7 +207,12 @@ fn no_deployment_that_keeps_a_name_changes_the_rules() {
                 "+" => rules = 4,
                 "-" => rules = 0,
                 "." => {}
-                _ => names = step,
+                _ => {
+                    let joined = deployments.names(&step[..1]);
+                    let is_kept = |name| joined.contains(name) && !step.contains(name) && step[..1] == names[..1];
+                    assert!(!names.chars().any(is_kept), "{joined} after {}", deployments.steps.join(" "));
+                    names = step;
+                }
             }
             deployments.assert_rules(&names[..1], rules);
         }

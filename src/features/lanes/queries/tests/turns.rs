@@ -1,5 +1,7 @@
 //! The queue of turns: who is next, what brings a blocked lane back, and what a claim costs.
 
+use postgres::fallible_iterator::FallibleIterator;
+
 use super::*;
 
 /// Each reason to block a lane: its limits, and how the first job has ended.
@@ -334,6 +336,49 @@ fn cleanup_goes_on_while_old_lanes_are_left_and_keeps_the_turns_of_waiting_jobs(
     assert_eq!(clean(&mut db), [4, 2, 0]);
 }
 
+/// Runs retention until it rests, and returns the number of changes of each kind.
+fn changes_after_cleanup(db: &mut Db) -> String {
+    assert!((0..100).any(|_| db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 500 }).jobs < 500));
+    db.value(
+        "SELECT coalesce(string_agg(kind || n, ' ' ORDER BY kind), '')
+         FROM (SELECT kind, count(*) AS n FROM {schema}.lane_change GROUP BY 1) c",
+    )
+}
+
+#[test]
+fn changes_do_not_pile_up_under_a_name_that_was_rolled_back() {
+    let mut db = Db::new();
+    let limits = || Limits::none().per_lane(1);
+    db.ask(declaration("new", &["b", "a"], limits()));
+    db.ask(declaration(ME, &["a"], limits()));
+    db.ask(Leave("new".into()));
+    db.enqueue(vec![in_lane("x"); 20]);
+    let claim = || Claim { kinds: vec!["a"], leases: vec![60.0], room: vec![10], ..in_lanes(ME) };
+    for nth in 0..20 {
+        let run = (0..5).find_map(|_| db.claim(claim()).jobs.pop()).unwrap().id;
+        if nth == 19 {
+            db.enqueue(vec![NewJob { lane: Some("x".into()), ..job("b") }]);
+            assert_eq!(changes_after_cleanup(&mut db), "");
+        }
+        db.ended(run, JournalEvent::Completed, 0.0);
+    }
+    assert_eq!(changes_after_cleanup(&mut db), "a1");
+    assert_eq!(db.claim(of_both()).jobs.len(), 1, "the job under the other name");
+}
+
+#[test]
+fn cleanup_takes_the_changes_of_kinds_without_workers_and_keeps_their_round() {
+    let mut db = Db::new();
+    db.ask(declaration(ME, &["m"], Limits::none()));
+    db.run(
+        "SELECT {schema}.enqueue(k, lane => n::text) FROM unnest('{a,m,y,z}'::text[]) k, generate_series(700, 1, -1) n",
+    );
+    db.run("DELETE FROM {schema}.live WHERE kind > 'm'");
+    assert_eq!(changes_after_cleanup(&mut db), "m700");
+    assert_eq!(db.value::<i64>("SELECT count(since) FROM {schema}.turn"), 700);
+    assert_eq!(db.lanes(1), ["700"]);
+}
+
 #[test]
 fn an_older_worker_claims_again_after_an_exchange() {
     let mut db = Db::new();
@@ -343,6 +388,19 @@ fn an_older_worker_claims_again_after_an_exchange() {
          FROM {schema}.choose_jobs('{a}', '{9}', '{x}', 0, 9 + 0 * (SELECT count(*)::int FROM done), '{}', true, '{}')";
     assert_eq!(db.rows(exchange)[0].get::<_, Option<f64>>(0), Some(0.0));
     assert_eq!(db.rows(exchange)[0].get::<_, i64>(1), 1);
+}
+
+#[test]
+fn an_older_worker_announces_a_free_lane_that_it_has_no_slot_for() {
+    let (mut db, mut listener) = (Db::new(), session());
+    let [full, ..] = blocks();
+    db.block(1, full);
+    db.run("DELETE FROM {schema}.live WHERE state = 2; SELECT {schema}.enqueue('b', priority => 0)");
+    listener.batch_execute(&format!("LISTEN {}", db.schema.quoted())).unwrap();
+    db.run("SELECT {schema}.choose_jobs('{a,b}', '{1,1}', '{x,x}', 0, 1, '{}', true, '{}')");
+    db.run(&format!("NOTIFY {}, 'end'", db.schema.quoted()));
+    let heard = listener.notifications().blocking_iter().next().unwrap().unwrap();
+    assert_eq!(heard.payload(), "v1;a;0");
 }
 
 #[test]

@@ -8,6 +8,9 @@ use crate::sql::tests::{heartbeat, try_ask};
 const BEFORE: &str = "a";
 const BEHIND: &str = "z";
 
+const ONE_STEP: &str = "BEGIN; SET LOCAL search_path = pg_catalog, {schema};
+    SELECT walk_one_step(s.names) FROM kind_state s WHERE s.kind = s.names[1] AND s.next_lane = ''; COMMIT";
+
 impl Deployments {
     /// Only `a` has run. It has a limit or a cooldown in each of 220 lanes.
     fn large(prefix: &str) -> Self {
@@ -23,13 +26,16 @@ impl Deployments {
         it
     }
 
-    /// Walks rest until the step `=`, which ends them.
+    /// Walks rest until the step `=`, which ends them. `>` lets them make one step.
     pub(super) fn play(&mut self, history: &'static str) {
         for step in history.split(' ') {
             self.db.run("UPDATE {schema}.kind_state SET walked_at = now()");
             if step == "=" {
                 self.steps.push(step);
                 assert!((0..50).any(|_| !self.walks_on()));
+            } else if step == ">" {
+                self.steps.push(step);
+                self.db.run(ONE_STEP);
             } else {
                 self.step(step);
             }
@@ -39,10 +45,6 @@ impl Deployments {
     fn walks_on(&mut self) -> bool {
         self.db.run("UPDATE {schema}.kind_state SET walked_at = NULL WHERE walked_at IS NOT NULL");
         self.db.ask(heartbeat(&self.workers[0])).again_in.is_some()
-    }
-
-    fn names(&mut self, name: &str) -> String {
-        self.under(name, "$2").replace(|it: char| !it.is_alphabetic(), "")
     }
 
     /// Counts the four rules of the step `+`, as an operator sees them.
@@ -63,7 +65,7 @@ impl Deployments {
 fn names_part_only_when_heartbeats_have_copied_all_rules() {
     for prefix in [BEFORE, BEHIND] {
         let mut it = Deployments::large(prefix);
-        it.play("ba b +a");
+        it.play("ba b > +a");
         assert_eq!(it.names("b"), "ba");
         it.play("=");
         assert_eq!(it.names("b"), "b");
@@ -126,9 +128,27 @@ fn calls_under_a_name_that_waits_for_its_join_name_the_former_one() {
 }
 
 #[test]
+fn a_worker_that_waits_for_its_join_keeps_no_copy_in_use() {
+    for (history, name) in [("+a ba b = cb c ba /b =", "b"), ("+a cba c = ba . b cb /b =", "c")] {
+        let mut it = Deployments::large(BEFORE);
+        it.play(history);
+        it.assert_rules(name, 220);
+    }
+}
+
+#[test]
+fn a_worker_that_leaves_has_no_walk_to_begin() {
+    let mut it = Deployments::large(BEFORE);
+    it.play("ba &b");
+    it.stop_all_but(1);
+    assert!(it.db.value::<bool>("SELECT bool_and(is_parting) FROM {schema}.kind_state"));
+    assert_eq!(it.db.value::<i64>("SELECT count(*) FROM {schema}.limits WHERE kind = 'b'"), 0);
+}
+
+#[test]
 fn cooldowns_and_lifts_behind_a_walk_never_deadlock() {
     let mut it = Deployments::large(BEHIND);
-    it.play("ba b");
+    it.play("ba b >");
     thread::scope(|scope| {
         for kind in ["a", "b"] {
             let (mut client, texts) = (session(), &it.db.texts);
@@ -151,7 +171,7 @@ fn cooldowns_and_lifts_behind_a_walk_never_deadlock() {
 #[test]
 fn rules_that_are_stored_behind_a_walk_are_copied_at_once() {
     let mut it = Deployments::large(BEHIND);
-    it.play("ba b +b");
+    it.play("ba b > +b");
     let copies =
         "SELECT (SELECT count(*) FROM {schema}.limits WHERE lane = 'x') + count(*) FROM {schema}.lane WHERE lane = 'y'";
     assert_eq!(it.db.value::<i64>(copies), 4);
@@ -169,7 +189,7 @@ fn a_call_during_a_deployment_is_not_missed_by_the_walk() {
 #[test]
 fn a_cooldown_during_a_walk_neither_waits_for_a_reset_nor_undoes_it() {
     let (mut it, mut other) = (Deployments::large(BEHIND), session());
-    it.play("+a ba b");
+    it.play("+a ba b >");
     other.batch_execute("BEGIN").unwrap();
     ask_inside(&mut other, &it.db.texts, &ResetLimits { kind: "b".into(), lane: "x".into() }).unwrap();
     it.db.ask(CoolDown(vec![NewCooldown { kind: "b", lane: Some("x".into()), time: 3_600 * SECOND }]));
@@ -214,13 +234,13 @@ fn a_walk_that_meets_a_lock_fails_no_heartbeat_and_no_declaration() {
 
 #[test]
 fn no_deployment_during_a_walk_changes_the_rules() {
-    let steps = ["a", "b", "c", "ba", "ab", "cb", "ca", "cba", "+a", "+b", "+c", "/a", "/b", "/c", "=", "="];
+    let steps = ["a", "b", "c", "ba", "ab", "cb", "ca", "cba", "+a", "+b", "+c", "/a", "/b", "/c", "=", "=", ">", ">"];
     for (seed, prefix) in (0..).zip([BEFORE, BEHIND].repeat(3)) {
         let (mut dice, mut it, mut names, mut rules) = (Dice::new(seed), Deployments::large(prefix), "a", 0);
         for _ in 0..70 {
             let step = dice.pick(&steps);
             match &step[..1] {
-                "=" => {}
+                "=" | ">" => {}
                 _ if !step.contains(|name| names.contains(name)) => continue,
                 "+" => rules = 4,
                 "/" => rules = 0,

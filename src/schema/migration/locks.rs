@@ -1,0 +1,31 @@
+//! Locks all tables that a migration changes, before its first step.
+//!
+//! A step that waits for one table while it holds another can deadlock with a call that uses both. The server would often fail that call.
+
+use crate::connection::database::SchemaName;
+use crate::sql::text::render;
+
+/// Each table and view that a step writes or alters, with the last such step. The most used come first.
+pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
+    ("live", 23),
+    ("kind_state", 30),
+    ("finished", 26),
+    ("journal", 18),
+    ("once", 15),
+    ("limits", 29),
+    ("lane", 30),
+    ("turn", 30),
+    ("shared_rule", 29),
+    ("declaration", 16),
+    ("schedule", 12),
+    ("throughput", 18),
+    ("jobs", 15),
+    ("journal_entries", 10),
+];
+
+/// The batch for a schema of this version. `None` if there is nothing to lock.
+pub(super) fn take(schema: &SchemaName, version: i32) -> Option<String> {
+    let tables: Vec<&str> = CHANGED_UNTIL.iter().filter(|(_, last)| *last > version).map(|(name, _)| *name).collect();
+    let sql = include_str!("take_locks.sql").replace("{tables}", &tables.join(","));
+    (version > 0 && !tables.is_empty()).then(|| render(&sql, schema))
+}
