@@ -11,7 +11,7 @@ ALTER TABLE {schema}.turn ADD COLUMN kept_at timestamptz;
 COMMENT ON COLUMN {schema}.turn.kept_at IS 'Its place in the round, while another priority has used up the room of its lane';
 
 -- Step 14 has converted the state of a shared lane with the rate of any kind. If it ran in this transaction, the state is converted again,
--- with the rate of a kind that uses the lane.
+-- with the rate of a kind that uses the lane. Unfinished jobs count first.
 UPDATE {schema}.lane u SET debt = c.debt, memory = c.memory, times = c.times, starts = c.starts, next_start = c.next_start
 FROM (
   WITH rate AS (
@@ -23,11 +23,11 @@ FROM (
     CROSS JOIN LATERAL (SELECT * FROM {schema}.limits l WHERE l.kind = k.kind AND l.lane IN ('', s.lane) OFFSET 0) l
     WHERE s.kind = '' AND s.next_start = now() + make_interval(secs => s.memory) AND l.lane_period BETWEEN 0.000001 AND 3153600000),
   users AS (
-    SELECT j.kind, j.lane FROM {schema}.live j WHERE EXISTS (TABLE rate) AND j.lane ^@ '/'
+    SELECT j.kind, j.lane, false AS has_ended FROM {schema}.live j WHERE EXISTS (TABLE rate) AND j.lane ^@ '/'
     UNION
-    SELECT f.kind, f.lane FROM {schema}.finished f WHERE EXISTS (TABLE rate) AND f.lane ^@ '/'),
+    SELECT f.kind, f.lane, true FROM {schema}.finished f WHERE EXISTS (TABLE rate) AND f.lane ^@ '/'),
   old AS (SELECT DISTINCT ON (r.lane) r.lane, r.last + make_interval(secs => r.debt * r.gap) AS next_start FROM rate r WHERE r.was_used ORDER BY r.lane, r.nth),
-  own AS (SELECT DISTINCT ON (r.lane) r.* FROM rate r JOIN users j USING (kind, lane) ORDER BY r.lane, r.nth)
+  own AS (SELECT DISTINCT ON (r.lane) r.* FROM rate r JOIN users j USING (kind, lane) ORDER BY r.lane, j.has_ended, r.nth)
   SELECT r.lane, greatest(date_part('epoch', s.next_start - now()) / r.gap, 1), r.period,
     array_agg(least(s.next_start - make_interval(secs => n * r.gap), now()) ORDER BY n),
     array_agg(least(r.step, r.starts - n + 1)::int ORDER BY n), now() + make_interval(secs => r.period)

@@ -1,6 +1,7 @@
 //! The database of each release opens whole. All work is done in the roles that the release has described.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::channel;
 use std::thread;
 use std::time::Duration;
@@ -509,6 +510,29 @@ fn a_migration_that_waits_for_a_caller_holds_no_table_that_it_needs_next() {
 }
 
 #[test]
+fn a_migration_gets_tables_that_overlapping_transactions_never_leave_free() {
+    let frozen = Frozen::of(10);
+    let (owner, is_over) = (frozen.database("owner"), AtomicBool::new(false));
+    let migrated = thread::scope(|scope| {
+        for table in ["live", "finished"].repeat(4) {
+            let mut reader = Client::connect(&frozen.url("owner"), NoTls).expect("a connection");
+            let read = frozen
+                .named(&format!("SELECT count(*) FROM frozen_schema.{table}; SELECT pg_sleep(0.2 + random() / 5)"));
+            let is_over = &is_over;
+            scope.spawn(move || {
+                while !is_over.load(Ordering::SeqCst) {
+                    reader.batch_execute(&read).expect("it reads");
+                }
+            });
+        }
+        let migrated = blocking::migrate(&owner);
+        is_over.store(true, Ordering::SeqCst);
+        migrated
+    });
+    migrated.expect("it migrates");
+}
+
+#[test]
 fn a_shared_lane_keeps_the_rate_of_its_own_kind_beside_a_longer_one() {
     let mut frozen = Frozen::of(10);
     // Each lane has just started a job.
@@ -518,7 +542,7 @@ fn a_shared_lane_keeps_the_rate_of_its_own_kind_beside_a_longer_one() {
          INSERT INTO lane (kind, lane, next_start)
          VALUES ('', '/waits/1', now() + '1 h'), ('', '/ended/1', now() + '1 h'), ('', '/rare/1', now() + '10 days');
          INSERT INTO finished (id, kind, lane, created_at, visible_at, run_count, failure_count, priority, status, outcome, claimed_by)
-         VALUES (-1, 'mail', '/ended/1', now(), now(), 1, 0, 1, 3, 3, 'old');
+         VALUES (-1, 'mail', '/ended/1', now(), now(), 1, 0, 1, 3, 3, 'old'), (-2, 'many', '/waits/1', now(), now(), 1, 0, 1, 3, 3, 'old');
          SELECT enqueue('mail', lane => '/waits/1'), enqueue('rare', lane => '/rare/1')",
     );
     frozen.migrate();
