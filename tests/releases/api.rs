@@ -41,6 +41,7 @@ frozen! {
     27: schema_27 = "schema_27/api.rs",
     28: schema_28 = "schema_28/api.rs",
     29: schema_29 = "schema_29/api.rs",
+    30: schema_30 = "schema_30/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
