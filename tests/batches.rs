@@ -24,6 +24,8 @@ const HOUR: Duration = Duration::from_secs(3_600);
 #[task(kind = "item")]
 enum Item {
     Completes,
+    /// Its batch works for a while before it completes any job.
+    Lasts,
     Large(String),
     Fails,
     Dies,
@@ -50,12 +52,15 @@ struct State {
 /// Returns the plan for a transaction.
 async fn end_all(jobs: &mut [BatchJob<Item>], state: &State) -> Result<Option<bool>, TaskError> {
     state.calls.send(jobs.iter().map(|job| job.context().job_id()).collect())?;
+    if jobs.iter().any(|job| *job.task() == Item::Lasts) {
+        thread::sleep(Duration::from_millis(20));
+    }
     let mut commits = None;
     for job in jobs {
         let id = job.context().job_id().get();
         job.context_mut().set_attachment(&id)?;
         match job.task().clone() {
-            Item::Completes | Item::Large(_) => job.complete(),
+            Item::Completes | Item::Lasts | Item::Large(_) => job.complete(),
             Item::Fails => job.end(Err(TaskError::retryable("no luck").after(HOUR))),
             Item::Dies => job.end(Err(TaskError::permanent("never"))),
             Item::Pauses => job.end(Ok(Outcome::pause_in(HOUR))),
@@ -333,20 +338,24 @@ fn limits_count_jobs_and_ordered_lanes_keep_their_order() {
 
 #[test]
 fn batches_share_a_limit_among_priorities() {
-    on_both(|site| {
-        site.queue.set_limits("item", None, Limits::none().in_all(20)).unwrap();
-        let tiers = [Priority::High, Priority::Normal, Priority::Low].into_iter().cycle();
-        let jobs = tiers.take(6_000).map(|tier| Submit::new(Item::Completes).priority(tier));
-        let first = site.queue.enqueue_many(jobs).unwrap()[0].id.get();
-        let worker = site.start(Setup { slots: 2, priority_ratio: Some(2), ..of(Batch::up_to(50)) });
-        let mut shares = [0_usize; 3];
-        for id in std::iter::repeat_with(|| site.call()).flatten().take(2_000) {
-            shares[usize::try_from((id.get() - first) % 3).unwrap()] += 1;
-        }
-        site.stop(worker);
-        // Chance decides which priority gets the larger claims.
-        assert!(shares.iter().zip([1_000, 500, 500]).all(|(found, wanted)| *found >= wanted * 2 / 5), "{shares:?}");
-    });
+    // The limit cuts each batch short, or lets it fill while a slot stays free.
+    for (size, limit, slots) in [(50, 20, 2), (10, 10, 2)] {
+        on_both(|site| {
+            site.queue.set_limits("item", None, Limits::none().in_all(limit)).unwrap();
+            let tiers = [Priority::High, Priority::Normal, Priority::Low].into_iter().cycle();
+            let jobs = tiers.take(6_000).map(|tier| Submit::new(Item::Lasts).priority(tier));
+            let first = site.queue.enqueue_many(jobs).unwrap()[0].id.get();
+            let worker = site.start(Setup { slots, priority_ratio: Some(2), ..of(Batch::up_to(size)) });
+            let mut shares = [0_usize; 3];
+            for id in std::iter::repeat_with(|| site.call()).flatten().take(2_000) {
+                shares[usize::try_from((id.get() - first) % 3).unwrap()] += 1;
+            }
+            site.stop(worker);
+            // Chance decides which priority gets the larger claims.
+            let are_kept = shares.iter().zip([1_000, 500, 500]).all(|(found, wanted)| *found >= wanted * 2 / 5);
+            assert!(are_kept, "batches of {size}, a limit of {limit}, {slots} slots: {shares:?}");
+        });
+    }
 }
 
 #[test]

@@ -17,6 +17,8 @@ pub(super) struct Favours {
     /// The number of the next draw. A draw decides which priorities a claim favours.
     draws: u64,
     slots_stay_free: bool,
+    /// Full claims that have begun batches since the last short claim.
+    batches_begun: usize,
     /// By the server's clock.
     last_start: Option<SystemTime>,
     /// Kinds that had filled their cap or their reserved slots, and have not been claimed since.
@@ -34,6 +36,7 @@ impl Favours {
             ratio,
             draws,
             slots_stay_free: false,
+            batches_begun: 0,
             last_start: None,
             were_full: BTreeSet::new(),
             short_batches: BTreeSet::new(),
@@ -62,6 +65,20 @@ impl Favours {
     /// A short claim shows that slots stay free, unless a floor has kept jobs out of it.
     pub(super) fn slots_claimed(&mut self, floor: Floor, is_full: bool) {
         self.slots_stay_free = !is_full && (self.slots_stay_free || floor.is_none());
+        if !is_full {
+            self.batches_begun = 0;
+        }
+    }
+
+    /// For a full claim. If it begins a batch, a limit may leave room for it, but for no further batch. So these count only once
+    /// they have filled each slot twice.
+    pub(super) fn shows_scarce_slots(&mut self, cx: &Context, reply: &ClaimReply) -> bool {
+        let mut rules = reply.jobs.iter().filter_map(|job| cx.rules.kind(cx.rules.kind_index(&job.kind)));
+        if !self.slots_stay_free || rules.all(|rule| rule.batch.is_none()) {
+            return true;
+        }
+        self.batches_begun += 1;
+        self.batches_begun > cx.rules.config.concurrency.saturating_mul(2)
     }
 
     /// The same for the room in a batch. It takes several claims, so a full one shows nothing unless it fills the batch.

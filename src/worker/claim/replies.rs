@@ -47,7 +47,10 @@ impl Claimer {
         }
         let may_be_more = self.plain.is_wanted();
         if class == Class::FreeSlots {
-            self.favours.slots_claimed(floor, got >= sent.size());
+            let is_full = got >= sent.size();
+            if !is_full || self.favours.shows_scarce_slots(cx, &reply) {
+                self.favours.slots_claimed(floor, is_full);
+            }
             if !is_drawn {
                 self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), floor);
             }
