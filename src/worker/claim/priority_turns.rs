@@ -91,8 +91,15 @@ impl PriorityTurns {
     }
 
     /// For workers whose free slot may be of use to only one kind or lane. A fixed cycle could give all turns to the same one.
+    /// The smallest claims would also pay all saved slots. So from now on, each claim counts as one slot.
     pub(crate) fn shuffle(&mut self) {
         self.is_shuffled = true;
+        self.widest = self.weight(self.widest);
+        (self.low, self.normal) = (self.low.clamp(-2, 2), self.normal.clamp(-2, 2));
+    }
+
+    fn weight(&self, slots: u32) -> u32 {
+        if self.is_shuffled { slots.min(1) } else { slots }
     }
 
     /// Decides the limits of a claim for `free` slots.
@@ -107,7 +114,7 @@ impl PriorityTurns {
         } else if ahead.normal > 0 {
             Turn { floor: Floor::Normal, slots: ahead.normal.min(free) }
         } else {
-            Turn { floor: self.floor(free.into()), slots: free }
+            Turn { floor: self.floor(self.weight(free).into()), slots: free }
         };
         self.asked = turn.slots;
         turn
@@ -140,21 +147,21 @@ impl PriorityTurns {
     /// All its slots count as paid, also those that it could not fill. The priority had no more jobs, and another claim
     /// for it would find nothing.
     pub(crate) fn claimed(&mut self, n: u32, floor_used: Floor) {
-        let (paid, mut nothing) = (self.asked, Ahead::default());
+        let (asked, paid, mut nothing) = (self.asked, self.weight(self.asked), Ahead::default());
         let ahead = self.ahead.as_mut().unwrap_or(&mut nothing);
         match floor_used {
             Floor::None => {}
             Floor::Normal => {
                 self.normal -= i64::from(paid);
-                ahead.normal = ahead.normal.saturating_sub(paid);
+                ahead.normal = ahead.normal.saturating_sub(asked);
             }
             Floor::Low => {
                 self.low -= i64::from(paid);
-                ahead.low = ahead.low.saturating_sub(paid);
+                ahead.low = ahead.low.saturating_sub(asked);
             }
         }
         if let Some(ratio) = self.ratio {
-            self.owe(n, ratio);
+            self.owe(self.weight(n), ratio);
         }
     }
 

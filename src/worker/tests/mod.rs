@@ -32,6 +32,7 @@ pub(crate) mod server;
 mod settle_delay;
 mod settling;
 mod shared_slots;
+mod shares;
 pub(crate) mod shrink;
 pub(crate) mod simulation;
 mod slices;
