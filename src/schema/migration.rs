@@ -472,20 +472,21 @@ impl Database {
     /// # Errors
     /// [`ErrorKind::Config`] when this code knows no version `from`.
     pub fn migration_script(&self, from: i32) -> Result<String, Error> {
-        Ok(format!("BEGIN;\n{}COMMIT;\n", self.script_body(from)?))
+        Ok(format!("BEGIN;\n{}{}COMMIT;\n", isolation(from), self.script_body(from)?))
     }
 
     /// As [`migration_script`](Self::migration_script), without `BEGIN` and `COMMIT`. Save it as a migration of sqlx, diesel or
     /// another tool that begins the transaction itself.
     ///
-    /// The script restores the settings that it changes. Outside of a transaction its second statement fails, before any change.
+    /// The script restores the settings that it changes. Outside of a transaction it fails before any change.
+    /// An upgrade sets the transaction to `READ COMMITTED`. That fails if it has already run a query at another level.
     ///
     /// # Errors
     /// As [`migration_script`](Self::migration_script).
     pub fn migration_script_in_transaction(&self, from: i32) -> Result<String, Error> {
         let (keep, restore) =
             (include_str!("migration/keep_settings.sql"), include_str!("migration/restore_settings.sql"));
-        Ok(format!("{keep}\n{}\n{restore}", self.script_body(from)?))
+        Ok(format!("{}{keep}\n{}\n{restore}", isolation(from), self.script_body(from)?))
     }
 
     fn script_body(&self, from: i32) -> Result<String, Error> {
@@ -499,6 +500,11 @@ impl Database {
         let body: Vec<String> = head.into_iter().chain(steps_after(from, schema)).collect();
         Ok(body.join("\n"))
     }
+}
+
+/// Steps convert rows, so they have to see those that were committed while they waited for their locks.
+fn isolation(from: i32) -> &'static str {
+    if from == 0 { "" } else { "SET TRANSACTION ISOLATION LEVEL READ COMMITTED;\n" }
 }
 
 /// Fails on a schema of another version.

@@ -1,13 +1,11 @@
 //! The database of each release opens whole. All work is done in the roles that the release has described.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::channel;
 use std::thread;
 use std::time::Duration;
 
 use futures_lite::future::block_on;
-use postgres::{Client, NoTls};
 use sha2::{Digest, Sha256};
 use venturi::blocking::{Queue, pending_migrations};
 use venturi::{Cleanup, ErrorKind, JobFilter, JobInfo, JobStatus, Submit, r#async, blocking};
@@ -463,73 +461,6 @@ fn views_triggers_and_calls_of_users_keep_working() {
             "SELECT payload::text, priority, count(*) FROM frozen_schema.own_jobs WHERE kind = 'mail' GROUP BY 1, 2";
         assert_eq!(Vec::from_iter(frozen.rows(mails)), ["(1,0,2)", "(2,1,2)", "(3,2,2)", "(4,1,1)"]);
     }
-}
-
-#[test]
-fn a_call_that_waits_for_the_migration_stores_its_job() {
-    for version in releases() {
-        let mut frozen = Frozen::of(version);
-        let [mut owner, mut caller] =
-            ["owner", "caller"].map(|role| Client::connect(&frozen.url(role), NoTls).expect(role));
-        let script = frozen.database("owner").migration_script(version).expect("a script");
-        let script = script.strip_suffix("COMMIT;\n").expect("one transaction");
-        owner.batch_execute(&frozen.named(&format!("{script} LOCK frozen_schema.live"))).expect("it migrates");
-        let call = frozen.named("SET lock_timeout = '1h'; SELECT frozen_schema.enqueue('mail', dedup_key => 'key')");
-        let call = thread::spawn(move || caller.batch_execute(&call));
-        let waiting = "SELECT pid FROM pg_locks WHERE relation = 'frozen_schema.live'::regclass AND NOT granted";
-        while frozen.rows(waiting).is_empty() && !call.is_finished() {
-            thread::sleep(Duration::from_millis(10));
-        }
-        owner.batch_execute("COMMIT").expect("it ends");
-        call.join().expect("no panic").expect("the call goes on");
-        assert_eq!(frozen.rows("SELECT id FROM frozen_schema.jobs WHERE kind = 'mail'").len(), 1);
-    }
-}
-
-#[test]
-fn a_migration_that_waits_for_a_caller_holds_no_table_that_it_needs_next() {
-    for table in ["once", "journal", "kind_state", "limits"] {
-        let mut frozen = Frozen::of(10);
-        let mut caller = Client::connect(&frozen.url("owner"), NoTls).expect("a connection");
-        caller.batch_execute(&frozen.named(&format!("BEGIN; TABLE frozen_schema.{table}"))).expect("it reads");
-        let owner = frozen.database("owner");
-        let migration = thread::spawn(move || blocking::migrate(&owner));
-        let waits_with_no_table = format!(
-            "SELECT pid FROM pg_locks WHERE mode = 'AccessExclusiveLock' AND locktype = 'relation' GROUP BY pid
-             HAVING bool_and(NOT granted AND relation = 'frozen_schema.{table}'::regclass)"
-        );
-        while frozen.rows(&waits_with_no_table).is_empty() {
-            assert!(!migration.is_finished(), "{table}");
-            thread::sleep(Duration::from_millis(10));
-        }
-        let call = "SELECT frozen_schema.enqueue('mail', once_key => 'key', once_for => 60); COMMIT";
-        caller.batch_execute(&frozen.named(call)).expect("no deadlock");
-        migration.join().expect("no panic").expect("it migrates");
-        assert_eq!(frozen.rows("SELECT id FROM frozen_schema.jobs WHERE kind = 'mail'").len(), 1);
-    }
-}
-
-#[test]
-fn a_migration_gets_tables_that_overlapping_transactions_never_leave_free() {
-    let frozen = Frozen::of(10);
-    let (owner, is_over) = (frozen.database("owner"), AtomicBool::new(false));
-    let migrated = thread::scope(|scope| {
-        for table in ["live", "finished"].repeat(4) {
-            let mut reader = Client::connect(&frozen.url("owner"), NoTls).expect("a connection");
-            let read = frozen
-                .named(&format!("SELECT count(*) FROM frozen_schema.{table}; SELECT pg_sleep(0.2 + random() / 5)"));
-            let is_over = &is_over;
-            scope.spawn(move || {
-                while !is_over.load(Ordering::SeqCst) {
-                    reader.batch_execute(&read).expect("it reads");
-                }
-            });
-        }
-        let migrated = blocking::migrate(&owner);
-        is_over.store(true, Ordering::SeqCst);
-        migrated
-    });
-    migrated.expect("it migrates");
 }
 
 #[test]

@@ -8,6 +8,7 @@ mod api;
 mod cooling;
 mod databases;
 mod frozen;
+mod locks;
 mod policies;
 mod tasks;
 mod workflows;

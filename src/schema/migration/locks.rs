@@ -5,8 +5,11 @@
 use crate::connection::database::SchemaName;
 use crate::sql::text::render;
 
-/// Each table and view that a step writes or alters, with the last such step. The most used come first.
+/// Each table and view that a step writes or alters, with the last such step. Views come first, as in
+/// a query. The most used tables follow.
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
+    ("jobs", 15),
+    ("journal_entries", 10),
     ("live", 23),
     ("kind_state", 30),
     ("finished", 26),
@@ -19,8 +22,6 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("declaration", 16),
     ("schedule", 12),
     ("throughput", 18),
-    ("jobs", 15),
-    ("journal_entries", 10),
 ];
 
 /// The batch for a schema of this version. `None` if there is nothing to lock.

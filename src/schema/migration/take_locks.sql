@@ -1,29 +1,51 @@
--- The first two tries end before the server would look for a deadlock. Then it releases all tables, and begins with the one that was in use.
--- The last try is for tables that are never free for so short a time.
+-- A try takes the tables one after another, and ends after `timeout`. While it holds one, it never waits for a transaction that itself
+-- waits, nor until the server would look for a deadlock. It releases all tables instead, and the next try begins.
 DO LANGUAGE plpgsql $venturi_locks$
 DECLARE
   timeout  CONSTANT text := pg_catalog.current_setting('lock_timeout');
   patience CONSTANT interval := 0.8 * least(pg_catalog.current_setting('deadlock_timeout')::interval, '1 s');
+  last_try CONSTANT timestamptz := pg_catalog.clock_timestamp() + 2 * timeout::interval;
   tables   regclass[] := ARRAY(
     SELECT c.oid FROM pg_catalog.unnest('{{tables}}'::name[]) WITH ORDINALITY t (name, nth)
     JOIN pg_catalog.pg_class c ON c.relnamespace = pg_catalog.to_regnamespace(E'{schema_in_text}') AND c.relname = t.name ORDER BY t.nth);
+  views    CONSTANT regclass[] := ARRAY(SELECT c.oid FROM pg_catalog.pg_class c WHERE c.oid = ANY (tables) AND c.relkind = 'v');
   deadline timestamptz;
   next     regclass;
+  wait     interval;
+  is_stuck boolean;
 BEGIN
-  FOR try IN 1 .. 3 LOOP
-    deadline := pg_catalog.clock_timestamp() + patience;
+  LOOP
+    deadline := pg_catalog.clock_timestamp() + timeout::interval;
     BEGIN
       FOREACH next IN ARRAY tables LOOP
-        PERFORM pg_catalog.set_config('lock_timeout', CASE WHEN try = 3 THEN timeout
-          ELSE greatest(1000 * extract(epoch FROM deadline - pg_catalog.clock_timestamp()), 1)::int::text END, true);
-        EXECUTE 'LOCK TABLE ' || next::text;
+        wait := CASE WHEN next = tables[1] THEN timeout ELSE '1 ms' END;
+        LOOP
+          BEGIN
+            PERFORM pg_catalog.set_config('lock_timeout',
+              greatest(1000 * extract(epoch FROM least(wait, deadline - pg_catalog.clock_timestamp())), 1)::int::text, true);
+            -- LOCK would also wait for each table of a view. Our views have no such option.
+            EXECUTE pg_catalog.format(CASE WHEN next = ANY (views) THEN 'ALTER VIEW %s RESET (check_option)' ELSE 'LOCK TABLE %s' END, next);
+            EXIT;
+          EXCEPTION WHEN lock_not_available THEN
+            is_stuck := EXISTS (
+              SELECT FROM pg_catalog.pg_locks l GROUP BY l.virtualtransaction
+              HAVING pg_catalog.bool_or(l.granted AND l.relation = next) AND pg_catalog.bool_or(NOT l.granted));
+            IF is_stuck OR wait >= patience OR pg_catalog.clock_timestamp() >= deadline THEN
+              RAISE;
+            END IF;
+            wait := least(greatest(4 * wait, '50 ms'), patience);
+          END;
+        END LOOP;
       END LOOP;
       EXIT;
     EXCEPTION WHEN lock_not_available THEN
-      IF try = 3 THEN
+      IF next = tables[1] OR pg_catalog.clock_timestamp() > last_try THEN
         RAISE;
       END IF;
-      tables := next || pg_catalog.array_remove(tables, next);
+      -- If transactions use two tables in both orders, only luck helps. Then the same order has the best chance.
+      IF NOT is_stuck OR pg_catalog.random() < 0.5 THEN
+        tables := next || pg_catalog.array_remove(tables, next);
+      END IF;
     END;
   END LOOP;
   PERFORM pg_catalog.set_config('lock_timeout', timeout, true);
