@@ -12,7 +12,8 @@ DECLARE
   deadline timestamptz;
   next     regclass;
   wait     interval;
-  is_stuck boolean;
+  awaited  oid[];
+  place    int;
 BEGIN
   LOOP
     deadline := pg_catalog.clock_timestamp() + timeout::interval;
@@ -27,10 +28,10 @@ BEGIN
             EXECUTE pg_catalog.format(CASE WHEN next = ANY (views) THEN 'ALTER VIEW %s RESET (check_option)' ELSE 'LOCK TABLE %s' END, next);
             EXIT;
           EXCEPTION WHEN lock_not_available THEN
-            is_stuck := EXISTS (
-              SELECT FROM pg_catalog.pg_locks l GROUP BY l.virtualtransaction
-              HAVING pg_catalog.bool_or(l.granted AND l.relation = next) AND pg_catalog.bool_or(NOT l.granted));
-            IF is_stuck OR wait >= patience OR pg_catalog.clock_timestamp() >= deadline THEN
+            awaited := ARRAY(
+              WITH l AS (SELECT * FROM pg_catalog.pg_locks)
+              SELECT w.relation FROM l JOIN l w USING (virtualtransaction) WHERE l.relation = next AND l.granted AND NOT w.granted);
+            IF awaited <> '{}' OR wait >= patience OR pg_catalog.clock_timestamp() >= deadline THEN
               RAISE;
             END IF;
             wait := least(greatest(4 * wait, '50 ms'), patience);
@@ -42,9 +43,11 @@ BEGIN
       IF next = tables[1] OR pg_catalog.clock_timestamp() > last_try THEN
         RAISE;
       END IF;
-      -- If transactions use two tables in both orders, only luck helps. Then the same order has the best chance.
-      IF NOT is_stuck OR pg_catalog.random() < 0.5 THEN
-        tables := next || pg_catalog.array_remove(tables, next);
+      -- The table moves before those that its users want next. If others take them the other way round, a repeat may succeed by luck.
+      IF awaited = '{}' OR pg_catalog.random() < 0.5 THEN
+        tables := pg_catalog.array_remove(tables, next);
+        place  := coalesce((SELECT pg_catalog.min(pg_catalog.array_position(tables, w::regclass)) FROM pg_catalog.unnest(awaited) w), 1);
+        tables := tables[:place - 1] || next || tables[place:];
       END IF;
     END;
   END LOOP;
