@@ -93,6 +93,8 @@ pub(super) struct Call {
     pub(super) job: Option<i64>,
     /// It has said that it cancelled all that it covers.
     pub(super) has_cancelled: bool,
+    /// How many jobs a call for all has requeued.
+    pub(super) requeued: u64,
     pub(super) began: Time,
     pub(super) ended: Time,
 }

@@ -47,22 +47,23 @@ pub(super) fn call_one(stage: &Stage<'_>, verb: Verb, kind: Kind, job: i64) -> O
         Verb::RunNow => _ = ask!(stage.queue, run_now(job.into()))?,
         Verb::Delete => _ = ask!(stage.queue, delete(job.into()))?,
     }
-    stage.history().calls.push(Call { verb, kind, job: Some(job), has_cancelled, began, ended: now() });
+    stage.history().calls.push(Call { verb, kind, job: Some(job), has_cancelled, requeued: 0, began, ended: now() });
     Ok(())
 }
 
 pub(super) fn call_all(stage: &Stage<'_>, verb: Verb, kind: Kind, status: Option<Status>) -> Outcomes {
     let (began, mut has_cancelled) = (now(), verb == Verb::Cancel && status.is_none());
+    let mut requeued = 0;
     for name in names(stage, kind) {
         let filter = status.into_iter().fold(JobFilter::new().kind(name), |it, status| it.status(status.into()));
         match verb {
             Verb::Cancel => has_cancelled &= ask!(stage.queue, cancel_all(filter))?.skipped == 0,
-            Verb::Requeue => _ = ask!(stage.queue, requeue_all(filter))?,
+            Verb::Requeue => requeued += ask!(stage.queue, requeue_all(filter))?.requeued,
             Verb::RunNow => _ = ask!(stage.queue, run_now_all(filter))?,
             Verb::Delete => _ = ask!(stage.queue, delete_all(filter))?,
         }
     }
-    stage.history().calls.push(Call { verb, kind, job: None, has_cancelled, began, ended: now() });
+    stage.history().calls.push(Call { verb, kind, job: None, has_cancelled, requeued, began, ended: now() });
     Ok(())
 }
 

@@ -43,7 +43,7 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     let renames = history.actions.iter().filter(|(_, it)| matches!(it, Action::Rename(_))).count();
     let reads = units
         + (checks * (3 + renames) / 12) as f64
-        + lanes_without_runs(history) / 2.0
+        + (lanes_without_runs(history) + requeued(history)) / 2.0
         + checks_for_other_kinds(history, since);
     let counts = [
         (Check::Statements, cost.statements, EACH.statements * units),
@@ -90,6 +90,11 @@ fn lanes_without_runs(history: &History) -> f64 {
     let unrun = history.tasks.iter().filter(|task| task.job.is_some_and(|job| !history.runs.contains_key(&(job, 1))));
     let lanes = unrun.filter_map(|task| Some((Arc::as_ptr(&task.batch), task.batch.lane(task.nth)?)));
     lanes.collect::<BTreeSet<_>>().len() as f64
+}
+
+/// Such a job comes to its lane again, and may go again without a run.
+fn requeued(history: &History) -> f64 {
+    history.calls.iter().map(|call| call.requeued).sum::<u64>() as f64
 }
 
 /// A new limit lets claims check its lane for three priorities and two names.
