@@ -364,7 +364,11 @@ pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]
         );
     }
     let steps = steps_after(version, schema);
-    Ok(if steps.is_empty() && !functions.is_empty() { vec![all_functions(schema)] } else { steps })
+    Ok(if steps.is_empty() && !functions.is_empty() {
+        keeping_views(vec![all_functions(schema)], schema)
+    } else {
+        steps
+    })
 }
 
 /// The steps that a schema of this version lacks. Their locks come before them, and the functions behind them.
@@ -377,7 +381,14 @@ fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
     if version == OLDEST {
         batches.push(with_signatures(include_str!("../../migrations/from_4/finish.sql"), schema));
     }
-    batches
+    if version == 0 || batches.is_empty() { batches } else { keeping_views(batches, schema) }
+}
+
+/// Puts the options of views back after these batches.
+fn keeping_views(batches: Vec<String>, schema: &SchemaName) -> Vec<String> {
+    let keep = render(include_str!("migration/keep_view_options.sql"), schema);
+    let restore = render(include_str!("migration/restore_view_options.sql"), schema);
+    [keep].into_iter().chain(batches).chain([restore]).collect()
 }
 
 /// A function's `search_path` is text, which still names the old schema after a rename.
@@ -682,7 +693,7 @@ mod tests {
         assert_eq!(plan(&now, &whole()), [""; 0]);
         let mut renamed = whole();
         renamed.iter_mut().for_each(|piece| piece.shape = piece.shape.replace("(schema)", "old"));
-        assert_eq!(plan(&now, &renamed), [functions]);
+        assert_eq!(plan(&now, &renamed), keeping_views(vec![functions], &schema));
     }
 
     #[test]

@@ -464,6 +464,17 @@ fn views_triggers_and_calls_of_users_keep_working() {
 }
 
 #[test]
+fn views_keep_the_options_that_an_operator_has_set() {
+    for version in [4, 10] {
+        let mut frozen = Frozen::of(version);
+        frozen.run("ALTER VIEW frozen_schema.jobs SET (security_barrier)");
+        frozen.migrate();
+        let options = frozen.rows("SELECT reloptions FROM pg_class WHERE oid = 'frozen_schema.jobs'::regclass");
+        assert_eq!(Vec::from_iter(options), ["({security_barrier=true})"], "from {version}");
+    }
+}
+
+#[test]
 fn a_shared_lane_keeps_the_rate_of_its_own_kind_beside_a_longer_one() {
     let mut frozen = Frozen::of(10);
     // Each lane has just started a job.

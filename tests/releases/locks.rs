@@ -125,6 +125,27 @@ fn a_migration_closes_no_circle_with_a_reader_that_waits_for_a_caller() {
     migration.join().expect("no panic").expect("it migrates");
 }
 
+/// The same circle, which the reader closes while the migration waits for it.
+#[test]
+fn a_migration_lets_a_caller_through_before_the_server_looks_for_a_deadlock() {
+    let mut frozen = Frozen::of(10);
+    frozen.run_as("owner", "CREATE TABLE frozen_schema.account AS SELECT 1 AS balance");
+    let mut caller = session(&frozen, "BEGIN; UPDATE account SET balance = 2");
+    let mut reader = session(&frozen, "BEGIN; TABLE finished");
+    let owner = frozen.database("owner");
+    let migration = thread::spawn(move || blocking::migrate(&owner));
+    let caller = thread::spawn(move || {
+        let wait =
+            "DO $$ BEGIN WHILE NOT EXISTS (SELECT FROM pg_locks WHERE relation = 'finished'::regclass AND NOT granted)
+            LOOP PERFORM pg_sleep(0.001); END LOOP; END $$";
+        caller.batch_execute(&format!("{wait}; {ENQUEUE}; COMMIT"))
+    });
+    until_one_waits(&mut frozen, "relname = 'finished'", &migration);
+    reader.batch_execute("SELECT pg_sleep(0.5); UPDATE account SET balance = 3; COMMIT").expect("no deadlock");
+    caller.join().expect("no panic").expect("no deadlock");
+    migration.join().expect("no panic").expect("it migrates");
+}
+
 #[test]
 fn a_script_keeps_a_start_that_is_stored_while_it_waits_whatever_the_default_isolation() {
     for has_own_transaction in [true, false] {
