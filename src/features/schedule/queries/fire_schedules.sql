@@ -24,8 +24,10 @@ WITH held AS MATERIALIZED (
 wanted AS MATERIALIZED (
   SELECT h.*, t.at
   FROM held h
-  JOIN unnest($6::text[], $7::timestamptz[]) t (name, at) ON t.name = h.name
-  WHERE h.overlap OR h.unfinished = '{}'
+  JOIN (SELECT t.*, max(t.at) OVER (PARTITION BY t.name) AS latest FROM unnest($6::text[], $7::timestamptz[]) t (name, at)) t ON t.name = h.name
+  WHERE (h.overlap OR h.unfinished = '{}')
+    -- The schedule may have changed since the worker has chosen several times.
+    AND (t.at = t.latest OR h.overlap AND h.dedup_key IS NULL)
   ORDER BY t.at),
 stored AS MATERIALIZED (
   SELECT w.name, w.kind, w.at, e.id, e.answer

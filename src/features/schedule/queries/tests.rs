@@ -126,6 +126,20 @@ fn without_overlap_jobs_stored_by_hand_hide_no_unfinished_one() {
     }
 }
 
+#[test]
+fn only_the_latest_time_gets_a_job_if_several_were_forbidden_after_a_worker_had_read_them() {
+    for change in ["overlap = false", "dedup_key = 'key'"] {
+        let mut db = Db::new();
+        db.declare(schedule("s"));
+        db.next_at("now() - interval '3 s'");
+        let firing = fired(&db.due()[0]);
+        let times = [0, 1, 2].map(|nth| firing.times[0] + Duration::from_secs(nth));
+        db.run(&format!("UPDATE {{schema}}.schedule SET {change}"));
+        assert_eq!(db.ask(FireSchedules([Firing { times: times.into(), ..firing }].into())).len(), 1, "{change}");
+        assert_eq!(db.value::<SystemTime>("SELECT visible_at FROM {schema}.live"), times[2], "{change}");
+    }
+}
+
 fn stopped(due: &DueSchedule) -> FireSchedules {
     FireSchedules([Firing { times: Vec::new(), following: Err("not valid".into()), ..fired(due) }].into())
 }
