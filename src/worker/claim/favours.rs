@@ -70,18 +70,16 @@ impl Favours {
         }
     }
 
-    /// For a full claim. If it begins a batch, a limit may leave room for it, but for no further batch. So these count only once
-    /// they have filled each slot twice.
-    pub(super) fn shows_scarce_slots(&mut self, cx: &Context, reply: &ClaimReply) -> bool {
-        let mut rules = reply.jobs.iter().filter_map(|job| cx.rules.kind(cx.rules.kind_index(&job.kind)));
-        if !self.slots_stay_free || rules.all(|rule| rule.batch.is_none()) {
-            return true;
+    /// A full claim has begun a batch. A limit may leave room for it, but for no further batch. So slots count as scarce only
+    /// once such claims have filled each of them twice.
+    pub(super) fn batch_begun(&mut self, slots: usize) {
+        if self.slots_stay_free {
+            self.batches_begun += 1;
+            self.slots_stay_free = self.batches_begun <= slots.saturating_mul(2);
         }
-        self.batches_begun += 1;
-        self.batches_begun > cx.rules.config.concurrency.saturating_mul(2)
     }
 
-    /// The same for the room in a batch. It takes several claims, so a full one shows nothing unless it fills the batch.
+    /// A batch takes several claims. So a full one shows that its room is scarce only if it fills the batch.
     pub(super) fn batch_claimed(&mut self, cx: &Context, kind: usize, sent: &Claim, reply: &ClaimReply) {
         if cx.runs.open_batches().any(|(it, open)| it == kind && open.room <= reply.size()) {
             self.short_batches.remove(&kind);

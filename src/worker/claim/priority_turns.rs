@@ -177,15 +177,16 @@ impl PriorityTurns {
     }
 
     fn owe(&mut self, n: u32, ratio: u64) {
-        let end = self.slot.saturating_add(n.into());
+        let (start, end) = (self.slot, self.slot.saturating_add(n.into()));
         let (low, normal) = if self.is_shuffled {
-            let count = |floor| (self.slot..end).map(|nth| u64::from(Floor::of_start(nth, ratio) == floor)).sum();
-            (count(Floor::Low), count(Floor::Normal))
+            self.slot = end;
+            let floor = if n > 0 { Floor::of_start(start, ratio) } else { Floor::None };
+            (u64::from(floor == Floor::Low), u64::from(floor == Floor::Normal))
         } else {
+            self.slot = end % (ratio * ratio);
             let low = end / (ratio * ratio);
-            (low, end / ratio - self.slot / ratio - low)
+            (low, end / ratio - start / ratio - low)
         };
-        self.slot = if self.is_shuffled { end } else { end % (ratio * ratio) };
         self.widest = self.widest.max(n);
         // While claims come back short, no floor is used, so these numbers would grow for days. Then they would all be
         // paid at once, and High would have to wait. A full claim needs no more than its own size. The second one is

@@ -48,7 +48,10 @@ impl Claimer {
         let may_be_more = self.plain.is_wanted();
         if class == Class::FreeSlots {
             let is_full = got >= sent.size();
-            if !is_full || self.favours.shows_scarce_slots(cx, &reply) {
+            let mut rules = reply.jobs.iter().filter_map(|job| cx.rules.kind(cx.rules.kind_index(&job.kind)));
+            if is_full && rules.any(|rule| rule.batch.is_some()) {
+                self.favours.batch_begun(cx.rules.config.concurrency);
+            } else {
                 self.favours.slots_claimed(floor, is_full);
             }
             if !is_drawn {
