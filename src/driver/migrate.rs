@@ -35,7 +35,7 @@ macro_rules! migrate_functions {
         ///
         /// Run it as the role that shall own the tables. `docs/security.md` lists the privileges other roles need then.
         ///
-        /// If a dump or a report uses the tables, it tries ten times in about a minute, and lets enqueues and
+        /// If a dump or a report uses the tables, it tries ten times in one to two minutes, and lets enqueues and
         /// claims through in between. Then it fails with [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable), and
         /// the error names the sessions that use them.
         ///

@@ -107,13 +107,19 @@ fn a_migration_gets_tables_that_others_use_in_several_orders() {
     migrate_beside(&[&["jobs", "journal_entries", "jobs"].map(read)[..], &enqueues].concat());
 }
 
+/// Two open transactions: the caller has locked a row of its own table, and the reader uses one of ours.
+fn caller_and_reader() -> (Frozen, Client, Client) {
+    let mut frozen = Frozen::of(10);
+    frozen.run_as("owner", "CREATE TABLE frozen_schema.account AS SELECT 1 AS balance");
+    let caller = session(&frozen, "BEGIN; UPDATE account SET balance = 2");
+    let reader = session(&frozen, "BEGIN; TABLE finished");
+    (frozen, caller, reader)
+}
+
 /// The server looks for a deadlock once, a second after the reader has begun to wait.
 #[test]
 fn a_migration_closes_no_circle_with_a_reader_that_waits_for_a_caller() {
-    let mut frozen = Frozen::of(10);
-    frozen.run_as("owner", "CREATE TABLE frozen_schema.account AS SELECT 1 AS balance");
-    let mut caller = session(&frozen, "BEGIN; UPDATE account SET balance = 2");
-    let mut reader = session(&frozen, "BEGIN; TABLE finished");
+    let (mut frozen, mut caller, mut reader) = caller_and_reader();
     let reader = thread::spawn(move || reader.batch_execute("UPDATE account SET balance = 3; COMMIT"));
     until_one_waits(&mut frozen, "locktype = 'transactionid'", &reader);
     thread::sleep(Duration::from_millis(400));
@@ -128,10 +134,7 @@ fn a_migration_closes_no_circle_with_a_reader_that_waits_for_a_caller() {
 /// The same circle, which the reader closes while the migration waits for it.
 #[test]
 fn a_migration_lets_a_caller_through_before_the_server_looks_for_a_deadlock() {
-    let mut frozen = Frozen::of(10);
-    frozen.run_as("owner", "CREATE TABLE frozen_schema.account AS SELECT 1 AS balance");
-    let mut caller = session(&frozen, "BEGIN; UPDATE account SET balance = 2");
-    let mut reader = session(&frozen, "BEGIN; TABLE finished");
+    let (mut frozen, mut caller, mut reader) = caller_and_reader();
     let owner = frozen.database("owner");
     let migration = thread::spawn(move || blocking::migrate(&owner));
     let caller = thread::spawn(move || {

@@ -19,7 +19,7 @@ pub(super) const LOCK_TIMEOUT: &str = "2s";
 /// The time for all others between two attempts: more than twice as long as they had to wait at a time.
 const PAUSE: Duration = Duration::from_secs(5);
 
-/// With the pauses it takes about a minute. A dump that takes longer may take hours.
+/// With the pauses it takes one to two minutes. A dump that takes longer may take hours.
 const ATTEMPTS: usize = 10;
 
 /// The most holders that an error names.
