@@ -82,7 +82,7 @@ pub(crate) async fn migrate(database: &Database) -> Result<(), Error> {
     let mut pieces = session.pieces(schema).await?;
     let batches = plan(schema, &versions, &pieces)?;
     if !batches.is_empty() {
-        session.apply(&batches, &holders(schema)).await?;
+        session.apply(&batches, &holders(schema, &versions)).await?;
         pieces = session.pieces(schema).await?;
     }
     check_whole(&versions, &pieces)?;

@@ -160,17 +160,18 @@ fn a_migration_may_take_longer_than_the_role_allows_a_transaction() {
 }
 
 #[test]
-fn a_transaction_that_uses_a_table_is_named_with_its_age() {
+fn a_transaction_that_uses_a_table_of_the_migration_is_named_with_its_age() {
     let mut db = Db::new();
-    let holders = |db: &mut Db| -> Vec<String> {
-        let rows = db.client.query_typed(&migration::attempts::holders(&db.schema), &[]).unwrap();
+    let holders = |db: &mut Db, version| -> Vec<String> {
+        let rows = db.client.query_typed(&migration::attempts::holders(&db.schema, &[(version, 5)]), &[]).unwrap();
         rows.iter().map(|row| row.get("who")).collect()
     };
-    assert_eq!(holders(&mut db), [""; 0]);
+    assert_eq!(holders(&mut db, 10), [""; 0]);
     let mut report = session();
     report.batch_execute(&db.render("SET application_name = report; BEGIN; SELECT FROM {schema}.live")).unwrap();
     let pid: i32 = report.query_one("SELECT pg_backend_pid()", &[]).unwrap().get(0);
-    let found = holders(&mut db);
+    assert_eq!(holders(&mut db, 29), [""; 0], "the later steps leave `live` alone");
+    let found = holders(&mut db, 10);
     assert!(
         found.len() == 1 && found[0].starts_with(&format!("process {pid} (report), in a transaction for 0 s")),
         "{found:?}"

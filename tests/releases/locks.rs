@@ -109,7 +109,7 @@ fn a_migration_gets_tables_that_others_use_in_several_orders() {
 
 /// Two open transactions: the caller has locked a row of its own table, and the reader uses one of ours.
 fn caller_and_reader() -> (Frozen, Client, Client) {
-    let mut frozen = Frozen::of(10);
+    let frozen = Frozen::of(10);
     frozen.run_as("owner", "CREATE TABLE frozen_schema.account AS SELECT 1 AS balance");
     let caller = session(&frozen, "BEGIN; UPDATE account SET balance = 2");
     let reader = session(&frozen, "BEGIN; TABLE finished");
@@ -173,4 +173,36 @@ fn a_script_keeps_a_start_that_is_stored_while_it_waits_whatever_the_default_iso
         let waits = frozen.rows("SELECT waits_until > now() + '50 min' FROM frozen_schema.jobs WHERE kind = 'mail'");
         assert_eq!(Vec::from_iter(waits), ["(t)"]);
     }
+}
+
+#[test]
+fn a_migration_fails_no_caller_whose_role_looks_for_deadlocks_sooner() {
+    let mut frozen = Frozen::of(10);
+    frozen.run("ALTER ROLE frozen_schema_caller SET deadlock_timeout = '300ms'");
+    // The session only takes the role, so it does not get its settings.
+    let mut caller =
+        session(&frozen, "RESET ROLE; SET ROLE NONE; SET deadlock_timeout = '300ms'; BEGIN; TABLE finished");
+    let owner = frozen.database("owner");
+    let migration = thread::spawn(move || blocking::migrate(&owner));
+    let wait =
+        "DO $$ BEGIN WHILE NOT EXISTS (SELECT FROM pg_locks WHERE relation = 'finished'::regclass AND NOT granted
+        AND waitstart < clock_timestamp() - interval '220 ms') LOOP PERFORM pg_sleep(0.001); END LOOP; END $$";
+    caller.batch_execute(&format!("{wait}; {ENQUEUE}; COMMIT")).expect("no deadlock");
+    migration.join().expect("no panic").expect("it migrates");
+}
+
+#[test]
+fn a_view_keeps_an_option_that_is_set_while_the_migration_waits() {
+    let mut frozen = Frozen::of(10);
+    let mut operator = session(&frozen, "BEGIN; ALTER VIEW jobs SET (security_barrier)");
+    let owner = frozen.database("owner");
+    let migration = thread::spawn(move || blocking::migrate(&owner));
+    let waiting = "SELECT pid FROM pg_locks WHERE relation = 'frozen_schema.jobs'::regclass AND NOT granted";
+    while frozen.rows(waiting).is_empty() {
+        assert!(!migration.is_finished(), "it has not waited");
+    }
+    operator.batch_execute("COMMIT").expect("it ends");
+    migration.join().expect("no panic").expect("it migrates");
+    let options = frozen.rows("SELECT reloptions FROM pg_class WHERE oid = 'frozen_schema.jobs'::regclass");
+    assert_eq!(Vec::from_iter(options), ["({security_barrier=true})"]);
 }

@@ -29,9 +29,10 @@ const NAMED: usize = 5;
 pub(crate) const BEGIN: &str = "SAVEPOINT venturi_attempt";
 pub(crate) const UNDO: &str = "ROLLBACK TO SAVEPOINT venturi_attempt";
 
-/// The query for the transactions that use the schema's tables; [`Holder::all`] reads its rows.
-pub(crate) fn holders(schema: &SchemaName) -> String {
-    render(include_str!("holders.sql"), schema)
+/// The query for the transactions that block the steps after the `applied` ones; [`Holder::all`] reads its rows.
+pub(crate) fn holders(schema: &SchemaName, applied: &[(i32, i32)]) -> String {
+    let (version, _) = super::last(applied);
+    render(&include_str!("holders.sql").replace("{tables}", &super::locks::tables(version)), schema)
 }
 
 /// A transaction that has locked a table.

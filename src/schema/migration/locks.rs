@@ -26,7 +26,12 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
 
 /// The batch for a schema of this version. `None` if there is nothing to lock.
 pub(super) fn take(schema: &SchemaName, version: i32) -> Option<String> {
-    let tables: Vec<&str> = CHANGED_UNTIL.iter().filter(|(_, last)| *last > version).map(|(name, _)| *name).collect();
-    let sql = include_str!("take_locks.sql").replace("{tables}", &tables.join(","));
+    let tables = tables(version);
+    let sql = include_str!("take_locks.sql").replace("{tables}", &tables);
     (version > 0 && !tables.is_empty()).then(|| render(&sql, schema))
+}
+
+/// The names of those that the steps after this version change, with commas between them.
+pub(super) fn tables(version: i32) -> String {
+    Vec::from_iter(CHANGED_UNTIL.iter().filter(|(_, last)| *last > version).map(|(name, _)| *name)).join(",")
 }

@@ -1,13 +1,18 @@
 -- Locks the tables one after another. A try that fails releases them all, and the next try begins.
 -- A try that holds a table never waits for a transaction that itself waits, because that could be a deadlock.
 --
---   longest_wait  The server looks for a deadlock after `deadlock_timeout`. Each wait for a further table ends before that.
+--   longest_wait  The server looks for a deadlock after `deadlock_timeout`, which may be shorter for a role that uses the schema.
+--                 Each wait for a further table ends before that.
 --   early_until   Until then, a whole try is as short as one such wait. Later tries may last `timeout`, for tables that are never free so soon.
 --   try_ends      The end of the current try.
 DO LANGUAGE plpgsql $venturi_locks$
 DECLARE
   timeout      CONSTANT text := pg_catalog.current_setting('lock_timeout');
-  longest_wait CONSTANT interval := 0.8 * least(pg_catalog.current_setting('deadlock_timeout')::interval, '1 s');
+  longest_wait CONSTANT interval := 0.8 * least(pg_catalog.current_setting('deadlock_timeout')::interval, '1 s', (
+    SELECT pg_catalog.min(pg_catalog.substring(setting, '^deadlock_timeout=([0-9]+) *(?:ms)?$')::int) * interval '1 ms'
+    FROM pg_catalog.pg_db_role_setting r, pg_catalog.unnest(r.setconfig) setting
+    WHERE r.setdatabase IN (0, (SELECT d.oid FROM pg_catalog.pg_database d WHERE d.datname = pg_catalog.current_database()))
+      AND pg_catalog.has_schema_privilege(nullif(r.setrole, 0), pg_catalog.to_regnamespace(E'{schema_in_text}'), 'USAGE')));
   early_until  CONSTANT timestamptz := pg_catalog.clock_timestamp() + timeout::interval;
   tables       regclass[] := ARRAY(
     SELECT c.oid FROM pg_catalog.unnest('{{tables}}'::name[]) WITH ORDINALITY t (name, nth)
