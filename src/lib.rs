@@ -202,7 +202,7 @@ pub use features::inspection::timeline::{ChildCounts, Span, SpanKind, Timeline};
 pub use features::retention::calls::Cleaned;
 #[cfg(feature = "schedules")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
-pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleInfo};
+pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleChange, ScheduleInfo};
 pub use features::workflow::attempts::{Attempts, StepFailed};
 pub use features::workflow::queries::signals::SignalOutcome;
 pub use features::workflow::recipient::Recipient;

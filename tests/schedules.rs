@@ -12,8 +12,8 @@ use std::time::{Duration, SystemTime};
 use serde::{Deserialize, Serialize};
 use venturi::testing::TestSchema;
 use venturi::{
-    CancellationToken, Context, ErrorKind, JobId, JournalEvent, Missed, Outcome, Schedule, ScheduleInfo, Task,
-    TaskError,
+    CancellationToken, Context, ErrorKind, JobId, JournalEvent, Missed, Outcome, Overlap, Priority, Schedule,
+    ScheduleChange, ScheduleInfo, Task, TaskError,
 };
 
 const DAY: Duration = Duration::from_secs(86_400);
@@ -158,6 +158,72 @@ macro_rules! front {
                 $wait(worker(&schema, channel().0, nightly()).drain()).expect("it has stopped the schedule");
                 sql(&schema, "UPDATE schedule SET missed = 'skip' WHERE problem IS NOT NULL");
                 await_job(&schema);
+            }
+
+            #[test]
+            fn a_row_whose_job_is_rejected_shows_its_problem_until_it_is_repaired() {
+                let schema = schema();
+                sql(&schema, "INSERT INTO schedule (name, kind, times, lane) VALUES ('s', 'report', 'every 24h', repeat('x', 201))");
+                sql(&schema, "UPDATE schedule SET next_at = now() - interval '1 h'");
+                $wait(worker(&schema, channel().0, nightly()).drain()).expect("it has tried the schedule");
+                let queue = Queue::lazy(&schema.database());
+                let info = || $wait(queue.schedules()).expect("a list").remove(1);
+                let ScheduleInfo { problem, next_at, .. } = info();
+                assert!(problem.as_ref().is_some_and(|it| it.contains("201 bytes")) && next_at.is_none(), "{problem:?}");
+                let findings = format!("{:?}", $wait(queue.doctor()).expect("findings"));
+                assert!(findings.contains("201 bytes"), "{findings}");
+                sql(&schema, "UPDATE schedule SET lane = 'x' WHERE name = 's'");
+                let ScheduleInfo { problem, next_at, .. } = info();
+                assert!(problem.is_none() && next_at.is_some_and(|at| at.elapsed().is_ok()), "no time is lost: {next_at:?}");
+                await_job(&schema);
+            }
+
+            #[test]
+            fn a_change_replaces_only_the_parts_that_it_has() {
+                let (schema, to) = (schema(), ScheduleChange::new);
+                let queue = Queue::lazy(&schema.database());
+                let change = |change| $wait(queue.change_schedule("s", &change)).map_err(|it| it.to_string());
+                let stored = || {
+                    let row = "SELECT concat_ws(' ', times, zone, missed, overlap, payload, priority, lane, dedup_key, start_within)
+                               FROM schedule";
+                    sql(&schema, "").query_one(row, &[]).expect("a row").get::<_, String>(0)
+                };
+                assert!(change(to().cron("@daily")).is_err_and(|it| it.contains("no schedule \"s\"")));
+                for (given, row) in [
+                    (to().kind("report").every(DAY).lane("x"), "every 24h UTC once t null 1 x"),
+                    (to().cron("TZ=Asia/Tokyo @daily").dedup_key("k"), "@daily Asia/Tokyo once t null 1 x k"),
+                    (to().cron("@hourly").start_within(DAY), "@hourly Asia/Tokyo once t null 1 x k 86400"),
+                    (to().zone("UTC").missed(Missed::Skip).lane(None), "@hourly UTC skip t null 1 k 86400"),
+                    (to().overlap(Overlap::Skip).payload("7").dedup_key(None), "@hourly UTC skip f 7 1 86400"),
+                    (to().priority(Priority::Low).start_within(None), "@hourly UTC skip f 7 2"),
+                ] {
+                    assert_eq!((change(given), &*stored()), (Ok(()), row));
+                }
+                for (given, cause) in [
+                    (to().kind("other"), "another kind"),
+                    (to().kind("other").every(DAY), "another kind"),
+                    (to().zone("Mars/Base"), "no time zone"),
+                    (to().payload("{"), "not JSON"),
+                    (to().lane(""), "lane"),
+                ] {
+                    assert!(change(given).is_err_and(|it| it.contains(cause)), "{cause}");
+                }
+                assert_eq!(stored(), "@hourly UTC skip f 7 2");
+            }
+
+            #[test]
+            fn a_short_form_that_is_stored_again_keeps_its_times() {
+                let schema = schema();
+                let queue = Queue::lazy(&schema.database());
+                for times in ["every 1d", "5/15 * * * *", "CRON_TZ=Asia/Tokyo @daily"] {
+                    sql(&schema, &format!("DELETE FROM schedule; INSERT INTO schedule (name, kind, times) VALUES ('s', 'report', '{times}')"));
+                    sql(&schema, "UPDATE schedule SET next_at = 'epoch'");
+                    let same = Schedule::cron("s", times).expect("an expression").missed(Missed::Skip).of(Report);
+                    $wait(queue.set_schedule(&same)).expect("stored");
+                    $wait(queue.change_schedule("s", &ScheduleChange::new().cron(times))).expect("changed");
+                    let info = only($wait(queue.schedules()).expect("a list"));
+                    assert_eq!((info.missed, info.next_at), (Missed::Skip, Some(SystemTime::UNIX_EPOCH)), "{times}");
+                }
             }
 
             #[test]

@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::json;
 use venturi::blocking::Queue;
-use venturi::{Overlap, Priority, RawJob, Schedule, ScheduleInfo};
+use venturi::{Overlap, ScheduleChange, ScheduleInfo};
 
 use crate::answer::{Answer, Table, answer};
 use crate::args::{NewSchedule, Overlapping, Schedules};
@@ -45,7 +45,11 @@ pub(crate) fn run(queue: &Queue, command: &Schedules, as_json: bool) -> Result<A
 fn set(queue: &Queue, new: &NewSchedule, as_json: bool) -> Result<Answer, Failure> {
     let find = || queue.schedules().map(|all| all.into_iter().find(|it| it.name == new.name));
     let before = find()?;
-    queue.set_schedule(&schedule(new, before.as_ref())?)?;
+    let needed = [(new.cron.is_some() || new.every.is_some(), "--cron or --every"), (new.kind.is_some(), "a kind")];
+    if let Some((_, what)) = needed.iter().find(|(is_given, _)| !is_given && before.is_none()) {
+        return Err(Failure::Usage(format!("there is no schedule {:?} yet, and a new one needs {what}", new.name)));
+    }
+    queue.change_schedule(&new.name, &change(new)?)?;
     let stored = find()?;
     let next: Vec<String> = stored.iter().flat_map(ScheduleInfo::next_times).take(NEXT).map(instant).collect();
     let warnings: Vec<String> = stored.iter().flat_map(ScheduleInfo::warnings).collect();
@@ -58,47 +62,21 @@ fn set(queue: &Queue, new: &NewSchedule, as_json: bool) -> Result<Answer, Failur
     answer(as_json, || json!({ "name": new.name, "changed": true, "next": next, "warnings": warnings }), text)
 }
 
-/// The schedule with the given changes, or a new one.
-fn schedule(new: &NewSchedule, before: Option<&ScheduleInfo>) -> Result<Schedule, Failure> {
-    let missing =
-        |what: &str| Failure::Usage(format!("there is no schedule {:?} yet, and a new one needs {what}", new.name));
-    let builder = match (&new.cron, new.every, before) {
-        (Some(expression), ..) => Schedule::cron(&new.name, expression)?,
-        (None, Some(interval), _) => Schedule::every(&new.name, interval)?,
-        // It also reads intervals.
-        (None, None, Some(before)) => Schedule::cron(&new.name, &before.times)?,
-        (None, None, None) => return Err(missing("--cron or --every")),
-    };
-    // The zone of an expression replaces the stored one.
-    let has_zone = new.cron.as_ref().or(before.map(|it| &it.times)).is_some_and(|it| it.contains("TZ="));
-    let zone = new.zone.as_deref().or(before.filter(|_| !has_zone).map(|it| &*it.zone)).unwrap_or("UTC");
-    let missed = new.missed.or(before.map(|it| it.missed)).unwrap_or_default();
-    let overlap = match new.overlap {
-        Some(Overlapping::Allow) => Overlap::Allow,
-        Some(Overlapping::Skip) => Overlap::Skip,
-        None => before.map(|it| it.overlap).unwrap_or_default(),
-    };
-    Ok(builder.zone(zone)?.missed(missed).overlap(overlap).of_raw(job(new, before, missing)?))
-}
-
-fn job(new: &NewSchedule, before: Option<&ScheduleInfo>, missing: impl Fn(&str) -> Failure) -> Result<RawJob, Failure> {
-    let kind = new.kind.as_ref().or(before.map(|it| &it.kind)).ok_or_else(|| missing("a kind"))?;
-    let payload = match &new.payload {
-        Some(given) => payload(given)?,
-        None => before.map_or("null".to_owned(), |it| it.payload.clone()),
-    };
-    let priority = new.priority.map(Priority::from).or(before.map(|it| it.priority)).unwrap_or_default();
-    let job = RawJob::new(kind, payload)?.priority(priority).trace(before.and_then(|it| it.trace.as_deref()))?;
-    let job = match before.and_then(|it| it.start_within) {
-        Some(time) => job.start_within(time),
-        None => job,
-    };
-    let lane = new.lane.as_ref().or(before.and_then(|it| it.lane.as_ref()));
-    let job = lane.into_iter().try_fold(job, |job, lane| job.lane(lane))?;
-    match new.key.as_ref().or(before.and_then(|it| it.dedup_key.as_ref())) {
-        Some(key) => Ok(job.dedup_key(key.as_str())?),
-        None => Ok(job),
-    }
+fn change(new: &NewSchedule) -> Result<ScheduleChange, Failure> {
+    let overlap = new.overlap.map(|it| match it {
+        Overlapping::Allow => Overlap::Allow,
+        Overlapping::Skip => Overlap::Skip,
+    });
+    let change = new.kind.iter().fold(ScheduleChange::new(), ScheduleChange::kind);
+    let change = new.cron.iter().fold(change, ScheduleChange::cron);
+    let change = new.every.into_iter().fold(change, ScheduleChange::every);
+    let change = new.zone.iter().fold(change, ScheduleChange::zone);
+    let change = new.missed.into_iter().fold(change, ScheduleChange::missed);
+    let change = overlap.into_iter().fold(change, ScheduleChange::overlap);
+    let change = new.payload.as_deref().map(payload).transpose()?.into_iter().fold(change, ScheduleChange::payload);
+    let change = new.priority.map(Into::into).into_iter().fold(change, ScheduleChange::priority);
+    let change = new.lane.as_deref().into_iter().fold(change, ScheduleChange::lane);
+    Ok(new.key.as_deref().into_iter().fold(change, ScheduleChange::dedup_key))
 }
 
 fn list(schedules: &[ScheduleInfo]) -> Answer {

@@ -226,6 +226,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0030_repair_rollbacks_and_shares.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 31,
+        name: "keep_rejected_times",
+        sql: include_str!("../../migrations/0031_keep_rejected_times.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
@@ -373,15 +379,17 @@ pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]
 
 /// The steps that a schema of this version lacks. Their locks come before them, and the functions behind them.
 fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
-    let steps = after(version).map(|step| batch(step, schema));
-    let mut batches: Vec<String> = locks::take(schema, version).into_iter().chain(steps).collect();
+    let mut batches: Vec<String> = after(version).map(|step| batch(step, schema)).collect();
     if !batches.is_empty() {
         batches.push(all_functions(schema));
     }
     if version == OLDEST {
         batches.push(with_signatures(include_str!("../../migrations/from_4/finish.sql"), schema));
     }
-    if version == 0 || batches.is_empty() { batches } else { keeping_views(batches, schema) }
+    if version == 0 || batches.is_empty() {
+        return batches;
+    }
+    locks::take(schema, version).into_iter().chain(keeping_views(batches, schema)).collect()
 }
 
 /// Puts the options of views back after these batches.

@@ -199,12 +199,10 @@ pub(crate) async fn set_schedule(visit: Visit, Form(form): Form<schedule::Fields
 }
 
 async fn store(visit: &Visit, form: &schedule::Fields) -> Result<(), Failure> {
-    let all = visit.queue().schedules().await?;
-    let before = all.iter().find(|it| it.name == form.name);
-    if form.is_new() && before.is_some() {
+    if form.is_new() && visit.queue().schedules().await?.iter().any(|it| it.name == form.name) {
         return Err(Failure::of_input(format!("There is a schedule {:?} already. Choose another name.", form.name)));
     }
-    Ok(visit.queue().set_schedule(&form.schedule(before, &visit.access)?).await?)
+    Ok(visit.queue().change_schedule(&form.name, &form.change(&visit.access)?).await?)
 }
 
 pub(crate) async fn enqueue(visit: Visit, Form(form): Form<enqueue::Fields>) -> Done {

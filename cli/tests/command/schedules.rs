@@ -68,3 +68,40 @@ fn set_prints_the_next_three_times_and_warnings() {
     run(&["pause", "s"]);
     assert_eq!(run(&["set", "s", "--cron", "@every 1d"]).out, "changed\nnext: none while it is paused\n");
 }
+
+#[test]
+fn set_keeps_what_is_not_given() {
+    let place = Place::new("kept_schedules");
+    let run = |arguments: &[&str]| place.venturi(&[&["schedules"], arguments].concat());
+    place.run("INSERT INTO {schema}.schedule (name, kind, times, missed, overlap) VALUES ('s', 'a', '@every 1d', 'each4', false)");
+    place.run("UPDATE {schema}.schedule SET next_at = 'epoch'");
+    assert_eq!(run(&["list", "--json"]).json()[0]["overlap"], false);
+    for (change, row) in [(["--payload", "7"], "@every 1d each4 f 7 t"), (["--missed", "once"], "@every 1d once f 7 t")]
+    {
+        assert_eq!(run(&[&["set", "s"], &change[..]].concat()).code, 0);
+        let stored = "SELECT concat_ws(' ', times, missed, overlap, payload, next_at = 'epoch') FROM {schema}.schedule";
+        assert_eq!(place.value::<String>(stored), row);
+    }
+}
+
+#[test]
+fn set_undoes_no_change_that_it_has_waited_for() {
+    let place = Place::new("raced_schedules");
+    let until = |sql: &str| while !place.value::<bool>(sql) {};
+    let waiter = "EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid)))";
+    let stored = "SELECT concat((SELECT concat_ws(' ', times, overlap, payload) FROM {schema}.schedule))";
+    place.run("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('s', 'a', '@daily')");
+    for (other, code, row) in [
+        ("UPDATE {schema}.schedule SET times = '@hourly', overlap = false", 0, "@hourly f 7"),
+        ("DELETE FROM {schema}.schedule", 2, ""),
+    ] {
+        let ended = std::thread::scope(|scope| {
+            let wait = format!("{other}; DO $$ BEGIN WHILE NOT {waiter} LOOP PERFORM pg_sleep(0.01); END LOOP; END $$");
+            let place = &place;
+            scope.spawn(move || place.run(&wait));
+            until("SELECT xmax <> '0' FROM {schema}.schedule");
+            place.venturi(&["schedules", "set", "s", "--payload", "7"])
+        });
+        assert_eq!((ended.code, &*place.value::<String>(stored)), (code, row), "{}", ended.err);
+    }
+}

@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use crate::features::schedule::queries::{ListSchedules, RemoveSchedule};
-use crate::features::schedule::{Schedule, ScheduleInfo};
+use crate::features::schedule::{Schedule, ScheduleChange, ScheduleInfo};
 use crate::job::id::JobId;
 use crate::queue::runner::Runner;
 
@@ -18,6 +18,11 @@ impl crate::r#async::Queue {
     #[doc = include_str!("docs/set_schedule.md")]
     pub async fn set_schedule(&self, schedule: &Schedule) -> Result<(), Error> {
         calls::set(&self.handle, schedule).await
+    }
+
+    #[doc = include_str!("docs/change_schedule.md")]
+    pub async fn change_schedule(&self, name: &str, change: &ScheduleChange) -> Result<(), Error> {
+        calls::change(&self.handle, name, change).await
     }
 
     #[doc = include_str!("docs/pause_schedule.md")]
@@ -53,6 +58,11 @@ impl crate::blocking::Queue {
     #[doc = include_str!("docs/set_schedule.md")]
     pub fn set_schedule(&self, schedule: &Schedule) -> Result<(), Error> {
         block_on(calls::set(&self.handle, schedule))
+    }
+
+    #[doc = include_str!("docs/change_schedule.md")]
+    pub fn change_schedule(&self, name: &str, change: &ScheduleChange) -> Result<(), Error> {
+        block_on(calls::change(&self.handle, name, change))
     }
 
     #[doc = include_str!("docs/pause_schedule.md")]

@@ -4,8 +4,8 @@
 use std::time::SystemTime;
 
 use crate::error::{Error, ErrorKind};
-use crate::features::schedule::queries::{NewSchedule, PauseSchedule, RunSchedule, SetSchedule};
-use crate::features::schedule::{Schedule, ScheduleBuilder, refused};
+use crate::features::schedule::queries::{ChangeSchedule, NewSchedule, PauseSchedule, RunSchedule, SetSchedule};
+use crate::features::schedule::{Schedule, ScheduleBuilder, ScheduleChange, refused};
 use crate::job::id::JobId;
 use crate::limits::MAX_PAYLOAD;
 use crate::queue::raw_job::RawJob;
@@ -19,6 +19,19 @@ pub(crate) async fn set(queue: &impl Runner, schedule: &Schedule) -> Result<(), 
     }
     let why = format!("it exists with another kind than {kind:?}; choose another name, or remove it first");
     Err(refused(&schedule.name, &why))
+}
+
+#[cfg(feature = "schedules")]
+pub(crate) async fn change(queue: &impl Runner, name: &str, change: &ScheduleChange) -> Result<(), Error> {
+    let whole = change.whole(name)?;
+    if queue.run(ChangeSchedule { given: change.clone(), whole: whole.clone().try_into()? }).await? {
+        return Ok(());
+    }
+    match (&change.kind, &change.times) {
+        (Some(_), Some(_)) => set(queue, &whole).await,
+        (Some(kind), None) => Err(refused(name, &format!("it has another kind than {kind:?}, or does not exist"))),
+        (None, _) => Err(unknown(name)),
+    }
 }
 
 pub(crate) async fn pause(queue: &impl Runner, name: &str, pause: bool) -> Result<bool, Error> {

@@ -88,6 +88,9 @@ impl Duty for Scheduler {
     fn on_notice(&mut self, cx: &Context, notice: &Notice) {
         if let Notice::Connected(Link::Watch) | Notice::SchedulesChanged | Notice::Rescan = notice {
             self.check.set(cx.now);
+            if let Notice::SchedulesChanged = notice {
+                self.skipped.clear();
+            }
             if !self.unstored.is_empty() {
                 self.declare.set(cx.now);
             }
@@ -147,14 +150,14 @@ impl Scheduler {
         } else if !std::mem::take(&mut self.passed).is_empty() {
             self.check.set_sooner(cx.after(SOON / 2));
         }
-        let following = firings.iter().filter_map(|firing| firing.following.as_ref().ok()?.duration_since(at).ok());
+        let following = firings.iter().filter_map(|firing| firing.following?.duration_since(at).ok());
         let next_in = following.chain(next_in.map(seconds)).min();
         let next_in = if has_more { Duration::ZERO } else { next_in.unwrap_or(Duration::MAX) };
         // A schedule may have changed since the server checked. Then the timer is set already.
         let wait = next_in.min(cx.rules.config.poll_max.max(CHECK_AT_LEAST));
         self.check.set_sooner(cx.after(wait));
         for firing in &firings {
-            if let Err(problem) = firing.following.clone() {
+            if let Some(problem) = firing.problem.clone() {
                 cx.out.observe(Event::ScheduleProblem { schedule: firing.name.clone(), problem });
             }
         }
@@ -183,7 +186,8 @@ impl Scheduler {
         Ok(())
     }
 
-    /// A schedule whose job the server rejects must not hold up the others.
+    /// A schedule whose job the server rejects must not hold up the others. It shows the problem, but keeps its time, because the
+    /// cause may lie outside its row.
     fn not_fired(&mut self, cx: &Context, sent: &[Firing], fault: &Fault) -> Resend {
         if fault.kind == FaultKind::Statement {
             let [only] = sent else {
@@ -192,6 +196,10 @@ impl Scheduler {
             };
             self.skipped.push((only.name.clone(), Timer::at(cx.after(REJECTED))));
             let problem = format!("the server rejects its job: {}", fault.message);
+            if let Some(first) = only.times.first() {
+                let (following, problem) = (Some(*first), Some(problem.clone()));
+                self.due.push(Arc::from([Firing { times: Vec::new(), following, problem, ..only.clone() }]));
+            }
             cx.out.observe(Event::ScheduleProblem { schedule: only.name.clone(), problem });
         }
         self.retry(cx, |it| &mut it.check, fault)
@@ -240,5 +248,5 @@ fn fire(schedule: DueSchedule, at: SystemTime) -> Firing {
     // The expression may be anything, and what reads it is not ours.
     let decided = guarded(decide).unwrap_or_else(Err);
     let (times, following) = decided.unwrap_or_else(|problem: String| (Vec::new(), Err(problem)));
-    Firing { name, counts_from, next_at, times, following }
+    Firing { name, counts_from, next_at, times, following: following.as_ref().ok().copied(), problem: following.err() }
 }

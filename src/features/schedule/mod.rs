@@ -7,6 +7,7 @@
 #[cfg(all(feature = "schedules", any(feature = "async", feature = "blocking")))]
 mod api;
 pub(crate) mod calls;
+mod change;
 pub(super) mod duty;
 mod expression;
 pub(crate) mod queries;
@@ -16,6 +17,8 @@ pub(crate) mod warnings;
 use std::fmt;
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
+
+pub use change::ScheduleChange;
 
 use crate::error::{Error, ErrorKind};
 use crate::features::schedule::timetable::Timetable;
@@ -48,6 +51,8 @@ const DAY: Duration = Duration::from_secs(86_400);
 pub struct Schedule {
     pub(crate) name: String,
     pub(crate) rule: Rule,
+    /// The rule as it was given, if it is stored spelled out.
+    pub(crate) short_form: Option<Rule>,
     pub(crate) revision: u32,
     /// An error of the task is reported where the schedule is used.
     pub(crate) job: Result<NewJob, (ErrorKind, String)>,
@@ -217,7 +222,8 @@ impl ScheduleBuilder {
     /// The time zone of the cron expression, such as `Europe/Berlin`. Default: `UTC`.
     ///
     /// When clocks go forward, a fixed time that is left out comes right after the gap. When they go back, a fixed time
-    /// that comes twice counts once. Expressions with `*` or `/` in their hours or minutes run through both.
+    /// that comes twice counts once. Expressions with `*` or `/` in their hours or minutes run through both,
+    /// unless that is a single time.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] when there is no such zone, or when the expression names another one. `UTC` yields to
@@ -258,9 +264,10 @@ impl ScheduleBuilder {
     }
 
     pub(crate) fn with(self, job: Result<NewJob, Error>) -> Schedule {
-        let Self { name, rule, revision } = self;
-        let (zone, times) = expression::split_zone(&rule.times);
-        let rule = Rule { times: timetable::portable(times), zone: zone.unwrap_or(&rule.zone).to_owned(), ..rule };
+        let Self { name, rule: given, revision } = self;
+        let (zone, times) = expression::split_zone(&given.times);
+        let rule = Rule { times: timetable::portable(times), zone: zone.unwrap_or(&given.zone).to_owned(), ..given };
+        let short_form = (given != rule).then_some(given);
         let job = job.and_then(|job| match job {
             NewJob { once: Some(_), .. } => Err(refused(&name, "its job has a once key; leave that out")),
             job if job.delay > 0.0 || job.due_at.is_some() || job.debounce_at_most.is_some() => {
@@ -268,7 +275,7 @@ impl ScheduleBuilder {
             }
             job => Ok(job),
         });
-        Schedule { name, rule, revision, job: job.map_err(|error| (error.kind(), chain(&error))) }
+        Schedule { name, rule, short_form, revision, job: job.map_err(|error| (error.kind(), chain(&error))) }
     }
 }
 

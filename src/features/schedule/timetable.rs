@@ -84,13 +84,19 @@ mod known {
                 })?;
                 return interval(length).map(|_| Self::Every(length));
             }
-            // `NoWildcard` would take `0-23/1` for a list of fixed times.
-            let rule =
-                if expression::has_step_in_time(rest) { FixedTimeRule::SingleValue } else { FixedTimeRule::NoWildcard };
-            let parser = CronParser::builder().fixed_time_rule(rule).build();
-            let cron = parser.parse(&expression::portable(rest)).map_err(|error| {
-                format!("the cron expression {times:?} is not valid: {}; {EXAMPLE}", problem(&parser, rest, &error))
-            })?;
+            let read = |rule| {
+                let parser = CronParser::builder().fixed_time_rule(rule).build();
+                parser.parse(&expression::portable(rest)).map_err(|error| {
+                    format!("the cron expression {times:?} is not valid: {}; {EXAMPLE}", problem(&parser, rest, &error))
+                })
+            };
+            let cron = match read(FixedTimeRule::NoWildcard)? {
+                // A step may have only one value, as in `2/24`.
+                cron if has_one_time_of_day(&cron) => read(FixedTimeRule::All)?,
+                // `NoWildcard` takes `0-23/1` for a list of fixed times.
+                _ if expression::has_step_in_time(rest) => read(FixedTimeRule::SingleValue)?,
+                cron => cron,
+            };
             let this = Self::Cron(Box::new(cron), zone);
             match this.next(SystemTime::UNIX_EPOCH + NO_LATER) {
                 Some(_) => Ok(this),
@@ -137,6 +143,10 @@ mod known {
             // Whatever the search says, the time that has come counts.
             if times.is_empty() && most > 0 { vec![first] } else { times }
         }
+    }
+
+    fn has_one_time_of_day(Cron { pattern, .. }: &Cron) -> bool {
+        [&pattern.seconds, &pattern.minutes, &pattern.hours].iter().all(|field| field.values().len() == 1)
     }
 
     /// The times after or before `from`, the nearest first.

@@ -22,6 +22,8 @@ fn long_step(field: &Field, item: &str) -> Option<String> {
     let (range, step) = item.split_once('/').filter(|_| *field != YEAR)?;
     let step: u16 = step.parse().ok()?;
     let (first, longest) = match range.split_once('-') {
+        // `5/45` is stored as `5-59/45`.
+        Some((first, last)) if field.value(last) == Some(field.max) => (field.value(first)?, field.count() / 2),
         Some((first, _)) => (field.value(first)?, field.count()),
         None => (field.value(range).unwrap_or(field.min), field.count() / 2),
     };
@@ -83,6 +85,7 @@ mod tests {
             ("*/120 * * * *", "UTC", "minute \"*/120\" is read as \"0\""),
             ("0/45 * * * *", "UTC", "read as \"0,45\""),
             ("5/45 * * * *", "UTC", "read as \"5,50\""),
+            ("5-59/45 * * * *", "UTC", "read as \"5,50\""),
             ("5/90 * * * *", "UTC", "read as \"5\""),
             ("0 */48 * * *", "UTC", "hour \"*/48\" is read as \"0\""),
             ("0 0 9 ? * 2-6 *", "UTC", "2 is read as tue, but Quartz means mon"),

@@ -225,6 +225,9 @@ fn an_operator_needs_no_more_than_the_page_says() {
     assert_eq!(clean(&mut db, JobStatus::Dead).jobs, 0);
     db.ask(CleanupKind(old_of("a")));
     db.ask(SetSchedule(NewSchedule { revision: None, ..schedule("s") }));
+    assert!(
+        db.ask(ChangeSchedule { given: crate::features::schedule::ScheduleChange::default(), whole: schedule("s") })
+    );
     db.ask(RunSchedule { name: "s".into(), at: None });
     db.ask(PauseSchedule { name: "s".into(), pause: true });
     db.ask(RemoveSchedule("s".into()));

@@ -190,6 +190,7 @@ fn inquiries() -> Vec<Statement> {
         Cancellations { worker: ME.into(), runs: vec![id] }.into(),
         ListSchedules.into(),
         SetSchedule(schedule("s")).into(),
+        ChangeSchedule { given: crate::features::schedule::ScheduleChange::default(), whole: schedule("s") }.into(),
         DeclareSchedules { schedules: [schedule("s")].into(), store: true }.into(),
         PauseSchedule { name: "s".into(), pause: true }.into(),
         RunSchedule { name: "s".into(), at: None }.into(),
@@ -391,7 +392,7 @@ pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
 pub(crate) fn schedule(name: &str) -> NewSchedule {
     let times = "0 7 * * *".to_owned();
     let rule = Rule { times, zone: "UTC".to_owned(), missed: Missed::Once, overlap: Overlap::Allow };
-    NewSchedule { name: name.to_owned(), rule, job: job("a"), revision: Some(1) }
+    NewSchedule { name: name.to_owned(), rule, short_form: None, job: job("a"), revision: Some(1) }
 }
 
 pub(crate) fn firing(name: &str) -> Firing {
@@ -401,7 +402,8 @@ pub(crate) fn firing(name: &str) -> Firing {
         counts_from: UNIX_EPOCH,
         next_at: Some(UNIX_EPOCH),
         times,
-        following: Ok(UNIX_EPOCH),
+        following: Some(UNIX_EPOCH),
+        problem: None,
     }
 }
 

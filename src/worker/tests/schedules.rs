@@ -16,7 +16,7 @@ const S: fn(u64) -> Duration = Duration::from_secs;
 
 pub(super) fn schedule(name: &str, times: &str, missed: Missed) -> NewSchedule {
     let rule = Rule { times: times.to_owned(), zone: "UTC".to_owned(), missed, overlap: Overlap::Allow };
-    NewSchedule { name: name.to_owned(), rule, job: new_job("a"), revision: Some(1) }
+    NewSchedule { name: name.to_owned(), rule, short_form: None, job: new_job("a"), revision: Some(1) }
 }
 
 pub(super) fn fires(schedules: Vec<NewSchedule>) -> Config {
@@ -154,4 +154,17 @@ fn a_schedule_whose_job_the_server_refuses_does_not_hinder_the_others() {
     assert_eq!(times(&world).len(), 20);
     let problems = world.nodes[node].events(|event| matches!(event, Event::ScheduleProblem { .. }));
     assert!((5..=11).contains(&problems), "it is tried again after a minute or two: {problems}");
+}
+
+#[test]
+fn a_schedule_whose_job_was_refused_goes_on_as_soon_as_it_is_changed() {
+    let mut world = World::new(1);
+    let node = world.add(fires(vec![schedule("s", "* * * * * *", Missed::Skip)]), vec![kind("a")]);
+    world.run_until(ms(500));
+    world.server.schedules.get_mut("s").unwrap().is_refused = true;
+    world.run_until(S(10) + ms(500));
+    world.server.set_schedule(schedule("s", "* * * * * *", Missed::Skip));
+    world.tell(node, Input::Notified("v1;*;3153600000000;schedules".to_owned()));
+    world.run_until(S(13) + ms(500));
+    assert_eq!(times(&world), [11, 12, 13]);
 }

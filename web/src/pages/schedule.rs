@@ -4,7 +4,7 @@ use axum::extract::Query;
 use axum::http::StatusCode;
 use maud::{Markup, html};
 use serde::Deserialize;
-use venturi::{Missed, Overlap, RawJob, Schedule, ScheduleInfo};
+use venturi::{Missed, Overlap, ScheduleChange, ScheduleInfo};
 
 use super::{button, duration, priorities, priority, question};
 use crate::access::Access;
@@ -133,28 +133,22 @@ impl Fields {
         !self.new.is_empty()
     }
 
-    /// `before` is the stored schedule. It has what the form does not show.
-    pub(crate) fn schedule(&self, before: Option<&ScheduleInfo>, access: &Access) -> Result<Schedule, Failure> {
+    /// What the form does not show stays as it is.
+    pub(crate) fn change(&self, access: &Access) -> Result<ScheduleChange, Failure> {
         let or =
             |text: &str, usual: &str| if text.trim().is_empty() { usual.to_owned() } else { text.trim().to_owned() };
         let missed: Missed = or(&self.missed, "once").parse().map_err(Failure::of_input)?;
-        let overlap = if self.overlap == "skip" { Overlap::Skip } else { Overlap::Allow };
-        // It also reads intervals.
-        let builder =
-            Schedule::cron(&self.name, &self.times)?.zone(or(&self.zone, "UTC"))?.missed(missed).overlap(overlap);
-        let hidden = before.filter(|_| !access.shows_payloads());
-        let payload = or(&self.payload, hidden.map_or("", |it| &it.payload));
-        let mut job = RawJob::new(&self.kind, payload)?.priority(priority(&self.priority));
-        job = job.trace(before.and_then(|it| it.trace.as_deref()))?;
-        if let Some(time) = duration(&self.start_within)? {
-            job = job.start_within(time);
-        }
-        if !self.lane.is_empty() {
-            job = job.lane(&self.lane)?;
-        }
-        if !self.key.is_empty() {
-            job = job.dedup_key(self.key.as_str())?;
-        }
-        Ok(builder.of_raw(job))
+        let change = ScheduleChange::new()
+            .kind(&self.kind)
+            .cron(&self.times)
+            .zone(or(&self.zone, "UTC"))
+            .missed(missed)
+            .overlap(if self.overlap == "skip" { Overlap::Skip } else { Overlap::Allow })
+            .priority(priority(&self.priority))
+            .start_within(duration(&self.start_within)?)
+            .lane(Some(&*self.lane).filter(|it| !it.is_empty()))
+            .dedup_key(Some(&*self.key).filter(|it| !it.is_empty()));
+        let keeps_payload = self.payload.trim().is_empty() && !self.is_new() && !access.shows_payloads();
+        Ok(if keeps_payload { change } else { change.payload(self.payload.trim()) })
     }
 }

@@ -38,10 +38,15 @@ stored AS MATERIALIZED (
 moved AS (
   UPDATE {schema}.schedule s
   SET next_at = h.following, problem = h.trouble, resume_at = CASE WHEN h.trouble IS NOT NULL THEN h.following END,
-      earlier_jobs = array_remove(h.unfinished, h.last_job),
+      -- Overlap may be forbidden later. Of a long backlog, the oldest jobs may be stuck, and the newest end last.
+      earlier_jobs = CASE WHEN n.id IS NULL OR cardinality(e.jobs) <= 100 THEN e.jobs
+                          ELSE e.jobs[:50] || e.jobs[cardinality(e.jobs) - 49:] END,
       last_at = coalesce(n.at, s.last_at), last_job = coalesce(n.id, s.last_job)
   FROM held h
   LEFT JOIN LATERAL (SELECT j.at, j.id FROM stored j WHERE j.name = h.name ORDER BY j.at DESC LIMIT 1) n ON true
+  CROSS JOIN LATERAL (
+    SELECT array_remove(h.unfinished || array_agg(j.id ORDER BY j.at), coalesce(n.id, h.last_job)) AS jobs
+    FROM stored j WHERE j.name = h.name) e
   WHERE s.name = ANY (ARRAY[h.name]) AND NOT EXISTS (SELECT 1 FROM stored b WHERE b.name = h.name AND b.answer = 'busy'))
 SELECT j.name AS schedule, j.id, j.kind
 FROM stored j

@@ -1,6 +1,8 @@
 //! Schedules: storing them, and storing their jobs when they are due.
 #![cfg_attr(not(feature = "schedules"), allow(dead_code, reason = "only schedules need these"))]
 
+mod change;
+
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -13,6 +15,8 @@ use crate::job::submit::NewJob;
 use crate::sql::param::Stamp;
 use crate::sql::prelude::*;
 use crate::time;
+
+pub(crate) use change::ChangeSchedule;
 
 /// Asks which schedules are due.
 #[derive(Clone, Debug)]
@@ -79,9 +83,12 @@ fn due_schedule(row: &Row) -> Result<DueSchedule, ReadError> {
 
 /// The inner error says which word of a person is not understood.
 fn rule(row: &Row) -> Result<Result<Rule, String>, ReadError> {
-    let (times, zone) = (get(row, "times")?, get(row, "zone")?);
-    let overlap = if get(row, "overlap")? { Overlap::Allow } else { Overlap::Skip };
+    let (times, zone, overlap) = (get(row, "times")?, get(row, "zone")?, overlap(row)?);
     Ok(get::<String>(row, "missed")?.parse().map(|missed| Rule { times, zone, missed, overlap }))
+}
+
+fn overlap(row: &Row) -> Result<Overlap, ReadError> {
+    Ok(if get(row, "overlap")? { Overlap::Allow } else { Overlap::Skip })
 }
 
 /// A schedule whose time has come, or whose next time was not known yet.
@@ -93,8 +100,10 @@ pub(crate) struct Firing {
     pub(crate) next_at: Option<SystemTime>,
     /// The times that have a job.
     pub(crate) times: Vec<SystemTime>,
-    /// The next time. An error says why there is none.
-    pub(crate) following: Result<SystemTime, String>,
+    /// The next time, if there is one.
+    pub(crate) following: Option<SystemTime>,
+    /// Why there is no next time, or why its job can't be stored.
+    pub(crate) problem: Option<String>,
 }
 
 /// Stores the jobs of these schedules, and the next time of each.
@@ -122,8 +131,8 @@ impl Operation for FireSchedules {
             column(&rows, |row| &*row.name),
             column(&rows, |row| Stamp::from(row.counts_from)),
             column(&rows, |row| row.next_at.map(Stamp::from)),
-            column(&rows, |row| row.following.as_ref().map_or(Stamp::INFINITY, |at| Stamp::from(*at))),
-            column(&rows, |row| row.following.as_ref().err().map(|problem| &**problem)),
+            column(&rows, |row| row.following.map_or(Stamp::INFINITY, Stamp::from)),
+            column(&rows, |row| row.problem.as_deref()),
             param(jobs.iter().map(|(name, _)| *name).collect::<Vec<&str>>()),
             param(jobs.iter().map(|(_, time)| Stamp::from(*time)).collect::<Vec<_>>()),
         ]
@@ -141,6 +150,8 @@ impl Operation for FireSchedules {
 pub(crate) struct NewSchedule {
     pub(crate) name: String,
     pub(crate) rule: Rule,
+    /// The rule as it was given, if `rule` spells it out.
+    pub(crate) short_form: Option<Rule>,
     pub(crate) job: NewJob,
     /// Set if the code of a worker declares it.
     pub(crate) revision: Option<u32>,
@@ -153,7 +164,7 @@ impl NewSchedule {
 
     /// The whole definition as text, to compare it with what the code said before.
     fn definition(&self) -> Option<String> {
-        let Self { name: _, rule, job, revision } = self;
+        let Self { rule, job, revision, .. } = self;
         revision.is_some().then(|| {
             // A map may write its entries in another order each time. A value sorts them.
             let payload = serde_json::from_str::<serde_json::Value>(job.payload.get());
@@ -183,14 +194,16 @@ impl TryFrom<Schedule> for NewSchedule {
     type Error = Error;
 
     fn try_from(schedule: Schedule) -> Result<Self, Error> {
-        let Schedule { name, rule, revision, job } = schedule;
+        let Schedule { name, rule, short_form, revision, job } = schedule;
         let job = job.map_err(|(kind, problem)| Error::new(kind, problem))?;
-        Ok(Self { job, name, rule, revision: Some(revision) })
+        Ok(Self { job, name, rule, short_form, revision: Some(revision) })
     }
 }
 
 fn columns(schedules: &[NewSchedule]) -> Vec<Param<'_>> {
     let rows: Vec<&NewSchedule> = schedules.iter().collect();
+    let short_form =
+        |it: &NewSchedule| it.short_form.as_ref().map(|rule| [&*it.name, &rule.times, &rule.zone].join("\n"));
     vec![
         column(&rows, |row| &*row.name),
         column(&rows, |row| &*row.job.kind),
@@ -206,6 +219,7 @@ fn columns(schedules: &[NewSchedule]) -> Vec<Param<'_>> {
         column(&rows, |row| row.revision()),
         column(&rows, |row| row.definition()),
         column(&rows, |row| row.job.lane.as_deref()),
+        param(schedules.iter().filter_map(short_form).collect::<Vec<String>>()),
     ]
 }
 
@@ -311,7 +325,6 @@ fn info(row: &Row) -> Result<ScheduleInfo, ReadError> {
             Err(why) => problem = problem.or(Some(why)),
         }
     }
-    let (missed, overlap) = rule.map_or_else(|_| Default::default(), |rule| (rule.missed, rule.overlap));
     Ok(ScheduleInfo {
         name: get(row, "name")?,
         kind: get(row, "kind")?,
@@ -323,10 +336,10 @@ fn info(row: &Row) -> Result<ScheduleInfo, ReadError> {
         lane: get(row, "lane")?,
         times: get(row, "times")?,
         zone: get(row, "zone")?,
-        missed,
-        overlap,
+        missed: rule.map(|rule| rule.missed).unwrap_or_default(),
+        overlap: overlap(row)?,
         paused_at,
-        next_at,
+        next_at: next_at.filter(|_| problem.is_none()),
         last_at: get(row, "last_at")?,
         last_job: get::<Option<i64>>(row, "last_job")?.map(JobId),
         problem,

@@ -47,8 +47,8 @@ impl Db {
 
 fn fired(due: &DueSchedule) -> Firing {
     let DueSchedule { name, counts_from, next_at, .. } = due.clone();
-    let following = Ok(next_at.unwrap() + Duration::from_secs(86_400));
-    Firing { name, counts_from, next_at, times: next_at.into_iter().collect(), following }
+    let following = Some(next_at.unwrap() + Duration::from_secs(86_400));
+    Firing { name, counts_from, next_at, times: next_at.into_iter().collect(), following, problem: None }
 }
 
 #[test]
@@ -126,6 +126,30 @@ fn without_overlap_jobs_stored_by_hand_hide_no_unfinished_one() {
     }
 }
 
+/// Stores the jobs of this many times at once.
+fn catch_up(db: &mut Db, times: u64) -> Vec<JobId> {
+    db.next_at("now() - interval '1 h'");
+    let firing = fired(&db.due()[0]);
+    let times = (0..times).map(|nth| firing.times[0] + Duration::from_secs(nth)).collect();
+    db.ask(FireSchedules([Firing { times, ..firing }].into())).into_iter().map(|it| it.job).collect()
+}
+
+#[test]
+fn a_schedule_that_loses_its_overlap_waits_for_the_jobs_from_before() {
+    for unfinished in [0, 1, 2, 280, 302] {
+        let mut db = Db::new();
+        db.declare(schedule("s"));
+        let mut jobs = vec![db.ask(RunSchedule { name: "s".into(), at: None }).unwrap()];
+        jobs.extend([1, 300, 1].into_iter().flat_map(|times| catch_up(&mut db, times)));
+        assert!(db.value::<bool>("SELECT cardinality(earlier_jobs) <= 100 FROM {schema}.schedule"));
+        db.run("UPDATE {schema}.schedule SET overlap = false");
+        for (left, stored) in [(jobs[unfinished].get(), 0), (0, 1)] {
+            db.run(&format!("DELETE FROM {{schema}}.live WHERE id <> {left}"));
+            assert_eq!(catch_up(&mut db, 1).len(), stored, "job {unfinished}");
+        }
+    }
+}
+
 #[test]
 fn only_the_latest_time_gets_a_job_if_several_were_forbidden_after_a_worker_had_read_them() {
     for change in ["overlap = false", "dedup_key = 'key'"] {
@@ -141,7 +165,9 @@ fn only_the_latest_time_gets_a_job_if_several_were_forbidden_after_a_worker_had_
 }
 
 fn stopped(due: &DueSchedule) -> FireSchedules {
-    FireSchedules([Firing { times: Vec::new(), following: Err("not valid".into()), ..fired(due) }].into())
+    FireSchedules(
+        [Firing { times: Vec::new(), following: None, problem: Some("not valid".into()), ..fired(due) }].into(),
+    )
 }
 
 #[test]

@@ -110,6 +110,16 @@ fn a_fixed_time_in_the_gap_comes_right_after_it_and_one_in_the_repeated_hour_com
 }
 
 #[test]
+fn a_single_time_is_fixed_however_it_is_written() {
+    for times in ["30 2/24 * * *", "30 2-3/2 * * *", "30/60 2 * * *", "*/60 30 2 * * *", "30 2-2/1 * * *"] {
+        for after in ["2026-03-28T12:00:00", "2026-10-24T12:00:00"] {
+            let [found, fixed] = [times, "30 2 * * *"].map(|times| next(times, "Europe/Berlin", after, 2));
+            assert_eq!(found, fixed, "{times}");
+        }
+    }
+}
+
+#[test]
 fn intervals_run_through_both_changes_of_the_clock_without_a_hole() {
     for (zone, times) in [("Europe/Berlin", "*/15 * * * *"), ("Australia/Lord_Howe", "*/10 * * * *")] {
         let timetable = Timetable::parse(times, zone).unwrap();

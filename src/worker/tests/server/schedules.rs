@@ -81,7 +81,7 @@ impl Server {
                 let (schedule, kind) = (firing.name.clone(), row.new.job.kind.to_string());
                 fired.push(FiredJob { schedule, job: JobId(id), kind });
             }
-            row.next_at = Some(firing.following.clone().map(since_1970));
+            row.next_at = Some(firing.following.map(since_1970).ok_or_else(|| firing.problem.clone().unwrap()));
             self.schedules.insert(firing.name.clone(), row);
         }
         Reply::new::<FireSchedules>(fired)

@@ -1,0 +1,1 @@
+-- Safe before the new code. Only `schedule_changed` in functions.sql changes.

@@ -1,0 +1,52 @@
+//! Replaces some parts of a stored schedule.
+
+use tokio_postgres::types::Json as AsJson;
+
+use super::NewSchedule;
+use crate::features::schedule::expression::split_zone;
+use crate::features::schedule::{Overlap, ScheduleChange};
+use crate::sql::prelude::*;
+
+#[derive(Clone, Debug)]
+pub(crate) struct ChangeSchedule {
+    /// Says which parts are replaced.
+    pub(crate) given: ScheduleChange,
+    /// Has these parts as they are stored.
+    pub(crate) whole: NewSchedule,
+}
+
+impl Operation for ChangeSchedule {
+    /// `false` means that there is no such schedule.
+    type Output = bool;
+    const TEXT: Text = sql!("change_schedule");
+    const DOING: &'static str = "changing a schedule";
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let (given, NewSchedule { name, rule, short_form, job, .. }) = (&self.given, &self.whole);
+        let short_form = short_form.as_ref().map(|it| &*it.times);
+        let has_zone = given.zone.is_some() || short_form.is_some_and(|times| split_zone(times).0.is_some());
+        vec![
+            param(&**name),
+            param(given.kind.as_deref()),
+            param(given.times.as_ref().map(|_| &*rule.times)),
+            param(has_zone.then_some(&*rule.zone)),
+            param(given.missed.map(|it| it.to_string())),
+            param(given.overlap.map(|it| it == Overlap::Allow)),
+            param(given.payload.as_ref().map(|_| AsJson(&*job.payload))),
+            param(given.priority.map(|it| it.code())),
+            param(job.lane.as_deref()),
+            param(job.dedup_key.as_deref()),
+            param(job.start_within.map(seconds)),
+            param(given.lane.is_some()),
+            param(given.dedup_key.is_some()),
+            param(given.start_within.is_some()),
+            param(short_form),
+            param(given.zone.as_deref()),
+        ]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(!rows.is_empty())
+    }
+}

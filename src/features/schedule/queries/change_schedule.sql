@@ -1,0 +1,18 @@
+-- change_schedule: replace some parts of a schedule. The others stay as they are once the row is locked.
+--   $1 name text  $2 kind text (NULL: any)
+--   $3 times text  $4 zone text  $5 missed text  $6 overlap bool  $7 payload json  $8 priority smallint   (NULL: it stays)
+--   $9 lane text  $10 dedup_key text  $11 start_within float8
+--   $12 has_lane bool  $13 has_dedup_key bool  $14 has_start_within bool   whether each of these three is replaced
+--   $15 short_form text   the times as they were given. A row with this text and the zone $16 text (NULL: any) keeps both.
+-- Rows: one if there is such a schedule: name
+-- Locks: the row.  Index: schedule_pkey.
+UPDATE {schema}.schedule s
+SET times = CASE WHEN (s.times, s.zone) = ($15::text, coalesce($16::text, s.zone)) THEN s.times ELSE coalesce($3::text, s.times) END,
+    zone = CASE WHEN (s.times, s.zone) = ($15::text, coalesce($16::text, s.zone)) THEN s.zone ELSE coalesce($4::text, s.zone) END,
+    missed = coalesce($5::text, s.missed), overlap = coalesce($6::bool, s.overlap),
+    payload = coalesce($7::json, s.payload), priority = coalesce($8::smallint, s.priority),
+    lane = CASE WHEN $12::bool THEN $9::text ELSE s.lane END,
+    dedup_key = CASE WHEN $13::bool THEN $10::text ELSE s.dedup_key END,
+    start_within = CASE WHEN $14::bool THEN $11::float8 ELSE s.start_within END
+WHERE s.name = $1::text AND s.kind = coalesce($2::text, s.kind)
+RETURNING s.name
