@@ -131,11 +131,24 @@ pub(super) struct ScheduleLog {
     pub(super) overlaps: Vec<bool>,
     /// By [`Origin::Schedule`]: it was certainly stored at this time.
     pub(super) stored: Vec<Time>,
+    /// By [`Origin::Schedule`]: the number of removals before it.
+    pub(super) lives: Vec<usize>,
+    pub(super) removals: usize,
+    pub(super) task: Batch,
     pub(super) exists: bool,
     pub(super) paused: bool,
     /// When each call began and ended.
     pub(super) changes: Vec<(Time, Time)>,
     pub(super) by_hand: BTreeSet<i64>,
+}
+
+impl ScheduleLog {
+    pub(super) fn defined(&mut self, overlaps: bool) {
+        self.stored.push(now());
+        self.overlaps.push(overlaps);
+        self.lives.push(self.removals);
+        self.exists = true;
+    }
 }
 
 /// The claim of a run was committed between `claim.at` and `began`.

@@ -1,7 +1,7 @@
 //! Makes admin calls, and records what they have promised.
 
 use futures_lite::future::block_on;
-use venturi::{CancelOutcome, Cleanup, JobFilter, Missed, Overlap, Schedule};
+use venturi::{CancelOutcome, Cleanup, JobFilter, Missed, Overlap, Schedule, ScheduleChange};
 
 use super::Outcomes;
 use super::crew::Crew;
@@ -137,18 +137,23 @@ pub(super) fn schedule(stage: &Stage<'_>, crew: &mut Crew, call: &ScheduleCall) 
                     Ok(ask!(stage.queue, schedules())?.iter().any(|it| it.revision == Some(revision)))
                 })?;
             }
-            log.stored.push(now());
-            log.overlaps.push(*overlaps);
-            log.exists = true;
+            log.task = task.clone();
+            log.defined(*overlaps);
         }
         _ if !log.exists => {}
+        ScheduleCall::Change { overlaps } => {
+            let payload = serde_json::to_string(&log.task.payload(Origin::Schedule(log.overlaps.len())))?;
+            let overlap = if *overlaps { Overlap::Allow } else { Overlap::Skip };
+            ask!(stage.queue, change_schedule(SCHEDULE, &ScheduleChange::new().payload(&payload).overlap(overlap)))?;
+            log.defined(*overlaps);
+        }
         ScheduleCall::Pause => log.paused = ask!(stage.queue, pause_schedule(SCHEDULE)).map(|_| true)?,
         ScheduleCall::Resume => log.paused = ask!(stage.queue, resume_schedule(SCHEDULE)).map(|_| false)?,
         ScheduleCall::RunNow => _ = log.by_hand.insert(ask!(stage.queue, run_schedule_now(SCHEDULE))?.get()),
         ScheduleCall::Remove => {
             crew.undeclare(stage)?;
             ask!(stage.queue, remove_schedule(SCHEDULE))?;
-            (log.exists, log.paused) = (false, false);
+            (log.exists, log.paused, log.removals) = (false, false, log.removals + 1);
         }
     }
     log.changes.push((began, now()));

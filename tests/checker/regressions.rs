@@ -154,6 +154,13 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"One": ["Cancel", null, 0]}, {"Repeat": [5, ["Idle"]]}]}"#,
     ),
     (
+        "a schedule that loses its overlap waits for its earlier jobs",
+        r#"{"workers": [{"kinds": [0], "slots": 8}],
+            "actions": [{"Schedule": {"Set": {"task": {"program": ["Gate"]}, "overlaps": true}}}, {"Wait": 1500},
+                {"Schedule": {"Set": {"task": {}, "overlaps": true}}}, {"Wait": 1500}, {"Pause": 0},
+                {"Schedule": {"Change": {"overlaps": false}}}, {"Resume": 0}, {"Wait": 1500}, {"Pause": 0}, {"Wait": 1500}, "Rest"]}"#,
+    ),
+    (
         "an operator's change of a declared schedule survives a restart",
         r#"{"workers": [{"kinds": [0], "slots": 1}],
             "actions": [{"Schedule": {"Declare": {"task": {}, "overlaps": true}}}, "Rest",

@@ -190,6 +190,10 @@ pub(super) enum ScheduleCall {
         task: Batch,
         overlaps: bool,
     },
+    /// Changes only the overlap, and the origin in the payload.
+    Change {
+        overlaps: bool,
+    },
     Pause,
     Resume,
     RunNow,

@@ -110,6 +110,10 @@ impl Generator {
             Action::Repeat(_, actions) => actions.iter_mut().for_each(|it| self.vary_action(it)),
             Action::Enqueue(batch) => self.vary_batch(batch),
             Action::Signal(nth) if self.uses(F::SignalRoutes, 70) => *action = Action::Send(self.route(), *nth),
+            Action::Schedule(ScheduleCall::Set { overlaps, .. }) if self.uses(F::Schedules, 30) => {
+                let change = Action::Schedule(ScheduleCall::Change { overlaps: !*overlaps });
+                *action = Action::Repeat(1, vec![action.clone(), Action::Wait(2_100), change]);
+            }
             Action::Schedule(ScheduleCall::Set { task, overlaps }) if self.uses(F::DeclaredSchedules, 60) => {
                 *action = Action::Schedule(ScheduleCall::Declare { task: task.clone(), overlaps: *overlaps });
             }

@@ -2,7 +2,7 @@
 
 use super::history::{History, Run, group};
 use super::task::Origin;
-use super::views::Snapshot;
+use super::views::{JobRow, Snapshot};
 use super::workload::{Caps, Rate, Verb, is_shared, ms};
 use super::{Breach, Check};
 
@@ -106,12 +106,18 @@ fn has_slot_beside(earlier: &Run, run: &Run) -> bool {
 
 pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut Vec<Breach>) {
     let log = &history.schedule;
-    let alone = snapshot.unfinished().filter(|job| {
-        matches!(job.origin, Origin::Schedule(nth) if !log.overlaps[nth])
-            && !log.by_hand.contains(&job.id)
-            && !history.was_called(Verb::Requeue, job.kind, job.id)
+    let stored = snapshot.unfinished().filter_map(|job| match job.origin {
+        Origin::Schedule(nth) if !history.was_called(Verb::Requeue, job.kind, job.id) => Some((job, nth)),
+        _ => None,
     });
-    for jobs in group(alone, |job| Some(job.origin)).values().filter(|jobs| jobs.len() > 1) {
-        found.push(Check::Overlap.of(jobs[1].id, format!("the schedule stored it beside job {}", jobs[0].id)));
+    let stored: Vec<_> = stored.collect();
+    for (job, nth) in stored.iter().filter(|(job, nth)| !log.overlaps[*nth] && !log.by_hand.contains(&job.id)) {
+        // A merge may have moved the payload of another definition to a job that the schedule has not stored.
+        let is_known = |(other, its): &&(&JobRow, usize)| {
+            other.id < job.id && (its == nth || log.lives[*its] == log.lives[*nth] && other.dedup_key.is_none())
+        };
+        if let Some((other, _)) = stored.iter().find(is_known) {
+            found.push(Check::Overlap.of(job.id, format!("the schedule stored it beside job {}", other.id)));
+        }
     }
 }
