@@ -4,6 +4,7 @@
 use std::time::SystemTime;
 
 use crate::error::{Error, ErrorKind};
+use crate::features::schedule::change::Times;
 use crate::features::schedule::queries::{ChangeSchedule, NewSchedule, PauseSchedule, RunSchedule, SetSchedule};
 use crate::features::schedule::{Schedule, ScheduleBuilder, ScheduleChange, refused};
 use crate::job::id::JobId;
@@ -52,5 +53,24 @@ impl ScheduleBuilder {
     /// As [`of`](Self::of), for a job that is given by the name of its kind and JSON text.
     pub fn of_raw(self, job: RawJob) -> Schedule {
         self.with(job.into_job(MAX_PAYLOAD))
+    }
+}
+
+#[cfg(feature = "schedules")]
+impl ScheduleChange {
+    /// Checks the given parts, as those of a whole schedule. The other parts get defaults or placeholders.
+    fn whole(&self, name: &str) -> Result<Schedule, Error> {
+        let rule = match &self.times {
+            Some(Times::Cron(expression)) => Schedule::cron(name, expression),
+            Some(Times::Every(interval)) => Schedule::every(name, *interval),
+            None => Schedule::cron(name, "@daily"),
+        };
+        let rule = self.zone.iter().try_fold(rule?, |rule, zone| rule.zone(zone))?;
+        let job = RawJob::new(self.kind.as_deref().unwrap_or(name), self.payload.as_deref().unwrap_or("null"))?;
+        let job = job.priority(self.priority.unwrap_or_default());
+        let job = self.start_within.flatten().into_iter().fold(job, RawJob::start_within);
+        let job = self.lane.iter().flatten().try_fold(job, |job, lane| job.lane(lane))?;
+        let job = self.dedup_key.iter().flatten().try_fold(job, |job, key| job.dedup_key(key.as_str()))?;
+        Ok(rule.missed(self.missed.unwrap_or_default()).overlap(self.overlap.unwrap_or_default()).of_raw(job))
     }
 }

@@ -4,8 +4,6 @@ use std::time::Duration;
 
 use super::{Missed, Overlap};
 use crate::job::task::Priority;
-#[cfg(feature = "schedules")]
-use crate::{Error, RawJob, Schedule};
 
 /// The parts of a schedule that `change_schedule` of a `Queue` replaces. All others stay.
 ///
@@ -48,12 +46,12 @@ impl ScheduleChange {
         Self { kind: Some(kind.into()), ..self }
     }
 
-    /// The times, as in [`Schedule::cron`]. The stored zone stays, unless the expression names one.
+    /// The times, as in [`Schedule::cron`](crate::Schedule::cron). The stored zone stays, unless the expression names one.
     pub fn cron(self, expression: impl Into<String>) -> Self {
         Self { times: Some(Times::Cron(expression.into())), ..self }
     }
 
-    /// The times, as in [`Schedule::every`].
+    /// The times, as in [`Schedule::every`](crate::Schedule::every).
     pub fn every(self, interval: Duration) -> Self {
         Self { times: Some(Times::Every(interval)), ..self }
     }
@@ -96,21 +94,5 @@ impl ScheduleChange {
     /// How long after its time a job may start at the latest. `None` removes the limit.
     pub fn start_within(self, duration: impl Into<Option<Duration>>) -> Self {
         Self { start_within: Some(duration.into()), ..self }
-    }
-
-    /// Checks the given parts, as those of a whole schedule. The other parts get defaults or placeholders.
-    pub(super) fn whole(&self, name: &str) -> Result<Schedule, Error> {
-        let rule = match &self.times {
-            Some(Times::Cron(expression)) => Schedule::cron(name, expression),
-            Some(Times::Every(interval)) => Schedule::every(name, *interval),
-            None => Schedule::cron(name, "@daily"),
-        };
-        let rule = self.zone.iter().try_fold(rule?, |rule, zone| rule.zone(zone))?;
-        let job = RawJob::new(self.kind.as_deref().unwrap_or(name), self.payload.as_deref().unwrap_or("null"))?;
-        let job = job.priority(self.priority.unwrap_or_default());
-        let job = self.start_within.flatten().into_iter().fold(job, RawJob::start_within);
-        let job = self.lane.iter().flatten().try_fold(job, |job, lane| job.lane(lane))?;
-        let job = self.dedup_key.iter().flatten().try_fold(job, |job, key| job.dedup_key(key.as_str()))?;
-        Ok(rule.missed(self.missed.unwrap_or_default()).overlap(self.overlap.unwrap_or_default()).of_raw(job))
     }
 }
