@@ -133,7 +133,7 @@ impl Fields {
         !self.new.is_empty()
     }
 
-    /// What the form does not show stays as it is.
+    /// Parts that the form does not show stay as they are.
     pub(crate) fn change(&self, access: &Access) -> Result<ScheduleChange, Failure> {
         let or =
             |text: &str, usual: &str| if text.trim().is_empty() { usual.to_owned() } else { text.trim().to_owned() };

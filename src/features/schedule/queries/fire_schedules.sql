@@ -38,7 +38,7 @@ stored AS MATERIALIZED (
 moved AS (
   UPDATE {schema}.schedule s
   SET next_at = h.following, problem = h.trouble, resume_at = CASE WHEN h.trouble IS NOT NULL THEN h.following END,
-      -- Overlap may be forbidden later. Of a long backlog, the oldest jobs may be stuck, and the newest end last.
+      -- Overlap may be forbidden later. The oldest jobs of a long backlog may be stuck, and the newest end last.
       earlier_jobs = CASE WHEN n.id IS NULL OR cardinality(e.jobs) <= 100 THEN e.jobs
                           ELSE e.jobs[:50] || e.jobs[cardinality(e.jobs) - 49:] END,
       last_at = coalesce(n.at, s.last_at), last_job = coalesce(n.id, s.last_job)
