@@ -438,7 +438,7 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_schedule_changed$
 DECLARE
-  is_repaired CONSTANT boolean := OLD.problem IS NOT NULL AND
+  is_changed CONSTANT boolean :=
     (NEW.kind, NEW.payload::text, NEW.priority, NEW.dedup_key, NEW.trace, NEW.start_within, NEW.lane, NEW.missed, NEW.overlap)
     IS DISTINCT FROM
     (OLD.kind, OLD.payload::text, OLD.priority, OLD.dedup_key, OLD.trace, OLD.start_within, OLD.lane, OLD.missed, OLD.overlap);
@@ -448,13 +448,13 @@ BEGIN
   END IF;
 
   IF TG_OP = 'INSERT' OR (NEW.times, NEW.zone, NEW.paused_at) IS DISTINCT FROM (OLD.times, OLD.zone, OLD.paused_at)
-    OR is_repaired AND OLD.next_at = 'infinity'
+    OR is_changed AND OLD.problem IS NOT NULL AND OLD.next_at = 'infinity'
   THEN
     NEW.counts_from := clock_timestamp();
     NEW.next_at     := NULL;
     NEW.problem     := NULL;
     PERFORM pg_notify(TG_TABLE_SCHEMA, 'v1;*;3153600000000;schedules');
-  ELSIF is_repaired OR NEW.missed <> OLD.missed THEN
+  ELSIF is_changed THEN
     -- A worker may be about to store a problem of the old definition. Its statement does nothing if this column has changed.
     NEW.counts_from := NEW.counts_from + interval '1 microsecond';
     NEW.problem     := NULL;

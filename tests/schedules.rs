@@ -19,6 +19,11 @@ use venturi::{
 const DAY: Duration = Duration::from_secs(86_400);
 const PATIENCE: Duration = Duration::from_secs(120);
 
+const COMMIT_WHEN_AWAITED: &str = "DO $$ BEGIN
+    WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))) LOOP
+      PERFORM pg_sleep(0.01);
+    END LOOP; END $$; COMMIT";
+
 /// Its first run fails.
 #[derive(Serialize, Deserialize)]
 struct Report;
@@ -212,10 +217,38 @@ macro_rules! front {
             }
 
             #[test]
+            fn a_change_keeps_a_schedule_that_is_stored_at_the_same_time() {
+                let schema = schema();
+                let queue = Queue::lazy(&schema.database());
+                let insert = "INSERT INTO schedule (name, kind, times, lane) VALUES ('s', 'report', '@daily', 'x')";
+                let mut other = sql(&schema, &format!("BEGIN; {insert}"));
+                thread::scope(|scope| {
+                    scope.spawn(move || other.batch_execute(COMMIT_WHEN_AWAITED).expect("it ends"));
+                    $wait(queue.change_schedule("s", &ScheduleChange::new().kind("report").every(DAY))).expect("changed");
+                });
+                let info = only($wait(queue.schedules()).expect("a list"));
+                assert_eq!((&*info.times, info.lane.as_deref()), ("every 24h", Some("x")));
+            }
+
+            #[test]
+            fn a_change_knows_the_zone_in_a_stored_expression() {
+                let (schema, to) = (schema(), ScheduleChange::new);
+                let queue = Queue::lazy(&schema.database());
+                for (change, expected) in
+                    [(to().cron("@hourly"), ("@hourly", "Asia/Tokyo")), (to().zone("Europe/Paris"), ("@daily", "Europe/Paris"))]
+                {
+                    sql(&schema, "DELETE FROM schedule; INSERT INTO schedule (name, kind, times) VALUES ('s', 'report', 'TZ=Asia/Tokyo @daily')");
+                    $wait(queue.change_schedule("s", &change)).expect("changed");
+                    let info = only($wait(queue.schedules()).expect("a list"));
+                    assert_eq!((&*info.times, &*info.zone), expected);
+                }
+            }
+
+            #[test]
             fn a_short_form_that_is_stored_again_keeps_its_times() {
                 let schema = schema();
                 let queue = Queue::lazy(&schema.database());
-                for times in ["every 1d", "5/15 * * * *", "CRON_TZ=Asia/Tokyo @daily"] {
+                for times in ["every 1d ", " every 5m", "5/15 * * * *", "CRON_TZ=Asia/Tokyo @daily"] {
                     sql(&schema, &format!("DELETE FROM schedule; INSERT INTO schedule (name, kind, times) VALUES ('s', 'report', '{times}')"));
                     sql(&schema, "UPDATE schedule SET next_at = 'epoch'");
                     let same = Schedule::cron("s", times).expect("an expression").missed(Missed::Skip).of(Report);

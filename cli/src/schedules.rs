@@ -53,13 +53,19 @@ fn set(queue: &Queue, new: &NewSchedule, as_json: bool) -> Result<Answer, Failur
     let stored = find()?;
     let next: Vec<String> = stored.iter().flat_map(ScheduleInfo::next_times).take(NEXT).map(instant).collect();
     let warnings: Vec<String> = stored.iter().flat_map(ScheduleInfo::warnings).collect();
+    let problem = stored.as_ref().and_then(|it| it.problem.clone());
     let text = || {
         let done = if before.is_some() { "changed" } else { "stored" };
         let none = if stored.is_some_and(|it| it.paused_at.is_some()) { "none while it is paused" } else { "none" };
         let next = if next.is_empty() { none.to_owned() } else { next.join(", ") };
-        warnings.iter().fold(format!("{done}\nnext: {next}"), |text, it| format!("{text}\nwarning: {}", plain(it)))
+        let notes = problem.iter().map(|it| ("problem", it)).chain(warnings.iter().map(|it| ("warning", it)));
+        notes.fold(format!("{done}\nnext: {next}"), |text, (what, it)| format!("{text}\n{what}: {}", plain(it)))
     };
-    answer(as_json, || json!({ "name": new.name, "changed": true, "next": next, "warnings": warnings }), text)
+    answer(
+        as_json,
+        || json!({ "name": new.name, "changed": true, "next": next, "problem": problem, "warnings": warnings }),
+        text,
+    )
 }
 
 fn change(new: &NewSchedule) -> Result<ScheduleChange, Failure> {

@@ -226,6 +226,8 @@ async fn a_schedule_is_stored_changed_and_removed() {
         assert_eq!(to, format!("schedules?done={done}"));
         assert!(place.get("ada", &to).await.text.contains(says));
     }
+    let late = place.post("secretive", "schedule", &with("every 15m", &[("payload", "")])).await;
+    assert!(late.status == StatusCode::BAD_REQUEST && late.text.contains("no schedule"), "its payload is gone");
 }
 
 #[tokio::test(flavor = "multi_thread")]

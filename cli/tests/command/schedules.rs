@@ -105,3 +105,11 @@ fn set_undoes_no_change_that_it_has_waited_for() {
         assert_eq!((ended.code, &*place.value::<String>(stored)), (code, row), "{}", ended.err);
     }
 }
+
+#[test]
+fn set_names_a_problem_that_it_has_left() {
+    let place = Place::new("invalid_schedules");
+    place.run("INSERT INTO {schema}.schedule (name, kind, times, zone) VALUES ('s', 'a', '@daily', 'Mars/Base')");
+    let said = place.venturi(&["schedules", "set", "s", "--payload", "7"]).out;
+    assert!(said.contains("problem: there is no time zone \"Mars/Base\""), "{said}");
+}

@@ -15,23 +15,19 @@ use crate::queue::runner::Runner;
 pub(crate) async fn set(queue: &impl Runner, schedule: &Schedule) -> Result<(), Error> {
     let new = NewSchedule { revision: None, ..NewSchedule::try_from(schedule.clone())? };
     let kind = new.job.kind.clone();
-    if queue.run(SetSchedule(new)).await? {
-        return Ok(());
-    }
-    let why = format!("it exists with another kind than {kind:?}; choose another name, or remove it first");
-    Err(refused(&schedule.name, &why))
+    if queue.run(SetSchedule(new)).await? { Ok(()) } else { Err(other_kind(&schedule.name, &kind)) }
 }
 
 #[cfg(feature = "schedules")]
 pub(crate) async fn change(queue: &impl Runner, name: &str, change: &ScheduleChange) -> Result<(), Error> {
-    let whole = change.whole(name)?;
-    if queue.run(ChangeSchedule { given: change.clone(), whole: whole.clone().try_into()? }).await? {
-        return Ok(());
-    }
-    match (&change.kind, &change.times) {
-        (Some(_), Some(_)) => set(queue, &whole).await,
-        (Some(kind), None) => Err(refused(name, &format!("it has another kind than {kind:?}, or does not exist"))),
-        (None, _) => Err(unknown(name)),
+    let whole = change.whole(name)?.try_into()?;
+    match (queue.run(ChangeSchedule { given: change.clone(), whole }).await?, &change.kind, &change.times) {
+        (true, ..) => Ok(()),
+        (false, Some(kind), Some(_)) => Err(other_kind(name, kind)),
+        (false, Some(kind), None) => {
+            Err(refused(name, &format!("it has another kind than {kind:?}, or does not exist")))
+        }
+        (false, None, _) => Err(unknown(name)),
     }
 }
 
@@ -42,6 +38,10 @@ pub(crate) async fn pause(queue: &impl Runner, name: &str, pause: bool) -> Resul
 /// Stores a job for this time, or for now.
 pub(crate) async fn run_now(queue: &impl Runner, name: &str, at: Option<SystemTime>) -> Result<JobId, Error> {
     queue.run(RunSchedule { name: name.to_owned(), at }).await?.ok_or_else(|| unknown(name))
+}
+
+fn other_kind(name: &str, kind: &str) -> Error {
+    refused(name, &format!("it exists with another kind than {kind:?}; choose another name, or remove it first"))
 }
 
 fn unknown(name: &str) -> Error {
@@ -66,7 +66,8 @@ impl ScheduleChange {
             None => Schedule::cron(name, "@daily"),
         };
         let rule = self.zone.iter().try_fold(rule?, |rule, zone| rule.zone(zone))?;
-        let job = RawJob::new(self.kind.as_deref().unwrap_or(name), self.payload.as_deref().unwrap_or("null"))?;
+        let job =
+            RawJob::new(self.kind.as_deref().unwrap_or("scheduled job"), self.payload.as_deref().unwrap_or("null"))?;
         let job = job.priority(self.priority.unwrap_or_default());
         let job = self.start_within.flatten().into_iter().fold(job, RawJob::start_within);
         let job = self.lane.iter().flatten().try_fold(job, |job, lane| job.lane(lane))?;

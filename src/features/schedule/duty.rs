@@ -53,6 +53,8 @@ pub(crate) struct Scheduler {
     due: Vec<Arc<[Firing]>>,
     /// Schedules that the next checks leave out, and for how long.
     skipped: Vec<(String, Timer)>,
+    /// A change was notified after the last check had begun. It may have repaired what the server rejects.
+    has_changed: bool,
     /// The schedules of full batches, until a batch is not full. Locked ones would come back at once, and hide the others.
     passed: Vec<String>,
     /// The schedule and the text of each warning that was logged.
@@ -72,6 +74,7 @@ impl Duty for Scheduler {
         } else if let Some(due) = self.due.pop() {
             Some(Call::new(FireSchedules(due), Self::fired))
         } else if self.check.take(cx.now) {
+            self.has_changed = false;
             self.skipped.retain(|(_, timer)| timer.is_running(cx.now));
             self.check.set(cx.soonest(self.skipped.iter().map(|(_, timer)| *timer)));
             let skip = self.skipped.iter().map(|(name, _)| name).chain(&self.passed).cloned().collect();
@@ -90,6 +93,7 @@ impl Duty for Scheduler {
             self.check.set(cx.now);
             if let Notice::SchedulesChanged = notice {
                 self.skipped.clear();
+                self.has_changed = true;
             }
             if !self.unstored.is_empty() {
                 self.declare.set(cx.now);
@@ -194,7 +198,9 @@ impl Scheduler {
                 self.due.extend(sent.iter().map(|one| Arc::from([one.clone()])));
                 return Resend::In(Duration::ZERO);
             };
-            self.skipped.push((only.name.clone(), Timer::at(cx.after(REJECTED))));
+            if !self.has_changed {
+                self.skipped.push((only.name.clone(), Timer::at(cx.after(REJECTED))));
+            }
             let problem = format!("the server rejects its job: {}", fault.message);
             if let Some(first) = only.times.first() {
                 let (following, problem) = (Some(*first), Some(problem.clone()));

@@ -191,6 +191,12 @@ fn inquiries() -> Vec<Statement> {
         ListSchedules.into(),
         SetSchedule(schedule("s")).into(),
         ChangeSchedule { given: crate::features::schedule::ScheduleChange::default(), whole: schedule("s") }.into(),
+        #[cfg(feature = "schedules")]
+        ChangeSchedule {
+            given: crate::features::schedule::ScheduleChange::new().kind("a").cron("@daily"),
+            whole: schedule("s"),
+        }
+        .into(),
         DeclareSchedules { schedules: [schedule("s")].into(), store: true }.into(),
         PauseSchedule { name: "s".into(), pause: true }.into(),
         RunSchedule { name: "s".into(), at: None }.into(),

@@ -168,3 +168,18 @@ fn a_schedule_whose_job_was_refused_goes_on_as_soon_as_it_is_changed() {
     world.run_until(S(13) + ms(500));
     assert_eq!(times(&world), [11, 12, 13]);
 }
+
+#[test]
+fn a_change_that_overtakes_a_refusal_is_followed_at_once() {
+    let mut world = World::new(1);
+    let node = world.add(fires(vec![schedule("s", "* * * * * *", Missed::Skip)]), vec![kind("a")]);
+    world.run_until(ms(500));
+    world.server.schedules.get_mut("s").unwrap().is_refused = true;
+    let before = world.nodes[node].sent("fire_schedules");
+    assert!(world.run_while(S(2), |world| world.nodes[node].sent("fire_schedules") == before));
+    world.tell(node, Input::Notified("v1;*;3153600000000;schedules".to_owned()));
+    assert!(world.run_while(S(2), |world| world.nodes[node].sent("fire_schedules") == before + 1));
+    world.server.set_schedule(schedule("s", "* * * * * *", Missed::Skip));
+    world.run_until(S(4) + ms(500));
+    assert_eq!(times(&world), [2, 3, 4]);
+}

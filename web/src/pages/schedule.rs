@@ -139,7 +139,6 @@ impl Fields {
             |text: &str, usual: &str| if text.trim().is_empty() { usual.to_owned() } else { text.trim().to_owned() };
         let missed: Missed = or(&self.missed, "once").parse().map_err(Failure::of_input)?;
         let change = ScheduleChange::new()
-            .kind(&self.kind)
             .cron(&self.times)
             .zone(or(&self.zone, "UTC"))
             .missed(missed)
@@ -149,6 +148,7 @@ impl Fields {
             .lane(Some(&*self.lane).filter(|it| !it.is_empty()))
             .dedup_key(Some(&*self.key).filter(|it| !it.is_empty()));
         let keeps_payload = self.payload.trim().is_empty() && !self.is_new() && !access.shows_payloads();
-        Ok(if keeps_payload { change } else { change.payload(self.payload.trim()) })
+        // Without a kind, a removed schedule is not stored again.
+        Ok(if keeps_payload { change } else { change.kind(&self.kind).payload(self.payload.trim()) })
     }
 }

@@ -1,4 +1,4 @@
-//! Replaces some parts of a stored schedule.
+//! Replaces some parts of a schedule. With a kind and times, it first adds one that does not exist.
 
 use tokio_postgres::types::Json as AsJson;
 
@@ -22,11 +22,16 @@ impl Operation for ChangeSchedule {
     const DOING: &'static str = "changing a schedule";
     const WRITES: bool = true;
 
-    fn params(&self) -> Vec<Param<'_>> {
+    fn commands(&self) -> Vec<Command<'_>> {
         let (given, NewSchedule { name, rule, short_form, job, .. }) = (&self.given, &self.whole);
         let short_form = short_form.as_ref().map(|it| &*it.times);
         let has_zone = given.zone.is_some() || short_form.is_some_and(|times| split_zone(times).0.is_some());
-        vec![
+        let add = given
+            .kind
+            .as_deref()
+            .filter(|_| given.times.is_some())
+            .map(|kind| Command::new(sql!("add_schedule"), vec![param(&**name), param(kind), param(&*rule.times)]));
+        let params = vec![
             param(&**name),
             param(given.kind.as_deref()),
             param(given.times.as_ref().map(|_| &*rule.times)),
@@ -41,9 +46,10 @@ impl Operation for ChangeSchedule {
             param(given.lane.is_some()),
             param(given.dedup_key.is_some()),
             param(given.start_within.is_some()),
-            param(short_form),
+            param(given.times.as_ref().map(|_| short_form.unwrap_or(&rule.times))),
             param(given.zone.as_deref()),
-        ]
+        ];
+        add.into_iter().chain([Command::new(Self::TEXT, params)]).collect()
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

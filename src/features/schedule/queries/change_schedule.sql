@@ -4,11 +4,16 @@
 --   $9 lane text  $10 dedup_key text  $11 start_within float8
 --   $12 has_lane bool  $13 has_dedup_key bool  $14 has_start_within bool   whether each of these three is replaced
 --   $15 short_form text   the times as they were given. A row with this text and the zone $16 text (NULL: any) keeps both.
+-- A zone in the stored times outlasts new times, and yields to a new zone.
 -- Rows: one if there is such a schedule: name
 -- Locks: the row.  Index: schedule_pkey.
 UPDATE {schema}.schedule s
-SET times = CASE WHEN (s.times, s.zone) = ($15::text, coalesce($16::text, s.zone)) THEN s.times ELSE coalesce($3::text, s.times) END,
-    zone = CASE WHEN (s.times, s.zone) = ($15::text, coalesce($16::text, s.zone)) THEN s.zone ELSE coalesce($4::text, s.zone) END,
+SET times = CASE WHEN (btrim(s.times), s.zone) = ($15::text, coalesce($16::text, s.zone)) THEN s.times
+                 WHEN $4::text IS NULL THEN coalesce($3::text, s.times)
+                 ELSE coalesce($3::text, regexp_replace(s.times, '^ *(CRON_)?TZ=[^[:space:]]+[[:space:]]+', '')) END,
+    zone = CASE WHEN (btrim(s.times), s.zone) = ($15::text, coalesce($16::text, s.zone)) THEN s.zone
+                WHEN $3::text IS NULL THEN coalesce($4::text, s.zone)
+                ELSE coalesce($4::text, substring(s.times, '^ *(?:CRON_)?TZ=([^[:space:]]+)'), s.zone) END,
     missed = coalesce($5::text, s.missed), overlap = coalesce($6::bool, s.overlap),
     payload = coalesce($7::json, s.payload), priority = coalesce($8::smallint, s.priority),
     lane = CASE WHEN $12::bool THEN $9::text ELSE s.lane END,

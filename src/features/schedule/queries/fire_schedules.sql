@@ -1,6 +1,6 @@
 -- fire_schedules: store the jobs of schedules whose time has come, and each schedule's next time. Both happen, or neither.
 --   $1 names text[]  $2 counts_from timestamptz[]  $3 next_at timestamptz[]   as they were read: only the first worker that comes
---                    with them does this
+--                    with them does this. Each change of a schedule moves counts_from
 --   $4 following timestamptz[]  the next time (infinity: none)  $5 problems text[] (NULL: none)
 --   $6 of text[]  $7 times timestamptz[]   the schedule and the time of each job
 -- Workers are notified with the commit.
@@ -24,10 +24,8 @@ WITH held AS MATERIALIZED (
 wanted AS MATERIALIZED (
   SELECT h.*, t.at
   FROM held h
-  JOIN (SELECT t.*, max(t.at) OVER (PARTITION BY t.name) AS latest FROM unnest($6::text[], $7::timestamptz[]) t (name, at)) t ON t.name = h.name
-  WHERE (h.overlap OR h.unfinished = '{}')
-    -- The schedule may have changed since the worker has chosen several times.
-    AND (t.at = t.latest OR h.overlap AND h.dedup_key IS NULL)
+  JOIN unnest($6::text[], $7::timestamptz[]) t (name, at) ON t.name = h.name
+  WHERE h.overlap OR h.unfinished = '{}'
   ORDER BY t.at),
 stored AS MATERIALIZED (
   SELECT w.name, w.kind, w.at, e.id, e.answer
@@ -37,7 +35,9 @@ stored AS MATERIALIZED (
     NULL, NULL, w.at, w.lane) e),
 moved AS (
   UPDATE {schema}.schedule s
-  SET next_at = h.following, problem = h.trouble, resume_at = CASE WHEN h.trouble IS NOT NULL THEN h.following END,
+  SET next_at = h.following, resume_at = CASE WHEN h.trouble IS NOT NULL THEN h.following END,
+      -- The problem of a rejected job stays until a job is stored.
+      problem = coalesce(h.trouble, CASE WHEN n.id IS NULL AND h.next_at < 'infinity' THEN h.problem END),
       -- Overlap may be forbidden later. The oldest jobs of a long backlog may be stuck, and the newest end last.
       earlier_jobs = CASE WHEN n.id IS NULL OR cardinality(e.jobs) <= 100 THEN e.jobs
                           ELSE e.jobs[:50] || e.jobs[cardinality(e.jobs) - 49:] END,

@@ -18,8 +18,9 @@ ORDER BY g.name COLLATE "C"
 ON CONFLICT (name) DO UPDATE
 SET kind = excluded.kind, payload = excluded.payload, priority = excluded.priority, dedup_key = excluded.dedup_key,
     trace = excluded.trace, lane = excluded.lane, start_within = excluded.start_within,
-    times = CASE WHEN s.name || E'\n' || s.times || E'\n' || s.zone = ANY ($15::text[]) THEN s.times ELSE excluded.times END,
-    zone = CASE WHEN s.name || E'\n' || s.times || E'\n' || s.zone = ANY ($15::text[]) THEN s.zone ELSE excluded.zone END,
+    times = CASE WHEN (btrim(s.times), s.zone) = (excluded.times, excluded.zone) THEN s.times
+                 WHEN s.name || E'\n' || btrim(s.times) || E'\n' || s.zone = ANY ($15::text[]) THEN s.times ELSE excluded.times END,
+    zone = CASE WHEN s.name || E'\n' || btrim(s.times) || E'\n' || s.zone = ANY ($15::text[]) THEN s.zone ELSE excluded.zone END,
     missed = excluded.missed, overlap = excluded.overlap, revision = coalesce(excluded.revision, s.revision),
     declared = coalesce(excluded.declared, s.declared), declared_at = coalesce(excluded.declared_at, s.declared_at),
     conflict_at = CASE WHEN excluded.revision IS NULL THEN s.conflict_at WHEN excluded.revision = s.revision THEN now() END

@@ -151,7 +151,7 @@ fn a_schedule_that_loses_its_overlap_waits_for_the_jobs_from_before() {
 }
 
 #[test]
-fn only_the_latest_time_gets_a_job_if_several_were_forbidden_after_a_worker_had_read_them() {
+fn times_that_a_worker_has_chosen_before_a_change_are_chosen_again() {
     for change in ["overlap = false", "dedup_key = 'key'"] {
         let mut db = Db::new();
         db.declare(schedule("s"));
@@ -159,8 +159,8 @@ fn only_the_latest_time_gets_a_job_if_several_were_forbidden_after_a_worker_had_
         let firing = fired(&db.due()[0]);
         let times = [0, 1, 2].map(|nth| firing.times[0] + Duration::from_secs(nth));
         db.run(&format!("UPDATE {{schema}}.schedule SET {change}"));
-        assert_eq!(db.ask(FireSchedules([Firing { times: times.into(), ..firing }].into())).len(), 1, "{change}");
-        assert_eq!(db.value::<SystemTime>("SELECT visible_at FROM {schema}.live"), times[2], "{change}");
+        assert_eq!(db.ask(FireSchedules([Firing { times: times.into(), ..firing }].into())), [], "{change}");
+        assert_eq!(db.due()[0].next_at, Some(times[0]), "{change}");
     }
 }
 
@@ -179,6 +179,28 @@ fn a_worker_does_not_stop_a_schedule_that_was_repaired_since_it_read_it() {
     db.run("UPDATE {schema}.schedule SET missed = 'skip'");
     db.ask(stopped(&due[0]));
     assert_eq!(db.due().len(), 1);
+}
+
+fn rejected(due: &DueSchedule) -> FireSchedules {
+    let firing = Firing { times: Vec::new(), following: due.next_at, problem: Some("rejected".into()), ..fired(due) };
+    FireSchedules([firing].into())
+}
+
+#[test]
+fn the_problem_of_a_rejected_job_stays_until_a_change_or_a_job() {
+    let mut db = Db::new();
+    db.declare(schedule("s"));
+    db.next_at("now()");
+    let has_problem = |db: &mut Db| db.value::<bool>("SELECT problem IS NOT NULL FROM {schema}.schedule");
+    let due = db.due();
+    db.run("UPDATE {schema}.schedule SET lane = 'repaired'");
+    db.ask(rejected(&due[0]));
+    assert!(!has_problem(&mut db), "the worker has tried the old lane");
+    let due = db.due();
+    db.ask(rejected(&due[0]));
+    db.ask(FireSchedules([Firing { times: Vec::new(), ..fired(&due[0]) }].into()));
+    assert!(has_problem(&mut db), "its time was only missed");
+    assert_eq!((catch_up(&mut db, 1).len(), has_problem(&mut db)), (1, false));
 }
 
 #[test]
