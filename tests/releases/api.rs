@@ -42,6 +42,7 @@ frozen! {
     28: schema_28 = "schema_28/api.rs",
     29: schema_29 = "schema_29/api.rs",
     30: schema_30 = "schema_30/api.rs",
+    31: schema_31 = "schema_31/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
