@@ -31,7 +31,7 @@ pub(super) fn take(schema: &SchemaName, version: i32) -> Option<String> {
     (version > 0 && !tables.is_empty()).then(|| render(&sql, schema))
 }
 
-/// The names of those that the steps after this version change, with commas between them.
+/// The tables and views that the steps after this version change, with commas between them.
 pub(super) fn tables(version: i32) -> String {
     Vec::from_iter(CHANGED_UNTIL.iter().filter(|(_, last)| *last > version).map(|(name, _)| *name)).join(",")
 }

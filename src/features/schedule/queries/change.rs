@@ -11,7 +11,7 @@ use crate::sql::prelude::*;
 pub(crate) struct ChangeSchedule {
     /// Says which parts are replaced.
     pub(crate) given: ScheduleChange,
-    /// Has these parts as they are stored.
+    /// The checked values of those parts. Its other parts are placeholders.
     pub(crate) whole: NewSchedule,
 }
 

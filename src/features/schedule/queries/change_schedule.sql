@@ -4,7 +4,7 @@
 --   $9 lane text  $10 dedup_key text  $11 start_within float8
 --   $12 has_lane bool  $13 has_dedup_key bool  $14 has_start_within bool   whether each of these three is replaced
 --   $15 short_form text   the times as they were given. A row with this text and the zone $16 text (NULL: any) keeps both.
--- A zone in the stored times outlasts new times, and yields to a new zone.
+-- If the stored times name a zone, new times keep it, and a new zone replaces it.
 -- Rows: one if there is such a schedule: name
 -- Locks: the row.  Index: schedule_pkey.
 UPDATE {schema}.schedule s
