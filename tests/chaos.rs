@@ -57,7 +57,7 @@ fn for_minutes() -> Outcomes {
             scene.check_attendance()?;
         }
         scene.await_more(10, Duration::from_secs(60))?;
-        scene.settle()
+        scene.settle().map(Verdict::with_time_limits)
     };
     conclude(seed, &scene, story)
 }
@@ -116,7 +116,7 @@ fn seed() -> Outcomes<u64> {
 /// Prints what happened, also after a success, for people who run one test by hand.
 fn conclude(seed: u64, scene: &Scene, story: impl FnOnce() -> Outcomes<Verdict>) -> Outcomes {
     let (trouble, figures) = match story() {
-        Ok(Verdict { wrong, figures }) => (wrong.join("\n"), figures),
+        Ok(Verdict { wrong, figures, .. }) => (wrong.join("\n"), figures),
         Err(error) => (format!("{error}\n{}", scene.last_words()), "it did not come to its end".to_owned()),
     };
     eprintln!("{}\nseed {seed}: {figures}", scene.chronicle.text());

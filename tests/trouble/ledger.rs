@@ -5,7 +5,7 @@ use std::path::Path;
 
 use postgres::Client;
 
-use super::Outcomes;
+use super::{Outcomes, SLOTS};
 
 /// A trigger records each claim and each end of a claim, in the same transaction as the change. So the record does not
 /// depend on what the library reports.
@@ -205,6 +205,15 @@ pub(crate) fn recoveries(client: &mut Client) -> Outcomes<Vec<Recovery>> {
     let recovery =
         |row: &postgres::Row| Recovery { job: row.get(0), worker: row.get(1), expired: row.get(2), at: row.get(3) };
     Ok(client.query(RECOVERIES, &[])?.iter().map(recovery).collect())
+}
+
+/// The first time from `from` on at which a worker in this seat had a free slot, or ended a run.
+pub(crate) fn first_free_slot(client: &mut Client, seat: usize, from: f64) -> Outcomes<f64> {
+    let sql = "
+      SELECT CASE WHEN count(*) < $3 THEN $2 ELSE extract(epoch FROM min(e.at))::float8 END
+      FROM ledger.claims c JOIN ledger.ends e USING (job, run)
+      WHERE c.worker ^@ $1 AND to_timestamp($2) BETWEEN c.at AND e.at";
+    Ok(client.query_one(sql, &[&format!("{seat}."), &from, &i64::try_from(SLOTS)?])?.get(0))
 }
 
 pub(crate) fn counts(client: &mut Client) -> Outcomes<String> {

@@ -14,7 +14,7 @@ use venturi::{
 use super::cluster;
 use super::dice::Dice;
 use super::task::{Deed, Errand, Exact, Room};
-use super::{LEASE, Outcomes};
+use super::{LEASE, Outcomes, SLOTS};
 
 const ORDERS: &str = "VENTURI_CHAOS_ORDERS";
 /// How long an enqueue waits for a server that is away.
@@ -85,7 +85,7 @@ macro_rules! worker {
         venturi::$front::Worker::builder($room)
             .database(Database::new(&$orders.url)?)
             .claimed_by(&$orders.name)
-            .concurrency(4)
+            .concurrency(SLOTS)
             .lease(LEASE)
             .backoff(Backoff::new(Duration::from_millis(200), Duration::from_secs(1)))
             .backstop(None)

@@ -24,3 +24,5 @@ pub(crate) type Outcomes<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 
 /// The shortest lease that can be renewed.
 pub(crate) const LEASE: Duration = Duration::from_secs(3);
+/// The slots of each worker.
+pub(crate) const SLOTS: usize = 4;

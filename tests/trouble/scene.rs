@@ -42,8 +42,10 @@ const ENDED_WITHIN: Duration = Duration::from_secs(60);
 
 /// A worker must have been undisturbed for this long to recover jobs, because it waits ten seconds after a reconnect.
 const CALM_BEFORE: f64 = 14.0;
-/// Another worker must notice an expired lease within this time.
+/// Another worker must notice an expired lease within this time, unless its slots are all taken.
 const RECOVERED_WITHIN: f64 = 2.0;
+/// A worker checks for expired leases at most this often.
+const CHECKS_EVERY: f64 = 1.0;
 
 struct Seat {
     member: Option<Member>,
@@ -74,7 +76,17 @@ impl Drop for Folder {
 /// The result of a scene.
 pub(crate) struct Verdict {
     pub(crate) wrong: Vec<String>,
+    /// The recoveries that took too long. A busy machine can cause them.
+    late: Vec<String>,
     pub(crate) figures: String,
+}
+
+impl Verdict {
+    /// For a scene that has had the machine to itself.
+    pub(crate) fn with_time_limits(mut self) -> Self {
+        self.wrong.append(&mut self.late);
+        self
+    }
 }
 
 impl Scene {
@@ -269,15 +281,22 @@ impl Scene {
         for name in self.retired.lock().unwrap_or_else(PoisonError::into_inner).iter() {
             client.execute("INSERT INTO ledger.retired VALUES ($1)", &[name])?;
         }
-        let mut wrong = ledger::judge(client)?;
+        let wrong = ledger::judge(client)?;
         for job in named(&wrong) {
             self.chronicle.note(format!("job {job}:\n{}", ledger::history_of(client, job)?));
         }
-        let recoveries = ledger::recoveries(client)?;
-        let (calm, other): (Vec<_>, Vec<_>) = recoveries.iter().partition(|it| self.was_calm(it));
-        let is_late = |it: &&&Recovery| it.at - it.expired > RECOVERED_WITHIN;
-        wrong.extend(calm.iter().filter(is_late).map(|it| self.tell(it)));
-        other.iter().filter(is_late).for_each(|it| self.chronicle.note(self.tell(it)));
+        let (mut calm, mut other, mut late) = (Vec::new(), Vec::new(), Vec::new());
+        for it in ledger::recoveries(client)? {
+            let (delay, avoidable) = (it.at - it.expired, self.avoidable_delay(client, &it)?);
+            if delay > RECOVERED_WITHIN {
+                self.chronicle.note(self.tell(&it));
+            }
+            late.extend((avoidable > Some(RECOVERED_WITHIN)).then(|| self.tell(&it)));
+            match avoidable {
+                Some(avoidable) => calm.push(avoidable),
+                None => other.push(delay),
+            }
+        }
         let (faults, counts) = (self.chronicle.events(), ledger::counts(client)?);
         let figures = format!(
             "{faults} faults; {counts}; all settled {settled:.1?} after the last; recovered after the end of the lease: \
@@ -287,14 +306,18 @@ impl Scene {
             other.len(),
             worst(&other)
         );
-        Ok(Verdict { wrong, figures })
+        Ok(Verdict { wrong, late, figures })
     }
 
-    /// True if another worker could have recovered the job at once.
-    fn was_calm(&self, it: &Recovery) -> bool {
-        let lease = LEASE.as_secs_f64();
+    /// How late the job was recovered, without the time in which the undisturbed workers had no free slot.
+    /// `None` if all other workers were disturbed.
+    fn avoidable_delay(&self, client: &mut Client, it: &Recovery) -> Outcomes<Option<f64>> {
+        let calm_since = it.expired - LEASE.as_secs_f64() - CALM_BEFORE;
         let others = WORKERS.iter().filter(|seat| !it.worker.starts_with(&format!("{seat}.")));
-        others.into_iter().any(|seat| self.chronicle.was_calm(*seat, it.expired - lease - CALM_BEFORE, it.at))
+        let calm = others.filter(|seat| self.chronicle.was_calm(**seat, calm_since, it.at));
+        let free = calm.map(|seat| ledger::first_free_slot(client, *seat, it.expired + CHECKS_EVERY));
+        let first = free.collect::<Outcomes<Vec<_>>>()?.into_iter().reduce(f64::min);
+        Ok(first.map(|free| it.at - free + CHECKS_EVERY))
     }
 
     fn tell(&self, it: &Recovery) -> String {
@@ -313,8 +336,8 @@ impl Scene {
     }
 }
 
-fn worst(of: &[&Recovery]) -> f64 {
-    of.iter().map(|it| it.at - it.expired).fold(0.0, f64::max)
+fn worst(delays: &[f64]) -> f64 {
+    delays.iter().copied().fold(0.0, f64::max)
 }
 
 /// The first few jobs that the texts name.

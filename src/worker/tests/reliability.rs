@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::events::observer::Event;
@@ -15,6 +16,7 @@ use crate::worker::settings::Config;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::Mishap;
 
+use super::dice::Dice;
 use super::server::{Entry, State};
 use super::world::{World, config, kind, ms};
 
@@ -527,6 +529,44 @@ fn a_busy_worker_soon_recovers_the_jobs_of_a_dead_one() {
         assert!(world.run_while(S(60), |world| world.entries("stale-recovered") == 0));
         assert!(world.time - died <= S(8), "recovered after {:?}", world.time - died);
     }
+}
+
+/// The leases end at different times, and the other worker is idle, busy and full in turns.
+#[test]
+fn only_a_worker_without_a_free_slot_takes_more_than_two_seconds_to_recover() {
+    let mut late = 0;
+    for seed in 0..40 {
+        let (mut world, mut dice) = (World::new(seed), Dice::new(seed));
+        world.behave(move |_, id| {
+            let mut dice = Dice::new(seed << 32 | id.job.unsigned_abs());
+            let longest = dice.pick(&[40, 40, 1_000, 1_000, 9_000]);
+            Behaviour::takes(ms(dice.below(longest)))
+        });
+        let [dead, other] = [(); 2].map(|()| world.add(config(4), vec![leased("a", 3)]));
+        for _ in 0..40 + dice.below(160) {
+            world.at(ms(8_000 + dice.below(22_000)), |world| _ = world.enqueue("a", Priority::Normal, Duration::ZERO));
+        }
+        world.run_until(ms(14_000 + dice.below(3_000)));
+        world.kill(dead);
+        // For each lost claim: since when the other worker could have noticed it.
+        let (mut chances, mut overdue) = (BTreeMap::new(), false);
+        while world.time < S(30) {
+            let ended = world.entries("completed");
+            world.run_until(world.time + ms(20));
+            let claims = world.entries("completed") > ended || world.handlers(other) < 4;
+            for (job, row) in world.server.live.iter() {
+                let State::Claimed { expires, .. } = row.state else { continue };
+                if claims && expires + S(1) <= world.time {
+                    chances.entry((*job, row.run_count)).or_insert(world.time);
+                }
+                let waited = chances.get(&(*job, row.run_count)).map(|since| world.time - *since);
+                assert!(waited <= Some(S(1)), "seed {seed}: job {job} since {expires:?}, at {:?}", world.time);
+                overdue |= expires + S(2) < world.time;
+            }
+        }
+        late += usize::from(overdue);
+    }
+    assert!((1..20).contains(&late), "in {late} stories all slots were taken for long");
 }
 
 #[test]
