@@ -6,7 +6,7 @@
 WITH r AS (
   SELECT c.oid, c.relname::text AS name, c.relnamespace, c.relkind, c.relpersistence, c.relrowsecurity
   FROM pg_catalog.pg_class c
-  WHERE c.relnamespace = pg_catalog.to_regnamespace(E'{schema_in_text}') AND c.relname::text = ANY ($1::text[])
+  WHERE c.relnamespace = pg_catalog.to_regnamespace(E'{schema_in_text}') AND c.relname = ANY ($1::text[]::name[])
     -- Without the sequences that the server has named.
     AND (c.relkind IN ('r', 'v', 'p', 'm', 'f') OR c.relkind = 'S' AND c.relname !~ '_seq[0-9]*$')
 ), i AS (
@@ -49,8 +49,13 @@ SELECT 'invalid', i.owner, i.name, '-' FROM i WHERE NOT i.usable
 UNION ALL
 -- Some constraints are indexes, and listed there. Some versions name NOT NULL constraints, and others do not.
 SELECT 'constraint', r.name, k.conname::text, CASE WHEN k.contype = 'c' THEN 'CHECK' ELSE 'FOREIGN KEY' END
-FROM r JOIN pg_catalog.pg_constraint k ON r.oid IN (k.conrelid, k.confrelid)
-WHERE k.contype IN ('c', 'f')
+FROM r
+-- No index leads to the foreign keys that refer to a table, but its dependencies do.
+CROSS JOIN LATERAL (
+  SELECT k.conname, k.contype FROM pg_catalog.pg_constraint k
+  WHERE r.oid IN (k.conrelid, k.confrelid) AND k.contype IN ('c', 'f') AND k.oid = ANY (ARRAY(
+    SELECT d.objid FROM pg_catalog.pg_depend d WHERE d.refclassid = 'pg_catalog.pg_class'::pg_catalog.regclass AND d.refobjid = r.oid))
+  OFFSET 0) k
 UNION ALL
 -- A disabled trigger does nothing. The triggers of constraints are listed as constraints. Only Citus needs number_row.
 SELECT 'trigger', r.name, g.tgname::text, CASE WHEN g.tgtype & 2 = 0 THEN 'AFTER' ELSE 'BEFORE' END
@@ -80,4 +85,4 @@ SELECT 'function', '-', format('%s(%s)', p.proname,
     'SET ' || replace(array_to_string(p.proconfig, '; '), format(', %s,', p.pronamespace::pg_catalog.regnamespace),
       ', (schema),'))
 FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_language l ON l.oid = p.prolang
-WHERE p.pronamespace = pg_catalog.to_regnamespace(E'{schema_in_text}') AND p.proname::text = ANY ($2::text[])
+WHERE p.pronamespace = pg_catalog.to_regnamespace(E'{schema_in_text}') AND p.proname = ANY ($2::text[]::name[])
