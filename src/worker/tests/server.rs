@@ -394,11 +394,8 @@ impl Server {
     }
 
     fn next_work(&self, asked: &NextWork) -> WorkAhead {
-        let ours = || self.live.values().filter(|row| asked.kinds.contains(&row.kind));
-        let is_ready = |id: &i64, row: &Row| {
-            let wanted = asked.open.contains(&row.kind) && self.is_open(row.kind) && (asked.suspect || row.losses < 2);
-            wanted && row.state == State::Ready && !asked.skip.contains(id)
-        };
+        let loose = || self.live.loose().map(|(_, row)| row);
+        let mut ready = asked.open.iter().flat_map(|kind| self.ready(kind, 0, &asked.skip));
         let expiry = |row: &Row| match &row.state {
             State::Claimed { by, expires } if *by != *asked.worker && *expires >= self.now => {
                 Some(seconds_to(*expires, self.now)).filter(|seconds| *seconds <= asked.horizon)
@@ -407,13 +404,13 @@ impl Server {
         };
         let is_scheduled = |id| self.live.get(id).is_some_and(|row| row.state == State::Scheduled);
         WorkAhead {
-            ready: self.live.iter().any(|(id, row)| is_ready(id, row) && !self.needs_lanes(row)),
+            ready: ready.any(|(_, row)| (asked.suspect || row.losses < 2) && !self.needs_lanes(row)),
             lanes: asked.finds_lanes && self.has_lanes(&asked.kinds),
             wakes: asked.finds_wakes && self.waiting.intersection(&self.signalled).any(is_scheduled),
-            due: ours().any(|row| self.is_due(row, asked.look_back)),
+            due: loose().any(|row| asked.kinds.contains(&row.kind) && self.is_due(row, asked.look_back)),
             stale: self.any_stale(&asked.worker, asked.look_back),
             next_due: self.next_due(&asked.kinds),
-            next_expiry: self.live.values().filter_map(expiry).min_by(f64::total_cmp),
+            next_expiry: loose().filter_map(expiry).min_by(f64::total_cmp),
             at: self.clock(),
         }
     }

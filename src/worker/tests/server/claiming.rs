@@ -126,16 +126,18 @@ impl Server {
         first
     }
 
+    /// The ready rows of a kind, in no order.
     pub(super) fn ready<'a>(
         &'a self,
         kind: &'a str,
         floor: i32,
         skip: &'a [i64],
     ) -> impl Iterator<Item = (i64, &'a Row)> {
+        let fits =
+            move |row: &Row| row.state == State::Ready && row.kind == kind && i32::from(row.priority.code()) >= floor;
+        let rows = self.live.queued(kind, floor).chain(self.live.loose().filter(move |(_, row)| fits(row)));
         let is_open = self.is_open(kind);
-        let of_kind = self.live.iter().filter(move |(_, row)| is_open && row.kind == kind);
-        let ready = of_kind.filter(|(_, row)| row.state == State::Ready).map(|(id, row)| (*id, row));
-        ready.filter(move |(id, row)| i32::from(row.priority.code()) >= floor && !skip.contains(id))
+        rows.filter(move |(id, _)| is_open && !skip.contains(id)).map(|(id, row)| (*id, row))
     }
 
     /// Returns true if workers of this version may claim jobs of the kind.

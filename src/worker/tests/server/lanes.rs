@@ -53,7 +53,7 @@ impl Server {
             let in_lane = lane.is_none_or(|lane| row.lane.as_deref() == Some(lane));
             row.is_claimed() && in_lane && (row.kind == kind || lane.is_some_and(|lane| lane.starts_with('/')))
         };
-        self.live.values().filter(counts).count()
+        self.live.loose().map(|(_, row)| row).filter(counts).count()
     }
 
     /// How many jobs may start under a rate, and when the next one may.
@@ -116,12 +116,14 @@ impl Server {
             let mut slots = want.min(usize::try_from(*room).unwrap()).min(self.room_in_kind(kind, &mut free_at));
             let mut tiers = [Priority::High, Priority::Normal, Priority::Low];
             tiers.rotate_left(round.favour.map_or(0, |it| it.floor.try_into().unwrap()));
+            let mut by_priority =
+                if slots > 0 || self.has_limits(kind) { self.ready_in_lanes(claim, kind) } else { Default::default() };
             for priority in tiers {
-                let mut lanes = self.ready_in_lanes(claim, kind, priority);
+                let lanes = &mut by_priority[usize::from(priority.code().unsigned_abs())];
                 // The round begins behind the lane where the last one ended.
-                let mut order: Vec<String> = lanes.keys().cloned().collect();
+                let mut order: Vec<&str> = lanes.keys().copied().collect();
                 let after = reached.get(&nth).cloned().unwrap_or_default();
-                order.sort_by_key(|lane| (*lane <= after, lane.clone()));
+                order.sort_by_key(|lane| (*lane <= after.as_str(), *lane));
                 let mut rooms: Vec<usize> = order.iter().map(|lane| self.room(kind, lane, &mut free_at)).collect();
                 let (mut jobs, mut ages) = (Vec::new(), Vec::new());
                 while slots > 0 && order.iter().zip(&rooms).any(|(lane, room)| *room > 0 && !lanes[lane].is_empty()) {
@@ -130,7 +132,7 @@ impl Server {
                         if slots > 0 && *room > 0 && !ready.is_empty() {
                             let (age, id) = ready.remove(0);
                             (slots, *room) = (slots - 1, *room - 1);
-                            jobs.push((nth, lane.clone(), id));
+                            jobs.push((nth, (*lane).to_owned(), id));
                             ages.push(age);
                         }
                     }
@@ -168,16 +170,15 @@ impl Server {
         (jobs, LanesReply { free_in, busy, limited, served, cursor, took, ..LanesReply::default() })
     }
 
-    fn ready_in_lanes(&self, claim: &Claim, kind: &str, priority: Priority) -> BTreeMap<String, Ready> {
-        let mut lanes: BTreeMap<String, Ready> = BTreeMap::new();
-        let ready = self.ready(kind, claim.floor, &claim.skip).filter(|(id, row)| {
-            row.priority == priority && !self.locked.contains(id) && (claim.suspect || row.losses < 2)
-        });
-        for (id, row) in ready {
-            lanes.entry(row.lane.clone().unwrap_or_default()).or_default().push((row.created, id));
+    fn ready_in_lanes<'a>(&'a self, claim: &'a Claim, kind: &'a str) -> [BTreeMap<&'a str, Ready>; 3] {
+        let mut tiers: [BTreeMap<&str, Ready>; 3] = Default::default();
+        let is_free = |id: &i64, row: &Row| !self.locked.contains(id) && (claim.suspect || row.losses < 2);
+        for (id, row) in self.ready(kind, claim.floor, &claim.skip).filter(|(id, row)| is_free(id, row)) {
+            let lanes = &mut tiers[usize::from(row.priority.code().unsigned_abs())];
+            lanes.entry(row.lane.as_deref().unwrap_or_default()).or_default().push((row.created, id));
         }
-        lanes.values_mut().for_each(|ready| ready.sort_unstable());
-        lanes
+        tiers.iter_mut().flat_map(BTreeMap::values_mut).for_each(|ready| ready.sort_unstable());
+        tiers
     }
 
     /// Seconds until the next start of this kind and lane, if a rate is used up.

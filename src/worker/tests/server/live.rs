@@ -7,13 +7,13 @@ use std::time::Duration;
 use super::{Row, State};
 
 /// Kind, priority, age and id.
-type Key = (&'static str, i32, Duration, i64);
+type Key<'a> = (&'a str, i32, Duration, i64);
 
 /// Each row is either queued or loose. A row becomes loose before it can be changed, so the index is never wrong.
 #[derive(Debug, Default)]
 pub(crate) struct Live {
     rows: BTreeMap<i64, Row>,
-    queued: BTreeSet<Key>,
+    queued: BTreeSet<Key<'static>>,
     loose: BTreeSet<i64>,
     pub(super) has_had_lanes: bool,
 }
@@ -64,8 +64,9 @@ impl Live {
     }
 
     /// The queued rows of a kind from this priority on, in the order of claims. All of them are ready.
-    pub(super) fn queued(&self, kind: &'static str, floor: i32) -> impl Iterator<Item = (&i64, &Row)> {
-        let keys = self.queued.range((kind, floor, Duration::ZERO, i64::MIN)..);
+    pub(super) fn queued<'a>(&'a self, kind: &'a str, floor: i32) -> impl Iterator<Item = (&'a i64, &'a Row)> {
+        let queued: &BTreeSet<Key<'a>> = &self.queued;
+        let keys = queued.range((kind, floor, Duration::ZERO, i64::MIN)..);
         keys.take_while(move |(of, ..)| *of == kind).map(|(.., id)| (id, &self.rows[id]))
     }
 
@@ -83,6 +84,6 @@ impl Deref for Live {
     }
 }
 
-fn key(id: i64, row: &Row) -> Key {
+fn key(id: i64, row: &Row) -> Key<'static> {
     (row.kind, row.priority.code().into(), row.created, id)
 }
