@@ -11,7 +11,7 @@ use venturi::blocking::{Queue, pending_migrations};
 use venturi::{Cleanup, ErrorKind, JobFilter, JobInfo, JobStatus, Submit, r#async, blocking};
 
 use super::cooling::Poll;
-use super::frozen::{Frozen, file, recorded, releases};
+use super::frozen::{Frozen, distinct_releases, file, recorded, releases};
 use super::policies::{Apology, Refund};
 use super::tasks::{Chore, HOUR, Hand, Held, chore};
 use super::workflows::{Booking, Order};
@@ -53,64 +53,74 @@ fn queries_of_contents(frozen: &mut Frozen) -> Vec<String> {
 }
 
 #[test]
-fn each_way_to_migrate_keeps_all_rows_and_leads_to_a_fresh_schema() {
+fn each_way_to_migrate_keeps_all_rows_and_leads_to_the_schema_and_privileges_of_today() {
     let ways: [fn(&Frozen, i32); 3] = [
         |frozen, _| frozen.migrate(),
         |frozen, _| block_on(r#async::migrate(&frozen.database("owner"))).expect("it migrates"),
         |frozen, from| frozen.run_as("owner", &frozen.database("owner").migration_script(from).expect("a script")),
     ];
-    let fresh = inventory(&mut Frozen::fresh());
+    let mut fresh = Frozen::fresh();
+    let (pieces, granted) = (inventory(&mut fresh), privileges_of_the_manual(&mut fresh));
     // All ways run the same steps, and the oldest release needs each step. So the later ones take turns with the ways.
     let later = releases().into_iter().skip(1).zip(ways.into_iter().cycle());
     for (version, migrate) in ways.map(|way| (4, way)).into_iter().chain(later) {
         let mut frozen = Frozen::of(version);
         let queries = queries_of_contents(&mut frozen);
         let contents = |frozen: &mut Frozen| queries.iter().flat_map(|query| frozen.rows(query)).collect();
-        let before = contents(&mut frozen);
+        let (before, privileges) = (contents(&mut frozen), frozen.rows(PRIVILEGES));
+        assert_a_reader_learns_what_is_pending(&frozen, version);
         migrate(&frozen, version);
         assert_same(&contents(&mut frozen), &before, version);
+        assert_same(&frozen.rows(PRIVILEGES), &(&privileges | &granted), version);
+        assert_a_reader_finds_no_damage(&frozen, version);
         // The manual allows this.
         frozen.run("DROP FUNCTION IF EXISTS frozen_schema.enqueue_4, frozen_schema.enqueue_keyed_4");
         frozen.run("DROP FUNCTION IF EXISTS frozen_schema.enqueue_16, frozen_schema.enqueue_keyed_16");
-        assert_same(&inventory(&mut frozen), &fresh, version);
+        assert_same(&inventory(&mut frozen), &pieces, version);
         let refusing = frozen.rows(&format!("SELECT * FROM frozen_schema.migration WHERE compatible_from > {version}"));
         assert!(refusing.is_empty(), "workers of {version} could not start again: {refusing:?}");
     }
 }
 
-#[test]
-fn a_reader_learns_what_is_pending_and_finds_no_damage_afterwards() {
-    for version in releases() {
-        let frozen = Frozen::of(version);
-        let reader = frozen.database("reader");
-        let pending = pending_migrations(&reader).expect("it can be migrated");
-        assert!(pending.steps.iter().map(|step| step.version).eq(version + 1..=pending.newest_known), "{pending:?}");
-        assert_eq!((pending.version, pending.functions), (version, vec![]));
-        if version < pending.newest_known {
-            let error = Queue::lazy(&reader).doctor().expect_err("it is too old");
-            assert!(
-                error.kind() == ErrorKind::SchemaTooOld && error.to_string().contains("run the `migrate`"),
-                "{error}"
-            );
-        }
-        frozen.migrate();
-        assert_eq!(pending_migrations(&reader).expect("it is whole").steps, []);
-        let queue = Queue::connect(&reader).expect("a queue");
-        let findings = queue.doctor().expect("findings");
-        assert!(
-            !findings.iter().any(|it| it.code.starts_with("schema") || it.code.starts_with("index")),
-            "{findings:?}"
-        );
-        assert_eq!(queue.paused_kinds().expect("kinds").len(), 1);
-        assert_eq!(queue.workers().expect("workers").len(), 1);
-        // The hold of schema 11 ends with time.
-        let live = queue.live_workers().expect("workers");
-        assert!(version != 10 || live[0].kinds[0].limits.ordered, "{live:?}");
-        queue.stats().expect("counts");
-        for job in queue.jobs(JobFilter::new()).expect("jobs").jobs {
-            queue.journal(job.id, None).expect("a journal");
+#[track_caller]
+fn assert_a_reader_learns_what_is_pending(frozen: &Frozen, version: i32) {
+    let reader = frozen.database("reader");
+    let pending = pending_migrations(&reader).expect("it can be migrated");
+    assert!(pending.steps.iter().map(|step| step.version).eq(version + 1..=pending.newest_known), "{pending:?}");
+    assert_eq!((pending.version, pending.functions), (version, vec![]));
+    if version < pending.newest_known {
+        let error = Queue::lazy(&reader).doctor().expect_err("it is too old");
+        assert!(error.kind() == ErrorKind::SchemaTooOld && error.to_string().contains("run the `migrate`"), "{error}");
+    }
+}
+
+#[track_caller]
+fn assert_a_reader_finds_no_damage(frozen: &Frozen, version: i32) {
+    let reader = frozen.database("reader");
+    assert_eq!(pending_migrations(&reader).expect("it is whole").steps, []);
+    let queue = Queue::connect(&reader).expect("a queue");
+    let findings = queue.doctor().expect("findings");
+    assert!(!findings.iter().any(|it| it.code.starts_with("schema") || it.code.starts_with("index")), "{findings:?}");
+    assert_eq!(queue.paused_kinds().expect("kinds").len(), 1);
+    assert_eq!(queue.workers().expect("workers").len(), 1);
+    // The hold of schema 11 ends with time.
+    let live = queue.live_workers().expect("workers");
+    assert!(version != 10 || live[0].kinds[0].limits.ordered, "{live:?}");
+    queue.stats().expect("counts");
+    for job in queue.jobs(JobFilter::new()).expect("jobs").jobs {
+        queue.journal(job.id, None).expect("a journal");
+    }
+}
+
+/// The privileges that `docs/security.md` names today.
+fn privileges_of_the_manual(fresh: &mut Frozen) -> BTreeSet<String> {
+    let page = file("docs/security.md");
+    for grants in page.split("```").filter_map(|block| block.strip_prefix("sql\n")) {
+        for grant in grants.split(';').filter(|it| it.trim_start().starts_with("GRANT") && it.contains(" ON ")) {
+            fresh.run(&grant.replace("venturi", "frozen_schema").replace(" TO ", " TO frozen_schema_"));
         }
     }
+    fresh.rows(PRIVILEGES)
 }
 
 /// Runs all that is due, and returns the effects in their order.
@@ -391,28 +401,11 @@ fn a_name_that_schema_27_has_withdrawn_brings_back_nothing_that_was_undone() {
 }
 
 #[test]
-fn roles_end_with_the_privileges_that_the_manual_names_today() {
-    let mut fresh = Frozen::fresh();
-    let page = file("docs/security.md");
-    for grants in page.split("```").filter_map(|block| block.strip_prefix("sql\n")) {
-        for grant in grants.split(';').filter(|it| it.trim_start().starts_with("GRANT") && it.contains(" ON ")) {
-            fresh.run(&grant.replace("venturi", "frozen_schema").replace(" TO ", " TO frozen_schema_"));
-        }
-    }
-    for version in releases() {
-        let mut frozen = Frozen::of(version);
-        let before = frozen.rows(PRIVILEGES);
-        frozen.migrate();
-        assert_same(&frozen.rows(PRIVILEGES), &(&before | &fresh.rows(PRIVILEGES)), version);
-    }
-}
-
-#[test]
 fn a_database_that_keeps_functions_from_public_stays_so_and_works() {
     let may_enqueue = "SELECT proname, grantee::regrole, is_grantable
         FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner)))
         WHERE pronamespace = 'frozen_schema'::regnamespace AND proname IN ('enqueue', 'enqueue_keyed')";
-    for version in releases() {
+    for version in distinct_releases() {
         for defaults in ["", "ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC"] {
             let mut frozen = Frozen::of(version);
             frozen.run_as("owner", defaults);
@@ -449,7 +442,7 @@ fn views_triggers_and_calls_of_users_keep_working() {
         SELECT frozen_schema.enqueue(kind => 'mail', payload => '4', priority => 1, delay => 0, dedup_key => 'b',
           on_duplicate => 'keep', due_at => NULL, notify => false);
         RESET ROLE";
-    for version in releases() {
+    for version in distinct_releases() {
         let mut frozen = Frozen::of(version);
         frozen.run_as("owner", objects);
         frozen.run(calls);

@@ -7,7 +7,7 @@ use std::time::Duration;
 use postgres::{Client, NoTls};
 use venturi::blocking;
 
-use super::frozen::{Frozen, releases};
+use super::frozen::{Frozen, distinct_releases};
 
 const ENQUEUE: &str = "SELECT enqueue('mail', lane => 'x')";
 
@@ -52,7 +52,7 @@ fn migrate_beside(transactions: &[String]) {
 
 #[test]
 fn a_call_that_waits_for_the_migration_stores_its_job() {
-    for version in releases() {
+    for version in distinct_releases() {
         let mut frozen = Frozen::of(version);
         let [mut owner, mut caller] =
             ["owner", "caller"].map(|role| Client::connect(&frozen.url(role), NoTls).expect(role));
