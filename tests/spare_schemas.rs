@@ -8,6 +8,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use postgres::{Client, Error, NoTls};
 
+use super::cluster::{PASSWORD, USER, shared_url};
+
 /// The latest spare schemas rest, because the connections of their tests may still be closing.
 const RESTING: usize = 4;
 
@@ -73,10 +75,10 @@ pub(crate) fn give_back(schema: &str) -> bool {
     let is_kept = fingerprint.is_some();
     schemas.spare.extend(fingerprint.map(|it| (schema.to_owned(), it)));
     // This may be the last test, and nothing must stay in the user's database.
-    if schemas.in_use.is_empty() {
+    if schemas.in_use.is_empty() && !is_private_server() {
         let spare = std::mem::take(&mut schemas.spare);
         drop(schemas);
-        if let Ok(Ok(mut client)) = super::cluster::shared_url().map(|url| Client::connect(&url, NoTls)) {
+        if let Ok(Ok(mut client)) = shared_url().map(|url| Client::connect(&url, NoTls)) {
             spare.iter().for_each(|(schema, _)| drop_schema(&mut client, schema));
         }
     }
@@ -96,6 +98,11 @@ pub(crate) fn empty_if_unchanged(client: &mut Client, schema: &str, before: &str
 
 pub(crate) fn fingerprint(client: &mut Client, schema: &str) -> Result<String, Error> {
     client.query_typed_one(&FINGERPRINT.replace("{schema}", schema), &[])?.try_get(0)
+}
+
+/// True for a server of `tests/cluster/`, which is removed after the tests.
+fn is_private_server() -> bool {
+    shared_url().is_ok_and(|url| url.starts_with(&format!("postgres://{USER}:{PASSWORD}@127.0.0.1:")))
 }
 
 fn drop_schema(client: &mut Client, schema: &str) {
