@@ -371,7 +371,7 @@ pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]
     }
     let steps = steps_after(version, schema);
     Ok(if steps.is_empty() && !functions.is_empty() {
-        keeping_views(vec![all_functions(schema)], schema)
+        keeping_setup(vec![all_functions(schema)], schema)
     } else {
         steps
     })
@@ -389,14 +389,14 @@ fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
     if version == 0 || batches.is_empty() {
         return batches;
     }
-    locks::take(schema, version).into_iter().chain(keeping_views(batches, schema)).collect()
+    locks::take(schema, version).into_iter().chain(keeping_setup(batches, schema)).collect()
 }
 
-/// Puts the options of views back after these batches.
-fn keeping_views(batches: Vec<String>, schema: &SchemaName) -> Vec<String> {
-    let keep = render(include_str!("migration/keep_view_options.sql"), schema);
-    let restore = render(include_str!("migration/restore_view_options.sql"), schema);
-    [keep].into_iter().chain(batches).chain([restore]).collect()
+/// After these batches, puts the options of views back, and gives new objects to the owner of the tables.
+fn keeping_setup(batches: Vec<String>, schema: &SchemaName) -> Vec<String> {
+    let before = [include_str!("migration/keep_view_options.sql"), include_str!("migration/keep_objects.sql")];
+    let after = [include_str!("migration/restore_view_options.sql"), include_str!("migration/give_to_owner.sql")];
+    [render(&before.concat(), schema)].into_iter().chain(batches).chain([render(&after.concat(), schema)]).collect()
 }
 
 /// A function's `search_path` is text, which still names the old schema after a rename.
@@ -701,7 +701,7 @@ mod tests {
         assert_eq!(plan(&now, &whole()), [""; 0]);
         let mut renamed = whole();
         renamed.iter_mut().for_each(|piece| piece.shape = piece.shape.replace("(schema)", "old"));
-        assert_eq!(plan(&now, &renamed), keeping_views(vec![functions], &schema));
+        assert_eq!(plan(&now, &renamed), keeping_setup(vec![functions], &schema));
     }
 
     #[test]

@@ -456,6 +456,44 @@ fn views_triggers_and_calls_of_users_keep_working() {
     }
 }
 
+/// An application that owns its tables has no grants that a migration could copy.
+#[test]
+fn what_another_role_adds_belongs_to_the_owner_of_the_tables() {
+    let owners = "SELECT DISTINCT coalesce(c.relowner, p.proowner, t.typowner)::regrole FROM pg_depend d
+        LEFT JOIN pg_class c ON c.oid = d.objid LEFT JOIN pg_proc p ON p.oid = d.objid LEFT JOIN pg_type t ON t.oid = d.objid
+        WHERE d.refobjid = 'frozen_schema'::regnamespace";
+    for (version, role) in [(4, "NONE"), (10, "frozen_schema_guest"), (10, "NONE")] {
+        let mut frozen = Frozen::of(version);
+        frozen.run("GRANT frozen_schema_owner TO frozen_schema_guest");
+        let script = frozen.database("owner").migration_script(version).expect("a script");
+        frozen.run(&format!("SET ROLE {role}; CREATE TABLE frozen_schema.own_table ()"));
+        if role == "NONE" {
+            frozen.run(&script);
+        } else {
+            blocking::migrate(&frozen.database("guest")).expect("a member may migrate");
+        }
+        let own = frozen.rows(
+            "SELECT relowner = current_user::regrole FROM pg_class WHERE oid = 'frozen_schema.own_table'::regclass",
+        );
+        assert_eq!(Vec::from_iter(own), ["(t)"]);
+        frozen.run("DROP TABLE frozen_schema.own_table; RESET ROLE");
+        assert_eq!(Vec::from_iter(frozen.rows(owners)), ["(frozen_schema_owner)"], "from {version}");
+        frozen.run_as("owner", "SELECT frozen_schema.enqueue('mail', lane => 'x'); TABLE frozen_schema.turn");
+        assert!(!work(&frozen, false).is_empty());
+    }
+}
+
+#[test]
+fn an_owner_that_may_not_create_gets_all_privileges_on_what_another_role_adds() {
+    let mut frozen = Frozen::of(10);
+    frozen.run(
+        "GRANT frozen_schema_owner TO frozen_schema_guest; GRANT CREATE ON SCHEMA frozen_schema TO frozen_schema_guest;
+         REVOKE CREATE ON SCHEMA frozen_schema FROM frozen_schema_owner",
+    );
+    blocking::migrate(&frozen.database("guest")).expect("a member may migrate");
+    frozen.run_as("owner", "SELECT frozen_schema.enqueue('mail', lane => 'x'); DELETE FROM frozen_schema.turn");
+}
+
 #[test]
 fn views_keep_the_options_that_an_operator_has_set() {
     for version in [4, 10] {

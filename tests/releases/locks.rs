@@ -72,6 +72,13 @@ fn a_call_that_waits_for_the_migration_stores_its_job() {
 }
 
 #[test]
+fn a_migration_that_only_replaces_functions_waits_for_no_reader_or_writer() {
+    let frozen = Frozen::of(30);
+    let _open = session(&frozen, &format!("BEGIN; TABLE jobs; UPDATE schedule SET zone = 'UTC'; {ENQUEUE}"));
+    frozen.migrate();
+}
+
+#[test]
 fn a_migration_that_waits_for_a_caller_holds_no_table_that_it_needs_next() {
     for table in ["once", "journal", "kind_state", "limits"] {
         let mut frozen = Frozen::of(10);

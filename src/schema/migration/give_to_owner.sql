@@ -1,0 +1,29 @@
+-- A superuser, or a member of the owner, may run the migration. The owner of the tables gets what it has added.
+-- Otherwise that role could neither use the new tables nor run the next migration.
+DO LANGUAGE plpgsql $venturi_give$
+DECLARE
+  home   CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');
+  owner  CONSTANT regrole := (SELECT c.relowner FROM pg_catalog.pg_class c WHERE c.relnamespace = home AND c.relname = 'live');
+  runner CONSTANT regrole := (SELECT r.oid FROM pg_catalog.pg_roles r WHERE r.rolname = current_user);
+  object text;
+BEGIN
+  FOR object IN
+    SELECT pg_catalog.concat('TABLE ' || c.oid::regclass, 'FUNCTION ' || p.oid::regprocedure, 'TYPE ' || t.oid::regtype)
+    FROM pg_catalog.pg_depend d
+    LEFT JOIN pg_catalog.pg_class c ON d.classid = 'pg_catalog.pg_class'::regclass AND c.oid = d.objid
+    LEFT JOIN pg_catalog.pg_proc p ON d.classid = 'pg_catalog.pg_proc'::regclass AND p.oid = d.objid
+    LEFT JOIN pg_catalog.pg_type t ON d.classid = 'pg_catalog.pg_type'::regclass AND t.oid = d.objid
+    WHERE d.refclassid = 'pg_catalog.pg_namespace'::regclass AND d.refobjid = home AND runner <> owner
+      AND d.objid <> ALL (pg_catalog.current_setting('venturi.old_objects')::oid[]) AND coalesce(c.relowner, p.proowner, t.typowner) = runner
+    -- The sequence of a column changes its owner only with its table.
+    ORDER BY c.relkind = 'S'
+  LOOP
+    BEGIN
+      EXECUTE pg_catalog.format('ALTER %s OWNER TO %s', object, owner);
+    EXCEPTION WHEN insufficient_privilege THEN
+      -- The owner may not create objects in the schema.
+      EXECUTE pg_catalog.format('GRANT ALL ON %s TO %s', object, owner);
+    END;
+  END LOOP;
+END
+$venturi_give$;
