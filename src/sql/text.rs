@@ -154,8 +154,13 @@ pub(crate) fn with_part(sql: &str, place: &str, part: &str) -> String {
 /// `{schema}` and `{channel}` (which has the schema's name) become a quoted identifier, `{schema_in_text}` the same inside an
 /// `E'…'` literal. All in one pass, so that a name that looks like a place stays a name.
 pub(crate) fn render(template: &str, schema: &SchemaName) -> String {
-    let quoted = schema.quoted();
-    let in_text = quoted.replace('\\', r"\\").replace('\'', "''");
+    let mut quoted = schema.quoted();
+    let mut in_text = quoted.replace('\\', r"\\").replace('\'', "''");
+    // These begin and end the bodies of our functions.
+    if quoted.contains("$venturi") || quoted.contains("$node$") {
+        quoted = format!("U&{}", quoted.replace('\\', r"\\").replace('$', r"\0024"));
+        in_text = in_text.replace('$', r"\x24");
+    }
     let needs = KNOWN_NEEDS.to_string();
     let places = [("schema}", &quoted), ("channel}", &quoted), ("schema_in_text}", &in_text), ("known_needs}", &needs)];
     let mut sql = String::with_capacity(template.len() + 256);
