@@ -199,9 +199,7 @@ pub(crate) async fn set_schedule(visit: Visit, Form(form): Form<schedule::Fields
 }
 
 async fn store(visit: &Visit, form: &schedule::Fields) -> Result<(), Failure> {
-    if form.is_new() && visit.queue().schedules().await?.iter().any(|it| it.name == form.name) {
-        return Err(Failure::of_input(format!("There is a schedule {:?} already. Choose another name.", form.name)));
-    }
+    form.check(&visit.queue().schedules().await?)?;
     Ok(visit.queue().change_schedule(&form.name, &form.change(&visit.access)?).await?)
 }
 

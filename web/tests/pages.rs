@@ -3,6 +3,8 @@
 
 mod shared;
 
+use std::collections::BTreeMap;
+
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use http_body_util::BodyExt;
@@ -228,6 +230,45 @@ async fn a_schedule_is_stored_changed_and_removed() {
     }
     let late = place.post("secretive", "schedule", &with("every 15m", &[("payload", "")])).await;
     assert!(late.status == StatusCode::BAD_REQUEST && late.text.contains("no schedule"), "its payload is gone");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_of_a_schedule_changes_only_what_was_edited() {
+    let place = Place::new("stale").await;
+    place.execute(
+        "INSERT INTO {schema}.schedule (name, kind, times, payload)
+         VALUES ('nightly', 'mail', 'CRON_TZ=Asia/Tokyo 30 2 * * *', E'{\n\"a\": 1}')",
+    );
+    let shown = hidden(&place.get("ada", "schedule?name=nightly").await.text, "shown").replace("&amp;", "&");
+    let post = async |edits: &[(&str, &str)]| {
+        let mut fields: BTreeMap<String, String> = serde_urlencoded::from_str(&shown).expect("the fields");
+        // A browser sends these line ends.
+        fields.values_mut().for_each(|text| *text = text.replace('\n', "\r\n"));
+        fields.extend([("shown", &*shown)].iter().chain(edits).map(|(name, text)| ((*name).into(), (*text).into())));
+        place.post("ada", "schedule", &Vec::from_iter(fields.iter().map(|(name, text)| (&**name, &**text)))).await
+    };
+    let stored = async || {
+        let it = place.queue.schedules().await.expect("schedules").remove(0);
+        format!("{} in {}, {}, {:?}, {:?}, {}", it.times, it.zone, it.missed, it.overlap, it.lane, it.payload)
+    };
+    let zone = place.queue.schedules().await.expect("schedules").remove(0).zone;
+    assert_eq!(post(&[("times", "0 3 * * *")]).await.to, "schedules?done=stored");
+    assert_eq!(stored().await, format!("0 3 * * * in {zone}, once, Allow, None, {{\n\"a\": 1}}"));
+
+    place.execute("UPDATE {schema}.schedule SET zone = 'Europe/Berlin', overlap = false, lane = 'x', payload = '2'");
+    let wrong = post(&[("missed", "never")]).await;
+    assert_eq!(
+        (wrong.status, hidden(&wrong.text, "shown").replace("&amp;", "&")),
+        (StatusCode::BAD_REQUEST, shown.clone())
+    );
+    assert_eq!(post(&[("missed", "skip")]).await.to, "schedules?done=stored");
+    assert_eq!(stored().await, "0 3 * * * in Europe/Berlin, skip, Skip, Some(\"x\"), 2");
+
+    for change in ["UPDATE {schema}.schedule SET kind = 'other'", "DELETE FROM {schema}.schedule"] {
+        place.execute(change);
+        let late = post(&[("times", "0 4 * * *"), ("payload", "3")]).await;
+        assert!(late.status == StatusCode::BAD_REQUEST && late.text.contains("removed or replaced"), "{}", late.text);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

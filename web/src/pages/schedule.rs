@@ -3,7 +3,7 @@
 use axum::extract::Query;
 use axum::http::StatusCode;
 use maud::{Markup, html};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use venturi::{Missed, Overlap, ScheduleChange, ScheduleInfo};
 
 use super::{button, duration, priorities, priority, question};
@@ -15,7 +15,7 @@ use crate::text::when;
 use crate::visit::Visit;
 
 /// The fields, as the user typed them.
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
 pub(crate) struct Fields {
     /// Not empty if there must be no such schedule yet.
@@ -31,6 +31,8 @@ pub(crate) struct Fields {
     start_within: String,
     lane: String,
     key: String,
+    /// The other fields before the user changed them, as a query string. Without it, all fields are stored.
+    shown: String,
 }
 
 #[derive(Deserialize)]
@@ -78,7 +80,7 @@ pub(crate) fn form(access: &Access, it: &Fields) -> Markup {
     let changes = !it.is_new();
     html! {
         form.fields method="post" action="schedule" {
-            @if !changes { input type="hidden" name="new" value="yes"; }
+            @if changes { input type="hidden" name="shown" value=(it.shown); } @else { input type="hidden" name="new" value="yes"; }
             label { "Name" input name="name" value=(it.name) readonly[changes] required; }
             label { "Kind of its jobs" input name="kind" value=(it.kind) readonly[changes] required; }
             label { "Times" input name="times" value=(it.times) required aria-describedby="times-help";
@@ -113,8 +115,9 @@ impl Fields {
     }
 
     fn of(it: &ScheduleInfo, access: &Access) -> Self {
-        Self {
+        let fields = Self {
             new: String::new(),
+            shown: String::new(),
             name: it.name.clone(),
             kind: it.kind.clone(),
             times: it.times.clone(),
@@ -126,29 +129,66 @@ impl Fields {
             start_within: it.start_within.map(|time| humantime::format_duration(time).to_string()).unwrap_or_default(),
             lane: it.lane.clone().unwrap_or_default(),
             key: it.dedup_key.clone().unwrap_or_default(),
-        }
+        };
+        Self { shown: serde_urlencoded::to_string(&fields).unwrap_or_default(), ..fields }
     }
 
-    pub(crate) fn is_new(&self) -> bool {
+    fn is_new(&self) -> bool {
         !self.new.is_empty()
     }
 
-    /// Parts that the form does not show stay as they are.
+    fn shown(&self) -> Option<Self> {
+        serde_urlencoded::from_str::<Self>(&self.shown).ok().filter(|it| !it.name.is_empty() && it.name == self.name)
+    }
+
+    /// Refuses a form that was made for other schedules than those that are stored now.
+    pub(crate) fn check(&self, all: &[ScheduleInfo]) -> Result<(), Failure> {
+        let (name, stored) = (&self.name, all.iter().find(|it| it.name == self.name));
+        if self.is_new() && stored.is_some() {
+            Err(Failure::of_input(format!("There is a schedule {name:?} already. Choose another name.")))
+        } else if self.shown().is_some_and(|shown| stored.is_none_or(|it| it.kind != shown.kind)) {
+            Err(Failure::of_input(format!("The schedule {name:?} was removed or replaced. Nothing was changed.")))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// The parts that the user has edited. So the form undoes no change that came after it was shown.
     pub(crate) fn change(&self, access: &Access) -> Result<ScheduleChange, Failure> {
-        let or =
-            |text: &str, usual: &str| if text.trim().is_empty() { usual.to_owned() } else { text.trim().to_owned() };
-        let missed: Missed = or(&self.missed, "once").parse().map_err(Failure::of_input)?;
-        let change = ScheduleChange::new()
-            .cron(&self.times)
-            .zone(or(&self.zone, "UTC"))
-            .missed(missed)
-            .overlap(if self.overlap == "skip" { Overlap::Skip } else { Overlap::Allow })
-            .priority(priority(&self.priority))
-            .start_within(duration(&self.start_within)?)
-            .lane(Some(&*self.lane).filter(|it| !it.is_empty()))
-            .dedup_key(Some(&*self.key).filter(|it| !it.is_empty()));
+        let shown = self.shown();
+        // A browser changes or drops line ends.
+        let plain = |text: &str| text.replace(['\r', '\n'], "");
+        let edited = |field: fn(&Self) -> &str| {
+            Some(field(self)).filter(|typed| shown.as_ref().is_none_or(|shown| plain(field(shown)) != plain(typed)))
+        };
+        let times = edited(|it| &it.times);
+        // New times would keep a zone that the old ones name, although the form shows another.
+        let named_a_zone = times.is_some() && shown.as_ref().is_some_and(|it| it.times.contains("TZ="));
+        let zone = edited(|it| &it.zone).or(named_a_zone.then_some(&self.zone));
+        let missed = edited(|it| &it.missed).map(|text| filled(text.trim()).unwrap_or("once").parse::<Missed>());
+        let overlap = edited(|it| &it.overlap).map(|text| if text == "skip" { Overlap::Skip } else { Overlap::Allow });
         let keeps_payload = self.payload.trim().is_empty() && !self.is_new() && !access.shows_payloads();
         // Without a kind, a removed schedule is not stored again.
-        Ok(if keeps_payload { change } else { change.kind(&self.kind).payload(self.payload.trim()) })
+        let kind = (shown.is_none() && !keeps_payload).then_some(&self.kind);
+
+        let mut change = ScheduleChange::new();
+        change = with(change, kind, ScheduleChange::kind);
+        change = with(change, times, ScheduleChange::cron);
+        change = with(change, zone.map(|text| filled(text.trim()).unwrap_or("UTC")), ScheduleChange::zone);
+        change = with(change, missed.transpose().map_err(Failure::of_input)?, ScheduleChange::missed);
+        change = with(change, overlap, ScheduleChange::overlap);
+        change = with(change, edited(|it| &it.priority).map(priority), ScheduleChange::priority);
+        change = with(change, edited(|it| &it.start_within).map(duration).transpose()?, ScheduleChange::start_within);
+        change = with(change, edited(|it| &it.lane).map(filled), ScheduleChange::lane);
+        change = with(change, edited(|it| &it.key).map(filled), ScheduleChange::dedup_key);
+        Ok(with(change, edited(|it| &it.payload).filter(|_| !keeps_payload).map(str::trim), ScheduleChange::payload))
     }
+}
+
+fn filled(text: &str) -> Option<&str> {
+    Some(text).filter(|it| !it.is_empty())
+}
+
+fn with<T>(change: ScheduleChange, part: Option<T>, set: fn(ScheduleChange, T) -> ScheduleChange) -> ScheduleChange {
+    part.into_iter().fold(change, set)
 }
