@@ -105,7 +105,8 @@ fn assert_a_reader_finds_no_damage(frozen: &Frozen, version: i32) {
     assert_eq!(queue.workers().expect("workers").len(), 1);
     // The hold of schema 11 ends with time.
     let live = queue.live_workers().expect("workers");
-    assert!(version != 10 || live[0].kinds[0].limits.ordered, "{live:?}");
+    let first = live.first().and_then(|worker| worker.kinds.first());
+    assert!(version != 10 || first.is_some_and(|kind| kind.limits.ordered), "{live:?}");
     queue.stats().expect("counts");
     for job in queue.jobs(JobFilter::new()).expect("jobs").jobs {
         queue.journal(job.id, None).expect("a journal");
