@@ -396,7 +396,13 @@ fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
 fn keeping_setup(batches: Vec<String>, schema: &SchemaName) -> Vec<String> {
     let before = [include_str!("migration/keep_view_options.sql"), include_str!("migration/keep_objects.sql")];
     let after = [include_str!("migration/restore_view_options.sql"), include_str!("migration/give_to_owner.sql")];
-    [render(&before.concat(), schema)].into_iter().chain(batches).chain([render(&after.concat(), schema)]).collect()
+    let (relations, functions) = inventory::names();
+    let names = Vec::from_iter(relations.iter().chain(&functions).map(|name| literal(name))).join(", ");
+    [render(&before.concat().replace("{names}", &names), schema)]
+        .into_iter()
+        .chain(batches)
+        .chain([render(&after.concat(), schema)])
+        .collect()
 }
 
 /// A function's `search_path` is text, which still names the old schema after a rename.

@@ -484,6 +484,21 @@ fn what_another_role_adds_belongs_to_the_owner_of_the_tables() {
     }
 }
 
+/// Triggers with the privileges of their owner need all tables and functions.
+#[test]
+fn nothing_is_given_to_an_owner_that_lacks_a_part_of_the_schema() {
+    for part in ["TABLE frozen_schema.limits", "FUNCTION frozen_schema.current_trace"] {
+        let mut frozen = Frozen::of(10);
+        frozen.run(&format!("ALTER {part} OWNER TO CURRENT_USER"));
+        frozen.run(&frozen.database("owner").migration_script(10).expect("a script"));
+        let owners = "SELECT DISTINCT proowner = current_user::regrole FROM pg_proc
+            WHERE pronamespace = 'frozen_schema'::regnamespace AND proname = 'rule_stored'";
+        assert_eq!(Vec::from_iter(frozen.rows(owners)), ["(t)"], "{part}");
+        frozen.run_as("operator", "INSERT INTO frozen_schema.limits (kind, per_lane) VALUES ('mail', 1)");
+        frozen.run_as("owner", "DELETE FROM frozen_schema.turn");
+    }
+}
+
 #[test]
 fn an_owner_that_may_not_create_gets_all_privileges_on_what_another_role_adds() {
     let mut frozen = Frozen::of(10);

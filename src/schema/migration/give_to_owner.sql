@@ -1,10 +1,14 @@
 -- A superuser, or a member of the owner, may run the migration. The owner of the tables gets what it has added.
 -- Otherwise that role could neither use the new tables nor run the next migration.
+-- It gets only privileges if it may not create objects here, or if some of ours have another owner. Triggers with its privileges
+-- could not use those.
 DO LANGUAGE plpgsql $venturi_give$
 DECLARE
   home   CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');
   owner  CONSTANT regrole := (SELECT c.relowner FROM pg_catalog.pg_class c WHERE c.relnamespace = home AND c.relname = 'live');
   runner CONSTANT regrole := (SELECT r.oid FROM pg_catalog.pg_roles r WHERE r.rolname = current_user);
+  gives  CONSTANT boolean := pg_catalog.current_setting('venturi.has_one_owner')::boolean
+    AND (pg_catalog.has_schema_privilege(owner, home, 'CREATE') OR (SELECT r.rolsuper FROM pg_catalog.pg_roles r WHERE r.oid = runner));
   object text;
 BEGIN
   FOR object IN
@@ -18,12 +22,7 @@ BEGIN
     -- The sequence of a column changes its owner only with its table.
     ORDER BY c.relkind = 'S'
   LOOP
-    BEGIN
-      EXECUTE pg_catalog.format('ALTER %s OWNER TO %s', object, owner);
-    EXCEPTION WHEN insufficient_privilege THEN
-      -- The owner may not create objects in the schema.
-      EXECUTE pg_catalog.format('GRANT ALL ON %s TO %s', object, owner);
-    END;
+    EXECUTE pg_catalog.format(CASE WHEN gives THEN 'ALTER %s OWNER TO %s' ELSE 'GRANT ALL ON %s TO %s' END, object, owner);
   END LOOP;
 END
 $venturi_give$;
