@@ -350,6 +350,8 @@ impl SchemaName {
             format!("{name:?} contains a control character")
         } else if name.starts_with("pg_") {
             format!("{name:?} begins with pg_, which PostgreSQL reserves")
+        } else if name == "$user" {
+            format!("{name:?} stands for the role's name in a search path")
         } else {
             return Ok(Self::known(name));
         };
