@@ -231,6 +231,27 @@ macro_rules! front {
             }
 
             #[test]
+            fn a_change_for_a_new_schedule_replaces_none() {
+                let schema = schema();
+                let queue = Queue::lazy(&schema.database());
+                let change = |name, change| $wait(queue.change_schedule(name, &change)).map_err(|it| it.to_string());
+                let new = ScheduleChange::new().only_new().kind("report");
+                assert!(change("s", new.clone()).is_err_and(|it| it.contains("a kind and times")));
+                let new = new.cron("TZ=Asia/Tokyo 5/15 * * * *").missed(Missed::Skip).overlap(Overlap::Skip).payload("7");
+                let new = new.priority(Priority::Low).lane("y").dedup_key("k").start_within(DAY);
+                let mut other = sql(&schema, "BEGIN; INSERT INTO schedule (name, kind, times) VALUES ('s', 'report', '@daily')");
+                thread::scope(|scope| {
+                    scope.spawn(move || other.batch_execute(COMMIT_WHEN_AWAITED).expect("it ends"));
+                    assert!(change("s", new.clone()).is_err_and(|it| it.contains("exists already")));
+                });
+                change("t", new).expect("an unused name");
+                let rows = "SELECT string_agg(concat_ws(' ', times, zone, missed, overlap, payload, priority, lane, dedup_key,
+                              start_within), ', ' ORDER BY name) FROM schedule";
+                let rows: String = sql(&schema, "").query_one(rows, &[]).expect("a row").get(0);
+                assert_eq!(rows, "@daily UTC once t null 1, 5-59/15 * * * * Asia/Tokyo skip f 7 2 y k 86400");
+            }
+
+            #[test]
             fn a_change_knows_the_zone_in_a_stored_expression() {
                 let (schema, to) = (schema(), ScheduleChange::new);
                 let queue = Queue::lazy(&schema.database());

@@ -1,7 +1,7 @@
 //! Makes admin calls, and records what they have promised.
 
 use futures_lite::future::block_on;
-use venturi::{CancelOutcome, Cleanup, JobFilter, Missed, Overlap, Schedule, ScheduleChange};
+use venturi::{CancelOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, Schedule, ScheduleChange};
 
 use super::Outcomes;
 use super::crew::Crew;
@@ -144,6 +144,10 @@ pub(super) fn schedule(stage: &Stage<'_>, crew: &mut Crew, call: &ScheduleCall) 
         ScheduleCall::Change { overlaps } => {
             let payload = serde_json::to_string(&log.task.payload(Origin::Schedule(log.overlaps.len())))?;
             let overlap = if *overlaps { Overlap::Allow } else { Overlap::Skip };
+            let rival = ScheduleChange::new().only_new().kind(KINDS[log.task.kind]).cron("@yearly");
+            if !ask!(stage.queue, change_schedule(SCHEDULE, &rival)).is_err_and(|it| it.kind() == ErrorKind::Config) {
+                return Err("a new schedule was not refused, although its name is in use".into());
+            }
             ask!(stage.queue, change_schedule(SCHEDULE, &ScheduleChange::new().payload(&payload).overlap(overlap)))?;
             log.defined(*overlaps);
         }

@@ -190,7 +190,7 @@ pub(super) enum ScheduleCall {
         task: Batch,
         overlaps: bool,
     },
-    /// Changes only the overlap, and the origin in the payload.
+    /// Changes only the overlap, and the origin in the payload. Before that, a new schedule with this name is refused.
     Change {
         overlaps: bool,
     },

@@ -21,8 +21,12 @@ pub(crate) async fn set(queue: &impl Runner, schedule: &Schedule) -> Result<(), 
 #[cfg(feature = "schedules")]
 pub(crate) async fn change(queue: &impl Runner, name: &str, change: &ScheduleChange) -> Result<(), Error> {
     let whole = change.whole(name)?.try_into()?;
+    if change.is_new && (change.kind.is_none() || change.times.is_none()) {
+        return Err(refused(name, "a new schedule needs a kind and times"));
+    }
     match (queue.run(ChangeSchedule { given: change.clone(), whole }).await?, &change.kind, &change.times) {
         (true, ..) => Ok(()),
+        _ if change.is_new => Err(refused(name, "it exists already; choose another name")),
         (false, Some(kind), Some(_)) => Err(other_kind(name, kind)),
         (false, Some(kind), None) => {
             Err(refused(name, &format!("it has another kind than {kind:?}, or does not exist")))

@@ -16,6 +16,7 @@ use crate::job::task::Priority;
 #[must_use]
 #[expect(clippy::option_option, reason = "a part stays, is removed, or is replaced")]
 pub struct ScheduleChange {
+    pub(super) is_new: bool,
     pub(super) kind: Option<String>,
     pub(super) times: Option<Times>,
     pub(super) zone: Option<String>,
@@ -39,6 +40,11 @@ impl ScheduleChange {
     /// A change of nothing.
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// Only stores a new schedule, and fails if the name is in use. It needs a kind and times.
+    pub fn only_new(self) -> Self {
+        Self { is_new: true, ..self }
     }
 
     /// The kind that the schedule must have. Together with times, it also allows a new schedule.

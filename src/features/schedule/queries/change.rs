@@ -16,7 +16,7 @@ pub(crate) struct ChangeSchedule {
 }
 
 impl Operation for ChangeSchedule {
-    /// `false` means that there is no such schedule.
+    /// `false` means that nothing was stored.
     type Output = bool;
     const TEXT: Text = sql!("change_schedule");
     const DOING: &'static str = "changing a schedule";
@@ -26,11 +26,6 @@ impl Operation for ChangeSchedule {
         let (given, NewSchedule { name, rule, short_form, job, .. }) = (&self.given, &self.whole);
         let short_form = short_form.as_ref().map(|it| &*it.times);
         let has_zone = given.zone.is_some() || short_form.is_some_and(|times| split_zone(times).0.is_some());
-        let add = given
-            .kind
-            .as_deref()
-            .filter(|_| given.times.is_some())
-            .map(|kind| Command::new(sql!("add_schedule"), vec![param(&**name), param(kind), param(&*rule.times)]));
         let params = vec![
             param(&**name),
             param(given.kind.as_deref()),
@@ -49,10 +44,28 @@ impl Operation for ChangeSchedule {
             param(given.times.as_ref().map(|_| short_form.unwrap_or(&rule.times))),
             param(given.zone.as_deref()),
         ];
-        add.into_iter().chain([Command::new(Self::TEXT, params)]).collect()
+        let add = (given.kind.is_some() && given.times.is_some()).then(|| add(&self.whole));
+        add.into_iter().chain((!given.is_new).then(|| Command::new(Self::TEXT, params))).collect()
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         Ok(!rows.is_empty())
     }
+}
+
+fn add(NewSchedule { name, rule, job, .. }: &NewSchedule) -> Command<'_> {
+    let params = vec![
+        param(&**name),
+        param(&*job.kind),
+        param(&*rule.times),
+        param(&*rule.zone),
+        param(rule.missed.to_string()),
+        param(rule.overlap == Overlap::Allow),
+        param(AsJson(&*job.payload)),
+        param(job.priority.code()),
+        param(job.lane.as_deref()),
+        param(job.dedup_key.as_deref()),
+        param(job.start_within.map(seconds)),
+    ];
+    Command::new(sql!("add_schedule"), params)
 }
