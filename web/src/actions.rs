@@ -193,14 +193,9 @@ pub(crate) async fn change_schedule(visit: Visit, Form(ChangeSchedule { name, wh
 }
 
 pub(crate) async fn set_schedule(visit: Visit, Form(form): Form<schedule::Fields>) -> Done {
-    store(&visit, &form).await.map_err(|failure| failure.with(schedule::form(&visit.access, &form)))?;
+    form.store(&visit).await.map_err(|failure| failure.with(schedule::form(&visit.access, &form)))?;
     visit.note(&format!("stored the schedule {:?}: {:?} {:?}", form.name, form.times, form.zone));
     Ok(Redirect::to("schedules?done=stored"))
-}
-
-async fn store(visit: &Visit, form: &schedule::Fields) -> Result<(), Failure> {
-    form.check(&visit.queue().schedules().await?)?;
-    Ok(visit.queue().change_schedule(&form.name, &form.change(&visit.access)?).await?)
 }
 
 pub(crate) async fn enqueue(visit: Visit, Form(form): Form<enqueue::Fields>) -> Done {

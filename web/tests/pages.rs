@@ -232,43 +232,75 @@ async fn a_schedule_is_stored_changed_and_removed() {
     assert!(late.status == StatusCode::BAD_REQUEST && late.text.contains("no schedule"), "its payload is gone");
 }
 
+/// The fields that a browser sends for the form of the only schedule.
+async fn form_of_schedule(place: &Place) -> BTreeMap<String, String> {
+    let it = place.queue.schedules().await.expect("schedules").remove(0);
+    let query = serde_urlencoded::to_string([("name", &it.name)]).expect("a query");
+    let page = place.get("ada", &format!("schedule?{query}")).await.text;
+    // Otherwise a browser restores old values after "Back", and they count as edits.
+    assert!(page.contains("action=\"schedule\" autocomplete=\"off\""), "{page}");
+    let shown = hidden(&page, "shown").replace("&amp;", "&");
+    let mut fields: BTreeMap<String, String> = serde_urlencoded::from_str(&shown).expect("the fields");
+    fields.values_mut().for_each(|text| text.retain(|it| it != '\n'));
+    fields.extend([("shown".to_owned(), shown), ("payload".to_owned(), it.payload.replace('\n', "\r\n"))]);
+    fields
+}
+
+async fn post_schedule(place: &Place, form: &BTreeMap<String, String>, edits: &[(&str, &str)]) -> Answer {
+    let fields: BTreeMap<_, _> = form.iter().map(|(name, text)| (&**name, &**text)).chain(edits.to_vec()).collect();
+    place.post("ada", "schedule", &Vec::from_iter(fields)).await
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_of_a_schedule_changes_only_what_was_edited() {
     let place = Place::new("stale").await;
     place.execute(
         "INSERT INTO {schema}.schedule (name, kind, times, payload)
-         VALUES ('nightly', 'mail', 'CRON_TZ=Asia/Tokyo 30 2 * * *', E'{\n\"a\": 1}')",
+         VALUES ('nightly', 'mail', 'CRON_TZ=Asia/Tokyo 30 2 * * *', E'{\\n\"a\": 1}')",
     );
-    let shown = hidden(&place.get("ada", "schedule?name=nightly").await.text, "shown").replace("&amp;", "&");
-    let post = async |edits: &[(&str, &str)]| {
-        let mut fields: BTreeMap<String, String> = serde_urlencoded::from_str(&shown).expect("the fields");
-        // A browser sends these line ends.
-        fields.values_mut().for_each(|text| *text = text.replace('\n', "\r\n"));
-        fields.extend([("shown", &*shown)].iter().chain(edits).map(|(name, text)| ((*name).into(), (*text).into())));
-        place.post("ada", "schedule", &Vec::from_iter(fields.iter().map(|(name, text)| (&**name, &**text)))).await
-    };
+    let form = form_of_schedule(&place).await;
+    assert_eq!([&form["times"], &form["zone"]], ["30 2 * * *", "Asia/Tokyo"]);
     let stored = async || {
         let it = place.queue.schedules().await.expect("schedules").remove(0);
         format!("{} in {}, {}, {:?}, {:?}, {}", it.times, it.zone, it.missed, it.overlap, it.lane, it.payload)
     };
-    let zone = place.queue.schedules().await.expect("schedules").remove(0).zone;
-    assert_eq!(post(&[("times", "0 3 * * *")]).await.to, "schedules?done=stored");
-    assert_eq!(stored().await, format!("0 3 * * * in {zone}, once, Allow, None, {{\n\"a\": 1}}"));
+    assert_eq!(post_schedule(&place, &form, &[("times", "0 3 * * *")]).await.to, "schedules?done=stored");
+    assert_eq!(stored().await, "0 3 * * * in Asia/Tokyo, once, Allow, None, {\n\"a\": 1}");
 
     place.execute("UPDATE {schema}.schedule SET zone = 'Europe/Berlin', overlap = false, lane = 'x', payload = '2'");
-    let wrong = post(&[("missed", "never")]).await;
-    assert_eq!(
-        (wrong.status, hidden(&wrong.text, "shown").replace("&amp;", "&")),
-        (StatusCode::BAD_REQUEST, shown.clone())
-    );
-    assert_eq!(post(&[("missed", "skip")]).await.to, "schedules?done=stored");
+    let wrong = post_schedule(&place, &form, &[("missed", "never")]).await;
+    assert_eq!(wrong.status, StatusCode::BAD_REQUEST);
+    assert_eq!(hidden(&wrong.text, "shown").replace("&amp;", "&"), form["shown"]);
+    assert_eq!(post_schedule(&place, &form, &[("missed", "skip")]).await.to, "schedules?done=stored");
     assert_eq!(stored().await, "0 3 * * * in Europe/Berlin, skip, Skip, Some(\"x\"), 2");
+    post_schedule(&place, &form, &[("payload", "3")]).await;
+    assert_eq!(stored().await, "0 3 * * * in Europe/Berlin, skip, Skip, Some(\"x\"), 3");
 
     for change in ["UPDATE {schema}.schedule SET kind = 'other'", "DELETE FROM {schema}.schedule"] {
         place.execute(change);
-        let late = post(&[("times", "0 4 * * *"), ("payload", "3")]).await;
+        let late = post_schedule(&place, &form, &[("times", "0 4 * * *"), ("payload", "3")]).await;
         assert!(late.status == StatusCode::BAD_REQUEST && late.text.contains("removed or replaced"), "{}", late.text);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_repairs_a_schedule_with_a_large_payload() {
+    let place = Place::new("repair").await;
+    place.execute(
+        "INSERT INTO {schema}.schedule (name, kind, times, missed, payload)
+         VALUES ('s', 'mail', '@daily', 'each', to_json(repeat('a,', 400000)))",
+    );
+    let form = form_of_schedule(&place).await;
+    assert_eq!(post_schedule(&place, &form, &[("missed", "once")]).await.to, "schedules?done=stored");
+    let it = place.queue.schedules().await.expect("schedules").remove(0);
+    assert_eq!((it.problem, it.payload.len()), (None, 800_002));
+
+    // A browser drops the line end, and so sends the name of the other schedule.
+    place.execute("INSERT INTO {schema}.schedule (name, kind, times) VALUES (E'\\ns', 'mail', '@daily')");
+    let form = form_of_schedule(&place).await;
+    let refused = post_schedule(&place, &form, &[("lane", "x")]).await;
+    assert!(refused.status == StatusCode::BAD_REQUEST && refused.text.contains("control"), "{}", refused.text);
+    assert!(place.queue.schedules().await.expect("schedules").iter().all(|it| it.lane.is_none()));
 }
 
 #[tokio::test(flavor = "multi_thread")]

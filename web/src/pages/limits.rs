@@ -174,7 +174,7 @@ pub(crate) fn form(it: &Fields) -> Markup {
     html! {
         section #change {
             h2 { "Set limits" }
-            form.fields method="post" action="limits" {
+            form.fields method="post" action="limits" autocomplete="off" {
                 input type="hidden" name="what" value="set";
                 input type="hidden" name="shown" value=(it.shown);
                 label { "Kind" input name="kind" value=(it.kind) required; }

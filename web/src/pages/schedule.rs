@@ -1,5 +1,7 @@
 //! A form for one schedule, new or stored.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
+
 use axum::extract::Query;
 use axum::http::StatusCode;
 use maud::{Markup, html};
@@ -31,7 +33,8 @@ pub(crate) struct Fields {
     start_within: String,
     lane: String,
     key: String,
-    /// The other fields before the user changed them, as a query string. Without it, all fields are stored.
+    /// The other fields before the user changed them, as a query string with a hash of the payload. Without it, all fields are stored.
+    /// The form has no autocomplete, because values that a browser restores would count as edits.
     shown: String,
 }
 
@@ -79,14 +82,14 @@ fn removing(it: &ScheduleInfo) -> &'static str {
 pub(crate) fn form(access: &Access, it: &Fields) -> Markup {
     let changes = !it.is_new();
     html! {
-        form.fields method="post" action="schedule" {
+        form.fields method="post" action="schedule" autocomplete="off" {
             @if changes { input type="hidden" name="shown" value=(it.shown); } @else { input type="hidden" name="new" value="yes"; }
             label { "Name" input name="name" value=(it.name) readonly[changes] required; }
             label { "Kind of its jobs" input name="kind" value=(it.kind) readonly[changes] required; }
             label { "Times" input name="times" value=(it.times) required aria-describedby="times-help";
                 small #times-help { "Minute, hour, day, month and weekday, such as 0 7 * * mon-fri. Or every 15m." } }
             label { "Time zone" input name="zone" value=(it.zone) placeholder="UTC"; }
-            label { "Missed times" input name="missed" value=(it.missed) aria-describedby="missed-help";
+            label { "Missed times" input name="missed" value=(it.missed) placeholder="once" aria-describedby="missed-help";
                 small #missed-help { "once: one job for all. skip: none. each 4: one for each of the last 4." } }
             label { "While its last job has not ended"
                 select name="overlap" {
@@ -115,22 +118,31 @@ impl Fields {
     }
 
     fn of(it: &ScheduleInfo, access: &Access) -> Self {
+        let named = ["CRON_TZ=", "TZ="].iter().find_map(|word| it.times.trim_start().strip_prefix(word));
+        let (zone, times) =
+            named.and_then(|rest| rest.split_once(char::is_whitespace)).unwrap_or((&it.zone, &it.times));
+        let payload = if access.shows_payloads() { it.payload.clone() } else { String::new() };
         let fields = Self {
             new: String::new(),
             shown: String::new(),
             name: it.name.clone(),
             kind: it.kind.clone(),
-            times: it.times.clone(),
-            zone: it.zone.clone(),
-            missed: it.missed.to_string(),
+            times: times.to_owned(),
+            zone: zone.to_owned(),
+            // An invalid value is listed as the default. An empty field lets the user type that as the repair.
+            missed: if it.problem.is_some() && it.missed == Missed::Once {
+                String::new()
+            } else {
+                it.missed.to_string()
+            },
             overlap: if it.overlap == Overlap::Skip { "skip" } else { "allow" }.to_owned(),
-            payload: if access.shows_payloads() { it.payload.clone() } else { String::new() },
+            payload: hash(&payload),
             priority: it.priority.as_str().to_owned(),
             start_within: it.start_within.map(|time| humantime::format_duration(time).to_string()).unwrap_or_default(),
             lane: it.lane.clone().unwrap_or_default(),
             key: it.dedup_key.clone().unwrap_or_default(),
         };
-        Self { shown: serde_urlencoded::to_string(&fields).unwrap_or_default(), ..fields }
+        Self { shown: serde_urlencoded::to_string(&fields).unwrap_or_default(), payload, ..fields }
     }
 
     fn is_new(&self) -> bool {
@@ -138,51 +150,59 @@ impl Fields {
     }
 
     fn shown(&self) -> Option<Self> {
-        serde_urlencoded::from_str::<Self>(&self.shown).ok().filter(|it| !it.name.is_empty() && it.name == self.name)
+        let shown = serde_urlencoded::from_str::<Self>(&self.shown).ok();
+        shown.filter(|it| !it.name.is_empty() && plain(&it.name) == plain(&self.name))
     }
 
-    /// Refuses a form that was made for other schedules than those that are stored now.
-    pub(crate) fn check(&self, all: &[ScheduleInfo]) -> Result<(), Failure> {
-        let (name, stored) = (&self.name, all.iter().find(|it| it.name == self.name));
-        if self.is_new() && stored.is_some() {
-            Err(Failure::of_input(format!("There is a schedule {name:?} already. Choose another name.")))
-        } else if self.shown().is_some_and(|shown| stored.is_none_or(|it| it.kind != shown.kind)) {
-            Err(Failure::of_input(format!("The schedule {name:?} was removed or replaced. Nothing was changed.")))
-        } else {
-            Ok(())
+    pub(crate) async fn store(&self, visit: &Visit) -> Result<(), Failure> {
+        let shown = self.shown();
+        if let Some(Self { name, kind, .. }) = &shown {
+            if !visit.queue().schedules().await?.iter().any(|it| it.name == *name && it.kind == *kind) {
+                return Err(Failure::of_input(format!(
+                    "The schedule {name:?} was removed or replaced. Nothing was changed."
+                )));
+            }
         }
+        let change = self.change(shown.as_ref(), &visit.access)?;
+        Ok(visit.queue().change_schedule(&shown.as_ref().unwrap_or(self).name, &change).await?)
     }
 
     /// The parts that the user has edited. So the form undoes no change that came after it was shown.
-    pub(crate) fn change(&self, access: &Access) -> Result<ScheduleChange, Failure> {
-        let shown = self.shown();
-        // A browser changes or drops line ends.
-        let plain = |text: &str| text.replace(['\r', '\n'], "");
+    fn change(&self, shown: Option<&Self>, access: &Access) -> Result<ScheduleChange, Failure> {
         let edited = |field: fn(&Self) -> &str| {
-            Some(field(self)).filter(|typed| shown.as_ref().is_none_or(|shown| plain(field(shown)) != plain(typed)))
+            Some(field(self)).filter(|typed| shown.is_none_or(|shown| plain(field(shown)) != plain(typed)))
         };
-        let times = edited(|it| &it.times);
-        // New times would keep a zone that the old ones name, although the form shows another.
-        let named_a_zone = times.is_some() && shown.as_ref().is_some_and(|it| it.times.contains("TZ="));
-        let zone = edited(|it| &it.zone).or(named_a_zone.then_some(&self.zone));
+        let zone = edited(|it| &it.zone).map(|text| filled(text.trim()).unwrap_or("UTC"));
         let missed = edited(|it| &it.missed).map(|text| filled(text.trim()).unwrap_or("once").parse::<Missed>());
         let overlap = edited(|it| &it.overlap).map(|text| if text == "skip" { Overlap::Skip } else { Overlap::Allow });
-        let keeps_payload = self.payload.trim().is_empty() && !self.is_new() && !access.shows_payloads();
+        let is_hidden = self.payload.trim().is_empty() && !self.is_new() && !access.shows_payloads();
+        let keeps_payload = is_hidden || shown.is_some_and(|it| it.payload == hash(&self.payload));
         // Without a kind, a removed schedule is not stored again.
         let kind = (shown.is_none() && !keeps_payload).then_some(&self.kind);
 
-        let mut change = ScheduleChange::new();
+        let mut change = if self.is_new() { ScheduleChange::new().only_new() } else { ScheduleChange::new() };
         change = with(change, kind, ScheduleChange::kind);
-        change = with(change, times, ScheduleChange::cron);
-        change = with(change, zone.map(|text| filled(text.trim()).unwrap_or("UTC")), ScheduleChange::zone);
+        change = with(change, edited(|it| &it.times), ScheduleChange::cron);
+        change = with(change, zone, ScheduleChange::zone);
         change = with(change, missed.transpose().map_err(Failure::of_input)?, ScheduleChange::missed);
         change = with(change, overlap, ScheduleChange::overlap);
         change = with(change, edited(|it| &it.priority).map(priority), ScheduleChange::priority);
         change = with(change, edited(|it| &it.start_within).map(duration).transpose()?, ScheduleChange::start_within);
         change = with(change, edited(|it| &it.lane).map(filled), ScheduleChange::lane);
         change = with(change, edited(|it| &it.key).map(filled), ScheduleChange::dedup_key);
-        Ok(with(change, edited(|it| &it.payload).filter(|_| !keeps_payload).map(str::trim), ScheduleChange::payload))
+        Ok(with(change, (!keeps_payload).then(|| self.payload.trim()), ScheduleChange::payload))
     }
+}
+
+/// A browser changes or drops line ends.
+fn plain(text: &str) -> String {
+    text.replace(['\r', '\n'], "")
+}
+
+fn hash(text: &str) -> String {
+    let mut hasher = DefaultHasher::new();
+    plain(text).hash(&mut hasher);
+    hasher.finish().to_string()
 }
 
 fn filled(text: &str) -> Option<&str> {
