@@ -1,7 +1,8 @@
-//! Written by `scripts/freeze-release 88d4d4d1`. Never edit it.
+//! Written by `scripts/freeze-release 9753d908`. Never edit it.
 
 const _: () = { use venturi::ScheduleChange; };
 const _: () = { fn f() -> venturi::ScheduleChange { <venturi::ScheduleChange>::new() } };
+const _: () = { fn f(a0: venturi::ScheduleChange) -> venturi::ScheduleChange { <venturi::ScheduleChange>::only_new(a0) } };
 const _: () = { fn f(a0: venturi::ScheduleChange, a1: (impl std::convert::Into<std::string::String>)) -> venturi::ScheduleChange { <venturi::ScheduleChange>::kind(a0, a1) } };
 const _: () = { fn f(a0: venturi::ScheduleChange, a1: (impl std::convert::Into<std::string::String>)) -> venturi::ScheduleChange { <venturi::ScheduleChange>::cron(a0, a1) } };
 const _: () = { fn f(a0: venturi::ScheduleChange, a1: std::time::Duration) -> venturi::ScheduleChange { <venturi::ScheduleChange>::every(a0, a1) } };

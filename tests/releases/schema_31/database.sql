@@ -1,4 +1,4 @@
--- Written by scripts/freeze-release 88d4d4d1. Never edit it.
+-- Written by scripts/freeze-release 9753d908. Never edit it.
 
 SET client_encoding = 'UTF8';
 SET standard_conforming_strings = on;
@@ -4145,100 +4145,100 @@ CREATE TABLE frozen_schema.worker (
 )
 WITH (fillfactor='50');
 
-INSERT INTO frozen_schema.declaration VALUES ('chore', 'vm:17404:9aedc041', '{chore}', NULL, NULL, NULL, NULL, 1, NULL, NULL, 1, false, false, 20, '{0,0,3600}', 3600, 0, NULL, false);
+INSERT INTO frozen_schema.declaration VALUES ('chore', 'vm:2209:bcc883a4', '{chore}', NULL, NULL, NULL, NULL, 1, NULL, NULL, 1, false, false, 20, '{0,0,3600}', 3600, 0, NULL, false);
 
-INSERT INTO frozen_schema.finished VALUES (5, '2026-12-31 01:55:17.002933+00', '2026-12-31 01:55:17.002933+00', '2026-12-31 01:55:17.013431+00', 0, 0, 1, 5, 5, 'chore', NULL, NULL, '{"name":"cancelled","ballast":""}', NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.finished VALUES (1, '2026-12-31 01:55:16.991987+00', '2026-12-31 01:55:16.991987+00', '2026-12-31 01:55:17.123174+00', 1, 0, 1, 3, 3, 'chore', 'vm:17404:6428c5f7', NULL, NULL, NULL, 'done', '"completed"', NULL, NULL, NULL, NULL, '2026-12-31 01:55:17.096791+00');
-INSERT INTO frozen_schema.finished VALUES (2, '2026-12-31 01:55:16.995887+00', '2026-12-31 01:55:16.995887+00', '2026-12-31 01:55:17.1481+00', 1, 1, 1, 4, 4, 'chore', 'vm:17404:6428c5f7', NULL, '{"name":"dead","ballast":""}', NULL, 'never', '"dead"', NULL, NULL, NULL, NULL, '2026-12-31 01:55:17.130687+00');
-INSERT INTO frozen_schema.finished VALUES (10, '2026-12-31 01:55:17.232711+00', '2026-12-31 01:55:17.232711+00', '2026-12-31 01:55:17.55436+00', 1, 0, 1, 3, 3, 'booking', 'vm:17404:25dac75e', NULL, '{"account":1,"number":0}', NULL, NULL, NULL, NULL, '1', NULL, NULL, '2026-12-31 01:55:17.541765+00');
-INSERT INTO frozen_schema.finished VALUES (14, '2026-12-31 01:55:17.49411+00', '2026-12-31 01:55:17.49411+00', '2026-12-31 01:55:17.55436+00', 1, 0, 1, 3, 3, 'chore', 'vm:17404:25dac75e', NULL, '{"name":"completed","ballast":"x"}', NULL, 'done', '"completed"', NULL, '', 8, NULL, '2026-12-31 01:55:17.541765+00');
-INSERT INTO frozen_schema.finished VALUES (18, '2026-12-31 01:55:17.650227+00', '2026-12-31 01:55:17.650227+00', '2026-12-31 01:55:17.762117+00', 1, 0, 1, 3, 3, 'chore', 'vm:17404:284419be', NULL, '{"name":"once","ballast":""}', NULL, 'done', '"once"', NULL, NULL, NULL, NULL, '2026-12-31 01:55:17.753197+00');
-INSERT INTO frozen_schema.finished VALUES (19, '2026-12-31 01:55:17.656196+00', '2026-12-31 01:55:17.656196+00', '2026-12-31 01:55:17.779334+00', 1, 1, 1, 4, 4, 'refund', 'vm:17404:284419be', NULL, 'null', 'null', 'declined', NULL, NULL, NULL, NULL, NULL, '2026-12-31 01:55:17.766199+00');
-INSERT INTO frozen_schema.finished VALUES (21, '2026-12-31 01:55:17.836385+00', '2026-12-31 01:55:17.836385+00', '2026-12-31 01:55:17.990559+00', 1, 0, 1, 3, 3, 'poll', 'vm:17404:911761b0', NULL, 'null', NULL, NULL, NULL, NULL, 'feed', NULL, NULL, '2026-12-31 01:55:17.967185+00');
+INSERT INTO frozen_schema.finished VALUES (5, '2026-12-31 05:25:14.838532+00', '2026-12-31 05:25:14.838532+00', '2026-12-31 05:25:14.840855+00', 0, 0, 1, 5, 5, 'chore', NULL, NULL, '{"name":"cancelled","ballast":""}', NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.finished VALUES (1, '2026-12-31 05:25:14.834182+00', '2026-12-31 05:25:14.834182+00', '2026-12-31 05:25:14.905778+00', 1, 0, 1, 3, 3, 'chore', 'vm:2209:af38959d', NULL, NULL, NULL, 'done', '"completed"', NULL, NULL, NULL, NULL, '2026-12-31 05:25:14.895969+00');
+INSERT INTO frozen_schema.finished VALUES (2, '2026-12-31 05:25:14.835355+00', '2026-12-31 05:25:14.835355+00', '2026-12-31 05:25:14.917869+00', 1, 1, 1, 4, 4, 'chore', 'vm:2209:af38959d', NULL, '{"name":"dead","ballast":""}', NULL, 'never', '"dead"', NULL, NULL, NULL, NULL, '2026-12-31 05:25:14.909041+00');
+INSERT INTO frozen_schema.finished VALUES (10, '2026-12-31 05:25:14.956176+00', '2026-12-31 05:25:14.956176+00', '2026-12-31 05:25:15.164293+00', 1, 0, 1, 3, 3, 'booking', 'vm:2209:33f16c25', NULL, '{"account":1,"number":0}', NULL, NULL, NULL, NULL, '1', NULL, NULL, '2026-12-31 05:25:15.159179+00');
+INSERT INTO frozen_schema.finished VALUES (14, '2026-12-31 05:25:15.139362+00', '2026-12-31 05:25:15.139362+00', '2026-12-31 05:25:15.164293+00', 1, 0, 1, 3, 3, 'chore', 'vm:2209:33f16c25', NULL, '{"name":"completed","ballast":"x"}', NULL, 'done', '"completed"', NULL, '', 8, NULL, '2026-12-31 05:25:15.159179+00');
+INSERT INTO frozen_schema.finished VALUES (18, '2026-12-31 05:25:15.214156+00', '2026-12-31 05:25:15.214156+00', '2026-12-31 05:25:15.27434+00', 1, 0, 1, 3, 3, 'chore', 'vm:2209:b368683c', NULL, '{"name":"once","ballast":""}', NULL, 'done', '"once"', NULL, NULL, NULL, NULL, '2026-12-31 05:25:15.266157+00');
+INSERT INTO frozen_schema.finished VALUES (19, '2026-12-31 05:25:15.217977+00', '2026-12-31 05:25:15.217977+00', '2026-12-31 05:25:15.285778+00', 1, 1, 1, 4, 4, 'refund', 'vm:2209:b368683c', NULL, 'null', 'null', 'declined', NULL, NULL, NULL, NULL, NULL, '2026-12-31 05:25:15.278759+00');
+INSERT INTO frozen_schema.finished VALUES (21, '2026-12-31 05:25:15.309833+00', '2026-12-31 05:25:15.309833+00', '2026-12-31 05:25:15.394772+00', 1, 0, 1, 3, 3, 'poll', 'vm:2209:be32900f', NULL, 'null', NULL, NULL, NULL, NULL, 'feed', NULL, NULL, '2026-12-31 05:25:15.380989+00');
 
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (1, 3, 1, 6, '2026-12-31 01:55:17.162095+00', 'vm:17404:6428c5f7', 'not yet', '"retried"', NULL, NULL, '2026-12-31 01:55:17.135986+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (2, 4, 1, 7, '2026-12-31 01:55:17.167174+00', 'vm:17404:6428c5f7', NULL, '"paused"', '[]', NULL, '2026-12-31 01:55:17.157131+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (3, 3, 2, 6, '2026-12-31 01:55:17.173719+00', 'vm:17404:6428c5f7', 'not yet', '"retried"', NULL, NULL, '2026-12-31 01:55:17.163535+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (4, 3, 3, 6, '2026-12-31 01:55:17.190483+00', 'vm:17404:6428c5f7', 'not yet', '"retried"', NULL, NULL, '2026-12-31 01:55:17.177204+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (5, 6, 1, 13, '2026-12-31 01:55:17.434335+00', NULL, 'charge', 'true', NULL, NULL, '2026-12-31 01:55:17.423287+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (6, 6, 1, 7, '2026-12-31 01:55:17.441506+00', 'vm:17404:25dac75e', 'sleeps: delivery', NULL, '[{"for": "sleep", "name": "delivery", "seconds": 3600.0}]', NULL, '2026-12-31 01:55:17.40803+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (7, 7, 1, 13, '2026-12-31 01:55:17.458627+00', NULL, 'charge', 'true', NULL, NULL, '2026-12-31 01:55:17.437279+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (8, 8, 1, 13, '2026-12-31 01:55:17.466931+00', NULL, 'charge', 'true', NULL, NULL, '2026-12-31 01:55:17.461299+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (9, 7, 1, 7, '2026-12-31 01:55:17.471988+00', 'vm:17404:25dac75e', 'waits for signal: approval', NULL, '[{"for": "signal", "name": "approval", "seconds": 3600000.0}]', NULL, '2026-12-31 01:55:17.426579+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (10, 8, 1, 15, '2026-12-31 01:55:17.49411+00', NULL, 'parts', '[14, 15, 2]', NULL, NULL, '2026-12-31 01:55:17.490085+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (11, 9, 1, 13, '2026-12-31 01:55:17.500516+00', NULL, 'charge', 'true', NULL, NULL, '2026-12-31 01:55:17.491042+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (12, 8, 1, 7, '2026-12-31 01:55:17.535917+00', 'vm:17404:25dac75e', 'waits for children: parts', NULL, '[{"for": "children", "name": "parts"}]', NULL, '2026-12-31 01:55:17.451045+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (13, 9, 1, 7, '2026-12-31 01:55:17.535917+00', 'vm:17404:25dac75e', 'sleeps: delivery', NULL, '[{"for": "sleep", "name": "delivery", "seconds": 3600.0}]', NULL, '2026-12-31 01:55:17.473899+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (14, 11, 1, 7, '2026-12-31 01:55:17.577816+00', 'vm:17404:25dac75e', NULL, NULL, '[]', NULL, '2026-12-31 01:55:17.562182+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (15, 15, 1, 7, '2026-12-31 01:55:17.577816+00', 'vm:17404:25dac75e', NULL, '"paused"', '[]', NULL, '2026-12-31 01:55:17.562182+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (16, 9, 1, 14, '2026-12-31 01:55:17.619005+00', NULL, 'approval', '"early"', NULL, NULL, NULL);
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (17, 23, 1, 7, '2026-12-31 01:55:18.17635+00', 'vm:17404:9aedc041', NULL, '"claimed"', '[]', NULL, '2026-12-31 01:55:18.154098+00');
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (18, 24, 1, 12, '2026-12-31 01:55:18.203788+00', NULL, NULL, NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (19, 27, 0, 10, '2026-12-31 01:55:18.246701+00', NULL, 'replaced', NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (1, 3, 1, 6, '2026-12-31 05:25:14.921312+00', 'vm:2209:af38959d', 'not yet', '"retried"', NULL, NULL, '2026-12-31 05:25:14.911693+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (2, 4, 1, 7, '2026-12-31 05:25:14.924002+00', 'vm:2209:af38959d', NULL, '"paused"', '[]', NULL, '2026-12-31 05:25:14.919158+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (3, 3, 2, 6, '2026-12-31 05:25:14.926822+00', 'vm:2209:af38959d', 'not yet', '"retried"', NULL, NULL, '2026-12-31 05:25:14.922451+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (4, 3, 3, 6, '2026-12-31 05:25:14.932904+00', 'vm:2209:af38959d', 'not yet', '"retried"', NULL, NULL, '2026-12-31 05:25:14.928467+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (5, 6, 1, 13, '2026-12-31 05:25:15.055426+00', NULL, 'charge', 'true', NULL, NULL, '2026-12-31 05:25:15.048438+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (6, 6, 1, 7, '2026-12-31 05:25:15.059729+00', 'vm:2209:33f16c25', 'sleeps: delivery', NULL, '[{"for": "sleep", "name": "delivery", "seconds": 3600.0}]', NULL, '2026-12-31 05:25:15.036749+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (7, 7, 1, 13, '2026-12-31 05:25:15.067308+00', NULL, 'charge', 'true', NULL, NULL, '2026-12-31 05:25:15.057105+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (8, 8, 1, 13, '2026-12-31 05:25:15.070282+00', NULL, 'charge', 'true', NULL, NULL, '2026-12-31 05:25:15.068371+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (9, 7, 1, 7, '2026-12-31 05:25:15.132147+00', 'vm:2209:33f16c25', 'waits for signal: approval', NULL, '[{"for": "signal", "name": "approval", "seconds": 3600000.0}]', NULL, '2026-12-31 05:25:15.050608+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (10, 8, 1, 15, '2026-12-31 05:25:15.139362+00', NULL, 'parts', '[14, 15, 2]', NULL, NULL, '2026-12-31 05:25:15.137063+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (11, 9, 1, 13, '2026-12-31 05:25:15.142443+00', NULL, 'charge', 'true', NULL, NULL, '2026-12-31 05:25:15.13761+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (12, 8, 1, 7, '2026-12-31 05:25:15.155446+00', 'vm:2209:33f16c25', 'waits for children: parts', NULL, '[{"for": "children", "name": "parts"}]', NULL, '2026-12-31 05:25:15.065178+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (13, 9, 1, 7, '2026-12-31 05:25:15.155446+00', 'vm:2209:33f16c25', 'sleeps: delivery', NULL, '[{"for": "sleep", "name": "delivery", "seconds": 3600.0}]', NULL, '2026-12-31 05:25:15.134876+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (14, 11, 1, 7, '2026-12-31 05:25:15.174881+00', 'vm:2209:33f16c25', NULL, NULL, '[]', NULL, '2026-12-31 05:25:15.169674+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (15, 15, 1, 7, '2026-12-31 05:25:15.174881+00', 'vm:2209:33f16c25', NULL, '"paused"', '[]', NULL, '2026-12-31 05:25:15.169674+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (16, 9, 1, 14, '2026-12-31 05:25:15.200009+00', NULL, 'approval', '"early"', NULL, NULL, NULL);
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (17, 23, 1, 7, '2026-12-31 05:25:15.476725+00', 'vm:2209:bcc883a4', NULL, '"claimed"', '[]', NULL, '2026-12-31 05:25:15.467561+00');
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (18, 24, 1, 12, '2026-12-31 05:25:15.486099+00', NULL, NULL, NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.journal OVERRIDING SYSTEM VALUE VALUES (19, 27, 0, 10, '2026-12-31 05:25:15.497304+00', NULL, 'replaced', NULL, NULL, NULL, NULL);
 
 INSERT INTO frozen_schema.kind_state VALUES ('booking', NULL, 1, NULL, true, NULL, NULL, NULL, NULL, NULL, NULL, false, NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.kind_state VALUES ('held', '2026-12-31 01:55:18.285279+00', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.kind_state VALUES ('held', '2026-12-31 05:25:15.504493+00', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, NULL, NULL, NULL, NULL);
 
-INSERT INTO frozen_schema.lane VALUES ('poll', 'feed', '2026-12-31 02:55:17.983832+00', NULL, NULL, NULL, NULL, NULL, '2026-12-31 02:55:17.983832+00', NULL);
+INSERT INTO frozen_schema.lane VALUES ('poll', 'feed', '2026-12-31 06:25:15.387586+00', NULL, NULL, NULL, NULL, NULL, '2026-12-31 06:25:15.387586+00', NULL);
 
-INSERT INTO frozen_schema.lane_change VALUES (781, '2026-12-31 01:55:17.642444+00', '2026-12-31 01:55:17.642266+00', 1, false, 'booking', '2');
-INSERT INTO frozen_schema.lane_change VALUES (799, '2026-12-31 01:55:18.033822+00', '2026-12-31 01:55:18.033636+00', 1, false, 'poll', 'feed');
+INSERT INTO frozen_schema.lane_change VALUES (770, '2026-12-31 05:25:15.208724+00', '2026-12-31 05:25:15.208481+00', 1, false, 'booking', '2');
+INSERT INTO frozen_schema.lane_change VALUES (788, '2026-12-31 05:25:15.421127+00', '2026-12-31 05:25:15.420874+00', 1, false, 'poll', 'feed');
 
-INSERT INTO frozen_schema.limits VALUES ('booking', '', true, NULL, NULL, NULL, NULL, 1, NULL, NULL, 1, true, false, '2026-12-31 01:55:17.267117+00', NULL, NULL, NULL);
+INSERT INTO frozen_schema.limits VALUES ('booking', '', true, NULL, NULL, NULL, NULL, 1, NULL, NULL, 1, true, false, '2026-12-31 05:25:14.973936+00', NULL, NULL, NULL);
 
-INSERT INTO frozen_schema.live VALUES (4, '2026-12-31 01:55:16.99591+00', '2026-12-31 02:55:17.169395+00', NULL, NULL, 1, 0, 1, 1, 0, 'chore', NULL, NULL, '{"name":"paused","ballast":""}', '1', NULL, '2026-12-31 01:55:17.157131+00', NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (3, '2026-12-31 01:55:16.995903+00', '2026-12-31 02:55:17.190738+00', NULL, NULL, 3, 3, 1, 1, 0, 'chore', NULL, NULL, '{"name":"retried","ballast":""}', '3', NULL, '2026-12-31 01:55:17.177204+00', NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (12, '2026-12-31 01:55:17.232972+00', '2026-12-31 01:55:17.232972+00', NULL, NULL, 0, 0, 1, -1, 0, 'booking', NULL, NULL, '{"account":1,"number":2}', NULL, NULL, NULL, NULL, '1', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (13, '2026-12-31 01:55:17.23298+00', '2026-12-31 01:55:17.23298+00', NULL, NULL, 0, 0, 1, -1, 0, 'booking', NULL, NULL, '{"account":1,"number":3}', NULL, NULL, NULL, NULL, '1', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (6, '2026-12-31 01:55:17.217164+00', '2026-12-31 02:55:17.443867+00', NULL, NULL, 1, 0, 1, 1, 0, 'order', NULL, NULL, '"Sleep"', NULL, NULL, '2026-12-31 01:55:17.40803+00', NULL, '', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (7, '2026-12-31 01:55:17.217319+00', '2027-02-10 17:55:17.47234+00', NULL, NULL, 1, 0, 1, 1, 0, 'order', NULL, NULL, '"Signal"', NULL, NULL, '2026-12-31 01:55:17.426579+00', NULL, '', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (8, '2026-12-31 01:55:17.217329+00', '2126-12-07 01:55:17.536386+00', NULL, NULL, 1, 0, 1, 1, 0, 'order', NULL, NULL, '"Children"', NULL, NULL, '2026-12-31 01:55:17.451045+00', NULL, '', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (9, '2026-12-31 01:55:17.224988+00', '2026-12-31 02:55:17.536509+00', NULL, NULL, 1, 0, 1, 1, 0, 'order', NULL, NULL, '"EarlySignal"', NULL, NULL, '2026-12-31 01:55:17.473899+00', NULL, '', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (11, '2026-12-31 01:55:17.23296+00', '2026-12-31 02:55:17.578311+00', NULL, NULL, 1, 0, 1, 1, 0, 'booking', NULL, NULL, '{"account":1,"number":1}', 'null', NULL, '2026-12-31 01:55:17.562182+00', NULL, '1', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (15, '2026-12-31 01:55:17.49411+00', '2026-12-31 02:55:17.578488+00', NULL, NULL, 1, 0, 1, 1, 0, 'chore', NULL, NULL, '{"name":"paused","ballast":"x"}', '1', NULL, '2026-12-31 01:55:17.562182+00', NULL, '', 8, NULL);
-INSERT INTO frozen_schema.live VALUES (16, '2026-12-31 01:55:17.642266+00', '2026-12-31 01:55:17.642266+00', NULL, NULL, 0, 0, 1, -1, 0, 'booking', NULL, NULL, '{"account":2,"number":0}', NULL, NULL, NULL, NULL, '2', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (17, '2026-12-31 01:55:17.6424+00', '2026-12-31 01:55:17.6424+00', NULL, NULL, 0, 0, 1, -1, 0, 'booking', NULL, NULL, '{"account":2,"number":1}', NULL, NULL, NULL, NULL, '2', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (22, '2026-12-31 01:55:18.033636+00', '2026-12-31 01:55:18.033636+00', NULL, NULL, 0, 0, 1, -1, 0, 'poll', NULL, NULL, 'null', NULL, NULL, NULL, NULL, 'feed', NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (23, '2026-12-31 01:55:18.03575+00', '2026-12-31 01:55:18.179766+00', '2026-12-31 02:55:18.189963+00', NULL, 2, 0, 1, 2, 0, 'chore', 'vm:17404:9aedc041', NULL, NULL, '1', NULL, '2026-12-31 01:55:18.189967+00', NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (24, '2026-12-31 01:55:18.043555+00', '2026-12-31 01:55:18.043555+00', '2026-12-31 02:55:18.182085+00', '2026-12-31 01:55:18.204182+00', 1, 0, 1, 2, 0, 'chore', 'vm:17404:9aedc041', NULL, '{"name":"cancelling","ballast":""}', NULL, NULL, '2026-12-31 01:55:18.182088+00', NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (25, '2026-12-31 01:55:18.211648+00', '2026-12-31 01:55:18.211648+00', NULL, NULL, 0, 0, 0, 0, 0, 'chore', NULL, NULL, NULL, NULL, '00-abc', NULL, NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (26, '2026-12-31 01:55:18.218426+00', '2026-12-31 02:55:18.218426+00', NULL, NULL, 0, 0, 1, 1, 0, 'chore', NULL, NULL, '{"name":"delayed","ballast":""}', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (27, '2026-12-31 01:55:18.226114+00', '2026-12-31 01:55:18.226114+00', NULL, NULL, 0, 0, 1, 0, 0, 'chore', NULL, 'key', '{"name":"keyed","ballast":"xx"}', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (28, '2026-12-31 01:55:18.260886+00', '2026-12-31 02:55:18.260886+00', NULL, NULL, 0, 0, 1, 1, 0, 'chore', NULL, NULL, '{"name":"unique","ballast":""}', NULL, NULL, NULL, NULL, NULL, NULL, 'unique');
-INSERT INTO frozen_schema.live VALUES (29, '2026-12-31 01:55:18.276533+00', '2026-12-31 02:55:18.276533+00', NULL, NULL, 0, 0, 1, 1, 0, 'chore', NULL, 'edit', '{"name":"debounced","ballast":""}', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (30, '2026-12-31 01:55:18.288774+00', '2026-12-31 01:55:18.288774+00', NULL, NULL, 0, 0, 1, 0, 0, 'held', NULL, NULL, 'null', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
-INSERT INTO frozen_schema.live VALUES (20, '2026-12-31 01:55:17.788219+00', '2026-12-31 01:55:17.788219+00', NULL, NULL, 0, 0, 1, 0, 0, 'apology', NULL, NULL, '{"job" : 19, "cancelled" : false, "error" : "declined", "task" : null}', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (4, '2026-12-31 05:25:14.835388+00', '2026-12-31 06:25:14.924825+00', NULL, NULL, 1, 0, 1, 1, 0, 'chore', NULL, NULL, '{"name":"paused","ballast":""}', '1', NULL, '2026-12-31 05:25:14.919158+00', NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (3, '2026-12-31 05:25:14.835377+00', '2026-12-31 06:25:14.933188+00', NULL, NULL, 3, 3, 1, 1, 0, 'chore', NULL, NULL, '{"name":"retried","ballast":""}', '3', NULL, '2026-12-31 05:25:14.928467+00', NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (12, '2026-12-31 05:25:14.956507+00', '2026-12-31 05:25:14.956507+00', NULL, NULL, 0, 0, 1, -1, 0, 'booking', NULL, NULL, '{"account":1,"number":2}', NULL, NULL, NULL, NULL, '1', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (13, '2026-12-31 05:25:14.956519+00', '2026-12-31 05:25:14.956519+00', NULL, NULL, 0, 0, 1, -1, 0, 'booking', NULL, NULL, '{"account":1,"number":3}', NULL, NULL, NULL, NULL, '1', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (6, '2026-12-31 05:25:14.952659+00', '2026-12-31 06:25:15.062973+00', NULL, NULL, 1, 0, 1, 1, 0, 'order', NULL, NULL, '"Sleep"', NULL, NULL, '2026-12-31 05:25:15.036749+00', NULL, '', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (7, '2026-12-31 05:25:14.952852+00', '2027-02-10 21:25:15.132702+00', NULL, NULL, 1, 0, 1, 1, 0, 'order', NULL, NULL, '"Signal"', NULL, NULL, '2026-12-31 05:25:15.050608+00', NULL, '', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (8, '2026-12-31 05:25:14.952865+00', '2126-12-07 05:25:15.155815+00', NULL, NULL, 1, 0, 1, 1, 0, 'order', NULL, NULL, '"Children"', NULL, NULL, '2026-12-31 05:25:15.065178+00', NULL, '', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (9, '2026-12-31 05:25:14.954872+00', '2026-12-31 06:25:15.155956+00', NULL, NULL, 1, 0, 1, 1, 0, 'order', NULL, NULL, '"EarlySignal"', NULL, NULL, '2026-12-31 05:25:15.134876+00', NULL, '', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (11, '2026-12-31 05:25:14.956491+00', '2026-12-31 06:25:15.175211+00', NULL, NULL, 1, 0, 1, 1, 0, 'booking', NULL, NULL, '{"account":1,"number":1}', 'null', NULL, '2026-12-31 05:25:15.169674+00', NULL, '1', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (15, '2026-12-31 05:25:15.139362+00', '2026-12-31 06:25:15.175389+00', NULL, NULL, 1, 0, 1, 1, 0, 'chore', NULL, NULL, '{"name":"paused","ballast":"x"}', '1', NULL, '2026-12-31 05:25:15.169674+00', NULL, '', 8, NULL);
+INSERT INTO frozen_schema.live VALUES (16, '2026-12-31 05:25:15.208481+00', '2026-12-31 05:25:15.208481+00', NULL, NULL, 0, 0, 1, -1, 0, 'booking', NULL, NULL, '{"account":2,"number":0}', NULL, NULL, NULL, NULL, '2', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (17, '2026-12-31 05:25:15.208673+00', '2026-12-31 05:25:15.208673+00', NULL, NULL, 0, 0, 1, -1, 0, 'booking', NULL, NULL, '{"account":2,"number":1}', NULL, NULL, NULL, NULL, '2', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (22, '2026-12-31 05:25:15.420874+00', '2026-12-31 05:25:15.420874+00', NULL, NULL, 0, 0, 1, -1, 0, 'poll', NULL, NULL, 'null', NULL, NULL, NULL, NULL, 'feed', NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (23, '2026-12-31 05:25:15.422845+00', '2026-12-31 05:25:15.47996+00', '2026-12-31 06:25:15.484682+00', NULL, 2, 0, 1, 2, 0, 'chore', 'vm:2209:bcc883a4', NULL, NULL, '1', NULL, '2026-12-31 05:25:15.484684+00', NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (24, '2026-12-31 05:25:15.424077+00', '2026-12-31 05:25:15.424077+00', '2026-12-31 06:25:15.48062+00', '2026-12-31 05:25:15.486578+00', 1, 0, 1, 2, 0, 'chore', 'vm:2209:bcc883a4', NULL, '{"name":"cancelling","ballast":""}', NULL, NULL, '2026-12-31 05:25:15.480622+00', NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (25, '2026-12-31 05:25:15.488907+00', '2026-12-31 05:25:15.488907+00', NULL, NULL, 0, 0, 0, 0, 0, 'chore', NULL, NULL, NULL, NULL, '00-abc', NULL, NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (26, '2026-12-31 05:25:15.490183+00', '2026-12-31 06:25:15.490183+00', NULL, NULL, 0, 0, 1, 1, 0, 'chore', NULL, NULL, '{"name":"delayed","ballast":""}', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (27, '2026-12-31 05:25:15.493459+00', '2026-12-31 05:25:15.493459+00', NULL, NULL, 0, 0, 1, 0, 0, 'chore', NULL, 'key', '{"name":"keyed","ballast":"xx"}', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (28, '2026-12-31 05:25:15.499686+00', '2026-12-31 06:25:15.499686+00', NULL, NULL, 0, 0, 1, 1, 0, 'chore', NULL, NULL, '{"name":"unique","ballast":""}', NULL, NULL, NULL, NULL, NULL, NULL, 'unique');
+INSERT INTO frozen_schema.live VALUES (29, '2026-12-31 05:25:15.502498+00', '2026-12-31 06:25:15.502498+00', NULL, NULL, 0, 0, 1, 1, 0, 'chore', NULL, 'edit', '{"name":"debounced","ballast":""}', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (30, '2026-12-31 05:25:15.505855+00', '2026-12-31 05:25:15.505855+00', NULL, NULL, 0, 0, 1, 0, 0, 'held', NULL, NULL, 'null', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
+INSERT INTO frozen_schema.live VALUES (20, '2026-12-31 05:25:15.28895+00', '2026-12-31 05:25:15.28895+00', NULL, NULL, 0, 0, 1, 0, 0, 'apology', NULL, NULL, '{"job" : 19, "cancelled" : false, "error" : "declined", "task" : null}', NULL, NULL, NULL, NULL, NULL, NULL, NULL);
 
-INSERT INTO frozen_schema.migration VALUES (5, 'create_queue', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (6, 'add_claim_times_and_deadlines', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (7, 'add_schedules', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (8, 'add_lanes', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (9, 'add_throughput', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (10, 'add_steps', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (11, 'repair_lanes_and_plans', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (12, 'repair_schedules', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (13, 'add_workers', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (14, 'add_turns', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (15, 'add_waits', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (16, 'add_policies', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (17, 'add_cooldowns_and_unique_jobs', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (18, 'add_run_times', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (19, 'shorten_searches_in_lanes', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (20, 'share_floods', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (21, 'check_floods_without_slots', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (22, 'explain_due_retries', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (23, 'repair_order_and_rates', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (24, 'repair_bounds_of_turns', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (25, 'list_next_jobs_in_turns', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (26, 'add_favours_and_windows', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (27, 'remember_withdrawn_names', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (28, 'remember_shared_rules', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (29, 'rename_in_steps', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (30, 'repair_rollbacks_and_shares', '2026-12-31 01:55:16.420386+00', 5);
-INSERT INTO frozen_schema.migration VALUES (31, 'keep_rejected_times', '2026-12-31 01:55:16.420386+00', 5);
+INSERT INTO frozen_schema.migration VALUES (5, 'create_queue', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (6, 'add_claim_times_and_deadlines', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (7, 'add_schedules', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (8, 'add_lanes', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (9, 'add_throughput', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (10, 'add_steps', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (11, 'repair_lanes_and_plans', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (12, 'repair_schedules', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (13, 'add_workers', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (14, 'add_turns', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (15, 'add_waits', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (16, 'add_policies', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (17, 'add_cooldowns_and_unique_jobs', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (18, 'add_run_times', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (19, 'shorten_searches_in_lanes', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (20, 'share_floods', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (21, 'check_floods_without_slots', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (22, 'explain_due_retries', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (23, 'repair_order_and_rates', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (24, 'repair_bounds_of_turns', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (25, 'list_next_jobs_in_turns', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (26, 'add_favours_and_windows', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (27, 'remember_withdrawn_names', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (28, 'remember_shared_rules', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (29, 'rename_in_steps', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (30, 'repair_rollbacks_and_shares', '2026-12-31 05:25:14.551074+00', 5);
+INSERT INTO frozen_schema.migration VALUES (31, 'keep_rejected_times', '2026-12-31 05:25:14.551074+00', 5);
 
-INSERT INTO frozen_schema.once VALUES ('chore', 'call', 18, '2026-12-31 02:55:17.650227+00', NULL);
-INSERT INTO frozen_schema.once VALUES ('chore', 'unique', 28, '2026-12-31 01:55:18.260886+00', NULL);
+INSERT INTO frozen_schema.once VALUES ('chore', 'call', 18, '2026-12-31 06:25:15.214156+00', NULL);
+INSERT INTO frozen_schema.once VALUES ('chore', 'unique', 28, '2026-12-31 05:25:15.499686+00', NULL);
 
 INSERT INTO frozen_schema.payload VALUES (1, '{"name":"completed","ballast":"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"}');
 INSERT INTO frozen_schema.payload VALUES (23, '{"name":"claimed","ballast":"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"}');
@@ -4250,17 +4250,17 @@ INSERT INTO frozen_schema.policy VALUES ('order', 20, '{0,0,3600}', 3600, 0, NUL
 INSERT INTO frozen_schema.policy VALUES ('refund', 1, '{0,0,3600}', 3600, 0, 'apology', false, false);
 INSERT INTO frozen_schema.policy VALUES ('poll', 20, '{0,0,3600}', 3600, 0, NULL, false, false);
 
-INSERT INTO frozen_schema.schedule VALUES ('rare', 'chore', '{"name":"scheduled","ballast":""}', 1, NULL, NULL, NULL, 'every 240h', 'UTC', 'once', true, NULL, '2026-12-31 01:55:17.311066+00', '2027-01-10 01:55:17.311066+00', NULL, NULL, NULL, 1, '["chore","every 240h","UTC","once",true,1,null,null,null,"{\"ballast\":\"\",\"name\":\"scheduled\"}"]', '2026-12-31 01:55:17.308959+00', NULL, NULL, '{}', NULL);
+INSERT INTO frozen_schema.schedule VALUES ('rare', 'chore', '{"name":"scheduled","ballast":""}', 1, NULL, NULL, NULL, 'every 240h', 'UTC', 'once', true, NULL, '2026-12-31 05:25:14.98618+00', '2027-01-10 05:25:14.98618+00', NULL, NULL, NULL, 1, '["chore","every 240h","UTC","once",true,1,null,null,null,"{\"ballast\":\"\",\"name\":\"scheduled\"}"]', '2026-12-31 05:25:14.98417+00', NULL, NULL, '{}', NULL);
 
-INSERT INTO frozen_schema.throughput VALUES ('2026-12-31 01:55:00+00', 'booking', 1, 0, 0);
-INSERT INTO frozen_schema.throughput VALUES ('2026-12-31 01:55:00+00', 'chore', 3, 3, 1);
-INSERT INTO frozen_schema.throughput VALUES ('2026-12-31 01:55:00+00', 'refund', 0, 0, 1);
-INSERT INTO frozen_schema.throughput VALUES ('2026-12-31 01:55:00+00', 'poll', 1, 0, 0);
+INSERT INTO frozen_schema.throughput VALUES ('2026-12-31 05:25:00+00', 'booking', 1, 0, 0);
+INSERT INTO frozen_schema.throughput VALUES ('2026-12-31 05:25:00+00', 'chore', 3, 3, 1);
+INSERT INTO frozen_schema.throughput VALUES ('2026-12-31 05:25:00+00', 'refund', 0, 0, 1);
+INSERT INTO frozen_schema.throughput VALUES ('2026-12-31 05:25:00+00', 'poll', 1, 0, 0);
 
-INSERT INTO frozen_schema.turn VALUES (NULL, '2026-12-31 01:55:17.232972+00', '2026-12-31 01:55:17.580188+00', '2026-12-31 01:55:17.58322+00', 1, 0, 'booking', '1', NULL, 9120423728266805905, '{12}', NULL, NULL, NULL);
-INSERT INTO frozen_schema.turn VALUES (NULL, NULL, '-infinity', '2026-12-31 01:55:17.967185+00', 1, 0, 'poll', 'feed', NULL, NULL, '{NULL}', NULL, NULL, NULL);
+INSERT INTO frozen_schema.turn VALUES (NULL, '2026-12-31 05:25:14.956507+00', '2026-12-31 05:25:15.177005+00', '2026-12-31 05:25:15.177751+00', 1, 0, 'booking', '1', NULL, 9120423728266805905, '{12}', NULL, NULL, NULL);
+INSERT INTO frozen_schema.turn VALUES (NULL, NULL, '-infinity', '2026-12-31 05:25:15.380989+00', 1, 0, 'poll', 'feed', NULL, NULL, '{NULL}', NULL, NULL, NULL);
 
-INSERT INTO frozen_schema.worker VALUES ('vm:17404:9aedc041', '0.1.0 (schema 31)', '{chore}', 2, '2026-12-31 01:55:18.096223+00', '2026-12-31 01:55:18.096223+00', '2026-12-31 01:56:48.096223+00', NULL);
+INSERT INTO frozen_schema.worker VALUES ('vm:2209:bcc883a4', '0.1.0 (schema 31)', '{chore}', 2, '2026-12-31 05:25:15.436852+00', '2026-12-31 05:25:15.436852+00', '2026-12-31 05:26:45.436852+00', NULL);
 
 SELECT pg_catalog.setval('frozen_schema.job_id', 30, true);
 
