@@ -487,7 +487,7 @@ fn what_another_role_adds_belongs_to_the_owner_of_the_tables() {
 /// Triggers with the privileges of their owner need all tables and functions.
 #[test]
 fn nothing_is_given_to_an_owner_that_lacks_a_part_of_the_schema() {
-    for part in ["TABLE frozen_schema.limits", "FUNCTION frozen_schema.current_trace"] {
+    for part in ["TABLE frozen_schema.limits", "TABLE frozen_schema.live", "FUNCTION frozen_schema.current_trace"] {
         let mut frozen = Frozen::of(10);
         frozen.run(&format!("ALTER {part} OWNER TO CURRENT_USER"));
         frozen.run(&frozen.database("owner").migration_script(10).expect("a script"));
@@ -497,6 +497,16 @@ fn nothing_is_given_to_an_owner_that_lacks_a_part_of_the_schema() {
         frozen.run_as("operator", "INSERT INTO frozen_schema.limits (kind, per_lane) VALUES ('mail', 1)");
         frozen.run_as("owner", "DELETE FROM frozen_schema.turn");
     }
+}
+
+#[test]
+fn a_function_with_one_of_our_names_gives_its_owner_no_privilege() {
+    let mut frozen = Frozen::of(10);
+    frozen.run("CREATE FUNCTION frozen_schema.signal() RETURNS int RETURN 1");
+    frozen.run("ALTER FUNCTION frozen_schema.signal() OWNER TO frozen_schema_guest");
+    frozen.run(&frozen.database("owner").migration_script(10).expect("a script"));
+    assert!(!frozen.rows(PRIVILEGES).iter().any(|it| it.contains("guest")));
+    frozen.run_as("owner", "DELETE FROM frozen_schema.turn");
 }
 
 #[test]

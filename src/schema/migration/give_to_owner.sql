@@ -1,14 +1,15 @@
 -- A superuser, or a member of the owner, may run the migration. The owner of the tables gets what it has added.
 -- Otherwise that role could neither use the new tables nor run the next migration.
--- It gets only privileges if it may not create objects here, or if some of ours have another owner. Triggers with its privileges
--- could not use those.
+-- It gets only privileges if it may not create objects here. So do several owners, because a trigger that runs as one of them
+-- could not use the objects of the others.
 DO LANGUAGE plpgsql $venturi_give$
 DECLARE
   home   CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');
-  owner  CONSTANT regrole := (SELECT c.relowner FROM pg_catalog.pg_class c WHERE c.relnamespace = home AND c.relname = 'live');
+  owners CONSTANT regrole[] := pg_catalog.current_setting('venturi.table_owners')::oid[];
   runner CONSTANT regrole := (SELECT r.oid FROM pg_catalog.pg_roles r WHERE r.rolname = current_user);
+  others CONSTANT text := pg_catalog.array_to_string(pg_catalog.array_remove(owners, runner), ', ');
   gives  CONSTANT boolean := pg_catalog.current_setting('venturi.has_one_owner')::boolean
-    AND (pg_catalog.has_schema_privilege(owner, home, 'CREATE') OR (SELECT r.rolsuper FROM pg_catalog.pg_roles r WHERE r.oid = runner));
+    AND (pg_catalog.has_schema_privilege(owners[1], home, 'CREATE') OR (SELECT r.rolsuper FROM pg_catalog.pg_roles r WHERE r.oid = runner));
   object text;
 BEGIN
   FOR object IN
@@ -17,12 +18,12 @@ BEGIN
     LEFT JOIN pg_catalog.pg_class c ON d.classid = 'pg_catalog.pg_class'::regclass AND c.oid = d.objid
     LEFT JOIN pg_catalog.pg_proc p ON d.classid = 'pg_catalog.pg_proc'::regclass AND p.oid = d.objid
     LEFT JOIN pg_catalog.pg_type t ON d.classid = 'pg_catalog.pg_type'::regclass AND t.oid = d.objid
-    WHERE d.refclassid = 'pg_catalog.pg_namespace'::regclass AND d.refobjid = home AND runner <> owner
+    WHERE d.refclassid = 'pg_catalog.pg_namespace'::regclass AND d.refobjid = home AND others <> ''
       AND d.objid <> ALL (pg_catalog.current_setting('venturi.old_objects')::oid[]) AND coalesce(c.relowner, p.proowner, t.typowner) = runner
     -- The sequence of a column changes its owner only with its table.
     ORDER BY c.relkind = 'S'
   LOOP
-    EXECUTE pg_catalog.format(CASE WHEN gives THEN 'ALTER %s OWNER TO %s' ELSE 'GRANT ALL ON %s TO %s' END, object, owner);
+    EXECUTE pg_catalog.format(CASE WHEN gives THEN 'ALTER %s OWNER TO %s' ELSE 'GRANT ALL ON %s TO %s' END, object, others);
   END LOOP;
 END
 $venturi_give$;
