@@ -156,7 +156,7 @@ pub(crate) fn with_part(sql: &str, place: &str, part: &str) -> String {
 pub(crate) fn render(template: &str, schema: &SchemaName) -> String {
     let mut quoted = schema.quoted();
     let mut in_text = quoted.replace('\\', r"\\").replace('\'', "''");
-    // These begin and end the bodies of our functions.
+    // Unescaped, such a name would end the dollar-quoted body of one of our functions.
     if quoted.contains("$venturi") || quoted.contains("$node$") {
         quoted = format!("U&{}", quoted.replace('\\', r"\\").replace('$', r"\0024"));
         in_text = in_text.replace('$', r"\x24");

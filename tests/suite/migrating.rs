@@ -233,7 +233,7 @@ pub(crate) fn a_schema_may_have_any_name_that_postgresql_takes(front: &dyn Front
         assert_eq!(error.kind(), ErrorKind::Config);
     }
     let mut stage = Stage::bare(front, place::url());
-    stage.place.schema = format!("Ü\"{}\"{{schema}}'\\$venturi_grants$", fresh_name("it"));
+    stage.place.schema = format!("Über \"{}\" {{schema}} ' \\$venturi_grants$", fresh_name("it"));
     let quoted = stage.place.schema.replace('"', "\"\"");
     stage.place.run(&format!("SET search_path = \"{quoted}\""));
     front.migrate(&stage.place.database()).expect("it is quoted wherever it stands");

@@ -1,7 +1,8 @@
 -- A superuser, or a member of the owner, may run the migration. The owner of the tables gets what it has added.
 -- Otherwise that role could neither use the new tables nor run the next migration.
--- It gets only privileges if it may not create objects here. So do several owners, because a trigger that runs as one of them
--- could not use the objects of the others.
+-- In two cases, the objects keep their owner and the tables' owners get all privileges on them:
+--   The owner may not create objects in the schema.
+--   Our objects have several owners. A trigger that runs as one of them could not use the objects of the others.
 DO LANGUAGE plpgsql $venturi_give$
 DECLARE
   home   CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');

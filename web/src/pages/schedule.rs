@@ -129,7 +129,7 @@ impl Fields {
             kind: it.kind.clone(),
             times: times.to_owned(),
             zone: zone.to_owned(),
-            // An invalid value is listed as the default. An empty field lets the user type that as the repair.
+            // `ScheduleInfo` reports an invalid value as `Once`. With an empty field, typing "once" counts as an edit.
             missed: if it.problem.is_some() && it.missed == Missed::Once {
                 String::new()
             } else {

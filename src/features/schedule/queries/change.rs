@@ -11,7 +11,7 @@ use crate::sql::prelude::*;
 pub(crate) struct ChangeSchedule {
     /// Says which parts are replaced.
     pub(crate) given: ScheduleChange,
-    /// The checked values of those parts. Its other parts are placeholders.
+    /// The checked values of those parts. The other parts are defaults or placeholders.
     pub(crate) whole: NewSchedule,
 }
 
