@@ -308,6 +308,13 @@ pub enum Event {
         /// For how long no job starts, at least.
         time: Duration,
     },
+    /// A worker has found a mistake in its own bookkeeping, which is a bug in venturi. It may have lost slots, so its
+    /// [health](crate::HealthStatus::Stuck) asks for a restart.
+    #[non_exhaustive]
+    Defect {
+        /// The mistake, in words.
+        what: String,
+    },
 }
 
 impl Event {
@@ -413,6 +420,7 @@ impl Event {
             Self::Cooldown { .. } => "cooldown",
             Self::ShutdownState { .. } => "shutdown_state",
             Self::LeftClaimed { .. } => "left_claimed",
+            Self::Defect { .. } => "defect",
         }
     }
 }

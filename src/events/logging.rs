@@ -73,6 +73,7 @@ impl Event {
             | Self::Orphan { .. }
             | Self::LeftClaimed { .. }
             | Self::Missed { .. } => Level::Warn,
+            Self::Defect { .. } => Level::Error,
         }
     }
 }
@@ -158,6 +159,9 @@ impl fmt::Display for Event {
                 write!(f, "the {link} connection failed, next try {}: {}", RetryIn(*retry_in), OneLine(error))
             }
             Self::LinkUp { link } => write!(f, "the {link} connection is up"),
+            Self::Defect { what } => {
+                write!(f, "the worker's bookkeeping is broken: {what}; restart it, and please report this defect")
+            }
             Self::SpawnerLost { job, run, kind } => {
                 write!(f, "job {job} ({kind}), run {run}: the spawner dropped it before it ended")
             }
@@ -248,7 +252,7 @@ impl Source for EventFields<'_> {
                 pair("reason", Some((*reason).into()))
             }
             Event::Recovered { status, .. } => pair("status", Some(status.as_str().into())),
-            Event::Degraded { what, .. } => pair("what", Some(what.as_str().into())),
+            Event::Degraded { what, .. } | Event::Defect { what } => pair("what", Some(what.as_str().into())),
             Event::StatementFailed { statement: name, error, retry_in }
             | Event::LinkLost { link: name, error, retry_in } => {
                 pair(if matches!(event, Event::LinkLost { .. }) { "link" } else { "statement" }, Some((*name).into()))?;
@@ -347,6 +351,7 @@ pub(crate) mod tests {
             Event::SpawnerLost { job, run, kind },
             Event::SlotsTaken { slots: 4, waited: retry_in, job, run, kind, ran: retry_in },
             Event::Orphan { job, run },
+            Event::Defect { what: "it counts 2 slots as taken, but its runs have 1".to_owned() },
             Event::Cooldown { kind, lane: Some("a\nb".to_owned()), time: retry_in },
             Event::ShutdownState { state: "draining", asynchronous: 1, blocking: 2 },
             Event::LeftClaimed { job, run, kind, reason: "not stopped" },

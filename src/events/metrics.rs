@@ -215,6 +215,7 @@ impl Observer for Metrics {
             | Event::SpawnerLost { .. }
             | Event::SlotsTaken { .. }
             | Event::Orphan { .. }
+            | Event::Defect { .. }
             | Event::LeftClaimed { .. } => counter!(INCIDENTS, "event" => observed.event.name()).increment(1),
             Event::WorkerStarted { .. }
             | Event::LinkUp { .. }

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use super::bookkeeping::Bookkeeping;
 use super::connections::Ended;
 use super::context::Context;
 use super::duty::{AnyDuty, Duties, Duty, Scheduled};
@@ -33,6 +34,7 @@ const SUSPENDED: Duration = Duration::from_secs(1);
 pub(crate) struct Engine {
     cx: Context,
     duties: AllDuties,
+    bookkeeping: Bookkeeping,
     /// The schema fits this code. Until then, only its check is sent.
     is_open: bool,
     /// The deadline that the driver was given last.
@@ -74,7 +76,13 @@ impl Engine {
         others.extend(features(&cx));
         others.push(Scheduled::new(Ping));
         let exchanger = Scheduled::new(Exchanger::new(&cx, wake));
-        Self { cx, duties: AllDuties { others, exchanger }, is_open: false, deadline: None }
+        Self {
+            cx,
+            duties: AllDuties { others, exchanger },
+            bookkeeping: Bookkeeping::default(),
+            is_open: false,
+            deadline: None,
+        }
     }
 
     /// Takes in an event. [`output`](Self::output) decides what follows from it.
@@ -138,9 +146,9 @@ impl Engine {
         }
     }
 
-    /// True if no slot will be free until a handler returns that should have done so.
+    /// True if no slot will be free until a handler returns that should have done so, or if slots may be lost.
     pub(crate) fn is_stuck(&self) -> bool {
-        self.cx.is_running() && self.cx.runs.has_only_hung_slots(self.cx.now)
+        self.bookkeeping.is_broken() || self.cx.is_running() && self.cx.runs.has_only_hung_slots(self.cx.now)
     }
 
     #[cfg(test)]
@@ -148,8 +156,14 @@ impl Engine {
         &self.cx
     }
 
+    #[cfg(test)]
+    pub(super) fn leak_slot(&mut self) {
+        self.cx.runs.leak_slot();
+    }
+
     fn advance(&mut self) {
         self.tick();
+        self.bookkeeping.check(&self.cx, &self.duties.exchanger.duty);
         if self.cx.shutdown.is_out_of_time(self.cx.now, &self.cx.runs) {
             self.cx.shutdown.give_up(&mut self.cx.runs);
             self.duties.exchanger.duty.give_up(&self.cx);

@@ -15,6 +15,7 @@
 use std::time::{Duration, Instant};
 
 use super::claim::Claimer;
+use super::lease::doubt::JobsInDoubt;
 use super::queries::exchange::SettleAndClaim;
 use super::runs::result::RunResult;
 use super::settle::Settler;
@@ -26,6 +27,7 @@ use crate::worker::prelude::*;
 pub(super) struct Exchanger {
     claimer: Claimer,
     settler: Settler,
+    in_doubt: JobsInDoubt,
     /// The work connection has an exchange in flight.
     is_exchanging: bool,
     /// A row that is settled during a reconciliation would look lost.
@@ -70,6 +72,7 @@ impl Duty for Exchanger {
         if let Notice::ReconcileWaits(waits) = notice {
             self.reconcile_waits = *waits;
         }
+        self.in_doubt.on_notice(cx, notice, &self.settler);
         self.settler.on_notice(cx, notice);
         self.claimer.on_notice(cx, notice);
     }
@@ -89,7 +92,13 @@ impl Duty for Exchanger {
 
 impl Exchanger {
     pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
-        Self { claimer: Claimer::new(cx, wake), settler: Settler::new(), is_exchanging: false, reconcile_waits: false }
+        Self {
+            claimer: Claimer::new(cx, wake),
+            settler: Settler::new(),
+            in_doubt: JobsInDoubt::default(),
+            is_exchanging: false,
+            reconcile_waits: false,
+        }
     }
 
     pub(super) fn settle(&mut self, result: Box<RunResult>) {
@@ -98,9 +107,18 @@ impl Exchanger {
     }
 
     pub(super) fn release_orphan(&mut self, cx: &Context, id: RunId) {
-        if self.settler.add(RunResult::released(id, None, "the reply to its claim was lost")) {
+        if !self.has_result(id) {
+            self.settler.add(RunResult::released(
+                id,
+                None,
+                "the reply to its claim was lost, or the server has lost its end",
+            ));
             cx.out.observe(Event::Orphan { job: id.job_id(), run: id.run_count() });
         }
+    }
+
+    pub(super) fn has_result(&self, id: RunId) -> bool {
+        self.settler.has(id)
     }
 
     pub(super) fn give_up(&mut self, cx: &Context) {
@@ -143,10 +161,13 @@ impl Exchanger {
         let is_split = cx.connections.is_up(Link::Second) && self.second_helps(cx);
         let most = if is_split { cx.rules.config.concurrency.div_ceil(2) } else { usize::MAX };
         let settle = self.settler.batch(cx, link, most);
-        let claim = match &settle {
+        let mut claim = match &settle {
             Some(_) if self.settler.goes_alone() => None,
             settle => self.claimer.claim(cx, link, settle.as_ref().map_or(&[], |settle| &settle.rows)),
         };
+        if let Some(claim) = &mut claim {
+            claim.skip.extend(self.in_doubt.skipped(cx, &self.settler));
+        }
         if settle.is_none() && claim.is_none() {
             return None;
         }

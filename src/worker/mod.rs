@@ -3,6 +3,7 @@
 //! This file has what the worker and its driver say to each other. `engine.rs` routes it to the parts that decide.
 #![deny(clippy::disallowed_methods)]
 
+mod bookkeeping;
 pub(crate) mod builder;
 pub(crate) mod capacity;
 pub(crate) mod claim;

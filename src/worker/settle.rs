@@ -7,7 +7,7 @@
 //! Without a short delay, an exchange for a few results would be followed by one for the rest, and two cost more than one.
 //! If that happens all the same, the next delay joins the two groups again.
 
-use std::collections::btree_map::{BTreeMap, Entry};
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use tokio_postgres::error::SqlState;
@@ -107,17 +107,21 @@ impl Settler {
         Self { pending, size, alone: false, gathering: Gathering::default() }
     }
 
-    /// Returns false if the claim has a result already.
-    pub(super) fn add(&mut self, result: Box<RunResult>) -> bool {
-        let Entry::Vacant(entry) = self.pending.entry(result.settlement.id) else { return false };
-        entry.insert(Pending {
-            result,
-            attempt: Attempt::First,
-            not_before: Timer::default(),
-            locked: 0,
-            degraded: None,
-        });
-        true
+    /// It replaces the result of a claim with the same numbers, which the server must have forgotten.
+    pub(super) fn add(&mut self, result: Box<RunResult>) {
+        let id = result.settlement.id;
+        let pending =
+            Pending { result, attempt: Attempt::First, not_before: Timer::default(), locked: 0, degraded: None };
+        self.pending.insert(id, pending);
+    }
+
+    pub(super) fn has(&self, id: RunId) -> bool {
+        self.pending.contains_key(&id)
+    }
+
+    /// The runs whose results are not answered yet.
+    pub(super) fn runs(&self) -> impl Iterator<Item = RunId> {
+        self.pending.keys().copied()
     }
 
     pub(super) fn is_empty(&self) -> bool {

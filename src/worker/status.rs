@@ -16,7 +16,8 @@ pub enum HealthStatus {
     /// It claims no more jobs, and waits for its handlers.
     Stopping,
     /// For a minute, each slot has had a handler that is past its timeout or has lost its job, or one that can't start beside those.
-    /// Shared slots count, too. Or the worker's own thread has hung that long. Restart the process.
+    /// Shared slots count, too. Or the worker's own thread has hung that long, or it has found a [defect](crate::Event::Defect) in its
+    /// bookkeeping that long ago. Restart the process.
     Stuck,
     /// Its `run` has returned.
     Stopped,

@@ -130,9 +130,11 @@ impl Promotion {
         }
         if let Ok(jobs @ 1..) = usize::try_from(reply.promoted) {
             cx.out.notice(Notice::Claimable);
-            // If this worker may lack capacity, others should take some.
             let open = Capacity::new(cx, &[], cx.usable_slots()).kinds;
-            if open.iter().filter(|kind| kind.slots >= jobs).count() < cx.rules.kinds.len() {
+            let may_lack_capacity = open.iter().filter(|kind| kind.slots >= jobs).count() < cx.rules.kinds.len();
+            // This worker does not claim a job whose earlier run still goes on here.
+            let may_skip_some = cx.runs.zombies().next().is_some();
+            if may_lack_capacity || may_skip_some {
                 self.tell_others(cx);
             }
         }

@@ -137,10 +137,10 @@ impl Claimer {
     fn explain_short(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) -> bool {
         let (got, saw_more) = (reply.size(), reply.saw_more());
         if let Some(lanes) = &reply.lanes {
-            if got == 0 {
-                // The poll tells if jobs are locked.
+            if got == 0 && !lanes.busy {
+                // The poll tells if jobs are locked. If the claim has met a lock itself, it is repeated anyway.
                 self.poll.want();
-            } else {
+            } else if got > 0 {
                 // Limits may hold back the rest, and then there is nothing to try again.
                 self.note_locked(cx, false);
             }

@@ -1,8 +1,8 @@
 //! Finds out which claims are this worker's.
 //!
-//! When a reply is lost, the worker doesn't know what the server did. So it asks for all claims that the server has in its
-//! name, and compares them with its runs:
-//! 1. A claim without a run: the reply to the claim was lost. The job is given back.
+//! When a reply is lost, the worker doesn't know what the server did. After a reconnect, the server may have lost its last commits.
+//! So the worker asks for all claims that the server has in its name, and compares them with its runs:
+//! 1. A claim without a run: the reply to the claim was lost, or the server has lost the run's end. The job is given back.
 //! 2. A run without a claim: another worker has recovered the job, or the handler has completed it in its own transaction.
 //!
 //! Nothing else decides that a claim is lost. No claim and no settlement of this worker is in flight during the comparison.
@@ -24,9 +24,14 @@ const IN_DOUBT: Duration = STATEMENT_DEADLINE.saturating_mul(2);
 /// The time between two comparisons while a statement is in doubt.
 const INTERVAL: Duration = Duration::from_secs(6);
 
+/// The time between two comparisons behind a pooler, which can replace the server without ending a connection.
+const INTERVAL_BEHIND_POOLER: Duration = Duration::from_secs(30);
+
 #[derive(Default)]
 pub(crate) struct Reconciler {
     due: Timer,
+    /// The worker has had a job, whose claim a server that goes back in time may have again.
+    has_claimed: bool,
     /// Until then the server may still carry out a statement. The comparison after it is the last one.
     doubt: Timer,
     /// The reply to a claim was lost, and no comparison has succeeded since.
@@ -48,6 +53,7 @@ impl Duty for Reconciler {
         }
         self.doubt.take(cx.now);
         self.due.set(self.doubt.is_set().then(|| cx.after(INTERVAL)));
+        self.watch_pooler(cx);
         Some(Call::new(OwnClaims { worker: cx.rules.worker.clone(), runs: claimed(cx).collect() }, Self::compare))
     }
 
@@ -60,8 +66,11 @@ impl Duty for Reconciler {
             Notice::ReconcileWanted => self.due.set(cx.now),
             Notice::ReplyLost => (self.due, self.doubt) = (Timer::at(cx.now), Timer::at(cx.after(IN_DOUBT))),
             Notice::ClaimInDoubt => self.may_have_orphans = true,
-            // A statement that was sent into a silent network may arrive only now.
-            Notice::Connected(Link::Work) if self.doubt.is_set() => self.doubt.set(cx.after(IN_DOUBT)),
+            Notice::Claimed { jobs: 1.., .. } => {
+                self.has_claimed = true;
+                self.watch_pooler(cx);
+            }
+            Notice::Connected(Link::Work) => self.reconnected(cx),
             _ => {}
         }
     }
@@ -76,6 +85,22 @@ fn claimed(cx: &Context) -> impl Iterator<Item = RunId> {
 }
 
 impl Reconciler {
+    fn reconnected(&mut self, cx: &Context) {
+        if self.has_claimed {
+            self.due.set(cx.now);
+        }
+        // A statement that was sent into a silent network may arrive only now.
+        if self.doubt.is_set() {
+            self.doubt.set(cx.after(IN_DOUBT));
+        }
+    }
+
+    fn watch_pooler(&mut self, cx: &Context) {
+        if cx.connections.is_pooled(Link::Work) {
+            self.due.set_sooner(cx.after(INTERVAL_BEHIND_POOLER));
+        }
+    }
+
     fn compare(&mut self, cx: &Context, _: &OwnClaims, reply: Replied<'_, OwnClaims>) -> Handled {
         // The server's claims, and the runs that have completed their jobs themselves.
         let completed: BTreeMap<RunId, bool> = reply.inspect_err(|_| self.due.set(cx.now))?.into_iter().collect();
@@ -88,7 +113,7 @@ impl Reconciler {
             }
         }
         for (id, completed) in completed {
-            if !completed && cx.runs.get(id).is_none_or(|run| run.row == RowState::Gone) {
+            if !completed && cx.runs.get(id).is_none_or(|run| run.row.is_over()) {
                 cx.out.effect(Effect::Orphan(id));
             }
         }

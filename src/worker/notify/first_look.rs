@@ -94,7 +94,7 @@ impl FirstLook {
 
     /// Returns true if another worker looks for this new job first.
     pub(super) fn leaves_to_others(&mut self, cx: &Context, job: i64, kinds: &[String]) -> bool {
-        if cx.runs.has_job(job) {
+        if cx.runs.has_claim(job) {
             self.tell_taken(job);
             return true;
         }

@@ -113,7 +113,7 @@ impl Runs {
     pub(crate) fn fill_batches(&mut self, now: Instant, jobs: Vec<ClaimedJob>) {
         let mut overflown = BTreeSet::new();
         for job in jobs {
-            let Some(kind) = self.admit(&job) else { continue };
+            let Some(kind) = self.admit(now, &job) else { continue };
             let Some(limits) = self.rules.kind(kind).and_then(|rule| rule.batch) else { continue };
             if self.fits(kind, limits, &job) {
                 self.gather(now, kind, limits, job);

@@ -5,6 +5,7 @@
 
 pub(super) mod batches;
 pub(super) mod cancellations;
+mod counts;
 mod hung;
 pub(super) mod result;
 pub(super) mod run;
@@ -121,8 +122,13 @@ impl Runs {
         self.thread_returned_at
     }
 
-    pub(super) fn has_job(&self, job: i64) -> bool {
+    fn has_job(&self, job: i64) -> bool {
         self.of_job(job).next().is_some()
+    }
+
+    /// False if its runs have lost the job. The ID may then belong to a new one.
+    pub(super) fn has_claim(&self, job: i64) -> bool {
+        self.of_job(job).any(|(_, run)| run.row != RowState::Gone)
     }
 
     fn of_job(&self, job: i64) -> impl Iterator<Item = (RunId, &Run)> {
@@ -140,7 +146,7 @@ impl Runs {
 
     /// Jobs whose rows are no longer this worker's, although their handlers may still run. If this worker claimed one again,
     /// the job would run twice at the same time.
-    pub(super) fn zombies(&self) -> impl Iterator<Item = i64> {
+    pub(crate) fn zombies(&self) -> impl Iterator<Item = i64> {
         let is_zombie = |run: &Run| run.superseded || run.row == RowState::Completed || run.row.is_over();
         let retried = self.retried_beside_threads();
         self.iter().filter(move |(id, run)| is_zombie(run) && !retried.contains(&id.job)).map(|(id, _)| id.job)
@@ -153,7 +159,7 @@ impl Runs {
     /// Starts jobs that were claimed for free slots.
     pub(super) fn start(&mut self, now: Instant, jobs: Vec<ClaimedJob>) {
         for job in jobs {
-            let Some(kind) = self.admit(&job) else { continue };
+            let Some(kind) = self.admit(now, &job) else { continue };
             if let Some(limits) = self.rules.kind(kind).and_then(|rule| rule.batch) {
                 self.add_to_batch(now, kind, limits, job);
                 continue;
@@ -166,10 +172,17 @@ impl Runs {
     }
 
     /// Returns the kind of a job that may start. Gives it back if it can't run here, and cancels it if it comes too late.
-    fn admit(&mut self, job: &ClaimedJob) -> Option<usize> {
+    fn admit(&mut self, now: Instant, job: &ClaimedJob) -> Option<usize> {
         let (id, index) = (job.id, self.rules.kind_index(&job.kind));
         let release = |why| RunResult::released(id, index, why);
         let result = match index {
+            // The writes of the first run would pass the fence of this one.
+            _ if self.runs.contains_key(&id) => {
+                if self.get(id).is_some_and(|run| matches!(run.row, RowState::Claimed | RowState::Completed)) {
+                    self.claim_lost(now, id);
+                }
+                release("the server has forgotten an earlier run with this number")
+            }
             None => release("claimed a kind that is not registered"),
             // An earlier run that has stopped is over, because the server has given its job away. The reply that says so may still be
             // in flight on the other connection.

@@ -31,7 +31,7 @@ pub(crate) struct Run {
     /// Set when a thread times out whose kind has its own attempts. If it has not returned by then, it counts as hung.
     pub(super) last_wait: Timer,
     /// This worker no longer waits for its thread before it retries the job.
-    pub(super) is_hung: bool,
+    pub(in crate::worker) is_hung: bool,
     pub(super) started_at: Instant,
     /// From the start until the handler stopped or timed out. `None` before that.
     pub(crate) ran: Option<Duration>,
@@ -62,7 +62,7 @@ pub(crate) enum RowState {
 
 impl RowState {
     /// True if this run has nothing left to store.
-    pub(super) fn is_over(self) -> bool {
+    pub(crate) fn is_over(self) -> bool {
         matches!(self, Self::Done | Self::Gone)
     }
 }

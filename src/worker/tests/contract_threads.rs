@@ -5,6 +5,7 @@ use super::server::State;
 use super::world::{World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::handler::report::RunEnd;
+use crate::job::backoff::Backoff;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
 use crate::worker::kinds::KindRule;
@@ -211,6 +212,19 @@ fn the_retry_of_a_thread_that_hangs_goes_to_an_idle_worker_when_it_is_due() {
     world.add(config(1), vec![timed()]);
     world.run_until(S(3));
     assert!(world.server.finished.contains_key(&job));
+}
+
+/// The first worker has free slots, and its scan for due jobs comes first. But it can't take this job.
+#[test]
+fn the_retry_of_a_thread_that_hangs_goes_to_another_worker_whichever_promotes_it() {
+    for started_at in [500, 2_500, 3_000] {
+        let timed = || KindRule { timeout: Some(S(2)), backoff: Backoff::delays([S(2)]), ..threads("a") };
+        let hangs_once = |_: &str, id: RunId| Behaviour::takes(if id.run == 1 { S(600) } else { ms(1) });
+        let (mut world, _, job) = running(config(4), timed(), hangs_once);
+        world.at(ms(started_at), move |world| _ = world.add(config(4), vec![timed()]));
+        world.run_until(ms(4_200));
+        assert!(world.server.finished.contains_key(&job), "the second worker starts at {started_at} ms");
+    }
 }
 
 #[test]

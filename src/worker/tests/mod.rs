@@ -19,6 +19,7 @@ mod fleet;
 mod handover;
 mod interest;
 mod lanes;
+mod lost_commits;
 mod measuring;
 mod reliability;
 mod renaming;

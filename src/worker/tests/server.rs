@@ -7,6 +7,7 @@ pub(crate) mod lanes;
 mod live;
 pub(crate) mod schedules;
 mod settling;
+pub(crate) mod snapshot;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
@@ -78,7 +79,7 @@ impl Row {
         self.start_by.is_some_and(|at| at < self.claimed)
     }
 
-    fn is_of(&self, run: i32, worker: &str) -> bool {
+    pub(crate) fn is_of(&self, run: i32, worker: &str) -> bool {
         self.run_count == run && matches!(&self.state, State::Claimed { by, .. } if by == worker)
     }
 }

@@ -4,6 +4,7 @@ mod audit;
 pub(crate) mod clock;
 pub(crate) mod handlers;
 mod keeping;
+mod lost_commits;
 pub(crate) mod mishaps;
 mod notifications;
 
@@ -57,6 +58,7 @@ use tokio_postgres::error::SqlState;
 use super::server::{Server, State, new_job};
 use audit::Audit;
 use handlers::Handler;
+use lost_commits::LostCommits;
 use notifications::Session;
 
 pub(super) use clock::Clock;
@@ -259,6 +261,7 @@ pub(super) struct World {
     pub(super) overlaps: usize,
     /// When each handler started.
     pub(super) starts: Vec<(Duration, RunId)>,
+    lost: LostCommits,
 }
 
 impl World {
@@ -301,6 +304,7 @@ impl World {
             woken: Arc::default(),
             overlaps: 0,
             starts: Vec::new(),
+            lost: LostCommits::default(),
         }
     }
 
@@ -677,6 +681,7 @@ impl World {
             return;
         }
         self.assert_released_jobs_rest(node, &statement);
+        self.assert_writes_reach_their_claims(node, &statement);
         if (obstacle.is_some() || self.server.refuses(&statement))
             && self.nodes[node].connected.get(&link) == Some(&epoch)
         {
@@ -769,6 +774,11 @@ impl World {
         self.server.locked.insert(job);
     }
 
+    pub(super) fn has_all_slots(&self, node: usize) -> bool {
+        let it = &self.nodes[node];
+        it.engine.as_ref().is_some_and(|engine| engine.context().runs.free_slots() == it.concurrency)
+    }
+
     pub(super) fn all_finished(&self) -> bool {
         self.server.live.is_empty()
     }
@@ -798,6 +808,7 @@ impl World {
             let ours = matches!(&row.state, State::Claimed { by, .. } if by == name);
             let known =
                 !gave_up && !self.nodes[node].unsure || heard.contains(&RunId { job: *job, run: row.run_count });
+            let known = known && self.lost.ends_by(name).next().is_none();
             assert!(!ours || left.contains(job) || !known, "job {job} is left without a word: {report:?}");
         }
         let ended = self.server.journal.iter().filter(|entry| entry.by == *name && entry.what != "stale-recovered");
@@ -808,7 +819,8 @@ impl World {
         };
         let unsure = report.left_claimed.iter().filter(unsure).count();
         let counted = usize::try_from(counted).unwrap();
-        assert!(counted <= stored && stored <= counted + unsure, "{stored} results are stored: {report:?}");
+        let ever_stored = stored + self.lost.ends_by(name).count();
+        assert!(counted <= ever_stored && stored <= counted + unsure, "{stored} results are stored: {report:?}");
     }
 
     /// Checks the rules that must hold whatever has gone wrong.

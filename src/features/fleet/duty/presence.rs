@@ -62,7 +62,8 @@ impl Duty for Presence {
     }
 
     fn on_notice(&mut self, cx: &Context, notice: &Notice) {
-        if matches!(notice, Notice::Outage(Outage::ClockJumped)) {
+        // After a reconnect, the server may have lost the declarations. The reply to a heartbeat tells.
+        if matches!(notice, Notice::Outage(Outage::ClockJumped) | Notice::Connected(Link::Work)) {
             self.due = self.due.min(Some(cx.now));
         }
     }

@@ -10,7 +10,7 @@ use super::{Row, State};
 type Key<'a> = (&'a str, i32, Duration, i64);
 
 /// Each row is either queued or loose. A row becomes loose before it can be changed, so the index is never wrong.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Live {
     rows: BTreeMap<i64, Row>,
     queued: BTreeSet<Key<'static>>,

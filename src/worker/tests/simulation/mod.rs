@@ -82,7 +82,9 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
 const MANY: u64 = 2_000;
 
 /// All of these must happen in one of [`MANY`] stories. Otherwise the stories test less than they seem to.
-const EXPECTED: [&str; 32] = [
+const EXPECTED: [&str; 34] = [
+    "claims forgotten",
+    "ends forgotten",
     "batches",
     "slices of searches",
     "completed",
@@ -145,4 +147,11 @@ pub(crate) fn main() {
 #[test]
 fn a_clock_that_is_set_back_and_partly_forward_costs_no_claim() {
     try_seeds(1_225_121_608, 1, false).unwrap_or_else(|failed| panic!("{failed}"));
+}
+
+#[test]
+fn short_jobs_beside_a_locked_row_in_a_lane_cause_no_busy_loop() {
+    let mut script = script::script(20_818_002_153);
+    script.retain(|step| !matches!(step.action, script::Action::LoseCommits { .. }));
+    outcome(&script, None).unwrap_or_else(|why| panic!("{why}"));
 }

@@ -93,6 +93,11 @@ pub(super) enum Action {
     ServerDown {
         time: u64,
     },
+    /// The server crashes after the time `lost`, and forgets its commits of that time. It is away for `time`.
+    LoseCommits {
+        lost: u64,
+        time: u64,
+    },
     ServerHangs {
         time: u64,
     },
@@ -284,7 +289,22 @@ pub(super) fn script(seed: u64) -> Vec<Step> {
     if dice.one_in(4) {
         steps.push(Step { at: dice.below(3_000), action: Action::OldSnapshot(dice.pick(&[1, 10, 80, 300])) });
     }
+    steps.extend(lost_commits(&mut Dice::new(seed.rotate_left(48))));
     steps.sort_by_key(|step| step.at);
+    steps
+}
+
+/// Each crash has its own part of the story, because it could not go back to a moment that another crash has undone.
+fn lost_commits(dice: &mut Dice) -> Vec<Step> {
+    const PART: u64 = 7_000;
+    let mut steps = Vec::new();
+    for part in 0..3 {
+        if dice.one_in(4) {
+            let longest = dice.pick(&[50, 600, 3_000]);
+            let action = Action::LoseCommits { lost: dice.below(longest), time: dice.below(3_000) };
+            steps.push(Step { at: part * PART + dice.below(4_000), action });
+        }
+    }
     steps
 }
 

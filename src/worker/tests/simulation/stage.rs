@@ -134,6 +134,7 @@ fn perform_step(world: &mut World, cast: &Rc<RefCell<Cast>>, action: Action) {
                 world.at(world.time + ms(time), move |world| _ = world.server.locked.remove(&id));
             }
         }
+        Action::LoseCommits { lost, time } => lose_commits(world, cast, lost, time),
         Action::Cancel { job: name } => job(name).into_iter().for_each(|id| cancel(world, id)),
         Action::Requeue { job: name } => job(name).into_iter().for_each(|id| requeue(world, id)),
         Action::Unreadable { job: name, time } => {
@@ -290,6 +291,17 @@ fn server_down(world: &mut World, time: u64) {
     }
 }
 
+fn lose_commits(world: &mut World, cast: &Rc<RefCell<Cast>>, lost: u64, time: u64) {
+    let snapshot = world.server.snapshot();
+    let cast = Rc::clone(cast);
+    world.at(world.time + ms(lost), move |world| {
+        world.crash_back_to(snapshot, ms(time));
+        // Later jobs get the IDs of the lost ones, and have their own plans.
+        let last = i64::try_from(world.server.enqueued()).unwrap();
+        cast.borrow_mut().plays.retain(|id, _| *id <= last);
+    });
+}
+
 /// Enqueues many jobs that another transaction holds for a while.
 fn crowd(world: &mut World, jobs: u32, delay: u64, time: u64) {
     let held: Vec<i64> = (0..jobs).map(|_| world.server.enqueue("fast", Priority::High, ms(delay))).collect();
@@ -427,6 +439,9 @@ fn settle(world: &mut World) {
     for (node, before) in world.nodes.iter().zip(before) {
         let sent = node.statements.len() - before;
         assert!(sent <= IDLE.1, "an idle worker is quiet: {} sent {sent} statements in {:?}", node.name, IDLE.0);
+    }
+    for node in running(world) {
+        assert!(world.has_all_slots(node), "an idle worker has all its slots: {} has not", world.nodes[node].name);
     }
 }
 

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::keeping::Troubles;
+use super::lost_commits::LostCommits;
 use super::{World, ms};
 use crate::events::observer::Event;
 use crate::job::id::{JobId, RunId};
 use crate::worker::shutdown_report::ShutdownReport;
+use crate::worker::tests::server::Entry;
 
 /// How many statements a worker may send in a second without a reason. Due jobs are not counted as reasons, and each causes
 /// four.
@@ -55,9 +57,29 @@ impl Audit {
         *self.seen.entry(what).or_default() += 1;
     }
 
+    /// The server has lost these commits, so the same runs may be claimed and ended again.
+    pub(super) fn forget(&mut self, ends: &[Entry], claims: &[RunId]) {
+        for entry in ends {
+            self.ended.remove(&entry.id);
+            self.count("ends forgotten");
+        }
+        for id in claims {
+            self.claimed.remove(id);
+            self.count("claims forgotten");
+        }
+        self.entries -= ends.len();
+        self.claims -= claims.len();
+    }
+
     /// A worker reports how it has stored a run's result.
-    fn result(&mut self, job: JobId, run: u32, told: &str) {
+    fn result(&mut self, lost: &LostCommits, job: JobId, run: u32, told: &str) {
         let id = RunId { job: job.get(), run: i32::try_from(run).unwrap() };
+        if lost.ends_of(id).any(|entry| entry.what == told) {
+            return;
+        }
+        if lost.ends_of(id).next().is_some() {
+            self.accepted.remove(&id);
+        }
         assert!(self.accepted.insert(id), "a result is accepted once: that of {id} was again");
         let stored = self.ended.get(&id).copied();
         assert!(stored == Some(told), "what is told was stored: of {id} it is {told}, and {stored:?} was");
@@ -170,15 +192,16 @@ impl World {
     pub(super) fn audit_event(&mut self, event: &Event) {
         let Some(audit) = &mut self.audit else { return };
         match event {
-            Event::Settled { job, run, outcome, .. } => audit.result(*job, *run, outcome.as_str()),
-            Event::Released { job, run, .. } => audit.result(*job, *run, "released"),
+            Event::Settled { job, run, outcome, .. } => audit.result(&self.lost, *job, *run, outcome.as_str()),
+            Event::Released { job, run, .. } => audit.result(&self.lost, *job, *run, "released"),
             Event::Expired { job, run, .. } => {
-                audit.result(*job, *run, "cancelled");
+                audit.result(&self.lost, *job, *run, "cancelled");
                 // A requeued job may start before this worker learns of the reply.
                 let begun = self.starts.iter().any(|(_, id)| id.job == job.get() && id.run_count() <= *run);
-                assert!(!begun, "a job that has started never expires: {job} has");
+                assert!(!begun || self.lost.has_claim_of(job.get()), "a job that has started never expires: {job} has");
                 audit.count("jobs expired");
             }
+            Event::Defect { what } => panic!("the bookkeeping is right: {what}"),
             Event::ClaimLost { .. } => audit.count("claims lost"),
             Event::LateResult { .. } => audit.count("late results"),
             Event::Orphan { .. } => audit.count("claims never heard of"),

@@ -83,6 +83,7 @@ impl World {
         if self.nodes.iter().flat_map(|other| other.handlers.keys()).any(|run| run.job == id.job) {
             self.overlaps += 1;
         }
+        self.lost.run_started(node, id, job.claimed_at);
         self.nodes[node].handlers.insert(id, Handler { kind, slot: batch.unwrap_or(id), started: false, report_start });
         self.assert_room(node, kind);
         let waits = self.behaviour_of(node, id).filter(|_| batch.is_none()).map(|it| it.waits).unwrap_or_default();
@@ -130,6 +131,7 @@ impl World {
     fn complete(&mut self, node: usize, id: RunId) {
         if self.server_up && !self.hung && self.nodes[node].handlers.contains_key(&id) {
             let name = self.nodes[node].name.clone();
+            self.assert_own_claim(node, id);
             self.server.complete(id, &name);
         }
     }
@@ -206,7 +208,11 @@ impl World {
     /// Checks that no job is released while its handler runs.
     pub(super) fn assert_released_jobs_rest(&self, node: usize, statement: &Statement) {
         let Some(SettleAndClaim { settle: Some(settle), .. }) = statement.get::<SettleAndClaim>() else { return };
-        for row in settle.rows.iter().filter(|row| row.outcome == JournalEvent::Released) {
+        let released = settle.rows.iter().filter(|row| row.outcome == JournalEvent::Released);
+        // A claim is back if the server has forgotten its end.
+        for row in
+            released.filter(|row| self.lost.ends_of(row.id).next().is_none() && !self.lost.has_claim_of(row.id.job))
+        {
             assert!(!self.nodes[node].handlers.contains_key(&row.id), "run {} is released under its handler", row.id);
             let threads = &self.nodes[node].threads;
             assert!(!threads.contains(&row.id), "a started thread's run is never released: {}", row.id);

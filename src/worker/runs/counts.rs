@@ -1,0 +1,25 @@
+//! Counts the runs again, to check the totals that are kept while they come and go.
+
+use std::collections::BTreeMap;
+
+use super::Runs;
+
+impl Runs {
+    /// The first total that is wrong, in words.
+    pub(in crate::worker) fn miscount(&self) -> Option<String> {
+        // The kind in each slot. The runs of a batch share one.
+        let slots: BTreeMap<_, _> = self.iter().map(|(id, run)| (run.batch.unwrap_or(id), run.kind)).collect();
+        let totals = [
+            ("slots as taken", self.slots, slots.len()),
+            ("slots as taken by kinds", self.per_kind.iter().sum(), slots.len()),
+            ("suspected poison jobs", self.suspects, self.iter().filter(|(_, run)| run.suspect).count()),
+        ];
+        let (what, kept, counted) = totals.into_iter().find(|(_, kept, counted)| kept != counted)?;
+        Some(format!("it counts {kept} {what}, but its runs have {counted}"))
+    }
+
+    #[cfg(test)]
+    pub(in crate::worker) fn leak_slot(&mut self) {
+        self.slots += 1;
+    }
+}
