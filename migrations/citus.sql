@@ -18,7 +18,7 @@ DECLARE
   -- The others read no table.
   names  CONSTANT text := (
     SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
-    WHERE split_part(f, '(', 1) <> ALL ('{announce_wake,current_trace,enqueue,gap_of_starts,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
+    WHERE split_part(f, '(', 1) <> ALL ('{announce_wake,current_trace,enqueue,gap_of_starts,is_loading_dump,is_restored,next_id,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
   part   record;
   piece  record;
   script text;

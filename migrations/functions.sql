@@ -430,6 +430,22 @@ $venturi_enqueue$;
 COMMENT ON FUNCTION {schema}.enqueue(text, json, int, double precision, text, text, timestamptz, boolean, double precision, text, double precision, text, double precision, double precision, boolean) IS
   'Enqueues a job and returns its number. payload: json; cast jsonb with ::json. priority: 0 high, 1 normal, 2 low. delay: seconds. due_at: instead of a delay; past: now. on_duplicate: replace, keep or independent, when a job of the kind with the same dedup_key is pending. notify: false for a transaction that is to be prepared. start_within: seconds from the due time; if it has not started by then, it is cancelled. once_key: for once_for seconds, a call with the same kind and once_key returns this job. until_ended: it does so until the job has ended. debounce: seconds from the last call with the dedup_key, but at most debounce_at_most from the first. lane: the customer, account or API key that the job belongs to.';
 
+-- Deletes the rows of jobs, and returns them. The caller has locked them under the fence of their claims.
+-- A handler's transaction completes jobs with it. That transaction lacks our settings, so a plain DELETE would read a small table as
+-- a whole. Under SERIALIZABLE it would then conflict with every other completion.
+-- Index: live_pkey.
+CREATE OR REPLACE FUNCTION {schema}.delete_locked(ids bigint[]) RETURNS SETOF {schema}.live
+LANGUAGE plpgsql VOLATILE STRICT ROWS 1
+SET search_path = pg_catalog, {schema}, pg_temp
+SET plan_cache_mode = force_generic_plan
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+AS $venturi_delete_locked$
+BEGIN
+  RETURN QUERY DELETE FROM live j WHERE j.id = ANY (ids) RETURNING j.*;
+END
+$venturi_delete_locked$;
+
 -- Each change of a schedule's times, zone or pause counts from now, so that it never makes up for times before it. A worker then
 -- calculates the next time. The notification wakes workers when the transaction commits, in the format that they parse.
 -- A schedule with a problem starts again after any change of its definition. If only its job was rejected, it keeps its time.
@@ -443,6 +459,10 @@ DECLARE
     IS DISTINCT FROM
     (OLD.kind, OLD.payload::text, OLD.priority, OLD.dedup_key, OLD.trace, OLD.start_within, OLD.lane, OLD.missed, OLD.overlap);
 BEGIN
+  IF TG_OP = 'INSERT' AND is_restored(NEW.counts_from) THEN
+    RETURN NEW;
+  END IF;
+
   IF NEW.lane IS DISTINCT FROM OLD.lane AND NEW.lane ~ '^(/([^/]*/)?)?$' THEN
     RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(NEW.lane) USING ERRCODE = '22023';
   END IF;

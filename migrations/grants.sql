@@ -6,18 +6,19 @@ DECLARE
 BEGIN
   FOR command IN
     WITH ours AS (
-      SELECT p.oid::regprocedure AS function, p.proname, p.prosecdef, pg_catalog.has_function_privilege('public', p.oid, 'EXECUTE') AS is_public
+      SELECT p.oid::regprocedure AS function, p.proname, p.prosecdef AND p.prorettype = 'trigger'::regtype AS is_guarded,
+        pg_catalog.has_function_privilege('public', p.oid, 'EXECUTE') AS is_public
       FROM pg_catalog.pg_proc p
       -- The schema may hold functions of others.
       WHERE p.pronamespace = home AND format('%s(%s)', replace(p.proname, '_on_node', ''),
         replace(pg_catalog.oidvectortypes(p.proargtypes), home || '.', '')) = ANY (ARRAY[{functions}]))
     -- Some triggers have the rights of their owner. No role may attach them to a table of its own.
-    SELECT format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', o.function) FROM ours o WHERE o.prosecdef
+    SELECT format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', o.function) FROM ours o WHERE o.is_guarded
     UNION
     -- Default privileges may keep new functions from PUBLIC. Workers and the view `jobs` call them.
     SELECT format('GRANT EXECUTE ON FUNCTION %s TO %s', o.function, coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC'))
     FROM ours o, pg_catalog.pg_class t, pg_catalog.aclexplode(t.relacl) a
-    WHERE NOT o.prosecdef AND NOT o.is_public AND o.proname !~ '^(enqueue|current_trace)'
+    WHERE NOT o.is_guarded AND NOT o.is_public AND o.proname !~ '^(enqueue|current_trace)'
       AND t.relnamespace = home AND t.relname IN ('live', 'jobs') AND a.privilege_type = 'SELECT'
   LOOP
     EXECUTE command;

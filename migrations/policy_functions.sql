@@ -73,7 +73,7 @@ AS $venturi_job_given_up$
 DECLARE
   next_kind CONSTANT text := (SELECT p.follow_up FROM policy p WHERE p.kind = NEW.kind AND (NEW.status = 4 OR p.on_cancel));
 BEGIN
-  IF next_kind IS NOT NULL THEN
+  IF next_kind IS NOT NULL AND NOT is_restored(NEW.finished_at) THEN
     PERFORM enqueue_keyed(
       next_kind,
       json_build_object('job', NEW.id, 'cancelled', NEW.status = 5, 'error', NEW.note,

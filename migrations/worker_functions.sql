@@ -181,7 +181,8 @@ DECLARE
   of_kind CONSTANT text := coalesce(NEW.kind, OLD.kind);
   who     text;
 BEGIN
-  IF NOT coalesce(NEW.declared, OLD.declared) OR NEW.lane <> '' OR current_setting('venturi.declaring', true) = 'derived' THEN
+  IF NOT coalesce(NEW.declared, OLD.declared) OR NEW.lane <> '' OR current_setting('venturi.declaring', true) = 'derived'
+      OR is_restored(NEW.changed_at) THEN
     RETURN coalesce(NEW, OLD);
   END IF;
   who := CASE WHEN NEW.held_until IS NULL THEN 'schema 10: ' || of_kind

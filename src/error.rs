@@ -36,7 +36,7 @@ pub enum ErrorKind {
     /// A later version has changed the schema, and this version can't use it any more.
     SchemaTooNew,
     /// The schema does not match its record of migrations. Some tables, columns or functions are missing, or other
-    /// objects have their names. `migrate` does not repair this.
+    /// objects have their names. Or its sequences give IDs that are in use. `migrate` does not repair this.
     SchemaDamaged,
     /// The worker has no registered task, so it can't claim any job.
     NoKinds,

@@ -7,8 +7,10 @@ mod crashing;
 mod family;
 mod flow;
 mod interrupted;
+mod isolation;
 mod joined;
 mod locked;
+mod restored;
 mod results;
 mod waits;
 
@@ -228,6 +230,13 @@ impl Place {
 
     fn client(&self) -> Client {
         Client::connect(&self.notes.url, NoTls).expect("a connection")
+    }
+
+    /// Its database with a further option in the URL.
+    fn database_with(&self, option: &str) -> Database {
+        let joint = if self.notes.url.contains('?') { '&' } else { '?' };
+        let database = Database::new(&format!("{}{joint}{option}", self.notes.url));
+        database.and_then(|it| it.schema(self.schema.name())).expect("a database")
     }
 
     fn enqueue(&self, acts: &[Act]) -> JobId {

@@ -74,7 +74,8 @@ BEGIN
   IF current_setting('venturi.declaring', true) = 'inherited' THEN
     RETURN NULL;
   ELSIF TG_NAME ^@ 'names_changed' THEN
-    IF OLD.names IS DISTINCT FROM NEW.names THEN
+    -- Only a restore inserts a row with names that is marked already. Its limits may be still to come, so the mark has to stay.
+    IF OLD.names IS DISTINCT FROM NEW.names AND NOT (TG_OP = 'INSERT' AND NEW.needs > 0) THEN
       PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))), note_rules(coalesce(NEW.kind, OLD.kind), '');
     END IF;
   ELSIF NOT NEW.declared AND (OLD.kind, OLD.lane) = (NEW.kind, NEW.lane)

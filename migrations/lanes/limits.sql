@@ -283,6 +283,9 @@ BEGIN
     RETURN NULL;
   ELSIF current_setting('venturi.declaring', true) = 'inherited' OR TG_OP = 'DELETE' AND OLD.kind = ANY (marked) THEN
     RETURN NULL;
+  ELSIF TG_OP = 'INSERT' AND is_loading_dump() AND is_restored((to_jsonb(NEW) ->> 'changed_at')::timestamptz) THEN
+    -- The dump has the marks, too, and its rows would collide with new ones. Old limits that are inserted by hand need theirs.
+    RETURN NULL;
   ELSIF TG_OP = 'DELETE' THEN
     PERFORM set_config('venturi.marked', array_append(marked, OLD.kind)::text, true);
   END IF;

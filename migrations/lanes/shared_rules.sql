@@ -71,7 +71,7 @@ DECLARE
 BEGIN
   SELECT coalesce(s.names, ARRAY[s.kind]) AS names, s.is_parting, s.next_lane INTO state
   FROM kind_state s WHERE s.kind = NEW.kind AND s.relatives IS NOT NULL;
-  IF NOT FOUND THEN
+  IF NOT FOUND OR TG_OP = 'INSERT' AND is_loading_dump() THEN
     RETURN NULL;
   END IF;
   SELECT * INTO rule FROM jsonb_to_record('{"lane": "", "changed_at": "-infinity", "cools_until": "-infinity"}' || to_jsonb(NEW))

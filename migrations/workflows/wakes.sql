@@ -28,7 +28,9 @@ DECLARE
   -- An assignment costs much less than PERFORM.
   ignored text;
 BEGIN
-  ignored := note_wake(NEW.parent);
+  IF NOT is_restored(NEW.finished_at) THEN
+    ignored := note_wake(NEW.parent);
+  END IF;
   RETURN NULL;
 END
 $venturi_child_ended$;
@@ -42,7 +44,9 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_entry_added$
 BEGIN
-  IF NEW.event = 7 THEN
+  IF is_restored(NEW.at) THEN
+    RETURN NEW;
+  ELSIF NEW.event = 7 THEN
     IF NEW.waits IS NULL THEN
       NEW.waits := waits_in_note(NEW.note,
         (SELECT extract(epoch FROM l.visible_at) - extract(epoch FROM NEW.at) FROM live l WHERE l.id = NEW.job_id));
@@ -63,7 +67,7 @@ BEGIN
     END IF;
   ELSIF NEW.attachment IS NOT NULL THEN
     -- The end of the wait is stored in place of a late signal, although no worker has noticed it yet.
-    IF signal_timeout(NEW.job_id, NEW.note) < clock_timestamp() THEN
+    IF signal_timeout(NEW.job_id, NEW.note) < NEW.at THEN
       NEW.attachment := NULL;
     END IF;
     PERFORM note_wake(NEW.job_id);
@@ -89,8 +93,11 @@ BEGIN
     FROM journal e, generate_series(1, (SELECT 1)) in_order
     WHERE e.job_id = job AND e.note BETWEEN name AND name AND e.event > 12 AND (e.event = 14) = is_signal
     ORDER BY e.note LIMIT 1;
-  IF is_signal OR NOT FOUND THEN
+  IF is_signal THEN
     RETURN FOUND;
+  ELSIF NOT FOUND THEN
+    -- The server has lost the children in a failover, but not the pause after them. The next run enqueues them again.
+    RETURN true;
   END IF;
   PERFORM FROM live c, generate_series(1, (SELECT 1)) in_order
     WHERE c.parent BETWEEN job AND job AND c.id BETWEEN entry.first AND entry.last ORDER BY c.parent, c.id LIMIT 1;

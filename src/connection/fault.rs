@@ -248,7 +248,8 @@ fn advice(kind: ErrorKind) -> &'static str {
 /// The meaning of a refusal in the caller's own transaction, if it differs from the meaning on our connections.
 fn callers_kind(code: &SqlState) -> Option<(ErrorKind, &'static str)> {
     match code.code() {
-        "40001" | "40P01" | "55P03" => Some((
+        "40001" => Some((ErrorKind::Conflict, "roll back, and repeat the whole transaction")),
+        "40P01" | "55P03" => Some((
             ErrorKind::Conflict,
             "roll back, and repeat the whole transaction; use dedup keys in the same order everywhere",
         )),

@@ -320,7 +320,7 @@ impl QueueDriver {
                 if link == CALLS {
                     self.engine.set_pooled(route.is_pooled());
                 }
-                QueueInput::Connected(epoch)
+                QueueInput::Connected(epoch, route)
             }
             Incoming::Link(_, LinkNews::Lost(epoch, fault)) => QueueInput::Lost(epoch, fault),
             Incoming::Link(_, LinkNews::Reply(id, reply)) => QueueInput::Reply(id, reply),

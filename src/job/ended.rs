@@ -52,7 +52,7 @@ pub enum Ended<A> {
     Dead(Option<String>),
     /// It was cancelled. The note says why, if there is one.
     Cancelled(Option<String>),
-    /// There is no such job any more. It was deleted, or its worker
+    /// There is no such job any more. It was deleted, a failover has lost it, or its worker
     /// [discards completed jobs](crate::blocking::WorkerBuilder::discard_completed).
     Gone,
     /// The time is over, and the queue has not seen the job end. It continues. You can wait for it again, or cancel it.

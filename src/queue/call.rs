@@ -41,6 +41,14 @@ pub(crate) enum Request {
 }
 
 impl Request {
+    pub(super) fn writes(&self) -> bool {
+        match self {
+            Self::Enqueue(_) | Self::Copy(_) | Self::Keyed(_) | Self::RecoverStale => true,
+            Self::Inquire(statement) => statement.writes(),
+            Self::Probe | Self::Wait(_) => false,
+        }
+    }
+
     /// Bytes that it holds while it waits.
     pub(super) fn weight(&self) -> usize {
         match self {
@@ -188,11 +196,15 @@ impl WaitingCalls {
         std::mem::take(self).calls
     }
 
-    pub(super) fn take_probes(&mut self) -> Vec<Call> {
-        let is_probe = |call: &Call| matches!(call.request, Request::Probe);
-        let (probes, others): (Vec<Call>, Vec<Call>) = self.take_all().into_iter().partition(is_probe);
+    pub(super) fn has_writes(&self) -> bool {
+        self.calls.iter().any(|call| call.request.writes())
+    }
+
+    pub(super) fn take_if(&mut self, is_taken: impl Fn(&Request) -> bool) -> Vec<Call> {
+        let (taken, others): (Vec<Call>, Vec<Call>) =
+            self.take_all().into_iter().partition(|call| is_taken(&call.request));
         others.into_iter().for_each(|call| self.push(call));
-        probes
+        taken
     }
 }
 

@@ -17,6 +17,7 @@ pub(crate) mod raw_job;
 mod recovering;
 pub(crate) mod runner;
 pub(crate) mod settings;
+mod setup;
 pub(crate) mod shards;
 mod task_batch;
 #[cfg(test)]
@@ -30,6 +31,7 @@ use std::time::Instant;
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::{Fault, FaultKind};
 use crate::connection::link::{Epoch, LinkState, Purpose, StatementId};
+use crate::connection::pooler::Route;
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
 use crate::features::enqueue::queries::ends::ReadEnds;
@@ -40,6 +42,7 @@ use crate::features::workflow::queries::wake::Wake;
 use crate::job::submit::NewJobs;
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::migration::check_version;
+use crate::schema::setup::CheckSetup;
 use crate::sql::news::News;
 use crate::sql::notify::Notify;
 use crate::sql::statement::{Reply, Statement};
@@ -58,7 +61,7 @@ pub(crate) enum QueueInput {
     /// The deadline has passed.
     Tick,
     Call(CallId, Request),
-    Connected(Epoch),
+    Connected(Epoch, Route),
     Lost(Epoch, Fault),
     Reply(StatementId, Result<Reply, Fault>),
     /// The last handle was dropped. Answer the waiting calls, then stop.
@@ -83,6 +86,7 @@ pub(crate) enum QueueOutput {
 #[derive(Debug)]
 enum QueuePurpose {
     Check,
+    CheckSetup,
     /// With the notification that was sent behind it.
     Enqueue(Vec<Call<NewJobs>>, Option<SentNews>),
     /// Reserves ids for the rows of a COPY.
@@ -139,6 +143,9 @@ pub(crate) struct QueueEngine {
     statements: u64,
     /// The schema has a version that this code can use.
     checked: bool,
+    /// `None` means that this connection has not found the database fit for writes.
+    setup_holds_until: Option<Instant>,
+    is_pooled: bool,
     batch_size: BatchSize,
     waiting: WaitingCalls,
     keyed: KeyedCalls,
@@ -179,6 +186,8 @@ impl QueueEngine {
             link: LinkState::new(seed, now),
             statements: 0,
             checked: false,
+            setup_holds_until: None,
+            is_pooled: false,
             batch_size,
             waiting: WaitingCalls::default(),
             keyed: KeyedCalls::new(seed),
@@ -200,13 +209,15 @@ impl QueueEngine {
         match input {
             QueueInput::Tick => {}
             QueueInput::Call(id, request) => self.called(now, id, request),
-            QueueInput::Connected(epoch) if self.link.is_current(epoch) => {
+            QueueInput::Connected(epoch, route) if self.link.is_current(epoch) => {
                 self.link.up();
+                self.setup_holds_until = None;
+                self.is_pooled = route.is_pooled();
                 if self.settings.observed {
                     self.observe(Event::LinkUp { link: "queue" });
                 }
             }
-            QueueInput::Connected(_) => {}
+            QueueInput::Connected(..) => {}
             QueueInput::Lost(epoch, fault) => self.lost(now, epoch, &fault),
             QueueInput::Reply(id, Err(fault)) if fault.kind == FaultKind::Link && self.link.is_in_flight(id) => {
                 self.drop_link(now, &fault);
@@ -313,6 +324,7 @@ impl QueueEngine {
             .or_else(|| self.next_notification())
             .or_else(|| self.recovery.take())
             .or_else(|| self.next_look(now))
+            .or_else(|| self.next_setup_check(now))
             .or_else(|| self.next_calls())
     }
 
@@ -351,8 +363,8 @@ impl QueueEngine {
         let Some(purpose) = self.link.take(id) else { return };
         match reply {
             Ok(reply) => {
-                // A notification says nothing about the jobs, which the server may have rejected.
-                if !matches!(purpose, QueuePurpose::Notify(..)) {
+                // These say nothing about the jobs, which the server may have rejected.
+                if !matches!(purpose, QueuePurpose::Notify(..) | QueuePurpose::CheckSetup) {
                     self.link.healthy(&purpose);
                     self.batch_size.answered(purpose.bytes(), now.saturating_duration_since(sent));
                     self.trouble = None;
@@ -384,6 +396,7 @@ impl QueueEngine {
                     Err(error) => self.refuse_all(&error),
                 }
             }
+            QueuePurpose::CheckSetup => self.setup_checked(now, &reply.take::<CheckSetup>()?),
             QueuePurpose::Enqueue(calls, news) => {
                 self.inserted(calls, &reply.take::<Enqueue>()?, news.is_some());
                 self.expect_news(now, news);
@@ -437,7 +450,7 @@ impl QueueEngine {
         if matches!(fault.kind, FaultKind::Fatal(_)) {
             self.refuse_all(&fault.to_error("connecting the queue"));
         }
-        for probe in self.waiting.take_probes() {
+        for probe in self.waiting.take_if(|request| matches!(request, Request::Probe)) {
             self.answer(probe.id, Err(fault.to_error("connecting the queue")));
         }
     }
@@ -456,6 +469,7 @@ impl QueueEngine {
                     self.refuse_all(&fault.to_error("checking for venturi's tables"));
                 }
             }
+            QueuePurpose::CheckSetup => self.setup_check_failed(now, fault),
             QueuePurpose::Enqueue(calls, news) => {
                 self.insert_failed(now, calls, fault);
                 self.expect_news(now, news);

@@ -22,12 +22,14 @@ use crate::job::lost_claim::LostClaim;
 use crate::job::submit::{NewJob, NewJobs};
 use crate::job::task::Priority;
 use crate::schema::migration::latest;
+use crate::schema::setup::Problem;
 use crate::sql::statement::{Reply, Statement};
 
 use super::inserting::COPY_FROM;
 use super::*;
 
 mod keyed;
+mod setup;
 mod waiting;
 
 /// Stored JSON has no equality, so tests compare the debug output.
@@ -49,6 +51,9 @@ struct TestQueue {
     takes_standby: bool,
     events: Vec<Event>,
     stopped: bool,
+    /// What each check of the setup finds. These are answered at once.
+    problems: Vec<Problem>,
+    setup_checks: usize,
 }
 
 impl TestQueue {
@@ -69,6 +74,8 @@ impl TestQueue {
             takes_standby: false,
             events: Vec::new(),
             stopped: false,
+            problems: Vec::new(),
+            setup_checks: 0,
         }
     }
 
@@ -80,7 +87,7 @@ impl TestQueue {
     fn ready_with(settings: QueueSettings) -> Self {
         let mut queue = Self::with(settings);
         queue.tell(QueueInput::Call(0, Request::Probe));
-        queue.tell(QueueInput::Connected(queue.epoch));
+        queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
         queue.reply(Reply::new::<CheckVersion>(Version {
             version: latest(),
             compatible_from: 1,
@@ -107,6 +114,11 @@ impl TestQueue {
                     self.takes_standby = true;
                 }
                 QueueOutput::Disconnect => self.in_flight.clear(),
+                QueueOutput::Execute(id, statement) if statement.is::<CheckSetup>() => {
+                    self.setup_checks += 1;
+                    let reply = Reply::new::<CheckSetup>(self.problems.clone());
+                    self.engine.input(self.now, QueueInput::Reply(id, Ok(reply)));
+                }
                 QueueOutput::Execute(id, statement) => {
                     let follows = statement.is::<Notify>() && self.in_flight.len() == 1;
                     assert!(self.in_flight.is_empty() || follows, "one statement in flight, and perhaps its news");
@@ -150,7 +162,7 @@ impl TestQueue {
 
     fn connect_again(&mut self) {
         self.pass(Duration::from_secs(1));
-        self.tell(QueueInput::Connected(self.epoch));
+        self.tell(QueueInput::Connected(self.epoch, Route::Direct));
     }
 
     fn sent(&self) -> &Statement {
@@ -329,7 +341,7 @@ fn a_job_whose_reply_was_lost_is_reported_as_unknown_and_not_stored_again() {
     queue.in_flight.clear();
     queue.enqueue(2, 0.0);
     queue.pass(Duration::from_secs(1));
-    queue.tell(QueueInput::Connected(queue.epoch));
+    queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
     assert_eq!(queue.rows(), 1);
 }
 
@@ -341,7 +353,7 @@ fn a_job_that_was_never_sent_is_sent_over_the_next_connection() {
     queue.tell(QueueInput::Reply(id, Err(Fault::link("closed").not_sent())));
     assert!(queue.answers.is_empty());
     queue.pass(Duration::from_secs(1));
-    queue.tell(QueueInput::Connected(queue.epoch));
+    queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
     queue.store();
     queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&1].is_ok());
@@ -465,7 +477,7 @@ fn a_wrong_password_is_reported_at_once() {
 fn an_unusable_schema_is_reported_once_and_the_queue_ends_with_its_handle() {
     let mut queue = TestQueue::new();
     queue.tell(QueueInput::Call(1, Request::Probe));
-    queue.tell(QueueInput::Connected(queue.epoch));
+    queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
     queue.reply(Reply::new::<CheckVersion>(Version {
         version: latest() + 1,
         compatible_from: latest() + 1,
@@ -481,7 +493,7 @@ fn an_unusable_schema_is_reported_once_and_the_queue_ends_with_its_handle() {
 fn a_missing_schema_is_checked_again_only_for_the_next_call() {
     let mut queue = TestQueue::new();
     queue.tell(QueueInput::Call(1, Request::Probe));
-    queue.tell(QueueInput::Connected(queue.epoch));
+    queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
     queue.refuse(FaultKind::Fatal(ErrorKind::SchemaMissing));
     assert_eq!(queue.failure(1), ErrorKind::SchemaMissing);
     queue.pass(Duration::from_secs(60));
@@ -795,7 +807,7 @@ fn after_a_lost_answer_a_read_is_repeated_and_a_write_is_not() {
         queue.in_flight.clear();
         queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
         queue.pass(Duration::from_secs(1));
-        queue.tell(QueueInput::Connected(queue.epoch));
+        queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
     };
     lose(&mut queue);
     assert!(queue.sent().is::<CountJobs>());
@@ -849,7 +861,7 @@ fn only_the_first_connection_turns_to_a_standby() {
     queue.tell(QueueInput::Call(1, Request::Inquire(ReadJob(7).into())));
     find_standby(&mut queue);
     assert!(queue.takes_standby && queue.answers.is_empty());
-    queue.tell(QueueInput::Connected(queue.epoch));
+    queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
     assert!(queue.sent().is::<CheckVersion>());
 
     let mut queue = TestQueue::ready();

@@ -1,12 +1,12 @@
 //! Callers that wait for jobs to end. One statement looks for all of them.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::Error;
-use crate::features::enqueue::queries::ends::{JobEnd, ReadEnds};
+use crate::features::enqueue::queries::ends::{Ends, JobEnd, ReadEnds};
 use crate::job::ended::Ended;
 use crate::sql::statement::Statement;
 use crate::time::{later, sooner};
@@ -40,9 +40,17 @@ struct Waiter {
     since: Instant,
     /// The latest look that did not find the end of the job.
     looked: Option<Instant>,
+    /// When the job that the first look has found was created.
+    created_at: Option<f64>,
 }
 
 impl Waiter {
+    /// True if the server has lost the job in a failover, and has given its ID to a later one.
+    fn finds_another_job(&mut self, ends: &Ends) -> bool {
+        let found = ends.created_at.get(&self.request.job.get());
+        found.is_some_and(|found| found > self.created_at.get_or_insert(*found))
+    }
+
     fn rest(&self) -> Duration {
         let waited = self.looked.unwrap_or(self.since).saturating_duration_since(self.since);
         (waited / PART).clamp(SHORTEST_REST, LONGEST_REST)
@@ -89,7 +97,7 @@ impl Waiters {
     }
 
     pub(super) fn push(&mut self, now: Instant, id: CallId, request: WaitForEnd) {
-        let waiter = Waiter { id, request, since: now, looked: None };
+        let waiter = Waiter { id, request, since: now, looked: None, created_at: None };
         self.late_at = sooner(self.late_at, Some(waiter.late_at()));
         self.look_at = sooner(self.look_at, Some(waiter.next_look()));
         self.all.push(waiter);
@@ -131,7 +139,7 @@ impl Waiters {
     }
 
     /// Returns the answers for those whose jobs have ended.
-    fn looked(&mut self, now: Instant, look: &Look, ends: &BTreeMap<i64, JobEnd>) -> Vec<(CallId, Response)> {
+    fn looked(&mut self, now: Instant, look: &Look, ends: &Ends) -> Vec<(CallId, Response)> {
         self.others_until = later(now, (now.saturating_duration_since(look.sent) * OTHERS).min(LONGEST_REST));
         let mut answers = Vec::new();
         self.keep(|waiter| {
@@ -140,7 +148,11 @@ impl Waiters {
             if waiter.since > look.sent || !look.jobs.contains(&job) {
                 return true;
             }
-            match ends.get(&job) {
+            if waiter.finds_another_job(ends) {
+                answers.push((waiter.id, Response::Ended(Ended::Gone)));
+                return false;
+            }
+            match ends.ended.get(&job) {
                 Some(JobEnd::Known(end)) => {
                     answers.push((waiter.id, Response::Ended(end.clone())));
                     return false;
@@ -182,10 +194,10 @@ impl QueueEngine {
         Some((ReadEnds(jobs.clone()).into(), QueuePurpose::Look(Look { jobs, sent: now })))
     }
 
-    pub(super) fn looked(&mut self, now: Instant, look: &Look, mut ends: BTreeMap<i64, JobEnd>) {
+    pub(super) fn looked(&mut self, now: Instant, look: &Look, mut ends: Ends) {
         if self.settings.reading {
             // A standby gets new jobs a little later.
-            ends.retain(|_, end| !matches!(end, JobEnd::Known(Ended::Gone)));
+            ends.ended.retain(|_, end| !matches!(end, JobEnd::Known(Ended::Gone)));
         }
         let answers = self.waiters.looked(now, look, &ends);
         self.answer_all(answers);

@@ -36,7 +36,7 @@ impl Watcher {
 
     pub(crate) fn input(&mut self, now: Instant, input: QueueInput) {
         match input {
-            QueueInput::Connected(epoch) if self.link.is_current(epoch) => {
+            QueueInput::Connected(epoch, _) if self.link.is_current(epoch) => {
                 self.link.up();
                 self.observe(Event::LinkUp { link: "stats" });
             }
@@ -162,7 +162,7 @@ mod tests {
         }
 
         fn connect(&mut self) {
-            self.tell(QueueInput::Connected(self.epoch));
+            self.tell(QueueInput::Connected(self.epoch, crate::connection::pooler::Route::Direct));
         }
 
         fn tell(&mut self, input: QueueInput) {

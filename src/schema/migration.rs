@@ -232,11 +232,18 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0031_keep_rejected_times.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 32,
+        name: "survive_restores",
+        sql: include_str!("../../migrations/0032_survive_restores.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
 const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/functions.sql"),
+    include_str!("../../migrations/setup_functions.sql"),
     include_str!("../../migrations/key_functions.sql"),
     include_str!("../../migrations/worker_functions.sql"),
     include_str!("../../migrations/policy_functions.sql"),

@@ -4,6 +4,7 @@
 pub(crate) mod check;
 pub(crate) mod inventory;
 pub(crate) mod migration;
+pub(crate) mod setup;
 
 #[cfg(test)]
 mod tests;

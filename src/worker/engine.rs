@@ -9,7 +9,7 @@ use super::duty::{AnyDuty, Duties, Duty, Scheduled};
 use super::exchange::Exchanger;
 use super::health::{Ping, SchemaCheck};
 use super::lease::{reconcile::Reconciler, renew::Renewer};
-use super::notice::{Effect, Notice};
+use super::notice::{Admission, Effect, Notice};
 use super::notify::{Notifier, subscription::Subscription};
 use super::runs::{cancellations::Cancelling, stall::StallDetector};
 use super::status::HealthStatus;
@@ -35,14 +35,13 @@ pub(crate) struct Engine {
     cx: Context,
     duties: AllDuties,
     bookkeeping: Bookkeeping,
-    /// The schema fits this code. Until then, only its check is sent.
-    is_open: bool,
+    admission: Admission,
     /// The deadline that the driver was given last.
     deadline: Option<Instant>,
 }
 
 struct AllDuties {
-    /// The check of the schema is the first one.
+    /// The check of the schema is the first one, and the renewal of leases the second.
     others: Duties,
     /// It comes last, because a busy worker always has an exchange to send.
     exchanger: Box<Scheduled<Exchanger>>,
@@ -65,7 +64,7 @@ impl Engine {
     ) -> Self {
         let cx = Context::new(rules, now);
         let mut others: Duties = vec![
-            Scheduled::new(SchemaCheck::default()),
+            Scheduled::new(SchemaCheck::new()),
             Scheduled::new(Renewer::default()),
             Scheduled::new(Reconciler::default()),
             Scheduled::new(Subscription::default()),
@@ -80,7 +79,7 @@ impl Engine {
             cx,
             duties: AllDuties { others, exchanger },
             bookkeeping: Bookkeeping::default(),
-            is_open: false,
+            admission: Admission::Closed,
             deadline: None,
         }
     }
@@ -138,11 +137,11 @@ impl Engine {
     }
 
     pub(crate) fn status(&self) -> HealthStatus {
-        match (self.cx.is_running(), self.is_open) {
-            (false, _) => HealthStatus::Stopping,
-            (true, false) => HealthStatus::Starting,
-            (true, true) if self.cx.connections.has_outage() => HealthStatus::Disconnected,
-            (true, true) => HealthStatus::Working,
+        match self.admission {
+            _ if !self.cx.is_running() => HealthStatus::Stopping,
+            Admission::Closed => HealthStatus::Starting,
+            Admission::Open if !self.cx.connections.has_outage() => HealthStatus::Working,
+            Admission::Open | Admission::Suspended => HealthStatus::Disconnected,
         }
     }
 
@@ -172,7 +171,7 @@ impl Engine {
         }
         let cx = &mut self.cx;
         if cx.shutdown.stops_by_itself() && !self.duties.exchanger.delays_stop(cx) {
-            let is_quiet = self.is_open && !self.duties.iter().any(|duty| duty.may_find_jobs(cx));
+            let is_quiet = self.admission == Admission::Open && !self.duties.iter().any(|duty| duty.may_find_jobs(cx));
             cx.shutdown.end_drain(cx.now, &mut cx.runs, is_quiet);
             self.route();
         }
@@ -198,12 +197,18 @@ impl Engine {
     /// Connects, or sends the most urgent statement.
     fn drive(&mut self, link: Link) {
         let cx = &mut self.cx;
-        if !link.pick([true, self.duties.exchanger.duty.uses(cx, link), self.is_open]) {
+        if !link.pick([true, self.duties.exchanger.duty.uses(cx, link), self.admission != Admission::Closed]) {
             return;
         }
         cx.connections.connect(cx.now, link);
         if cx.connections.is_idle(link) {
-            let duties = self.duties.iter().take(if self.is_open { usize::MAX } else { 1 });
+            let admitted = match self.admission {
+                Admission::Closed => 1,
+                // A worker that stops claims nothing, and has to store its results.
+                Admission::Suspended if cx.is_running() => 2,
+                Admission::Suspended | Admission::Open => usize::MAX,
+            };
+            let duties = self.duties.iter().take(admitted);
             if let Some((statement, sent)) = duties.enumerate().find_map(|(nth, duty)| duty.send(cx, link, nth)) {
                 cx.connections.execute(cx.now, link, statement, sent);
             }
@@ -229,7 +234,11 @@ impl Engine {
                     cx.shutdown.on_notice(&notice);
                     self.duties.iter().for_each(|duty| duty.on_notice(cx, &notice));
                 }
-                Effect::Open => self.is_open = true,
+                Effect::Admit(admission) => {
+                    if std::mem::replace(&mut self.admission, admission) == Admission::Suspended {
+                        cx.out.notice(Notice::Rescan);
+                    }
+                }
                 Effect::Start(jobs) => cx.runs.start(cx.now, jobs),
                 Effect::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),
                 Effect::StartBatch(kind) => cx.runs.start_batch(cx.now, kind),

@@ -2,32 +2,70 @@
 
 use std::time::{Duration, Instant};
 
-use super::notice::Effect;
+use super::notice::{Admission, Effect};
 use crate::connection::fault::FaultKind;
+use crate::error::Error;
 use crate::schema::check::CheckVersion;
 use crate::schema::migration::check_version;
+use crate::schema::setup::{CheckSetup, Problem, recheck_after};
+use crate::sql::Operation;
 use crate::time::later;
 use crate::worker::prelude::*;
 
 /// How long the watch connection may be silent.
 pub(crate) const SILENCE: Duration = Duration::from_secs(30);
 
-#[derive(Default)]
+/// The time until a refused setup is checked again, and the problem is logged again.
+const RECHECK_REFUSED: Duration = Duration::from_secs(5);
+
+/// Checks the version of the schema at the start, and its setup on each new work connection and from time to time.
 pub(super) struct SchemaCheck {
-    is_done: bool,
+    stage: Stage,
+    next_setup: CheckSetup,
+    /// No check of the setup is due while this runs.
+    rest: Timer,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Version,
+    FirstSetup,
+    Started,
+    Failed,
 }
 
 impl Duty for SchemaCheck {
     const LINK: Link = Link::Work;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, _: &Context, _: Link) -> Option<Call<Self>> {
-        (!self.is_done).then(|| Call::new(CheckVersion, Self::checked))
+    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+        match self.stage {
+            Stage::Version => Some(Call::new(CheckVersion, Self::version_checked)),
+            Stage::FirstSetup | Stage::Started if cx.is_running() && !self.rest.is_running(cx.now) => {
+                Some(Call::new(self.next_setup, Self::setup_checked))
+            }
+            _ => None,
+        }
+    }
+
+    fn deadline(&self, cx: &Context) -> Option<Instant> {
+        cx.soonest([self.rest])
+    }
+
+    fn on_notice(&mut self, _: &Context, notice: &Notice) {
+        if let Notice::Connected(Link::Work) = notice {
+            self.next_setup = CheckSetup::FIRST;
+            self.rest.stop();
+        }
     }
 }
 
 impl SchemaCheck {
-    fn checked(&mut self, cx: &Context, _: &CheckVersion, reply: Replied<'_, CheckVersion>) -> Handled {
+    pub(super) fn new() -> Self {
+        Self { stage: Stage::Version, next_setup: CheckSetup::FIRST, rest: Timer::default() }
+    }
+
+    fn version_checked(&mut self, cx: &Context, _: &CheckVersion, reply: Replied<'_, CheckVersion>) -> Handled {
         let checked = match reply.map_err(|fault| fault.of_record()) {
             Ok(found) => check_version(found.version, found.compatible_from),
             Err(fault) if matches!(fault.kind, FaultKind::Fatal(_)) => {
@@ -35,13 +73,55 @@ impl SchemaCheck {
             }
             Err(fault) => return Err((&fault).into()),
         };
-        self.is_done = true;
-        if checked.is_ok() {
+        match checked {
+            Ok(()) => self.stage = Stage::FirstSetup,
+            Err(error) => self.fail(cx, error),
+        }
+        Ok(())
+    }
+
+    fn setup_checked(&mut self, cx: &Context, _: &CheckSetup, reply: Replied<'_, CheckSetup>) -> Handled {
+        let interval = recheck_after(cx.connections.is_pooled(Self::LINK));
+        match reply.as_deref() {
+            Ok([problem, ..]) => self.refuse(cx, problem),
+            Ok([]) => self.accept(cx, interval),
+            Err(fault) if matches!(fault.kind, FaultKind::Link | FaultKind::Transient) => {
+                return Err(Resend::WithBackoff);
+            }
+            // A check that can't be made is logged, and stops no job.
+            Err(_) => {
+                self.accept(cx, interval);
+                return Err(Resend::In(interval));
+            }
+        }
+        Ok(())
+    }
+
+    fn accept(&mut self, cx: &Context, interval: Duration) {
+        if std::mem::replace(&mut self.stage, Stage::Started) == Stage::FirstSetup {
             let (worker, slots) = (cx.rules.worker.to_string(), cx.rules.config.concurrency);
             cx.out.observe(Event::WorkerStarted { worker, slots });
         }
-        cx.out.effect(checked.map_or_else(Effect::Fail, |()| Effect::Open));
-        Ok(())
+        self.next_setup = CheckSetup::QUICK;
+        self.rest.set(cx.after(interval));
+        cx.out.effect(Effect::Admit(Admission::Open));
+    }
+
+    /// A worker that has started waits for the repair, as it would wait for a lost server.
+    fn refuse(&mut self, cx: &Context, problem: &Problem) {
+        if self.stage == Stage::FirstSetup {
+            return self.fail(cx, problem.to_error("starting the worker", &cx.rules.channel));
+        }
+        let error = problem.to_error("this worker claims no jobs", &cx.rules.channel).to_string();
+        cx.out.observe(Event::StatementFailed { statement: CheckSetup::TEXT.name, error, retry_in: RECHECK_REFUSED });
+        self.next_setup = CheckSetup::FIRST;
+        self.rest.set(cx.after(RECHECK_REFUSED));
+        cx.out.effect(Effect::Admit(Admission::Suspended));
+    }
+
+    fn fail(&mut self, cx: &Context, error: Error) {
+        self.stage = Stage::Failed;
+        cx.out.effect(Effect::Fail(error));
     }
 }
 

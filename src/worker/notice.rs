@@ -125,12 +125,22 @@ pub(super) enum Stop {
     Discarded,
 }
 
+/// Which duties may send statements.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Admission {
+    /// Only the check of the schema, which has not passed yet.
+    Closed,
+    Open,
+    /// The database needs a repair. Until then, the worker only checks it and renews its leases.
+    Suspended,
+}
+
 /// A message for one part, or a notice for all.
 #[derive(Debug)]
 pub(super) enum Effect {
     Notice(Notice),
-    /// The schema fits this code, so the other duties may begin.
-    Open,
+    /// The result of a check of the schema.
+    Admit(Admission),
     Start(Vec<ClaimedJob>),
     /// Jobs that were claimed for open batches.
     Fill(Vec<ClaimedJob>),

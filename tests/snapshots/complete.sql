@@ -6,10 +6,14 @@
 --   4 completed: this run did it before, in this transaction or in one that was committed. Nothing is written.
 -- Locks: the row, to the end of the transaction. It waits for another lock on the row, which is a renewal of a few milliseconds.
 --   Renewals and recovery skip the row meanwhile.  Index: live_pkey; finished_pkey and journal_run only when not accepted.
-WITH gone AS (
-  DELETE FROM "venturi".live j
-  WHERE j.id = $2::bigint AND j.run_count = $3::int AND j.claimed_by = $1::text AND j.state + 0 = 2
-  RETURNING j.*, 3 AS status, 3 AS outcome, 0 AS failed, NULL::json AS new_carry, $4::text AS note, $5::json AS attachment),
+-- Trap: under SERIALIZABLE, a scan of all of live would conflict with each other completion.
+WITH held AS MATERIALIZED (
+  SELECT l.id FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
+  WHERE l.id BETWEEN $2::bigint AND $2::bigint AND l.run_count = $3::int AND l.claimed_by = $1::text AND l.state + 0 = 2
+  ORDER BY l.id LIMIT 1 FOR UPDATE OF l),
+gone AS MATERIALIZED (
+  SELECT j.*, 3 AS status, 3 AS outcome, 0 AS failed, NULL::json AS new_carry, $4::text AS note, $5::json AS attachment
+  FROM "venturi".delete_locked((SELECT array_agg(h.id) FROM held h)) j),
 stored AS (
   -- Stores the jobs that `gone` has taken out of live. Beside their columns it has these:
   --   status, outcome      as in finished

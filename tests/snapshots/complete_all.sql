@@ -5,12 +5,13 @@
 WITH held AS MATERIALIZED (
   SELECT l.id FROM unnest($2::bigint[], $3::int[]) r (id, run_count)
   CROSS JOIN LATERAL (
-    SELECT l.id FROM "venturi".live l
-    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2 FOR UPDATE) l),
-gone AS (
-  DELETE FROM "venturi".live j WHERE j.id = ANY ($2::bigint[]) AND (SELECT count(*) FROM held) = cardinality($2::bigint[])
-  RETURNING j.*, 3 AS status, 3 AS outcome, 0 AS failed, NULL::json AS new_carry, $4::text AS note,
-    ($5::json[])[width_bucket(j.id, $2::bigint[])] AS attachment),
+    SELECT l.id FROM "venturi".live l, generate_series(1, (SELECT 1)) in_order
+    WHERE l.id BETWEEN r.id AND r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+    ORDER BY l.id LIMIT 1 FOR UPDATE OF l) l),
+gone AS MATERIALIZED (
+  SELECT j.*, 3 AS status, 3 AS outcome, 0 AS failed, NULL::json AS new_carry, $4::text AS note,
+    ($5::json[])[width_bucket(j.id, $2::bigint[])] AS attachment
+  FROM "venturi".delete_locked((SELECT array_agg(h.id) FROM held h HAVING count(*) = cardinality($2::bigint[]))) j),
 stored AS (
   -- Stores the jobs that `gone` has taken out of live. Beside their columns it has these:
   --   status, outcome      as in finished

@@ -43,6 +43,8 @@ pub(super) enum Op {
     DieUntil(String),
     /// Notes this outside of any step.
     Careless(String),
+    /// Notes "held", and waits until "go" is noted.
+    Stall,
 }
 
 impl Task for Flow {
@@ -133,6 +135,10 @@ macro_rules! handler {
                         }
                         Op::DieUntil(what) => notes.need(what).map_err(|_| TaskError::permanent("it dies"))?,
                         Op::Careless(what) => _ = notes.note(what),
+                        Op::Stall => {
+                            notes.note("held");
+                            tokio::task::block_in_place(|| notes.wait_for("go"));
+                        }
                     }
                 }
                 Ok(Outcome::completed())

@@ -172,7 +172,7 @@ impl Notes {
 
 impl Place {
     /// Runs a worker until `stop` is cancelled. Without a token, it runs all jobs that are due.
-    fn worker(&self, timeout: Duration, stop: Option<CancellationToken>) -> std::thread::JoinHandle<()> {
+    pub(super) fn worker(&self, timeout: Duration, stop: Option<CancellationToken>) -> std::thread::JoinHandle<()> {
         // No notification tells it what has happened to its job.
         let (front, notes, database) = (self.front, self.notes, self.schema.database().listen(false));
         std::thread::spawn(move || {

@@ -182,24 +182,26 @@ pub(crate) fn the_doctor_finds_that_ids_will_be_given_again(front: &dyn Front) {
     stage.place.run(job);
     let (severity, evidence) = planted(&stage, "sequence_behind", "ALTER SEQUENCE job_id RESTART");
     assert_eq!(severity, Severity::Error);
-    assert!(evidence.contains("no id since") && evidence.ends_with("up to id 2"), "{evidence}");
+    assert!(evidence.contains("job_id gives 1 next") && evidence.ends_with("up to id 2"), "{evidence}");
     stage.place.run("SELECT nextval('job_id')");
-    assert!(error(&stage, "sequence_behind").contains("job_id is at 1, "));
+    assert!(error(&stage, "sequence_behind").contains("job_id gives 2 next"));
     let role = Role::new(&stage.place);
     stage.place.run(&format!(
         "GRANT USAGE ON SCHEMA \"{0}\" TO {1}; GRANT SELECT ON ALL TABLES IN SCHEMA \"{0}\" TO {1}",
         stage.place.schema, role.name
     ));
     let reader = front.connect(&role.database()).expect("connecting");
-    assert_eq!(found_by(&*reader, "sequence_behind"), None, "who may not see the sequence is told all else");
-    stage.place.run("SELECT setval('job_id', greatest((SELECT max(id) FROM live), (SELECT max(id) FROM finished)))");
+    assert!(found_by(&*reader, "sequence_behind").is_some(), "a reader needs no privilege on the sequence");
+    stage.place.run("SELECT repair()");
     assert_eq!(found(&stage, "sequence_behind"), None, "as the remedy says");
     let entry = "INSERT INTO journal (job_id, run_no, event) VALUES (1, 0, 11)";
     stage.place.run(&format!("{entry}; {entry}"));
     assert_eq!(found(&stage, "sequence_behind"), None);
     stage.place.run("SELECT setval(pg_get_serial_sequence('journal', 'id'), 1)");
-    assert!(error(&stage, "sequence_behind").ends_with("of the journal is at 1, and there are entries up to id 2"));
-    stage.place.run("SELECT setval(pg_get_serial_sequence('journal', 'id'), (SELECT max(id) FROM journal))");
+    assert!(
+        error(&stage, "sequence_behind").ends_with("of the journal gives 2 next, and there are entries up to id 2")
+    );
+    stage.place.run("SELECT repair()");
     assert_eq!(found(&stage, "sequence_behind"), None, "as the remedy says");
     assert_eq!(found(&stage, "schema_changed"), None);
     stage.place.run("ALTER SEQUENCE job_id MINVALUE -10 MAXVALUE 1000 INCREMENT -1 CYCLE CACHE 5");

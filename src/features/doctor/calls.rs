@@ -6,10 +6,11 @@ use crate::error::{Error, ErrorKind};
 use crate::features::admin::queries::find::ReadJob;
 use crate::features::doctor::listening::ListenResult;
 use crate::features::doctor::queries::{Diagnose, FirstReady};
-use crate::features::doctor::{self, Finding};
+use crate::features::doctor::{self, Finding, Severity};
 use crate::features::fleet::queries::ListLiveWorkers;
 use crate::queue::runner::Runner;
 use crate::schema::inventory::TakeInventory;
+use crate::schema::setup::CheckSetup;
 
 /// How many ready jobs to read, to find one that the server can't return.
 const JOBS_TO_READ: i32 = 20;
@@ -25,6 +26,12 @@ pub(crate) async fn doctor(
     let may_read = facts.is_ok();
     let mut findings = doctor::findings(&pieces, facts, &listening, wall)?;
     if may_read {
+        match queue.run(CheckSetup::DEEP).await {
+            Ok(problems) => drop(findings.splice(..0, problems.into_iter().map(doctor::needs_repair))),
+            // The findings about the schema explain it.
+            Err(_) if findings.iter().any(|finding| finding.severity == Severity::Error) => {}
+            Err(error) => return Err(error),
+        }
         // Workers can't start a job that can't be read.
         for job in queue.run(FirstReady(JOBS_TO_READ)).await? {
             match queue.run(ReadJob(job)).await {

@@ -20,6 +20,7 @@ use crate::features::doctor::queries::facts::Facts;
 use crate::features::fleet::info::LiveWorker;
 use crate::schema::inventory::{self, Piece};
 use crate::schema::migration::latest;
+use crate::schema::setup::{Cause, Problem};
 
 use listening::ListenResult;
 
@@ -96,6 +97,20 @@ pub(crate) fn findings(
     all.extend(listening.findings());
     all.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     Ok(all)
+}
+
+/// Workers and queues refuse to work until it is repaired.
+fn needs_repair(problem: Problem) -> Finding {
+    let remedy = match problem.cause {
+        Cause::SequenceBehind | Cause::IdReused => {
+            "As the owner of the tables, run SELECT * FROM repair() in the schema. Until then, no job is enqueued or run."
+        }
+        Cause::ReplicationRole => {
+            "Reset the setting for the server, the database and the role. Then run SELECT * FROM repair() in the schema, as \
+             the owner of the tables."
+        }
+    };
+    found(Severity::Error, problem.cause.code(), problem.evidence, remedy)
 }
 
 /// The server fails to return this ready job.

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use crate::features::doctor::queries::facts::{Facts, Numbers, Taken};
+use crate::features::doctor::queries::facts::{Facts, Taken};
 use crate::schema::migration::latest;
 
 use super::{Finding, Severity, found};
@@ -104,7 +104,7 @@ fn storage(facts: &Facts) -> Vec<Finding> {
         found(Severity::Error, "autovacuum_off_live", evidence, "ALTER TABLE … RESET (autovacuum_enabled).")
     });
     let found = [dead, bloat(facts), off, off_here, lazy(facts)];
-    found.into_iter().chain(behind(facts)).flatten().collect()
+    found.into_iter().flatten().collect()
 }
 
 fn bloat(facts: &Facts) -> Option<Finding> {
@@ -140,22 +140,6 @@ fn lazy(facts: &Facts) -> Option<Finding> {
     let remedy = "ALTER TABLE live SET (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000); \
                   autovacuum_naptime is 1 min by default.";
     Some(found(Severity::Warning, "autovacuum_lazy", joined(&why, "; ")?, remedy))
-}
-
-/// Sequences whose next ids are taken by jobs or journal entries.
-fn behind(facts: &Facts) -> [Option<Finding>; 2] {
-    let found = |numbers: Option<Numbers>, sequence, whose, remedy| {
-        let numbers = numbers.filter(|it| it.last.is_none_or(|last| last < it.highest))?;
-        let given =
-            numbers.last.map_or_else(|| "has given no id since its restart".to_owned(), |last| format!("is at {last}"));
-        let evidence = format!("the sequence {sequence} {given}, and there are {whose} up to id {}", numbers.highest);
-        Some(found(Severity::Error, "sequence_behind", evidence, remedy))
-    };
-    let of_jobs = "In the schema, SELECT setval('job_id', greatest((SELECT max(id) FROM live), (SELECT max(id) FROM \
-                   finished))). Else enqueueing fails, or two jobs get the same id.";
-    let of_entries = "In the schema, SELECT setval(pg_get_serial_sequence('journal', 'id'), (SELECT max(id) FROM \
-                      journal)). Else new journal entries may be lost.";
-    [found(facts.numbers, "job_id", "jobs", of_jobs), found(facts.entries, "of the journal", "entries", of_entries)]
 }
 
 fn server(facts: &Facts, wall: SystemTime) -> Vec<Finding> {
@@ -349,8 +333,6 @@ mod tests {
             misleading_schedules: Vec::new(),
             waiting_lanes: Vec::new(),
             hidden_limits: Vec::new(),
-            numbers: Some(Numbers { last: Some(7), highest: 7 }),
-            entries: Some(Numbers { last: Some(9), highest: 9 }),
             commits: "on".to_owned(),
             fsync: true,
             encoding: "UTF8".to_owned(),
@@ -412,16 +394,6 @@ mod tests {
         assert_eq!(sized(BLOAT_BYTES, 10), ["bloat"]);
         assert_eq!(sized(BLOAT_BYTES - 1, 10), Vec::<&str>::new());
         assert_eq!(sized(BLOAT_BYTES, 10_000), Vec::<&str>::new());
-    }
-
-    #[test]
-    fn the_sequence_is_behind_when_it_will_give_an_id_that_is_taken() {
-        let codes = |numbers| codes(&Facts { numbers, ..healthy() });
-        assert_eq!(codes(Some(Numbers { last: Some(6), highest: 7 })), ["sequence_behind"]);
-        assert_eq!(codes(Some(Numbers { last: None, highest: 7 })), ["sequence_behind"]);
-        assert_eq!(codes(None), Vec::<&str>::new());
-        let entries = Some(Numbers { last: Some(8), highest: 9 });
-        assert_eq!(of(&Facts { entries, ..healthy() }, healthy().at)[0].code, "sequence_behind");
     }
 
     #[test]

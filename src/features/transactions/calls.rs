@@ -34,8 +34,12 @@ pub(crate) struct Borrowed<C> {
 
 impl<C: Client> Borrowed<C> {
     pub(crate) async fn ask<O: Operation>(&mut self, operation: &O, doing: &str) -> Result<O::Output, Error> {
-        let results = self.results(operation).await;
-        results.and_then(|results| Ok(operation.read_all(&results)?)).map_err(|error| error.into_error(doing))
+        self.try_ask(operation).await.map_err(|error| error.into_error(doing))
+    }
+
+    /// As [`ask`](Self::ask), for a caller that has its own advice for some failures.
+    pub(crate) async fn try_ask<O: Operation>(&mut self, operation: &O) -> Result<O::Output, ClientError> {
+        Ok(operation.read_all(&self.results(operation).await?)?)
     }
 
     pub(crate) async fn enqueue<'a, T: Task, I>(&mut self, tasks: &mut EnqueueInTransaction<'a, T, I>)

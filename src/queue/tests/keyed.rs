@@ -280,7 +280,7 @@ fn a_lost_connection_leaves_a_keyed_job_in_doubt_only_if_it_was_sent() {
     assert_eq!(queue.failure(1), ErrorKind::Unknown);
     queue.in_flight.clear();
     queue.pass(Duration::from_secs(1));
-    queue.tell(QueueInput::Connected(queue.epoch));
+    queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
     assert_eq!(queue.keys(), ["k"]);
     queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false)]));
     assert!(queue.answers[&2].is_ok());

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::features::enqueue::queries::ends::{JobEnd, ReadEnds};
+use crate::features::enqueue::queries::ends::{Ends, JobEnd, ReadEnds};
 use crate::job::ended::Ended;
 use crate::job::id::JobId;
 use crate::queue::call::WaitForEnd;
@@ -11,6 +11,10 @@ use crate::queue::call::WaitForEnd;
 use super::*;
 
 const MS: Duration = Duration::from_millis(1);
+
+fn ends(ended: impl IntoIterator<Item = (i64, JobEnd)>) -> Reply {
+    Reply::new::<ReadEnds>(Ends { ended: ended.into_iter().collect(), ..Ends::default() })
+}
 
 impl TestQueue {
     /// The call has the number of the job. The caller waits as long as the returned value is there.
@@ -39,7 +43,7 @@ impl TestQueue {
     /// Replies to a look after this time.
     fn ended(&mut self, after: Duration, jobs: &[i64]) {
         self.now += after;
-        self.reply(Reply::new::<ReadEnds>(jobs.iter().map(|job| (*job, JobEnd::Known(Ended::Dead(None)))).collect()));
+        self.reply(ends(jobs.iter().map(|job| (*job, JobEnd::Known(Ended::Dead(None))))));
     }
 
     fn assert_ended(&self, job: i64) {
@@ -158,7 +162,7 @@ fn a_caller_is_late_on_time_while_the_server_is_away_and_others_go_on_when_it_is
     assert_eq!(queue.now - start, 4_998 * MS);
     queue.assert_late(1);
     queue.pass(10_000 * MS);
-    queue.tell(QueueInput::Connected(queue.epoch));
+    queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
     assert_eq!(queue.looks_for(), [2]);
     queue.ended(MS, &[2]);
     queue.assert_ended(2);
@@ -209,7 +213,7 @@ fn an_end_that_did_not_fit_into_the_answer_is_asked_for_again_at_once() {
     let mut queue = TestQueue::ready();
     let _caller = queue.wait(1, 60_000 * MS);
     queue.next_look();
-    queue.reply(Reply::new::<ReadEnds>([(1, JobEnd::TooLarge)].into()));
+    queue.reply(ends([(1, JobEnd::TooLarge)]));
     assert_eq!(queue.looks_for(), [1]);
 }
 
@@ -242,6 +246,18 @@ fn a_job_that_a_standby_does_not_have_may_still_come() {
     let mut queue = TestQueue::ready_with(QueueSettings { reading: true, ..QueueSettings::default() });
     let _caller = queue.wait(1, 1_000 * MS);
     queue.next_look();
-    queue.reply(Reply::new::<ReadEnds>([(1, JobEnd::Known(Ended::Gone))].into()));
+    queue.reply(ends([(1, JobEnd::Known(Ended::Gone))]));
     assert!(queue.answers.is_empty());
+}
+
+#[test]
+fn a_caller_does_not_get_the_end_of_a_later_job_with_the_id_of_its_lost_one() {
+    let mut queue = TestQueue::ready();
+    let _caller = queue.wait(1, Duration::from_secs(60));
+    queue.next_look();
+    queue.reply(Reply::new::<ReadEnds>(Ends { created_at: [(1, 100.0)].into(), ..Ends::default() }));
+    queue.next_look();
+    let ended = [(1, JobEnd::Known(Ended::Dead(None)))].into();
+    queue.reply(Reply::new::<ReadEnds>(Ends { ended, created_at: [(1, 101.0)].into() }));
+    assert_eq!(queue.answers[&1].as_ref().unwrap(), &Response::Ended(Ended::Gone));
 }

@@ -119,6 +119,7 @@ pub(crate) fn samples() -> Vec<Statement> {
         History { job: 1, most: 1 }.into(),
         Notify::new("c", &["a"], Duration::ZERO, &[]).into(),
         CheckVersion.into(),
+        crate::schema::setup::CheckSetup::FIRST.into(),
         ShowInterest { keys: vec![1, 2] }.into(),
         Listen.into(),
     ]
@@ -245,7 +246,7 @@ fn workflows() -> Vec<Statement> {
         SendSignalInside { signal: signal.clone(), notifies: true }.into(),
         signal.into(),
         ReadSignals { job: 1, names: vec!["s".into()] }.into(),
-        FindSteps { job: 1, steps: vec![("s".into(), 3)], is_patient: false }.into(),
+        FindSteps { job: 1, steps: vec![("s".into(), Default::default())], completes: true, is_patient: false }.into(),
         CancelChildren(vec![2]).into(),
         RefuseSignal { worker: ME.into(), id, name: "s".into() }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),

@@ -8,7 +8,9 @@ use crate::events::observer::Event;
 use crate::handler::report::RunEnd;
 use crate::job::backoff::Backoff;
 use crate::job::task::Priority;
+use crate::schema::setup::{Cause, Problem};
 use crate::worker::kinds::KindRule;
+use crate::worker::status::HealthStatus;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
@@ -148,4 +150,30 @@ fn a_worker_that_has_miscounted_its_slots_says_so_once_and_is_stuck() {
     world.run_until(S(120));
     assert!(world.nodes[0].engine.as_ref().unwrap().is_stuck());
     assert_eq!(defects(&world), 1);
+}
+
+#[test]
+fn a_worker_claims_nothing_while_the_database_needs_a_repair_and_keeps_its_running_jobs() {
+    // After a move, the worker connects again. A setting can also change on an open connection.
+    for (reconnects, noticed_within) in [(true, S(1)), (false, S(61))] {
+        let mut world = World::new(1);
+        world.behave(|_, id| Behaviour::takes(if id.job == 1 { S(200) } else { ms(1) }));
+        world.enqueue("a", Priority::Normal, Duration::ZERO);
+        world.add(config(2), vec![KindRule { lease: S(9), ..kind("a") }]);
+        world.run_until(S(1));
+        world.server.problems = vec![Problem { cause: Cause::SequenceBehind, evidence: "it is behind".to_owned() }];
+        if reconnects {
+            world.cut_all();
+        }
+        world.run_until(S(1) + noticed_within);
+        let (waits, renewals) = (world.enqueue("a", Priority::Normal, Duration::ZERO), world.nodes[0].sent("renew"));
+        world.run_until(S(100));
+        let names_repair = |event: &Event| event.to_string().contains(".repair()");
+        assert!(world.nodes[0].events(names_repair) > 0 && world.nodes[0].sent("renew") > renewals + 5);
+        assert_eq!(world.nodes[0].engine.as_ref().unwrap().status(), HealthStatus::Disconnected);
+        assert_eq!(world.starts.len(), 1);
+        world.server.problems.clear();
+        world.run_until(S(106));
+        assert!(world.server.finished.contains_key(&waits));
+    }
 }

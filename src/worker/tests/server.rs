@@ -26,6 +26,7 @@ use crate::job::id::RunId;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::schema::check::{CheckVersion, Version};
+use crate::schema::setup::{CheckSetup, Problem};
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{Reply, Statement};
 use crate::text::Json;
@@ -153,6 +154,8 @@ pub(crate) struct Server {
     /// When an expired worker can be removed.
     pub(crate) removal: Duration,
     pub(crate) late_heartbeats: usize,
+    /// What a check of the setup finds.
+    pub(crate) problems: Vec<Problem>,
     pub(crate) flaw: Option<Flaw>,
     next_id: i64,
     versions: u64,
@@ -284,6 +287,8 @@ impl Server {
         } else if statement.is::<CheckVersion>() {
             let version = crate::schema::migration::latest();
             Reply::new::<CheckVersion>(Version { version, compatible_from: 1, at: self.clock() })
+        } else if statement.is::<CheckSetup>() {
+            Reply::new::<CheckSetup>(self.problems.clone())
         } else if let Some(Wake { jobs, after, .. }) = statement.get() {
             let missed = self.signalled.iter().copied().filter(|_| after.is_some());
             Reply::new::<Wake>(self.wake(&jobs.iter().copied().chain(missed).collect::<Vec<_>>()))

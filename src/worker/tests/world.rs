@@ -36,6 +36,7 @@ use crate::job::lost_claim::UNBOUNDED;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::schema::check::CheckVersion;
+use crate::schema::setup::CheckSetup;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::session::LockWait;
 use crate::sql::statement::Statement;
@@ -196,7 +197,8 @@ impl Node {
 
     /// How many statements it has sent, without those that come once in a while, whatever happens.
     pub(super) fn sent_for_jobs(&self) -> usize {
-        self.statements.len() - self.sent("cleanup_once") - self.sent("add_throughput") - self.sent("wake")
+        let others = ["cleanup_once", "add_throughput", "wake", "check_setup"];
+        self.statements.len() - others.into_iter().map(|name| self.sent(name)).sum::<usize>()
     }
 }
 
@@ -843,6 +845,7 @@ impl World {
 
 fn writes(statement: &Statement) -> bool {
     !(statement.is::<CheckVersion>()
+        || statement.is::<CheckSetup>()
         || statement.is::<Stale>()
         || statement.is::<NextWork>()
         || statement.is::<OwnClaims>()

@@ -149,16 +149,6 @@ SELECT now() AS at,
     WHERE d.kind = ANY (ARRAY(SELECT DISTINCT c.kind FROM {schema}.declaration c)) AND d.lane = '' AND d.declared
       AND NOT o.declared AND o.changed_at < d.changed_at AND m.missing <> ''
     ORDER BY d.kind, o.lane LIMIT 20) AS hidden_limits,
-  -- NULL means that it gave none since it was made or restarted. It is read later than the rows that this statement
-  -- sees.
-  coalesce(q.readable, false) AS sequence_readable,
-  CASE WHEN q.readable THEN pg_catalog.pg_sequence_last_value(q.seqrelid) END AS sequence_last,
-  greatest((SELECT l.id FROM {schema}.live l ORDER BY l.id DESC LIMIT 1),
-           (SELECT f.id FROM {schema}.finished f ORDER BY f.id DESC LIMIT 1)) AS highest,
-  coalesce(e.readable, false) AS journal_readable,
-  CASE WHEN e.readable THEN pg_catalog.pg_sequence_last_value(e.seqrelid) END AS journal_last,
-  -- Only of the newest jobs, because there is no index for all.
-  (SELECT max(n.id) FROM (SELECT j.id FROM {schema}.journal j ORDER BY j.job_id DESC LIMIT 1000) n) AS journal_highest,
   current_setting('synchronous_commit') AS commits, current_setting('fsync')::bool AS fsync,
   current_setting('server_encoding') AS encoding,
   w.connections, w.role_connections, w.database_connections,
@@ -186,13 +176,6 @@ LEFT JOIN LATERAL (
     format('job %s (%s) on worker %s', l.id, l.kind, l.claimed_by) AS who
   FROM {schema}.live l WHERE l.state = 2 AND l.claim_expires_at >= now() AND l.claimed_at IS NOT NULL
   ORDER BY l.claimed_at LIMIT 1) o ON true
-LEFT JOIN LATERAL (
-  SELECT s.seqrelid, pg_catalog.has_sequence_privilege(s.seqrelid, 'USAGE, SELECT') AS readable
-  FROM pg_catalog.pg_sequence s WHERE s.seqrelid = pg_catalog.to_regclass(E'{schema_in_text}.job_id')) q ON true
-LEFT JOIN LATERAL (
-  SELECT s.seqrelid, pg_catalog.has_sequence_privilege(s.seqrelid, 'USAGE, SELECT') AS readable
-  FROM pg_catalog.pg_sequence s
-  WHERE s.seqrelid = pg_catalog.to_regclass(pg_catalog.pg_get_serial_sequence(E'{schema_in_text}.journal', 'id'))) e ON true
 -- The server hides the type of a session if it hides everything else of it.
 CROSS JOIN LATERAL (
   SELECT count(*) AS connections,

@@ -47,10 +47,6 @@ pub(crate) struct Facts {
     pub(crate) waiting_lanes: Vec<String>,
     /// Kinds and lanes whose operator's limits lack newer ones in the code, each with what is missing.
     pub(crate) hidden_limits: Vec<String>,
-    /// The sequence of ids, if this role may see it and there are jobs.
-    pub(crate) numbers: Option<Numbers>,
-    /// The sequence of journal entries, likewise.
-    pub(crate) entries: Option<Numbers>,
     pub(crate) commits: String,
     pub(crate) fsync: bool,
     /// The encoding of the database.
@@ -65,15 +61,6 @@ pub(crate) struct Taken {
     pub(crate) whose: &'static str,
     pub(crate) taken: u64,
     pub(crate) room: u64,
-}
-
-/// How far the ids of a sequence are.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Numbers {
-    /// The last id that the sequence gave. `None` means that it gave none since it was restarted.
-    pub(crate) last: Option<i64>,
-    /// The highest id that is in use.
-    pub(crate) highest: i64,
 }
 
 impl Facts {

@@ -2,7 +2,7 @@
 
 pub(crate) mod facts;
 
-use crate::features::doctor::queries::facts::{Facts, Numbers, Taken};
+use crate::features::doctor::queries::facts::{Facts, Taken};
 use crate::features::schedule::warnings::warnings;
 use crate::sql::prelude::*;
 
@@ -52,19 +52,11 @@ fn facts(row: &Row) -> Result<Facts, ReadError> {
         misleading_schedules: misleading(&get::<Vec<String>>(row, "schedule_times")?),
         waiting_lanes: get(row, "waiting_lanes")?,
         hidden_limits: get(row, "hidden_limits")?,
-        numbers: numbers(row, ["sequence_readable", "sequence_last", "highest"])?,
-        entries: numbers(row, ["journal_readable", "journal_last", "journal_highest"])?,
         commits: get(row, "commits")?,
         fsync: get(row, "fsync")?,
         encoding: get(row, "encoding")?,
         connections: connections(row)?,
     })
-}
-
-fn numbers(row: &Row, [readable, last, highest]: [&str; 3]) -> Result<Option<Numbers>, ReadError> {
-    let (readable, last, highest): (bool, Option<i64>, Option<i64>) =
-        (get(row, readable)?, get(row, last)?, get(row, highest)?);
-    Ok(highest.filter(|_| readable).map(|highest| Numbers { last, highest }))
 }
 
 fn misleading(schedule_times: &[String]) -> Vec<String> {

@@ -19,9 +19,16 @@ pub(crate) enum JobEnd {
     TooLarge,
 }
 
-impl Operation for ReadEnds {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Ends {
     /// The jobs that have ended, or that don't exist.
-    type Output = BTreeMap<i64, JobEnd>;
+    pub(crate) ended: BTreeMap<i64, JobEnd>,
+    /// When each job that exists was created, in seconds. It tells a job from a later one with the same ID.
+    pub(crate) created_at: BTreeMap<i64, f64>,
+}
+
+impl Operation for ReadEnds {
+    type Output = Ends;
     const TEXT: Text = sql!("ends");
 
     fn params(&self) -> Vec<Param<'_>> {
@@ -29,7 +36,17 @@ impl Operation for ReadEnds {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        rows.iter().map(|row| Ok((get(row, "id")?, end(row)?))).collect()
+        let mut ends = Ends::default();
+        for row in rows {
+            let id = get(row, "id")?;
+            if let Some(created_at) = get(row, "created_at")? {
+                ends.created_at.insert(id, created_at);
+            }
+            if !get::<bool>(row, "is_live")? {
+                ends.ended.insert(id, end(row)?);
+            }
+        }
+        Ok(ends)
     }
 }
 

@@ -41,7 +41,8 @@ pub(super) async fn ends(
     jobs: impl FnOnce() -> Result<Vec<NewJob>, TaskError>,
     rest: bool,
 ) -> Result<ChildrenPage, TaskError> {
-    let range = match step.children(name)? {
+    let stored = step.children(name)?;
+    let range = match stored {
         Some(range) => range,
         None => {
             let running = admit(step).await?;
@@ -55,7 +56,10 @@ pub(super) async fn ends(
     }
     let ends = step.read_ends(range, rest).await?;
     if !ends.wait {
-        check_all_there(name, range, &ends.jobs)?;
+        // A failover may have lost children that this run has stored, together with their step. The next run finds out.
+        let is_final = stored.is_some();
+        check_all_there(name, range, &ends.jobs)
+            .map_err(|error| if is_final { TaskError::permanent(error) } else { error.into() })?;
     } else if step.has_ends(name) {
         store_part(step, name, Part::Reopened).await?;
     }

@@ -2,9 +2,10 @@
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tokio_postgres::error::SqlState;
 
 use super::steps::{admit_by, perform, watch};
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::features::transactions::calls::{Borrowed, Client, no_transaction};
 use crate::features::workflow::queries::steps::{ReadSteps, StoreSteps};
 use crate::features::workflow::steps::{Running, Step, Steps};
@@ -70,7 +71,7 @@ pub(crate) async fn store<T: Serialize + DeserializeOwned>(
 
 /// Fails if the transaction doesn't see an earlier step of this run. With its own id, it stores a step. Without, it completes the job.
 async fn check_commits(steps: &Steps, own: Option<i64>, session: &mut Borrowed<impl Client>) -> Result<(), Error> {
-    let Some(find) = steps.find_uncommitted(own) else { return Ok(()) };
+    let Some(find) = steps.find_uncommitted(own, own.is_none()) else { return Ok(()) };
     steps.judge_commits(session.ask(&find, "checking that earlier steps were committed").await?, own, own.is_none())
 }
 
@@ -88,10 +89,26 @@ impl<C> Context<C> {
         if let Some(steps) = self.steps().cloned() {
             check_commits(&steps, None, &mut session).await?;
         }
-        completed(session.ask(&statement, COMPLETING).await?)?;
+        completed(complete(&mut session, &statement).await?)?;
         self.crasher().into_iter().for_each(|crasher| crasher.pass(Moment::BeforeCompletion));
         Ok(())
     }
+}
+
+/// A renewal of the lease changes the job's row. A transaction whose snapshot is older can't delete that row any more.
+const OLD_SNAPSHOT: &str = "roll back; above READ COMMITTED this happens to each transaction during which the worker \
+    renews the job's lease, as it does after each third of the lease; so complete the job in the first statement of the \
+    transaction, or make the lease much longer than three such transactions";
+
+async fn complete<O: Operation>(session: &mut Borrowed<impl Client>, statement: &O) -> Result<O::Output, Error> {
+    session.try_ask(statement).await.map_err(|error| {
+        if error.fault.code != Some(SqlState::T_R_SERIALIZATION_FAILURE) {
+            return error.into_error(COMPLETING);
+        }
+        let what = format!("{COMPLETING}: {error}; {OLD_SNAPSHOT}");
+        let conflict = error.fault.cause_of(Error::new(ErrorKind::Conflict, what));
+        error.cause_of(conflict)
+    })
 }
 
 /// Completes the jobs that have no outcome.
@@ -111,7 +128,7 @@ pub(crate) async fn complete_batch<T: Task>(
     for steps in steps {
         check_commits(&steps, None, &mut session).await?;
     }
-    let missed = session.ask(&all, COMPLETING).await?;
+    let missed = complete(&mut session, &all).await?;
     if let Some(missed) = all.0.iter().find(|it| Some(it.id.job) == missed) {
         let is_completed = session.ask(missed, COMPLETING).await? == Settled::Completed;
         return completed(if is_completed { Settled::Completed } else { Settled::Refused });

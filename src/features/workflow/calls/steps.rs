@@ -10,7 +10,6 @@ use serde::de::DeserializeOwned;
 use super::turns::{POLLS, block, take_turn, yield_now};
 use crate::error::Error;
 use crate::features::workflow::attempts::{Attempts, StepFailed};
-use crate::features::workflow::queries::steps::FindSteps;
 use crate::features::workflow::steps::company::Rank;
 use crate::features::workflow::steps::waits::Timing;
 use crate::features::workflow::steps::{Part, Running, Step, Steps};
@@ -100,8 +99,7 @@ async fn store<T: Serialize + DeserializeOwned>(step: &Step, running: &Running<'
 
 /// Fails if a step of this run was not committed.
 pub(crate) async fn check_commits(steps: &Steps, completes: bool) -> Result<(), Error> {
-    let Some(find) = steps.find_uncommitted(None) else { return Ok(()) };
-    let find = FindSteps { is_patient: find.is_patient && !completes, ..find };
+    let Some(find) = steps.find_uncommitted(None, completes) else { return Ok(()) };
     let found = steps.ask(|sender| HandlerRequest::FindSteps(find, sender)).await?;
     steps.has_waited_for_commits();
     steps.judge_commits(found, None, completes)

@@ -3,7 +3,7 @@
 -- Rows: one per run, in the order of the input: cancelled bool; lease float8, the seconds that are left (NULL: the claim is lost);
 --   at timestamptz, which counts as the beginning of the step.
 -- Locks: none.  Index: live_pkey, wake_pkey.
--- Trap: this also runs in handlers' transactions, without our session settings. OFFSET 0 makes it a look-up for each id.
+-- Trap: this also runs in handlers' transactions, without our session settings. The order makes it use the indexes.
 SELECT l.cancel_requested_at IS NOT NULL OR (
     -- A cancel has met a lock on the job.
     SELECT true FROM {schema}.wake w, generate_series(1, (SELECT 1)) in_order
@@ -13,7 +13,7 @@ SELECT l.cancel_requested_at IS NOT NULL OR (
 FROM unnest($2::bigint[], $3::int[]) WITH ORDINALITY r (id, run_count, nth)
 LEFT JOIN LATERAL (
   SELECT l.cancel_requested_at, l.claim_expires_at
-  FROM {schema}.live l
-  WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
-  OFFSET 0) l ON true
+  FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
+  WHERE l.id BETWEEN r.id AND r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+  ORDER BY l.id LIMIT 1) l ON true
 ORDER BY r.nth

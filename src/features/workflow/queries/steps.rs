@@ -88,11 +88,18 @@ pub(crate) struct StoreSteps {
     pub(crate) steps: Vec<StepResult>,
 }
 
+/// The transaction that has stored a step.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Writer {
+    pub(crate) xid: i64,
+    /// Inside a savepoint, the row has the ID of a subtransaction.
+    pub(crate) row_xid: i64,
+}
+
 /// The answer to one result of a step.
 #[derive(Clone, Debug)]
 pub(crate) enum StepAnswer {
-    /// With the id of its transaction.
-    Stored(i64),
+    Stored(Writer),
     /// This was stored before.
     Earlier(Option<Json>),
     /// The job is not this run's any more.
@@ -128,7 +135,7 @@ impl Operation for StoreSteps {
 
 pub(super) fn step_answer(row: &Row) -> Result<StepAnswer, ReadError> {
     match get::<i16>(row, "answer")? {
-        0 => Ok(StepAnswer::Stored(get(row, "xid")?)),
+        0 => Ok(StepAnswer::Stored(Writer { xid: get(row, "xid")?, row_xid: get(row, "row_xid")? })),
         1 => Ok(StepAnswer::Earlier(json(row, "result")?)),
         2 => Ok(StepAnswer::Lost),
         3 => Ok(StepAnswer::Again),
@@ -136,11 +143,13 @@ pub(super) fn step_answer(row: &Row) -> Result<StepAnswer, ReadError> {
     }
 }
 
-/// Asks for steps that were stored in the handler's transactions, with the ids of those.
+/// Asks for steps that were stored in the handler's transactions.
 #[derive(Clone, Debug)]
 pub(crate) struct FindSteps {
     pub(crate) job: i64,
-    pub(crate) steps: Vec<(Arc<str>, i64)>,
+    pub(crate) steps: Vec<(Arc<str>, Writer)>,
+    /// The job completes if all are there.
+    pub(crate) completes: bool,
     /// A worker asks again for a while if one is open. The rollback of a dropped transaction may be on its way.
     pub(crate) is_patient: bool,
 }
@@ -160,7 +169,13 @@ impl Operation for FindSteps {
 
     fn params(&self) -> Vec<Param<'_>> {
         let steps: Vec<_> = self.steps.iter().collect();
-        vec![param(self.job), column(&steps, |(name, _)| &**name), column(&steps, |(_, xid)| *xid)]
+        vec![
+            param(self.job),
+            column(&steps, |(name, _)| &**name),
+            column(&steps, |(_, writer)| writer.xid),
+            column(&steps, |(_, writer)| writer.row_xid),
+            param(self.completes),
+        ]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

@@ -3,7 +3,7 @@
 --   The jobs, as in enqueue: $5 kinds text[]  $6 priorities smallint[]  $7 payloads json[]  $8 dedup_keys text[] (not stored)
 --     $9 delays float8[]  $10 due timestamptz[]  $11 traces text[]  $12 start_within float8[]  $13 lanes text[]
 --   $14 began timestamptz (as store_steps)
--- Rows: one: answer, result, xid (as store_steps), kinds text[] of the new jobs.
+-- Rows: one: answer, result, xid, row_xid (as store_steps), kinds text[] of the new jobs.
 -- Locks: as store_steps.  Index: live_pkey, journal_step.  Writes live, payload and journal.
 -- The result of the step has the lowest and the highest id of the children, and their number. Other jobs may have ids between them.
 WITH held AS MATERIALIZED (
@@ -37,7 +37,8 @@ born AS (
     SELECT CASE WHEN due IS NULL THEN at + make_interval(secs => greatest(delay, 0)) ELSE greatest(due, at) END AS visible_at) v
   RETURNING kind)
 SELECT CASE WHEN s.job_id IS NOT NULL THEN 0 WHEN h.id IS NULL THEN 2 WHEN e.id IS NOT NULL THEN 1 ELSE 3 END::smallint AS answer,
-  coalesce(s.attachment, e.attachment) AS result, txid_current() AS xid, ARRAY(SELECT DISTINCT b.kind FROM born b) AS kinds
+  coalesce(s.attachment, e.attachment) AS result, txid_current() AS xid, txid_current() AS row_xid,
+  ARRAY(SELECT DISTINCT b.kind FROM born b) AS kinds
 FROM (SELECT 1) one
 LEFT JOIN held h ON true
 LEFT JOIN stored s ON true

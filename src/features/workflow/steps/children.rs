@@ -126,7 +126,7 @@ fn range(name: &str, json: &Json) -> Result<Range, Error> {
 }
 
 /// Fails if some of the children are gone.
-pub(crate) fn check_all_there(name: &str, (_, _, count): Range, jobs: &[JobInfo]) -> Result<(), TaskError> {
+pub(crate) fn check_all_there(name: &str, (_, _, count): Range, jobs: &[JobInfo]) -> Result<(), Error> {
     if jobs.len() == count {
         return Ok(());
     }
@@ -134,7 +134,7 @@ pub(crate) fn check_all_there(name: &str, (_, _, count): Range, jobs: &[JobInfo]
         "{} of the {count} children of the step {name:?} were deleted, so nobody knows how they ended",
         count.saturating_sub(jobs.len())
     );
-    Err(TaskError::permanent(Error::new(ErrorKind::Database, what)))
+    Err(Error::new(ErrorKind::Database, what))
 }
 
 /// Each page has about as much as the result of a step.

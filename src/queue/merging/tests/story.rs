@@ -6,12 +6,14 @@ use std::collections::{BTreeMap, VecDeque};
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::Fault;
 use crate::connection::link::{Epoch, StatementId};
+use crate::connection::pooler::Route;
 use crate::features::enqueue::queries::keyed::{EnqueueKeyed, KeyedAnswer};
 use crate::job::backoff::mix;
 use crate::queue::settings::QueueSettings;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::migration::latest;
+use crate::schema::setup::CheckSetup;
 use crate::sql::statement::{Reply, Statement};
 
 use super::*;
@@ -201,7 +203,9 @@ impl Story {
     /// The statement arrives; once in a while another transaction has one of its keys, or it is refused for now.
     fn execute(&mut self, queue: usize) {
         let Some((id, statement)) = self.queues[queue].there.take() else { return };
-        let reply = if statement.is::<CheckVersion>() {
+        let reply = if statement.is::<CheckSetup>() {
+            Ok(Reply::new::<CheckSetup>(Vec::new()))
+        } else if statement.is::<CheckVersion>() {
             Ok(Reply::new::<CheckVersion>(Version {
                 version: latest(),
                 compatible_from: 1,
@@ -230,7 +234,7 @@ impl Story {
             match output {
                 QueueOutput::Connect(epoch) | QueueOutput::ConnectToStandby(epoch) => {
                     queue.epoch = epoch;
-                    queue.engine.input(now, QueueInput::Connected(epoch));
+                    queue.engine.input(now, QueueInput::Connected(epoch, Route::Direct));
                 }
                 QueueOutput::Observe(_) => {}
                 QueueOutput::Disconnect => (queue.there, queue.back) = (None, None),

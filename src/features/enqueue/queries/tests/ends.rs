@@ -4,7 +4,7 @@ use crate::job::ended::Ended;
 use crate::sql::tests::*;
 
 fn ends(db: &mut Db, jobs: &[i64]) -> BTreeMap<i64, JobEnd> {
-    db.ask(ReadEnds(jobs.iter().copied().collect()))
+    db.ask(ReadEnds(jobs.iter().copied().collect())).ended
 }
 
 #[test]

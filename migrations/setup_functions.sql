@@ -1,0 +1,167 @@
+-- What a restore, a move or a bulk load may leave behind, and its repair. `migrate` runs this file after functions.sql, under the
+-- same rules.
+
+-- True for the time of a row that an earlier transaction wrote. venturi inserts no such row, so it comes from a restore. It has had
+-- its effects, and a trigger must neither change it nor repeat them.
+CREATE OR REPLACE FUNCTION {schema}.is_restored(written_at timestamptz) RETURNS boolean
+LANGUAGE sql STABLE
+AS $venturi_is_restored$
+  SELECT written_at < least(now(), statement_timestamp())
+$venturi_is_restored$;
+
+-- True in the session of a restore, because each script of pg_dump begins with this setting. A role may have it too, so this is
+-- only a hint, for rows whose time does not tell enough.
+CREATE OR REPLACE FUNCTION {schema}.is_loading_dump() RETURNS boolean
+LANGUAGE sql STABLE
+AS $venturi_is_loading_dump$
+  SELECT NOT current_setting('check_function_bodies')::boolean
+$venturi_is_loading_dump$;
+
+-- The id that a sequence gives next. pg_sequence_last_value would not know it after a RESTART.
+CREATE OR REPLACE FUNCTION {schema}.next_id(sequence regclass) RETURNS numeric
+LANGUAGE plpgsql VOLATILE
+AS $venturi_next_id$
+DECLARE
+  id numeric;
+BEGIN
+  EXECUTE format('SELECT s.last_value::numeric + s.is_called::int FROM %s s', sequence) INTO id;
+  RETURN id;
+END
+$venturi_next_id$;
+
+-- The highest id of a job, if it is at least `least_id`. That bound keeps the search away from deleted rows.
+CREATE OR REPLACE FUNCTION {schema}.highest_job(least_id numeric) RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+AS $venturi_highest_job$
+DECLARE
+  bound CONSTANT bigint := least(least_id, 9223372036854775807);
+BEGIN
+  RETURN greatest((SELECT l.id FROM live l WHERE l.id >= bound ORDER BY l.id DESC LIMIT 1),
+                  (SELECT f.id FROM finished f WHERE f.id >= bound ORDER BY f.id DESC LIMIT 1));
+END
+$venturi_highest_job$;
+
+-- The reasons why jobs must not be stored or run now. Workers, queues and the doctor ask. It has the rights of its owner, because
+-- their roles may not read the sequences.
+--   depth   how many of the oldest unfinished jobs and of the newest journal entries to check. With 0 it only makes a few probes.
+CREATE OR REPLACE FUNCTION {schema}.setup_problems(depth int) RETURNS TABLE (code text, evidence text)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_setup_problems$
+DECLARE
+  entry_ids CONSTANT regclass := pg_get_serial_sequence('journal', 'id');
+  highest   bigint;
+  reused    bigint;
+BEGIN
+  IF current_setting('session_replication_role') = 'replica' THEN
+    RETURN QUERY VALUES ('replication_role', 'session_replication_role is replica and switches off the triggers');
+  END IF;
+  -- On Citus, each node has sequences with a range of their own.
+  IF to_regproc('run_on_node') IS NOT NULL THEN
+    RETURN;
+  END IF;
+  -- Each sequence is read after the rows, because others take ids meanwhile.
+  highest := highest_job(next_id('job_id'));
+  IF highest >= next_id('job_id') THEN
+    RETURN QUERY VALUES ('sequence_behind',
+      format('the sequence job_id gives %s next, and there are jobs up to id %s', next_id('job_id'), highest));
+  END IF;
+  highest := (SELECT max(n.id) FROM (SELECT e.id FROM journal e ORDER BY e.job_id DESC LIMIT depth) n);
+  IF highest >= next_id(entry_ids) THEN
+    RETURN QUERY VALUES ('sequence_behind',
+      format('the sequence of the journal gives %s next, and there are entries up to id %s', next_id(entry_ids), highest));
+  END IF;
+  -- A sequence that was behind begins with low ids, and has caught up when it has given the highest ones again.
+  SELECT min(j.id) INTO reused
+  FROM ((SELECT l.id FROM live l ORDER BY l.id LIMIT depth) UNION ALL (SELECT f.id FROM finished f ORDER BY f.id DESC LIMIT 20)) j
+  WHERE EXISTS (SELECT FROM finished f WHERE f.id = j.id OFFSET 0) AND EXISTS (SELECT FROM live l WHERE l.id = j.id OFFSET 0);
+  IF reused IS NOT NULL THEN
+    RETURN QUERY VALUES ('id_reused', format('an unfinished job has the id %s, which belongs to a finished one', reused));
+  END IF;
+END
+$venturi_setup_problems$;
+
+-- Gives a new id to an unfinished job that has the id of a finished one, and to its payload and journal entries.
+CREATE OR REPLACE FUNCTION {schema}.renumber_job(old_id bigint) RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+AS $venturi_renumber_job$
+DECLARE
+  new_id  CONSTANT bigint := nextval('job_id');
+  job     record;
+  earlier record;
+BEGIN
+  SELECT l.created_at, l.payload IS NULL AS is_large INTO job FROM live l WHERE l.id = old_id;
+  SELECT f.finished_at, f.payload IS NULL AS is_large INTO earlier FROM finished f WHERE f.id = old_id;
+  IF job.is_large THEN
+    INSERT INTO payload (job_id, body) SELECT new_id, p.body FROM payload p WHERE p.job_id = old_id;
+    DELETE FROM payload p WHERE p.job_id = old_id AND NOT earlier.is_large;
+  END IF;
+  UPDATE journal e SET job_id = new_id WHERE e.job_id = old_id AND e.at >= job.created_at AND e.at > earlier.finished_at;
+  UPDATE live l SET id = new_id WHERE l.id = old_id;
+  RETURN new_id;
+END
+$venturi_renumber_job$;
+
+-- Renumbers all such jobs. The table `once` has no index on its jobs, so it is read once for all of them.
+CREATE OR REPLACE FUNCTION {schema}.renumber_jobs() RETURNS TABLE (old_id bigint, new_id bigint)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_renumber_jobs$
+#variable_conflict use_column
+BEGIN
+  RETURN QUERY
+  WITH moved AS MATERIALIZED (
+    SELECT c.*, renumber_job(c.id) AS new_id
+    FROM (SELECT l.id, l.xmin AS writer, l.kind, l.kind = f.kind AS has_same_kind FROM live l JOIN finished f ON f.id = l.id
+          ORDER BY l.id OFFSET 0) c),
+  keys AS (
+    -- Among jobs of one kind, only the transaction that stored a key tells whose it is.
+    UPDATE once o SET job_id = m.new_id FROM moved m
+    WHERE o.job_id = m.id AND o.kind = m.kind AND (NOT m.has_same_kind OR o.xmin = m.writer))
+  SELECT m.id, m.new_id FROM moved m ORDER BY m.id;
+END
+$venturi_renumber_jobs$;
+
+-- Does again what triggers do for lanes, limits and waits, in case that they did not fire.
+CREATE OR REPLACE FUNCTION {schema}.recheck_all() RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_recheck_all$
+BEGIN
+  PERFORM mark_limited(names_of(k.kind))
+  FROM (SELECT l.kind FROM limits l UNION SELECT s.kind FROM kind_state s WHERE s.cools_until IS NOT NULL ORDER BY 1) k;
+  PERFORM note_rules(k.kind, '') FROM (SELECT DISTINCT l.kind FROM live l WHERE l.state = -1) k;
+  PERFORM note_wake(l.id) FROM live l WHERE l.state = 1 AND l.run_count > 0;
+  PERFORM wake_workers('*');
+END
+$venturi_recheck_all$;
+
+-- For the owner of the tables. It reads all of `journal` and `once` first. Then it locks out enqueues and claims, so that no job with
+-- a used id is on its way, and reads all of `live`.
+CREATE OR REPLACE FUNCTION {schema}.repair() RETURNS TABLE (old_id bigint, new_id bigint)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_repair$
+DECLARE
+  entry_ids     CONSTANT regclass := pg_get_serial_sequence('journal', 'id');
+  highest_entry CONSTANT bigint := (SELECT max(e.id) FROM journal e);
+  -- A key may outlast its job.
+  highest       bigint := (SELECT max(o.job_id) FROM once o);
+BEGIN
+  IF current_setting('session_replication_role') = 'replica' THEN
+    RAISE EXCEPTION 'venturi: session_replication_role is replica; reset it first' USING ERRCODE = '55000';
+  ELSIF current_setting('transaction_isolation') NOT IN ('read committed', 'read uncommitted') THEN
+    RAISE EXCEPTION 'venturi: a repair needs a transaction that is READ COMMITTED' USING ERRCODE = 'VT001';
+  END IF;
+  LOCK live IN EXCLUSIVE MODE;
+  highest := greatest(highest, highest_job(0));
+  PERFORM setval('job_id', highest) WHERE highest >= next_id('job_id');
+  PERFORM setval(entry_ids, highest_entry) WHERE highest_entry >= next_id(entry_ids);
+  RETURN QUERY SELECT * FROM renumber_jobs();
+  PERFORM recheck_all();
+END
+$venturi_repair$;
+
+COMMENT ON FUNCTION {schema}.repair() IS
+  'Call it after a move, a restore of data alone, or writes without triggers. It sets the sequences behind all ids, and lets workers check lanes, limits and waits again. It returns the jobs that had the id of a finished one, with their new ids.';
