@@ -8,9 +8,10 @@ use crate::trouble;
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use trouble::{Dice, Fault, Outcomes, Pace, Scene, Verdict, of_members, of_the_server};
+use trouble::{Commits, Dice, Fault, Outcomes, Pace, Scene, Verdict, of_members, of_the_server};
 
 const SEED: &str = "VENTURI_CHAOS_SEED";
+const CRASHES: &str = "VENTURI_CHAOS_CRASHES";
 const MINUTES: &str = "VENTURI_CHAOS_MINUTES";
 
 /// Each fault happens once. The faults of members come first, so that recovery has a calm time around it.
@@ -20,7 +21,7 @@ fn no_fault_loses_a_job_or_runs_it_twice() -> Outcomes {
     let mut dice = Dice::new(seed);
     let mut faults = of_members(&mut dice, Pace::Short);
     faults.extend(of_the_server(&mut dice, Pace::Short));
-    let scene = Scene::on_one_server(seed)?;
+    let scene = Scene::on_one_server(seed, Commits::Durable)?;
     let story = || {
         scene.await_more(20, Duration::from_secs(30))?;
         for fault in &faults {
@@ -40,7 +41,7 @@ fn no_fault_loses_a_job_or_runs_it_twice() -> Outcomes {
 fn for_minutes() -> Outcomes {
     let (seed, minutes) = (seed()?, std::env::var(MINUTES)?.parse::<f64>()?);
     let mut dice = Dice::new(seed);
-    let scene = Scene::on_one_server(seed)?;
+    let scene = Scene::on_one_server(seed, Commits::Durable)?;
     let until = Instant::now() + Duration::from_secs_f64(minutes * 60.0);
     let story = || {
         while Instant::now() < until {
@@ -87,6 +88,28 @@ fn workers_and_producers_go_on_with_the_standby_and_nothing_acknowledged_is_lost
     let story = || {
         scene.await_more(60, Duration::from_secs(60))?;
         scene.settle()
+    };
+    conclude(seed, &scene, story)
+}
+
+/// The server has `synchronous_commit = off`. `scripts/chaos --crashes N` has more crashes.
+#[test]
+fn crashes_that_lose_commits_cost_no_slot_and_give_no_job_the_result_of_another() -> Outcomes {
+    let seed = seed()?;
+    let crashes: usize = std::env::var(CRASHES).map_or(Ok(3), |count| count.parse())?;
+    let mut dice = Dice::new(seed);
+    let scene = Scene::on_one_server(seed, Commits::Lost)?;
+    let story = || {
+        for _ in 0..crashes {
+            scene.await_more(5, Duration::from_secs(60))?;
+            std::thread::sleep(dice.millis(200, 3_000));
+            let power_cut = Fault::Restart { immediate: true, away: dice.millis(0, 1_500) };
+            dice.pick(&[Fault::Crash, power_cut]).happen(&scene)?;
+        }
+        scene.await_more(5, Duration::from_secs(60))?;
+        let verdict = scene.settle()?;
+        // A few crashes may all come right after a write of the log.
+        if crashes >= 20 && verdict.lost_tasks == 0 { Err("no crash has lost a commit".into()) } else { Ok(verdict) }
     };
     conclude(seed, &scene, story)
 }

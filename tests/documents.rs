@@ -73,8 +73,8 @@ fn every_command_names_a_script_or_a_program_that_is_there() {
                     targets(command).into_iter().all(|name| is_target(&manifest, name))
                 }
                 Some("cd") => words.next().is_some_and(|folder| root().join(folder).is_dir()),
-                // cli/tests/command/page.rs runs these.
-                Some("venturi" | "echo") => true,
+                // cli/tests/command/page.rs and cli/tests/command/backups.rs run these.
+                Some("venturi" | "echo" | "psql" | "pg_dump" | "pg_restore") => true,
                 Some(_) => OTHERS.iter().any(|other| command.starts_with(other)),
             };
             if !known {

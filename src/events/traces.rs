@@ -225,7 +225,8 @@ impl Observer for Tracing {
             return; // `FieldValues` never fails.
         }
         match observed.event.level() {
-            Level::Error | Level::Warn => tell!(tracing::Level::WARN, pairs, observed.event),
+            Level::Error => tell!(tracing::Level::ERROR, pairs, observed.event),
+            Level::Warn => tell!(tracing::Level::WARN, pairs, observed.event),
             Level::Info => tell!(tracing::Level::INFO, pairs, observed.event),
             Level::Debug | Level::Trace => tell!(tracing::Level::DEBUG, pairs, observed.event),
         }

@@ -642,6 +642,7 @@ mod tests {
             "key_functions.sql",
             "lanes",
             "policy_functions.sql",
+            "setup_functions.sql",
             "worker_functions.sql",
             "workflows",
         ]

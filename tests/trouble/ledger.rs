@@ -18,6 +18,7 @@ CREATE TABLE ledger.ends (job bigint, run int, worker text, expired timestamptz,
   at timestamptz DEFAULT clock_timestamp());
 CREATE TABLE ledger.answers (said text, tag text, job bigint);
 CREATE TABLE ledger.retired (worker text);
+CREATE TABLE ledger.bookings (job bigint, mark text);
 CREATE FUNCTION ledger.watch() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
 BEGIN
   IF OLD.state = 2 AND (TG_OP = 'DELETE' OR NEW.state <> 2 OR NEW.run_count <> OLD.run_count) THEN
@@ -45,22 +46,12 @@ ANALYZE;
 /// The rules. Each statement returns the rows that break its rule, as text.
 pub(crate) const RULES: &[(&str, &str)] = &[
     (
-        "acknowledged and lost",
-        "SELECT format('%s, job %s', a.tag, a.job) FROM ledger.answers a WHERE a.said = 'stored'
-         AND NOT EXISTS (SELECT FROM ledger.tags t WHERE t.tag = a.tag AND t.job = a.job)",
-    ),
-    (
         "told that it was not stored, and stored",
         "SELECT format('%s, job %s', a.tag, t.job) FROM ledger.answers a JOIN ledger.tags t USING (tag)
          WHERE a.said = 'denied'",
     ),
     ("stored twice", "SELECT tag FROM ledger.tags GROUP BY tag HAVING count(*) > 1"),
     ("not completed", "SELECT format('job %s is %s', id, status) FROM venturi.jobs WHERE status <> 'completed'"),
-    (
-        "completed by a run that had no effect with this tag",
-        "SELECT format('%s, job %s', t.tag, t.job) FROM ledger.tags t WHERE NOT EXISTS
-         (SELECT FROM ledger.effects e WHERE e.job = t.job AND e.run = t.run_count AND t.tag = ANY (e.tags))",
-    ),
     (
         "a claim with more than one end",
         "SELECT format('job %s, run %s: %s', job, run, count(*)) FROM ledger.ends GROUP BY job, run HAVING count(*) > 1",
@@ -87,24 +78,9 @@ pub(crate) const RULES: &[(&str, &str)] = &[
          WHERE f.run_count <> (SELECT count(*) FROM ledger.claims c WHERE c.job = f.id)",
     ),
     (
-        "a run that was executed twice",
-        "SELECT format('job %s, run %s', job, run) FROM ledger.effects GROUP BY job, run HAVING count(*) > 1",
-    ),
-    (
-        "executed by a worker that had not claimed it",
-        "SELECT format('job %s, run %s, %s', job, run, worker) FROM ledger.effects e WHERE NOT EXISTS
-         (SELECT FROM ledger.claims c WHERE (c.job, c.run, c.worker) = (e.job, e.run, e.worker))",
-    ),
-    (
-        "executed more often than it failed, paused, was recovered or given back by one who was told to stop, and once",
-        "SELECT format('job %s', e.job) FROM ledger.effects e GROUP BY e.job HAVING count(*) > 1 +
-         (SELECT count(*) FROM venturi.journal j WHERE j.job_id = e.job AND (j.event IN (6, 7, 9) OR j.event = 8
-          AND split_part(j.claimed_by, ':', 1) IN (SELECT worker FROM ledger.retired)))",
-    ),
-    (
         "not exactly one effect, although it was in the completing transaction",
         "SELECT format('job %s', j.id) FROM venturi.jobs j WHERE j.kind = 'exact'
-         AND (SELECT count(*) FROM ledger.effects e WHERE e.job = j.id) <> 1",
+         AND (SELECT count(*) FROM ledger.effects e WHERE e.job = j.id AND e.tags = ARRAY(SELECT json_array_elements_text(j.payload -> 'tags'))) <> 1",
     ),
     (
         "two jobs of a lane at the same time",
@@ -124,6 +100,50 @@ pub(crate) const RULES: &[(&str, &str)] = &[
          LEFT JOIN ticks t ON t.at = s.at GROUP BY s.at HAVING count(t.at) <> 1
          UNION ALL SELECT 'no second has one' WHERE NOT EXISTS (SELECT FROM ticks)",
     ),
+    (
+        "the result of another job",
+        "SELECT format('job %s: %s', id, note) FROM venturi.jobs
+         WHERE kind <> 'exact' AND note IS DISTINCT FROM coalesce(payload ->> 'mark', payload -> 'tags' ->> 0)",
+    ),
+    (
+        "the step or signal of another job",
+        "SELECT format('job %s: %s', j.id, e.attachment) FROM venturi.jobs j JOIN venturi.journal e ON e.job_id = j.id
+         WHERE e.note IN ('book', 'plan', 'go') AND e.attachment #>> '{}' <> j.payload ->> 'mark'",
+    ),
+    (
+        "not exactly one effect of a transactional step, or that of another job",
+        "SELECT format('job %s', j.id) FROM venturi.jobs j WHERE j.kind = 'trip'
+         AND ARRAY(SELECT b.mark FROM ledger.bookings b WHERE b.job = j.id) <> ARRAY[j.payload ->> 'mark']",
+    ),
+];
+
+/// Further rules for a server that loses no commit.
+pub(crate) const RULES_IF_DURABLE: &[(&str, &str)] = &[
+    (
+        "acknowledged and lost",
+        "SELECT format('%s, job %s', a.tag, a.job) FROM ledger.answers a WHERE a.said = 'stored'
+         AND NOT EXISTS (SELECT FROM ledger.tags t WHERE t.tag = a.tag AND t.job = a.job)",
+    ),
+    (
+        "completed by a run that had no effect with this tag",
+        "SELECT format('%s, job %s', t.tag, t.job) FROM ledger.tags t WHERE NOT EXISTS
+         (SELECT FROM ledger.effects e WHERE e.job = t.job AND e.run = t.run_count AND t.tag = ANY (e.tags))",
+    ),
+    (
+        "a run that was executed twice",
+        "SELECT format('job %s, run %s', job, run) FROM ledger.effects GROUP BY job, run HAVING count(*) > 1",
+    ),
+    (
+        "executed by a worker that had not claimed it",
+        "SELECT format('job %s, run %s, %s', job, run, worker) FROM ledger.effects e WHERE NOT EXISTS
+         (SELECT FROM ledger.claims c WHERE (c.job, c.run, c.worker) = (e.job, e.run, e.worker))",
+    ),
+    (
+        "executed more often than it failed, paused, was recovered or given back by one who was told to stop, and once",
+        "SELECT format('job %s', e.job) FROM ledger.effects e GROUP BY e.job HAVING count(*) > 1 +
+         (SELECT count(*) FROM venturi.journal j WHERE j.job_id = e.job AND (j.event IN (6, 7, 9) OR j.event = 8
+          AND split_part(j.claimed_by, ':', 1) IN (SELECT worker FROM ledger.retired)))",
+    ),
 ];
 
 /// Rows that break every rule.
@@ -139,6 +159,9 @@ INSERT INTO venturi.finished
   SELECT id, now(), now(), 1, 0, 1, 3, 3, 'errand', 'one', 'x:1', '{"tags":[]}' FROM generate_series(5, 6) id;
 INSERT INTO ledger.claims SELECT id, 1, 'x', now() + id * interval '1 s' FROM generate_series(5, 6) id;
 INSERT INTO ledger.ends SELECT id, 1, 'x', now(), now() + interval '9 s' FROM generate_series(5, 6) id;
+INSERT INTO venturi.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, kind, claimed_by, payload)
+  VALUES (7, now(), now(), 1, 0, 1, 3, 3, 'trip', 'x:1', '{"mark":"a"}');
+INSERT INTO venturi.journal (job_id, run_no, event, note, attachment) VALUES (7, 1, 13, 'plan', '"b"');
 INSERT INTO ledger.answers VALUES ('stored', 'c', 9), ('denied', 'b', 0);
 INSERT INTO ledger.effects VALUES (1, 3, 1, 'y', '{}'), (1, 3, 2, 'y', '{}');
 INSERT INTO ledger.ends VALUES (1, 1, 'x', now()), (1, 1, 'x', now());
@@ -163,7 +186,7 @@ const COUNTS: &str = "
 SELECT format('%s jobs (%s merged tags), %s claims, %s executions; runs that failed %s, paused %s, were released %s, \
               recovered %s; answers: %s stored, %s denied, %s unknown',
   (SELECT count(*) FROM venturi.finished),
-  (SELECT count(*) FROM ledger.tags) - (SELECT count(*) FROM venturi.finished),
+  (SELECT count(*) FROM ledger.tags) - (SELECT count(DISTINCT job) FROM ledger.tags),
   (SELECT count(*) FROM ledger.claims), (SELECT count(*) FROM ledger.effects),
   count(*) FILTER (WHERE event = 6), count(*) FILTER (WHERE event = 7), count(*) FILTER (WHERE event = 8),
   count(*) FILTER (WHERE event = 9),
@@ -189,10 +212,10 @@ pub(crate) fn note_answers(client: &mut Client, folder: &Path) -> Outcomes {
 }
 
 /// Returns a text for each broken rule.
-pub(crate) fn judge(client: &mut Client) -> Outcomes<Vec<String>> {
+pub(crate) fn judge(client: &mut Client, is_durable: bool) -> Outcomes<Vec<String>> {
     client.batch_execute(TAGS)?;
     let mut wrong = Vec::new();
-    for (rule, sql) in RULES {
+    for (rule, sql) in RULES.iter().chain(if is_durable { RULES_IF_DURABLE } else { &[] }) {
         let offenders: Vec<String> = client.query(*sql, &[])?.iter().map(|row| row.get(0)).collect();
         if let Some(some) = offenders.get(..offenders.len().min(8)).filter(|some| !some.is_empty()) {
             wrong.push(format!("{rule}: {} ({})", offenders.len(), some.join("; ")));
@@ -214,6 +237,16 @@ pub(crate) fn first_free_slot(client: &mut Client, seat: usize, from: f64) -> Ou
       FROM ledger.claims c JOIN ledger.ends e USING (job, run)
       WHERE c.worker ^@ $1 AND to_timestamp($2) BETWEEN c.at AND e.at";
     Ok(client.query_one(sql, &[&format!("{seat}."), &from, &i64::try_from(SLOTS)?])?.get(0))
+}
+
+/// How many acknowledged tasks are lost, and how many of their IDs belong to other jobs now.
+pub(crate) fn losses(client: &mut Client) -> Outcomes<(i64, i64)> {
+    let sql = "
+      WITH stored AS (SELECT job, tag FROM ledger.tags UNION SELECT id, payload ->> 'mark' FROM venturi.jobs)
+      SELECT count(*), count(DISTINCT a.job) FILTER (WHERE a.job IN (SELECT id FROM venturi.jobs WHERE dedup_key IS NULL))
+      FROM ledger.answers a LEFT JOIN stored s USING (job, tag) WHERE a.said = 'stored' AND s.job IS NULL";
+    let row = client.query_one(sql, &[])?;
+    Ok((row.get(0), row.get(1)))
 }
 
 pub(crate) fn counts(client: &mut Client) -> Outcomes<String> {

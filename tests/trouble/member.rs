@@ -8,12 +8,14 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use venturi::{
-    Backoff, CancellationToken, Database, Enqueued, Error, ErrorKind, Missed, Schedule, ShutdownReport, Submit,
+    Backoff, Batch, CancellationToken, Database, Enqueued, Error, ErrorKind, Missed, Recipient, Schedule,
+    ShutdownReport, Submit,
 };
 
 use super::cluster;
 use super::dice::Dice;
 use super::task::{Deed, Errand, Exact, Room};
+use super::workflow::{Leg, Trip};
 use super::{LEASE, Outcomes, SLOTS};
 
 const ORDERS: &str = "VENTURI_CHAOS_ORDERS";
@@ -47,6 +49,8 @@ pub(crate) struct Orders {
     /// The file with a producer's answers, one line for each task.
     pub(crate) answers: PathBuf,
     pub(crate) seed: u64,
+    /// A producer also enqueues workflows.
+    pub(crate) has_trips: bool,
 }
 
 /// Runs a worker or a producer in a copy of this program. Otherwise it returns at once.
@@ -91,6 +95,8 @@ macro_rules! worker {
             .backstop(None)
             .shutdown_timeout(Duration::from_secs(2))
             .schedule(each_second()?)
+            .register::<Trip>()
+            .register_batch::<Leg>(Batch::up_to(8).linger(Duration::from_millis(100)))
     };
 }
 
@@ -125,6 +131,7 @@ enum Step {
     Keyed(Errand, Duration),
     Exact(Exact),
     Many(Vec<Errand>),
+    Trip(Trip),
 }
 
 struct Script {
@@ -132,12 +139,19 @@ struct Script {
     dice: Dice,
     count: u64,
     answers: File,
+    has_trips: bool,
 }
 
 impl Script {
     fn new(orders: &Orders) -> Outcomes<Self> {
         let answers = File::options().append(true).create(true).open(&orders.answers)?;
-        Ok(Self { name: orders.name.clone(), dice: Dice::new(orders.seed), count: 0, answers })
+        Ok(Self {
+            name: orders.name.clone(),
+            dice: Dice::new(orders.seed),
+            count: 0,
+            answers,
+            has_trips: orders.has_trips,
+        })
     }
 
     fn tag(&mut self) -> String {
@@ -161,6 +175,9 @@ impl Script {
     }
 
     fn next(&mut self) -> Step {
+        if self.has_trips && self.dice.roll(3) == 0 {
+            return Step::Trip(Trip { mark: self.tag() });
+        }
         match self.dice.roll(20) {
             0..7 => Step::One(self.errand(None)),
             7..13 => {
@@ -243,6 +260,12 @@ macro_rules! produce {
                 Step::Exact(task) => {
                     let answer = queue.enqueue(&task)$($await)*;
                     script.answered(&task.tags, answer)?;
+                }
+                Step::Trip(trip) => {
+                    let answer = queue.enqueue(Submit::new(&trip).once_until_ended(&*trip.mark))$($await)*;
+                    script.answered(std::slice::from_ref(&trip.mark), answer)?;
+                    // Without its signal, the trip goes on after a timeout.
+                    drop(queue.signal_to(Recipient::key::<Trip>(&*trip.mark), "go", &trip.mark)$($await)*);
                 }
                 Step::Many(tasks) => {
                     let answer = queue.enqueue_many(&tasks)$($await)*;

@@ -9,6 +9,7 @@ mod member;
 mod proxy;
 mod scene;
 mod task;
+mod workflow;
 
 use std::error::Error;
 use std::time::Duration;
@@ -16,7 +17,7 @@ use std::time::Duration;
 pub(crate) use self::dice::Dice;
 pub(crate) use self::fault::{Fault, Pace, of_members, of_the_server};
 pub(crate) use self::member::serve;
-pub(crate) use self::scene::{Scene, Verdict, find_what_is_planted};
+pub(crate) use self::scene::{Commits, Scene, Verdict, find_what_is_planted};
 
 use super::cluster;
 

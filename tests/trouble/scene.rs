@@ -13,7 +13,7 @@ use super::cluster::{Cluster, DATABASE, PASSWORD, USER};
 use super::ledger::{self, Recovery};
 use super::member::{Duty, Front, Member, Orders};
 use super::proxy::Proxy;
-use super::{LEASE, Outcomes};
+use super::{LEASE, Outcomes, SLOTS};
 
 pub(crate) const SEATS: &[usize] = &[0, 1, 2, 3, 4, 5];
 pub(crate) const WORKERS: &[usize] = &[0, 1, 2, 3];
@@ -47,6 +47,13 @@ const RECOVERED_WITHIN: f64 = 2.0;
 /// A worker checks for expired leases at most this often.
 const CHECKS_EVERY: f64 = 1.0;
 
+/// What a crash of the server does to its last commits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Commits {
+    Durable,
+    Lost,
+}
+
 struct Seat {
     member: Option<Member>,
     orders: Orders,
@@ -58,6 +65,7 @@ pub(crate) struct Scene {
     pub(crate) chronicle: Chronicle,
     standby: Option<Cluster>,
     promoted: bool,
+    commits: Commits,
     seats: Vec<Mutex<Seat>>,
     wires: Vec<Option<Proxy>>,
     folder: Folder,
@@ -78,6 +86,8 @@ pub(crate) struct Verdict {
     pub(crate) wrong: Vec<String>,
     /// The recoveries that took too long. A busy machine can cause them.
     late: Vec<String>,
+    /// How many tasks the server has acknowledged and lost.
+    pub(crate) lost_tasks: i64,
     pub(crate) figures: String,
 }
 
@@ -91,15 +101,21 @@ impl Verdict {
 
 impl Scene {
     /// Starts one server and all members. Some connect through proxies.
-    pub(crate) fn on_one_server(seed: u64) -> Outcomes<Self> {
+    pub(crate) fn on_one_server(seed: u64, commits: Commits) -> Outcomes<Self> {
         let cluster = Cluster::start()?;
         prepare(&cluster)?;
+        if commits == Commits::Lost {
+            cluster.psql("CHECKPOINT")?;
+            // With the default of 200 ms, few crashes would lose a step of the sequence, which covers 32 IDs.
+            cluster.set("wal_writer_delay", "1s")?;
+            cluster.set("synchronous_commit", "off")?;
+        }
         let wires = SEATS.iter().map(|it| WIRED.contains(it).then(|| Proxy::start(cluster.port())).transpose());
         let wires = wires.collect::<Outcomes<Vec<_>>>()?;
         let ports = wires.iter().map(|wire| wire.as_ref().map_or(cluster.port(), Proxy::port)).collect::<Vec<_>>();
         let url = |seat: usize| Ok(url_of("app", &[*ports.get(seat).ok_or("no such seat")?]));
         let effects = cluster.socket_url();
-        Self::open(seed, cluster, None, wires, &url, effects)
+        Self::open(seed, commits, cluster, None, wires, &url, effects)
     }
 
     /// Starts a server with a synchronous standby. All connection strings name both.
@@ -111,11 +127,12 @@ impl Scene {
         let url = |_| Ok(url_of("app", &ports));
         let effects = format!("{}&target_session_attrs=read-write", url_of(USER, &ports));
         let wires = SEATS.iter().map(|_| None).collect();
-        Self::open(seed, cluster, Some(standby), wires, &url, effects)
+        Self::open(seed, Commits::Durable, cluster, Some(standby), wires, &url, effects)
     }
 
     fn open(
         seed: u64,
+        commits: Commits,
         cluster: Cluster,
         standby: Option<Cluster>,
         wires: Vec<Option<Proxy>>,
@@ -129,11 +146,13 @@ impl Scene {
         let mut seats = Vec::new();
         for (nth, (duty, front)) in CAST.iter().copied().enumerate() {
             let (url, effects_url) = (url(nth)?, effects_url.clone());
-            let orders = Orders { name: String::new(), duty, front, url, effects_url, answers: PathBuf::new(), seed };
+            let has_trips = commits == Commits::Lost;
+            let orders =
+                Orders { name: String::new(), duty, front, url, effects_url, answers: PathBuf::new(), seed, has_trips };
             seats.push(Mutex::new(Seat { member: None, orders, generation: 0 }));
         }
         let (chronicle, retired) = (Chronicle::new(), Mutex::default());
-        let scene = Self { cluster, chronicle, standby, promoted: false, seats, wires, folder, retired };
+        let scene = Self { cluster, chronicle, standby, promoted: false, commits, seats, wires, folder, retired };
         SEATS.iter().try_for_each(|seat| scene.fill(*seat))?;
         Ok(scene)
     }
@@ -252,17 +271,42 @@ impl Scene {
         let mut client = self.patient_client()?;
         client.execute("UPDATE venturi.schedule SET paused_at = now()", &[])?;
         let healed = Instant::now();
-        while client.query_one("SELECT count(*) FROM venturi.live", &[])?.get::<_, i64>(0) > 0 {
+        self.await_count(&mut client, "SELECT count(*) FROM venturi.live", 0)?;
+        let settled = healed.elapsed();
+        self.chronicle.note("every job is finished");
+        if self.commits == Commits::Lost {
+            self.check_slots(&mut client)?;
+        }
+        WORKERS.iter().try_for_each(|seat| self.retire(*seat))?;
+        self.verdict(&mut client, settled)
+    }
+
+    fn await_count(&self, client: &mut Client, sql: &str, wanted: usize) -> Outcomes {
+        let deadline = Instant::now() + SETTLED_WITHIN;
+        while usize::try_from(client.query_one(sql, &[])?.get::<_, i64>(0))? != wanted {
             self.check_attendance()?;
-            if healed.elapsed() >= SETTLED_WITHIN {
-                return Err(format!("not settled within {SETTLED_WITHIN:?}:\n{}", left(&mut client)?).into());
+            if Instant::now() >= deadline {
+                return Err(format!("{sql} is not {wanted} within {SETTLED_WITHIN:?}:\n{}", left(client)?).into());
             }
             std::thread::sleep(Duration::from_millis(50));
         }
-        let settled = healed.elapsed();
-        self.chronicle.note("every job is finished");
-        WORKERS.iter().try_for_each(|seat| self.retire(*seat))?;
-        self.verdict(&mut client, settled)
+        Ok(())
+    }
+
+    /// All slots of all workers must be taken at once. The jobs for that wait for a lock on the table of effects.
+    fn check_slots(&self, client: &mut Client) -> Outcomes {
+        let mut holder = self.client()?;
+        let mut lock = holder.transaction()?;
+        lock.batch_execute("LOCK ledger.effects IN EXCLUSIVE MODE")?;
+        let slots = WORKERS.len() * SLOTS;
+        client.batch_execute(&format!(
+            "SELECT venturi.enqueue('errand', json_build_object('tags', ARRAY['slot ' || n], 'deed', '{{\"Work\": 0}}'::json))
+             FROM generate_series(1, {slots}) n"
+        ))?;
+        self.await_count(client, "SELECT count(*) FROM venturi.live WHERE state = 2", slots)?;
+        lock.rollback()?;
+        self.chronicle.note("each worker has all its slots");
+        self.await_count(client, "SELECT count(*) FROM venturi.live", 0)
     }
 
     /// The same for a server that may just be starting.
@@ -281,7 +325,7 @@ impl Scene {
         for name in self.retired.lock().unwrap_or_else(PoisonError::into_inner).iter() {
             client.execute("INSERT INTO ledger.retired VALUES ($1)", &[name])?;
         }
-        let wrong = ledger::judge(client)?;
+        let wrong = ledger::judge(client, self.commits == Commits::Durable)?;
         for job in named(&wrong) {
             self.chronicle.note(format!("job {job}:\n{}", ledger::history_of(client, job)?));
         }
@@ -298,15 +342,16 @@ impl Scene {
             }
         }
         let (faults, counts) = (self.chronicle.events(), ledger::counts(client)?);
+        let (lost_tasks, reused) = ledger::losses(client)?;
         let figures = format!(
-            "{faults} faults; {counts}; all settled {settled:.1?} after the last; recovered after the end of the lease: \
+            "{faults} faults; {counts}; {lost_tasks} stored tasks lost, {reused} of their IDs used again; all settled {settled:.1?} after the last; recovered after the end of the lease: \
              {} while another worker was left alone, at most {:.2} s late; {} else, at most {:.2} s",
             calm.len(),
             worst(&calm),
             other.len(),
             worst(&other)
         );
-        Ok(Verdict { wrong, late, figures })
+        Ok(Verdict { wrong, late, lost_tasks, figures })
     }
 
     /// How late the job was recovered, without the time in which the undisturbed workers had no free slot.
@@ -366,8 +411,8 @@ pub(crate) fn find_what_is_planted() -> Outcomes<(Vec<String>, usize)> {
     let cluster = Cluster::start()?;
     prepare(&cluster)?;
     cluster.psql(ledger::PLANTED)?;
-    let found = ledger::judge(&mut Client::connect(&cluster.socket_url(), NoTls)?)?;
-    Ok((found, ledger::RULES.len()))
+    let found = ledger::judge(&mut Client::connect(&cluster.socket_url(), NoTls)?, true)?;
+    Ok((found, ledger::RULES.len() + ledger::RULES_IF_DURABLE.len()))
 }
 
 fn url_of(user: &str, ports: &[u16]) -> String {

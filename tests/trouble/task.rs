@@ -32,6 +32,13 @@ pub(crate) struct Errand {
     pub(crate) key: Option<String>,
 }
 
+impl Errand {
+    /// The note shows whose result it is.
+    fn completed(&self) -> Outcome {
+        Outcome::completed_with(self.tags.first().cloned().unwrap_or_default())
+    }
+}
+
 impl Task for Errand {
     const KIND: &'static str = "errand";
     type Carry = ();
@@ -105,16 +112,16 @@ impl Room {
         Ok(Effect { job, run, execution, worker: self.0.worker.clone(), tags: tags.to_vec() })
     }
 
-    fn client(&self) -> Result<postgres::Client, postgres::Error> {
+    pub(super) fn client(&self) -> Result<postgres::Client, postgres::Error> {
         let kept = self.0.blocking.lock().unwrap_or_else(PoisonError::into_inner).pop();
         kept.filter(|it| !it.is_closed()).map_or_else(|| postgres::Client::connect(&self.0.url, NoTls), Ok)
     }
 
-    fn keep(&self, client: postgres::Client) {
+    pub(super) fn keep(&self, client: postgres::Client) {
         self.0.blocking.lock().unwrap_or_else(PoisonError::into_inner).push(client);
     }
 
-    async fn async_client(&self) -> Result<tokio_postgres::Client, postgres::Error> {
+    pub(super) async fn async_client(&self) -> Result<tokio_postgres::Client, postgres::Error> {
         let kept = self.0.asynchronous.lock().unwrap_or_else(PoisonError::into_inner).pop();
         if let Some(client) = kept.filter(|it| !it.is_closed()) {
             return Ok(client);
@@ -124,7 +131,7 @@ impl Room {
         Ok(client)
     }
 
-    fn keep_async(&self, client: tokio_postgres::Client) {
+    pub(super) fn keep_async(&self, client: tokio_postgres::Client) {
         self.0.asynchronous.lock().unwrap_or_else(PoisonError::into_inner).push(client);
     }
 
@@ -181,7 +188,7 @@ impl venturi::blocking::Handler<Room> for Errand {
             }
             std::thread::sleep(BREATH.min(work));
         }
-        Ok(Outcome::completed())
+        Ok(self.completed())
     }
 }
 
@@ -206,7 +213,7 @@ impl venturi::r#async::Handler<Room> for Errand {
             }
             tokio::time::sleep(BREATH.min(work)).await;
         }
-        Ok(Outcome::completed())
+        Ok(self.completed())
     }
 }
 

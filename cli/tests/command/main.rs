@@ -3,6 +3,8 @@
 
 #[path = "../../../tests/cluster/mod.rs"]
 mod cluster;
+
+mod backups;
 mod enqueueing;
 mod input;
 mod inspection;

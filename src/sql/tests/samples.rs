@@ -47,6 +47,7 @@ pub(crate) use crate::features::workflow::queries::{children::*, claims::*, sign
 pub(crate) use crate::handler::queries::*;
 pub(crate) use crate::schema::check::*;
 pub(crate) use crate::schema::inventory::TakeInventory;
+use crate::schema::setup::CheckSetup;
 pub(crate) use crate::sql::notify::*;
 pub(crate) use crate::worker::queries::any_startable::*;
 pub(crate) use crate::worker::queries::cancellations::*;
@@ -119,7 +120,7 @@ pub(crate) fn samples() -> Vec<Statement> {
         History { job: 1, most: 1 }.into(),
         Notify::new("c", &["a"], Duration::ZERO, &[]).into(),
         CheckVersion.into(),
-        crate::schema::setup::CheckSetup::FIRST.into(),
+        CheckSetup::QUICK.into(),
         ShowInterest { keys: vec![1, 2] }.into(),
         Listen.into(),
     ]

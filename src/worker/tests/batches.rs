@@ -180,7 +180,7 @@ fn former_names_bring_no_more_jobs_than_a_batch_has_room_for() {
 #[test]
 fn a_batch_goes_on_filling_while_claims_bring_jobs() {
     let mut world = World::new(1);
-    world.faults.slow = 1_000;
+    world.full_searches_take = ms(500);
     (0..600).for_each(|nth| _ = world.server.enqueue_new(&NewJob { lane: Some(nth.to_string()), ..new_job("a") }));
     world.add(config(1), vec![in_batches(Batch::up_to(300))]);
     assert!(world.run_while(S(600), |world| world.batches.is_empty()));
