@@ -1,6 +1,8 @@
 //! Migrations against a server.
 #![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
+mod upgrades;
+
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hasher, RandomState};
 

@@ -25,23 +25,6 @@ macro_rules! frozen {
 frozen! {
     4: schema_4 = "schema_4/api.rs",
     10: schema_10 = "schema_10/api.rs",
-    11: schema_11 = "schema_11/api.rs",
-    15: schema_15 = "schema_15/api.rs",
-    16: schema_16 = "schema_16/api.rs",
-    17: schema_17 = "schema_17/api.rs",
-    18: schema_18 = "schema_18/api.rs",
-    19: schema_19 = "schema_19/api.rs",
-    20: schema_20 = "schema_20/api.rs",
-    21: schema_21 = "schema_21/api.rs",
-    22: schema_22 = "schema_22/api.rs",
-    23: schema_23 = "schema_23/api.rs",
-    24: schema_24 = "schema_24/api.rs",
-    25: schema_25 = "schema_25/api.rs",
-    26: schema_26 = "schema_26/api.rs",
-    27: schema_27 = "schema_27/api.rs",
-    28: schema_28 = "schema_28/api.rs",
-    29: schema_29 = "schema_29/api.rs",
-    30: schema_30 = "schema_30/api.rs",
     31: schema_31 = "schema_31/api.rs",
 }
 

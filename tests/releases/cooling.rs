@@ -1,4 +1,4 @@
-//! The cooldown of the frozen databases, from schema 17 on. Only add to this file.
+//! The cooldown of the frozen databases, from schema 31 on. Only add to this file.
 
 use serde::{Deserialize, Serialize};
 use venturi::blocking::Handler;

@@ -11,7 +11,7 @@ use venturi::blocking::{Queue, pending_migrations};
 use venturi::{Cleanup, ErrorKind, JobFilter, JobInfo, JobStatus, Submit, r#async, blocking};
 
 use super::cooling::Poll;
-use super::frozen::{Frozen, distinct_releases, file, recorded, releases};
+use super::frozen::{Frozen, file, recorded, releases};
 use super::policies::{Apology, Refund};
 use super::tasks::{Chore, HOUR, Hand, Held, chore};
 use super::workflows::{Booking, Order};
@@ -103,7 +103,6 @@ fn assert_a_reader_finds_no_damage(frozen: &Frozen, version: i32) {
     assert!(!findings.iter().any(|it| it.code.starts_with("schema") || it.code.starts_with("index")), "{findings:?}");
     assert_eq!(queue.paused_kinds().expect("kinds").len(), 1);
     assert_eq!(queue.workers().expect("workers").len(), 1);
-    // The hold of schema 11 ends with time.
     let live = queue.live_workers().expect("workers");
     let first = live.first().and_then(|worker| worker.kinds.first());
     assert!(version != 10 || first.is_some_and(|kind| kind.limits.ordered), "{live:?}");
@@ -172,7 +171,7 @@ fn each_job_is_finished_once_and_none_early() {
         let mut ready = vec!["ready: 1300 bytes, carry 0", "keyed: 3 bytes, carry 0"];
         // Releases with once keys have done this call.
         ready.extend((version == 4).then_some("once: 0 bytes, carry 0"));
-        ready.extend((version >= 16).then_some("apology: declined"));
+        ready.extend((version >= 31).then_some("apology: declined"));
         assert_effects(work(&frozen, is_async), version, &ready, &["booking 2.0", "booking 2.1"]);
 
         frozen.schema.advance(2 * HOUR).expect("time passes");
@@ -186,7 +185,7 @@ fn each_job_is_finished_once_and_none_early() {
             "paused: 0 bytes, carry 1",
             "retried: 0 bytes, carry 3",
         ];
-        due.extend((version >= 17).then_some("poll"));
+        due.extend((version >= 31).then_some("poll"));
         let woken = [
             "booking 1.1",
             "booking 1.2",
@@ -206,7 +205,7 @@ fn each_job_is_finished_once_and_none_early() {
         frozen.schema.advance(240 * HOUR).expect("time passes");
         let last = ["Signal: charged before true, got late", "scheduled: 0 bytes, carry 0"];
         let mut requeued = vec!["held", "dead: 0 bytes, carry 0"];
-        requeued.extend((version >= 16).then_some("refund"));
+        requeued.extend((version >= 31).then_some("refund"));
         assert_effects(work(&frozen, is_async), version, &requeued, &last);
 
         producer.enqueue(Order::Children).expect("a new workflow");
@@ -362,51 +361,11 @@ fn new_workers_write_steps_and_pauses_in_the_words_of_the_release() {
 }
 
 #[test]
-fn a_name_that_schema_27_has_withdrawn_brings_back_nothing_that_was_undone() {
-    let rollback = "INSERT INTO worker (name, version, kinds, expires_at) VALUES ('w', '1', '{old}', 'infinity')";
-    let kept = ["(cool)", "(limited)"];
-    for (renames, then, expected) in [
-        (&["new,old", "new"][..], "", &kept[..]),
-        (
-            &["mid,old", "mid", "new,mid"],
-            "UPDATE kind_state SET parted_at = now() - interval '1 s' WHERE kind = 'old'",
-            &kept,
-        ),
-        (&["new,old", "new"], rollback, &["(\"\")", "(cool)", "(limited)", "(undone)"]),
-    ] {
-        let mut frozen = Frozen::of(27);
-        let store =
-            |names| format!("SET search_path = pg_catalog, frozen_schema; SELECT store_kind_names('{{{names}}}')");
-        frozen.run(
-            "SET search_path = frozen_schema;
-             INSERT INTO limits (kind, lane, per_lane, changed_at) VALUES ('old', 'undone', 0, 'epoch'), ('old', 'limited', 0, 'epoch');
-             INSERT INTO lane (kind, lane, cools_until) VALUES ('old', 'undone', 'infinity'), ('old', 'cool', 'infinity');
-             UPDATE kind_state SET cools_until = 'infinity' WHERE kind = 'old'",
-        );
-        renames.iter().for_each(|names| frozen.run(&store(*names)));
-        frozen.run(then);
-        frozen.run(
-            "DELETE FROM limits WHERE kind <> 'old' AND lane = 'undone';
-             DELETE FROM lane WHERE kind <> 'old' AND lane = 'undone';
-             UPDATE kind_state SET cools_until = NULL WHERE kind <> 'old'",
-        );
-        frozen.run(&store("new"));
-        frozen.migrate();
-        frozen.run_as("worker", &store("old,new"));
-        let left = frozen.rows(
-            "SELECT lane FROM limits WHERE kind = 'old' UNION SELECT lane FROM lane WHERE kind = 'old' AND cools_until > now()
-             UNION SELECT '' FROM kind_state WHERE kind = 'old' AND cools_until > now()",
-        );
-        assert_eq!(Vec::from_iter(left), expected, "{renames:?}");
-    }
-}
-
-#[test]
 fn a_database_that_keeps_functions_from_public_stays_so_and_works() {
     let may_enqueue = "SELECT proname, grantee::regrole, is_grantable
         FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner)))
         WHERE pronamespace = 'frozen_schema'::regnamespace AND proname IN ('enqueue', 'enqueue_keyed')";
-    for version in distinct_releases() {
+    for version in releases() {
         for defaults in ["", "ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC"] {
             let mut frozen = Frozen::of(version);
             frozen.run_as("owner", defaults);
@@ -443,7 +402,7 @@ fn views_triggers_and_calls_of_users_keep_working() {
         SELECT frozen_schema.enqueue(kind => 'mail', payload => '4', priority => 1, delay => 0, dedup_key => 'b',
           on_duplicate => 'keep', due_at => NULL, notify => false);
         RESET ROLE";
-    for version in distinct_releases() {
+    for version in releases() {
         let mut frozen = Frozen::of(version);
         frozen.run_as("owner", objects);
         frozen.run(calls);

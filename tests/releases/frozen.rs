@@ -34,21 +34,8 @@ pub(super) fn releases() -> BTreeSet<i32> {
     let folder = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases")).expect("the folder");
     let version = |entry: fs::DirEntry| entry.file_name().to_str()?.strip_prefix("schema_")?.parse().ok();
     let all: BTreeSet<_> = folder.flatten().filter_map(version).collect();
-    assert!(all.contains(&4) && all.contains(&10), "{all:?}");
+    assert!([4, 10, 31].iter().all(|version| all.contains(version)), "{all:?}");
     all
-}
-
-/// The last two releases, and each that has changed the signature of an `enqueue` function or a view.
-pub(super) fn distinct_releases() -> BTreeSet<i32> {
-    let interface = |version: i32| {
-        let dump = recorded(version, "database.sql");
-        let functions = dump.lines().filter(|line| line.starts_with("CREATE FUNCTION frozen_schema.enqueue"));
-        let views = dump.split("\nCREATE VIEW ").skip(1).filter_map(|rest| rest.split(';').next());
-        functions.chain(views).collect::<String>()
-    };
-    let mut seen = BTreeSet::new();
-    let changed = releases().into_iter().filter(|version| seen.insert(interface(*version)));
-    changed.chain(releases().into_iter().rev().take(2)).collect()
 }
 
 pub(super) fn file(path: &str) -> String {

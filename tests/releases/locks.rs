@@ -7,7 +7,7 @@ use std::time::Duration;
 use postgres::{Client, NoTls};
 use venturi::blocking;
 
-use super::frozen::{Frozen, distinct_releases};
+use super::frozen::{Frozen, releases};
 
 const ENQUEUE: &str = "SELECT enqueue('mail', lane => 'x')";
 
@@ -52,7 +52,7 @@ fn migrate_beside(transactions: &[String]) {
 
 #[test]
 fn a_call_that_waits_for_the_migration_stores_its_job() {
-    for version in distinct_releases() {
+    for version in releases() {
         let mut frozen = Frozen::of(version);
         let [mut owner, mut caller] =
             ["owner", "caller"].map(|role| Client::connect(&frozen.url(role), NoTls).expect(role));
@@ -73,9 +73,15 @@ fn a_call_that_waits_for_the_migration_stores_its_job() {
 
 #[test]
 fn a_migration_that_only_replaces_functions_waits_for_no_reader_or_writer() {
-    let frozen = Frozen::of(30);
+    let mut frozen = Frozen::of(31);
+    frozen.migrate();
+    // One function with a wrong path makes `migrate` install all of them again.
+    frozen.run("ALTER FUNCTION frozen_schema.recheck_lanes SET search_path = pg_catalog");
+    let astray = || blocking::pending_migrations(&frozen.database("owner")).expect("an answer").functions;
+    assert_eq!(astray(), ["recheck_lanes(text)"]);
     let _open = session(&frozen, &format!("BEGIN; TABLE jobs; UPDATE schedule SET zone = 'UTC'; {ENQUEUE}"));
     frozen.migrate();
+    assert_eq!(astray(), [""; 0]);
 }
 
 #[test]

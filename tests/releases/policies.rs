@@ -1,4 +1,4 @@
-//! The policy and the follow-up of the frozen databases, from schema 16 on. Only add to this file.
+//! The policy and the follow-up of the frozen databases, from schema 31 on. Only add to this file.
 
 use serde::{Deserialize, Serialize};
 use venturi::blocking::Handler;

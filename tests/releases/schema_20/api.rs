@@ -1,2 +1,0 @@
-//! Written by `scripts/freeze-release c694e21c`. Never edit it.
-

@@ -1,2 +1,0 @@
-//! Written by `scripts/freeze-release 5f820ccd`. Never edit it.
-

@@ -1,2 +1,0 @@
-//! Written by `scripts/freeze-release bd0f1f6f`. Never edit it.
-

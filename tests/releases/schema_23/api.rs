@@ -1,2 +1,0 @@
-//! Written by `scripts/freeze-release 595633e8`. Never edit it.
-

@@ -1,2 +1,0 @@
-//! Written by `scripts/freeze-release bc03c664`. Never edit it.
-

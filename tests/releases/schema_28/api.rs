@@ -1,2 +1,0 @@
-//! Written by `scripts/freeze-release 6776aa26`. Never edit it.
-

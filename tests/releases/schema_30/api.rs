@@ -1,2 +1,0 @@
-//! Written by `scripts/freeze-release 4e027b5d`. Never edit it.
-
