@@ -8,6 +8,7 @@ mod api;
 mod cooling;
 mod databases;
 mod frozen;
+mod history;
 mod locks;
 mod policies;
 mod tasks;
