@@ -29,7 +29,7 @@ pub enum ErrorKind {
     Permission,
     /// The server rejects writes, because it is a standby, or it or the database was set to read-only.
     ReadOnly,
-    /// The schema or its tables don't exist.
+    /// The schema or its tables don't exist, or no version is recorded in them.
     SchemaMissing,
     /// The schema is too old for this version. `migrate` updates it, or says why it can't.
     SchemaTooOld,

@@ -97,14 +97,15 @@ fn migrate(database: &Database, as_json: bool) -> Result<Answer, Failure> {
     blocking::migrate(database)?;
     let version = before.steps.last().map_or(before.version, |last| last.version);
     let steps = || show::steps_json(&before.steps);
-    let document = || json!({ "version": version, "applied": steps(), "functions": before.functions });
+    let document =
+        || json!({ "version": version, "applied": steps(), "functions": before.functions, "adopted": before.adopts });
     answer(as_json, document, || show::migrated(&before, version))
 }
 
 fn preview(database: &Database, as_json: bool) -> Result<Answer, Failure> {
     let pending = blocking::pending_migrations(database)?;
     let steps = || show::steps_json(&pending.steps);
-    let document = || json!({ "version": pending.version, "steps": steps(), "functions": pending.functions });
+    let document = || json!({ "version": pending.version, "steps": steps(), "functions": pending.functions, "adopts": pending.adopts });
     answer(as_json, document, || show::pending(&pending))
 }
 

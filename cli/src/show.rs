@@ -15,6 +15,9 @@ use crate::plain::plain;
 use crate::timeline;
 
 pub(crate) fn pending(pending: &PendingMigrations) -> String {
+    if pending.adopts {
+        return would_adopt(pending);
+    }
     let functions = functions(pending, "would be corrected");
     if pending.steps.is_empty() {
         let nothing = if functions.is_empty() { ", and nothing would be applied" } else { "" };
@@ -24,6 +27,9 @@ pub(crate) fn pending(pending: &PendingMigrations) -> String {
 }
 
 pub(crate) fn migrated(before: &PendingMigrations, version: i32) -> String {
+    if before.adopts {
+        return adopted(before, version);
+    }
     let functions = functions(before, "are corrected");
     if before.steps.is_empty() {
         let nothing = if functions.is_empty() { ": nothing to do" } else { "" };
@@ -31,6 +37,24 @@ pub(crate) fn migrated(before: &PendingMigrations, version: i32) -> String {
     }
     let made = if before.version == 0 { "the tables are made" } else { "the schema is brought up to date" };
     format!("{made}; applied:{}\nthe schema has version {version}{functions}", steps(&before.steps))
+}
+
+fn would_adopt(pending: &PendingMigrations) -> String {
+    let found =
+        format!("no version is recorded; the schema matches version {}, which would be recorded", pending.version);
+    if pending.steps.is_empty() {
+        return found;
+    }
+    format!("{found}; then these would be applied:{}", steps(&pending.steps))
+}
+
+fn adopted(before: &PendingMigrations, version: i32) -> String {
+    let found =
+        format!("no version was recorded; the schema matched version {}, which is now recorded", before.version);
+    if before.steps.is_empty() {
+        return found;
+    }
+    format!("{found}; applied:{}\nthe schema has version {version}", steps(&before.steps))
 }
 
 fn functions(it: &PendingMigrations, what: &str) -> String {

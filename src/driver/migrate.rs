@@ -42,6 +42,9 @@ macro_rules! migrate_functions {
         /// After `ALTER SCHEMA … RENAME`, run it on the schema's new name. Until then the function `enqueue` uses the
         /// tables of the schema with the old name.
         ///
+        /// If the table `migration` is empty, as after a test suite has truncated all tables, it adopts the schema: it
+        /// records the version that the tables and functions match, and upgrades from there.
+        ///
         /// # Errors
         /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) or
         /// [`ErrorKind::ReadOnly`](crate::ErrorKind::ReadOnly) when no server that takes writes could be reached.
@@ -52,7 +55,7 @@ macro_rules! migrate_functions {
         /// released. [`ErrorKind::SchemaTooNew`](crate::ErrorKind::SchemaTooNew) when a later version has changed the schema in a
         /// way that this code can't work with. [`ErrorKind::SchemaDamaged`](crate::ErrorKind::SchemaDamaged) when
         /// tables, columns or functions are missing that the schema's version should have, or when tables of these
-        /// names are there without a version.
+        /// names have no recorded version, and match none.
         pub $($async)? fn migrate(database: &$crate::connection::database::Database) -> Result<(), $crate::error::Error> {
             $($block_on)* ($crate::driver::migrate::migrate(database)) $($await)*
         }

@@ -5,6 +5,7 @@
 //! and ends with `COMMIT`. It is one transaction, so a crash leaves nothing behind. It holds a lock, so several runners
 //! run each step once. If others use the tables, the batches are tried again: [`Attempts`].
 
+pub(crate) mod adoption;
 pub(crate) mod attempts;
 pub(crate) mod commands;
 pub(crate) mod locks;
@@ -45,6 +46,9 @@ pub struct PendingMigrations {
     /// Functions that look for the tables in another schema, as after `ALTER SCHEMA … RENAME`. `migrate` would correct
     /// them.
     pub functions: Vec<String>,
+    /// The table `migration` is empty, as after a `TRUNCATE`, and the schema matches `version`. `migrate` would record that
+    /// version first. Until then, workers and queues refuse the schema, even if there are no `steps`.
+    pub adopts: bool,
 }
 
 /// One step of the schema.
@@ -358,9 +362,10 @@ pub(crate) fn pieces(rows: Vec<tokio_postgres::Row>) -> Result<Vec<Piece>, Error
 /// later code has changed it in a way that this code cannot work with, [`ErrorKind::SchemaDamaged`] when there is
 /// something in the way.
 pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]) -> Result<Vec<String>, Error> {
-    let (version, compatible_from) = last(applied);
-    check_can_migrate(version, compatible_from)?;
-    check_free(version, pieces)?;
+    let version = version_to_migrate(applied, pieces)?;
+    if applied.is_empty() && version > 0 {
+        return Ok([vec![adoption::record_up_to(version, schema)], steps_after(version, schema)].concat());
+    }
     let functions = astray(version, pieces);
     if !functions.is_empty() {
         let (names, schema) = (listed(&functions), schema.quoted());
@@ -435,19 +440,14 @@ pub(crate) fn check_whole(applied: &[(i32, i32)], pieces: &[Piece]) -> Result<()
     ))
 }
 
-fn check_free(version: i32, pieces: &[Piece]) -> Result<(), Error> {
-    let in_the_way = inventory::in_the_way(pieces);
-    if version > 0 || in_the_way.is_empty() {
-        return Ok(());
+/// The recorded version, or without a record the version that the schema matches.
+fn version_to_migrate(applied: &[(i32, i32)], pieces: &[Piece]) -> Result<i32, Error> {
+    if applied.is_empty() {
+        return adoption::recognise(pieces);
     }
-    Err(Error::new(
-        ErrorKind::SchemaDamaged,
-        format!(
-            "migrating the schema: no migration is recorded, and yet it has {}; choose another schema or, if these are \
-             venturi's, restore the table `migration` from a backup",
-            listed(in_the_way)
-        ),
-    ))
+    let (version, compatible_from) = last(applied);
+    check_can_migrate(version, compatible_from)?;
+    Ok(version)
 }
 
 fn last(applied: &[(i32, i32)]) -> (i32, i32) {
@@ -464,15 +464,14 @@ pub(crate) fn pending(applied: Result<Vec<(i32, i32)>, Error>, pieces: &[Piece])
         Err(error) if error.kind() == ErrorKind::SchemaMissing => Vec::new(),
         applied => applied?,
     };
-    let (version, compatible_from) = last(&applied);
-    check_can_migrate(version, compatible_from)?;
-    check_free(version, pieces)?;
+    let version = version_to_migrate(&applied, pieces)?;
+    let adopts = applied.is_empty() && version > 0;
     let steps: Vec<_> = after(version).map(|step| MigrationStep { version: step.version, name: step.name }).collect();
-    if steps.is_empty() {
+    if steps.is_empty() && !adopts {
         check_whole(&applied, pieces)?;
     }
     let functions = astray(version, pieces).into_iter().map(|function| function.name).collect();
-    Ok(PendingMigrations { version, newest_known: latest(), steps, functions })
+    Ok(PendingMigrations { version, newest_known: latest(), steps, functions, adopts })
 }
 
 fn after(version: i32) -> impl Iterator<Item = &'static Migration> {
@@ -544,12 +543,17 @@ fn expect_version(schema: &SchemaName, version: i32) -> String {
 }
 
 fn batch(migration: &Migration, schema: &SchemaName) -> String {
-    let Migration { version, name, sql, compatible_from } = migration;
+    render(migration.sql, schema) + &record(migration, schema)
+}
+
+/// The command that notes a step as applied.
+fn record(migration: &Migration, schema: &SchemaName) -> String {
+    let Migration { version, name, compatible_from, .. } = migration;
     let name = literal(name);
-    let note = format!(
-        "INSERT INTO {{schema}}.migration (version, name, compatible_from) VALUES ({version}, {name}, {compatible_from});"
+    let insert = format!(
+        "INSERT INTO {{schema}}.migration (version, name, compatible_from) VALUES ({version}, {name}, {compatible_from});\n"
     );
-    render(&format!("{sql}{note}\n"), schema)
+    render(&insert, schema)
 }
 
 /// Checks that this code may work with a schema of that version, as `check.sql` reports it.
@@ -562,7 +566,7 @@ pub(crate) fn check_version(version: i32, compatible_from: i32) -> Result<(), Er
     if version == 0 {
         return Err(Error::new(
             ErrorKind::SchemaMissing,
-            "checking the schema: it has no tables yet; run `migrate` once, with a role that may create them",
+            "checking the schema: its table `migration` is empty, as after a TRUNCATE; run `migrate` to record the version",
         ));
     }
     check_can_migrate(version, compatible_from)?;
@@ -721,8 +725,9 @@ mod tests {
         let (is_damage, said) = damaged(&now, &[]).unwrap();
         assert!(is_damage && said.contains("table finished") && said.contains("doctor"), "{said}");
         assert_eq!(damaged(&[(latest() + 1, 1)], &[]), None, "later code may need less");
-        let (is_damage, said) = damaged(&[], &all).unwrap();
-        assert!(is_damage && said.contains("another schema") && said.contains("table live"), "{said}");
+        assert_eq!(damaged(&[], &all), None, "it is adopted");
+        let (is_damage, said) = damaged(&[], &all[..1]).unwrap();
+        assert!(is_damage && said.contains("another schema") && said.contains(&all[0].name), "{said}");
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Migrations against a server.
 #![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
+mod adoption;
 mod upgrades;
 
 use std::collections::BTreeMap;

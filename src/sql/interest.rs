@@ -42,7 +42,7 @@ fn key(channel: &str, kind: &str) -> i64 {
 }
 
 /// FNV-1a with 64 bits, of Fowler, Noll and Vo (draft-eastlake-fnv). It is short, and published.
-fn fnv_1a(bytes: &[u8]) -> u64 {
+pub(crate) fn fnv_1a(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xCBF2_9CE4_8422_2325, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01B3))
 }
 

@@ -82,6 +82,25 @@ fn each_way_to_migrate_keeps_all_rows_and_leads_to_the_schema_and_privileges_of_
     }
 }
 
+#[test]
+fn a_release_whose_record_of_migrations_is_lost_is_adopted_and_upgraded() {
+    let record = "SELECT version, name, compatible_from FROM frozen_schema.migration";
+    let mut fresh = Frozen::fresh();
+    let (pieces, steps) = (inventory(&mut fresh), fresh.rows(record));
+    // Schema 4 has other steps than a schema of today, so it is not adopted.
+    for version in releases().split_off(&5) {
+        let mut frozen = Frozen::of(version);
+        frozen.run("TRUNCATE frozen_schema.migration");
+        let pending = pending_migrations(&frozen.database("reader")).expect("it is recognised");
+        assert!(pending.adopts && pending.version == version, "{pending:?}");
+        frozen.migrate();
+        assert_same(&frozen.rows(record), &steps, version);
+        frozen.run("DROP FUNCTION IF EXISTS frozen_schema.enqueue_16, frozen_schema.enqueue_keyed_16");
+        assert_same(&inventory(&mut frozen), &pieces, version);
+        assert!(!work(&frozen, false).is_empty());
+    }
+}
+
 #[track_caller]
 fn assert_a_reader_learns_what_is_pending(frozen: &Frozen, version: i32) {
     let reader = frozen.database("reader");

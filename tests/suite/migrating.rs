@@ -4,7 +4,7 @@ use std::fs::OpenOptions;
 use std::os::unix::fs::OpenOptionsExt;
 use std::thread;
 
-use venturi::{Database, Error, ErrorKind, JobFilter};
+use venturi::{Database, Error, ErrorKind, JobFilter, Severity};
 
 use super::cluster::Cluster;
 use super::front::{Front, WorkerSpec};
@@ -175,7 +175,54 @@ pub(crate) fn a_schema_that_lacks_recorded_parts_is_refused(front: &dyn Front) {
     said(&damaged(), &["table live", "backup", "doctor"]);
     stage.place.run("DROP TABLE migration");
     assert_eq!(front.connect(&database).err().expect("nothing is recorded").kind(), ErrorKind::SchemaMissing);
-    said(&damaged(), &["no migration is recorded", "table finished", "another schema"]);
+    said(&damaged(), &["no migration is recorded", "table live", "backup"]);
+}
+
+/// As a test suite of an application does it.
+fn truncate_all_tables(place: &Place) {
+    let tables = place.rows("SELECT tablename::text FROM pg_tables WHERE schemaname = current_schema", &[]);
+    let tables: Vec<String> = tables.iter().map(|row| row.get(0)).collect();
+    place.run(&format!("TRUNCATE {} RESTART IDENTITY", tables.join(", ")));
+}
+
+pub(crate) fn a_schema_whose_tables_were_all_truncated_is_adopted(front: &dyn Front) {
+    let stage = Stage::fresh(front);
+    let database = stage.place.database();
+    let unrecorded = || super::diagnosis::found_by(stage.queue(), "schema_unrecorded");
+    assert_eq!(unrecorded(), None);
+    truncate_all_tables(&stage.place);
+
+    let running = front.start(&WorkerSpec::default(), database.clone(), stage.lab.clone()).expect("a worker");
+    for error in [running.end_within(super::PATIENCE).err(), front.connect(&database).err()] {
+        let error = error.expect("no version is recorded");
+        assert_eq!(error.kind(), ErrorKind::SchemaMissing);
+        said(&error, &["`migration` is empty", "run `migrate`"]);
+    }
+    assert_eq!(unrecorded().map(|(severity, _)| severity), Some(Severity::Error));
+    let pending = front.pending_migrations(&database).expect("an answer");
+    assert!(pending.adopts && pending.steps.is_empty(), "{pending:?}");
+    assert_eq!(Some(&pending.version), versions().last());
+
+    front.migrate(&database).expect("it matches the inventory");
+    assert!(!front.pending_migrations(&database).expect("an answer").adopts);
+    assert_eq!(unrecorded(), None);
+    stage.work(&WorkerSpec::default());
+    stage.assert_works("afterwards");
+}
+
+pub(crate) fn a_truncated_schema_that_was_changed_is_refused_in_a_few_words(front: &dyn Front) {
+    let stage = Stage::fresh(front);
+    let database = stage.place.database();
+    truncate_all_tables(&stage.place);
+    stage.place.run("DROP INDEX live_ready");
+    for error in [front.migrate(&database).err(), front.pending_migrations(&database).err()] {
+        let error = error.expect("it matches no version");
+        let text = error.to_string();
+        assert_eq!(error.kind(), ErrorKind::SchemaDamaged);
+        assert!(text.starts_with("migrating the schema: choose another schema") && text.len() < 400, "{text}");
+        said(&error, &["index live_ready"]);
+    }
+    assert_eq!(stage.place.number("SELECT count(*) FROM migration"), 0);
 }
 
 /// The functions find the tables by the schema's name.

@@ -393,6 +393,8 @@ macro_rules! bodies {
                 a_role_with_strange_defaults_is_served_all_the_same,
                 migrating_again_changes_nothing,
                 a_schema_that_lacks_recorded_parts_is_refused,
+                a_schema_whose_tables_were_all_truncated_is_adopted,
+                a_truncated_schema_that_was_changed_is_refused_in_a_few_words,
                 a_table_called_migration_of_another_program_is_reported_at_once,
             ]
             enqueueing: [

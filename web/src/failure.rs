@@ -94,7 +94,7 @@ fn explained(kind: ErrorKind) -> Option<(&'static str, &'static str)> {
     Some(match kind {
         ErrorKind::Config | ErrorKind::Payload | ErrorKind::DedupKey | ErrorKind::Conflict => return None,
         ErrorKind::SchemaMissing => (
-            "The queue has no tables yet",
+            "The queue is not set up",
             "Run `venturi migrate` for this database and schema. If the queue is in another schema, start the dashboard with \
              its name.",
         ),

@@ -109,7 +109,7 @@ async fn a_queue_that_does_not_answer_hides_no_other() {
     let router = router(&[("empty", &empty), ("north", &north)]);
     let (status, _, all) = get(&router, "overview").await;
     assert!(status == StatusCode::OK && all.contains("<dd>1</dd>"), "{all}");
-    assert!(all.contains("The queue has no tables yet") && all.contains("data-refreshes"), "{all}");
+    assert!(all.contains("The queue is not set up") && all.contains("data-refreshes"), "{all}");
     let (status, _, page) = get(&router, "empty/overview").await;
     assert!(status == StatusCode::SERVICE_UNAVAILABLE && page.contains("Run `venturi migrate`"), "{page}");
     assert!(page.contains("../north/overview"), "{page}");

@@ -15,7 +15,10 @@ fn changes_are_reported_as_json() {
     let place = Place::empty("json");
     let made = answer(&place, &["migrate"]);
     assert_eq!(made["applied"][0], json!({"version": 5, "name": "create_queue"}));
-    assert_eq!(answer(&place, &["migrate"]), json!({"version": made["version"], "applied": [], "functions": []}));
+    assert_eq!(
+        answer(&place, &["migrate"]),
+        json!({"version": made["version"], "applied": [], "functions": [], "adopted": false})
+    );
     place.add_dead();
     assert_eq!(answer(&place, &["jobs", "requeue", "7"]), json!({"id": 7, "outcome": "requeued"}));
     assert_eq!(answer(&place, &["jobs", "cancel", "7"]), json!({"id": 7, "outcome": "cancelled"}));

@@ -105,6 +105,21 @@ fn schema_4_is_migrated_by_the_command_and_by_its_script() {
 }
 
 #[test]
+fn a_schema_without_its_record_of_migrations_is_adopted_and_reported() {
+    let place = Place::new("truncated");
+    place.run("TRUNCATE {schema}.migration");
+    let doctor = place.venturi(&["doctor"]);
+    assert!(doctor.code == 1 && doctor.err.contains("`migration` is empty"), "{}", doctor.err);
+    assert_eq!(place.venturi(&["migrate", "--dry-run", "--json"]).json()["adopts"], json!(true));
+    let would = place.venturi(&["migrate", "--dry-run"]).out;
+    assert!(would.starts_with("no version is recorded") && would.ends_with("which would be recorded\n"), "{would}");
+    let done = place.venturi(&["migrate"]).out;
+    assert!(done.starts_with("no version was recorded") && done.ends_with("which is now recorded\n"), "{done}");
+    assert!(place.venturi(&["migrate"]).out.ends_with("nothing to do\n"));
+    assert_eq!(place.venturi(&["enqueue", "mail"]).code, 0);
+}
+
+#[test]
 fn a_schema_that_is_newer_is_called_newer() {
     let place = Place::new("newer");
     place.run("INSERT INTO {schema}.migration (version, name, compatible_from) VALUES (77, 'later', 1)");

@@ -85,6 +85,9 @@ pub(crate) fn findings(
         Ok((facts, _)) if facts.version > latest() => schema::flaws(&differences),
         _ => schema::of(&differences),
     };
+    if facts.as_ref().is_ok_and(|(facts, _)| facts.version == 0) {
+        all.push(schema::unrecorded());
+    }
     match facts {
         Ok((facts, workers)) => all.extend(rules::of(&facts, wall).into_iter().chain(declarations::of(&workers))),
         Err(error) if all.iter().all(|finding| finding.severity < Severity::Error) => return Err(error),

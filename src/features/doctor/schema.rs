@@ -35,6 +35,12 @@ pub(super) fn flaws(differences: &Differences) -> Vec<Finding> {
     .collect()
 }
 
+/// The queue has connected before the table was emptied.
+pub(super) fn unrecorded() -> Finding {
+    let evidence = "the table `migration` is empty, as after a TRUNCATE, so new workers and queues refuse the schema";
+    found(Severity::Error, "schema_unrecorded", evidence.to_owned(), "Run `migrate` to record the version.")
+}
+
 fn missing(differences: &Differences) -> Vec<Finding> {
     let (indexes, others): (Vec<&Piece>, Vec<&Piece>) =
         differences.missing.iter().partition(|piece| piece.class == Class::Index);

@@ -1,0 +1,33 @@
+//! What the adoption of a truncated schema relies on.
+
+use std::path::Path;
+
+use crate::schema::migration::adoption::{RELEASES, fingerprint};
+use crate::sql::tests::*;
+
+#[test]
+fn a_new_schema_has_rows_only_in_the_table_migration() {
+    let mut db = Db::without_schema();
+    migrate(&mut db.client, &db.schema).unwrap();
+    let filled = "SELECT array_agg(relname::text) FROM pg_class
+        WHERE relnamespace = E'{schema_in_text}'::regnamespace AND relkind = 'r' AND pg_relation_size(oid) > 0";
+    assert_eq!(db.value::<Vec<String>>(filled), ["migration"], "let the adoption store the other rows, too");
+}
+
+fn fingerprint_of_release(version: i32) -> u64 {
+    let record = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/releases/schema_{version}/database.sql"));
+    let dump = std::fs::read_to_string(record).unwrap();
+    let (without_roles, _) = dump.split_once("\nGRANT ").unwrap();
+    let mut db = Db::without_schema();
+    db.run("CREATE SCHEMA {schema}");
+    // The dump changes the settings of its session.
+    session().batch_execute(&without_roles.replace("frozen_schema", db.schema.as_str())).unwrap();
+    fingerprint(&db.ask(TakeInventory))
+}
+
+/// A fingerprint also changes if `inventory.sql` describes a piece in another way, or no longer looks for its name.
+#[test]
+fn the_fingerprints_are_those_of_the_inventories_of_the_releases() {
+    let found: Vec<_> = RELEASES.iter().map(|(version, _)| (*version, fingerprint_of_release(*version))).collect();
+    assert!(found == RELEASES, "set RELEASES in src/schema/migration/adoption.rs to {found:?}");
+}
