@@ -72,6 +72,37 @@ pub(crate) fn the_doctor_finds_indexes_that_are_missing_or_invalid(front: &dyn F
     assert_eq!((severity, evidence.as_str()), (Severity::Error, "not usable: live_lease"));
 }
 
+/// The 1,000 oldest and the 1,000 newest of two million jobs with this status, and the server's estimate for all.
+/// The oldest have ended 100 days ago.
+fn large_history(status: i16) -> String {
+    format!(
+        "ALTER TABLE finished SET (autovacuum_enabled = off);
+         INSERT INTO finished (id, kind, created_at, visible_at, finished_at, run_count, failure_count, priority, status, outcome, claimed_by)
+         SELECT first + n, 'plain', now(), now(), now() - age, 1, 0, 1, {status}, {status}, 'w'
+         FROM (VALUES (0, interval '100 days'), (1999000, interval '1 day')) part (first, age), generate_series(1, 1000) n;
+         ANALYZE finished;
+         UPDATE pg_class SET reltuples = 2000000 WHERE oid = 'finished'::regclass"
+    )
+}
+
+pub(crate) fn the_doctor_finds_a_large_history_until_old_jobs_are_deleted(front: &dyn Front) {
+    let stage = Stage::fresh(front);
+    for (status, word) in [(3, "completed"), (4, "dead"), (5, "cancelled")] {
+        let (severity, evidence) = planted(&stage, "history_large", &large_history(status));
+        assert_eq!(severity, Severity::Warning);
+        assert!(evidence.contains(&format!("2000000 {word} jobs")) && evidence.contains("100 days"), "{evidence}");
+        let findings = stage.queue().doctor().expect("a diagnosis");
+        assert!(findings.iter().any(|it| it.remedy.contains(&format!("retain_{word}"))), "{findings:?}");
+
+        // Retention keeps the children of an unfinished job. The estimate stays as large.
+        let parent = stage.enqueue(job("parent"));
+        stage.place.run("DELETE FROM finished WHERE id BETWEEN 91 AND 1000");
+        stage.place.run(&format!("UPDATE finished SET parent = {parent} WHERE id <= 90"));
+        assert_eq!(found(&stage, "history_large"), None);
+        stage.place.run("DELETE FROM finished");
+    }
+}
+
 /// The evidence of an error.
 fn error(stage: &Stage<'_>, code: &str) -> String {
     let (severity, evidence) = found(stage, code).unwrap_or_else(|| panic!("{code} is not found"));

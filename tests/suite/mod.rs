@@ -719,6 +719,7 @@ macro_rules! bodies {
                 the_doctor_finds_what_others_have_put_on_our_tables,
                 the_doctor_finds_tables_whose_rows_are_taken_for_ours,
                 the_doctor_finds_that_ids_will_be_given_again,
+                the_doctor_finds_a_large_history_until_old_jobs_are_deleted,
                 the_doctor_reports_missing_tables_that_it_needs_itself,
                 the_doctor_reports_other_things_with_the_names_of_our_tables,
                 the_doctor_finds_that_autovacuum_is_off_for_live,

@@ -5,6 +5,7 @@ use std::time::SystemTime;
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::queries::find::ReadJob;
 use crate::features::doctor::listening::ListenResult;
+use crate::features::doctor::queries::history::EstimateHistory;
 use crate::features::doctor::queries::{Diagnose, FirstReady};
 use crate::features::doctor::{self, Finding};
 use crate::features::fleet::queries::ListLiveWorkers;
@@ -25,6 +26,8 @@ pub(crate) async fn doctor(
     let may_read = facts.is_ok();
     let mut findings = doctor::findings(&pieces, facts, &listening, wall)?;
     if may_read {
+        findings.extend(queue.run(EstimateHistory).await?.iter().filter_map(doctor::history::of));
+        findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         // Workers can't start a job that can't be read.
         for job in queue.run(FirstReady(JOBS_TO_READ)).await? {
             match queue.run(ReadJob(job)).await {

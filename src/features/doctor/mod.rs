@@ -7,6 +7,7 @@
 mod api;
 pub(crate) mod calls;
 mod declarations;
+mod history;
 pub(crate) mod listening;
 pub(crate) mod queries;
 mod rules;

@@ -98,6 +98,7 @@ fn read(db: &mut Db, id: i64) {
     db.ask(CountChildren { job: id, most: 10 });
     db.ask(Diagnose);
     db.ask(TakeInventory);
+    db.ask(EstimateHistory);
     db.ask(CleanupCount(vec![(JobStatus::Dead, 1.0)]));
     db.ask(CleanupKindCount(old_of("a")));
     db.rows("SELECT * FROM {schema}.jobs");

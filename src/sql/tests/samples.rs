@@ -31,6 +31,7 @@ pub(crate) use crate::features::admin::queries::run_now::*;
 pub(crate) use crate::features::admin::queries::stats::*;
 pub(crate) use crate::features::admin::queries::touch::*;
 pub(crate) use crate::features::cooldown::queries::*;
+pub(crate) use crate::features::doctor::queries::history::EstimateHistory;
 pub(crate) use crate::features::doctor::queries::*;
 pub(crate) use crate::features::enqueue::queries::ends::*;
 pub(crate) use crate::features::enqueue::queries::keyed::*;
@@ -165,6 +166,7 @@ fn inquiries() -> Vec<Statement> {
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: true }.into(),
         ReadyInSlice { kinds: vec!["a"], skip: vec![1], suspect: true, until: None, width: Some(1.0), most: 9 }.into(),
         FirstReady(1).into(),
+        EstimateHistory.into(),
         Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
         Requeue(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None }).into(),
         RunNow(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),

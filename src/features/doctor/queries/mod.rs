@@ -1,6 +1,7 @@
 //! Questions about the state of the server and of the schema.
 
 pub(crate) mod facts;
+pub(crate) mod history;
 
 use crate::features::doctor::queries::facts::{Facts, Numbers, Taken};
 use crate::features::schedule::warnings::warnings;
