@@ -30,13 +30,12 @@ pub(super) struct CancelRoute {
     pub(super) address: Address,
     pub(super) config: Config,
     pub(super) encryption: Encryption,
-    pub(super) server_name: String,
 }
 
 impl CancelRoute {
     async fn request(&self) -> io::Result<()> {
         let stream = Stream::connect(&self.address, &self.config).await?;
-        let connector = self.encryption.connector(&self.server_name);
+        let connector = self.encryption.connector();
         self.token.cancel_query_raw(stream, connector).await.map_err(io::Error::other)
     }
 

@@ -138,7 +138,7 @@ impl<'a> HostConnector<'a> {
         let mut it = Self { has_logged_in: Arc::default(), ..self.clone() };
         it.config.ssl_mode(mode);
         if mode != SslMode::Disable {
-            it.encryption = credentials::encryption(self.database, self.patience).await?;
+            it.encryption = credentials::encryption(self.database, self.host, self.patience).await?;
         }
         Ok(it)
     }
@@ -181,7 +181,7 @@ impl<'a> HostConnector<'a> {
             (_, SslNegotiation::Direct) => Screen::default(),
             _ => Screen::after_asking_for_tls(methods),
         };
-        let connector = self.encryption.connector(&self.host.server_name);
+        let connector = self.encryption.connector();
         let login = self.config.connect_raw(stream, connector).await;
         let (client, raw) = login.map_err(Fault::of_log_in)?;
         self.has_logged_in.store(true, Ordering::Relaxed);
@@ -195,7 +195,6 @@ impl<'a> HostConnector<'a> {
             address: address.clone(),
             config: self.config.clone(),
             encryption: self.encryption.clone(),
-            server_name: self.host.server_name.clone(),
         }
     }
 }

@@ -93,10 +93,11 @@ fn read_private(path: &Path) -> io::Result<Vec<u8>> {
     fs::read(path)
 }
 
-pub(super) async fn encryption(database: &Database, patience: Duration) -> Result<Encryption, Fault> {
+pub(super) async fn encryption(database: &Database, host: &Host, patience: Duration) -> Result<Encryption, Fault> {
     let database = database.clone();
+    let name = host.server_name.clone();
     // The crypto provider may be the application's code.
-    let made = within(patience, unblock(move || Ok(guarded(|| Encryption::of(&database, &Disk))))).await;
+    let made = within(patience, unblock(move || Ok(guarded(|| Encryption::of(&database, &name, &Disk))))).await;
     let made = made.map_err(|late| Fault::link(format!("reading the certificates: {late}")).not_sent())?;
     made.map_err(|panic| Fault::client_panicked(&panic))?.map_err(|error| Fault::of_settings(&error))
 }

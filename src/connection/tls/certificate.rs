@@ -3,22 +3,25 @@
 //! The signature of the certificate names the hash function.
 
 use sha2::{Digest, Sha256, Sha384, Sha512};
+use x509_parser::asn1_rs::Oid;
+use x509_parser::oid_registry::{
+    OID_PKCS1_MD5WITHRSAENC, OID_PKCS1_SHA1WITHRSA, OID_PKCS1_SHA256WITHRSA, OID_PKCS1_SHA384WITHRSA,
+    OID_PKCS1_SHA512WITHRSA, OID_SIG_ECDSA_WITH_SHA256, OID_SIG_ECDSA_WITH_SHA384, OID_SIG_ECDSA_WITH_SHA512,
+};
 
-use super::x509::{OBJECT_IDENTIFIER, SEQUENCE, element};
+use super::x509::Certificate;
 
 /// The hash for each signature algorithm. By a rule of RFC 5929, SHA-256 replaces MD5 and SHA-1. Algorithms that don't
 /// name a hash are left out (RSA-PSS, Ed25519), because servers treat them differently or refuse them.
-const ALGORITHMS: [(&[u8], Hash); 8] = [
-    // md5, sha1, sha256, sha384 and sha512WithRSAEncryption
-    (b"\x2a\x86\x48\x86\xf7\x0d\x01\x01\x04", Hash::Sha256),
-    (b"\x2a\x86\x48\x86\xf7\x0d\x01\x01\x05", Hash::Sha256),
-    (b"\x2a\x86\x48\x86\xf7\x0d\x01\x01\x0b", Hash::Sha256),
-    (b"\x2a\x86\x48\x86\xf7\x0d\x01\x01\x0c", Hash::Sha384),
-    (b"\x2a\x86\x48\x86\xf7\x0d\x01\x01\x0d", Hash::Sha512),
-    // ecdsa-with-SHA256, 384 and 512
-    (b"\x2a\x86\x48\xce\x3d\x04\x03\x02", Hash::Sha256),
-    (b"\x2a\x86\x48\xce\x3d\x04\x03\x03", Hash::Sha384),
-    (b"\x2a\x86\x48\xce\x3d\x04\x03\x04", Hash::Sha512),
+static ALGORITHMS: [(Oid<'static>, Hash); 8] = [
+    (OID_PKCS1_MD5WITHRSAENC, Hash::Sha256),
+    (OID_PKCS1_SHA1WITHRSA, Hash::Sha256),
+    (OID_PKCS1_SHA256WITHRSA, Hash::Sha256),
+    (OID_PKCS1_SHA384WITHRSA, Hash::Sha384),
+    (OID_PKCS1_SHA512WITHRSA, Hash::Sha512),
+    (OID_SIG_ECDSA_WITH_SHA256, Hash::Sha256),
+    (OID_SIG_ECDSA_WITH_SHA384, Hash::Sha384),
+    (OID_SIG_ECDSA_WITH_SHA512, Hash::Sha512),
 ];
 
 #[derive(Clone, Copy)]
@@ -30,22 +33,13 @@ enum Hash {
 
 /// The hash of a certificate in DER. `None` means that its signature names no usable hash.
 pub(super) fn fingerprint(certificate: &[u8]) -> Option<Vec<u8>> {
-    let algorithm = signature_algorithm(certificate)?;
-    let (_, hash) = ALGORITHMS.iter().find(|(known, _)| *known == algorithm)?;
+    let fields = Certificate::read(certificate)?;
+    let (_, hash) = ALGORITHMS.iter().find(|(known, _)| known == fields.signature_algorithm())?;
     Some(match hash {
         Hash::Sha256 => Sha256::digest(certificate).to_vec(),
         Hash::Sha384 => Sha384::digest(certificate).to_vec(),
         Hash::Sha512 => Sha512::digest(certificate).to_vec(),
     })
-}
-
-/// `Certificate ::= SEQUENCE { tbsCertificate SEQUENCE, signatureAlgorithm SEQUENCE { algorithm OID, … }, … }`
-fn signature_algorithm(certificate: &[u8]) -> Option<&[u8]> {
-    let (fields, _) = element(SEQUENCE, certificate)?;
-    let (_, after_body) = element(SEQUENCE, fields)?;
-    let (algorithm, _) = element(SEQUENCE, after_body)?;
-    let (identifier, _) = element(OBJECT_IDENTIFIER, algorithm)?;
-    Some(identifier)
 }
 
 #[cfg(test)]

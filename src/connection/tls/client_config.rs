@@ -16,10 +16,11 @@ use crate::connection::refused;
 use crate::error::Error;
 
 use super::Files;
+use super::refusal::LIMITS_OF_RING;
 use super::verifier::Verifier;
 use super::x509::Certificate;
 
-pub(super) fn client_config(database: &Database, files: &impl Files) -> Result<Arc<ClientConfig>, Error> {
+pub(super) fn client_config(database: &Database, host: &str, files: &impl Files) -> Result<Arc<ClientConfig>, Error> {
     if let Some(Trust::Settings(settings)) = database.trust() {
         return Ok(Arc::clone(settings));
     }
@@ -29,7 +30,7 @@ pub(super) fn client_config(database: &Database, files: &impl Files) -> Result<A
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider)).with_protocol_versions(&versions);
     let no_version =
         |_| refused("no version of TLS is left; check ssl_min_protocol_version and ssl_max_protocol_version");
-    let verifier = Arc::new(verifier(database, files, &provider)?);
+    let verifier = Arc::new(verifier(database, host, files, &provider)?);
     let builder = builder.map_err(no_version)?.dangerous().with_custom_certificate_verifier(verifier);
     let own =
         settings.identity.as_ref().filter(|it| settings.is_identity_chosen || !is_missing(&it.certificate, files));
@@ -43,7 +44,7 @@ pub(super) fn client_config(database: &Database, files: &impl Files) -> Result<A
     Ok(Arc::new(config))
 }
 
-fn verifier(database: &Database, files: &impl Files, provider: &CryptoProvider) -> Result<Verifier, Error> {
+fn verifier(database: &Database, host: &str, files: &impl Files, provider: &CryptoProvider) -> Result<Verifier, Error> {
     let of = |pem| load("sslrootcert", pem, files, certificates);
     let check = database.certificate_check();
     let (check, own, platform) = match (database.trust(), &database.server().tls.roots) {
@@ -59,7 +60,7 @@ fn verifier(database: &Database, files: &impl Files, provider: &CryptoProvider) 
              with sslrootcert=FILE; to encrypt without verifying, use sslmode=no-verify",
         ));
     }
-    Ok(Verifier::new(check, own, platform, provider.signature_verification_algorithms))
+    Ok(Verifier { check, host: host.to_owned(), own, platform, algorithms: provider.signature_verification_algorithms })
 }
 
 /// libpq then sends no certificate. Users point `PGSSLCERT` at nothing, to keep it out of the home folder.
@@ -77,10 +78,11 @@ fn identity(identity: &Identity, files: &impl Files, provider: &CryptoProvider) 
     let key = load("sslkey", key, files, |pem| {
         // The parser's error may quote a line of the key.
         let key = PrivateKeyDer::from_pem_slice(pem).map_err(|_| "there is no key in PEM, or it is encrypted")?;
-        let key = provider.key_provider.load_private_key(key).map_err(|error| error.to_string())?;
+        let unusable = |error| format!("the crypto provider can't use this key ({error}); {LIMITS_OF_RING}");
+        let key = provider.key_provider.load_private_key(key).map_err(unusable)?;
         let certificate = chain.first().and_then(|der| Certificate::read(der));
         match key.public_key().zip(certificate) {
-            Some((public, it)) if *public != *it.public_key => Err("the key does not belong to sslcert".to_owned()),
+            Some((public, it)) if *public != *it.public_key() => Err("the key does not belong to sslcert".to_owned()),
             _ => Ok(Arc::clone(&key)),
         }
     })?;

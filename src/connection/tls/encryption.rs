@@ -1,15 +1,14 @@
 //! Encrypts a socket with rustls.
 
-use std::error::Error as StdError;
-use std::fmt;
 use std::io::{Error, ErrorKind};
+use std::net::Ipv4Addr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 
+use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
-use rustls::{CertificateError, ClientConfig};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_postgres::config::SslNegotiation;
 use tokio_postgres::tls::TlsConnect;
@@ -17,39 +16,56 @@ use tokio_rustls::{Connect, TlsConnector};
 
 use crate::connection::auth_methods::{AuthMethods, Screen};
 use crate::connection::database::Database;
+use crate::connection::database::tls_options::Trust;
 
 use super::Files;
 use super::client_config::client_config;
+use super::handshake_error::explained;
 use super::stream::Encrypted;
 
 /// The protocol name that servers expect in a direct handshake.
 const PROTOCOL: &[u8] = b"postgresql";
 
-/// Makes one connector for each connection. The default can't encrypt.
+/// Makes one connector for each connection to a host. The default can't encrypt.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Encryption {
     config: Option<Arc<ClientConfig>>,
+    /// `None` means that the settings can't check this host's name.
+    name: Option<ServerName<'static>>,
     auth_methods: Option<AuthMethods>,
     has_begun: Arc<AtomicBool>,
 }
 
 impl Encryption {
-    /// This may read files.
-    pub(crate) fn of(database: &Database, files: &impl Files) -> Result<Self, crate::error::Error> {
+    /// `host` is the name or address that the server's certificate must have. This may read files.
+    pub(crate) fn of(database: &Database, host: &str, files: &impl Files) -> Result<Self, crate::error::Error> {
         let direct = database.config().get_ssl_negotiation() == SslNegotiation::Direct;
-        let config = client_config(database, files)?;
-        let config = Some(if direct { announcing(&config) } else { config });
-        Ok(Self { config, auth_methods: database.server().auth_methods, has_begun: Arc::default() })
+        let config = client_config(database, host, files)?;
+        Ok(Self {
+            config: Some(if direct { announcing(&config) } else { config }),
+            name: server_name(database, host),
+            auth_methods: database.server().auth_methods,
+            has_begun: Arc::default(),
+        })
     }
 
-    /// `name` is the host name or address that the server's certificate must have.
-    pub(crate) fn connector(&self, name: &str) -> Connector {
-        Connector { encryption: self.clone(), name: name.to_owned() }
+    pub(crate) fn connector(&self) -> Connector {
+        Connector { encryption: self.clone() }
     }
 
     /// `true` when a server has agreed to a handshake.
     pub(crate) fn has_begun(&self) -> bool {
         self.has_begun.load(Ordering::Relaxed)
+    }
+}
+
+/// rustls takes only DNS names and addresses. Our verifier knows the host itself, so any other name gets an address as a
+/// placeholder, which rustls never sends. The verifier in the application's settings would check that placeholder.
+fn server_name(database: &Database, host: &str) -> Option<ServerName<'static>> {
+    match ServerName::try_from(host.to_owned()) {
+        Ok(name) => Some(name),
+        Err(_) if matches!(database.trust(), Some(Trust::Settings(_))) => None,
+        Err(_) => Some(Ipv4Addr::UNSPECIFIED.into()),
     }
 }
 
@@ -66,7 +82,6 @@ fn announcing(config: &Arc<ClientConfig>) -> Arc<ClientConfig> {
 /// Encrypts one connection.
 pub(crate) struct Connector {
     encryption: Encryption,
-    name: String,
 }
 
 impl Connector {
@@ -74,8 +89,9 @@ impl Connector {
         let refused = |why: String| Error::new(ErrorKind::InvalidInput, why);
         self.encryption.has_begun.store(true, Ordering::Relaxed);
         let config = self.encryption.config.ok_or_else(|| refused("there are no TLS settings".to_owned()))?;
-        let name = ServerName::try_from(self.name)
-            .map_err(|_| refused("a certificate can't have this host name; connect by another name".to_owned()))?;
+        let unusable =
+            "the settings of `Database::tls` can't check this host name; connect by a DNS name or an address";
+        let name = self.encryption.name.ok_or_else(|| refused(unusable.to_owned()))?;
         Ok(TlsConnector::from(config).connect(name, stream))
     }
 }
@@ -110,52 +126,5 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Future for Handshake<S> {
                 Pin::new(connect).poll(cx).map_ok(|stream| Encrypted(stream, Screen::new(*methods))).map_err(explained)
             }
         }
-    }
-}
-
-/// Adds advice to an error when one side has refused the other.
-fn explained(error: Error) -> Error {
-    let kind = error.kind();
-    match error.downcast::<rustls::Error>() {
-        Ok(cause) => Error::new(kind, HandshakeError(cause)),
-        Err(error) => error,
-    }
-}
-
-#[derive(Debug)]
-struct HandshakeError(rustls::Error);
-
-impl fmt::Display for HandshakeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.0, advice(&self.0))
-    }
-}
-
-impl StdError for HandshakeError {
-    fn source(&self) -> Option<&(dyn StdError + 'static)> {
-        Some(&self.0)
-    }
-}
-
-fn advice(error: &rustls::Error) -> &'static str {
-    use CertificateError as Bad;
-    match error {
-        // A certificate that is its own authority, or has version 1, is one of the others.
-        rustls::Error::InvalidCertificate(Bad::UnknownIssuer | Bad::BadSignature | Bad::Other(_)) => {
-            "; trust the server's certificate or the authority that signed it: name its file with sslrootcert=FILE or \
-             `Database::tls_root_file`; to encrypt without verifying, use sslmode=no-verify or `Database::tls_no_verify`"
-        }
-        rustls::Error::InvalidCertificate(Bad::Expired | Bad::ExpiredContext { .. }) => {
-            "; renew the server's certificate, and check this machine's clock"
-        }
-        rustls::Error::InvalidCertificate(Bad::NotValidYet | Bad::NotValidYetContext { .. }) => {
-            "; check the clocks of this machine and of the one that made the certificate"
-        }
-        rustls::Error::InvalidCertificate(Bad::NotValidForName | Bad::NotValidForNameContext { .. }) => {
-            "; connect by a name that the certificate is for, with `hostaddr` beside it if that leads elsewhere; \
-             sslmode=verify-ca with sslrootcert=FILE checks no name, and sslmode=no-verify checks nothing"
-        }
-        rustls::Error::AlertReceived(_) => "; the server's log says why it rejected the connection",
-        _ => "",
     }
 }

@@ -5,11 +5,19 @@
 #[cfg(feature = "tls")]
 mod certificate;
 #[cfg(feature = "tls")]
+mod chain;
+#[cfg(feature = "tls")]
 mod client_config;
 #[cfg(feature = "tls")]
 mod encryption;
+#[cfg(feature = "tls")]
+mod handshake_error;
+#[cfg(feature = "tls")]
+mod names;
 #[cfg(not(feature = "tls"))]
 mod plain;
+#[cfg(feature = "tls")]
+mod refusal;
 #[cfg(feature = "tls")]
 mod stream;
 #[cfg(feature = "tls")]

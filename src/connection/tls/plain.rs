@@ -13,11 +13,11 @@ pub(crate) struct Encryption {}
 pub(crate) type Connector = NoTls;
 
 impl Encryption {
-    pub(crate) fn of(_: &Database, _: &impl Files) -> Result<Self, Error> {
+    pub(crate) fn of(_: &Database, _: &str, _: &impl Files) -> Result<Self, Error> {
         Ok(Self {})
     }
 
-    pub(crate) fn connector(&self, _: &str) -> Connector {
+    pub(crate) fn connector(&self) -> Connector {
         NoTls
     }
 

@@ -1,167 +1,192 @@
-//! Reads the fields of a certificate that rustls does not show, and certificates of version 1, which it refuses.
+//! The fields of a certificate that rustls does not show. Unlike rustls, this also reads certificates of version 1.
 
-use std::ops::RangeInclusive;
+use rustls::CertificateError;
+use rustls::pki_types::{SignatureVerificationAlgorithm, UnixTime};
+use x509_parser::asn1_rs::{Any, FromDer, Oid};
+use x509_parser::certificate::X509Certificate;
+use x509_parser::extensions::GeneralName;
+use x509_parser::oid_registry::{OID_X509_EXT_BASIC_CONSTRAINTS, OID_X509_EXT_NAME_CONSTRAINTS};
+use x509_parser::x509::{AlgorithmIdentifier, X509Version};
 
-pub(super) const SEQUENCE: u8 = 0x30;
-pub(super) const OBJECT_IDENTIFIER: u8 = 0x06;
-const INTEGER: u8 = 0x02;
-const BIT_STRING: u8 = 0x03;
-const UTC_TIME: u8 = 0x17;
-const GENERALIZED_TIME: u8 = 0x18;
-const SET: u8 = 0x31;
-const VERSION: u8 = 0xa0;
-const EXTENSIONS: u8 = 0xa3;
+pub(super) type Algorithm = &'static dyn SignatureVerificationAlgorithm;
 
-const COMMON_NAME: &[u8] = b"\x55\x04\x03";
-const SUBJECT_ALT_NAME: &[u8] = b"\x55\x1d\x11";
-
-/// The fields of RFC 5280, section 4.1. Each is without its tag and length, unless it says otherwise.
-pub(super) struct Certificate<'a> {
-    pub(super) is_version_1: bool,
-    /// The signed part, with its tag and length.
-    pub(super) body: &'a [u8],
-    pub(super) signature_algorithm: &'a [u8],
-    pub(super) signature: &'a [u8],
-    pub(super) issuer: &'a [u8],
-    validity: &'a [u8],
-    subject: &'a [u8],
-    /// With its tag and length.
-    pub(super) public_key: &'a [u8],
-    extensions: &'a [u8],
-}
+pub(super) struct Certificate<'a>(X509Certificate<'a>);
 
 impl<'a> Certificate<'a> {
     pub(super) fn read(der: &'a [u8]) -> Option<Self> {
-        let (all, _) = element(SEQUENCE, der)?;
-        let (fields, after_body) = element(SEQUENCE, all)?;
-        let (signature_algorithm, rest) = element(SEQUENCE, after_body)?;
-        let signature = bits(rest)?;
-        let version = element(VERSION, fields);
-        let (_serial, rest) = element(INTEGER, version.map_or(fields, |(_, rest)| rest))?;
-        let (_algorithm, rest) = element(SEQUENCE, rest)?;
-        let (issuer, rest) = element(SEQUENCE, rest)?;
-        let (validity, rest) = element(SEQUENCE, rest)?;
-        let (subject, from_key) = element(SEQUENCE, rest)?;
-        let (_, after_key) = element(SEQUENCE, from_key)?;
-        // Nothing may be overlooked here, because a certificate without extensions is judged by its common name.
-        let extensions = if after_key.is_empty() { after_key } else { element(EXTENSIONS, after_key)?.0 };
-        let (body, public_key) = (all.strip_suffix(after_body)?, from_key.strip_suffix(after_key)?);
-        let is_version_1 = version.is_none() && extensions.is_empty();
-        Some(Self {
-            is_version_1,
-            body,
-            signature_algorithm,
-            signature,
-            issuer,
-            validity,
-            subject,
-            public_key,
-            extensions,
-        })
+        let (rest, fields) = X509Certificate::from_der(der).ok()?;
+        rest.is_empty().then_some(Self(fields))
     }
 
-    /// In seconds since 1970.
-    pub(super) fn validity(&self) -> Option<RangeInclusive<i64>> {
-        let (from, rest) = time(self.validity)?;
-        Some(from..=time(rest)?.0)
+    pub(super) fn der(&self) -> &'a [u8] {
+        self.0.as_raw()
     }
 
-    /// The common name, if the certificate has no other names. libpq reads it only then.
-    pub(super) fn only_name(&self) -> Option<&'a str> {
-        let extensions = element(SEQUENCE, self.extensions).map_or(&[][..], |(list, _)| list);
-        if elements(SEQUENCE, extensions).any(|it| value_of(SUBJECT_ALT_NAME, it).is_some()) {
+    /// In DER, with its algorithm.
+    pub(super) fn public_key(&self) -> &[u8] {
+        self.0.public_key().raw
+    }
+
+    pub(super) fn signature_algorithm(&self) -> &Oid<'a> {
+        &self.0.signature_algorithm.algorithm
+    }
+
+    pub(super) fn is_version_1(&self) -> bool {
+        self.0.version() == X509Version::V1 && self.0.extensions().is_empty()
+    }
+
+    /// For messages, such as `CN=db.example.org`.
+    pub(super) fn subject(&self) -> String {
+        self.0.subject().to_string()
+    }
+
+    /// As in libpq, only the first common name counts.
+    pub(super) fn common_name(&self) -> Option<&str> {
+        let name = self.0.subject().iter_common_name().next()?;
+        std::str::from_utf8(name.as_slice()).ok()
+    }
+
+    /// The subject alternative names. `None` means that some are unreadable.
+    pub(super) fn alternative_names(&self) -> Option<&[GeneralName<'a>]> {
+        let Some(extension) = self.0.subject_alternative_name().ok()? else { return Some(&[]) };
+        let names = &extension.value.general_names;
+        let is_broken = names.iter().any(|name| matches!(name, GeneralName::Invalid(..)));
+        if is_broken { None } else { Some(names) }
+    }
+
+    pub(super) fn has_name_constraints(&self) -> bool {
+        self.has_extension(&OID_X509_EXT_NAME_CONSTRAINTS)
+    }
+
+    /// `true` when it has `CA:TRUE`.
+    pub(super) fn is_marked_as_authority(&self) -> bool {
+        self.0.is_ca()
+    }
+
+    /// `true` when it may sign certificates. These are OpenSSL's rules for a root, so that psql agrees.
+    pub(super) fn is_authority(&self) -> bool {
+        let Ok(usage) = self.0.key_usage() else { return false };
+        match usage {
+            Some(usage) if !usage.value.key_cert_sign() => false,
+            _ if self.has_extension(&OID_X509_EXT_BASIC_CONSTRAINTS) => self.is_marked_as_authority(),
+            Some(_) => true,
+            // Version 1 has no field that marks an authority.
+            None => self.is_version_1() && self.names_as_issuer(self),
+        }
+    }
+
+    pub(super) fn check_dates(&self, now: UnixTime) -> Result<(), CertificateError> {
+        let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
+        if now < self.0.validity().not_before.timestamp() {
+            Err(CertificateError::NotValidYet)
+        } else if now > self.0.validity().not_after.timestamp() {
+            Err(CertificateError::Expired)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// For messages, such as `2031-05-17`.
+    pub(super) fn last_day(&self) -> String {
+        self.0.validity().not_after.to_datetime().date().to_string()
+    }
+
+    /// This compares only names, so it proves nothing.
+    pub(super) fn names_as_issuer(&self, issuer: &Certificate<'_>) -> bool {
+        self.0.issuer().as_raw() == issuer.0.subject().as_raw()
+    }
+
+    /// Checks the signature. `None` means that none of the algorithms can check it.
+    pub(super) fn is_signed_by(&self, issuer: &Certificate<'_>, algorithms: &[Algorithm]) -> Option<bool> {
+        let mut matching = algorithms.to_vec();
+        matching.retain(|one| is_same(&self.0.signature_algorithm, &one.signature_alg_id()));
+        issuer.has_signed(self.0.tbs_certificate.as_ref(), &self.0.signature_value.data, &matching)
+    }
+
+    /// Checks a signature by this certificate's key. `None` means that none of the algorithms is for such a key.
+    pub(super) fn has_signed(&self, message: &[u8], signature: &[u8], algorithms: &[Algorithm]) -> Option<bool> {
+        let key = self.0.public_key();
+        let mut matching = algorithms.to_vec();
+        matching.retain(|one| is_same(&key.algorithm, &one.public_key_alg_id()));
+        if matching.is_empty() {
             return None;
         }
-        let mut attributes = elements(SET, self.subject).flat_map(|set| elements(SEQUENCE, set));
-        let name = attributes.find_map(|it| value_of(COMMON_NAME, it))?;
-        std::str::from_utf8(element(*name.first()?, name)?.0).ok()
+        Some(matching.iter().any(|one| one.verify_signature(&key.subject_public_key.data, message, signature).is_ok()))
+    }
+
+    fn has_extension(&self, identifier: &Oid<'_>) -> bool {
+        self.0.extensions().iter().any(|extension| extension.oid == *identifier)
     }
 }
 
-/// The algorithm and the bits of a public key, from the content of its element.
-pub(super) fn key_parts(key: &[u8]) -> Option<(&[u8], &[u8])> {
-    let (algorithm, rest) = element(SEQUENCE, key)?;
-    Some((algorithm, bits(rest)?))
-}
-
-fn bits(der: &[u8]) -> Option<&[u8]> {
-    element(BIT_STRING, der)?.0.strip_prefix(&[0])
-}
-
-fn value_of<'a>(identifier: &[u8], pair: &'a [u8]) -> Option<&'a [u8]> {
-    element(OBJECT_IDENTIFIER, pair).filter(|(found, _)| *found == identifier).map(|(_, value)| value)
-}
-
-/// Reads `YYMMDDhhmmssZ` or `YYYYMMDDhhmmssZ`, and returns the bytes after it.
-fn time(der: &[u8]) -> Option<(i64, &[u8])> {
-    let (text, rest) = element(UTC_TIME, der).or_else(|| element(GENERALIZED_TIME, der))?;
-    let number = |pair: &[u8]| std::str::from_utf8(pair).ok()?.parse::<u8>().ok().map(i64::from);
-    let pairs: Vec<i64> = text.strip_suffix(b"Z")?.chunks(2).map(number).collect::<Option<_>>()?;
-    let (year, [month, day, hour, minute, second]) = match *pairs.as_slice() {
-        [year, a, b, c, d, e] => (if year < 50 { 2000 + year } else { 1900 + year }, [a, b, c, d, e]),
-        [century, year, a, b, c, d, e] => (century * 100 + year, [a, b, c, d, e]),
-        _ => return None,
-    };
-    // In a year that begins in March, the leap day comes last. Five months then have 153 days.
-    let (year, month) = if month < 3 { (year - 1, month + 9) } else { (year, month - 3) };
-    let days = year * 365 + year / 4 - year / 100 + year / 400 + (month * 153 + 2) / 5 + day;
-    const DAYS_TO_1970: i64 = 719_469;
-    Some(((((days - DAYS_TO_1970) * 24 + hour) * 60 + minute) * 60 + second, rest))
-}
-
-fn elements(tag: u8, der: &[u8]) -> impl Iterator<Item = &[u8]> {
-    std::iter::successors(element(tag, der), move |(_, rest)| element(tag, rest)).map(|(content, _)| content)
-}
-
-/// Returns the content of the first element and the bytes after it. `None` means that the element has another tag.
-pub(super) fn element(tag: u8, der: &[u8]) -> Option<(&[u8], &[u8])> {
-    let (found, rest) = der.split_first()?;
-    let (first, rest) = rest.split_first()?;
-    let (length, rest) = match first {
-        0..=0x7f => (usize::from(*first), rest),
-        // The length is in the next bytes. More than four would be too long for a certificate.
-        0x81..=0x84 => {
-            let (bytes, rest) = rest.split_at_checked(usize::from(first & 0x7f))?;
-            (bytes.iter().fold(0, |length, byte| length << 8 | usize::from(*byte)), rest)
-        }
-        _ => return None,
-    };
-    (*found == tag).then(|| rest.split_at_checked(length)).flatten()
+/// rustls names an algorithm by its identifier in DER, followed by its parameters if it has some.
+fn is_same(algorithm: &AlgorithmIdentifier<'_>, of_rustls: &[u8]) -> bool {
+    let Ok((rest, identifier)) = Oid::from_der(of_rustls) else { return false };
+    let parameters = Any::from_der(rest).ok().map(|(_, parameters)| parameters);
+    algorithm.algorithm == identifier && algorithm.parameters == parameters
 }
 
 #[cfg(test)]
-mod tests {
-    use rcgen::{CertificateParams, DnType, KeyPair, PublicKeyData, date_time_ymd};
+pub(super) mod tests {
+    use std::time::Duration;
+
+    use rcgen::KeyUsagePurpose::{DigitalSignature, KeyCertSign};
+    use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair, PublicKeyData, date_time_ymd};
+    use x509_parser::asn1_rs::{Sequence, ToDer};
 
     use super::*;
 
+    /// Its own signature becomes wrong, which does not matter for a certificate in the trusted file.
+    pub(in crate::connection::tls) fn as_version_1(der: &[u8]) -> Vec<u8> {
+        let sequence = |content: &[u8]| Sequence::new(content.into()).to_der_vec().unwrap();
+        let (_, all) = Any::from_der(der).unwrap();
+        let (signature, body) = Any::from_der(all.data).unwrap();
+        let (fields, _version) = Any::from_der(body.data).unwrap();
+        sequence(&[&sequence(fields), signature].concat())
+    }
+
     #[test]
-    fn the_fields_are_those_that_were_written() {
+    fn a_certificate_is_valid_from_its_first_second_to_its_last() {
         let key = KeyPair::generate().unwrap();
-        for (names, only_name) in [(vec![], Some("common")), (vec!["other".to_owned()], None)] {
-            let mut params = CertificateParams::new(names).unwrap();
-            params.distinguished_name.push(DnType::CommonName, "common");
-            for (from, to) in [((1969, 12, 31), (2024, 2, 29)), ((2000, 3, 1), (2100, 3, 1))] {
-                let (from, to) = (date_time_ymd(from.0, from.1, from.2), date_time_ymd(to.0, to.1, to.2));
-                (params.not_before, params.not_after) = (from, to + std::time::Duration::from_secs(3_723));
-                let made = params.self_signed(&key).unwrap();
-                let read = Certificate::read(made.der()).unwrap();
-                assert_eq!(read.validity(), Some(from.unix_timestamp()..=to.unix_timestamp() + 3_723));
-                assert_eq!((read.only_name(), read.is_version_1), (only_name, false));
-                assert_eq!(read.public_key, key.subject_public_key_info());
-            }
+        let mut params = CertificateParams::default();
+        params.not_before = date_time_ymd(2024, 2, 29);
+        params.not_after = date_time_ymd(2100, 3, 1);
+        let made = params.self_signed(&key).unwrap();
+        let read = Certificate::read(made.der()).unwrap();
+        let at = |time: i64| read.check_dates(UnixTime::since_unix_epoch(Duration::from_secs(time.unsigned_abs())));
+        let (first, last) = (params.not_before.unix_timestamp(), params.not_after.unix_timestamp());
+        let wanted = [Err(CertificateError::NotValidYet), Ok(()), Ok(()), Err(CertificateError::Expired)];
+        assert_eq!([first - 1, first, last, last + 1].map(at), wanted);
+        assert_eq!(read.last_day(), "2100-03-01");
+        assert_eq!(read.public_key(), key.subject_public_key_info());
+    }
+
+    #[test]
+    fn an_authority_is_marked_as_one_and_its_key_may_sign_certificates() {
+        let marked = IsCa::Ca(BasicConstraints::Unconstrained);
+        for (is_ca, key_usages, wanted) in [
+            (marked, vec![], true),
+            (marked, vec![KeyCertSign], true),
+            (marked, vec![DigitalSignature], false),
+            (IsCa::ExplicitNoCa, vec![KeyCertSign], false),
+            (IsCa::NoCa, vec![], false),
+        ] {
+            let mut params = CertificateParams::default();
+            params.is_ca = is_ca;
+            params.key_usages = key_usages;
+            let made = params.self_signed(&KeyPair::generate().unwrap()).unwrap();
+            assert_eq!(Certificate::read(made.der()).unwrap().is_authority(), wanted, "{params:?}");
         }
     }
 
     #[test]
-    fn a_changed_byte_is_an_error_or_another_certificate_and_never_a_panic() {
-        let made = CertificateParams::new([]).unwrap().self_signed(&KeyPair::generate().unwrap()).unwrap();
-        let changes = (0..made.der().len()).flat_map(|nth| [0, 0x30, 0x7f, 0x84, 0xff].map(|byte| (nth, byte)));
-        let refused = changes.filter(|(nth, byte)| {
-            let mut der = made.der().to_vec();
-            der[*nth] = *byte;
-            Certificate::read(&der).and_then(|it| it.validity().zip(it.only_name().map(str::len))).is_none()
-        });
-        assert!(refused.count() > 100);
+    fn a_certificate_of_version_1_is_an_authority_only_if_it_is_its_own_issuer() {
+        let key = KeyPair::generate().unwrap();
+        let root = rcgen::CertifiedIssuer::self_signed(CertificateParams::default(), &key).unwrap();
+        let mut server = CertificateParams::default();
+        server.distinguished_name.push(rcgen::DnType::CommonName, "server");
+        let server = server.signed_by(&key, &root).unwrap();
+        let is_authority = |der: &[u8]| Certificate::read(&as_version_1(der)).unwrap().is_authority();
+        assert!(is_authority(root.der()) && !is_authority(server.der()));
     }
 }

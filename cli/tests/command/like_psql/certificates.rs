@@ -3,7 +3,10 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, SigningKey, date_time_ymd};
+use rcgen::{
+    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, GeneralSubtree, IsCa, KeyPair, NameConstraints,
+    SanType, SigningKey, date_time_ymd,
+};
 
 /// A certificate and its key, in PEM.
 pub(super) struct Identity {
@@ -11,13 +14,29 @@ pub(super) struct Identity {
     pub(super) key: String,
 }
 
+impl Identity {
+    /// The server then sends the certificate of `intermediate` after its own.
+    pub(super) fn with(self, intermediate: &Authority) -> Self {
+        Self { certificate: self.certificate + &intermediate.pem(), key: self.key }
+    }
+}
+
 pub(super) struct Authority(CertifiedIssuer<'static, KeyPair>);
 
 impl Authority {
     /// All of them have the same name, so only a signature tells them apart.
     pub(super) fn new() -> Self {
-        let params = as_authority(named("authority", &[]));
+        Self::of(as_authority(named("authority", &[])))
+    }
+
+    /// It signs even if `params` don't allow that.
+    pub(super) fn of(params: CertificateParams) -> Self {
         Self(CertifiedIssuer::self_signed(params, key()).expect("an authority"))
+    }
+
+    pub(super) fn intermediate(&self) -> Self {
+        let params = as_authority(named("intermediate", &[]));
+        Self(CertifiedIssuer::signed_by(params, key(), &self.0).expect("an authority"))
     }
 
     pub(super) fn pem(&self) -> String {
@@ -62,7 +81,26 @@ pub(super) fn expired(mut params: CertificateParams) -> CertificateParams {
     params
 }
 
-fn as_authority(mut params: CertificateParams) -> CertificateParams {
+/// Adds a DNS name, even if it looks like an address.
+pub(super) fn with_dns_name(mut params: CertificateParams, name: &str) -> CertificateParams {
+    params.subject_alt_names.push(SanType::DnsName(name.try_into().expect("ASCII")));
+    params
+}
+
+/// An authority that may sign only for names in this domain.
+pub(super) fn constrained_to(domain: &str) -> CertificateParams {
+    let mut params = as_authority(named("constrained", &[]));
+    let permitted_subtrees = vec![GeneralSubtree::DnsName(domain.to_owned())];
+    params.name_constraints = Some(NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
+    params
+}
+
+pub(super) fn as_no_authority(mut params: CertificateParams) -> CertificateParams {
+    params.is_ca = IsCa::ExplicitNoCa;
+    params
+}
+
+pub(super) fn as_authority(mut params: CertificateParams) -> CertificateParams {
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params
 }

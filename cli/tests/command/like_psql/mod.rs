@@ -10,7 +10,9 @@ use std::io::Write;
 use std::net::TcpListener;
 
 use bench::{Bench, REFUSED};
-use certificates::{expired, named, self_signed};
+use certificates::{
+    Authority, as_authority, as_no_authority, constrained_to, expired, named, self_signed, with_dns_name,
+};
 
 const URL: &str = "postgres://ada:sesame@127.0.0.1:{a}/venturi";
 /// The server `a` by a name. The address saves the look-up.
@@ -34,6 +36,9 @@ fn venturi_connects_where_psql_does_except_for_the_listed_differences() {
         client_certificates,
         log_in_methods,
         server_certificates,
+        names_in_certificates,
+        signers,
+        missing_algorithm,
     ];
     parts.iter().for_each(|part| part(&mut bench));
     bench.assert_all_is_as_wanted();
@@ -239,16 +244,18 @@ fn log_in_methods(it: &mut Bench) {
     it.same_since(16, &format!("{URL}?require_auth=!md5,!none&user=clear"), "a clear venturi tls");
 }
 
-/// Changes the certificate of the server, so it comes last.
+/// This part and those after it change the certificate of the server.
 fn server_certificates(it: &mut Bench) {
     let with = |mode: &str, file: &str| format!("{NAMED} sslmode={mode} sslrootcert={{home}}/{file}.pem");
     it.present("nameless", &it.authority.sign(&named("project:instance", &[])));
     it.same(&with("verify-ca", "ca"), TLS);
     it.same(&with("verify-full", "ca"), "refused: sslmode=verify-ca");
+    it.same(&format!("{} host=project:instance", with("verify-full", "ca")), TLS);
+    it.same(&format!("{} host=project:other", with("verify-full", "ca")), "refused: sslmode=verify-ca");
     it.with_flags(&["--ca-file", "{home}/ca.pem"], &format!("{NAMED} sslmode=verify-ca"), TLS);
 
     it.present("numbered", &it.authority.sign(&named("db.test", &["127.0.0.1"])));
-    it.differs(&with("verify-full", "ca"), TLS, "refused: not valid for name");
+    it.same(&with("verify-full", "ca"), TLS);
 
     it.present("pinned", &self_signed(named("db.test", &[])));
     it.same(&with("verify-full", "pinned"), TLS);
@@ -268,4 +275,53 @@ fn server_certificates(it: &mut Bench) {
     it.same(&with("verify-ca", "ca"), "refused: renew");
     it.present("pinned_expired", &self_signed(expired(named("db.test", &[]))));
     it.same(&with("verify-ca", "pinned_expired"), "refused: renew");
+}
+
+fn names_in_certificates(it: &mut Bench) {
+    let to =
+        |host: &str, file: &str| format!("{NAMED} host={host} sslmode=verify-full sslrootcert={{home}}/{file}.pem");
+    it.present("dotted", &it.authority.sign(&with_dns_name(named("127.0.0.2", &["db.test."]), "127.0.0.1")));
+    it.same(&to("db.test.", "ca"), TLS);
+    it.same(&to("127.0.0.1", "ca"), TLS);
+    it.same(&to("127.0.0.2", "ca"), TLS);
+    it.differs(&to("db.test", "ca"), REFUSED, TLS);
+
+    let constrained = Authority::of(constrained_to("elsewhere.test"));
+    it.write("both.pem", &(constrained.pem() + &it.authority.pem()));
+    let intermediate = it.authority.intermediate();
+    it.present("common", &intermediate.sign(&as_no_authority(named("db.test", &[]))).with(&intermediate));
+    it.same(&to("db.test", "both"), TLS);
+    it.present("outside", &constrained.sign(&as_no_authority(named("db.test", &[]))));
+    it.same(&to("db.test", "both"), "refused: name constraints");
+}
+
+fn signers(it: &mut Bench) {
+    let with = |file: &str| format!("{NAMED} sslmode=verify-full sslrootcert={{home}}/{file}.pem");
+    let server = named("db.test", &["db.test"]);
+    for (name, params, words) in [
+        ("stale", expired(as_authority(named("stale", &[]))), "expired on 2001-01-01"),
+        ("neighbour", as_no_authority(named("neighbour", &["neighbour.test"])), "is no authority"),
+    ] {
+        let signer = Authority::of(params);
+        it.write(&format!("{name}.pem"), &signer.pem());
+        for (version, identity) in [(1, signer.sign_version_1(&server)), (3, signer.sign(&server))] {
+            it.present(&format!("{name}_{version}"), &identity);
+            it.same(&with(name), &format!("refused: {words}"));
+        }
+    }
+
+    let intermediate = it.authority.intermediate();
+    it.present("indirect", &intermediate.sign_version_1(&server).with(&intermediate));
+    it.differs(&with("ca"), TLS, "refused: add the intermediate");
+    it.write("chain.pem", &(it.authority.pem() + &intermediate.pem()));
+    it.same(&with("chain"), TLS);
+
+    it.present("marked", &it.authority.sign(&as_authority(server)));
+    it.differs(&with("ca"), TLS, "refused: CA:FALSE");
+}
+
+/// The server takes only a curve that ring lacks.
+fn missing_algorithm(it: &mut Bench) {
+    it.a.set("ssl_ecdh_curve", "secp521r1").expect("a superuser");
+    it.with_flags(&[], &format!("{URL}?sslmode=no-verify"), "refused: P-521");
 }
