@@ -157,8 +157,16 @@ impl Pem {
 #[cfg(feature = "tls")]
 pub(super) fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     let found: Vec<_> =
-        CertificateDer::pem_slice_iter(pem).collect::<Result<_, _>>().map_err(|_| "its PEM is broken")?;
+        CertificateDer::pem_slice_iter(&tidy(pem)).collect::<Result<_, _>>().map_err(|_| "its PEM is broken")?;
     if found.is_empty() { Err("there is no certificate in PEM".to_owned()) } else { Ok(found) }
+}
+
+/// rustls finds PEM only in ASCII, and only at the very start of a line.
+#[cfg(feature = "tls")]
+pub(super) fn tidy(pem: &[u8]) -> Vec<u8> {
+    let lines = super::text_file::lines(pem);
+    let trimmed: Vec<&[u8]> = lines.iter().map(|line| line.trim_ascii()).collect();
+    trimmed.join(&b'\n')
 }
 
 /// The provider that the process has installed, or else the one that comes with our feature.
@@ -176,4 +184,17 @@ pub(super) fn provider() -> Result<Arc<CryptoProvider>, Error> {
              start, as with `rustls::crypto::aws_lc_rs::default_provider().install_default()`",
         )
     })
+}
+
+#[cfg(all(test, feature = "tls"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn certificates_are_found_in_joined_and_indented_files() {
+        let made = rcgen::generate_simple_self_signed([]).unwrap().cert;
+        let indented = made.pem().replace('\n', " \r\n\t");
+        let file = [&b"# Z\xfcrich\n"[..], format!("\u{feff}{}\u{feff}  {indented}", made.pem()).as_bytes()].concat();
+        assert_eq!(certificates(&file).unwrap(), [made.der().clone(), made.der().clone()]);
+    }
 }

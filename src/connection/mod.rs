@@ -13,6 +13,7 @@ pub(crate) mod password;
 pub(crate) mod password_file;
 pub(crate) mod pooler;
 pub(crate) mod server;
+pub(crate) mod text_file;
 #[cfg(feature = "driver")]
 pub(crate) mod tls;
 

@@ -2,14 +2,14 @@
 
 use super::password::Login;
 use super::server::DEFAULT_HOST;
+use super::text_file;
 
 /// The first line that fits counts. `None` means that none does.
 pub(crate) fn find(file: &[u8], login: &Login) -> Option<Vec<u8>> {
     let host = if login.host == DEFAULT_HOST { "localhost" } else { &login.host };
     let wanted = [host, &login.port.to_string(), &login.dbname, &login.user];
-    let lines = file.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line));
-    lines.filter(|line| !line.starts_with(b"#")).find_map(|line| {
-        let mut rest = wanted.iter().try_fold(line, |rest, wanted| behind(rest, wanted))?;
+    text_file::lines(file).iter().filter(|line| !line.starts_with(b"#")).find_map(|line| {
+        let mut rest = wanted.iter().try_fold(line.as_slice(), |rest, wanted| behind(rest, wanted))?;
         Some(std::iter::from_fn(|| (!rest.starts_with(b":")).then(|| next(&mut rest))?).collect())
     })
 }

@@ -87,7 +87,7 @@ impl Environment {
         let shared = self.get("PGSYSCONFDIR").map(|folder| Path::new(folder).join("pg_service.conf"));
         let files: Vec<PathBuf> = own.into_iter().chain(shared).collect();
         for file in &files {
-            let text = match std::fs::read_to_string(file) {
+            let text = match std::fs::read(file) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 read => read.map_err(|error| refused(format!("the service file {}: {error}", file.display())))?,
             };

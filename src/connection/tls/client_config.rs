@@ -9,7 +9,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ALL_VERSIONS, ClientConfig};
 
-use crate::connection::certificates::{Check, Identity, Pem, Roots, certificates, provider};
+use crate::connection::certificates::{Check, Identity, Pem, Roots, certificates, provider, tidy};
 use crate::connection::database::Database;
 use crate::connection::database::tls_options::Trust;
 use crate::connection::refused;
@@ -77,7 +77,8 @@ fn identity(identity: &Identity, files: &impl Files, provider: &CryptoProvider) 
     };
     let key = load("sslkey", key, files, |pem| {
         // The parser's error may quote a line of the key.
-        let key = PrivateKeyDer::from_pem_slice(pem).map_err(|_| "there is no key in PEM, or it is encrypted")?;
+        let key =
+            PrivateKeyDer::from_pem_slice(&tidy(pem)).map_err(|_| "there is no key in PEM, or it is encrypted")?;
         let unusable = |error| format!("the crypto provider can't use this key ({error}); {LIMITS_OF_RING}");
         let key = provider.key_provider.load_private_key(key).map_err(unusable)?;
         let certificate = chain.first().and_then(|der| Certificate::read(der));

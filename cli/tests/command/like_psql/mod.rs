@@ -35,6 +35,7 @@ fn venturi_connects_where_psql_does_except_for_the_listed_differences() {
         authorities,
         client_certificates,
         log_in_methods,
+        files_from_editors,
         server_certificates,
         names_in_certificates,
         signers,
@@ -242,6 +243,20 @@ fn log_in_methods(it: &mut Bench) {
     it.same("postgres://ada:sesame@127.0.0.1:{b}?require_auth=md5,password", "refused: require_auth");
     it.same("postgres://ada@{%socket}:{a}/venturi?require_auth=!none", "refused: require_auth");
     it.same_since(16, &format!("{URL}?require_auth=!md5,!none&user=clear"), "a clear venturi tls");
+}
+
+fn files_from_editors(it: &mut Bench) {
+    let from_notepad = |text: &str| format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    let card = it.authority.sign(&named("card", &[]));
+    it.write("notepad.pem", &from_notepad(&it.authority.pem()));
+    it.write("notepad.crt", &from_notepad(&card.certificate));
+    it.write("notepad.key", &from_notepad(&card.key));
+    let files = "sslrootcert={home}/notepad.pem sslcert={home}/notepad.crt sslkey={home}/notepad.key";
+    it.same(&format!("{NAMED} user=card sslmode=verify-full {files}"), "a card venturi tls");
+    it.write("notepad.conf", &from_notepad("[jobs]\nhost = 127.0.0.1\nport = {b}\nuser = ada\n"));
+    it.write("notepad.pass", &from_notepad("*:*:*:ada:sesame\n"));
+    let variables = "PGSERVICEFILE={home}/notepad.conf PGPASSFILE={home}/notepad.pass";
+    it.differs(&format!("{variables} | service=jobs"), REFUSED, "b ada ada plain");
 }
 
 /// This part and those after it change the certificate of the server.
