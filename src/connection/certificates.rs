@@ -36,6 +36,8 @@ pub(super) struct TlsSettings {
     /// `sslmode=allow`.
     pub(super) is_plain_first: bool,
     pub(super) roots: Roots,
+    /// `root.crl` in the home folder. We can't obey it, and must not ignore it.
+    pub(super) revocation_list: Option<PathBuf>,
     /// `sslaccept=strict`.
     pub(super) is_strict: bool,
     pub(super) identity: Option<Identity>,
@@ -90,6 +92,7 @@ impl Default for TlsSettings {
             check: Check::Usual,
             is_plain_first: false,
             roots: Roots::Unnamed,
+            revocation_list: None,
             is_strict: false,
             identity: None,
             is_identity_chosen: false,
@@ -128,7 +131,19 @@ impl TlsSettings {
         let sends_name = options.choice("sslsni", &[("0", false), ("1", true)])?.unwrap_or(true);
         let oldest = options.choice("ssl_min_protocol_version", &VERSIONS)?.unwrap_or(0);
         let versions = oldest..=options.choice("ssl_max_protocol_version", &VERSIONS)?.unwrap_or(u16::MAX);
-        Ok((mode, Self { check, is_plain_first, roots, is_strict, identity, is_identity_chosen, sends_name, versions }))
+        let revocation_list = options.bytes("sslcrl").map(path);
+        let settings = Self {
+            check,
+            is_plain_first,
+            roots,
+            revocation_list,
+            is_strict,
+            identity,
+            is_identity_chosen,
+            sends_name,
+            versions,
+        };
+        Ok((mode, settings))
     }
 
     /// The option by which the string asks for a check even with `prefer`, if there is one.

@@ -104,6 +104,7 @@ impl Environment {
         for (name, file) in [
             ("passfile", self.in_home(HOME[1])),
             ("sslrootcert", certificate("root.crt")),
+            ("sslcrl", certificate("root.crl")),
             ("sslcert", certificate("postgresql.crt")),
             ("sslkey", certificate("postgresql.key")),
         ] {

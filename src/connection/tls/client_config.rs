@@ -60,7 +60,19 @@ fn verifier(database: &Database, host: &str, files: &impl Files, provider: &Cryp
              with sslrootcert=FILE; to encrypt without verifying, use sslmode=no-verify",
         ));
     }
+    if !own.is_empty() {
+        refuse_revocation_list(database)?;
+    }
     Ok(Verifier { check, host: host.to_owned(), own, platform, algorithms: provider.signature_verification_algorithms })
+}
+
+/// libpq applies the list whenever it trusts a file. Without the list, we would accept a revoked certificate.
+fn refuse_revocation_list(database: &Database) -> Result<(), Error> {
+    let Some(list) = &database.server().tls.revocation_list else { return Ok(()) };
+    Err(refused(format!(
+        "the revocation list {} is not supported; move the file away, or give `Database::tls` settings with the list",
+        list.display()
+    )))
 }
 
 /// libpq then sends no certificate. Users point `PGSSLCERT` at nothing, to keep it out of the home folder.

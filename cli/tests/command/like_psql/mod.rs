@@ -36,6 +36,7 @@ fn venturi_connects_where_psql_does_except_for_the_listed_differences() {
         client_certificates,
         log_in_methods,
         files_from_editors,
+        revocation_list,
         server_certificates,
         names_in_certificates,
         signers,
@@ -257,6 +258,14 @@ fn files_from_editors(it: &mut Bench) {
     it.write("notepad.pass", &from_notepad("*:*:*:ada:sesame\n"));
     let variables = "PGSERVICEFILE={home}/notepad.conf PGPASSFILE={home}/notepad.pass";
     it.differs(&format!("{variables} | service=jobs"), REFUSED, "b ada ada plain");
+}
+
+/// psql skips a list that it can't read.
+fn revocation_list(it: &mut Bench) {
+    it.write(".postgresql/root.crl", "a list");
+    it.differs(&format!("{NAMED} sslmode=verify-ca sslrootcert={{home}}/ca.pem"), TLS, "refused: root.crl");
+    it.same(NAMED, TLS);
+    it.remove(".postgresql/root.crl");
 }
 
 /// This part and those after it change the certificate of the server.
