@@ -23,8 +23,13 @@ pub(crate) fn guarded<T>(f: impl FnOnce() -> T) -> Result<T, String> {
 /// Writes to the log. This works while a panic unwinds, too. The logger is the application's code, so it may panic
 /// itself.
 pub(crate) fn log_safely(level: Level, what: fmt::Arguments<'_>) {
+    log_safely_to("venturi", level, what);
+}
+
+/// As [`log_safely`], with another target.
+pub(crate) fn log_safely_to(target: &str, level: Level, what: fmt::Arguments<'_>) {
     // If the logger panics, nothing can report it.
-    let _ = guarded(|| log::log!(target: "venturi", level, "{what}"));
+    let _ = guarded(|| log::log!(target: target, level, "{what}"));
 }
 
 /// A value of the user whose `Drop` may panic. If it panicked while another panic unwinds, the process would end. So

@@ -17,6 +17,7 @@ mod lanes;
 mod limits;
 mod lines;
 mod live_workers;
+mod logging;
 mod out;
 mod plain;
 mod run;
@@ -40,6 +41,7 @@ fn main() -> ExitCode {
         Ok(arguments) => arguments,
         Err(error) => return failure::of_usage(&error),
     };
+    logging::start(&arguments.command);
     schemas::warn_of_lost_ones(&arguments.schema);
     arguments.schema = schemas::names(&arguments.schema);
     let code = run::run(&arguments).unwrap_or_else(|failure| {

@@ -150,7 +150,6 @@ async fn ask(State(gate): State<Arc<Gate>>, request: Request, next: Next) -> Res
 
 /// Serves until it is interrupted.
 pub(crate) fn serve(databases: &Schemas<Database>, it: &Ui) -> Result<(), Failure> {
-    env_logger::builder().filter_level(log::LevelFilter::Warn).filter_module("venturi", log::LevelFilter::Info).init();
     let hosts = it.allow_host.iter().map(|host| allowed_name(host)).collect::<Result<_, _>>()?;
     let gate = Arc::new(Gate { rights: Rights::new(it)?, hosts, hides_payloads: it.hide_payloads });
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;

@@ -25,7 +25,7 @@ use crate::sql::session::{IS_READ_ONLY, SettingsAttempts, own_process, settings,
 
 use super::cancel::{CancelOnDrop, CancelRoute};
 use super::host::{Address, Host, Stream, within};
-use super::{credentials, pool_mode, process_id};
+use super::{credentials, fallback, pool_mode, process_id};
 
 /// Used if the settings have no `connect_timeout`.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -128,10 +128,15 @@ impl<'a> HostConnector<'a> {
         };
         let Some(second) = second.filter(|_| was_in_mode && fault.may_depend_on_tls()) else { return Err(fault) };
         let again = async { self.in_mode(second).await?.open_address(address, listening).await };
-        again.await.map_err(|other| match second {
-            SslMode::Disable => Fault::of_both(fault, other),
-            _ => Fault::of_both(other, fault),
-        })
+        match (again.await, second) {
+            (Ok(connection), SslMode::Disable) => {
+                fallback::warn(self.host, &fault);
+                Ok(connection)
+            }
+            (Ok(connection), _) => Ok(connection),
+            (Err(other), SslMode::Disable) => Err(Fault::of_both(fault, other)),
+            (Err(other), _) => Err(Fault::of_both(other, fault)),
+        }
     }
 
     async fn in_mode(&self, mode: SslMode) -> Result<Self, Fault> {

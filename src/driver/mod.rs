@@ -8,6 +8,7 @@ mod connection;
 mod credentials;
 mod doctor;
 mod execute;
+mod fallback;
 pub(crate) mod health;
 mod host;
 mod inputs;

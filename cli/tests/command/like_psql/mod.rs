@@ -348,4 +348,5 @@ fn signers(it: &mut Bench) {
 fn missing_algorithm(it: &mut Bench) {
     it.a.set("ssl_ecdh_curve", "secp521r1").expect("a superuser");
     it.with_flags(&[], &format!("{URL}?sslmode=no-verify"), "refused: P-521");
+    it.differs(URL, TLS, &format!("{PLAIN}: is not encrypted"));
 }
