@@ -1,8 +1,8 @@
-//! Uses any text as a connection string around a secret, and as the name of a schema, kind, key, host or cursor.
+//! Uses any text as a connection string around a secret, as a file, and as the name of a schema, kind, key, host or cursor.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use venturi::fuzzing::{connection_string, names, schema_name};
+use venturi::fuzzing::{connection_string, names, saved_file, schema_name};
 
 fuzz_target!(|text: &str| {
     let half = (0..=text.len() / 2).rev().find(|at| text.is_char_boundary(*at)).unwrap_or_default();
@@ -11,4 +11,5 @@ fuzz_target!(|text: &str| {
     connection_string(&format!("postgres://worker:{before}"), &format!("{after}@localhost/app"));
     schema_name(text);
     names(text);
+    saved_file(text);
 });

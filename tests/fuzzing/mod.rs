@@ -1,8 +1,11 @@
-//! Checks of what others may send: texts, JSON and rows. Each function panics if an input breaks a promise.
+//! Checks of what others may send: texts, JSON, rows and certificates. Each function panics if an input breaks a promise.
 //!
 //! The property tests in `tests.rs` and the targets in `fuzz/` call them. No other build has this module, which is part of the
 //! library so that it can reach private code.
 #![deny(clippy::disallowed_methods)]
+
+#[cfg(all(feature = "driver", feature = "tls-ring"))]
+pub mod certificates;
 
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -15,6 +18,7 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Type;
 
 use crate::connection::database::{Database, SchemaName};
+use crate::connection::text_file;
 use crate::error::ErrorKind;
 use crate::features::enqueue::queries::Enqueue;
 use crate::features::enqueue::queries::keyed::{EnqueueKeyed, KeyedJob};
@@ -73,6 +77,19 @@ pub fn connection_string(before: &str, after: &str) {
     };
     let elsewhere = before.contains(SECRET) || after.contains(SECRET);
     assert!(elsewhere || !said.contains(SECRET), "{text:?}: {said}");
+}
+
+/// A file has the same lines however an editor has saved it. Other bytes cause no panic.
+pub fn saved_file(text: &str) {
+    text_file::lines(&[b"\xff\xfe", text.as_bytes()].concat());
+    let text = text.replace(['\r', '\u{feff}'], "");
+    let wanted: Vec<&[u8]> = text.split('\n').map(str::as_bytes).collect();
+    let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    let little_endian = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let big_endian = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+    for file in [text.clone().into_bytes(), marked.into_bytes(), little_endian, big_endian] {
+        assert_eq!(text_file::lines(&file), wanted);
+    }
 }
 
 /// A schema's name is refused, or is one identifier in SQL and comes back from it as it was.

@@ -151,6 +151,11 @@ proptest! {
     }
 
     #[test]
+    fn a_file_has_the_same_lines_however_it_was_saved(lines in vec(text(), 0..4)) {
+        saved_file(&lines.join("\n"));
+    }
+
+    #[test]
     fn each_schema_name_is_refused_or_is_one_identifier(name in text()) {
         schema_name(&name);
     }
@@ -172,6 +177,13 @@ proptest! {
     #[test]
     fn each_row_is_read_or_refused_whatever_it_holds(one in table(), other in table()) {
         rows(&[one, other]);
+    }
+
+    #[test]
+    #[cfg(all(feature = "driver", feature = "tls-ring"))]
+    fn no_changed_certificate_passes_for_a_signed_one(changes in vec(any::<(u16, u8)>(), 0..3), host in text()) {
+        certificates::certificates(&changes, certificates::HOST);
+        certificates::certificates(&changes, &host);
     }
 }
 

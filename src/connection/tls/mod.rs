@@ -38,3 +38,22 @@ pub(crate) trait Files {
     #[cfg(feature = "tls")]
     fn platform_authorities(&self) -> Vec<rustls::pki_types::CertificateDer<'static>>;
 }
+
+/// For `tests/fuzzing/`: `true` when `sslmode=verify-full` accepts the server, with `trusted` in the user's file.
+#[cfg(all(any(test, fuzzing), feature = "tls-ring"))]
+pub(crate) fn accepts(
+    server: &[u8],
+    intermediates: &[rustls::pki_types::CertificateDer<'_>],
+    trusted: &[u8],
+    host: &str,
+    now: rustls::pki_types::UnixTime,
+) -> bool {
+    let verifier = verifier::Verifier {
+        check: super::certificates::Check::Full,
+        host: host.to_owned(),
+        own: vec![trusted.to_vec().into()],
+        platform: Vec::new(),
+        algorithms: rustls::crypto::ring::default_provider().signature_verification_algorithms,
+    };
+    verifier.verify(server, intermediates, now).is_ok()
+}
