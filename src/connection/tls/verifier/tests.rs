@@ -1,4 +1,5 @@
-//! Handshakes and chains in memory, for what a real server can't do or does slowly. `cli/tests/command/like_psql/` has the real ones.
+//! Handshakes and chains in memory, for what a real server can't do or does slowly.
+//! `cli/tests/command/like_psql/` has the real ones.
 
 use std::sync::Arc;
 
