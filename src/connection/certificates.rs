@@ -36,6 +36,8 @@ pub(super) struct TlsSettings {
     /// `sslmode=allow`.
     pub(super) is_plain_first: bool,
     pub(super) roots: Roots,
+    /// `root.crl` in the home folder. We can't obey it, and must not ignore it.
+    pub(super) revocation_list: Option<PathBuf>,
     /// `sslaccept=strict`.
     pub(super) is_strict: bool,
     pub(super) identity: Option<Identity>,
@@ -90,6 +92,7 @@ impl Default for TlsSettings {
             check: Check::Usual,
             is_plain_first: false,
             roots: Roots::Unnamed,
+            revocation_list: None,
             is_strict: false,
             identity: None,
             is_identity_chosen: false,
@@ -128,7 +131,19 @@ impl TlsSettings {
         let sends_name = options.choice("sslsni", &[("0", false), ("1", true)])?.unwrap_or(true);
         let oldest = options.choice("ssl_min_protocol_version", &VERSIONS)?.unwrap_or(0);
         let versions = oldest..=options.choice("ssl_max_protocol_version", &VERSIONS)?.unwrap_or(u16::MAX);
-        Ok((mode, Self { check, is_plain_first, roots, is_strict, identity, is_identity_chosen, sends_name, versions }))
+        let revocation_list = options.bytes("sslcrl").map(path);
+        let settings = Self {
+            check,
+            is_plain_first,
+            roots,
+            revocation_list,
+            is_strict,
+            identity,
+            is_identity_chosen,
+            sends_name,
+            versions,
+        };
+        Ok((mode, settings))
     }
 
     /// The option by which the string asks for a check even with `prefer`, if there is one.
@@ -157,8 +172,16 @@ impl Pem {
 #[cfg(feature = "tls")]
 pub(super) fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     let found: Vec<_> =
-        CertificateDer::pem_slice_iter(pem).collect::<Result<_, _>>().map_err(|_| "its PEM is broken")?;
+        CertificateDer::pem_slice_iter(&tidy(pem)).collect::<Result<_, _>>().map_err(|_| "its PEM is broken")?;
     if found.is_empty() { Err("there is no certificate in PEM".to_owned()) } else { Ok(found) }
+}
+
+/// rustls finds PEM only in ASCII, and only at the very start of a line.
+#[cfg(feature = "tls")]
+pub(super) fn tidy(pem: &[u8]) -> Vec<u8> {
+    let lines = super::text_file::lines(pem);
+    let trimmed: Vec<&[u8]> = lines.iter().map(|line| line.trim_ascii()).collect();
+    trimmed.join(&b'\n')
 }
 
 /// The provider that the process has installed, or else the one that comes with our feature.
@@ -176,4 +199,17 @@ pub(super) fn provider() -> Result<Arc<CryptoProvider>, Error> {
              start, as with `rustls::crypto::aws_lc_rs::default_provider().install_default()`",
         )
     })
+}
+
+#[cfg(all(test, feature = "tls"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn certificates_are_found_in_joined_and_indented_files() {
+        let made = rcgen::generate_simple_self_signed([]).unwrap().cert;
+        let indented = made.pem().replace('\n', " \r\n\t");
+        let file = [&b"# Z\xfcrich\n"[..], format!("\u{feff}{}\u{feff}  {indented}", made.pem()).as_bytes()].concat();
+        assert_eq!(certificates(&file).unwrap(), [made.der().clone(), made.der().clone()]);
+    }
 }

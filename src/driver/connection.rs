@@ -25,7 +25,7 @@ use crate::sql::session::{IS_READ_ONLY, SettingsAttempts, own_process, settings,
 
 use super::cancel::{CancelOnDrop, CancelRoute};
 use super::host::{Address, Host, Stream, within};
-use super::{credentials, pool_mode, process_id};
+use super::{credentials, fallback, pool_mode, process_id};
 
 /// Used if the settings have no `connect_timeout`.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -128,17 +128,22 @@ impl<'a> HostConnector<'a> {
         };
         let Some(second) = second.filter(|_| was_in_mode && fault.may_depend_on_tls()) else { return Err(fault) };
         let again = async { self.in_mode(second).await?.open_address(address, listening).await };
-        again.await.map_err(|other| match second {
-            SslMode::Disable => Fault::of_both(fault, other),
-            _ => Fault::of_both(other, fault),
-        })
+        match (again.await, second) {
+            (Ok(connection), SslMode::Disable) => {
+                fallback::warn(self.host, &fault);
+                Ok(connection)
+            }
+            (Ok(connection), _) => Ok(connection),
+            (Err(other), SslMode::Disable) => Err(Fault::of_both(fault, other)),
+            (Err(other), _) => Err(Fault::of_both(other, fault)),
+        }
     }
 
     async fn in_mode(&self, mode: SslMode) -> Result<Self, Fault> {
         let mut it = Self { has_logged_in: Arc::default(), ..self.clone() };
         it.config.ssl_mode(mode);
         if mode != SslMode::Disable {
-            it.encryption = credentials::encryption(self.database, self.patience).await?;
+            it.encryption = credentials::encryption(self.database, self.host, self.patience).await?;
         }
         Ok(it)
     }
@@ -181,7 +186,7 @@ impl<'a> HostConnector<'a> {
             (_, SslNegotiation::Direct) => Screen::default(),
             _ => Screen::after_asking_for_tls(methods),
         };
-        let connector = self.encryption.connector(&self.host.server_name);
+        let connector = self.encryption.connector();
         let login = self.config.connect_raw(stream, connector).await;
         let (client, raw) = login.map_err(Fault::of_log_in)?;
         self.has_logged_in.store(true, Ordering::Relaxed);
@@ -195,7 +200,6 @@ impl<'a> HostConnector<'a> {
             address: address.clone(),
             config: self.config.clone(),
             encryption: self.encryption.clone(),
-            server_name: self.host.server_name.clone(),
         }
     }
 }
