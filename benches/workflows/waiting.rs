@@ -34,6 +34,7 @@ const FILL: &str = "
       'for', (ARRAY['signal', 'sleep', 'children'])[1 + i % 3], 'name', 'it', 'seconds', CASE WHEN i % 3 < 2 THEN 30 * 86400 END)))
     FROM generate_series(1, {jobs}) i;
     INSERT INTO live (id, kind, payload) VALUES (2 * {jobs} + 1, 'work', '{\"steps\": 0}');
+    SELECT setval('job_id', 2 * {jobs} + 1);
     TRUNCATE wake";
 
 struct Cost {

@@ -38,7 +38,8 @@ const FILL: &str = "
     INSERT INTO journal (job_id, run_no, event, claimed_by, waits)
     SELECT id, 1, 7, 'bench', '[{\"for\": \"children\", \"name\": \"work\"}]' FROM live;
     INSERT INTO finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, kind, claimed_by, payload, parent)
-    SELECT id + c, now(), now(), 1, 0, 1, 3, 3, 'work', 'bench', '1', id FROM live, generate_series(1, {family}) c";
+    SELECT id + c, now(), now(), 1, 0, 1, 3, 3, 'work', 'bench', '1', id FROM live, generate_series(1, {family}) c;
+    SELECT setval('job_id', 100 * {parents} + {family})";
 
 const RESET: &str =
     "TRUNCATE wake; UPDATE live SET state = 1, visible_at = now() + interval '36500 days' WHERE state = 0";

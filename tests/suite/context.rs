@@ -88,7 +88,8 @@ pub(crate) fn a_long_history_does_not_slow_the_start(front: &dyn Front) {
          + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE relid = 'journal'::regclass)::int8";
     let read = stage.place.number(read);
     println!("of 50,000 entries {read} were read");
-    assert!(read < 500, "{read}");
+    // The worker and the queue each check 1,000 entries against their sequence when they connect.
+    assert!(read < 2_500, "{read}");
 }
 
 /// Work that a handler left behind may still use the job. So the job is given back only when that work has ended.

@@ -80,6 +80,7 @@ fn large_history(status: i16) -> String {
          INSERT INTO finished (id, kind, created_at, visible_at, finished_at, run_count, failure_count, priority, status, outcome, claimed_by)
          SELECT first + n, 'plain', now(), now(), now() - age, 1, 0, 1, {status}, {status}, 'w'
          FROM (VALUES (0, interval '100 days'), (1999000, interval '1 day')) part (first, age), generate_series(1, 1000) n;
+         SELECT setval('job_id', greatest(nextval('job_id'), 2000000));
          ANALYZE finished;
          UPDATE pg_class SET reltuples = 2000000 WHERE oid = 'finished'::regclass"
     )
@@ -263,7 +264,12 @@ pub(crate) fn the_doctor_reports_other_things_with_the_names_of_our_tables(front
         error(&stage, "schema_replaced"),
         "partitioned table live is in the place of table live, table jobs is in the place of view jobs"
     );
-    for code in ["schema_missing", "schema_changed", "schema_foreign", "index_missing"] {
+    assert_eq!(
+        error(&stage, "schema_changed"),
+        "function delete_locked(bigint[]) is another one",
+        "it returns the old rows"
+    );
+    for code in ["schema_missing", "schema_foreign", "index_missing"] {
         assert_eq!(found(&stage, code), None, "they are there, and all else of them is another matter");
     }
 }

@@ -81,7 +81,6 @@ const NONSENSE: &[&str] = &[
 
 /// Each of these rows is written beside one job, with its number in `{id}`.
 const BESIDE: &[&str] = &[
-    FINISHED,
     "INSERT INTO journal (job_id, run_no, event, claimed_by) SELECT {id}, 1, 6, 'x' FROM generate_series(1, 3)",
     "INSERT INTO journal (job_id, run_no, event, at) VALUES ({id}, -1, 77, 'infinity'), ({id}, 0, -3, '-infinity')",
     "INSERT INTO payload (job_id, body) VALUES ({id}, '[[[]]]')",
@@ -163,7 +162,7 @@ fn asked_about(stage: &Stage<'_>) {
 }
 
 /// Only a person can cause this. The row in `live` counts. When the run ends, that row goes away and the result goes to
-/// the journal. The finished row stays as it is.
+/// the journal. The finished row stays as it is. Workers and queues that have noticed it refuse to work, so these connect before.
 pub(crate) fn an_id_in_both_tables_is_one_job_and_its_run_can_end(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.place.run(super::effects::TABLE);
@@ -173,6 +172,8 @@ pub(crate) fn an_id_in_both_tables_is_one_job_and_its_run_can_end(front: &dyn Fr
         vec![Step::CompleteIn(super::probe::Finish::Commit)],
         vec![],
     ];
+    stage.queue().pause_kind("plain").expect("an answer");
+    let worker = stage.work_idle(&WorkerSpec::default());
     let ids = stage.enqueue_many(Kind::Plain, ends.map(|steps| job("double").run(steps)));
     for id in &ids {
         stage.place.run(&FINISHED.replace("{id}", &id.to_string()));
@@ -188,7 +189,7 @@ pub(crate) fn an_id_in_both_tables_is_one_job_and_its_run_can_end(front: &dyn Fr
     assert_eq!(queue.job(ids[0]).expect("an answer").expect("it is there").status, JobStatus::Pending);
     assert_eq!(queue.cancel(ids[3]).expect("an answer"), CancelOutcome::Cancelled);
     assert_eq!(stage.place.events(ids[3]), ["completed", "cancelled"]);
-    let worker = stage.work(&WorkerSpec::default());
+    queue.resume_kind("plain").expect("an answer");
     stage.place.wait_all_finished();
     assert_eq!(listed(JobFilter::new()), newest_first(JobStatus::Completed));
     for (id, event) in ids.iter().zip(["completed", "dead", "completed"]) {

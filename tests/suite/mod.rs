@@ -851,7 +851,7 @@ pub(crate) use mount;
 /// The test names in the tables above and in `TESTING.md` that do not exist.
 pub(crate) fn missing_tests() -> Vec<String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let sources = ["src", "tests"].map(|folder| text_of(&root.join(folder))).concat();
+    let sources = ["src", "tests", "cli/tests"].map(|folder| text_of(&root.join(folder))).concat();
     let functions: HashSet<_> = sources.split("fn ").filter_map(|rest| rest.split('(').next()).collect();
     let table = include_str!("mod.rs").lines().filter(|line| line.starts_with("//! |"));
     let promises = include_str!("../../TESTING.md").lines().filter(|line| line.starts_with('|'));

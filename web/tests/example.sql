@@ -50,3 +50,4 @@ INSERT INTO venturi.finished (id, created_at, visible_at, run_count, failure_cou
 SELECT 300000 + i, now(), now(), 1, i / 4, 1, 3 + i / 4, 3 + i / 4, 'parcel', 'web-2:912:x9a', json_build_object('parcel', i),
   CASE i WHEN 4 THEN 'the address is unknown' END, 300000
 FROM generate_series(1, 4) i;
+SELECT setval('venturi.job_id', 400000);

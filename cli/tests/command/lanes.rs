@@ -97,7 +97,8 @@ fn a_lane_that_a_dead_job_has_stopped_is_resumed() {
     assert_eq!(run(&["limits", "set", "sync", "--ordered", "--on-dead", "stop"]).code, 0);
     place.run(
         "INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, \
-         kind, lane, claimed_by, payload) VALUES (7, now(), now(), 1, 1, 1, 4, 4, 'sync', 'acme', 'ada', '1')",
+         kind, lane, claimed_by, payload) VALUES (7, now(), now(), 1, 1, 1, 4, 4, 'sync', 'acme', 'ada', '1'); \
+         SELECT setval('{schema}.job_id', 7)",
     );
     assert_eq!(run(&["enqueue", "sync", "--lane", "acme"]).code, 0);
     let id = run(&["jobs", "list", "--lane", "acme", "--status", "pending", "--json"]).json()[0]["id"].to_string();

@@ -77,7 +77,8 @@ impl Place {
         self.run(
             "INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, \
              kind, claimed_by, payload, note) \
-             VALUES (7, now(), now(), 1, 1, 1, 4, 4, 'mail', 'ada', '{\"to\":1}', E'red \\x1b[31m')",
+             VALUES (7, now(), now(), 1, 1, 1, 4, 4, 'mail', 'ada', '{\"to\":1}', E'red \\x1b[31m'); \
+             SELECT setval('{schema}.job_id', greatest(nextval('{schema}.job_id'), 7))",
         );
     }
 }

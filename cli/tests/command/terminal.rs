@@ -64,7 +64,7 @@ fn a_cleanup_asks_with_the_number_and_shows_how_far_it_is() {
         "INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, \
          kind, claimed_by, payload, finished_at) \
          SELECT i, now(), now(), 1, 0, 1, 3, 3, 'mail', 'ada', '1', now() - interval '8 days' \
-         FROM generate_series(1, 1700) i",
+         FROM generate_series(1, 1700) i; SELECT setval('{schema}.job_id', 1700)",
     );
     let mut session = on_terminal(&place, &["cleanup", "--completed-older-than", "7d"]);
     session.exp_string("Delete 1700 finished jobs of these ages? [y/N]").expect("a question");
