@@ -2,6 +2,9 @@
 //!
 //! A renewal is the only sign of life that other workers see. So it continues, whatever state the worker is in, until the
 //! handler has really stopped. A renewal may miss a claim without it being lost, so then the claims are reconciled.
+//!
+//! One statement renews all runs but the young ones. A renewal changes the job's row, which fails a completion in a transaction above
+//! READ COMMITTED. So a short job must not be renewed just because it runs beside a long one.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -28,6 +31,8 @@ pub(crate) struct Renewer {
     due: Timer,
     /// The wait after the last renewal, if that has failed.
     retry_in: Duration,
+    /// After an outage, or for a run whose lease is in doubt, the next renewal includes the young runs.
+    is_urgent: bool,
 }
 
 impl Duty for Renewer {
@@ -43,14 +48,22 @@ impl Duty for Renewer {
         if !self.due.take(cx.now) {
             return None;
         }
-        let runs = cx.runs.iter().filter(|(_, run)| run.is_renewed());
-        let leases: Vec<_> = runs.filter_map(|(id, run)| Some((id, cx.rules.kind(run.kind)?.lease))).collect();
-        let Some(shortest) = leases.iter().map(|(_, lease)| *lease).min() else {
+        let is_urgent = std::mem::take(&mut self.is_urgent);
+        let mut rows = Vec::new();
+        for (id, run) in cx.runs.iter().filter(|(_, run)| run.is_renewed()) {
+            let Some(lease) = cx.rules.kind(run.kind).map(|rule| rule.lease) else { continue };
+            let interval = lease / RENEWALS_PER_LEASE;
+            if is_urgent || cx.since(run.started_at) >= interval / 2 {
+                rows.push((id, lease.as_secs_f64()));
+                self.due.set_sooner(cx.after(interval.max(MIN_INTERVAL)));
+            } else {
+                self.due.set_sooner(later(run.started_at, interval).max(cx.after(MIN_INTERVAL)));
+            }
+        }
+        if rows.is_empty() {
             cx.out.notice(Notice::RenewalsFail(false));
             return None;
-        };
-        self.due.set(cx.after((shortest / RENEWALS_PER_LEASE).max(MIN_INTERVAL)));
-        let rows = leases.into_iter().map(|(id, lease)| (id, lease.as_secs_f64())).collect();
+        }
         Some(Call::new(Renew { worker: cx.rules.worker.clone(), rows }, Self::renewed))
     }
 
@@ -64,7 +77,10 @@ impl Duty for Renewer {
                 self.due.set_sooner(cx.rules.kind(*kind).map(|rule| cx.after(rule.lease / RENEWALS_PER_LEASE)));
             }
             Notice::Outage(Outage::Began) => {}
-            Notice::Outage(_) | Notice::RenewalWanted if self.due.is_set() => self.due.set(cx.now),
+            Notice::Outage(_) | Notice::RenewalWanted if self.due.is_set() => {
+                self.due.set(cx.now);
+                self.is_urgent = true;
+            }
             _ => {}
         }
     }
@@ -78,6 +94,7 @@ impl Renewer {
     fn renewed(&mut self, cx: &Context, sent: &Renew, reply: Replied<'_, Renew>) -> Handled {
         cx.out.notice(Notice::RenewalsFail(reply.is_err()));
         let Ok((renewed, _)) = reply else {
+            self.is_urgent = true;
             self.retry_in = (2 * self.retry_in).clamp(MIN_INTERVAL, MAX_RETRY);
             self.due.set_sooner(cx.after(self.retry_in));
             return Err(Resend::In(self.retry_in));

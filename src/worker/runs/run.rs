@@ -32,7 +32,7 @@ pub(crate) struct Run {
     pub(super) last_wait: Timer,
     /// This worker no longer waits for its thread before it retries the job.
     pub(in crate::worker) is_hung: bool,
-    pub(super) started_at: Instant,
+    pub(in crate::worker) started_at: Instant,
     /// From the start until the handler stopped or timed out. `None` before that.
     pub(crate) ran: Option<Duration>,
 }
