@@ -8,10 +8,11 @@ use serde::de::DeserializeOwned;
 use tokio_postgres::Transaction;
 
 use crate::features::workflow::attempts::{Attempts, StepFailed};
+use crate::features::workflow::calls::changed::changed;
 use crate::features::workflow::calls::children::children;
 use crate::features::workflow::calls::first_of::first_of;
 use crate::features::workflow::calls::turns::attend;
-use crate::features::workflow::calls::{in_transaction, steps, unimplemented, waits};
+use crate::features::workflow::calls::{in_transaction, signal_waits, steps, unimplemented, waits};
 use crate::features::workflow::steps::first_of::FirstOf;
 use crate::features::workflow::steps::waits::Timing;
 use crate::handler::context::Context;
@@ -156,6 +157,20 @@ pub trait Steps {
         timeout: Duration,
     ) -> impl Future<Output = Result<Option<T>, TaskError>> + Send;
 
+    #[doc = include_str!("../src/driver/next_signal_method.md")]
+    fn next_signal<T: DeserializeOwned + Send>(
+        &self,
+        name: &str,
+        timeout: Duration,
+    ) -> impl Future<Output = Result<Option<T>, TaskError>> + Send {
+        async move { unimplemented("next_signal", (name, timeout)) }
+    }
+
+    #[doc = include_str!("../src/driver/changed_method.md")]
+    fn changed(&self, name: &str) -> impl Future<Output = Result<bool, TaskError>> + Send {
+        async move { unimplemented("changed", name) }
+    }
+
     #[doc = include_str!("../src/driver/children_method.md")]
     fn children<'a, T, I>(&self, name: &str, tasks: I) -> impl Future<Output = Result<Vec<JobInfo>, TaskError>> + Send
     where
@@ -179,7 +194,7 @@ impl<C: Send + Sync> Steps for Context<C> {
         T: Serialize + DeserializeOwned + Send + Sync,
         F: Future<Output = Result<T, TaskError>> + Send,
     {
-        let step = self.begin_step(name)?.join_as_step();
+        let step = self.steps_for(name)?.begin_step(name)?.join_as_step();
         attend(&step, steps::step(&step, work)).await
     }
 
@@ -194,7 +209,7 @@ impl<C: Send + Sync> Steps for Context<C> {
         E: Into<TaskError>,
         F: Future<Output = Result<T, E>> + Send,
     {
-        let step = self.begin_step(name)?.join_as_wait();
+        let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
         attend(&step, steps::step_with(&step, attempts, || with_task_error(work()))).await
     }
 
@@ -221,7 +236,8 @@ impl<C: Send + Sync> Steps for Context<C> {
             + 'a,
     {
         Box::pin(async move {
-            let (step, mut session) = (self.begin_step(name)?.join_as_step(), borrow(session, self.texts()));
+            let (step, mut session) =
+                (self.begin_step_in_transaction(name)?.join_as_step(), borrow(session, self.texts()));
             let call = async {
                 if let Some(result) = in_transaction::result(&step, &mut session).await? {
                     return Ok(result);
@@ -234,23 +250,37 @@ impl<C: Send + Sync> Steps for Context<C> {
     }
 
     async fn sleep(&self, name: &str, time: Duration) -> Result<(), TaskError> {
-        let step = self.begin_step(name)?.join_as_wait();
+        let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
         attend(&step, waits::until(&step, Timing::After(time))).await
     }
 
     async fn sleep_until(&self, name: &str, time: impl Into<SystemTime> + Send) -> Result<(), TaskError> {
-        let step = self.begin_step(name)?.join_as_wait();
+        let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
         attend(&step, waits::until(&step, Timing::At(time.into()))).await
     }
 
     async fn first_of<R: Send>(&self, name: &str, waits: FirstOf<'_, R>) -> Result<R, TaskError> {
-        let step = self.begin_step(name)?.join_as_wait();
+        let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
         attend(&step, first_of(&step, waits)).await
     }
 
     async fn signal<T: DeserializeOwned + Send>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError> {
-        let step = self.begin_step(name)?.join_as_wait();
-        attend(&step, waits::signal(&step, timeout)).await
+        let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
+        attend(&step, signal_waits::signal(&step, timeout)).await
+    }
+
+    async fn next_signal<T: DeserializeOwned + Send>(
+        &self,
+        name: &str,
+        timeout: Duration,
+    ) -> Result<Option<T>, TaskError> {
+        let step = self.steps_for(name)?.begin_next_signal(name)?.join_as_wait();
+        attend(&step, signal_waits::next_signal(&step, name, timeout)).await
+    }
+
+    async fn changed(&self, name: &str) -> Result<bool, TaskError> {
+        let step = self.steps_for(name)?.begin_marker(name)?.join_as_step();
+        attend(&step, changed(&step, name)).await
     }
 
     async fn children<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<JobInfo>, TaskError>
@@ -258,7 +288,7 @@ impl<C: Send + Sync> Steps for Context<C> {
         T: Task,
         I: IntoIterator<Item: Into<Submit<'a, T>>> + Send,
     {
-        let step = self.begin_step(name)?.join_as_wait();
+        let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
         attend(&step, children(&step, tasks, false)).await
     }
 
@@ -267,7 +297,7 @@ impl<C: Send + Sync> Steps for Context<C> {
         T: Task,
         I: IntoIterator<Item: Into<Submit<'a, T>>> + Send,
     {
-        let step = self.begin_step(name)?.join_as_wait();
+        let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
         attend(&step, children(&step, tasks, true)).await
     }
 }

@@ -9,9 +9,10 @@ use serde::de::DeserializeOwned;
 
 use crate::driver::block_on;
 use crate::features::workflow::attempts::{Attempts, StepFailed};
+use crate::features::workflow::calls::changed::changed;
 use crate::features::workflow::calls::children::children;
 use crate::features::workflow::calls::first_of::first_of;
-use crate::features::workflow::calls::{in_transaction, steps, unimplemented, waits};
+use crate::features::workflow::calls::{in_transaction, signal_waits, steps, unimplemented, waits};
 use crate::features::workflow::steps::first_of::FirstOf;
 use crate::features::workflow::steps::waits::Timing;
 use crate::handler::context::Context;
@@ -125,6 +126,16 @@ pub trait Steps {
     #[doc = include_str!("../src/driver/signal_method.md")]
     fn signal<T: DeserializeOwned>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError>;
 
+    #[doc = include_str!("../src/driver/next_signal_method.md")]
+    fn next_signal<T: DeserializeOwned>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError> {
+        unimplemented("next_signal", (name, timeout))
+    }
+
+    #[doc = include_str!("../src/driver/changed_method.md")]
+    fn changed(&self, name: &str) -> Result<bool, TaskError> {
+        unimplemented("changed", name)
+    }
+
     #[doc = include_str!("../src/driver/children_method.md")]
     fn children<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<JobInfo>, TaskError>
     where
@@ -143,7 +154,7 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        let step = self.begin_step(name)?;
+        let step = self.steps_for(name)?.begin_step(name)?;
         step.returns(block_on(steps::step(&step, || ready(work()))))
     }
 
@@ -157,7 +168,9 @@ impl<C> Steps for Context<C> {
         T: Serialize + DeserializeOwned,
         E: Into<TaskError>,
     {
-        block_on(steps::step_with(&self.begin_step(name)?, attempts, || ready(work().map_err(Into::into))))
+        block_on(steps::step_with(&self.steps_for(name)?.begin_wait(name)?, attempts, || {
+            ready(work().map_err(Into::into))
+        }))
     }
 
     fn step_in<T>(
@@ -181,7 +194,7 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        let (step, mut session) = (self.begin_step(name)?, borrow(session, self.texts()));
+        let (step, mut session) = (self.begin_step_in_transaction(name)?, borrow(session, self.texts()));
         let call = || {
             if let Some(result) = block_on(in_transaction::result(&step, &mut session))? {
                 return Ok(result);
@@ -193,19 +206,27 @@ impl<C> Steps for Context<C> {
     }
 
     fn sleep(&self, name: &str, time: Duration) -> Result<(), TaskError> {
-        block_on(waits::until(&self.begin_step(name)?, Timing::After(time)))
+        block_on(waits::until(&self.steps_for(name)?.begin_wait(name)?, Timing::After(time)))
     }
 
     fn sleep_until(&self, name: &str, time: impl Into<SystemTime>) -> Result<(), TaskError> {
-        block_on(waits::until(&self.begin_step(name)?, Timing::At(time.into())))
+        block_on(waits::until(&self.steps_for(name)?.begin_wait(name)?, Timing::At(time.into())))
     }
 
     fn first_of<R>(&self, name: &str, waits: FirstOf<'_, R>) -> Result<R, TaskError> {
-        block_on(first_of(&self.begin_step(name)?, waits))
+        block_on(first_of(&self.steps_for(name)?.begin_wait(name)?, waits))
     }
 
     fn signal<T: DeserializeOwned>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError> {
-        block_on(waits::signal(&self.begin_step(name)?, timeout))
+        block_on(signal_waits::signal(&self.steps_for(name)?.begin_wait(name)?, timeout))
+    }
+
+    fn next_signal<T: DeserializeOwned>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError> {
+        block_on(signal_waits::next_signal(&self.steps_for(name)?.begin_next_signal(name)?, name, timeout))
+    }
+
+    fn changed(&self, name: &str) -> Result<bool, TaskError> {
+        block_on(changed(&self.steps_for(name)?.begin_marker(name)?, name))
     }
 
     fn children<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<JobInfo>, TaskError>
@@ -213,7 +234,7 @@ impl<C> Steps for Context<C> {
         T: Task,
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
-        block_on(children(&self.begin_step(name)?, tasks, false))
+        block_on(children(&self.steps_for(name)?.begin_wait(name)?, tasks, false))
     }
 
     fn children_or_cancel<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<JobInfo>, TaskError>
@@ -221,6 +242,6 @@ impl<C> Steps for Context<C> {
         T: Task,
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
-        block_on(children(&self.begin_step(name)?, tasks, true))
+        block_on(children(&self.steps_for(name)?.begin_wait(name)?, tasks, true))
     }
 }

@@ -18,7 +18,7 @@ DECLARE
   -- The others read no table.
   names  CONSTANT text := (
     SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
-    WHERE split_part(f, '(', 1) <> ALL ('{announce_wake,current_trace,enqueue,gap_of_starts,is_loading_dump,is_restored,next_id,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
+    WHERE split_part(f, '(', 1) <> ALL ('{announce_wake,current_trace,enqueue,gap_of_starts,is_loading_dump,is_restored,next_id,push_signal,push_signal_key,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
   part   record;
   piece  record;
   script text;
@@ -136,13 +136,15 @@ BEGIN
     SELECT a.count INTO ignored FROM (SELECT count(*) FROM a) a, note_rules_on_node(of_kind, '');
   END
   $node$;
+  DROP FUNCTION IF EXISTS {schema}.signal_from_coordinator(bigint, text[], text, text, json);
   CREATE OR REPLACE FUNCTION {schema}.signal_from_coordinator(
-    job_id bigint, kinds text[], once_key text, name text, value json, OUT answer text, OUT job bigint, OUT kind text) LANGUAGE plpgsql
+    job_id bigint, kinds text[], once_key text, name text, value json, is_pushed boolean, signal_id text,
+    OUT answer text, OUT job bigint, OUT kind text) LANGUAGE plpgsql
   AS $node$
   BEGIN
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
     SELECT s.answer, s.job, s.kind INTO answer, job, kind
-    FROM (SELECT count(*) FROM a) a, store_signal_on_node(job_id, kinds, once_key, name, value) s;
+    FROM (SELECT count(*) FROM a) a, store_signal_on_node(job_id, kinds, once_key, name, value, is_pushed, signal_id) s;
   END
   $node$;
   -- As a session has them.

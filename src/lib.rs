@@ -206,7 +206,9 @@ pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, Schedul
 pub use features::workflow::attempts::{Attempts, StepFailed};
 pub use features::workflow::queries::signals::SignalOutcome;
 pub use features::workflow::recipient::Recipient;
+pub use features::workflow::requeue::{RequeueOptions, RequeuedWorkflow};
 pub use features::workflow::steps::first_of::FirstOf;
+pub use features::workflow::unread::UnreadSignal;
 pub use handler::batch::BatchJob;
 pub use handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 pub use handler::context::Context;
@@ -349,6 +351,10 @@ struct Testing;
 #[cfg(all(doctest, feature = "blocking", feature = "derive"))]
 #[doc = include_str!("../docs/workflows.md")]
 struct Workflows;
+
+#[cfg(all(doctest, feature = "blocking", feature = "derive", feature = "testing"))]
+#[doc = include_str!("../docs/change-a-workflow.md")]
+struct ChangeAWorkflow;
 
 #[cfg(all(doctest, feature = "blocking", feature = "derive", feature = "schedules"))]
 #[doc = include_str!("../docs/schedules.md")]

@@ -10,8 +10,13 @@ mod interrupted;
 mod isolation;
 mod joined;
 mod locked;
+mod names;
+mod repairs;
 mod restored;
 mod results;
+mod series;
+mod signals;
+mod versions;
 mod waits;
 
 use std::sync::Mutex;
@@ -216,8 +221,11 @@ struct Place {
 
 impl Place {
     fn new(front: Front) -> Self {
+        Self::with_schema(front, SpareSchema::new())
+    }
+
+    fn with_schema(front: Front, schema: SpareSchema) -> Self {
         let url = cluster::shared_url().expect("a server");
-        let schema = SpareSchema::new();
         let queue = venturi::blocking::Queue::connect(&schema.database()).expect("a queue");
         let notes = Notes { notes: Mutex::default(), url, schema: schema.name().to_owned() };
         let place = Self { front, schema, queue, notes: Box::leak(Box::new(notes)) };
@@ -464,7 +472,8 @@ fn a_name_that_is_used_twice_ends_the_job_before_the_work_is_done() {
         for acts in [[Step(a), Step(b)], [Step("b".to_owned()), Step(String::new())]] {
             let job = place.enqueue(&acts);
             assert_eq!(place.work(), [JournalEvent::Dead]);
-            assert!(place.status(job).1.contains("choose another"), "{:?}", place.status(job));
+            let error = place.status(job).1;
+            assert!(error.contains("a name of its own") || error.contains("choose another"), "{error}");
         }
         assert_eq!(place.notes(), ["a", "a returned 1", "b", "b returned 3"]);
     });

@@ -1,33 +1,61 @@
--- Sending signals. The functions run with the caller's rights (docs/security.md).
+-- Sending signals. signal_rows.sql describes their rows. The functions run with the caller's rights (docs/security.md).
 
--- When the job's wait for this signal times out. NULL means that it doesn't wait for it, or that the time is not known.
-CREATE OR REPLACE FUNCTION {schema}.signal_timeout(job bigint, name text) RETURNS timestamptz
-LANGUAGE plpgsql STABLE
-AS $venturi_signal_timeout$
+-- The runs of a dead job, which stays dead and is not deleted until the commit. NULL means that it is not dead. It has the rights
+-- of its owner, because a sender may read only the IDs of finished jobs.
+CREATE OR REPLACE FUNCTION {schema}.hold_dead_job(job bigint) RETURNS int
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_hold_dead_job$
+BEGIN
+  RETURN (SELECT f.run_count FROM finished f WHERE f.id = job AND f.status + 0 = 4 FOR KEY SHARE);
+END
+$venturi_hold_dead_job$;
+
+-- Adds a signal to the journal of a job that is locked. Returns 'sent' or 'not needed'.
+CREATE OR REPLACE FUNCTION {schema}.add_signal(job bigint, run int, name text, value json, is_pushed boolean, signal_id text) RETURNS text
+LANGUAGE plpgsql VOLATILE
+AS $venturi_add_signal$
 #variable_conflict use_variable
 DECLARE
-  -- Runs that failed since the pause. A job that fails more often is dead.
-  most_runs CONSTANT int := 50;
+  stored   int;
+  answer   text;
+  is_value boolean;
 BEGIN
-  RETURN (
-    SELECT min(p.at + make_interval(secs => (w.wait ->> 'seconds')::float8))
-    FROM (
-      SELECT r.at, r.waits
-      FROM (SELECT e.run_no, e.event, e.at, e.waits FROM journal e, generate_series(1, (SELECT 1)) in_order
-            WHERE e.job_id = job AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT most_runs) r
-      -- A completed job that was requeued has begun again.
-      WHERE r.waits <> '[]' OR r.event = 3 ORDER BY r.run_no DESC LIMIT 1) p
-    CROSS JOIN LATERAL jsonb_array_elements(p.waits) w (wait)
-    WHERE w.wait ->> 'for' = 'signal' AND w.wait ->> 'name' = name);
+  IF signal_id IS NOT NULL THEN
+    INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of)
+      VALUES (job, run, 13, clock_timestamp(), format('%s (id %s)', name, to_json(signal_id)), '{"sent":true}', name)
+      ON CONFLICT (job_id, note, (event = 14)) WHERE event > 12 DO NOTHING;
+    IF NOT FOUND THEN
+      RETURN 'not needed';
+    END IF;
+  END IF;
+  LOOP
+    stored := count_signals(job, name);
+    answer := CASE WHEN is_pushed OR stored = 0 THEN 'sent' ELSE answer_to_repeated_signal(job, name, value, stored) END;
+    IF answer IS NULL THEN
+      RETURN 'not needed';
+    END IF;
+    -- The trigger entry_added stores a timeout in place of a late value.
+    INSERT INTO journal AS e (job_id, run_no, event, at, note, attachment, part_of, waits)
+      VALUES (job, run, 14, clock_timestamp(), signal_note(name, stored + 1), value, CASE WHEN is_pushed THEN name END, '[]')
+      ON CONFLICT (job_id, note, (event = 14)) WHERE event > 12 DO NOTHING RETURNING e.attachment IS NOT NULL INTO is_value;
+    IF FOUND THEN
+      RETURN CASE WHEN is_value THEN answer ELSE 'not needed' END;
+    END IF;
+  END LOOP;
 END
-$venturi_signal_timeout$;
+$venturi_add_signal$;
 
 -- Stores a signal for the job with this id. Without one, the job is found by its once key, under the first of `kinds` that has it.
--- `answer` is 'sent', 'not needed', 'already finished' or 'not found'.
+-- `answer` is 'sent', 'not needed', 'already finished' or 'not found'. `kind` is NULL unless the job is unfinished.
 -- Locks: FOR KEY SHARE on the job, so its run is not settled until the commit. It waits for a transaction that ends the job, or
---   that stores the same name.
+--   that stores a signal of the same name.
 CREATE OR REPLACE FUNCTION {schema}.store_signal(
-  id bigint, kinds text[], key text, name text, value json, OUT answer text, OUT job bigint, OUT kind text)
+  id bigint, kinds text[], key text, name text, value json, is_pushed boolean, signal_id text,
+  OUT answer text, OUT job bigint, OUT kind text)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
@@ -36,26 +64,40 @@ SET jit = off
 AS $venturi_store_signal$
 #variable_conflict use_variable
 DECLARE
-  runs      int;
-  is_stored boolean;
+  runs int;
 BEGIN
   job := coalesce(id, (
     SELECT o.job_id FROM unnest(kinds) WITH ORDINALITY k (kind, nth)
     CROSS JOIN LATERAL (SELECT o.job_id FROM once o WHERE o.kind = k.kind COLLATE "C" AND o.key = key COLLATE "C" OFFSET 0) o
     ORDER BY k.nth LIMIT 1));
-  SELECT l.kind, l.run_count INTO kind, runs FROM live l WHERE l.id = job FOR KEY SHARE;
-  IF FOUND THEN
-    INSERT INTO journal AS e (job_id, run_no, event, at, note, attachment) VALUES (job, greatest(runs, 0), 14, clock_timestamp(), name, value)
-      ON CONFLICT DO NOTHING RETURNING e.attachment IS NOT NULL INTO is_stored;
-    answer := CASE WHEN is_stored THEN 'sent' ELSE 'not needed' END;
-  ELSE
-    answer := coalesce((SELECT 'already finished' FROM finished f WHERE f.id = job), 'not found');
-  END IF;
+  -- The job may move between the two tables meanwhile, as it dies or is requeued.
+  FOR look IN 1..3 LOOP
+    SELECT l.kind, l.run_count INTO kind, runs FROM live l WHERE l.id = job FOR KEY SHARE;
+    IF FOUND AND EXISTS (SELECT FROM finished f WHERE f.id = job) THEN
+      -- The signals of the finished job would count for the new one.
+      RAISE EXCEPTION 'venturi: job % has the ID of a finished job; call the function repair(), and send the signal again', job
+        USING ERRCODE = '55000';
+    END IF;
+    runs := coalesce(runs, hold_dead_job(job));
+    IF runs IS NOT NULL THEN
+      answer := add_signal(job, greatest(runs, 0), name, value, is_pushed, signal_id);
+      RETURN;
+    END IF;
+  END LOOP;
+  answer := coalesce((SELECT 'already finished' FROM finished f WHERE f.id = job), 'not found');
 END
 $venturi_store_signal$;
 
--- The body of `signal` and `signal_key`. `Queue::signal_with` calls it, too.
-CREATE OR REPLACE FUNCTION {schema}.send_signal(id bigint, kinds text[], key text, name text, value json, notify boolean) RETURNS text
+-- Queues of schema 31 call it.
+CREATE OR REPLACE FUNCTION {schema}.store_signal(
+  id bigint, kinds text[], key text, name text, value json, OUT answer text, OUT job bigint, OUT kind text)
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_store_first_signal$ SELECT * FROM store_signal(id, kinds, key, name, value, false, NULL) $venturi_store_first_signal$;
+
+-- The body of `signal`, `push_signal` and their forms with a key. `Queue::signal_with` calls it, too.
+CREATE OR REPLACE FUNCTION {schema}.send_signal(
+  id bigint, kinds text[], key text, name text, value json, is_pushed boolean, signal_id text, notify boolean) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_send_signal$
@@ -65,6 +107,9 @@ DECLARE
     WHEN name IS NULL OR name = '' THEN 'the name of the signal is empty'
     WHEN octet_length(name) > 200 THEN format('the name of the signal has %s bytes, at most 200 are stored', octet_length(name))
     WHEN name COLLATE "C" ~ E'[\\u0001-\\u001f\\u007f-\\u009f]' THEN 'the name of the signal has a control character'
+    WHEN signal_id = '' THEN 'the ID of the signal is empty; a signal without one has the ID NULL'
+    WHEN octet_length(signal_id) > 200 THEN format('the ID of the signal has %s bytes, at most 200 are stored', octet_length(signal_id))
+    WHEN signal_id COLLATE "C" ~ E'[\\u0001-\\u001f\\u007f-\\u009f]' THEN 'the ID of the signal has a control character'
     WHEN value IS NULL THEN 'the value is NULL; a signal without data has the value ''null'''
     WHEN octet_length(value::text) > 1000000 THEN format('the value has %s bytes, at most 1000000 are stored', octet_length(value::text)) END;
   sent record;
@@ -72,17 +117,23 @@ BEGIN
   IF problem IS NOT NULL THEN
     RAISE EXCEPTION 'venturi: %', problem USING ERRCODE = '22023';
   ELSIF to_regproc('signal_from_coordinator') IS NULL THEN
-    SELECT * INTO sent FROM store_signal(id, kinds, key, name, value);
+    SELECT * INTO sent FROM store_signal(id, kinds, key, name, value, is_pushed, signal_id);
   ELSE
     -- citus.sql makes it, because on Citus the tables are on another server.
-    SELECT * INTO sent FROM signal_from_coordinator(id, kinds, key, name, value);
+    SELECT * INTO sent FROM signal_from_coordinator(id, kinds, key, name, value, is_pushed, signal_id);
   END IF;
-  IF sent.answer = 'sent' AND coalesce(notify, true) THEN
+  IF sent.answer = 'sent' AND sent.kind IS NOT NULL AND coalesce(notify, true) THEN
     PERFORM announce_wake(sent.kind, sent.job);
   END IF;
   RETURN sent.answer;
 END
 $venturi_send_signal$;
+
+-- For a signal that is not pushed. Queues of schema 31 call it, too.
+CREATE OR REPLACE FUNCTION {schema}.send_signal(id bigint, kinds text[], key text, name text, value json, notify boolean) RETURNS text
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_send_first_signal$ SELECT send_signal(id, kinds, key, name, value, false, NULL, notify) $venturi_send_first_signal$;
 
 CREATE OR REPLACE FUNCTION {schema}.signal(job bigint, name text, value json, notify boolean DEFAULT true) RETURNS text
 LANGUAGE sql VOLATILE
@@ -98,3 +149,21 @@ SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_signal_key$ SELECT send_signal(NULL, ARRAY[kind], once_key, name, value, notify) $venturi_signal_key$;
 
 COMMENT ON FUNCTION {schema}.signal_key(text, text, text, json, boolean) IS 'As signal, for the job of this kind with this once key.';
+
+CREATE OR REPLACE FUNCTION {schema}.push_signal(job bigint, name text, value json, id text DEFAULT NULL, notify boolean DEFAULT true)
+RETURNS text
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_push_signal$ SELECT send_signal(job, NULL, NULL, name, value, true, id, notify) $venturi_push_signal$;
+
+COMMENT ON FUNCTION {schema}.push_signal(bigint, text, json, text, boolean) IS
+  'As signal, but the job gets each one, in order. A second one with the same name and id is not needed.';
+
+CREATE OR REPLACE FUNCTION {schema}.push_signal_key(
+  kind text, once_key text, name text, value json, id text DEFAULT NULL, notify boolean DEFAULT true) RETURNS text
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_push_signal_key$ SELECT send_signal(NULL, ARRAY[kind], once_key, name, value, true, id, notify) $venturi_push_signal_key$;
+
+COMMENT ON FUNCTION {schema}.push_signal_key(text, text, text, json, text, boolean) IS
+  'As push_signal, for the job of this kind with this once key.';

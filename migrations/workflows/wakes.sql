@@ -43,8 +43,14 @@ SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_entry_added$
+DECLARE
+  refused CONSTANT text := CASE WHEN NEW.event = 14 THEN substring(NEW.note COLLATE "C" FROM '^(.*) [(]refused, entry [0-9]+[)]$') END;
 BEGIN
   IF is_restored(NEW.at) THEN
+    -- A refused signal keeps its time, too.
+    IF refused IS NOT NULL AND NOT is_loading_dump() THEN
+      PERFORM replace_refused_signal(NEW.job_id, NEW.run_no, refused COLLATE "default", NEW.attachment);
+    END IF;
     RETURN NEW;
   ELSIF NEW.event = 7 THEN
     IF NEW.waits IS NULL THEN
@@ -66,8 +72,9 @@ BEGIN
       RETURN NULL;
     END IF;
   ELSIF NEW.attachment IS NOT NULL THEN
-    -- The end of the wait is stored in place of a late signal, although no worker has noticed it yet.
-    IF signal_timeout(NEW.job_id, NEW.note) < NEW.at THEN
+    -- The end of the wait is stored in place of a late signal, although no worker has noticed it yet. A pushed one stays
+    -- for the next wait.
+    IF NEW.part_of IS NULL AND signal_timeout(NEW.job_id, NEW.note) < NEW.at THEN
       NEW.attachment := NULL;
     END IF;
     PERFORM note_wake(NEW.job_id);
@@ -82,7 +89,7 @@ AS $venturi_wait_is_over$
 #variable_conflict use_variable
 DECLARE
   is_signal CONSTANT boolean := wait ->> 'for' = 'signal';
-  name      CONSTANT text := wait ->> 'name';
+  name      CONSTANT text := signal_note(wait ->> 'name', coalesce((wait ->> 'nth')::int, 1));
   entry     record;
 BEGIN
   IF wait ->> 'for' NOT IN ('signal', 'children') THEN

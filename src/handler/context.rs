@@ -44,6 +44,14 @@ pub(crate) struct WorkerHandle {
     pub(crate) info: WorkerInfo,
 }
 
+impl WorkerHandle {
+    /// Only a crash test has one.
+    pub(crate) fn crasher(&self, kind: &'static str) -> Option<Crasher> {
+        let crashes = Arc::clone(self.info.0.crashes.as_ref()?);
+        Some(Crasher { crashes, kind, report_guard: self.report_guard.clone() })
+    }
+}
+
 /// The worker's name and layers, and the SQL for its schema. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct WorkerInfo(Arc<WorkerParts>);
@@ -82,6 +90,8 @@ pub struct Context<C> {
     attachment: Option<Json>,
     /// The handler has asked to complete the job in its own transaction. We don't know whether it was committed.
     completes_itself: bool,
+    /// Its transaction has completed the job, with the attachment of that moment.
+    pub(crate) has_sent_attachment: bool,
     /// The handler has tried to complete the job outside of a transaction. So its effects are committed, and a retry would repeat them.
     pub(crate) must_not_retry: bool,
     /// Only a handler that has steps needs this.
@@ -98,6 +108,7 @@ impl<C> Context<C> {
             carry,
             attachment: None,
             completes_itself: false,
+            has_sent_attachment: false,
             must_not_retry: false,
             steps: Arc::default(),
             steps_of_batch: None,
@@ -185,9 +196,17 @@ impl<C> Context<C> {
     ///
     /// # Errors
     /// [`ErrorKind::Payload`] when the value cannot be encoded as JSON or is too large. The previous attachment then
-    /// stays.
+    /// stays. [`ErrorKind::Conflict`] for another value after `complete_in` or `complete_via`, which have stored the attachment.
     pub fn set_attachment(&mut self, value: &impl Serialize) -> Result<(), Error> {
-        self.attachment = Some(text::to_json("the attachment", value, MAX_ATTACHMENT)?);
+        let attachment = text::to_json("the attachment", value, MAX_ATTACHMENT)?;
+        // A handler that repeats its transaction sets the same value again.
+        let is_same = self.attachment.as_ref().is_some_and(|sent| sent.get() == attachment.get());
+        if self.has_sent_attachment && self.may_have_completed() && !is_same {
+            let what = "setting the attachment: the handler's transaction has completed the job without it; \
+                        call set_attachment before the completion";
+            return Err(Error::new(ErrorKind::Conflict, what));
+        }
+        self.attachment = Some(attachment);
         Ok(())
     }
 
@@ -298,6 +317,10 @@ impl<C> Context<C> {
             return Err(Error::new(ErrorKind::ClaimLost, what));
         }
         self.completes_itself = true;
+        self.has_sent_attachment = false;
+        if let Some(steps) = self.steps() {
+            steps.begin_completion();
+        }
         let (note, attachment) = (note.map(|note| text::note(&note)), self.attachment.clone());
         Ok(Complete { worker: Arc::clone(&self.worker.info.0.name), id: self.facts.id, note, attachment })
     }
@@ -305,6 +328,11 @@ impl<C> Context<C> {
     /// `true` when the handler has asked to complete the job in its own transaction.
     pub(crate) fn completes_itself(&self) -> bool {
         self.completes_itself
+    }
+
+    /// As [`completes_itself`](Self::completes_itself), unless a repeated step has shown that this was rolled back.
+    fn may_have_completed(&self) -> bool {
+        self.completes_itself && !self.steps().is_some_and(Steps::is_completion_rolled_back)
     }
 
     /// `true` when the result of the run can only be judged after the handler has returned.
@@ -321,9 +349,17 @@ impl<C> Context<C> {
         self.worker.report_guard = other;
     }
 
-    /// Begins a step, or a wait.
-    pub(crate) fn begin_step(&self, name: &str) -> Result<Step, TaskError> {
-        if self.completes_itself {
+    /// Begins a step in the handler's transaction. It may repeat one that has also tried to complete the job.
+    pub(crate) fn begin_step_in_transaction(&self, name: &str) -> Result<Step, TaskError> {
+        match self.steps().filter(|steps| steps.was_in_transaction(name)) {
+            Some(steps) => steps.begin_step(name),
+            None => self.steps_for(name)?.begin_step(name),
+        }
+    }
+
+    /// The steps of this run, for a handler that is about to begin the step or the wait of this name.
+    pub(crate) fn steps_for(&self, name: &str) -> Result<&Steps, TaskError> {
+        if self.may_have_completed() {
             // They would wait for each other, as in `checkpoint`.
             let what = format!(
                 "the step {name:?}: the transaction of complete_in holds the lock of the job; call complete_in after the \
@@ -339,7 +375,7 @@ impl<C> Context<C> {
             self.steps_of_batch.iter().for_each(|all| all.lock().push(steps.clone()));
             steps
         };
-        self.steps.get_or_init(steps).begin(name)
+        Ok(self.steps.get_or_init(steps))
     }
 
     /// `None` means that the handler has not begun a step or a wait.
@@ -360,8 +396,7 @@ impl<C> Context<C> {
 
     /// Only a crash test has one.
     pub(crate) fn crasher(&self) -> Option<Crasher> {
-        let crashes = Arc::clone(self.worker.info.0.crashes.as_ref()?);
-        Some(Crasher { crashes, kind: self.facts.kind, report_guard: self.worker.report_guard.clone() })
+        self.worker.crasher(self.facts.kind)
     }
 
     pub(crate) fn layers(&self) -> &Layers {

@@ -16,6 +16,24 @@ impl Crasher {
         self.pass_beside(moment, false);
     }
 
+    pub(crate) fn note_nested(&self, step: &str) {
+        if let Some(switch) = self.crashes.switch() {
+            switch.note_nested(self.kind, step);
+        }
+    }
+
+    pub(crate) fn note_unasked(&self, step: &str) {
+        if let Some(switch) = self.crashes.switch() {
+            switch.note_unasked(self.kind, step);
+        }
+    }
+
+    pub(crate) fn note_undecodable(&self, error: &str) {
+        if let Some(switch) = self.crashes.switch() {
+            switch.note_undecodable(self.kind, error);
+        }
+    }
+
     /// The job is given back as it is stored, and the handler unwinds without a message. So its open transactions roll back.
     pub(crate) fn pass_beside(&self, moment: Moment, drops_work: bool) {
         if self.crashes.pass(self.kind, moment, drops_work) {

@@ -2,10 +2,12 @@
 
 use std::error::Error as StdError;
 use std::fmt;
+use std::iter::successors;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use crate::features::workflow::attempts::StepFailed;
 use crate::limits::MAX_DELAY;
 use crate::text;
 
@@ -57,7 +59,7 @@ impl Outcome {
 /// The error of a failed run.
 ///
 /// `?` and `into()` turn any error, `&str`, `String` or `anyhow::Error` into a retryable `TaskError`. The journal gets
-/// the message of the error and of all its sources.
+/// the message of the error and of all its sources. Only a [`StepFailed`] becomes permanent.
 ///
 /// Because of this conversion, this type can't be a [`std::error::Error`] itself. Call [`source`](Self::source) to get
 /// the one inside.
@@ -199,7 +201,14 @@ impl TaskError {
 
 impl<E: Into<Box<dyn StdError + Send + Sync>>> From<E> for TaskError {
     fn from(source: E) -> Self {
-        Self::retryable(source)
+        /// The sources of an error may form a circle.
+        const MOST_SOURCES: usize = 32;
+        let source: Box<dyn StdError + Send + Sync> = source.into();
+        let outermost: &(dyn StdError + 'static) = &*source;
+        let mut causes = successors(Some(outermost), |error| (*error).source()).take(MOST_SOURCES);
+        // Each replay gets the same `StepFailed`, so a retry would change nothing.
+        let is_final = causes.any(<dyn StdError>::is::<StepFailed>);
+        Self::new(source, is_final)
     }
 }
 

@@ -29,16 +29,14 @@ pub(crate) enum HandlerRequest {
     CoolDown(NewCooldown),
     /// Read what the job has behind it.
     Steps(AnswerSender<Vec<StepEntry>>),
-    /// Read the signals with these names.
-    Signals { names: Vec<String>, sender: AnswerSender<Vec<StepEntry>> },
+    /// Read the signals with these notes.
+    Signals { notes: Vec<String>, sender: AnswerSender<Vec<StepEntry>> },
     /// Find out if these steps were committed.
     FindSteps(FindSteps, AnswerSender<Vec<FoundStep>>),
     /// Find out if there is a reason not to begin a step.
-    CheckClaim { in_transaction: bool, sender: AnswerSender<Verdict> },
+    CheckClaim { in_transaction: bool, last_step: Option<Arc<str>>, sender: AnswerSender<Verdict> },
     /// Store the result of a step.
     StoreStep(StoreStep),
-    /// Put this signal aside, because the handler can't read its value.
-    RefuseSignal { name: Arc<str>, sender: AnswerSender<()> },
     /// Enqueue the children of a step.
     StoreChildren {
         name: Arc<str>,

@@ -27,6 +27,9 @@ pub(crate) struct DecodedJob<T: Task> {
 pub(crate) fn prepare<T: Task>(job: &ClaimedJob, worker: WorkerHandle) -> Result<DecodedJob<T>, RunReport> {
     let carry = job.carry.as_deref().map(RawValue::get);
     let (task, carry) = decode_job::<T>(job.payload.get(), carry).map_err(|why| {
+        if let (DecodeError::Undecodable(text), Some(crasher)) = (&why, worker.crasher(T::KIND)) {
+            crasher.note_undecodable(text);
+        }
         RunReport::new(match why {
             DecodeError::Undecodable(text) => RunEnd::Undecodable(text),
             DecodeError::Panicked(text) => RunEnd::Panicked(text),

@@ -4,10 +4,14 @@
     allow(dead_code, reason = "only the test kit plans crashes")
 )]
 
+mod switch;
+
 use std::collections::BTreeMap;
 use std::fmt;
 
 use parking_lot::Mutex;
+
+pub(crate) use switch::Switch;
 
 /// A moment in a run, with the name of its step.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,6 +23,8 @@ pub(crate) enum Moment {
     BeforeCompletion,
     /// With the result in words.
     BeforeResult(String),
+    /// Only a test across versions has it, for pauses. The run is not interrupted, but its worker stops after it.
+    AfterResult(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,6 +42,8 @@ pub(crate) struct Crashes {
     /// Leave out the points at which the work of a step is not stored.
     has_atomic_steps: bool,
     passed: Mutex<Passed>,
+    /// `None` unless the test goes across versions.
+    switch: Option<Switch>,
 }
 
 #[derive(Debug, Default)]
@@ -49,12 +57,29 @@ impl std::panic::RefUnwindSafe for Crashes {}
 
 impl Crashes {
     pub(crate) fn at(target: Option<Point>, has_atomic_steps: bool) -> Self {
-        Self { target, has_atomic_steps, passed: Mutex::default() }
+        Self { target, has_atomic_steps, passed: Mutex::default(), switch: None }
+    }
+
+    /// For a test whose target also changes the version.
+    pub(crate) fn across_versions(self) -> Self {
+        Self { switch: Some(Switch::default()), ..self }
+    }
+
+    pub(crate) fn target(&self) -> Option<&Point> {
+        self.target.as_ref()
+    }
+
+    pub(crate) fn switch(&self) -> Option<&Switch> {
+        self.switch.as_ref()
     }
 
     /// True if the run has to crash here. `drops_work` means that another step is running.
     pub(crate) fn pass(&self, kind: &'static str, moment: Moment, drops_work: bool) -> bool {
-        if self.has_atomic_steps && (drops_work || matches!(moment, Moment::BeforeStore(_))) {
+        let interrupts = !matches!(moment, Moment::AfterResult(_));
+        if self.has_atomic_steps && interrupts && (drops_work || matches!(moment, Moment::BeforeStore(_))) {
+            return false;
+        }
+        if !interrupts && self.switch.is_none() {
             return false;
         }
         let mut passed = self.passed.lock();
@@ -63,7 +88,11 @@ impl Crashes {
         let point = Point { kind, moment, nth: *nth };
         let is_target = self.target.as_ref() == Some(&point);
         passed.in_order.push(point);
-        is_target
+        drop(passed);
+        if let Some(switch) = self.switch().filter(|_| is_target) {
+            switch.happen();
+        }
+        is_target && interrupts
     }
 
     pub(crate) fn passed(&self) -> Vec<Point> {
@@ -81,6 +110,7 @@ impl fmt::Display for Point {
             Moment::BeforeCommit(name) => write!(f, "before the commit of the step {name:?}"),
             Moment::BeforeCompletion => write!(f, "before the commit of complete_in"),
             Moment::BeforeResult(result) => write!(f, "after the handler, before its {result} is stored"),
+            Moment::AfterResult(result) => write!(f, "during its {result}"),
         }?;
         if self.nth > 1 { write!(f, " (visit {})", self.nth) } else { Ok(()) }
     }

@@ -17,6 +17,10 @@ pub(crate) struct Wait {
     pub(crate) until: Option<SystemTime>,
     /// One dead child is enough.
     pub(crate) or_dead: bool,
+    /// The number of the signal among those of its name, from 1.
+    pub(crate) nth: u32,
+    /// The `first_of` that it belongs to, unless it has that name itself.
+    pub(crate) part_of: Option<String>,
 }
 
 /// The view `jobs` names the first one of a pause, in this order.
@@ -45,6 +49,10 @@ pub(crate) enum Limit {
 impl Cause {
     const ALL: [Self; 5] = [Self::Signal, Self::Children, Self::Sleep, Self::Timeout, Self::Attempt];
 
+    pub(crate) fn from_word(word: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|it| it.as_str() == word)
+    }
+
     pub(crate) fn as_str(self) -> &'static str {
         match self {
             Self::Signal => "signal",
@@ -58,7 +66,12 @@ impl Cause {
 
 impl Wait {
     pub(crate) fn new(cause: Cause, name: &str, limit: Limit) -> Self {
-        Self { cause, name: name.to_owned(), limit, until: None, or_dead: false }
+        Self { cause, name: name.to_owned(), limit, until: None, or_dead: false, nth: 1, part_of: None }
+    }
+
+    /// The name that the handler has given to the call that waits.
+    pub(crate) fn step(&self) -> &str {
+        self.part_of.as_deref().unwrap_or(&self.name)
     }
 
     pub(crate) fn time(&self) -> Option<Duration> {
@@ -93,6 +106,12 @@ impl Wait {
         let until = self.until.and_then(|it| it.duration_since(SystemTime::UNIX_EPOCH).ok());
         fields.extend(until.map(|time| ("until".to_owned(), time.as_secs_f64().into())));
         fields.extend(self.or_dead.then(|| ("or_dead".to_owned(), true.into())));
+        if self.nth > 1 {
+            fields.insert("nth".to_owned(), self.nth.into());
+        }
+        if let Some(step) = &self.part_of {
+            fields.insert("in".to_owned(), step.as_str().into());
+        }
         fields.into()
     }
 
@@ -108,11 +127,13 @@ impl Wait {
         let until =
             paused_at.zip(time).and_then(|(at, time)| at.checked_add(seconds(time))?.checked_sub(seconds(-time)));
         Some(Self {
-            cause: Cause::ALL.into_iter().find(|it| it.as_str() == cause)?,
+            cause: Cause::from_word(cause)?,
             name: wait.get("name")?.as_str()?.to_owned(),
             limit,
             until,
             or_dead: wait.get("or_dead").is_some(),
+            nth: wait.get("nth").and_then(Value::as_u64).and_then(|nth| u32::try_from(nth).ok()).unwrap_or(1),
+            part_of: wait.get("in").and_then(Value::as_str).map(str::to_owned),
         })
     }
 }

@@ -754,7 +754,7 @@ fn a_job_that_waits_is_woken_before_a_call_is_answered() {
     queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&1].is_ok());
     let (name, value) = ("paid".into(), serde_json::value::to_raw_value(&1).unwrap());
-    let signal = SendSignal { job: Some(5), kinds: Vec::new(), key: None, name, value };
+    let signal = SendSignal { job: Some(5), kinds: Vec::new(), key: None, name, value, is_pushed: false, id: None };
     inquire(&mut queue, 2, signal.clone().into());
     queue.reply(Reply::new::<SendSignal>((SignalOutcome::Sent, Some(5))));
     queue.reply(Reply::new::<Wake>(Woken::default()));

@@ -242,6 +242,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0032_survive_restores.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 33,
+        name: "keep_signals",
+        sql: include_str!("../../migrations/0033_keep_signals.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
@@ -273,6 +279,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/deprecated.sql"),
     include_str!("../../migrations/workflows/wakes.sql"),
     include_str!("../../migrations/workflows/cancel.sql"),
+    include_str!("../../migrations/workflows/signal_rows.sql"),
     include_str!("../../migrations/workflows/signals.sql"),
     include_str!("../../migrations/citus.sql"),
     include_str!("../../migrations/grants.sql"),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use futures_lite::future::block_on;
 
+use super::across::Across;
 use super::schema::TestSchema;
 use crate::connection::database::Database;
 use crate::error::Error;
@@ -98,6 +99,18 @@ impl CrashTest {
         Self { has_atomic_steps: true, ..self }
     }
 
+    /// Makes each point a deployment: the `old` workers run up to it, and the `new` ones from there on.
+    ///
+    /// Each of the two takes the application's state, and returns a builder with the handlers of its version. Swap them to test
+    /// a rollback. [`Across`] has an example.
+    pub fn across<S, B>(
+        self,
+        old: impl Fn(S) -> B + Send + Sync + 'static,
+        new: impl Fn(S) -> B + Send + Sync + 'static,
+    ) -> Across<S, B> {
+        Across::new(self, Box::new(old), Box::new(new))
+    }
+
     /// Plays the scenario without a crash, and then once for each point.
     ///
     /// # Errors
@@ -117,14 +130,24 @@ impl CrashTest {
         &self,
         mut scenario: impl AsyncFnMut(&TestSchema) -> Result<(), TaskError>,
     ) -> Result<CrashReport, CrashFailure> {
-        let points = self.play(None, &mut scenario).await?;
+        self.play_all(|crashes| crashes, &mut scenario).await
+    }
+
+    /// `prepare` completes the plan of each play.
+    pub(super) async fn play_all(
+        &self,
+        prepare: fn(Crashes) -> Crashes,
+        scenario: &mut impl AsyncFnMut(&TestSchema) -> Result<(), TaskError>,
+    ) -> Result<CrashReport, CrashFailure> {
+        let plan = |target: Option<&Point>| prepare(Crashes::at(target.cloned(), self.has_atomic_steps));
+        let points = self.play(plan(None), scenario).await?;
         if points.is_empty() {
             let message = "the scenario has run no job; give its workers `schema.database()`".to_owned();
             return Err(CrashFailure { point: None, message });
         }
         let mut report = CrashReport::default();
         for point in points.iter().filter(|point| point.nth <= VISITS) {
-            let has_crashed = self.play(Some(point), &mut scenario).await?.contains(point);
+            let has_crashed = self.play(plan(Some(point)), scenario).await?.contains(point);
             if has_crashed { &mut report.crashed } else { &mut report.not_reached }.push(point.to_string());
         }
         Ok(report)
@@ -133,11 +156,11 @@ impl CrashTest {
     /// Returns the points that the runs have come to.
     async fn play(
         &self,
-        target: Option<&Point>,
+        crashes: Crashes,
         scenario: &mut impl AsyncFnMut(&TestSchema) -> Result<(), TaskError>,
     ) -> Result<Vec<Point>, CrashFailure> {
-        let (crashes, mut database) =
-            (Arc::new(Crashes::at(target.cloned(), self.has_atomic_steps)), self.database.clone());
+        let crashes = Arc::new(crashes);
+        let mut database = self.database.clone();
         database.crashes = Some(Arc::clone(&crashes));
         let result = match TestSchema::within(&database) {
             Ok(schema) => {
@@ -148,7 +171,7 @@ impl CrashTest {
             Err(error) => Err(error.to_string()),
         };
         let passed = crashes.passed();
-        let point = target.filter(|point| passed.contains(point)).map(Point::to_string);
+        let point = crashes.target().filter(|point| passed.contains(point)).map(Point::to_string);
         result.map(|()| passed).map_err(|message| CrashFailure { point, message })
     }
 }

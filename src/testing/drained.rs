@@ -90,6 +90,12 @@ macro_rules! drain_methods {
             self.run_until_drained($crate::worker::drain::Drain::only(id, &pending)) $($await)*
         }
 
+        /// As [`drain`](Self::drain), but it also ends at a shutdown.
+        pub(crate) $($async)? fn drain_until(mut self, shutdown: $crate::handler::cancellation::CancellationToken) -> Result<$crate::testing::drained::Drained, $crate::error::Error> {
+            self.rules.config.set_drain($crate::worker::drain::Drain::default());
+            self.run(shutdown) $($await)* .map($crate::testing::drained::Drained::new)
+        }
+
         $($async)? fn run_until_drained(mut self, drain: $crate::worker::drain::Drain) -> Result<$crate::testing::drained::Drained, $crate::error::Error> {
             self.rules.config.set_drain(drain);
             self.run($crate::handler::cancellation::CancellationToken::new()) $($await)* .map($crate::testing::drained::Drained::new)

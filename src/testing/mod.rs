@@ -22,6 +22,7 @@
 //! * `Worker::drain`, `run_next` and `run_one` of both front-ends run jobs and return when they are done.
 //! * [`Expected`] says which jobs should have been enqueued.
 //! * [`CrashTest`] interrupts jobs at each step and commit, and checks that no effect is repeated or lost.
+//!   [`CrashTest::across`] also deploys a new version of the handlers at each of these points.
 //!
 //! `docs/testing.md` has examples.
 //!
@@ -29,6 +30,7 @@
 //! some milliseconds, and a new schema some tens.
 #![deny(clippy::disallowed_methods)]
 
+mod across;
 mod advance;
 mod crash;
 pub(crate) mod drained;
@@ -36,6 +38,7 @@ mod expected;
 mod schema;
 
 pub use crate::worker::drain::Ran;
+pub use across::{Across, Deployment};
 pub use crash::{CrashFailure, CrashReport, CrashTest};
 pub use drained::Drained;
 pub use expected::Expected;

@@ -1,6 +1,7 @@
 -- run_now: make jobs ready that wait for their due time or their next try.
 --   $1 ids bigint[]
 --   $2 ends_sleeps bool   false leaves a job alone that waits for a sleep, a signal or children
+--   $3 replays bool       takes only jobs that have paused in a wait, and ends none of their waits
 -- A job keeps its age, priority, carry and failures.
 -- Rows: one per id: job, kind, answer
 --   0 ready now   1 ready already   2 claimed   3 finished   4 not there
@@ -10,7 +11,9 @@
 -- Writes journal: the end of each sleep, and of the backoff of each step.
 -- Trap: "state + 0" keeps the planner off live_scheduled.
 WITH asked AS MATERIALIZED (
-  SELECT i.id, l.run_count, p.waits, $2::bool OR coalesce(p.waits = '[]' OR p.waits @? '$[*].for ? (@ == "attempt")', true) AS is_meant
+  SELECT i.id, l.run_count, p.waits,
+    CASE WHEN $3::bool THEN coalesce(p.waits <> '[]', false)
+         ELSE $2::bool OR coalesce(p.waits = '[]' OR p.waits @? '$[*].for ? (@ == "attempt")', true) END AS is_meant
   FROM (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id)) i
   LEFT JOIN LATERAL (SELECT l.run_count FROM "venturi".live l WHERE l.id = i.id OFFSET 0) l ON true
   LEFT JOIN LATERAL (
@@ -25,7 +28,8 @@ held AS MATERIALIZED (
     WHERE l.id = a.id AND a.is_meant AND l.run_count = a.run_count AND l.state + 0 = 1
     FOR NO KEY UPDATE SKIP LOCKED) l),
 waits AS MATERIALIZED (
-  SELECT h.id, h.run_count, w.wait ->> 'for' AS cause, w.wait ->> 'name' AS name FROM held h, jsonb_array_elements(h.waits) w (wait)),
+  SELECT h.id, h.run_count, w.wait ->> 'for' AS cause, w.wait ->> 'name' AS name
+  FROM held h, jsonb_array_elements(h.waits) w (wait) WHERE NOT $3::bool),
 ended AS (
   INSERT INTO "venturi".journal (job_id, run_no, event, note, attachment, part_of)
   SELECT w.id, w.run_count, 13, w.name, 'null'::json, NULL FROM waits w WHERE $2::bool AND w.cause = 'sleep'

@@ -44,7 +44,7 @@ impl Place {
         self.queue.jobs(JobFilter::new().parent(parent)).expect("a page").jobs.last().expect("a child").id
     }
 
-    fn statuses(&self) -> String {
+    pub(super) fn statuses(&self) -> String {
         self.value("SELECT string_agg(status, ' ' ORDER BY id) FROM jobs")
     }
 }

@@ -45,6 +45,37 @@ pub(super) enum Op {
     Careless(String),
     /// Notes "held", and waits until "go" is noted.
     Stall,
+    /// Waits for "approved", and then publishes and sleeps, or refunds. With `true`, its value is an [`Approval`] and no `bool`.
+    Approve(bool),
+    /// Books each "paid" until this much has come, or none for a day.
+    Collect(i32),
+    /// Two steps with effects in one transaction, which is rolled back so many times before it is committed.
+    Repeat(usize),
+    /// A step that is tried until its third call succeeds.
+    Insist,
+    /// A step with attempts whose permanent error is returned with `??`.
+    GiveUp,
+    /// Notes the error, if there is one.
+    Attach(i32),
+    /// Notes each "message" in a step, until none has come for a day or one is 0.
+    Chat,
+    /// A step whose work waits for the next "message".
+    NestedMessage,
+    /// Notes the next "message".
+    Message,
+    /// Does the step "scan" if the marker of that name says so.
+    Scan,
+    /// A step with another one in its work.
+    Nest,
+    /// Dies if one of its children has not completed.
+    Import(Vec<Flow>, bool),
+    /// As `Repeat`, and each transaction also attaches its round and completes the job.
+    RepeatToTheEnd(usize),
+}
+
+#[derive(Deserialize)]
+struct Approval {
+    ok: bool,
 }
 
 impl Task for Flow {
@@ -135,6 +166,99 @@ macro_rules! handler {
                         }
                         Op::DieUntil(what) => notes.need(what).map_err(|_| TaskError::permanent("it dies"))?,
                         Op::Careless(what) => _ = notes.note(what),
+                        Op::Approve(has_new_type) => {
+                            let approved = if *has_new_type {
+                                context.signal::<Approval>("approved", DAY)$($await)*?.map(|it| it.ok)
+                            } else {
+                                context.signal::<bool>("approved", DAY)$($await)*?
+                            };
+                            if approved == Some(true) {
+                                context.step("publish", $work!(Ok(notes.note("publish"))))$($await)*?;
+                                context.sleep("rest", 30 * DAY)$($await)*?;
+                            } else {
+                                context.step("refund", $work!(Ok(notes.note("refund"))))$($await)*?;
+                            }
+                        }
+                        Op::Collect(price) => {
+                            let mut paid = 0;
+                            for round in 0.. {
+                                let waits = FirstOf::new().signal("paid", Some::<i32>).timeout(DAY, None);
+                                let Some(amount) = context.first_of(&format!("wait {round}"), waits)$($await)*? else { break };
+                                context.step(&format!("book {round}"), $work!(Ok(notes.note(format!("book {amount}")))))$($await)*?;
+                                paid += amount;
+                                if paid >= *price {
+                                    break;
+                                }
+                            }
+                        }
+                        Op::Repeat(rollbacks) => {
+                            for round in 0..=*rollbacks {
+                                $transaction!(transaction, notes);
+                                for name in ["debit", "credit"] {
+                                    context.step_in(&$($mut)? transaction, name, $work!(_, Ok(notes.note(name))))$($await)*?;
+                                }
+                                if round == *rollbacks {
+                                    transaction.commit()$($await)*?;
+                                }
+                            }
+                        }
+                        Op::Insist => {
+                            let call = || if notes.note("call") < 3 { Err(TaskError::retryable("busy")) } else { Ok(()) };
+                            while let Err(error) = context.step(name, $work!(call()))$($await)* {
+                                if error.is_permanent() {
+                                    return Err(error);
+                                }
+                            }
+                        }
+                        Op::GiveUp => _ = context.step_with(name, Attempts::at_most(3), $work!(book(notes, true)))$($await)*??,
+                        Op::Attach(value) => _ = context.set_attachment(value).map_err(|error| notes.note(error.to_string())),
+                        Op::Chat => {
+                            let mut round = 0;
+                            while let Some(message @ 1..) = context.next_signal::<i32>("message", DAY)$($await)*? {
+                                round += 1;
+                                context.step(&format!("reply {round}"), $work!(Ok(notes.note(message.to_string()))))$($await)*?;
+                            }
+                        }
+                        Op::NestedMessage => {
+                            let message = context.step(name, $work!(context.next_signal::<i32>("message", DAY)$($await)*))$($await)*?;
+                            notes.note(format!("{message:?}"));
+                        }
+                        Op::Message => _ = notes.note(format!("{:?}", context.next_signal::<i32>("message", DAY)$($await)*?)),
+                        Op::Scan => {
+                            if context.changed("scan")$($await)*? {
+                                context.step("scan", $work!(Ok(notes.note("scan"))))$($await)*?;
+                            }
+                        }
+                        Op::Nest => {
+                            context.step("outer", $work!(context.step("inner", $work!(Ok(())))$($await)*))$($await)*?;
+                        }
+                        Op::Import(flows, or_cancel) => {
+                            let children = if *or_cancel {
+                                context.children_or_cancel::<Self, _>("pages", flows)$($await)*?
+                            } else {
+                                context.children::<Self, _>("pages", flows)$($await)*?
+                            };
+                            if children.iter().any(|child| child.status != JobStatus::Completed) {
+                                return Err(TaskError::permanent(ends(&children)));
+                            }
+                        }
+                        Op::RepeatToTheEnd(rollbacks) => {
+                            for round in 0..=*rollbacks {
+                                $transaction!(transaction, notes);
+                                for name in ["debit", "credit"] {
+                                    context.step_in(&$($mut)? transaction, name, $work!(_, Ok(notes.note(name))))$($await)*?;
+                                }
+                                context.set_attachment(&round)?;
+                                // A later transaction has ended, as on any busy server.
+                                $transaction!(other, notes);
+                                other.batch_execute("SELECT txid_current()")$($await)*?;
+                                other.commit()$($await)*?;
+                                context.complete_in(&$($mut)? transaction)$($await)*?;
+                                if round == *rollbacks {
+                                    transaction.commit()$($await)*?;
+                                }
+                            }
+                        }
                         Op::Stall => {
                             notes.note("held");
                             tokio::task::block_in_place(|| notes.wait_for("go"));
@@ -190,6 +314,25 @@ pub(super) fn step(name: &str) -> Op {
 impl Place {
     pub(super) fn start(&self, ops: &[Op]) -> JobId {
         self.queue.enqueue(Flow(ops.to_vec())).expect("enqueued").id
+    }
+
+    pub(super) fn push(&self, job: JobId, name: &str, value: impl Serialize + Sync, id: Option<&str>) -> SignalOutcome {
+        match self.front {
+            Front::Threads => self.queue.push_signal(job, name, &value, id),
+            Front::Futures => futures_lite::future::block_on(async {
+                let queue = venturi::r#async::Queue::connect(&self.schema.database()).await?;
+                queue.push_signal(job, name, &value, id).await
+            }),
+        }
+        .expect("an answer")
+    }
+
+    /// Gives the job other code, as a deployment would.
+    pub(super) fn deploy(&self, job: JobId, ops: &[Op]) {
+        let payload = serde_json::to_string(&Flow(ops.to_vec())).expect("JSON");
+        for table in ["live", "finished"] {
+            self.value(&format!("UPDATE {table} SET payload = '{payload}' WHERE id = {job}"));
+        }
     }
 
     pub(super) fn job(&self, job: JobId) -> JobInfo {

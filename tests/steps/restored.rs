@@ -110,11 +110,14 @@ fn a_job_that_sql_has_enqueued_with_a_used_id_gets_a_new_one_and_its_own_steps()
         let bob = "bob".repeat(500);
         let ops = [&[Op::Await("paid".to_owned())][..], &order(&bob)].concat();
         assert_eq!(place.enqueue_by_sql(&ops, ", once_key => 'bob', once_for => 1e6"), ada.to_string());
-        assert_eq!(place.value("SELECT signal_key('flow', 'bob', 'paid', '7')"), "sent");
+        let signal = "SELECT signal_key('flow', 'bob', 'paid', '7')";
+        let error = place.session().batch_execute(signal).expect_err("it would meet the signals of the finished job");
+        assert!(error.as_db_error().is_some_and(|it| it.message().contains("repair()")), "{error:?}");
         // The sequence has caught up by now.
         place.assert_all_refuse("id_reused");
 
         assert_eq!(place.value("SELECT format('%s to %s', old_id, new_id) FROM repair()"), "1 to 2");
+        assert_eq!(place.value(signal), "sent");
         assert_eq!(place.work(), [Paused]);
         place.pass(DAY);
         assert_eq!(place.work(), [Completed]);
@@ -247,4 +250,25 @@ fn a_job_enqueues_its_children_again_if_the_server_has_lost_them() {
             assert_eq!(place.take_notes(), ["child", "completed"]);
         }
     }
+}
+
+#[test]
+fn no_step_builds_on_one_that_the_server_has_lost() {
+    both(|place| {
+        for first in [step("debit"), Op::Repeat(0)] {
+            for next in [step("ship"), Op::Hold] {
+                let job = place.start(&[first.clone(), Op::Stall, next]);
+                place.beside_worker(1, || {
+                    place.notes.wait_for("held");
+                    place.value(&format!("DELETE FROM journal WHERE job_id = {job}"));
+                    place.notes.note("go");
+                    place.wait_until(job, |job| job.status == JobStatus::Completed);
+                });
+                let first_step =
+                    format!("SELECT note FROM journal WHERE job_id = {job} AND event = 13 ORDER BY id LIMIT 1");
+                assert_eq!((place.value(&first_step).as_str(), place.job(job).run_count), ("debit", 2));
+                place.take_notes();
+            }
+        }
+    });
 }

@@ -35,6 +35,13 @@ impl SpareSchema {
         pool().in_use += 1;
         Self(Some(entry))
     }
+
+    /// One that no other test has used or will use, for a test that reads the server's counters.
+    pub(crate) fn fresh() -> Self {
+        let entry = migrate();
+        pool().in_use += 1;
+        Self(Some(entry))
+    }
 }
 
 impl Deref for SpareSchema {

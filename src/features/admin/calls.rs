@@ -12,7 +12,7 @@ use crate::features::admin::queries::find::{Find, FoundJobs};
 use crate::features::admin::queries::journal::ReadJournal;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::Requeue;
-use crate::features::admin::queries::run_now::RunNow;
+use crate::features::admin::queries::run_now::{Replay, RunNow};
 use crate::features::admin::queries::stats::CountJobsUpTo;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
@@ -137,6 +137,24 @@ pub(crate) async fn run_now(queue: &impl Runner, id: JobId) -> Result<RunNowOutc
 }
 
 pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Result<RunNowAll, Error> {
+    make_ready(queue, filter, RunNow).await
+}
+
+pub(crate) async fn replay(queue: &impl Runner, id: JobId) -> Result<bool, Error> {
+    let touch = Touch { ids: vec![id.get()], statuses: vec![JobStatus::Pending], patient: true, by: None };
+    let answers = queue.run(Replay(touch)).await?;
+    Ok(answers.iter().any(|(_, answer)| matches!(answer, Touched::Outcome(RunNowOutcome::Ready, _))))
+}
+
+pub(crate) async fn replay_all(queue: &impl Runner, filter: JobFilter) -> Result<RunNowAll, Error> {
+    make_ready(queue, filter, Replay).await
+}
+
+async fn make_ready<O: Operation<Output = Vec<(i64, Touched<RunNowOutcome>)>>>(
+    queue: &impl Runner,
+    filter: JobFilter,
+    change: fn(Touch) -> O,
+) -> Result<RunNowAll, Error> {
     let mut done = RunNowAll::default();
     let tally = |outcome| {
         match outcome {
@@ -149,7 +167,7 @@ pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Resul
         }
         true
     };
-    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &[JobStatus::Pending])?, RunNow, tally).await?;
+    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &[JobStatus::Pending])?, change, tally).await?;
     Ok(done)
 }
 

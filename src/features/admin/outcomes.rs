@@ -90,7 +90,7 @@ pub struct RequeuedAll {
     pub next: Option<Cursor>,
 }
 
-/// The result of [`run_now_all`](crate::blocking::Queue::run_now_all).
+/// The result of [`run_now_all`](crate::blocking::Queue::run_now_all) and [`replay_all`](crate::blocking::Queue::replay_all).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RunNowAll {

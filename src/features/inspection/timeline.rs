@@ -159,8 +159,8 @@ impl Entry {
     fn span(&self, step_began: Option<SystemTime>, event_before: Option<JournalEvent>) -> Option<Span> {
         let (note, result) = (self.note.clone(), self.result.clone());
         Some(match self.event {
-            // The other parts only steer a replay.
-            _ if self.part_of.is_some() => Span {
+            // Pushed signals and forgotten entries have a result. The other parts only steer a replay.
+            _ if self.part_of.is_some() && result.is_none() => Span {
                 name: self.part_of.clone(),
                 note: Some(self.error.clone()?),
                 ..self.since(SpanKind::FailedAttempt, step_began)

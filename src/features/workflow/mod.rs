@@ -7,4 +7,6 @@ pub(crate) mod calls;
 pub(super) mod duty;
 pub(crate) mod queries;
 pub(crate) mod recipient;
+pub(crate) mod requeue;
 pub(crate) mod steps;
+pub(crate) mod unread;

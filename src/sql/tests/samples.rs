@@ -230,10 +230,18 @@ pub(crate) fn inspections() -> Vec<Statement> {
 }
 
 fn workflows() -> Vec<Statement> {
-    let signal = SendSignal { job: Some(1), kinds: vec!["a".into()], key: None, name: "t".into(), value: json("1") };
+    let signal = SendSignal {
+        job: Some(1),
+        kinds: vec!["a".into()],
+        key: None,
+        name: "t".into(),
+        value: json("1"),
+        is_pushed: true,
+        id: Some("i".into()),
+    };
     let id = RunId { job: 1, run: 1 };
     vec![
-        CheckClaims { worker: ME.into(), runs: vec![id] }.into(),
+        CheckClaims { worker: ME.into(), runs: vec![id], last_steps: vec![Some("s".into())] }.into(),
         ReadSteps { job: 1, after: 0 }.into(),
         StoreSteps {
             worker: ME.into(),
@@ -243,15 +251,23 @@ fn workflows() -> Vec<Statement> {
                 result: Some(json("1")),
                 part_of: None,
                 began_at: Some(UNIX_EPOCH),
+                last_step: Some("s".into()),
             }],
         }
         .into(),
         SendSignalInside { signal: signal.clone(), notifies: true }.into(),
         signal.into(),
-        ReadSignals { job: 1, names: vec!["s".into()] }.into(),
-        FindSteps { job: 1, steps: vec![("s".into(), Default::default())], completes: true, is_patient: false }.into(),
+        ReadSignals { job: 1, notes: vec!["s".into()] }.into(),
+        FindSteps { job: 1, steps: vec![("s".into(), Default::default())], reads_journal: true, is_patient: false }
+            .into(),
         CancelChildren(vec![2]).into(),
-        RefuseSignal { worker: ME.into(), id, name: "s".into() }.into(),
+        RequeueFrom {
+            touch: Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None },
+            runs: 1,
+            forgotten: vec![Forgotten { entry: 1, mark: json(r#"{"forgotten":null}"#) }],
+        }
+        .into(),
+        Replay(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
         StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into(), began_at: None }.into(),
         ReadChildren { parent: 1, first: 1, last: 2, after: 0, rest: true }.into(),

@@ -29,7 +29,13 @@ fn running(config: Config, rule: KindRule) -> World {
 
 fn ask(world: &mut World, job: i64) -> Answer<Verdict> {
     let (sender, answer) = answer_channel();
-    world.tell(0, Input::Asked(RunId { job, run: 1 }, HandlerRequest::CheckClaim { in_transaction: false, sender }));
+    world.tell(
+        0,
+        Input::Asked(
+            RunId { job, run: 1 },
+            HandlerRequest::CheckClaim { in_transaction: false, last_step: None, sender },
+        ),
+    );
     answer
 }
 
@@ -132,7 +138,10 @@ fn only_behind_a_pooler_a_step_in_a_transaction_begins_without_a_reply() {
         let ((sender, mut answer), mut plain) = (answer_channel(), ask(&mut world, 1));
         world.tell(
             0,
-            Input::Asked(RunId { job: 1, run: 1 }, HandlerRequest::CheckClaim { in_transaction: true, sender }),
+            Input::Asked(
+                RunId { job: 1, run: 1 },
+                HandlerRequest::CheckClaim { in_transaction: true, last_step: None, sender },
+            ),
         );
         let fallback = HandlerRequest::InTransaction(Fallback::new(&answer, Ok(Verdict::Unconfirmed)));
         world.tell(0, Input::Asked(RunId { job: 1, run: 1 }, fallback));

@@ -1,40 +1,76 @@
 //! Making finished jobs pending again.
 
+use tokio_postgres::types::Json as AsJson;
+
 use crate::features::admin::outcomes::RequeueOutcome;
 use crate::features::admin::queries::touch::{self, Touch, Touched};
 use crate::job::id::JobId;
 use crate::sql::prelude::*;
+use crate::text::Json;
 
 const LOCK_KEYS: Text = sql!("lock_keys");
 
 #[derive(Clone, Debug)]
 pub(crate) struct Requeue(pub(crate) Touch);
 
+/// Requeues one job, and forgets entries of its journal in the same statement.
+#[derive(Clone, Debug)]
+pub(crate) struct RequeueFrom {
+    pub(crate) touch: Touch,
+    /// The job's runs when its journal was read.
+    pub(crate) runs: u32,
+    pub(crate) forgotten: Vec<Forgotten>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Forgotten {
+    pub(crate) entry: i64,
+    pub(crate) mark: Json,
+}
+
+type Answers = Vec<(i64, Touched<RequeueOutcome>)>;
+
+fn commands<'a>(touch: &'a Touch, runs: Option<u32>, forgotten: &'a [Forgotten]) -> Vec<Command<'a>> {
+    let Touch { ids, statuses, by, .. } = touch;
+    let forgotten: Vec<&Forgotten> = forgotten.iter().collect();
+    let params = vec![
+        param(ids),
+        codes(statuses),
+        param(by.as_deref()),
+        param(runs.map(|runs| i32::try_from(runs).unwrap_or(i32::MAX))),
+        column(&forgotten, |it| it.entry),
+        column(&forgotten, |it| AsJson(&*it.mark)),
+    ];
+    vec![Command::new(LOCK_KEYS, vec![param(ids)]), Command::new(Requeue::TEXT, params)]
+}
+
+fn answers(rows: &[Row]) -> Result<Answers, ReadError> {
+    each(rows, |row| {
+        let answer = match get::<i16>(row, "answer")? {
+            0 => Touched::Outcome(RequeueOutcome::Requeued, Some(get(row, "kind")?)),
+            1 => Touched::Outcome(RequeueOutcome::NotFinished, None),
+            2 => Touched::Outcome(RequeueOutcome::NotFound, None),
+            3 => Touched::Outcome(RequeueOutcome::Conflict(JobId(get(row, "other")?)), None),
+            4 => Touched::Busy,
+            5 => Touched::OtherStatus,
+            other => return Err(ReadError::new(format!("answer {other} of requeueing"))),
+        };
+        Ok((get(row, "job")?, answer))
+    })
+}
+
 impl Operation for Requeue {
-    type Output = Vec<(i64, Touched<RequeueOutcome>)>;
+    type Output = Answers;
     const TEXT: Text = sql!("requeue");
     const DOING: &'static str = "requeueing";
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        let Touch { ids, statuses, by, .. } = &self.0;
-        let locks = Command::new(LOCK_KEYS, vec![param(ids)]);
-        vec![locks, Command::new(Self::TEXT, vec![param(ids), codes(statuses), param(by.as_deref())])]
+        commands(&self.0, None, &[])
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, |row| {
-            let answer = match get::<i16>(row, "answer")? {
-                0 => Touched::Outcome(RequeueOutcome::Requeued, Some(get(row, "kind")?)),
-                1 => Touched::Outcome(RequeueOutcome::NotFinished, None),
-                2 => Touched::Outcome(RequeueOutcome::NotFound, None),
-                3 => Touched::Outcome(RequeueOutcome::Conflict(JobId(get(row, "other")?)), None),
-                4 => Touched::Busy,
-                5 => Touched::OtherStatus,
-                other => return Err(ReadError::new(format!("answer {other} of requeueing"))),
-            };
-            Ok((get(row, "job")?, answer))
-        })
+        answers(rows)
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {
@@ -43,6 +79,29 @@ impl Operation for Requeue {
 
     fn is_batch(&self) -> bool {
         !self.0.patient
+    }
+
+    fn announce(&self, answers: &Self::Output, news: &mut News) {
+        touch::announce(answers, news);
+    }
+}
+
+impl Operation for RequeueFrom {
+    type Output = Answers;
+    const TEXT: Text = Requeue::TEXT;
+    const DOING: &'static str = Requeue::DOING;
+    const WRITES: bool = true;
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        commands(&self.touch, Some(self.runs), &self.forgotten)
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        answers(rows)
+    }
+
+    fn should_retry(&self, answers: &Self::Output) -> bool {
+        self.touch.should_retry(answers)
     }
 
     fn announce(&self, answers: &Self::Output, news: &mut News) {

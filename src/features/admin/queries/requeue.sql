@@ -1,12 +1,14 @@
 -- requeue: make finished jobs pending again. In one transaction with lock_keys, which comes first.
 --   $1 ids bigint[]  $2 statuses smallint[] (which this call may touch: 3 completed, 4 dead, 5 cancelled)
 --   $3 by text (the user who does it, for the journal; or NULL).
+--   For one job that is requeued from a step: $4 runs int (it stays unless it has had so many; NULL: any)
+--   $5 entries bigint[] (of its journal, to forget)  $6 marks json[] (for each, the object {"forgotten": …} that a replay reads)
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
 -- Rows: one per id: job, kind, answer
 --   0 requeued   1 not finished   2 not there
 --   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, or comes back with this very statement
 --   4 busy: another transaction holds the row or its key, or has just changed it; try again later
---   5 not touched, because of its status
+--   5 not touched, because of its status or its runs
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey.
 -- Writes live, once, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id) ORDER BY i.id),
@@ -15,7 +17,7 @@ held AS MATERIALIZED (
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM {schema}.finished f
-    WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[])
+    WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[]) AND f.run_count = coalesce($4::int, f.run_count)
       AND a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
       AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = f.id OFFSET 0)
     FOR UPDATE SKIP LOCKED) f),
@@ -49,6 +51,21 @@ keyed AS (
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
   DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3)) AND e.event > 12),
+-- The documented roles may not update the journal. So an entry is deleted, and stored again in its place.
+cut AS (
+  DELETE FROM {schema}.journal e
+  WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE cardinality($5::bigint[]) > 0)) AND e.id = ANY ($5::bigint[])
+  RETURNING e.*),
+-- A pause only loses its waits. Any other entry becomes a part that no handler asks for, with its value under the key "was".
+set_aside AS (
+  INSERT INTO {schema}.journal (id, job_id, run_no, event, at, claimed_by, claimed_at, note, attachment, waits, part_of)
+  OVERRIDING SYSTEM VALUE
+  SELECT c.id, c.job_id, c.run_no, c.event, c.at, c.claimed_by, c.claimed_at, c.note, c.attachment, '[]'::jsonb, NULL
+  FROM cut c WHERE c.event = 7
+  UNION ALL
+  SELECT c.id, c.job_id, c.run_no, 13, c.at, NULL, c.claimed_at, format('%s (forgotten, entry %s)', c.note, c.id),
+    json_build_object('forgotten', ($6::json[])[array_position($5::bigint[], c.id)] -> 'forgotten', 'was', c.attachment), NULL, c.note
+  FROM cut c WHERE c.event <> 7),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, claimed_at, note, attachment)
   SELECT g.id, g.run_count, e.event, e.at, e.claimed_by, e.claimed_at, e.note, e.attachment
@@ -62,7 +79,7 @@ noted AS (
 SELECT a.id AS job, f.kind,
   CASE WHEN h.heir = h.id THEN 0
        WHEN h.heir IS NOT NULL THEN 3
-       WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) THEN 4
+       WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce($4::int, f.run_count) THEN 4
        WHEN f.id IS NOT NULL THEN 5
        WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id OFFSET 0) THEN 1
        ELSE 2 END::smallint AS answer,

@@ -7,31 +7,68 @@ use crate::sql::prelude::*;
 #[derive(Clone, Debug)]
 pub(crate) struct RunNow(pub(crate) Touch);
 
+/// Lets waiting workflows run their handlers again. Their waits go on.
+#[derive(Clone, Debug)]
+pub(crate) struct Replay(pub(crate) Touch);
+
+type Answers = Vec<(i64, Touched<RunNowOutcome>)>;
+
+fn answers(rows: &[Row]) -> Result<Answers, ReadError> {
+    each(rows, |row| {
+        let answer = match get::<i16>(row, "answer")? {
+            0 => Touched::Outcome(RunNowOutcome::Ready, Some(get(row, "kind")?)),
+            1 => Touched::Outcome(RunNowOutcome::AlreadyReady, None),
+            2 => Touched::Outcome(RunNowOutcome::Running, None),
+            3 => Touched::Outcome(RunNowOutcome::AlreadyFinished, None),
+            4 => Touched::Outcome(RunNowOutcome::NotFound, None),
+            5 => Touched::Busy,
+            6 => Touched::OtherStatus,
+            other => return Err(ReadError::new(format!("answer {other} of making jobs ready"))),
+        };
+        Ok((get(row, "job")?, answer))
+    })
+}
+
 impl Operation for RunNow {
-    type Output = Vec<(i64, Touched<RunNowOutcome>)>;
+    type Output = Answers;
     const TEXT: Text = sql!("run_now");
     const DOING: &'static str = "making jobs ready";
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
         // Only a call for one job is patient.
-        vec![param(&self.0.ids), param(self.0.patient)]
+        vec![param(&self.0.ids), param(self.0.patient), param(false)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, |row| {
-            let answer = match get::<i16>(row, "answer")? {
-                0 => Touched::Outcome(RunNowOutcome::Ready, Some(get(row, "kind")?)),
-                1 => Touched::Outcome(RunNowOutcome::AlreadyReady, None),
-                2 => Touched::Outcome(RunNowOutcome::Running, None),
-                3 => Touched::Outcome(RunNowOutcome::AlreadyFinished, None),
-                4 => Touched::Outcome(RunNowOutcome::NotFound, None),
-                5 => Touched::Busy,
-                6 => Touched::OtherStatus,
-                other => return Err(ReadError::new(format!("answer {other} of making jobs ready"))),
-            };
-            Ok((get(row, "job")?, answer))
-        })
+        answers(rows)
+    }
+
+    fn should_retry(&self, answers: &Self::Output) -> bool {
+        self.0.should_retry(answers)
+    }
+
+    fn is_batch(&self) -> bool {
+        !self.0.patient
+    }
+
+    fn announce(&self, answers: &Self::Output, news: &mut News) {
+        touch::announce(answers, news);
+    }
+}
+
+impl Operation for Replay {
+    type Output = Answers;
+    const TEXT: Text = RunNow::TEXT;
+    const DOING: &'static str = "replaying jobs";
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.0.ids), param(false), param(true)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        answers(rows)
     }
 
     fn should_retry(&self, answers: &Self::Output) -> bool {

@@ -18,11 +18,19 @@ pub(crate) fn outcome<C>(
     async move {
         if let Some(steps) = steps {
             result = steps.outcome(result);
-            if matches!(result, Ok(Outcome::Completed { .. })) && !completes_itself {
-                check_commits(&steps, true).await?;
+            if let Ok(Outcome::Completed { .. }) = result {
+                steps.report_unasked();
+                if !completes_itself {
+                    check_commits(&steps, true).await?;
+                }
             }
         }
-        crasher.into_iter().for_each(|crasher| crasher.pass(Moment::BeforeResult(in_words(&result))));
+        if let Some(crasher) = crasher {
+            crasher.pass(Moment::BeforeResult(in_words(&result)));
+            if let Ok(Outcome::Pause { .. }) = result {
+                crasher.pass(Moment::AfterResult(in_words(&result)));
+            }
+        }
         result
     }
 }

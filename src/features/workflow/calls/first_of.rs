@@ -4,20 +4,41 @@ use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use super::children::{ends, last_end, store_ends};
+use super::signal_waits::{find_next, report_unreadable, taken_signal};
 use super::steps::store_part;
-use super::waits::{Standing, find_signals, take_signal, wait};
+use super::waits::{Receipt, Standing, store_winner, wait};
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::steps::first_of::{Children, FirstOf};
-use crate::features::workflow::steps::waits::Signal;
+use crate::features::workflow::steps::first_of::{AwaitedSignal, Children, FirstOf};
+use crate::features::workflow::steps::signals::{Next, Signal, Wanted};
+use crate::features::workflow::steps::winner::Winner;
 use crate::features::workflow::steps::{Part, Step, check_name};
 use crate::handler::outcome::TaskError;
-use crate::job::crash::Moment;
 use crate::job::wait::{Cause, Limit, Wait};
+use crate::text::Json;
 
-/// The word of its cause, and its name.
-type Winner = (String, String);
+/// How the signals of a `first_of` stand.
+struct Arrivals<'a, R> {
+    /// The one that came first.
+    first: Option<Arrival<'a, R>>,
+    /// The waits for those that have not come.
+    missing: Vec<Wait>,
+    /// By name, the values that it has passed over.
+    unreadable: Vec<(String, Vec<(u32, Error)>)>,
+    /// One of the missing ones has not timed out in an earlier wait.
+    may_come: bool,
+}
+
+struct Arrival<'a, R> {
+    awaited: AwaitedSignal<'a, R>,
+    nth: u32,
+    value: Json,
+    at: SystemTime,
+}
 
 pub(crate) async fn first_of<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<R, TaskError> {
+    for name in waits.signals.iter().map(|it| &it.name).chain(waits.children.iter().map(|it| &it.name)) {
+        step.visit(name);
+    }
     let check = async {
         check_names(step, &waits).map_err(TaskError::permanent)?;
         match step.result()? {
@@ -30,7 +51,7 @@ pub(crate) async fn first_of<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<R,
 
 fn check_names<R>(step: &Step, waits: &FirstOf<'_, R>) -> Result<(), Error> {
     let (mut signals, mut steps) = (BTreeSet::new(), BTreeSet::from([&*step.name]));
-    let signals = waits.signals.iter().map(|(name, _)| (name, signals.insert(name)));
+    let signals = waits.signals.iter().map(|it| (&it.name, signals.insert(&it.name)));
     let children = waits.children.iter().map(|it| (&it.name, steps.insert(&it.name)));
     let refuse = |what| Err(Error::new(ErrorKind::Config, format!("first_of {:?} {what}", step.name)));
     for (name, is_new) in signals.chain(children) {
@@ -47,75 +68,95 @@ fn check_names<R>(step: &Step, waits: &FirstOf<'_, R>) -> Result<(), Error> {
 
 async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, TaskError> {
     let FirstOf { signals, children, deadline, cancels_losers } = waits;
-    let (mut blocked, mut losers, mut ended, mut came) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut blocked = Vec::new();
+    let mut losers = Vec::new();
+    let mut ended = Vec::new();
     for Children { name, jobs, then } in children {
         let ends = ends(step, &name, jobs, cancels_losers).await?;
         losers.extend(ends.rest);
         if ends.wait {
-            blocked.push(Wait::new(Cause::Children, &name, Limit::Never));
+            blocked.push(part_of(step, Cause::Children, &name));
         } else {
             ended.push((last_end(&ends.jobs), name, ends.jobs, then));
         }
     }
-    find_signals(step, signals.iter().map(|(name, _)| name.clone()).collect()).await?;
-    for (name, read) in signals {
-        match step.signal(&name) {
-            Some(Signal { value: Some(value), at }) => came.push((at, name, value, read)),
-            // An earlier wait for it has timed out, so it can't come any more.
-            Some(Signal { value: None, .. }) => {}
-            None => blocked.push(Wait::new(Cause::Signal, &name, Limit::Never)),
+    let Arrivals { first: came, missing, unreadable, may_come } = arrivals(step, signals).await?;
+    let ended = ended.into_iter().min_by_key(|it| it.0);
+    let first = ended.iter().map(|it| it.0).chain(came.iter().map(|it| it.at)).min();
+    if first.is_none() {
+        for (name, values) in unreadable {
+            report_unreadable(step, &name, values).await?;
         }
     }
-    let (ended, came) = (ended.into_iter().min_by_key(|it| it.0), came.into_iter().min_by_key(|it| it.0));
-    let first = ended.iter().map(|it| it.0).chain(came.iter().map(|it| it.0)).min();
     let deadline = deadline.map(|(timing, result)| (step.end(Cause::Timeout, timing), result));
-    let (cause, name, result, since) = match (deadline, came, ended) {
+    // The losers are cancelled before the winner is stored, because a replay cancels nothing. Their ends are too late to win.
+    match (deadline, came, ended) {
         (Some((end, result)), ..) if first.map_or(end.is_now(), |first| end.at.is_some_and(|at| at < first)) => {
-            (Cause::Timeout, step.name.to_string(), result, end.at.unwrap_or(step.claimed_at()))
+            step.cancel(losers).await?;
+            store_winner(step, Winner::new(Cause::Timeout, &step.name)).await?;
+            Ok(Standing::Over(result, end.at.unwrap_or(step.claimed_at())))
         }
-        (_, Some((at, name, value, read)), _) if first == Some(at) => {
-            let result = take_signal(step, &name, &value, read).await?;
-            (Cause::Signal, name, result, at)
+        (_, Some(Arrival { awaited: AwaitedSignal { name, read, .. }, nth, value, at }), _) if first == Some(at) => {
+            step.reserve_signal(&name, nth);
+            let result = step.decoded(read(&value))?;
+            step.cancel(losers).await?;
+            Ok(Standing::Takes(result, at, Receipt::FirstOf(Winner { cause: Cause::Signal, name, nth })))
         }
         (_, _, Some((at, name, jobs, then))) => {
+            step.cancel(losers).await?;
             // In this order, because the winner would fix ends that are stored before it.
-            store_winner(step, Cause::Children, &name, losers).await?;
+            store_winner(step, Winner::new(Cause::Children, &name)).await?;
             store_ends(step, &name, &jobs).await?;
-            return Ok(Standing::Over(then(jobs), at));
+            Ok(Standing::Over(then(jobs), at))
         }
+        (None, ..) if blocked.is_empty() && !may_come => Err(hopeless(step)),
         (deadline, ..) => {
+            blocked.extend(missing);
             blocked.extend(deadline.map(|(end, _)| end.wait(Cause::Timeout, &step.name)));
-            return if blocked.is_empty() { Err(hopeless(step)) } else { Ok(Standing::Blocked(blocked)) };
+            Ok(Standing::Blocked(blocked))
         }
-    };
-    store_winner(step, cause, &name, losers).await?;
-    Ok(Standing::Over(result, since))
-}
-
-async fn store_winner(step: &Step, cause: Cause, name: &str, losers: Vec<i64>) -> Result<(), TaskError> {
-    // Before the winner is stored, because a replay cancels nothing. Their ends are too late to win.
-    step.cancel(losers).await?;
-    step.check_room()?;
-    let (_, winner) = step.encode::<Winner>((cause.as_str().to_owned(), name.to_owned()))?;
-    step.earlier(step.store(step.entry(Some(winner))).await?)?;
-    step.pass(Moment::AfterStore);
-    Ok(())
-}
-
-async fn replay<R>(step: &Step, waits: FirstOf<'_, R>, (cause, name): Winner) -> Result<Standing<R>, TaskError> {
-    let FirstOf { signals, children, deadline, .. } = waits;
-    let signal = signals.into_iter().find(|(it, _)| *it == name && cause == Cause::Signal.as_str());
-    if let Some(((_, read), value)) = signal.zip(step.signal(&name).and_then(|it| it.value)) {
-        return Ok(Standing::Over(read(&value)?, SystemTime::UNIX_EPOCH));
     }
-    if let Some(it) = children.into_iter().find(|it| it.name == name && cause == Cause::Children.as_str()) {
+}
+
+async fn arrivals<'a, R>(step: &Step, signals: Vec<AwaitedSignal<'a, R>>) -> Result<Arrivals<'a, R>, Error> {
+    let names: Vec<_> = signals.iter().map(|it| (it.name.as_str(), it.fits)).collect();
+    let found = find_next(step, &names, Wanted::Untaken).await?;
+    let mut arrivals = Arrivals { first: None, missing: Vec::new(), unreadable: Vec::new(), may_come: false };
+    for (awaited, Next { nth, signal, unreadable, is_closed }) in signals.into_iter().zip(found) {
+        if let Some(Signal { value: Some(value), at, .. }) = signal {
+            if arrivals.first.as_ref().is_none_or(|first| at < first.at) {
+                arrivals.first = Some(Arrival { awaited, nth, value, at });
+            }
+        } else {
+            arrivals.missing.push(Wait { nth, ..part_of(step, Cause::Signal, &awaited.name) });
+            arrivals.unreadable.push((awaited.name, unreadable));
+            arrivals.may_come |= !is_closed;
+        }
+    }
+    Ok(arrivals)
+}
+
+/// One of the waits of this `first_of`.
+fn part_of(step: &Step, cause: Cause, name: &str) -> Wait {
+    Wait { part_of: Some(step.name.to_string()), ..Wait::new(cause, name, Limit::Never) }
+}
+
+async fn replay<R>(step: &Step, waits: FirstOf<'_, R>, winner: Winner) -> Result<Standing<R>, TaskError> {
+    let FirstOf { signals, children, deadline, .. } = waits;
+    let Winner { cause, name, nth } = winner;
+    if let Some(signal) = signals.into_iter().find(|it| it.name == name && cause == Cause::Signal) {
+        let (value, _) = taken_signal(step, &name, nth)?;
+        return Ok(Standing::Over(step.decoded((signal.read)(&value))?, SystemTime::UNIX_EPOCH));
+    }
+    if let Some(it) = children.into_iter().find(|it| it.name == name && cause == Cause::Children) {
         return replay_children(step, it).await;
     }
-    let deadline = deadline.filter(|_| cause == Cause::Timeout.as_str());
-    deadline.map(|(_, result)| Standing::Over(result, SystemTime::UNIX_EPOCH)).ok_or_else(|| {
-        let what = format!("first_of {:?} no longer has the {cause} {name:?} that has won; add it again", step.name);
-        Error::new(ErrorKind::Config, what).into()
-    })
+    if let Some((_, result)) = deadline.filter(|_| cause == Cause::Timeout) {
+        return Ok(Standing::Over(result, SystemTime::UNIX_EPOCH));
+    }
+    let what =
+        format!("first_of {:?} no longer has the {} {name:?} that has won; add it again", step.name, cause.as_str());
+    Ok(step.decoded(Err(Error::new(ErrorKind::Config, what)))?)
 }
 
 /// They stay the winner. If one was requeued before their ends were fixed, the job waits for them alone.
@@ -127,7 +168,7 @@ async fn replay_children<R>(step: &Step, children: Children<'_, R>) -> Result<St
         if step.has_turn() {
             store_part(step, &step.name, Part::Reopened).await?;
         }
-        return Ok(Standing::Blocked(vec![Wait::new(Cause::Children, &name, Limit::Never)]));
+        return Ok(Standing::Blocked(vec![part_of(step, Cause::Children, &name)]));
     }
     store_ends(step, &name, &ends.jobs).await?;
     let since = last_end(&ends.jobs);

@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio_postgres::error::SqlState;
 
-use super::steps::{admit_by, perform, watch};
+use super::steps::{admit_by, check_earlier_try, perform, watch};
 use crate::error::{Error, ErrorKind};
 use crate::features::transactions::calls::{Borrowed, Client, no_transaction};
 use crate::features::workflow::queries::steps::{ReadSteps, StoreSteps};
@@ -38,6 +38,11 @@ pub(crate) async fn result<T: DeserializeOwned>(
         if !session.is_in_transaction(&doing).await? {
             return Err(TaskError::permanent(no_transaction(&doing)));
         }
+        if step.steps.was_in_transaction(&step.name) {
+            check_earlier_try(step, true).await?;
+        } else if let Some(found) = step.find_earlier_commits() {
+            step.steps.judge_commits(found.await?, None, false)?;
+        }
     }
     Ok(result)
 }
@@ -60,7 +65,7 @@ pub(crate) async fn store<T: Serialize + DeserializeOwned>(
         if !running.is_confirmed {
             step.checked_in_transaction(&session.ask(&step.check_in_transaction(), &doing).await?)?;
         }
-        let statement = StoreSteps { worker: step.worker(), steps: vec![step.entry(Some(json))] };
+        let statement = StoreSteps { worker: step.worker(), steps: vec![step.entry(json)] };
         let xid = step.stored_in_transaction(&doing, session.ask(&statement, &doing).await?.first())?;
         Ok::<_, TaskError>(check_commits(&step.steps, Some(xid), session).await?)
     };
@@ -90,6 +95,7 @@ impl<C> Context<C> {
             check_commits(&steps, None, &mut session).await?;
         }
         completed(complete(&mut session, &statement).await?)?;
+        self.has_sent_attachment = true;
         self.crasher().into_iter().for_each(|crasher| crasher.pass(Moment::BeforeCompletion));
         Ok(())
     }
@@ -98,7 +104,7 @@ impl<C> Context<C> {
 /// A renewal of the lease changes the job's row. A transaction whose snapshot is older can't delete that row any more.
 const OLD_SNAPSHOT: &str = "roll back; above READ COMMITTED this happens to each transaction during which the worker \
     renews the job's lease, as it does after each third of the lease; so complete the job in the first statement of the \
-    transaction, or make the lease much longer than three such transactions";
+    transaction, or make the lease six times as long as a run takes";
 
 async fn complete<O: Operation>(session: &mut Borrowed<impl Client>, statement: &O) -> Result<O::Output, Error> {
     session.try_ask(statement).await.map_err(|error| {
@@ -132,6 +138,9 @@ pub(crate) async fn complete_batch<T: Task>(
     if let Some(missed) = all.0.iter().find(|it| Some(it.id.job) == missed) {
         let is_completed = session.ask(missed, COMPLETING).await? == Settled::Completed;
         return completed(if is_completed { Settled::Completed } else { Settled::Refused });
+    }
+    for context in &mut open {
+        context.has_sent_attachment = true;
     }
     open.first().and_then(|context| context.crasher()).into_iter().for_each(|it| it.pass(Moment::BeforeCompletion));
     Ok(())

@@ -2,12 +2,12 @@
 
 use serde::Serialize;
 
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::features::workflow::queries::signals::SendSignal;
 use crate::features::workflow::recipient::{Address, Recipient};
 use crate::features::workflow::steps::check_name;
-use crate::job::task::check_kind;
-use crate::limits::MAX_RESULT;
+use crate::job::task::{check_kind, problem_of_name};
+use crate::limits::{MAX_KEY, MAX_RESULT};
 use crate::text;
 
 pub(crate) fn signal(Recipient(to): Recipient, name: &str, value: &impl Serialize) -> Result<SendSignal, Error> {
@@ -21,5 +21,15 @@ pub(crate) fn signal(Recipient(to): Recipient, name: &str, value: &impl Serializ
             (None, kinds, Some(key))
         }
     };
-    Ok(SendSignal { job, kinds, key, name: name.to_owned(), value })
+    Ok(SendSignal { job, kinds, key, name: name.to_owned(), value, is_pushed: false, id: None })
+}
+
+pub(crate) fn pushed(to: Recipient, name: &str, value: &impl Serialize, id: Option<&str>) -> Result<SendSignal, Error> {
+    if let Some(problem) = id.and_then(|id| problem_of_name(id, MAX_KEY)) {
+        return Err(Error::new(
+            ErrorKind::Config,
+            format!("the ID of the signal {name:?} {problem}; choose another one"),
+        ));
+    }
+    Ok(SendSignal { is_pushed: true, id: id.map(str::to_owned), ..signal(to, name, value)? })
 }

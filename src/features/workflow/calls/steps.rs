@@ -7,12 +7,12 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::turns::{POLLS, block, take_turn, yield_now};
+use super::turns::{POLLS, block, let_others_replay, yield_now};
 use crate::error::Error;
 use crate::features::workflow::attempts::{Attempts, StepFailed};
-use crate::features::workflow::steps::company::Rank;
+use crate::features::workflow::steps::scheduler::Rank;
 use crate::features::workflow::steps::waits::Timing;
-use crate::features::workflow::steps::{Part, Running, Step, Steps};
+use crate::features::workflow::steps::{Part, Running, Step, Steps, Use};
 use crate::handler::outcome::TaskError;
 use crate::handler::request::{Answer, HandlerRequest, Verdict};
 use crate::job::crash::Moment;
@@ -28,6 +28,7 @@ where
     if let Some(result) = step.result()? {
         return Ok(result);
     }
+    check_earlier_try(step, false).await?;
     let (running, result) = perform(step, admit(step).await?, work).await?;
     store(step, &running, result).await
 }
@@ -55,8 +56,7 @@ where
             return Err(block(step, vec![backoff.wait(Cause::Attempt, &step.name)]).await);
         }
         // A wait beside it may have won against it.
-        take_turn(step, Rank::Retries, Vec::new()).await;
-        step.line_up(Rank::Busy, Vec::new());
+        let_others_replay(step).await;
     }
     let error = match perform(step, admit(step).await?, work).await {
         Ok((running, result)) => return store(step, &running, result).await.map(Ok),
@@ -92,9 +92,17 @@ pub(super) async fn store_part(step: &Step, of: &str, part: Part) -> Result<(), 
 async fn store<T: Serialize + DeserializeOwned>(step: &Step, running: &Running<'_>, result: T) -> Result<T, TaskError> {
     let (result, json) = step.encode(result)?;
     step.pass(Moment::BeforeStore);
-    let earlier = step.earlier(watch(running, step.store(step.entry(Some(json)))).await?)?;
+    step.keep_name(Use::Unconfirmed);
+    let earlier = step.earlier(watch(running, step.store(step.entry(json))).await?)?;
+    step.mark_stored();
     step.pass(Moment::AfterStore);
     Ok(earlier.map_or(Ok(result), |json| step.decode(&json))?)
+}
+
+/// Fails if this run has stored a step of the same name in a transaction, unless that was rolled back.
+pub(super) async fn check_earlier_try(step: &Step, in_transaction: bool) -> Result<(), TaskError> {
+    let Some(found) = step.find_earlier_try(in_transaction) else { return Ok(()) };
+    step.judge_earlier_try(&found.await?)
 }
 
 /// Fails if a step of this run was not committed.

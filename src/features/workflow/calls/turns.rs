@@ -1,11 +1,11 @@
-//! Lets a future wait for its turn among concurrent steps and waits. `steps/company.rs` has the order.
+//! Lets a future wait for its turn among concurrent steps and waits. `steps/scheduler.rs` has the order.
 
 use std::collections::BTreeSet;
 use std::future::poll_fn;
 use std::task::Poll;
 
 use crate::features::workflow::steps::Step;
-use crate::features::workflow::steps::company::{Ahead, Rank, Ticket};
+use crate::features::workflow::steps::scheduler::{Ahead, Rank, Ticket};
 use crate::handler::outcome::TaskError;
 use crate::job::wait::Wait;
 
@@ -34,9 +34,9 @@ pub(super) async fn take_turn(step: &Step, rank: Rank, blocked_on: Vec<Wait>) ->
     let mut changes = None;
     // After a pause, nothing goes on.
     while rank != Rank::Blocked || !step.steps.pauses() {
-        if let Some(ahead) = step.follow(&stuck) {
+        if let Some(ahead) = step.wait_for_next(&stuck) {
             if is_polled(step, &ahead).await {
-                poll_fn(|_| if step.follows(&ahead) { Poll::Pending } else { Poll::Ready(()) }).await;
+                poll_fn(|_| if step.is_waiting_for(&ahead) { Poll::Pending } else { Poll::Ready(()) }).await;
             } else {
                 stuck.insert(ahead.ticket);
             }
@@ -48,6 +48,12 @@ pub(super) async fn take_turn(step: &Step, rank: Rank, blocked_on: Vec<Wait>) ->
         }
     }
     stuck
+}
+
+/// Returns when the futures beside this one have come as far as they can, so that the run knows all their places.
+pub(super) async fn let_others_replay(step: &Step) {
+    take_turn(step, Rank::Retries, Vec::new()).await;
+    step.line_up(Rank::Busy, Vec::new());
 }
 
 async fn is_polled(step: &Step, ahead: &Ahead) -> bool {

@@ -1,26 +1,33 @@
-//! `sleep` and `signal`, and what all waits have in common.
+//! `sleep`, and what all waits have in common.
 
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
-use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::de::IgnoredAny;
 
 use super::steps::{read, store_part};
 use super::turns::{block, take_turn};
-use crate::error::Error;
-use crate::features::workflow::steps::company::Rank;
-use crate::features::workflow::steps::first_of::what_of_signal;
-use crate::features::workflow::steps::waits::{Signal, Timing};
+use crate::features::workflow::steps::scheduler::Rank;
+use crate::features::workflow::steps::waits::Timing;
+use crate::features::workflow::steps::winner::Winner;
 use crate::features::workflow::steps::{Part, Step};
 use crate::handler::outcome::TaskError;
-use crate::job::decode::decode_value;
+use crate::job::crash::Moment;
 use crate::job::wait::{Cause, Wait};
-use crate::text::Json;
 
 /// How a wait stands.
 pub(super) enum Standing<T> {
     /// With its value, and since when.
     Over(T, SystemTime),
+    /// The same, if it still has to store that it takes a signal.
+    Takes(T, SystemTime, Receipt),
     Blocked(Vec<Wait>),
+}
+
+/// Says which signal a wait has returned. It is stored in the wait's turn, so one that `select!` drops takes no signal.
+pub(super) enum Receipt {
+    /// Of `signal`: the number of the signal, or `None` for the timeout.
+    Signal(Option<u32>),
+    FirstOf(Winner),
 }
 
 /// Returns the value of a wait in its turn, or pauses the job. `check` runs after the journal is read.
@@ -34,22 +41,48 @@ pub(super) async fn wait<T>(
     };
     match standing {
         Ok(Standing::Blocked(waits)) => Err(block(step, waits).await),
-        Ok(Standing::Over(value, since)) => {
-            let rank = step.rank_since(since);
-            take_turn(step, rank, Vec::new()).await;
-            if step.has_rival() && !matches!(rank, Rank::Replayed(_)) {
-                step.line_up(Rank::Busy, Vec::new());
-                store_part(step, &step.name, Part::Turn).await?;
-                // A step may have begun meanwhile. The turn is stored now, so this wait stays ahead of the others.
-                take_turn(step, Rank::Replayed(usize::MAX), Vec::new()).await;
-            }
-            Ok(value)
-        }
+        Ok(Standing::Over(value, since)) => finish(step, since, None).await.map(|()| value),
+        Ok(Standing::Takes(value, since, receipt)) => finish(step, since, Some(receipt)).await.map(|()| value),
         Err(error) => {
             take_turn(step, Rank::Retries, Vec::new()).await;
             Err(error)
         }
     }
+}
+
+/// Waits for the turn of a wait that is over, and stores what a replay needs to return the same.
+async fn finish(step: &Step, since: SystemTime, receipt: Option<Receipt>) -> Result<(), TaskError> {
+    let rank = step.rank_since(since);
+    take_turn(step, rank, Vec::new()).await;
+    let is_replayed = matches!(rank, Rank::Replayed(_));
+    let stores_turn = step.has_other_wait() && !is_replayed;
+    if receipt.is_none() && !stores_turn {
+        return Ok(());
+    }
+    step.line_up(Rank::Busy, Vec::new());
+    match receipt {
+        Some(Receipt::Signal(nth)) => store_part(step, &step.name, Part::Took(nth)).await?,
+        Some(Receipt::FirstOf(winner)) => {
+            step.take_signal(&winner.name, winner.nth);
+            store_winner(step, winner).await?;
+        }
+        None => {}
+    }
+    if stores_turn {
+        store_part(step, &step.name, Part::Turn).await?;
+    }
+    // A step may have begun meanwhile. The turn is stored now, so this wait stays ahead of the others.
+    take_turn(step, if is_replayed { rank } else { Rank::Replayed(usize::MAX) }, Vec::new()).await;
+    Ok(())
+}
+
+pub(super) async fn store_winner(step: &Step, winner: Winner) -> Result<(), TaskError> {
+    step.check_room()?;
+    let (_, winner) = step.encode(winner)?;
+    step.earlier(step.store(step.entry(winner)).await?)?;
+    step.mark_stored();
+    step.pass(Moment::AfterStore);
+    Ok(())
 }
 
 /// A sleep.
@@ -64,59 +97,4 @@ pub(crate) async fn until(step: &Step, timing: Timing) -> Result<(), TaskError> 
         })
     };
     wait(step, check).await
-}
-
-pub(crate) async fn signal<T: DeserializeOwned>(step: &Step, timeout: Duration) -> Result<Option<T>, TaskError> {
-    let name = &*step.name;
-    let check = async {
-        find_signals(step, vec![name.to_owned()]).await?;
-        let end = step.end(Cause::Signal, Timing::After(timeout));
-        let Signal { value, at } = match step.signal(name) {
-            Some(signal) => signal,
-            // The end of the wait is stored, because the signal may come at this very moment.
-            None if end.is_now() => {
-                let value = step.earlier(step.store(step.entry(None)).await?)?;
-                let signal = Signal { value, at: end.at.unwrap_or(step.claimed_at()) };
-                // For a `first_of` that waits for the same signal.
-                if signal.value.is_none() {
-                    step.learn_signal(name.to_owned(), signal.clone());
-                }
-                signal
-            }
-            None => return Ok(Standing::Blocked(vec![end.wait(Cause::Signal, name)])),
-        };
-        let timeout = end.at.filter(|timeout| *timeout < at);
-        // An older worker may have taken a late signal, unless the timeout was stored.
-        let Some(value) = value.filter(|_| timeout.is_none() || !end.is_stored) else {
-            return Ok(Standing::Over(None, timeout.unwrap_or(at)));
-        };
-        let value = take_signal(step, name, &value, |value| decode_value(&what_of_signal(name), value)).await?;
-        Ok(Standing::Over(Some(value), at))
-    };
-    wait(step, check).await
-}
-
-/// Asks for those of these signals that the run doesn't know. A signal can come at any time.
-pub(super) async fn find_signals(step: &Step, mut names: Vec<String>) -> Result<(), Error> {
-    names.retain(|name| step.signal(name).is_none());
-    if !names.is_empty() {
-        let found = step.find_signals(names).await?;
-        found.into_iter().for_each(|it| step.learn_signal(it.name, Signal { value: it.result, at: it.at }));
-    }
-    Ok(())
-}
-
-/// Reads the value of a signal. One of another type is refused, so that another one can come.
-pub(super) async fn take_signal<T>(
-    step: &Step,
-    name: &str,
-    value: &Json,
-    decode: impl FnOnce(&Json) -> Result<T, Error>,
-) -> Result<T, Error> {
-    let error = match decode(value) {
-        Ok(value) => return Ok(value),
-        Err(error) => error,
-    };
-    step.refuse_signal(name).await?;
-    Err(error)
 }

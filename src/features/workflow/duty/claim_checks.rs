@@ -4,10 +4,11 @@
 //! no step begins without its reply. One statement asks for all runs that wait.
 
 use std::mem::take;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crate::connection::fault::FaultKind;
-use crate::features::workflow::queries::claims::{CheckClaims, ClaimState};
+use crate::features::workflow::queries::claims::{CheckClaims, ClaimState, lost_step};
 use crate::handler::cancellation::CancelReason;
 use crate::handler::request::{AnswerSender, HandlerRequest, Verdict};
 use crate::job::id::RunId;
@@ -22,6 +23,7 @@ const CHECK_AGAIN: Duration = Duration::from_millis(300);
 struct Check {
     id: RunId,
     in_transaction: bool,
+    last_step: Option<Arc<str>>,
     sender: AnswerSender<Verdict>,
     not_before: Timer,
 }
@@ -41,7 +43,8 @@ impl Duty for ClaimChecks {
             take(&mut self.waiting).into_iter().partition(|it| it.not_before.is_running(cx.now));
         (!self.in_flight.is_empty()).then(|| {
             let (runs, sent_at) = (self.in_flight.iter().map(|it| it.id).collect(), cx.now);
-            let check = CheckClaims { worker: cx.rules.worker.clone(), runs };
+            let last_steps = self.in_flight.iter().map(|it| it.last_step.clone()).collect();
+            let check = CheckClaims { worker: cx.rules.worker.clone(), runs, last_steps };
             Call::new(check, move |it: &mut Self, cx, _, reply| it.checked(cx, sent_at, reply))
         })
     }
@@ -51,8 +54,8 @@ impl Duty for ClaimChecks {
     }
 
     fn on_request(&mut self, _: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
-        let HandlerRequest::CheckClaim { in_transaction, sender } = request else { return Some(request) };
-        self.waiting.push(Check { id, in_transaction, sender, not_before: Timer::default() });
+        let HandlerRequest::CheckClaim { in_transaction, last_step, sender } = request else { return Some(request) };
+        self.waiting.push(Check { id, in_transaction, last_step, sender, not_before: Timer::default() });
         None
     }
 
@@ -89,6 +92,7 @@ impl ClaimChecks {
                 Verdict::End(CancelReason::TimedOut)
             }
             ClaimState::Lost => Verdict::End(CancelReason::ClaimLost),
+            ClaimState::StepLost => return check.sender.send(Err(lost_step(check.last_step.as_deref()))),
             ClaimState::Cancelled => Verdict::End(CancelReason::Requested),
             // The reply may be old, so the lease counts from the question.
             ClaimState::Held { lease, at } if cx.now < later(sent_at, seconds(lease)) => Verdict::Begin(at),

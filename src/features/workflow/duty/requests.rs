@@ -10,7 +10,7 @@ use super::wakes::announce;
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
 use crate::features::workflow::queries::children::{ChildrenPage, ReadChildren, StoreChildren};
-use crate::features::workflow::queries::signals::{ReadSignals, RefuseSignal};
+use crate::features::workflow::queries::signals::ReadSignals;
 use crate::features::workflow::queries::steps::{FindSteps, ReadSteps, StepAnswer, StepEntry, StoreSteps};
 use crate::features::workflow::queries::wake::CancelChildren;
 use crate::handler::queries::{Checkpoint, History};
@@ -92,13 +92,10 @@ impl Duty for Requests {
                 ask(history, "reading a job's history", sender, answer)
             }
             HandlerRequest::Steps(sender) => read_steps(ReadSteps { job: id.job, after: 0 }, Vec::new(), sender),
-            HandlerRequest::Signals { names, sender } => {
-                ask(ReadSignals { job: id.job, names }, ReadSignals::DOING, sender, answer)
+            HandlerRequest::Signals { notes, sender } => {
+                ask(ReadSignals { job: id.job, notes }, ReadSignals::DOING, sender, answer)
             }
             HandlerRequest::FindSteps(find, sender) => ask(find, FindSteps::DOING, sender, answer),
-            HandlerRequest::RefuseSignal { name, sender } => {
-                ask(RefuseSignal { worker, id, name }, "putting a signal aside", sender, answer)
-            }
             HandlerRequest::StoreChildren { name, jobs, began_at, sender } => {
                 store_children(StoreChildren { worker, id, name, jobs, began_at }, sender)
             }

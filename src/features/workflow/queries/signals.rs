@@ -1,11 +1,8 @@
-//! Sending, reading and refusing signals.
-
-use std::sync::Arc;
+//! Sending and reading signals.
 
 use tokio_postgres::types::Json as AsJson;
 
 use super::steps::{StepEntry, step_entry};
-use crate::job::id::RunId;
 use crate::sql::prelude::*;
 use crate::text::Json;
 
@@ -17,17 +14,22 @@ pub(crate) struct SendSignal {
     pub(crate) key: Option<String>,
     pub(crate) name: String,
     pub(crate) value: Json,
+    pub(crate) is_pushed: bool,
+    /// The sender's own ID of a pushed one.
+    pub(crate) id: Option<String>,
 }
 
 /// The result of [`signal`](crate::blocking::Queue::signal).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum SignalOutcome {
-    /// The signal is stored. If the job waits for it, the job continues now.
+    /// The signal is stored. If the job waits for it, the job continues now. A dead job gets it after a requeue.
     Sent,
     /// The job has this signal already, or it has stopped waiting. The first one counts.
+    ///
+    /// For a pushed signal, it means that one with the same name and ID was sent before.
     NotNeeded,
-    /// The job had ended before. Nothing was changed.
+    /// The job had completed or was cancelled before. Nothing was changed.
     AlreadyFinished,
     /// There is no such job.
     NotFound,
@@ -41,8 +43,8 @@ impl Operation for SendSignal {
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        let Self { job, kinds, key, name, value } = self;
-        vec![param(*job), param(kinds), param(key), param(name), param(AsJson(&**value))]
+        let Self { job, kinds, key, name, value, is_pushed, id } = self;
+        vec![param(*job), param(kinds), param(key), param(name), param(AsJson(&**value)), param(*is_pushed), param(id)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -88,11 +90,11 @@ fn outcome(row: &Row) -> Result<SignalOutcome, ReadError> {
     }
 }
 
-/// The signals of a job that have these names.
+/// The signals of a job that have these notes.
 #[derive(Clone, Debug)]
 pub(crate) struct ReadSignals {
     pub(crate) job: i64,
-    pub(crate) names: Vec<String>,
+    pub(crate) notes: Vec<String>,
 }
 
 impl Operation for ReadSignals {
@@ -101,32 +103,10 @@ impl Operation for ReadSignals {
     const DOING: &'static str = "reading the signals of a job";
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(self.job), param(&self.names)]
+        vec![param(self.job), param(&self.notes)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, step_entry)
-    }
-}
-
-/// Puts a signal aside whose value the handler can't read.
-#[derive(Clone, Debug)]
-pub(crate) struct RefuseSignal {
-    pub(crate) worker: Arc<str>,
-    pub(crate) id: RunId,
-    pub(crate) name: Arc<str>,
-}
-
-impl Operation for RefuseSignal {
-    type Output = ();
-    const TEXT: Text = sql!("refuse_signal");
-    const WRITES: bool = true;
-
-    fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&*self.worker), param(self.id.job), param(self.id.run), param(&*self.name)]
-    }
-
-    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(())
     }
 }

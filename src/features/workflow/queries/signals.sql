@@ -1,5 +1,5 @@
--- signals: the signals of a job that have these names.
---   $1 id bigint  $2 names text[]
+-- signals: the signals of a job that have these notes.
+--   $1 id bigint  $2 notes text[]
 -- Rows: as steps.sql.  Locks: none.  Index: journal_step.
 SELECT e.id AS entry, e.event, e.note AS name, e.attachment AS result, e.at, e.part_of, NULL::json AS waits
 FROM unnest($2::text[]) n (name)

@@ -34,6 +34,7 @@ pub(crate) struct StepsPage {
 /// A step, a signal or a wait of an earlier run.
 #[derive(Clone, Debug)]
 pub(crate) struct StepEntry {
+    pub(crate) id: i64,
     pub(crate) event: JournalEvent,
     /// The name of a step or a signal.
     pub(crate) name: String,
@@ -42,6 +43,8 @@ pub(crate) struct StepEntry {
     pub(crate) at: SystemTime,
     pub(crate) part_of: Option<String>,
     pub(crate) waits: Vec<Wait>,
+    /// A signal of schema 33 or later. Only of those does the journal say whether they were read.
+    pub(crate) is_tracked: bool,
 }
 
 impl Operation for ReadSteps {
@@ -62,12 +65,14 @@ impl Operation for ReadSteps {
 pub(super) fn step_entry(row: &Row) -> Result<StepEntry, ReadError> {
     let event: i16 = get(row, "event")?;
     Ok(StepEntry {
+        id: get(row, "entry")?,
         event: JournalEvent::from_code(event).ok_or_else(|| ReadError::new(format!("event is {event}")))?,
         name: get::<Option<String>>(row, "name")?.unwrap_or_default(),
         result: json(row, "result")?,
         at: get(row, "at")?,
         part_of: get(row, "part_of")?,
         waits: waits(row, get(row, "at")?)?,
+        is_tracked: json(row, "waits")?.is_some(),
     })
 }
 
@@ -80,6 +85,8 @@ pub(crate) struct StepResult {
     /// The step that it belongs to, if it is not the handler's.
     pub(crate) part_of: Option<Arc<str>>,
     pub(crate) began_at: Option<SystemTime>,
+    /// It is stored only if the server still has this earlier step of its run.
+    pub(crate) last_step: Option<Arc<str>>,
 }
 
 #[derive(Clone, Debug)]
@@ -102,7 +109,7 @@ pub(crate) enum StepAnswer {
     Stored(Writer),
     /// This was stored before.
     Earlier(Option<Json>),
-    /// The job is not this run's any more.
+    /// The job is not this run's any more, or the server has lost its last step.
     Lost,
     /// Another transaction has just stored it. Ask again to read it.
     Again,
@@ -125,6 +132,7 @@ impl Operation for StoreSteps {
             column(&steps, |step| step.result.as_deref().map(AsJson)),
             column(&steps, |step| step.part_of.as_deref()),
             column(&steps, |step| step.began_at.map(Stamp::from)),
+            column(&steps, |step| step.last_step.as_deref()),
         ]
     }
 
@@ -148,8 +156,8 @@ pub(super) fn step_answer(row: &Row) -> Result<StepAnswer, ReadError> {
 pub(crate) struct FindSteps {
     pub(crate) job: i64,
     pub(crate) steps: Vec<(Arc<str>, Writer)>,
-    /// The job completes if all are there.
-    pub(crate) completes: bool,
+    /// Look for their rows, which a failover may have lost after the commit. A SERIALIZABLE transaction does so only to complete the job.
+    pub(crate) reads_journal: bool,
     /// A worker asks again for a while if one is open. The rollback of a dropped transaction may be on its way.
     pub(crate) is_patient: bool,
 }
@@ -174,7 +182,7 @@ impl Operation for FindSteps {
             column(&steps, |(name, _)| &**name),
             column(&steps, |(_, writer)| writer.xid),
             column(&steps, |(_, writer)| writer.row_xid),
-            param(self.completes),
+            param(self.reads_journal),
         ]
     }
 

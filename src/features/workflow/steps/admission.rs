@@ -25,13 +25,18 @@ pub(super) struct Admission {
     running: BTreeMap<Arc<str>, Option<Waker>>,
     /// Steps that begin in spite of a shutdown.
     exempt: BTreeSet<Arc<str>>,
-    /// The steps whose work is being called or polled right now.
-    working: usize,
+    /// The steps whose work is being called or polled right now, the innermost last.
+    working: Vec<Arc<str>>,
     /// Refused steps that wait until none is running.
     waiting: Vec<AnswerSender<()>>,
 }
 
 impl Admission {
+    /// The step whose work is being called or polled.
+    pub(super) fn enclosing(&self) -> Option<&Arc<str>> {
+        self.working.last()
+    }
+
     pub(super) fn runs_other_than(&self, step: &str) -> bool {
         self.running.len() > usize::from(self.is_running(step))
     }
@@ -61,7 +66,7 @@ impl Step {
 
     /// The statement that checks the claim in the handler's own transaction.
     pub(crate) fn check_in_transaction(&self) -> CheckClaims {
-        CheckClaims { worker: self.worker(), runs: vec![self.steps.0.facts.id] }
+        CheckClaims { worker: self.worker(), runs: vec![self.steps.0.facts.id], last_steps: Vec::new() }
     }
 
     pub(crate) fn checked_in_transaction(&self, states: &[ClaimState]) -> Result<(), TaskError> {
@@ -69,14 +74,17 @@ impl Step {
             // An expired lease does no harm. If the job is recovered meanwhile, the work is rolled back.
             Some(ClaimState::Held { .. }) => Ok(()),
             Some(ClaimState::Cancelled) => Err(self.refuse(CancelReason::Requested)),
-            Some(ClaimState::Lost) | None => Err(self.refuse(CancelReason::ClaimLost)),
+            Some(ClaimState::Lost | ClaimState::StepLost) | None => Err(self.refuse(CancelReason::ClaimLost)),
         }
     }
 
     fn check(&self, in_transaction: bool) -> Answer<Verdict> {
         match self.reason_to_end() {
             Some(reason) => Answer::known(Ok(Verdict::End(reason))),
-            None => self.steps.ask(|sender| HandlerRequest::CheckClaim { in_transaction, sender }),
+            None => {
+                let last_step = self.steps.state().commits.last_durable();
+                self.steps.ask(|sender| HandlerRequest::CheckClaim { in_transaction, last_step, sender })
+            }
         }
     }
 
@@ -104,7 +112,7 @@ impl Step {
     fn reason_to_end(&self) -> Option<CancelReason> {
         let admission = &self.steps.state().admission;
         let told = self.steps.0.token.reason();
-        let is_exempt = admission.working > 0 || admission.exempt.contains(&self.name);
+        let is_exempt = admission.enclosing().is_some() || admission.exempt.contains(&self.name);
         admission.refused.or(told.filter(|reason| *reason != CancelReason::Shutdown || !is_exempt))
     }
 
@@ -117,7 +125,7 @@ impl Step {
     pub(crate) fn wake_others(&self, reason: CancelReason) -> bool {
         let mut state = self.steps.state();
         if !matches!(reason, CancelReason::Shutdown | CancelReason::Requested)
-            || state.admission.working > 0
+            || state.admission.enclosing().is_some()
             || !self.is_future()
         {
             return false;
@@ -168,8 +176,8 @@ impl Running<'_> {
 
     /// Calls or polls the work of the step.
     pub(crate) fn work<T>(&self, work: impl FnOnce() -> T) -> T {
-        self.steps.state().admission.working += 1;
-        let _working = Working(self.steps);
+        self.steps.state().admission.working.push(Arc::clone(self.name));
+        let _working = Working(self.steps, self.name);
         work()
     }
 }
@@ -187,10 +195,10 @@ impl Drop for Running<'_> {
     }
 }
 
-struct Working<'a>(&'a Steps);
+struct Working<'a>(&'a Steps, &'a Arc<str>);
 
 impl Drop for Working<'_> {
     fn drop(&mut self) {
-        self.0.state().admission.working -= 1;
+        self.0.state().admission.working.retain(|step| step != self.1);
     }
 }

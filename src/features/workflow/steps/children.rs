@@ -57,7 +57,8 @@ impl Step {
     /// The children that were enqueued under this name.
     pub(crate) fn children(&self, name: &str) -> Result<Option<Range>, TaskError> {
         let mut state = self.steps.state();
-        if state.children.insert(name.to_owned()) && name != &*self.name && state.used.contains(name) {
+        let is_taken = state.names.is_taken(name) || state.commits.has(name);
+        if state.names.add_children(name) && name != &*self.name && is_taken {
             return Err(used_twice(name));
         }
         Ok(state.past.result(name).map(|json| range(name, &json)).transpose()?)

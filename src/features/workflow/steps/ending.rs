@@ -108,12 +108,17 @@ impl Step {
     pub(crate) fn pause_for(&self, waits: Vec<Wait>) -> TaskError {
         let state = &mut *self.steps.state();
         let ending = &mut state.ending;
-        for waits in [waits].into_iter().chain(state.company.take_blocked()) {
-            // A signal of `first_of` may have timed out in another wait. It would wake the job at once, so it is left out.
-            // If nothing else can win, it stays, and the next run reports that.
-            let can_end = |wait: &Wait| !state.past.has_timed_out(wait);
-            let is_hopeless = !waits.iter().any(can_end);
-            ending.waits.extend(waits.into_iter().filter(|wait| is_hopeless || can_end(wait)));
+        for waits in [waits].into_iter().chain(state.scheduler.take_blocked()) {
+            // A signal of `first_of` may have timed out in another wait. That would wake the job at once, so it waits for a pushed
+            // one after it. If nothing else can win, the wait stays as it is, and the next run reports that.
+            let has_timed_out = |wait: &Wait| state.past.signals.has_timed_out(wait);
+            let is_hopeless = waits.iter().all(has_timed_out);
+            for mut wait in waits {
+                if !is_hopeless && has_timed_out(&wait) {
+                    wait.nth += 1;
+                }
+                ending.waits.push(wait);
+            }
         }
         let held = ending.failures.drain(..).find(|(error, _)| error.strong_count() > 0);
         ending.held = ending.held.take().or(held.map(|(_, copy)| copy));
@@ -125,12 +130,12 @@ impl Step {
         let Some(error) = result.as_mut().err().filter(|error| !error.is_wait()) else { return result };
         // The text of an error is the application's code, so it is made without the lock.
         let copy = error.copy();
-        let super::State { ending, company, .. } = &mut *self.steps.state();
+        let super::State { ending, scheduler, .. } = &mut *self.steps.state();
         ending.retry_afters.extend(copy.retry_after());
         ending.last_failure = Some(format!("the job pauses although the step {:?} has failed: {copy}", self.name));
-        if company.has_others() {
+        if scheduler.has_others() {
             // The step around it answers for a nested one.
-            ending.unanswered = ending.unanswered.take().or_else(|| (!company.is_nested()).then(|| copy.copy()));
+            ending.unanswered = ending.unanswered.take().or_else(|| (!scheduler.is_nested()).then(|| copy.copy()));
             ending.failures.push((error.watch(), copy));
         }
         result

@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use serde::de::DeserializeOwned;
 
 use super::children::new_jobs;
+use super::signals::Fits;
 use super::waits::Timing;
 use crate::error::Error;
 use crate::handler::outcome::TaskError;
@@ -35,13 +36,19 @@ use crate::text::Json;
 /// ```
 #[must_use = "give it to `first_of`"]
 pub struct FirstOf<'a, R> {
-    pub(crate) signals: Vec<(String, ReadSignal<'a, R>)>,
+    pub(crate) signals: Vec<AwaitedSignal<'a, R>>,
     pub(crate) children: Vec<Children<'a, R>>,
     pub(crate) deadline: Option<(Timing, R)>,
     pub(crate) cancels_losers: bool,
 }
 
-pub(crate) type ReadSignal<'a, R> = Box<dyn FnOnce(&Json) -> Result<R, Error> + Send + 'a>;
+pub(crate) struct AwaitedSignal<'a, R> {
+    pub(crate) name: String,
+    pub(crate) fits: Fits,
+    pub(crate) read: ReadSignal<'a, R>,
+}
+
+type ReadSignal<'a, R> = Box<dyn FnOnce(&Json) -> Result<R, Error> + Send + 'a>;
 
 pub(crate) struct Children<'a, R> {
     pub(crate) name: String,
@@ -55,10 +62,13 @@ impl<'a, R> FirstOf<'a, R> {
         Self { signals: Vec::new(), children: Vec::new(), deadline: None, cancels_losers: false }
     }
 
-    /// Adds the signal with this name. If it loses, a later wait can still get it.
+    /// Adds the next signal of this name that no wait has taken. If it loses, a later wait can still get it.
+    ///
+    /// So in a loop, each [pushed](crate::blocking::Queue::push_signal) signal wins once, and of the others only the first one does.
     pub fn signal<T: DeserializeOwned>(mut self, name: &str, then: impl FnOnce(T) -> R + Send + 'a) -> Self {
-        let what = what_of_signal(name);
-        self.signals.push((name.to_owned(), Box::new(move |value| decode_value(&what, value).map(then))));
+        let signal = name.to_owned();
+        let read = Box::new(move |value: &Json| decode_signal(&signal, value).map(then));
+        self.signals.push(AwaitedSignal { name: name.to_owned(), fits: fits::<T>, read });
         self
     }
 
@@ -92,9 +102,12 @@ impl<'a, R> FirstOf<'a, R> {
     }
 }
 
-/// Names a signal in the error about its value.
-pub(crate) fn what_of_signal(name: &str) -> String {
-    format!("signal {name:?}, so send another one")
+pub(crate) fn decode_signal<T: DeserializeOwned>(name: &str, value: &Json) -> Result<T, Error> {
+    decode_value(&format!("signal {name:?}"), value)
+}
+
+pub(crate) fn fits<T: DeserializeOwned>(name: &str, value: &Json) -> Result<(), Error> {
+    decode_value::<T>(&format!("signal {name:?}, so send another one"), value).map(drop)
 }
 
 impl<R> Default for FirstOf<'_, R> {
@@ -106,7 +119,7 @@ impl<R> Default for FirstOf<'_, R> {
 impl<R> fmt::Debug for FirstOf<'_, R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("FirstOf")
-            .field("signals", &self.signals.iter().map(|(name, _)| name).collect::<Vec<_>>())
+            .field("signals", &self.signals.iter().map(|it| &it.name).collect::<Vec<_>>())
             .field("children", &self.children.iter().map(|it| &it.name).collect::<Vec<_>>())
             .field("deadline", &self.deadline.as_ref().map(|(timing, _)| timing))
             .finish_non_exhaustive()

@@ -5,14 +5,20 @@
 mod admission;
 pub(crate) mod children;
 mod commits;
-pub(crate) mod company;
 mod ending;
 pub(crate) mod first_of;
+mod names;
+mod part;
 mod past;
+mod places;
 mod reading;
+pub(crate) mod record;
+pub(crate) mod scheduler;
+pub(crate) mod signals;
+mod versions;
 pub(crate) mod waits;
+pub(crate) mod winner;
 
-use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
@@ -29,32 +35,21 @@ use crate::handler::request::{Answer, AnswerSender, Fallback, HandlerRequest, Se
 use crate::job::claimed::JobFacts;
 use crate::job::crash::Moment;
 use crate::job::decode::decode_value;
-use crate::job::task::problem_of_name;
-use crate::limits::{MAX_KEY, MAX_RESULT};
+use crate::limits::MAX_RESULT;
 use crate::sync::{Mutex, MutexGuard};
 use crate::text::{self, Json};
 
 use admission::Admission;
 pub(crate) use admission::Running;
 use commits::Commits;
-use company::{Company, Ticket};
 use ending::Ending;
-pub(crate) use past::Part;
+use names::Names;
+pub(crate) use names::{Use, check_name, used_twice};
+pub(crate) use part::Part;
 use past::Past;
+use places::Visits;
 use reading::Reading;
-
-/// Refuses names that can't be stored.
-pub(crate) fn check_name(name: &str) -> Result<(), Error> {
-    let Some(problem) = problem_of_name(name, MAX_KEY) else { return Ok(()) };
-    Err(Error::new(ErrorKind::Config, format!("the name {name:?} of a step or signal {problem}; choose another one")))
-}
-
-fn used_twice(name: &str) -> TaskError {
-    let what = format!(
-        "the step {name:?} was used before in this run, so its result could not be told from the other one; choose another name"
-    );
-    TaskError::permanent(Error::new(ErrorKind::Config, what))
-}
+use scheduler::{StepScheduler, Ticket};
 
 /// The steps of one run. All clones share them.
 #[derive(Clone)]
@@ -73,13 +68,11 @@ pub(crate) struct StepsOfRun {
 pub(crate) struct State {
     past: Past,
     reading: Reading,
-    /// The names that this run has used.
-    used: BTreeSet<String>,
-    /// The names of children. Several waits may have the same ones.
-    children: BTreeSet<String>,
+    names: Names,
+    visits: Visits,
     admission: Admission,
     commits: Commits,
-    company: Company,
+    scheduler: StepScheduler,
     ending: Ending,
 }
 
@@ -88,18 +81,48 @@ impl Steps {
         Self(Arc::new(run))
     }
 
-    /// Begins a step, or a wait.
-    pub(crate) fn begin(&self, name: &str) -> Result<Step, TaskError> {
+    /// Begins a wait, or a step that may wait.
+    pub(crate) fn begin_wait(&self, name: &str) -> Result<Step, TaskError> {
         check_name(name).map_err(TaskError::permanent)?;
-        self.go_on()?;
-        if !self.state().used.insert(name.to_owned()) {
+        if self.state().commits.has(name) {
             return Err(used_twice(name));
         }
-        Ok(Step { steps: self.clone(), name: name.into(), ticket: None, began_at: OnceLock::new() })
+        self.begin(name, Use::Stored)
+    }
+
+    /// Begins a step, which may repeat one that was not stored.
+    pub(crate) fn begin_step(&self, name: &str) -> Result<Step, TaskError> {
+        check_name(name).map_err(TaskError::permanent)?;
+        self.begin(name, Use::Running)
+    }
+
+    /// Begins a wait of `next_signal`. Those for one signal are numbered.
+    pub(crate) fn begin_next_signal(&self, signal: &str) -> Result<Step, TaskError> {
+        check_name(signal).map_err(TaskError::permanent)?;
+        let mut state = self.state();
+        let enclosing = state.admission.enclosing().cloned();
+        let name = state.names.next_wait_for(signal, enclosing.as_deref());
+        drop(state);
+        self.begin(&name, Use::Stored)
+    }
+
+    fn begin(&self, name: &str, used_as: Use) -> Result<Step, TaskError> {
+        self.go_on()?;
+        let mut state = self.state();
+        state.names.take(name, used_as)?;
+        state.visits.add(name);
+        if let Some(crasher) = self.0.crasher.as_ref().filter(|_| state.admission.enclosing().is_some()) {
+            crasher.note_nested(name);
+        }
+        Ok(self.step(name))
+    }
+
+    fn step(&self, name: &str) -> Step {
+        Step { steps: self.clone(), name: name.into(), ticket: None, began_at: OnceLock::new() }
     }
 
     pub(crate) fn has_children(&self) -> bool {
-        !self.state().children.is_empty()
+        self.state().names.has_children()
     }
 
     pub(crate) fn ask<T>(&self, request: impl FnOnce(AnswerSender<T>) -> HandlerRequest) -> Answer<T> {
@@ -139,11 +162,23 @@ impl Step {
 
     /// The result that an earlier run has stored.
     pub(crate) fn result<T: DeserializeOwned>(&self) -> Result<Option<T>, TaskError> {
-        if self.steps.state().children.contains(&*self.name) {
+        if self.steps.state().names.is_of_children(&self.name) {
             return Err(used_twice(&self.name));
         }
-        let stored = self.steps.state().past.result(&self.name);
-        Ok(stored.map(|json| self.decode(&json)).transpose()?)
+        let Some(stored) = self.steps.state().past.result(&self.name) else { return Ok(None) };
+        self.keep_name(Use::Stored);
+        Ok(Some(self.decode(&stored)?))
+    }
+
+    /// The server has confirmed the result of this step.
+    pub(crate) fn mark_stored(&self) {
+        self.keep_name(Use::Stored);
+        self.steps.state().commits.set_last_durable(&self.name);
+    }
+
+    /// Keeps the name of this step taken after its end.
+    pub(crate) fn keep_name(&self, used_as: Use) {
+        self.steps.state().names.set(&self.name, used_as);
     }
 
     /// Encodes the result of this run, and reads it back as each replay will. If that fails, another try would do the work again and
@@ -156,7 +191,7 @@ impl Step {
     }
 
     pub(crate) fn decode<T: DeserializeOwned>(&self, json: &Json) -> Result<T, Error> {
-        decode_value(&format!("result of the step {:?}", self.name), json)
+        self.decoded(decode_value(&format!("result of the step {:?}", self.name), json))
     }
 
     /// Fails if the journal takes no further step or wait.
@@ -164,17 +199,30 @@ impl Step {
         self.steps.state().past.check_room(&self.name).map_err(TaskError::permanent)
     }
 
-    /// This step with its result, as it is stored. `None` means that the job has stopped waiting for a signal.
-    pub(crate) fn entry(&self, result: Option<Json>) -> StepResult {
-        self.steps.state().past.add_own(result.as_ref());
+    /// This step with its result, as it is stored.
+    pub(crate) fn entry(&self, result: Json) -> StepResult {
+        self.steps.state().past.add_own(Some(&result));
         let (id, began_at) = (self.steps.0.facts.id, self.began_at.get().copied());
-        StepResult { id, name: Arc::clone(&self.name), result, part_of: None, began_at }
+        StepResult { id, name: Arc::clone(&self.name), result: Some(result), part_of: None, began_at, last_step: None }
+    }
+
+    /// The entry that says that the job has stopped waiting for the signal with this note.
+    pub(crate) fn timeout(&self, note: &str) -> StepResult {
+        self.steps.state().past.add_own(None);
+        StepResult {
+            id: self.steps.0.facts.id,
+            name: note.into(),
+            result: None,
+            part_of: None,
+            began_at: None,
+            last_step: None,
+        }
     }
 
     /// An entry that belongs to the step with this name.
     pub(crate) fn part(&self, of: &str, part: Part) -> Result<StepResult, Error> {
         let (id, json) = (self.steps.0.facts.id, part.encode()?);
-        let name = format!("{of} ({}, run {})", part.label(), id.run).into();
+        let name = part.note(of, id.run).into();
         self.steps.state().past.add_own_part(of, part, &json);
         Ok(StepResult {
             id,
@@ -182,10 +230,12 @@ impl Step {
             result: Some(json),
             part_of: Some(of.into()),
             began_at: self.began_at.get().copied(),
+            last_step: None,
         })
     }
 
     pub(crate) fn store(&self, step: StepResult) -> Answer<StepAnswer> {
+        let step = StepResult { last_step: self.steps.state().commits.last_durable(), ..step };
         self.steps.ask(|sender| HandlerRequest::StoreStep(StoreStep { step, sender }))
     }
 
@@ -195,7 +245,10 @@ impl Step {
             StepAnswer::Stored(_) => Ok(None),
             StepAnswer::Earlier(earlier) => Ok(earlier),
             StepAnswer::Lost | StepAnswer::Again => {
-                let what = format!("storing the step {:?}: this run no longer has the job; stop the work", self.name);
+                let what = format!(
+                    "storing the step {:?}: this run no longer has the job, or the server has lost an earlier step; stop the work",
+                    self.name
+                );
                 Err(Error::new(ErrorKind::ClaimLost, what))
             }
         }
@@ -211,5 +264,15 @@ impl Step {
         let fallback = HandlerRequest::InTransaction(Fallback::new(&answer, instead));
         (self.steps.0.send_request)(self.steps.0.facts.id, fallback);
         answer
+    }
+}
+
+impl Drop for Step {
+    fn drop(&mut self) {
+        let mut state = self.steps.state();
+        state.names.end(&self.name);
+        state.past.signals.release(&self.name);
+        drop(state);
+        self.leave();
     }
 }

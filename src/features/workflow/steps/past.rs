@@ -4,12 +4,12 @@
 //! children are read again until then. A requeue gives a failed step new attempts.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
-use serde::Serialize;
-use serde_json::json;
-use serde_json::value::to_raw_value;
-
+use super::part::{Part, marker_note};
+use super::places::StoredPlaces;
+use super::signals::{Signal, Signals};
+use super::winner::Winner;
 use crate::error::{Error, ErrorKind};
 use crate::features::workflow::attempts::StepFailed;
 use crate::features::workflow::queries::steps::StepEntry;
@@ -17,12 +17,14 @@ use crate::job::journal::JournalEvent;
 use crate::job::wait::{Cause, Limit, Wait};
 use crate::limits::{MAX_JOURNAL_BYTES, MAX_JOURNAL_ENTRIES};
 use crate::text::Json;
-use crate::time::seconds;
 
 #[derive(Default)]
 pub(super) struct Past {
     results: BTreeMap<String, Json>,
-    signals: BTreeMap<String, Signal>,
+    pub(super) signals: Signals,
+    pub(super) places: StoredPlaces,
+    /// The answers of `changed`.
+    markers: BTreeMap<String, bool>,
     deadlines: BTreeMap<(Cause, String), Deadline>,
     ends: BTreeMap<String, Ends>,
     failures: BTreeMap<String, Failure>,
@@ -32,13 +34,6 @@ pub(super) struct Past {
     bytes: usize,
     /// The number of the last entry that is a step or a wait.
     last_step: usize,
-}
-
-#[derive(Clone)]
-pub(crate) struct Signal {
-    /// `None` means that the job has stopped waiting.
-    pub(crate) value: Option<Json>,
-    pub(crate) at: SystemTime,
 }
 
 #[derive(Clone, Copy)]
@@ -60,27 +55,16 @@ struct Failure {
     entry: usize,
 }
 
-/// An entry that venturi writes for a step or a wait.
-pub(crate) enum Part {
-    /// A page of the ends of children, counted from 1.
-    Ends { nth: usize, of: usize, page: Json },
-    Failed {
-        attempt: u32,
-        is_last: bool,
-        error: String,
-        /// The delay before the next attempt. The pause stores it, too, but the run may end without that pause.
-        retry_in: Option<Duration>,
-    },
-    /// The wait has returned before others that ran beside it.
-    Turn,
-    /// A child was requeued before the stored ends were fixed.
-    Reopened,
-    /// `run_now` has ended the backoff.
-    Due,
-}
-
 impl Past {
-    pub(super) fn add(&mut self, StepEntry { event, name, result, at, part_of, waits }: StepEntry) {
+    pub(super) fn of(entries: impl IntoIterator<Item = StepEntry>) -> Self {
+        let mut past = Self::default();
+        for entry in entries {
+            past.add(entry);
+        }
+        past
+    }
+
+    pub(super) fn add(&mut self, StepEntry { event, name, result, at, part_of, waits, .. }: StepEntry) {
         self.count(result.as_ref());
         match (event, result, part_of) {
             // It was requeued after that, and has begun again.
@@ -89,18 +73,34 @@ impl Past {
                 self.failures.retain(|_, it| it.last_error.is_some() && it.entry < self.last_step);
             }
             (JournalEvent::Paused, ..) => waits.into_iter().for_each(|wait| self.add_wait(wait, at)),
-            (JournalEvent::Signal, value, _) => {
+            (JournalEvent::Signal, value, part_of) => {
                 self.last_step = if value.is_some() { self.last_step } else { self.entries };
-                self.add_signal(name, Signal { value, at });
+                self.signals.add(name, Signal { value, at, is_pushed: part_of.is_some() });
             }
             (_, Some(json), Some(step)) => {
-                Part::decode(&json).into_iter().for_each(|it| self.add_part(step.clone(), it, Some(at)))
+                if let Some(part) = Part::decode(&json) {
+                    self.add_place_of(&step, &part);
+                    self.add_part(step, part, Some(at));
+                }
             }
             (_, Some(result), None) => {
                 self.last_step = self.entries;
+                self.places.add(&name, self.entries);
+                if let Some(winner) = Winner::signal_in(&result) {
+                    self.signals.take(&winner.name, winner.nth);
+                }
                 self.results.insert(name, result);
             }
             (_, None, _) => {}
+        }
+    }
+
+    fn add_place_of(&mut self, step: &str, part: &Part) {
+        match part {
+            Part::Failed { .. } => self.places.add(step, self.entries),
+            Part::Took(_) => self.places.add_late(step, self.entries),
+            Part::Changed(_) => self.places.add_late(&marker_note(step), self.entries),
+            _ => {}
         }
     }
 
@@ -126,21 +126,15 @@ impl Past {
         self.ends.get_mut(name).into_iter().for_each(|ends| ends.entry = 0);
     }
 
-    pub(super) fn add_signal(&mut self, name: String, signal: Signal) {
-        self.signals.insert(name, signal);
-    }
-
-    pub(super) fn remove_signal(&mut self, name: &str) {
-        self.signals.remove(name);
-    }
-
     fn count(&mut self, result: Option<&Json>) {
         self.entries += 1;
         self.bytes += result.map_or(0, |json| json.get().len());
     }
 
-    fn add_wait(&mut self, Wait { cause, name, limit, until, .. }: Wait, paused_at: SystemTime) {
+    fn add_wait(&mut self, wait: Wait, paused_at: SystemTime) {
         self.last_step = self.entries;
+        self.places.add(wait.step(), self.entries);
+        let Wait { cause, name, limit, until, .. } = wait;
         // An older worker stores no other entry for a requeued child.
         if cause == Cause::Children && self.ends.remove(&name).is_some() {
             self.turns.remove(&name);
@@ -179,6 +173,11 @@ impl Past {
                 self.turns.remove(&step);
             }
             Part::Due => _ = self.deadlines.remove(&(Cause::Attempt, step)),
+            Part::Took(nth) => self.signals.end_wait(step, nth),
+            Part::Unreadable => self.signals.mark_unreadable(step),
+            Part::Changed(answer) => _ = self.markers.insert(step, answer),
+            Part::Forgotten(Some((signal, nth))) => self.signals.take(&signal, nth),
+            Part::Forgotten(None) => {}
         }
     }
 
@@ -186,12 +185,12 @@ impl Past {
         self.results.get(name).cloned()
     }
 
-    pub(super) fn signal(&self, name: &str) -> Option<Signal> {
-        self.signals.get(name).cloned()
+    pub(super) fn steps(&self) -> impl Iterator<Item = &str> {
+        self.results.keys().map(String::as_str)
     }
 
-    pub(super) fn has_timed_out(&self, wait: &Wait) -> bool {
-        wait.cause == Cause::Signal && self.signals.get(&wait.name).is_some_and(|it| it.value.is_none())
+    pub(super) fn marker(&self, name: &str) -> Option<bool> {
+        self.markers.get(name).copied()
     }
 
     pub(super) fn deadline(&self, cause: Cause, name: &str) -> Option<Deadline> {
@@ -226,55 +225,5 @@ impl Past {
             self.entries, self.bytes
         );
         Err(Error::new(ErrorKind::Payload, what))
-    }
-}
-
-impl Part {
-    pub(super) fn label(&self) -> String {
-        match self {
-            Self::Ends { nth, of, .. } => format!("ends {nth} of {of}"),
-            Self::Failed { attempt, .. } => format!("attempt {attempt}"),
-            Self::Turn => "went first".to_owned(),
-            Self::Reopened => "reopened".to_owned(),
-            Self::Due => "due".to_owned(),
-        }
-    }
-
-    pub(super) fn encode(&self) -> Result<Json, Error> {
-        fn tagged(tag: &str, value: impl Serialize) -> serde_json::Result<Json> {
-            to_raw_value(&BTreeMap::from([(tag, value)]))
-        }
-        let json = match self {
-            Self::Ends { nth, of, page } => tagged("ends", (nth, of, page)),
-            // Workers of schema 15 read only the first key.
-            Self::Failed { attempt, is_last, error, retry_in } => to_raw_value(
-                &json!({ "failed": (attempt, is_last, error), "retry_in": retry_in.map(|it| it.as_secs_f64()) }),
-            ),
-            Self::Turn => tagged("turn", true),
-            Self::Reopened => tagged("reopened", true),
-            Self::Due => tagged("due", true),
-        };
-        json.map_err(|error| Error::new(ErrorKind::Internal, format!("encoding an entry of the journal: {error}")))
-    }
-
-    /// `None` means that a newer release has written it.
-    fn decode(json: &Json) -> Option<Self> {
-        let mut keys = serde_json::from_str::<BTreeMap<String, Json>>(json.get()).ok()?;
-        let (tag, value) = keys.pop_first()?;
-        let retry_in = keys.get("retry_in").and_then(|it| serde_json::from_str(it.get()).ok()).map(seconds);
-        let value = value.get();
-        match &*tag {
-            "ends" => serde_json::from_str(value).ok().map(|(nth, of, page)| Self::Ends { nth, of, page }),
-            "failed" => serde_json::from_str(value).ok().map(|(attempt, is_last, error)| Self::Failed {
-                attempt,
-                is_last,
-                error,
-                retry_in,
-            }),
-            "turn" => Some(Self::Turn),
-            "reopened" => Some(Self::Reopened),
-            "due" => Some(Self::Due),
-            _ => None,
-        }
     }
 }

@@ -1,14 +1,10 @@
-//! Deadlines and signals, as the journal has them.
+//! Deadlines and turns, as the journal has them.
 
-use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use super::Step;
-use super::company::Rank;
 use super::past::Deadline;
-pub(crate) use super::past::Signal;
-use crate::features::workflow::queries::steps::StepEntry;
-use crate::handler::request::{Answer, HandlerRequest};
+use super::scheduler::Rank;
 use crate::job::wait::{Cause, Limit, Wait};
 use crate::limits::MAX_DELAY;
 
@@ -76,24 +72,5 @@ impl Step {
 
     pub(crate) fn has_turn(&self) -> bool {
         self.steps.state().past.turn(&self.name).is_some()
-    }
-
-    pub(crate) fn signal(&self, name: &str) -> Option<Signal> {
-        self.steps.state().past.signal(name)
-    }
-
-    /// Asks for signals that may have come since the journal was read.
-    pub(crate) fn find_signals(&self, names: Vec<String>) -> Answer<Vec<StepEntry>> {
-        self.steps.ask(|sender| HandlerRequest::Signals { names, sender })
-    }
-
-    pub(crate) fn learn_signal(&self, name: String, signal: Signal) {
-        self.steps.state().past.add_signal(name, signal);
-    }
-
-    /// Puts a signal aside, so that another one can come.
-    pub(crate) fn refuse_signal(&self, name: &str) -> Answer<()> {
-        self.steps.state().past.remove_signal(name);
-        self.steps.ask(|sender| HandlerRequest::RefuseSignal { name: Arc::from(name), sender })
     }
 }

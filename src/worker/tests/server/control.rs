@@ -32,7 +32,7 @@ impl Server {
                 row.is_some_and(|row| row.cancel_requested && row.is_of(id.run, worker))
             };
             Reply::new::<Cancellations>(runs.iter().filter(asked).copied().collect())
-        } else if let Some(CheckClaims { worker, runs }) = inquiry.get() {
+        } else if let Some(CheckClaims { worker, runs, .. }) = inquiry.get() {
             Reply::new::<CheckClaims>(runs.iter().map(|id| self.claim_state(*id, worker)).collect())
         } else if let Some(batch) = inquiry.get::<CleanupBatch>() {
             Reply::new::<CleanupBatch>(self.cleanup(batch))

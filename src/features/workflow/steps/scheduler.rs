@@ -18,7 +18,7 @@ use crate::job::wait::Wait;
 pub(crate) type Ticket = usize;
 
 #[derive(Default)]
-pub(super) struct Company {
+pub(super) struct StepScheduler {
     members: BTreeMap<Ticket, Member>,
     line: BTreeSet<(Rank, Ticket)>,
     /// The members that are being polled. All but the last one have it in their work.
@@ -34,13 +34,14 @@ struct Member {
     is_wait: bool,
     rank: Rank,
     blocked_on: Vec<Wait>,
-    /// The steps in whose work it stands in line. They can't go before it.
-    hosts: Vec<Ticket>,
-    guests: usize,
+    /// The enclosing steps. They can't finish before this member, so waiting for them would deadlock.
+    enclosing: Vec<Ticket>,
+    /// How many members in its work stand in line.
+    nested: usize,
     polls: usize,
     waker: Option<Waker>,
     /// The members that wait until it changes.
-    followers: BTreeSet<Ticket>,
+    waiters: BTreeSet<Ticket>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,7 +62,38 @@ pub(crate) struct Ahead {
     polls: usize,
 }
 
-impl Company {
+impl StepScheduler {
+    #[cfg(feature = "async")]
+    fn join(&mut self, name: Arc<str>, is_wait: bool) -> Ticket {
+        self.changes += 1;
+        self.waits += usize::from(is_wait);
+        let ticket = self.changes;
+        let member = Member {
+            name,
+            is_wait,
+            rank: Rank::Busy,
+            blocked_on: Vec::new(),
+            enclosing: Vec::new(),
+            nested: 0,
+            polls: 0,
+            waker: None,
+            waiters: BTreeSet::new(),
+        };
+        self.members.insert(ticket, member);
+        self.line.insert((Rank::Busy, ticket));
+        ticket
+    }
+
+    /// Makes this member wait for the last one that has to go before it. Returns that one, with its waker.
+    fn wait_for_next(&mut self, own: Ticket, stuck: &BTreeSet<Ticket>) -> Option<(Ahead, Option<Waker>)> {
+        let place = (self.members.get(&own)?.rank, own);
+        let mut ahead = self.line.range(..place.min((Rank::Blocked, 0))).rev().map(|(_, ticket)| *ticket);
+        let ticket = ahead.find(|it| !stuck.contains(it) && self.members.get(it).is_some_and(|it| it.nested == 0))?;
+        let member = self.members.get_mut(&ticket)?;
+        member.waiters.insert(own);
+        Some((Ahead { ticket, polls: member.polls }, member.waker.take()))
+    }
+
     pub(super) fn take_blocked(&mut self) -> impl Iterator<Item = Vec<Wait>> {
         self.members.values_mut().map(|member| take(&mut member.blocked_on))
     }
@@ -80,26 +112,26 @@ impl Company {
     fn rank(&mut self, ticket: Ticket, rank: Option<Rank>) -> Vec<Waker> {
         let Some(mut member) = self.members.remove(&ticket) else { return Vec::new() };
         self.line.remove(&(member.rank, ticket));
-        let hosts = if rank > Some(Rank::Busy) { self.polled.clone() } else { Vec::new() };
-        for host in take(&mut member.hosts) {
-            self.members.entry(host).and_modify(|it| it.guests -= 1);
+        let enclosing = if rank > Some(Rank::Busy) { self.polled.clone() } else { Vec::new() };
+        for outer in take(&mut member.enclosing) {
+            self.members.entry(outer).and_modify(|it| it.nested -= 1);
         }
-        let mut followers = take(&mut member.followers);
-        for host in &hosts {
-            self.members.entry(*host).and_modify(|it| {
-                it.guests += 1;
-                followers.append(&mut it.followers);
+        let mut waiters = take(&mut member.waiters);
+        for outer in &enclosing {
+            self.members.entry(*outer).and_modify(|it| {
+                it.nested += 1;
+                waiters.append(&mut it.waiters);
             });
         }
         match rank {
             Some(rank) => {
                 self.line.insert((rank, ticket));
-                self.members.insert(ticket, Member { rank, hosts, ..member });
+                self.members.insert(ticket, Member { rank, enclosing, ..member });
             }
             None => self.waits -= usize::from(member.is_wait),
         }
         self.changes += 1;
-        followers.iter().filter_map(|it| self.members.get_mut(it)?.waker.take()).collect()
+        waiters.iter().filter_map(|it| self.members.get_mut(it)?.waker.take()).collect()
     }
 }
 
@@ -118,17 +150,7 @@ impl Step {
 
     #[cfg(feature = "async")]
     fn join(mut self, is_wait: bool) -> Self {
-        let mut state = self.steps.state();
-        let company = &mut state.company;
-        company.changes += 1;
-        company.waits += usize::from(is_wait);
-        let (ticket, name, rank) = (company.changes, Arc::clone(&self.name), Rank::Busy);
-        let (blocked_on, hosts, guests, polls, waker, followers) = Default::default();
-        company
-            .members
-            .insert(ticket, Member { name, is_wait, rank, blocked_on, hosts, guests, polls, waker, followers });
-        company.line.insert((rank, ticket));
-        drop(state);
+        let ticket = self.steps.state().scheduler.join(Arc::clone(&self.name), is_wait);
         self.ticket = Some(ticket);
         self
     }
@@ -140,59 +162,53 @@ impl Step {
     /// Notes a poll of this member, which lasts until the guard is dropped.
     #[cfg(feature = "async")]
     pub(crate) fn enter(&self, waker: Waker) -> impl Drop {
-        let company = &mut self.steps.state().company;
-        if let Some(member) = self.ticket.and_then(|ticket| company.members.get_mut(&ticket)) {
+        let scheduler = &mut self.steps.state().scheduler;
+        if let Some(member) = self.ticket.and_then(|ticket| scheduler.members.get_mut(&ticket)) {
             (member.polls, member.waker) = (member.polls + 1, Some(waker));
         }
-        company.polled.extend(self.ticket);
+        scheduler.polled.extend(self.ticket);
         Polled(self)
     }
 
     pub(crate) fn line_up(&self, rank: Rank, blocked_on: Vec<Wait>) {
         let Some(ticket) = self.ticket else { return };
-        self.steps.state().company.members.entry(ticket).and_modify(|it| it.blocked_on = blocked_on);
+        self.steps.state().scheduler.members.entry(ticket).and_modify(|it| it.blocked_on = blocked_on);
         self.rank(ticket, Some(rank));
     }
 
-    /// Follows and wakes the last member that has to go before this one, apart from those that the handler doesn't poll.
-    pub(crate) fn follow(&self, stuck: &BTreeSet<Ticket>) -> Option<Ahead> {
-        let mut state = self.steps.state();
-        let Company { members, line, .. } = &mut state.company;
-        let own = self.ticket.and_then(|ticket| Some((members.get(&ticket)?.rank, ticket)))?;
-        let mut ahead = line.range(..own.min((Rank::Blocked, 0))).rev().map(|(_, ticket)| *ticket);
-        let ticket = ahead.find(|it| !stuck.contains(it) && members.get(it).is_some_and(|it| it.guests == 0))?;
-        let member = members.get_mut(&ticket)?;
-        let (ahead, waker) = (Ahead { ticket, polls: member.polls }, member.waker.take());
-        member.followers.extend(self.ticket);
-        drop(state);
+    /// Waits for and wakes the last member that has to go before this one, apart from those that the handler doesn't poll.
+    pub(crate) fn wait_for_next(&self, stuck: &BTreeSet<Ticket>) -> Option<Ahead> {
+        let (ahead, waker) = self.steps.state().scheduler.wait_for_next(self.ticket?, stuck)?;
         waker.into_iter().for_each(Waker::wake);
         Some(ahead)
     }
 
     pub(crate) fn was_polled(&self, ahead: &Ahead) -> bool {
-        self.steps.state().company.members.get(&ahead.ticket).is_none_or(|it| it.polls != ahead.polls)
+        self.steps.state().scheduler.members.get(&ahead.ticket).is_none_or(|it| it.polls != ahead.polls)
     }
 
     /// False when that member has changed or left.
-    pub(crate) fn follows(&self, ahead: &Ahead) -> bool {
-        let company = &self.steps.state().company;
-        company.members.get(&ahead.ticket).zip(self.ticket).is_some_and(|(it, own)| it.followers.contains(&own))
+    pub(crate) fn is_waiting_for(&self, ahead: &Ahead) -> bool {
+        let scheduler = &self.steps.state().scheduler;
+        scheduler.members.get(&ahead.ticket).zip(self.ticket).is_some_and(|(it, own)| it.waiters.contains(&own))
     }
 
     pub(crate) fn changes(&self) -> usize {
-        self.steps.state().company.changes
+        self.steps.state().scheduler.changes
     }
 
     /// True if another wait runs beside this member.
-    pub(crate) fn has_rival(&self) -> bool {
-        let company = &self.steps.state().company;
-        self.ticket.and_then(|it| company.members.get(&it)).is_some_and(|it| company.waits > usize::from(it.is_wait))
+    pub(crate) fn has_other_wait(&self) -> bool {
+        let scheduler = &self.steps.state().scheduler;
+        self.ticket
+            .and_then(|it| scheduler.members.get(&it))
+            .is_some_and(|it| scheduler.waits > usize::from(it.is_wait))
     }
 
     /// Fails if the pause would drop a running step that the handler doesn't poll.
     pub(crate) fn check_stuck(&self, stuck: &BTreeSet<Ticket>) -> Result<(), TaskError> {
         let state = self.steps.state();
-        let mut members = stuck.iter().filter_map(|ticket| state.company.members.get(ticket));
+        let mut members = stuck.iter().filter_map(|ticket| state.scheduler.members.get(ticket));
         let Some(running) = members.find(|it| state.admission.is_running(&it.name)) else { return Ok(()) };
         let what = format!(
             "the wait {:?} can't pause the job, because the step {:?} has begun and is not polled meanwhile; await all steps \
@@ -202,16 +218,17 @@ impl Step {
         Err(TaskError::permanent(Error::new(ErrorKind::Config, what)))
     }
 
+    /// Takes this member out of the line.
+    pub(super) fn leave(&self) {
+        if let Some(ticket) = self.ticket {
+            self.rank(ticket, None);
+        }
+    }
+
     /// Wakers are the application's code, so they are called without the lock.
     fn rank(&self, ticket: Ticket, rank: Option<Rank>) {
-        let wakers = self.steps.state().company.rank(ticket, rank);
+        let wakers = self.steps.state().scheduler.rank(ticket, rank);
         wakers.into_iter().for_each(Waker::wake);
-    }
-}
-
-impl Drop for Step {
-    fn drop(&mut self) {
-        self.ticket.into_iter().for_each(|ticket| self.rank(ticket, None));
     }
 }
 
@@ -221,6 +238,6 @@ struct Polled<'a>(&'a Step);
 #[cfg(feature = "async")]
 impl Drop for Polled<'_> {
     fn drop(&mut self) {
-        self.0.steps.state().company.polled.retain(|ticket| Some(*ticket) != self.0.ticket);
+        self.0.steps.state().scheduler.polled.retain(|ticket| Some(*ticket) != self.0.ticket);
     }
 }

@@ -1,0 +1,120 @@
+-- The signals of a job, as its journal has them. `src/features/workflow/steps/signals.rs` reads the same rows.
+--
+-- The signals of one name are numbered from 1 without a gap, and none is ever changed. Each is an entry with event 14:
+--   note         `signal_note` of its name and number. The unique index journal_step makes concurrent senders take turns.
+--   attachment   its value. NULL means that a wait has timed out before this number was sent.
+--   part_of      the name, if it was pushed. Each pushed signal is delivered. Of the others, only the first readable one is.
+--   waits        '[]' since schema 33. Older workers did not record which signals they read.
+-- These entries with event 13 belong to them:
+--   NAME (taken)        the wait `signal` is over
+--   NOTE (unreadable)   a run has failed because it could not decode this value
+--   NAME (id "ID")      a sender has pushed a signal with this ID
+
+-- The first signal has the plain name, where workers of schema 31 look for it.
+CREATE OR REPLACE FUNCTION {schema}.signal_note(name text, nth int) RETURNS text
+LANGUAGE sql IMMUTABLE
+AS $venturi_signal_note$
+  SELECT CASE WHEN nth = 1 THEN name ELSE name || ' (signal ' || nth::text || ')' END
+$venturi_signal_note$;
+
+-- The signal with this note, or the other entry. All columns are NULL if there is none.
+CREATE OR REPLACE FUNCTION {schema}.named_entry(
+  job bigint, wanted text, is_signal boolean, OUT id bigint, OUT value json, OUT at timestamptz, OUT is_pushed boolean)
+LANGUAGE plpgsql STABLE
+AS $venturi_named_entry$
+BEGIN
+  SELECT e.id, e.attachment, e.at, e.part_of IS NOT NULL INTO id, value, at, is_pushed
+    FROM journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = job AND e.note BETWEEN wanted AND wanted AND e.event > 12 AND (e.event = 14) = is_signal
+    ORDER BY e.note LIMIT 1;
+END
+$venturi_named_entry$;
+
+-- How many signals of this name the job has. A binary search reads 20 rows for 1,000 of them.
+CREATE OR REPLACE FUNCTION {schema}.count_signals(job bigint, name text) RETURNS int
+LANGUAGE plpgsql STABLE
+AS $venturi_count_signals$
+DECLARE
+  stored  int := 0;
+  missing int;
+  nth     int;
+BEGIN
+  WHILE missing IS NULL OR missing > stored + 1 LOOP
+    nth := coalesce((stored + missing) / 2, 2 * stored + 1);
+    IF (named_entry(job, signal_note(name, nth), true)).id IS NULL THEN
+      missing := nth;
+    ELSE
+      stored := nth;
+    END IF;
+  END LOOP;
+  RETURN stored;
+END
+$venturi_count_signals$;
+
+-- When the job's wait for this signal times out. NULL means that it doesn't wait for it, or that the time is not known.
+CREATE OR REPLACE FUNCTION {schema}.signal_timeout(job bigint, name text) RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+AS $venturi_signal_timeout$
+#variable_conflict use_variable
+DECLARE
+  -- Runs that failed since the pause. A job that fails more often is dead.
+  most_runs CONSTANT int := 50;
+BEGIN
+  RETURN (
+    SELECT min(p.at + make_interval(secs => (w.wait ->> 'seconds')::float8))
+    FROM (
+      SELECT r.at, r.waits
+      FROM (SELECT e.run_no, e.event, e.at, e.waits FROM journal e, generate_series(1, (SELECT 1)) in_order
+            WHERE e.job_id = job AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT most_runs) r
+      -- A completed job that was requeued has begun again.
+      WHERE r.waits <> '[]' OR r.event = 3 ORDER BY r.run_no DESC LIMIT 1) p
+    CROSS JOIN LATERAL jsonb_array_elements(p.waits) w (wait)
+    WHERE w.wait ->> 'for' = 'signal' AND w.wait ->> 'name' = name);
+END
+$venturi_signal_timeout$;
+
+-- The answer to a signal that is not pushed, when the job has `stored` of its name. NULL means that it is not worth storing.
+-- The first one counts. But the job may be unable to read that one, so a few other values are kept until it has taken one.
+CREATE OR REPLACE FUNCTION {schema}.answer_to_repeated_signal(job bigint, name text, value json, stored int) RETURNS text
+LANGUAGE plpgsql STABLE
+AS $venturi_answer_to_repeated_signal$
+DECLARE
+  most_kept CONSTANT int := 10;
+  last      record := named_entry(job, signal_note(name, stored), true);
+BEGIN
+  IF last.value IS NULL OR last.is_pushed OR (named_entry(job, name || ' (taken)', false)).id IS NOT NULL
+     OR signal_timeout(job, name) < clock_timestamp() THEN
+    RETURN NULL;
+  ELSIF EXISTS (SELECT FROM generate_series(1, stored) n (nth), named_entry(job, signal_note(name, n.nth), true) e
+                WHERE e.value::text = answer_to_repeated_signal.value::text) THEN
+    RETURN NULL;
+  ELSIF (named_entry(job, signal_note(name, stored) || ' (unreadable)', false)).id IS NOT NULL THEN
+    RETURN 'sent';
+  END IF;
+  RETURN CASE WHEN stored < most_kept THEN 'not needed' END;
+END
+$venturi_answer_to_repeated_signal$;
+
+-- A worker of schema 31 reads only the first signal of a name. If it can't decode that one, it moves it to a note that ends
+-- with "(refused, entry 7)". Then it gets a copy of the next value that it has not refused, as a newer worker would take that one.
+CREATE OR REPLACE FUNCTION {schema}.replace_refused_signal(job bigint, run int, name text, refused json) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_replace_refused_signal$
+DECLARE
+  nth  int := 2;
+  next record;
+BEGIN
+  LOOP
+    next := named_entry(job, signal_note(name, nth), true);
+    IF next.value IS NULL OR next.is_pushed THEN
+      RETURN;
+    END IF;
+    EXIT WHEN next.value::text <> refused::text AND NOT EXISTS (
+      SELECT FROM journal e
+      WHERE e.job_id = job AND e.event + 0 = 14 AND e.note ^@ (name || ' (refused, entry ') AND e.attachment::text = next.value::text);
+    nth := nth + 1;
+  END LOOP;
+  INSERT INTO journal (job_id, run_no, event, at, note, attachment) VALUES (job, run, 14, next.at, name, next.value)
+    ON CONFLICT DO NOTHING;
+END
+$venturi_replace_refused_signal$;

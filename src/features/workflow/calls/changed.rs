@@ -1,0 +1,20 @@
+//! `changed`.
+
+use super::steps::read;
+use super::turns::let_others_replay;
+use crate::features::workflow::steps::{Part, Step};
+use crate::handler::outcome::TaskError;
+
+pub(crate) async fn changed(step: &Step, name: &str) -> Result<bool, TaskError> {
+    read(step).await?;
+    if let Some(answer) = step.marker(name) {
+        return Ok(answer);
+    }
+    let_others_replay(step).await;
+    step.check_room()?;
+    let answer = step.marker(name).unwrap_or_else(|| !step.was_passed());
+    if let Some(stored) = step.earlier(step.store(step.part(name, Part::Changed(answer))?).await?)? {
+        step.learn_marker(name, &stored);
+    }
+    Ok(step.marker(name).unwrap_or(answer))
+}

@@ -1,0 +1,151 @@
+//! The calls with which an operator looks into a workflow and repairs it.
+
+use std::collections::VecDeque;
+
+use crate::error::{Error, ErrorKind};
+use crate::features::admin::calls::jobs;
+use crate::features::admin::outcomes::RequeueOutcome;
+use crate::features::admin::queries::find::ReadJob;
+use crate::features::admin::queries::requeue::{Requeue, RequeueFrom};
+use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::features::workflow::queries::steps::ReadSteps;
+use crate::features::workflow::requeue::{RequeueOptions, RequeuedWorkflow};
+use crate::features::workflow::steps::children::Range;
+use crate::features::workflow::steps::record::{Cut, Record};
+use crate::features::workflow::unread::UnreadSignal;
+use crate::job::filter::JobFilter;
+use crate::job::id::JobId;
+use crate::job::info::{JobInfo, JobStatus};
+use crate::limits::MAX_PAGE;
+use crate::queue::runner::{BATCH, Runner, unexpected_answer};
+
+const FAILED: [JobStatus; 2] = [JobStatus::Dead, JobStatus::Cancelled];
+
+pub(crate) async fn unread_signals(queue: &impl Runner, id: JobId) -> Result<Vec<UnreadSignal>, Error> {
+    Ok(record(queue, id).await?.unread_signals())
+}
+
+pub(crate) async fn requeue_workflow(
+    queue: &impl Runner,
+    id: JobId,
+    options: RequeueOptions,
+) -> Result<RequeuedWorkflow, Error> {
+    let job = match queue.run(ReadJob(id.get())).await? {
+        None => return Ok(RequeuedWorkflow::new(RequeueOutcome::NotFound)),
+        Some(job) if !job.status.is_finished() => return Ok(RequeuedWorkflow::new(RequeueOutcome::NotFinished)),
+        Some(job) if job.status == JobStatus::Completed => {
+            let what = format!(
+                "requeueing the workflow of job {id}: it has completed, so it can only begin again; use a plain requeue"
+            );
+            return Err(Error::new(ErrorKind::Config, what));
+        }
+        Some(job) => job,
+    };
+    let mut record = record(queue, id).await?;
+    let cut = match &options.step {
+        Some(step) => record.cut(step, options.keeps_signals)?,
+        None => Cut::default(),
+    };
+    check_ended(queue, id, &cut.children).await?;
+    let mut done = RequeuedWorkflow::new(RequeueOutcome::Requeued);
+    done.forgotten_steps = cut.steps;
+    done.forgotten_signals = cut.signals;
+    if options.has_children {
+        find_descendants(queue, &job, record, &mut done).await?;
+    }
+    if options.is_dry_run {
+        return Ok(done);
+    }
+    // The youngest come first, so that no parent runs before its children are back. If the call fails meanwhile, repeat it.
+    let youngest_first: Vec<i64> = done.children.iter().rev().map(|child| child.get()).collect();
+    for ids in youngest_first.chunks(usize::try_from(BATCH).unwrap_or(1)) {
+        queue.run(Requeue(touch(queue, ids))).await?;
+    }
+    let requeue = RequeueFrom { touch: touch(queue, &[id.get()]), runs: job.run_count, forgotten: cut.entries };
+    done.outcome = match queue.run(requeue).await?.pop() {
+        Some((_, Touched::Outcome(outcome, _))) => outcome,
+        Some((_, Touched::OtherStatus)) => {
+            let what = format!("requeueing the workflow of job {id}: it has run again meanwhile; look at it again");
+            return Err(Error::new(ErrorKind::Conflict, what));
+        }
+        _ => return Err(unexpected_answer()),
+    };
+    Ok(done)
+}
+
+fn touch(queue: &impl Runner, ids: &[i64]) -> Touch {
+    Touch { ids: ids.to_vec(), statuses: FAILED.to_vec(), patient: true, by: queue.user() }
+}
+
+async fn record(queue: &impl Runner, id: JobId) -> Result<Record, Error> {
+    let mut entries = Vec::new();
+    let mut next = Some(0);
+    while let Some(after) = next {
+        let page = queue.run(ReadSteps { job: id.get(), after }).await?;
+        entries.extend(page.entries);
+        next = page.next;
+    }
+    Ok(Record::new(entries))
+}
+
+/// Fails if a forgotten step has children that have not ended. The step would enqueue them a second time.
+async fn check_ended(queue: &impl Runner, parent: JobId, forgotten: &[Range]) -> Result<(), Error> {
+    if forgotten.is_empty() {
+        return Ok(());
+    }
+    let unfinished = children(queue, parent, [JobStatus::Pending, JobStatus::Claimed]).await?;
+    let Some(child) = unfinished.iter().find(|child| forgotten.iter().any(|range| is_in(range, child))) else {
+        return Ok(());
+    };
+    let what = format!(
+        "requeueing the workflow of job {parent}: its child {} of a forgotten step has not ended; wait for it, or cancel it",
+        child.id
+    );
+    Err(Error::new(ErrorKind::Conflict, what))
+}
+
+/// Adds the children that have to run again, each generation before the next one.
+async fn find_descendants(
+    queue: &impl Runner,
+    job: &JobInfo,
+    first: Record,
+    done: &mut RequeuedWorkflow,
+) -> Result<(), Error> {
+    let mut parents = VecDeque::from([(job.id, job.status, first.children())]);
+    while let Some((parent, status, steps)) = parents.pop_front() {
+        let failed = children(queue, parent, FAILED).await?;
+        for step in steps {
+            let own: Vec<&JobInfo> = failed.iter().rev().filter(|child| is_in(&step.range, child)).collect();
+            let is_dead = |child: &&JobInfo| child.status == JobStatus::Dead;
+            if !step.is_awaited {
+                done.passed_children.extend(own.into_iter().filter(is_dead).map(|child| child.id));
+                continue;
+            }
+            let takes_cancelled = status == JobStatus::Cancelled || step.cancels_siblings && own.iter().any(is_dead);
+            for child in own.into_iter().filter(|child| takes_cancelled || is_dead(child)) {
+                done.children.push(child.id);
+                if child.children > 0 {
+                    parents.push_back((child.id, child.status, record(queue, child.id).await?.children()));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Newest first.
+async fn children(queue: &impl Runner, parent: JobId, statuses: [JobStatus; 2]) -> Result<Vec<JobInfo>, Error> {
+    let filter = JobFilter::new().parent(parent).without_content().limit(MAX_PAGE);
+    let mut filter = statuses.into_iter().fold(filter, JobFilter::status);
+    let mut found = Vec::new();
+    loop {
+        let page = jobs(queue, filter.clone()).await?;
+        found.extend(page.jobs);
+        let Some(next) = page.next else { return Ok(found) };
+        filter = filter.after(next);
+    }
+}
+
+fn is_in((first, last, _): &Range, child: &JobInfo) -> bool {
+    (*first..=*last).contains(&child.id.get())
+}

@@ -1,0 +1,106 @@
+//! The entries that venturi writes into the journal for a step or a wait. A worker ignores those that it doesn't know.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::Serialize;
+use serde_json::json;
+use serde_json::value::to_raw_value;
+
+use crate::error::{Error, ErrorKind};
+use crate::text::Json;
+use crate::time::seconds;
+
+pub(crate) enum Part {
+    /// A page of the ends of children, counted from 1.
+    Ends { nth: usize, of: usize, page: Json },
+    Failed {
+        attempt: u32,
+        is_last: bool,
+        error: String,
+        /// The delay before the next attempt. The pause stores it, too, but the run may end without that pause.
+        retry_in: Option<Duration>,
+    },
+    /// The wait has returned before others that ran beside it.
+    Turn,
+    /// A child was requeued before the stored ends were fixed.
+    Reopened,
+    /// `run_now` has ended the backoff.
+    Due,
+    /// The wait `signal` has returned the signal with this number. `None` means that it has timed out.
+    Took(Option<u32>),
+    /// A run has failed because it could not decode this signal.
+    Unreadable,
+    /// The answer of `changed`.
+    Changed(bool),
+    /// An entry that a requeue has set aside. If it had taken a pushed signal that must not come again, this is its name and number.
+    Forgotten(Option<(String, u32)>),
+}
+
+impl Part {
+    /// The note of its entry. `migrations/workflows/signal_rows.sql` looks for some of these.
+    pub(super) fn note(&self, of: &str, run: i32) -> String {
+        match self {
+            Self::Ends { nth, of: pages, .. } => format!("{of} (ends {nth} of {pages}, run {run})"),
+            Self::Failed { attempt, .. } => format!("{of} (attempt {attempt}, run {run})"),
+            Self::Turn => format!("{of} (went first, run {run})"),
+            Self::Reopened => format!("{of} (reopened, run {run})"),
+            Self::Due => format!("{of} (due, run {run})"),
+            Self::Took(_) => format!("{of} (taken)"),
+            Self::Unreadable => format!("{of} (unreadable)"),
+            Self::Changed(_) => marker_note(of),
+            Self::Forgotten(_) => format!("{of} (forgotten)"),
+        }
+    }
+
+    pub(super) fn encode(&self) -> Result<Json, Error> {
+        fn tagged(tag: &str, value: impl Serialize) -> serde_json::Result<Json> {
+            to_raw_value(&BTreeMap::from([(tag, value)]))
+        }
+        let json = match self {
+            Self::Ends { nth, of, page } => tagged("ends", (nth, of, page)),
+            // Workers of schema 15 read only the first key.
+            Self::Failed { attempt, is_last, error, retry_in } => to_raw_value(
+                &json!({ "failed": (attempt, is_last, error), "retry_in": retry_in.map(|it| it.as_secs_f64()) }),
+            ),
+            Self::Turn => tagged("turn", true),
+            Self::Reopened => tagged("reopened", true),
+            Self::Due => tagged("due", true),
+            Self::Took(nth) => tagged("took", nth),
+            Self::Unreadable => tagged("unreadable", true),
+            Self::Changed(answer) => tagged("changed", answer),
+            Self::Forgotten(taken) => tagged("forgotten", taken),
+        };
+        json.map_err(|error| Error::new(ErrorKind::Internal, format!("encoding an entry of the journal: {error}")))
+    }
+
+    /// `None` means that a replay doesn't need it, or that a newer release has written it.
+    pub(super) fn decode(json: &Json) -> Option<Self> {
+        let mut keys = serde_json::from_str::<BTreeMap<String, Json>>(json.get()).ok()?;
+        let (tag, value) = keys.pop_first()?;
+        let retry_in = keys.get("retry_in").and_then(|it| serde_json::from_str(it.get()).ok()).map(seconds);
+        let value = value.get();
+        match &*tag {
+            "ends" => serde_json::from_str(value).ok().map(|(nth, of, page)| Self::Ends { nth, of, page }),
+            "failed" => serde_json::from_str(value).ok().map(|(attempt, is_last, error)| Self::Failed {
+                attempt,
+                is_last,
+                error,
+                retry_in,
+            }),
+            "turn" => Some(Self::Turn),
+            "reopened" => Some(Self::Reopened),
+            "due" => Some(Self::Due),
+            "took" => serde_json::from_str(value).ok().map(Self::Took),
+            "unreadable" => Some(Self::Unreadable),
+            "changed" => serde_json::from_str(value).ok().map(Self::Changed),
+            "forgotten" => serde_json::from_str(value).ok().map(Self::Forgotten),
+            _ => None,
+        }
+    }
+}
+
+/// A marker of `changed` may have the name of a step.
+pub(super) fn marker_note(name: &str) -> String {
+    format!("{name} (changed)")
+}

@@ -1,0 +1,168 @@
+//! Markers for changed code, and the test across versions.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use venturi::JournalEvent::{Completed, Paused};
+use venturi::testing::{CrashFailure, CrashReport, CrashTest, TestSchema};
+use venturi::{Context, r#async, blocking};
+
+use super::flow::{Op, step};
+use super::*;
+
+fn approval() -> Op {
+    Op::Await("yes".to_owned())
+}
+
+#[test]
+fn a_marker_is_false_only_for_a_job_that_has_passed_it() {
+    both(|place| {
+        let before = [Op::Nest, Op::Await("first".to_owned()), step("charge")];
+        let later: [&[Op]; 5] =
+            [&[approval()], &[Op::Message], &[Op::Nap(DAY)], &[Op::Book(2, false)], &[step("ship"), approval()]];
+        for later in later {
+            let old = [&before[..], later].concat();
+            let (passed, behind) = (place.start(&old), place.start(&old));
+            place.signal(passed, "first", 1);
+            place.work();
+            place.take_notes();
+            let new = [&before[..], &[Op::Scan], later].concat();
+            let fresh = place.start(&new);
+            for (job, scans) in [(passed, 0), (behind, 1), (fresh, 1)] {
+                place.deploy(job, &new);
+                place.signal(job, "first", 1);
+                for _ in 0..2 {
+                    place.queue.replay(job).expect("an answer");
+                    place.work();
+                }
+                assert_eq!(
+                    place.take_notes().iter().filter(|note| *note == "scan").count(),
+                    scans,
+                    "{later:?}, job {job}"
+                );
+                place.queue.cancel(job).expect("an answer");
+            }
+        }
+    });
+}
+
+#[test]
+fn the_answer_of_a_marker_stays_through_a_rollback() {
+    both(|place| {
+        let job = place.start(&[approval()]);
+        place.work();
+        place.deploy(job, &[Op::Scan, Op::Scan, Op::Await("other".to_owned())]);
+        place.queue.replay(job).expect("an answer");
+        assert_eq!(place.work(), [Paused]);
+        // From here on, the run would come to all that is stored before it asks.
+        place.deploy(job, &[approval(), Op::Await("other".to_owned()), Op::Scan]);
+        for name in ["yes", "other"] {
+            place.signal(job, name, 1);
+        }
+        assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["Some(1)"; 2]).to_vec()));
+    });
+}
+
+/// A checkout in one of the versions below.
+#[derive(Serialize, Deserialize)]
+struct Checkout<const VERSION: u8>;
+
+const FIRST: u8 = 0;
+const ADDS_A_STEP: u8 = 1;
+const RENAMES_THE_CHARGE: u8 = 2;
+const CHANGES_THE_RECEIPT: u8 = 3;
+const CHANGES_THE_SIGNAL: u8 = 4;
+
+impl<const VERSION: u8> Task for Checkout<VERSION> {
+    const KIND: &'static str = "checkout";
+    type Carry = ();
+}
+
+type Charges = Arc<AtomicU32>;
+
+macro_rules! checkout {
+    ($front:ident, [$($async:tt)?], [$($await:tt)*]) => {
+        impl<const VERSION: u8> $front::Handler<Charges> for Checkout<VERSION> {
+            $($async)? fn handle(&self, context: &mut Context<()>, charges: &Charges) -> Result<Outcome, TaskError> {
+                use $front::Steps;
+                if VERSION == ADDS_A_STEP && context.changed("scan")$($await)*? {
+                    context.step("scan", $($async)? || Ok(()))$($await)*?;
+                }
+                if VERSION == CHANGES_THE_RECEIPT {
+                    context.step("charge", $($async)? || Ok(charges.fetch_add(1, Ordering::Relaxed).to_string()))$($await)*?;
+                } else {
+                    let name = if VERSION == RENAMES_THE_CHARGE { "charge card" } else { "charge" };
+                    context.step(name, $($async)? || Ok(charges.fetch_add(1, Ordering::Relaxed)))$($await)*?;
+                }
+                if VERSION == CHANGES_THE_SIGNAL {
+                    context.signal::<String>("approved", DAY)$($await)*?;
+                } else {
+                    context.signal::<bool>("approved", DAY)$($await)*?;
+                }
+                context.step("ship", $($async)? || context.step("label", $($async)? || Ok(()))$($await)*)$($await)*?;
+                Ok(Outcome::completed())
+            }
+        }
+    };
+}
+
+checkout!(blocking, [], []);
+checkout!(r#async, [async], [.await]);
+
+/// With `checks`, the scenario counts the charges itself.
+fn across<const OLD: u8, const NEW: u8>(
+    front: Front,
+    removed: &str,
+    checks: bool,
+) -> Result<CrashReport, CrashFailure> {
+    let database = Database::new(&cluster::shared_url().expect("a server")).expect("a database");
+    let test = CrashTest::within(&database).atomic_steps();
+    let scenario = |schema: &TestSchema, drain: &dyn Fn(Charges) -> Result<Drained, venturi::Error>| {
+        let (queue, charges) = (blocking::Queue::connect(&schema.database())?, Charges::default());
+        let job = queue.enqueue(Checkout::<OLD>)?.id;
+        drain(charges.clone())?;
+        queue.signal(job, "approved", &true)?;
+        let runs = drain(charges.clone())?;
+        if checks {
+            assert_eq!((runs.count(Completed), charges.load(Ordering::Relaxed)), (1, 1));
+        }
+        Ok(())
+    };
+    match front {
+        Front::Threads => {
+            let old = |state| blocking::Worker::builder(state).register::<Checkout<OLD>>();
+            let new = |state| blocking::Worker::builder(state).register::<Checkout<NEW>>();
+            test.across(old, new)
+                .removed(removed)
+                .run(|schema, workers| scenario(schema, &|state| workers.drain(state)))
+        }
+        Front::Futures => {
+            let old = |state| r#async::Worker::builder(state).register::<Checkout<OLD>>();
+            let new = |state| r#async::Worker::builder(state).register::<Checkout<NEW>>();
+            test.across(old, new)
+                .removed(removed)
+                .run(|schema, workers| scenario(schema, &|state| futures_lite::future::block_on(workers.drain(state))))
+        }
+    }
+}
+
+#[test]
+fn a_marked_step_passes_the_test_across_versions_and_so_does_its_rollback() {
+    let report = across::<FIRST, ADDS_A_STEP>(Front::Threads, "", true).expect("it passes");
+    let during_the_wait = "checkout: during its pause (waits for signal: approved)".to_owned();
+    assert!(report.crashed.contains(&during_the_wait) && report.not_reached.is_empty(), "{report:?}");
+    across::<ADDS_A_STEP, FIRST>(Front::Futures, "scan", true).expect("it passes");
+}
+
+#[test]
+fn the_test_across_versions_finds_a_renamed_charge_and_changed_types_without_any_assertion() {
+    for front in [Front::Threads, Front::Futures] {
+        let renamed = across::<FIRST, RENAMES_THE_CHARGE>(front, "", false).expect_err("it fails");
+        assert!(renamed.message.contains("never asks for the stored step \"charge\""), "{renamed}");
+        assert_eq!(renamed.point.as_deref(), Some("checkout: after the step \"charge\" is stored"));
+    }
+    let result = across::<FIRST, CHANGES_THE_RECEIPT>(Front::Threads, "", false).expect_err("it fails");
+    assert!(result.message.contains("cannot read the result of the step \"charge\""), "{result}");
+    let signal = across::<FIRST, CHANGES_THE_SIGNAL>(Front::Futures, "", false).expect_err("it fails");
+    assert!(signal.message.contains("cannot read the signal \"approved\""), "{signal}");
+}
