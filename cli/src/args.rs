@@ -134,9 +134,13 @@ impl Command {
     pub(crate) fn is_about_one(&self) -> bool {
         match self {
             Self::Enqueue(_) | Self::Jobs(Jobs::Show { .. } | Jobs::Signal { .. } | Jobs::SignalKey { .. }) => true,
-            Self::Jobs(Jobs::Cancel(target) | Jobs::Run(target) | Jobs::Requeue(target) | Jobs::Delete(target)) => {
-                target.id.is_some() || target.which.parent.is_some()
-            }
+            Self::Jobs(
+                Jobs::Cancel(target)
+                | Jobs::Run(target)
+                | Jobs::Requeue { target, .. }
+                | Jobs::Replay(target)
+                | Jobs::Delete(target),
+            ) => target.id.is_some() || target.which.parent.is_some(),
             Self::Jobs(Jobs::Search(searched)) => searched.after.is_some(),
             Self::Jobs(Jobs::List { which, .. }) => which.parent.is_some(),
             Self::Dead(Dead::List { which, .. } | Dead::Requeue { which, .. }) => which.parent.is_some(),
@@ -261,6 +265,8 @@ pub(crate) enum Jobs {
         /// The value for the handler, as JSON. Text needs quotes: '"yes"'.
         #[arg(default_value = "null", allow_negative_numbers = true)]
         value: String,
+        #[command(flatten)]
+        series: Series,
     },
     /// Sends a signal to the job that was enqueued with a once key.
     SignalKey {
@@ -274,6 +280,8 @@ pub(crate) enum Jobs {
         /// The value for the handler, as JSON. Text needs quotes: '"yes"'.
         #[arg(default_value = "null", allow_negative_numbers = true)]
         value: String,
+        #[command(flatten)]
+        series: Series,
     },
     /// Runs a job now that waits for its due time or its next try, or with --all every job that fits.
     ///
@@ -281,9 +289,45 @@ pub(crate) enum Jobs {
     /// --state retrying to skip delayed jobs, too.
     Run(Target),
     /// Runs a finished job again, or with --all every job that fits. Without --status these are the dead ones.
-    Requeue(Target),
+    Requeue {
+        #[command(flatten)]
+        target: Target,
+        #[command(flatten)]
+        repair: Repair,
+    },
+    /// Runs the handler of a waiting workflow again, or with --all of every one that fits. No sleep or timeout ends.
+    ///
+    /// Use it after a deployment that has removed a wait, or renamed a signal.
+    Replay(Target),
     /// Deletes a finished job, or with --all every job that fits. --all needs a --status, such as dead.
     Delete(Target),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Series {
+    /// Add it to a series, of which the job gets each signal once. Without this, only the first one of a name counts.
+    #[arg(long)]
+    pub(crate) push: bool,
+    /// Your own ID of a pushed signal. A second one with the same ID is not stored.
+    #[arg(long, requires = "push", allow_hyphen_values = true, value_name = "ID")]
+    pub(crate) signal_id: Option<String>,
+}
+
+/// The options for one dead or cancelled workflow.
+#[derive(Debug, Args)]
+pub(crate) struct Repair {
+    /// Requeue the dead children that the job has waited for, too.
+    #[arg(long, conflicts_with = "all")]
+    pub(crate) with_children: bool,
+    /// Forget this step or wait and all later ones. Their effects happen again.
+    #[arg(long, conflicts_with = "all", allow_hyphen_values = true, value_name = "NAME")]
+    pub(crate) from_step: Option<String>,
+    /// Give the job the signals again that the forgotten waits had read. Without this, it waits for new ones.
+    #[arg(long, requires = "from_step")]
+    pub(crate) keep_signals: bool,
+    /// Change nothing, and say what would happen.
+    #[arg(long, conflicts_with = "all")]
+    pub(crate) dry_run: bool,
 }
 
 #[derive(Debug, Args)]

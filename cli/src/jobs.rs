@@ -1,21 +1,16 @@
 //! Lists, shows and changes jobs.
 
 use serde_json::json;
-use serde_json::value::RawValue;
 use venturi::blocking::Queue;
-use venturi::{
-    CancelOutcome, DeleteOutcome, JobFilter, JobId, JobInfo, JobStatus, Recipient, RequeueOutcome, RunNowOutcome,
-    SignalOutcome, WaitsFor,
-};
+use venturi::{CancelOutcome, DeleteOutcome, JobFilter, JobId, JobStatus, RequeueOutcome, RunNowOutcome};
 
 use crate::answer::{Answer, answer};
 use crate::args::{Consent, Dead, Jobs, Target, Which, WhichDead};
 use crate::failure::Failure;
 use crate::json::Json;
 use crate::schemas::Schemas;
-use crate::{inspection, show, timeline};
-
-const NOT_NEEDED: &str = "the job has this signal already, or has stopped waiting for it";
+use crate::workflows::Signal;
+use crate::{inspection, show, timeline, workflows};
 
 pub(crate) fn on_dead_jobs(queues: &Schemas<Queue>, command: &Dead, json: bool) -> Result<u8, Failure> {
     match command {
@@ -26,7 +21,7 @@ pub(crate) fn on_dead_jobs(queues: &Schemas<Queue>, command: &Dead, json: bool) 
 
 pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Result<u8, Failure> {
     match command {
-        Jobs::Cancel(it) | Jobs::Run(it) | Jobs::Requeue(it) | Jobs::Delete(it)
+        Jobs::Cancel(it) | Jobs::Run(it) | Jobs::Requeue { target: it, .. } | Jobs::Replay(it) | Jobs::Delete(it)
             if it.which.note.as_deref() == Some("") =>
         {
             Err(Failure::Usage("--note is empty, and each note contains that; give a text, or leave it out".to_owned()))
@@ -34,9 +29,11 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         Jobs::List { which, limit } => queues.each(|queue| list(queue, filter(which), *limit, json)),
         Jobs::Search(searched) => queues.each(|queue| inspection::search(queue, searched, json)),
         Jobs::Show { id } => queues.each(|queue| show_job(queue, *id, json)),
-        Jobs::Signal { id, name, value } => queues.each(|queue| signal(queue, *id, name, value, json)),
-        Jobs::SignalKey { kind, key, name, value } => {
-            queues.each(|queue| signal_key(queue, kind, key, name, value, json))
+        Jobs::Signal { id, name, value, series } => {
+            queues.each(|queue| workflows::signal(queue, *id, &Signal { name, value, series }, json))
+        }
+        Jobs::SignalKey { kind, key, name, value, series } => {
+            queues.each(|queue| workflows::signal_key(queue, kind, key, &Signal { name, value, series }, json))
         }
         Jobs::Cancel(target) => match target.id {
             Some(id) => queues.each(|queue| cancel(queue, id, json)),
@@ -46,8 +43,15 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
             Some(id) => queues.each(|queue| run(queue, id, json)),
             None => run_all(queues, target, json),
         },
-        Jobs::Requeue(target) => match target.id {
-            Some(id) => queues.each(|queue| requeue(queue, id, json)),
+        Jobs::Replay(target) => match target.id {
+            Some(id) => queues.each(|queue| workflows::replay(queue, id, json)),
+            None => replay_all(queues, target, json),
+        },
+        Jobs::Requeue { target, repair } => match target.id {
+            Some(id) => queues.each(|queue| match workflows::options(repair) {
+                Some(options) => workflows::requeue(queue, id, options, repair.dry_run, json),
+                None => requeue(queue, id, json),
+            }),
             None => requeue_all(queues, &filter(&target.which), &target.consent, json),
         },
         Jobs::Delete(target) => match target.id {
@@ -57,7 +61,7 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
     }
 }
 
-fn became(id: i64, outcome: &str, said: &str, json: bool) -> Result<Answer, Failure> {
+pub(crate) fn became(id: i64, outcome: &str, said: &str, json: bool) -> Result<Answer, Failure> {
     answer(json, || json!({ "id": id, "outcome": outcome }), || said.to_owned())
 }
 
@@ -68,43 +72,6 @@ fn cancel(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
         CancelOutcome::AlreadyFinished => Err(has_ended(id)),
         _ => Err(no_such(id)),
     }
-}
-
-fn signal(queue: &Queue, id: i64, name: &str, value: &str, json: bool) -> Result<Answer, Failure> {
-    match queue.signal(JobId::from(id), name, &value_of(value)?)? {
-        SignalOutcome::Sent => {
-            let job = queue.job(JobId::from(id)).ok().flatten();
-            let but = job.and_then(|job| other_signals(&job, name));
-            became(id, "sent", &format!("sent{}", but.unwrap_or_default()), json)
-        }
-        SignalOutcome::NotNeeded => became(id, "not_needed", NOT_NEEDED, json),
-        SignalOutcome::AlreadyFinished => Err(has_ended(id)),
-        _ => Err(no_such(id)),
-    }
-}
-
-/// A hint at a misspelt name: the job waits for signals, and this is none of them.
-fn other_signals(job: &JobInfo, sent: &str) -> Option<String> {
-    let awaited: Vec<&str> = job.waits().filter(|(what, _)| *what == WaitsFor::Signal).map(|(_, name)| name).collect();
-    let names: Vec<String> = awaited.iter().map(|name| format!("{name:?}")).collect();
-    let is_other = !awaited.is_empty() && !awaited.contains(&sent);
-    is_other.then(|| format!(", but the job waits for the signal {} now", names.join(" or ")))
-}
-
-fn signal_key(queue: &Queue, kind: &str, key: &str, name: &str, value: &str, json: bool) -> Result<Answer, Failure> {
-    let job = format!("job of the kind {kind:?} with the once key {key:?}");
-    let (outcome, said) = match queue.signal_to(Recipient::raw_key(kind, key), name, &value_of(value)?)? {
-        SignalOutcome::Sent => ("sent", "sent"),
-        SignalOutcome::NotNeeded => ("not_needed", NOT_NEEDED),
-        SignalOutcome::AlreadyFinished => return Err(Failure::Failed(format!("the {job} has already ended"))),
-        _ => return Err(Failure::Failed(format!("there is no {job}"))),
-    };
-    answer(json, || json!({ "kind": kind, "key": key, "outcome": outcome }), || said.to_owned())
-}
-
-fn value_of(signal: &str) -> Result<Box<RawValue>, Failure> {
-    serde_json::from_str(signal)
-        .map_err(|error| Failure::Usage(format!("the value is no JSON: {error}; put text into quotes: '\"yes\"'")))
 }
 
 fn run(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
@@ -122,8 +89,13 @@ fn run(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
 }
 
 fn requeue(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
-    match queue.requeue(JobId::from(id))? {
-        RequeueOutcome::Requeued => became(id, "requeued", "pending again", json),
+    check_requeued(id, queue.requeue(JobId::from(id))?)?;
+    became(id, "requeued", "pending again", json)
+}
+
+pub(crate) fn check_requeued(id: i64, outcome: RequeueOutcome) -> Result<(), Failure> {
+    match outcome {
+        RequeueOutcome::Requeued => Ok(()),
         RequeueOutcome::NotFinished => Err(Failure::Failed(format!("job {id} has not ended yet"))),
         RequeueOutcome::Conflict(other) => Err(Failure::Failed(format!(
             "job {other} is pending with the same kind and dedup key, or has its unique key"
@@ -167,6 +139,18 @@ fn run_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, F
     })
 }
 
+fn replay_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
+    if !target.which.status.iter().all(|status| *status == JobStatus::Pending) {
+        return Err(Failure::Usage("only pending jobs wait, so leave out --status".to_owned()));
+    }
+    queues.confirm(&target.consent, "Replay all waiting workflows that fit?")?;
+    queues.each(|queue| {
+        let done = queue.replay_all(filter(&target.which))?;
+        let document = || json!({ "ready": done.ready, "skipped": done.skipped });
+        answer(json, document, || format!("{} ready for a replay, {} skipped", done.ready, done.skipped))
+    })
+}
+
 fn requeue_all(queues: &Schemas<Queue>, which: &JobFilter, consent: &Consent, json: bool) -> Result<u8, Failure> {
     queues.confirm(consent, "Requeue all jobs that fit?")?;
     queues.each(|queue| {
@@ -192,11 +176,11 @@ fn delete_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8
     })
 }
 
-fn has_ended(id: i64) -> Failure {
+pub(crate) fn has_ended(id: i64) -> Failure {
     Failure::Failed(format!("job {id} has already ended"))
 }
 
-fn no_such(id: i64) -> Failure {
+pub(crate) fn no_such(id: i64) -> Failure {
     Failure::Failed(format!("there is no job {id}"))
 }
 
@@ -244,8 +228,9 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
         past.spans.extend(page.spans);
         past.next = page.next;
     }
+    let unread = if job.status.is_finished() { queue.unread_signals(id)? } else { Vec::new() };
     if !json {
-        return Ok(show::job(&job, &past).into());
+        return Ok((show::job(&job, &past) + &workflows::unread(&unread)).into());
     }
     let mut journal = queue.journal(id, None)?;
     while let Some(next) = journal.next {
@@ -256,5 +241,6 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     let spans = Vec::from_iter(past.spans.iter().map(timeline::span_json));
     let document = Json::from(json!({ "timeline": spans, "children": timeline::children_json(past.children) }));
     let entries = journal.entries.iter().map(show::entry_json).collect();
+    let document = document.with("unread_signals", unread.iter().map(workflows::unread_json).collect());
     Ok(Answer::Json(document.with("job", show::job_json(&job)).with("journal", entries)))
 }

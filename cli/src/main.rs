@@ -28,6 +28,7 @@ mod status;
 mod time;
 mod timeline;
 mod ui;
+mod workflows;
 
 use std::process::ExitCode;
 

@@ -6,13 +6,13 @@ use axum::response::Redirect;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use venturi::{
-    CancelOutcome, DeleteOutcome, Effect, JobFilter, Recipient, RequeueOutcome, RunNowOutcome, SignalOutcome,
+    CancelOutcome, DeleteOutcome, Effect, JobFilter, JobId, Recipient, RequeueOutcome, RunNowOutcome, SignalOutcome,
 };
 
 use crate::failure::Failure;
 use crate::pages::change::What;
 use crate::pages::job::{id_of, signal_form};
-use crate::pages::{enqueue, limits, schedule, signal_key};
+use crate::pages::{enqueue, limits, repair, schedule, signal_key};
 use crate::visit::Visit;
 
 type Done = Result<Redirect, Failure>;
@@ -44,17 +44,9 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what }): Form<
             RunNowOutcome::AlreadyFinished => "ended",
             _ => return Err(gone()),
         },
-        What::Requeue => match queue.requeue(id).await? {
-            RequeueOutcome::Requeued => "requeued",
-            RequeueOutcome::NotFinished => "none",
-            RequeueOutcome::Conflict(other) => {
-                let message = format!(
-                    "Job {other} is pending with the same kind and dedup key, or has its unique key. Nothing was changed."
-                );
-                return Err(Failure::new(StatusCode::CONFLICT, message));
-            }
-            _ => return Err(gone()),
-        },
+        What::Replay if queue.replay(id).await? => "replayed",
+        What::Replay => "none",
+        What::Requeue => requeued(id, queue.requeue(id).await?)?,
         What::Delete => match queue.delete(id).await? {
             DeleteOutcome::Deleted => {
                 visit.note(&format!("deleted job {id}"));
@@ -68,17 +60,46 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what }): Form<
     Ok(Redirect::to(&format!("job?id={id}&done={done}")))
 }
 
+fn requeued(id: JobId, outcome: RequeueOutcome) -> Result<&'static str, Failure> {
+    match outcome {
+        RequeueOutcome::Requeued => Ok("requeued"),
+        RequeueOutcome::NotFinished => Ok("none"),
+        RequeueOutcome::Conflict(other) => {
+            let message = format!(
+                "Job {other} is pending with the same kind and dedup key, or has its unique key. Nothing was changed."
+            );
+            Err(Failure::new(StatusCode::CONFLICT, message))
+        }
+        _ => Err(Failure::no_job(id)),
+    }
+}
+
+pub(crate) async fn repair(visit: Visit, Form(form): Form<repair::Fields>) -> Done {
+    let id = id_of(&form.id)?;
+    let repaired = visit.queue_as_user().requeue_workflow(id, form.options()).await?;
+    let done = requeued(id, repaired.outcome)?;
+    let (steps, children) = (repaired.forgotten_steps, repaired.children.len());
+    visit.note(&format!("asked to requeue job {id} with {children} children, and to forget {steps:?} ({done})"));
+    Ok(Redirect::to(&format!("job?id={id}&done={done}")))
+}
+
 #[derive(Deserialize)]
 pub(crate) struct SendSignal {
     id: String,
     name: String,
     value: String,
+    /// The box that adds it to a series.
+    push: Option<String>,
 }
 
-pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value }): Form<SendSignal>) -> Done {
+pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value, push }): Form<SendSignal>) -> Done {
     let id = id_of(&id)?;
     let json = value_of(&value).map_err(|failure| failure.with(signal_form(id, &name, &value)))?;
-    let done = match visit.queue().signal(id, &name, &json).await? {
+    let outcome = match push {
+        Some(_) => visit.queue().push_signal(id, &name, &json, None).await?,
+        None => visit.queue().signal(id, &name, &json).await?,
+    };
+    let done = match outcome {
         SignalOutcome::Sent => "signalled",
         SignalOutcome::NotNeeded => "none",
         SignalOutcome::AlreadyFinished => "ended",

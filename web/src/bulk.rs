@@ -69,6 +69,10 @@ impl Change {
                 let done = queue.run_now_all(filter).await?;
                 (done.ready, 0, done.skipped, done.next)
             }
+            What::Replay => {
+                let done = queue.replay_all(filter).await?;
+                (done.ready, 0, done.skipped, done.next)
+            }
             What::Cancel => {
                 let done = queue.cancel_all(filter).await?;
                 (done.cancelled, done.requested, done.skipped, done.next)
@@ -89,6 +93,7 @@ impl Change {
         let (changed, others) = match self.what {
             What::Requeue => ("pending again", "in conflict with a pending job"),
             What::Run => ("ready now", ""),
+            What::Replay => ("ready for a replay", ""),
             What::Cancel => ("cancelled", "asked to end"),
             What::Delete => ("deleted", ""),
         };

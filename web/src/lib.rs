@@ -125,6 +125,7 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/search", get(pages::search::show))
         .route("/ticked", post(ticked::change))
         .route("/job", get(pages::job::show).post(actions::change_job))
+        .route("/repair", get(pages::repair::show).post(actions::repair))
         .route("/enqueue", get(pages::enqueue::show).post(actions::enqueue))
         .route("/change", get(pages::change::show).post(bulk::change))
         .route("/workers", get(pages::workers::show))

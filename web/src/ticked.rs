@@ -59,6 +59,6 @@ async fn change_one(queue: &Queue, what: What, id: JobId) -> Result<&'static str
             CancelOutcome::Requested => "has been asked to end",
             _ => "has already ended",
         },
-        What::Delete => "stays as it is",
+        What::Replay | What::Delete => "stays as it is",
     })
 }

@@ -474,6 +474,34 @@ async fn each_awaited_signal_has_a_form() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_repair_is_previewed_first_and_names_stay_text() {
+    let place = Place::new("repair").await;
+    place.execute(include_str!("dead_import.sql"));
+    let page = place.get("ada", "job?id=11").await.text;
+    assert!(page.contains("repair?id=11&amp;children=on") && page.contains("Signals that it has not read"), "{page}");
+    assert!(!place.get("viewer", "job?id=11").await.text.contains("repair"));
+    let preview = place.get("ada", "repair?id=11&step=%3Cb%3Echarge").await.text;
+    assert!(preview.contains("<code>&lt;b&gt;charge</code>") && !preview.contains("<b>"), "{preview}");
+    assert_eq!(place.get("ada", "repair?id=11&step=charge").await.status, StatusCode::BAD_REQUEST);
+    let with_children = [("id", "11"), ("children", "on")];
+    assert_eq!(place.post("viewer", "repair", &with_children).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(place.post("ada", "repair", &with_children).await.to, "job?id=11&done=requeued");
+    assert!(place.get("ada", "job?id=11").await.text.contains("0 of 1 done</a>"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_waiting_workflow_is_replayed_or_gets_a_series() {
+    let place = family("replay").await;
+    assert_eq!(place.post("ada", "job", &[("id", "4"), ("what", "replay")]).await.to, "job?id=4&done=replayed");
+    let done = place.post("ada", "change", &[("what", "replay"), ("newest", "5")]).await.text;
+    assert!(done.contains("<strong>1</strong> ready for a replay"), "{done}");
+    for _ in 0..2 {
+        let pushed = [("id", "1"), ("name", "paid"), ("value", "7"), ("push", "on")];
+        assert_eq!(place.post("ada", "signal", &pushed).await.to, "job?id=1&done=signalled");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_change_of_many_children_keeps_their_parent() {
     let place = family("children").await;
     let list = place.get("ada", "jobs?parent=1").await.text;

@@ -95,3 +95,44 @@ fn a_signal_finds_its_job_by_kind_and_once_key() {
     let ended = signal(&["order", "o-7", "packed"]);
     assert!(ended.code == 1 && ended.err.contains("has already ended"), "{}", ended.err);
 }
+
+fn dead_import(name: &str) -> Place {
+    let place = Place::new(name);
+    place.run(include_str!("../../../web/tests/dead_import.sql"));
+    place
+}
+
+#[test]
+fn a_dead_workflow_takes_pushed_signals_and_shows_the_unread_ones() {
+    let place = dead_import("unread");
+    let push = || place.venturi(&["jobs", "signal", "11", "message", "3", "--push", "--signal-id", "evt"]).out;
+    assert_eq!(push(), "sent, but the job is dead, and gets it only after a requeue\n");
+    assert!(push().starts_with("the job has this signal already"));
+    assert_eq!(fact(&place, "11", "signals that it has not read:"), r#""message", "message""#);
+    let unread = &place.venturi(&["jobs", "show", "11", "--json"]).json()["unread_signals"];
+    assert_eq!(*unread, json!([{ "name": "message", "value": 2 }, { "name": "message", "value": 3 }]));
+}
+
+#[test]
+fn a_workflow_is_requeued_with_its_children_or_from_a_step_and_a_dry_run_changes_nothing() {
+    let place = dead_import("repair");
+    let requeue = |words: &[&str]| place.venturi(&[&["jobs", "requeue", "11"], words].concat());
+    let plan = requeue(&["--from-step", "<b>charge", "--dry-run"]).out;
+    let forgotten = r#"whose effects happen again: "<b>charge", "message (wait 1)", "pages""#;
+    assert!(plan.contains(forgotten) && plan.contains(r#"forgotten signals: "message""#), "{plan}");
+    let unknown = requeue(&["--from-step", "charge"]);
+    assert!(unknown.code != 0 && unknown.err.contains("has not stored that step"), "{}", unknown.err);
+    assert_eq!(place.venturi(&["jobs", "requeue", "--all", "--with-children", "--yes"]).code, 2);
+    assert_eq!(ids(&place, &["dead", "list"]), json!([12, 11]));
+    assert_eq!(requeue(&["--with-children", "--json"]).json()["children"], json!([12]));
+    assert_eq!(ids(&place, &["dead", "list"]), json!([]));
+}
+
+#[test]
+fn a_replay_takes_only_waiting_workflows_and_ends_no_sleep() {
+    let place = family("replay");
+    assert_eq!(place.venturi(&["jobs", "replay", "4"]).out, "ready for a replay\n");
+    assert_eq!(place.venturi(&["jobs", "replay", "5", "--json"]).json()["outcome"], "not_waiting");
+    assert_eq!(place.venturi(&["jobs", "replay", "--all", "--yes"]).out, "1 ready for a replay, 0 skipped\n");
+    assert_eq!(place.value::<i64>("SELECT count(*) FROM {schema}.journal WHERE event = 13"), 0);
+}

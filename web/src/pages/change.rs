@@ -18,17 +18,19 @@ use crate::which::Which;
 pub(crate) enum What {
     Requeue,
     Run,
+    Replay,
     Cancel,
     Delete,
 }
 
 impl What {
-    pub(crate) const ALL: [Self; 4] = [Self::Requeue, Self::Run, Self::Cancel, Self::Delete];
+    pub(crate) const ALL: [Self; 5] = [Self::Requeue, Self::Run, Self::Replay, Self::Cancel, Self::Delete];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Requeue => "requeue",
             Self::Run => "run",
+            Self::Replay => "replay",
             Self::Cancel => "cancel",
             Self::Delete => "delete",
         }
@@ -39,6 +41,7 @@ impl What {
         match self {
             Self::Requeue => "Requeue",
             Self::Run => "Run now",
+            Self::Replay => "Replay",
             Self::Cancel => "Cancel",
             Self::Delete => "Delete",
         }
@@ -49,6 +52,7 @@ impl What {
         match self {
             Self::Requeue => "Requeue ticked",
             Self::Run => "Run ticked now",
+            Self::Replay => "Replay ticked",
             Self::Cancel => "Cancel ticked",
             Self::Delete => "Delete ticked",
         }
@@ -58,6 +62,7 @@ impl What {
         match self {
             Self::Requeue => ("Run these jobs again?", "Requeue them"),
             Self::Run => ("Run these waiting jobs now?", "Run them now"),
+            Self::Replay => ("Replay the waiting workflows among these jobs?", "Replay them"),
             Self::Cancel => ("Cancel these jobs, and ask running ones to end?", "Cancel them"),
             Self::Delete => ("Delete these jobs?", "Delete them for good"),
         }
@@ -73,6 +78,9 @@ impl What {
             Self::Run => Some(
                 "Delayed jobs start, too, unless the state is retrying. Workflows that sleep, or wait for a signal or children, keep waiting.",
             ),
+            Self::Replay => Some(
+                "Their handlers run again, with the code of now. No sleep or timeout ends, and other jobs stay as they are.",
+            ),
             Self::Requeue | Self::Cancel => None,
         }
     }
@@ -84,7 +92,7 @@ impl What {
             // A forgotten status must not delete the whole history.
             Self::Delete if chosen.is_empty() => &[],
             Self::Requeue | Self::Delete => &[JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled],
-            Self::Run => &[JobStatus::Pending],
+            Self::Run | Self::Replay => &[JobStatus::Pending],
             Self::Cancel => &[JobStatus::Pending, JobStatus::Claimed],
         };
         possible.iter().filter(|status| chosen.is_empty() || status.as_str() == chosen).copied().collect()

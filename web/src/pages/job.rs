@@ -2,9 +2,9 @@
 
 use axum::extract::Query;
 use maud::{Markup, html};
-use venturi::{ChildCounts, JobId, JobInfo, JobStatus, PendingState, WaitsFor};
+use venturi::{ChildCounts, JobId, JobInfo, JobStatus, PendingState, UnreadSignal, WaitsFor};
 
-use super::{button, notice, question};
+use super::{button, notice, question, repair};
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
@@ -29,11 +29,14 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let job = visit.queue().job(id).await?.ok_or_else(|| Failure::no_job(id))?;
     let after = asked.after.as_deref().map(str::parse).transpose()?;
     let past = visit.queue().timeline(id, after).await?;
+    let unread = if job.status.is_finished() { visit.queue().unread_signals(id).await? } else { Vec::new() };
     let body = html! {
         (notice(asked.done.as_deref()))
         (facts(&job, past.children))
-        (actions(&visit.access, &job))
+        (actions(&visit.access, &job, past.children))
         (signals(&visit.access, &job))
+        (repair::from_step(&visit.access, &job, &past.spans))
+        (unread_signals(&unread))
         section {
             h2 { "Timeline" }
             (timeline(&visit.access, &past.spans))
@@ -158,12 +161,25 @@ pub(crate) fn signal_form(id: JobId, name: &str, value: &str) -> Markup {
             input type="hidden" name="id" value=(id);
             input type="hidden" name="name" value=(name);
             label { "Value of the signal " (name) ", as JSON" input name="value" value=(value) placeholder="true" required; }
+            label { "One of a series" input type="checkbox" name="push"; }
             button { "Send signal" }
         }
     }
 }
 
-fn actions(access: &Access, job: &JobInfo) -> Markup {
+/// The timeline has their values.
+fn unread_signals(signals: &[UnreadSignal]) -> Markup {
+    html! {
+        @if !signals.is_empty() {
+            section {
+                h2 { "Signals that it has not read" }
+                ul { @for signal in signals { li { code { (signal.name) } ", sent " (when(signal.sent_at)) } } }
+            }
+        }
+    }
+}
+
+fn actions(access: &Access, job: &JobInfo, children: ChildCounts) -> Markup {
     let id = job.id.to_string();
     let action = |what: &str, text: &str| button(access, "job", &[("id", &id), ("what", what)], text);
     let sleeps = job.waits().any(|(what, _)| what == WaitsFor::Sleep);
@@ -171,11 +187,16 @@ fn actions(access: &Access, job: &JobInfo) -> Markup {
         div.actions {
             @match job.status {
                 JobStatus::Pending => {
-                    (action("run", if sleeps { "End the sleep" } else { "Run now" })) (action("cancel", "Cancel"))
+                    (action("run", if sleeps { "End the sleep" } else { "Run now" }))
+                    @if job.waits().next().is_some() { (action("replay", "Replay")) }
+                    (action("cancel", "Cancel"))
                 }
                 JobStatus::Claimed => { (action("cancel", "Ask it to end")) }
                 _ => {
                     (action("requeue", "Run it again"))
+                    @if repair::is_possible(access, job) && children.dead + children.cancelled > 0 {
+                        a.action href={ "repair?id=" (id) "&children=on" } { "Run it again with its children…" }
+                    }
                     (question(access, "Delete", deleting(job), action("delete", "Delete it for good")))
                 }
             }

@@ -9,6 +9,7 @@ pub(crate) mod job;
 pub(crate) mod jobs;
 pub(crate) mod limits;
 pub(crate) mod overview;
+pub(crate) mod repair;
 pub(crate) mod schedule;
 pub(crate) mod schedules;
 pub(crate) mod search;
@@ -86,6 +87,7 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "signalled_key" => "The signal is sent.",
         "not_needed" => "The job has this signal already, or has stopped waiting for it.",
         "requeued" => "The job is pending again.",
+        "replayed" => "The handler runs again. Its waits keep their ends.",
         "ready" => "The job is ready now.",
         "already_ready" => "The job was ready before. See below what it waits for.",
         "running" => "The job is running already.",

@@ -69,6 +69,11 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("", &[], "Cancel them", "1 cancelled"),
     ("jobs?kind=mail&status=cancelled", &[], "Delete…", "Delete these jobs?"),
     ("", &[], "Delete them for good", "1 deleted"),
+    ("jobs", &[], "Replay…", "Replay the waiting workflows"),
+    ("", &[], "Replay them", "0 ready for a replay"),
+    ("job?id=11", &[("step", "pages")], "Preview", "The effects of the forgotten steps happen again."),
+    ("job?id=11", &[], "Run it again with its children…", "Children that run again"),
+    ("", &[], "Requeue it", "The job is pending again."),
 ];
 
 /// An element or a script if a page forgets to escape it, and a word that is too long for a line.
@@ -98,6 +103,7 @@ async fn take_all_steps(tab: &mut Tab, name: &str) {
          INSERT INTO {schema}.once (kind, key, job_id, expires_at) VALUES ('waiting', 'w-2', 2, 'infinity');
          INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) VALUES (2, 1, 7, 'w', 'waits for signal: approved')",
     );
+    place.execute(include_str!("../dead_import.sql"));
     visit(tab, &place, "ada").await;
     for (page, fields, button, says) in STEPS {
         if !page.is_empty() {
