@@ -67,6 +67,12 @@ impl Crew {
         Ok(())
     }
 
+    pub(super) fn deploy_version(&mut self, stage: &Stage<'_>, is_second: bool) -> Outcomes {
+        self.retire(stage)?;
+        stage.history().is_second_version = is_second;
+        self.start_twins(stage)
+    }
+
     fn start_twins(&mut self, stage: &Stage<'_>) -> Outcomes {
         self.old = std::mem::take(&mut self.workers);
         let specs: Vec<_> = self.old.iter().map(|worker| worker.spec.clone()).collect();

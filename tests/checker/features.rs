@@ -24,17 +24,22 @@ features! {
     Carries 40, Merges 50, MixedDelays 40, SharedSlots 25, DeclaredSchedules 50, HeldSnapshots 10, MixedKeys 50,
     FormerNames 20, Workflows 45, FirstOf 55, Attempts 45, Dates 40, SignalRoutes 55, SideBySide 25;
     KindAttempts 20, RetryAfter 20, FollowUps 30, Cooldowns 25, Debounce 50, UniqueKeys 50, BatchHandlers 20;
+    Series 25, RepeatedTransactions 40, Versions 20, Repairs 25;
 }
 
 pub(super) type Features = BTreeSet<Feature>;
 
 /// Most faults need several features of one group. So each seed favours some groups.
 ///
-/// The last two groups have the variations, which use their own dice.
-pub(super) fn switch_on(dice: &mut Dice, variations: &mut Dice) -> Features {
+/// The last three groups have the variations and the changes to workflows, which use their own dice.
+pub(super) fn switch_on(dice: &mut Dice, variations: &mut Dice, changes: &mut Dice) -> Features {
     let mut on = Features::new();
     for (place, group) in GROUPS.iter().enumerate() {
-        let dice = if place + 2 < GROUPS.len() { &mut *dice } else { &mut *variations };
+        let dice = match GROUPS.len() - place {
+            1 => &mut *changes,
+            2 | 3 => &mut *variations,
+            _ => &mut *dice,
+        };
         let factor = dice.pick(&[1, 1, 3]);
         on.extend(group.iter().filter(|(_, percent)| dice.roll(100) < factor * percent).map(|(feature, _)| feature));
     }

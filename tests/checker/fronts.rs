@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use smol::Timer;
 use venturi::{Attempts, Context, FirstOf, JobInfo, Outcome, StepFailed, Submit, Task, TaskError, r#async, blocking};
 
-use super::handler::{Recorder, Sent, State, handle, step_or_wait};
+use super::handler::{Recorder, State, handle, step_or_wait};
 use super::history::Time;
 use super::server::connect;
 use super::task::{Carry, Job};
@@ -51,7 +51,7 @@ type Tried<T> = Result<T, TaskError>;
 pub(super) trait Value: Serialize + DeserializeOwned + Send + Sync {}
 impl<T: Serialize + DeserializeOwned + Send + Sync> Value for T {}
 
-/// The methods of `Steps` and `CompleteIn`. Those with a transaction execute `sql` in it, and commit.
+/// The methods of `Steps` and `CompleteIn`. Those with a transaction execute `sql` in it, and commit unless told otherwise.
 pub(super) trait Front {
     /// The step goes on for `time` after `work`.
     async fn step<T: Value>(run: &Run, name: &str, time: Duration, work: impl FnOnce() -> T + Send) -> Tried<T>;
@@ -68,10 +68,13 @@ pub(super) trait Front {
         state: &State,
         name: &str,
         sql: &str,
+        commits: bool,
         work: impl FnOnce() -> T + Send,
     ) -> Tried<T>;
     async fn sleep(run: &Run, name: &str, time: Duration) -> Tried<()>;
-    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<Sent>>;
+    async fn signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>>;
+    async fn next_signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>>;
+    async fn changed(run: &Run, name: &str) -> Tried<bool>;
     async fn children<T: Task>(
         run: &Run,
         name: &str,
@@ -121,6 +124,7 @@ impl Front for Threads {
         state: &State,
         name: &str,
         sql: &str,
+        commits: bool,
         work: impl FnOnce() -> T + Send,
     ) -> Tried<T> {
         let mut client = postgres::Client::connect(&state.dsn, NoTls)?;
@@ -132,7 +136,7 @@ impl Front for Threads {
         } else {
             blocking::Steps::step_in(run, &mut transaction, name, |it| Ok(it.batch_execute(sql).map(|()| work())?))?
         };
-        transaction.commit()?;
+        if commits { transaction.commit() } else { transaction.rollback() }?;
         Ok(value)
     }
 
@@ -140,8 +144,16 @@ impl Front for Threads {
         blocking::Steps::sleep(run, name, time)
     }
 
-    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<Sent>> {
+    async fn signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>> {
         blocking::Steps::signal(run, name, time)
+    }
+
+    async fn next_signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>> {
+        blocking::Steps::next_signal(run, name, time)
+    }
+
+    async fn changed(run: &Run, name: &str) -> Tried<bool> {
+        blocking::Steps::changed(run, name)
     }
 
     async fn children<T: Task>(
@@ -210,6 +222,7 @@ impl Front for Futures {
         state: &State,
         name: &str,
         sql: &str,
+        commits: bool,
         work: impl FnOnce() -> T + Send,
     ) -> Tried<T> {
         let mut client = connect(&state.runtime, state.dsn.clone()).await?;
@@ -224,7 +237,7 @@ impl Front for Futures {
             let work = || async { Ok(transaction.batch_execute(sql).await.map(|()| work())?) };
             r#async::Steps::step_in(run, &transaction, name, work).await?
         };
-        transaction.commit().await?;
+        if commits { transaction.commit().await } else { transaction.rollback().await }?;
         Ok(value)
     }
 
@@ -232,8 +245,16 @@ impl Front for Futures {
         r#async::Steps::sleep(run, name, time).await
     }
 
-    async fn signal(run: &Run, name: &str, time: Duration) -> Tried<Option<Sent>> {
+    async fn signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>> {
         r#async::Steps::signal(run, name, time).await
+    }
+
+    async fn next_signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>> {
+        r#async::Steps::next_signal(run, name, time).await
+    }
+
+    async fn changed(run: &Run, name: &str) -> Tried<bool> {
+        r#async::Steps::changed(run, name).await
     }
 
     async fn children<T: Task>(

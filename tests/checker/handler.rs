@@ -1,6 +1,7 @@
 //! The one handler. It follows the program of its task, and records each line.
 
 use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use futures_lite::future::or;
@@ -14,8 +15,9 @@ use super::history::{Cooldown, History, Line, Run, now};
 use super::lock;
 use super::oracle::Check;
 use super::task::{Carry, Job, Origin, Payload, float, with_kind};
+use super::versions;
 use super::views::{Claim, Views};
-use super::workload::{Combinator, Kind, Op, Race, Tries, ms, owner, signals_of};
+use super::workload::{Combinator, Kind, Op, Race, SeriesCall, Tries, ms, owner, signals_of};
 
 /// The value of a wait whose time has run out.
 pub(super) const TIMED_OUT: &str = "timed out";
@@ -26,12 +28,16 @@ pub(super) const FAILED: &str = "failed";
 /// The state that the handlers of one worker share.
 pub(super) struct State {
     pub(super) worker: usize,
+    pub(super) is_second_version: bool,
     pub(super) history: Arc<Mutex<History>>,
     pub(super) views: Arc<Views>,
     pub(super) runtime: Handle,
     /// For transactions. They are cut with the worker's own connections.
     pub(super) dsn: String,
 }
+
+/// The name of the signals that are pushed.
+pub(super) const SERIES: &str = "series";
 
 pub(super) fn signal_name(line: usize, nth: usize) -> String {
     format!("signal {nth} of line {line}")
@@ -64,6 +70,9 @@ async fn follow_all<F: Front>(context: &mut Context<Carry>, recorder: &Recorder<
     while let Some(op) = program.get(place) {
         let mut next = place + 1;
         recorder.reach(place..next, context);
+        if recorder.state.is_second_version && recorder.payload.is_versioned {
+            versions::before_line::<F>(place, context, recorder).await?;
+        }
         let value = match *op {
             Op::Together(how, most) if only_futures => {
                 next += program[next..].iter().take(most).take_while(|it| how.takes(it)).count();
@@ -142,7 +151,19 @@ async fn follow<F: Front>(
             *context.carry_mut() = Some((*number, line, float((job, number, line))));
             context.checkpoint().await?;
         }
-        Op::StepIn => return F::step_in(context, state, &name, &effect, || recorder.work(line)).await,
+        Op::StepIn => {
+            for rollbacks_left in (0..=payload.rollbacks).rev() {
+                let has_worked = AtomicBool::new(false);
+                let work = || {
+                    has_worked.store(true, Ordering::Relaxed);
+                    recorder.work(line)
+                };
+                let value = F::step_in(context, state, &name, &effect, rollbacks_left == 0, work).await?;
+                if rollbacks_left == 0 || !has_worked.into_inner() {
+                    return Ok(value);
+                }
+            }
+        }
         Op::CompleteIn => {
             recorder.run(|run| run.completes = true);
             F::complete_in(context, state, &effect).await?;
@@ -207,6 +228,9 @@ pub(super) async fn step_or_wait<F: Front>(
                 with_kind!(K = batch.kind, F::children(context, name, batch.tasks::<K>(origin), or_cancel).await?);
             recorder.ends(line, &ends)
         }
+        Op::FirstOf(Race { series: Some(SeriesCall::NextSignal), timeout: Some(time), .. }) => {
+            F::next_signal(context, SERIES, ms(*time)).await?.map_or(TIMED_OUT.to_owned(), signal_text)
+        }
         Op::FirstOf(race) => match F::first_of(context, name, waits(race, line, context, recorder)).await? {
             Winner::Value(value) => value,
             Winner::Children(ends) => recorder.ends(line, &ends),
@@ -226,7 +250,8 @@ enum Winner {
 
 fn waits(race: &Race, line: usize, context: &Context<Carry>, recorder: &Recorder<'_>) -> FirstOf<'static, Winner> {
     let then = |sent| Winner::Value(signal_text(sent));
-    let mut waits = (1..=race.signals).fold(FirstOf::new(), |it, nth| it.signal(&signal_name(line, nth), then));
+    let name = |nth| if race.series.is_some() { SERIES.to_owned() } else { signal_name(line, nth) };
+    let mut waits = (1..=race.signals).fold(FirstOf::new(), |it, nth| it.signal(&name(nth), then));
     if let Some(batch) = &race.children {
         let (name, origin) = (recorder.name_in_race(line), |nth| recorder.child(line, nth));
         waits = with_kind!(K = batch.kind, {
@@ -244,10 +269,10 @@ fn waits(race: &Race, line: usize, context: &Context<Carry>, recorder: &Recorder
 
 /// Writes one run into the history. Its drop is the end of the run, also of a future that is aborted.
 pub(super) struct Recorder<'a> {
-    state: &'a State,
-    id: (i64, u32),
-    claim: Claim,
-    payload: &'a Payload,
+    pub(super) state: &'a State,
+    pub(super) id: (i64, u32),
+    pub(super) claim: Claim,
+    pub(super) payload: &'a Payload,
 }
 
 impl<'a> Recorder<'a> {
@@ -285,6 +310,7 @@ impl<'a> Recorder<'a> {
             lines: Vec::new(),
             front: 0,
             error: None,
+            asks_for_other_type: false,
             gate: None,
             completes: false,
             ended: None,
@@ -299,7 +325,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// A merge may bring another program, whose steps need other names.
-    fn name(&self, line: usize) -> String {
+    pub(super) fn name(&self, line: usize) -> String {
         format!("line {line} of {:?}", self.payload.origin)
     }
 
@@ -376,11 +402,11 @@ impl<'a> Recorder<'a> {
         ends.iter().fold(CHILDREN.to_owned(), |all, child| format!("{all}; {} {}", child.id, child.status))
     }
 
-    fn report(&self, check: Check, what: String) {
+    pub(super) fn report(&self, check: Check, what: String) {
         lock(&self.state.history).breaches.push(check.of(self.id.0, what));
     }
 
-    fn run(&self, change: impl FnOnce(&mut Run)) {
+    pub(super) fn run(&self, change: impl FnOnce(&mut Run)) {
         lock(&self.state.history).runs.entry(self.id).and_modify(change);
     }
 }

@@ -36,6 +36,10 @@ pub(super) struct History {
     pub(super) merged: BTreeSet<i64>,
     pub(super) calls: Vec<Call>,
     pub(super) signals: Vec<Signal>,
+    /// New workers have the second version of the handler.
+    pub(super) is_second_version: bool,
+    /// By the job, its life and the name of the line.
+    pub(super) markers: BTreeMap<(i64, i64, String), Marker>,
     pub(super) cooldowns: Vec<Cooldown>,
     /// When each [`Action::Lift`] began and ended.
     pub(super) lifts: Vec<Range<Time>>,
@@ -113,6 +117,14 @@ pub(super) struct Signal {
     pub(super) ended: Time,
 }
 
+/// The calls of `changed` before one line.
+#[derive(Debug)]
+pub(super) struct Marker {
+    pub(super) first_asked: Time,
+    /// With the numbers of their runs.
+    pub(super) answers: Vec<(u32, bool)>,
+}
+
 /// A handler has asked for it.
 #[derive(Debug)]
 pub(super) struct Cooldown {
@@ -179,6 +191,8 @@ pub(super) struct Run {
     pub(super) completes: bool,
     /// The error that the handler has returned, unless the run was told to end.
     pub(super) error: Option<String>,
+    /// Its version can't decode a value that an earlier run has read.
+    pub(super) asks_for_other_type: bool,
     pub(super) ended: Option<Time>,
     pub(super) settled: Option<(Time, JournalEvent)>,
 }

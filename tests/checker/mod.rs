@@ -40,6 +40,7 @@ mod worker;
 mod history;
 mod oracle;
 mod policy;
+mod versions;
 mod views;
 
 // Many seeds

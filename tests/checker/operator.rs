@@ -1,7 +1,9 @@
 //! Makes admin calls, and records what they have promised.
 
 use futures_lite::future::block_on;
-use venturi::{CancelOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, Schedule, ScheduleChange};
+use venturi::{
+    CancelOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, RequeueOptions, Schedule, ScheduleChange,
+};
 
 use super::Outcomes;
 use super::crew::Crew;
@@ -64,6 +66,26 @@ pub(super) fn call_all(stage: &Stage<'_>, verb: Verb, kind: Kind, status: Option
         }
     }
     stage.history().calls.push(Call { verb, kind, job: None, has_cancelled, requeued, began, ended: now() });
+    Ok(())
+}
+
+/// Requeues a job with its dead children. The answer doesn't say which kind each of them has.
+pub(super) fn repair(stage: &Stage<'_>, kind: Kind, job: i64) -> Outcomes {
+    let began = now();
+    let done = ask!(stage.queue, requeue_workflow(job.into(), RequeueOptions::new().dead_children()))?;
+    let children = done.children.iter().flat_map(|child| (0..KINDS.len()).map(|kind| (kind, child.get())));
+    for (kind, job) in children.chain([(kind, job)]) {
+        let call =
+            Call { verb: Verb::Requeue, kind, job: Some(job), has_cancelled: false, requeued: 0, began, ended: now() };
+        stage.history().calls.push(call);
+    }
+    Ok(())
+}
+
+pub(super) fn replay(stage: &Stage<'_>, kind: Kind) -> Outcomes {
+    for name in names(stage, kind) {
+        ask!(stage.queue, replay_all(JobFilter::new().kind(name)))?;
+    }
     Ok(())
 }
 

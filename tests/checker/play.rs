@@ -102,6 +102,12 @@ impl Play<'_> {
                 }
             }
             Action::All(verb, status, kind) => operator::call_all(stage, verb, kind, status)?,
+            Action::Repair(status, nth) => {
+                if let Some((job, kind)) = stage.views.nth_job(Some(status), nth)? {
+                    operator::repair(stage, kind, job)?;
+                }
+            }
+            Action::Replay(kind) => operator::replay(stage, kind)?,
             Action::Signal(nth) => {
                 if let Some((job, _)) = stage.views.nth_job(Some(Status::Pending), nth)? {
                     signals::send(stage, job, Route::default())?;
@@ -123,6 +129,7 @@ impl Play<'_> {
             Action::Schedule(ref call) => operator::schedule(stage, crew, call)?,
             Action::Deploy(kind, caps) => crew.deploy(stage, kind, caps)?,
             Action::Rename(names) => crew.rename(stage, names)?,
+            Action::Version(is_second) => crew.deploy_version(stage, is_second)?,
             Action::ManyLimits(kind, lanes) => stage.views.add_limits(kind, lanes)?,
             Action::Join(ref spec) => crew.add(stage, spec)?,
             Action::Retire => crew.retire(stage)?,
@@ -148,6 +155,10 @@ impl Play<'_> {
     /// Opens the gate for good. Then it lifts all pauses and limits, and adds a worker for all kinds and names.
     fn clear_the_way(&mut self) -> Outcomes {
         self.act(&Action::Schedule(ScheduleCall::Remove))?;
+        // A reduced workload may lack the rollback.
+        if self.stage.history().is_second_version {
+            self.act(&Action::Version(false))?;
+        }
         self.act(&Action::Retire)?;
         self.stage.history().gate.cancel();
         self.act(&Action::Rest)?;

@@ -5,7 +5,7 @@ use venturi::{JobId, Recipient, SignalOutcome};
 
 use super::Outcomes;
 use super::fronts::{Queue, ask};
-use super::handler::{Sent, signal_name, signal_text};
+use super::handler::{SERIES, Sent, signal_name, signal_text};
 use super::history::{Signal, now};
 use super::oracle::Check;
 use super::stage::Stage;
@@ -16,22 +16,42 @@ use crate::text_only::either_way;
 /// A job by its id, or by its kind and once key.
 type Address = (i64, Option<(Kind, String)>);
 
+#[derive(Clone, Copy)]
+struct Message<'a> {
+    name: &'a str,
+    value: Sent,
+    /// The ID of a pushed signal.
+    pushed_as: Option<&'a str>,
+}
+
 /// Sends the signals of the job's program.
 pub(super) fn send(stage: &mut Stage<'_>, job: i64, route: Route) -> Outcomes {
     let (program, Some(life)) = (stage.views.program(job)?, stage.views.life(job)?) else { return Ok(()) };
     let mut all: Vec<_> = (0..program.len()).flat_map(|line| signals_of(&program, line)).collect();
     if let Some(only) = route.only.checked_sub(1).and_then(|it| it.checked_rem(all.len())) {
-        all = vec![all[only]];
+        // A series keeps its order. Its earlier signals are sent again, which their IDs make harmless.
+        let chosen = all[only];
+        let is_before =
+            |line: usize| line < chosen.0 && program[line].is_of_series() && program[chosen.0].is_of_series();
+        all.retain(|signal| *signal == chosen || is_before(signal.0));
     }
     let to = (job, key_of(stage, job).filter(|_| route.by_key));
     for (line, nth) in all {
         let number = stage.history().signals.len();
         let (began, name, value) = (now(), signal_name(line, nth), (number, float((job, number))));
-        let answer = match route.via {
-            None | Some(Via::Bulk) if to.1.is_none() => ask!(stage.queue, signal(job.into(), &name, &value))?,
-            None | Some(Via::Bulk) => ask!(stage.queue, signal_to(recipient(&to), &name, &value))?,
-            Some(Via::Sql) => by_sql(stage, &to, &name, value)?,
-            Some(end) => in_transaction(&mut stage.queue, &to, &name, value, end == Via::Commit)?,
+        let message = if program[line].is_of_series() {
+            Message { name: SERIES, value, pushed_as: Some(&name) }
+        } else {
+            Message { name: &name, value, pushed_as: None }
+        };
+        let answer = match (route.via, message.pushed_as) {
+            (None | Some(Via::Bulk), id @ Some(_)) => {
+                ask!(stage.queue, push_signal(recipient(&to), SERIES, &value, id))?
+            }
+            (None | Some(Via::Bulk), None) if to.1.is_none() => ask!(stage.queue, signal(job.into(), &name, &value))?,
+            (None | Some(Via::Bulk), None) => ask!(stage.queue, signal_to(recipient(&to), &name, &value))?,
+            (Some(Via::Sql), _) => by_sql(stage, &to, message)?,
+            (Some(end), _) => in_transaction(&mut stage.queue, &to, message, end == Via::Commit)?,
         };
         let is_rolled_back = route.via == Some(Via::Rollback);
         stage.history().signals.push(Signal {
@@ -67,38 +87,48 @@ fn recipient((job, key): &Address) -> Recipient {
     }
 }
 
-fn in_transaction(queue: &mut Queue, to: &Address, name: &str, value: Sent, commits: bool) -> Outcomes<SignalOutcome> {
+fn in_transaction(queue: &mut Queue, to: &Address, message: Message<'_>, commits: bool) -> Outcomes<SignalOutcome> {
+    let Message { name, value, pushed_as } = message;
     match queue {
         Queue::Threads(queue, client) => {
             let mut transaction = client.transaction()?;
-            let answer = either_way!(to.0 % 2 == 1, &mut transaction, |session| queue.signal_with(
-                session,
-                recipient(to),
-                name,
-                &value
-            ))?;
+            let answer = either_way!(to.0 % 2 == 1, &mut transaction, |session| match pushed_as {
+                Some(_) => queue.push_signal_with(session, recipient(to), name, &value, pushed_as),
+                None => queue.signal_with(session, recipient(to), name, &value),
+            })?;
             if commits { transaction.commit() } else { transaction.rollback() }?;
             Ok(answer)
         }
         Queue::Futures(queue, client) => block_on(async {
             let mut transaction = client.transaction().await?;
-            let answer = either_way!(to.0 % 2 == 1, &mut transaction, |session| queue
-                .signal_with(session, recipient(to), name, &value)
-                .await)?;
+            let answer = either_way!(to.0 % 2 == 1, &mut transaction, |session| match pushed_as {
+                Some(_) => queue.push_signal_with(session, recipient(to), name, &value, pushed_as).await,
+                None => queue.signal_with(session, recipient(to), name, &value).await,
+            })?;
             if commits { transaction.commit().await } else { transaction.rollback().await }?;
             Ok(answer)
         }),
     }
 }
 
-fn by_sql(stage: &Stage<'_>, (job, key): &Address, name: &str, value: Sent) -> Outcomes<SignalOutcome> {
+fn by_sql(stage: &Stage<'_>, (job, key): &Address, message: Message<'_>) -> Outcomes<SignalOutcome> {
+    let Message { name, value, pushed_as } = message;
     let (client, value) = (stage.site.connect()?, serde_json::to_value(value)?);
     let notify = !stage.history().setup.silent_queue;
-    let row = match key {
-        None => block_on(client.query_one("SELECT venturi.signal($1, $2, $3, $4)", &[job, &name, &value, &notify])),
-        Some((kind, key)) => {
+    let row = match (key, pushed_as) {
+        (None, None) => {
+            block_on(client.query_one("SELECT venturi.signal($1, $2, $3, $4)", &[job, &name, &value, &notify]))
+        }
+        (None, Some(id)) => block_on(
+            client.query_one("SELECT venturi.push_signal($1, $2, $3, $4, $5)", &[job, &name, &value, &id, &notify]),
+        ),
+        (Some((kind, key)), None) => {
             let sql = "SELECT venturi.signal_key($1, $2, $3, $4, $5)";
             block_on(client.query_one(sql, &[&KINDS[*kind], key, &name, &value, &notify]))
+        }
+        (Some((kind, key)), Some(id)) => {
+            let sql = "SELECT venturi.push_signal_key($1, $2, $3, $4, $5, $6)";
+            block_on(client.query_one(sql, &[&KINDS[*kind], key, &name, &value, &id, &notify]))
         }
     }?;
     Ok(match row.get(0) {

@@ -16,6 +16,9 @@ pub(super) struct Payload {
     pub(super) origin: Origin,
     pub(super) program: Vec<Op>,
     pub(super) nested: Vec<usize>,
+    pub(super) rollbacks: usize,
+    pub(super) is_versioned: bool,
+    pub(super) changes_types: bool,
     /// The [`float`] of its origin.
     pub(super) float: f64,
     /// The earlier tasks that were merged into this one.
@@ -130,6 +133,9 @@ impl Batch {
             origin,
             program: self.program.clone(),
             nested: self.nested.clone(),
+            rollbacks: self.rollbacks,
+            is_versioned: self.is_versioned,
+            changes_types: self.changes_types,
             float: float(origin),
             absorbed: Vec::new(),
             merging: self.merging,

@@ -72,6 +72,7 @@ impl Worker {
         let database = Database::new(&proxy.dsn(WORKER, &site.name))?.pooled(spec.pooled);
         let state = State {
             worker: number,
+            is_second_version: stage.history().is_second_version,
             history: Arc::clone(&history),
             views: Arc::clone(&stage.views),
             runtime: site.server.runtime().clone(),

@@ -112,6 +112,10 @@ pub(super) enum Action {
     /// An admin call for the nth job, of those with this status.
     One(Verb, Option<Status>, usize),
     All(Verb, Option<Status>, Kind),
+    /// Requeues the nth job with this status together with its dead children.
+    Repair(Status, usize),
+    /// Replays all waiting workflows of a kind.
+    Replay(Kind),
     /// Sends the nth pending job the signals that it will ask for.
     Signal(usize),
     /// Sends signals to the nth unfinished job that asks for some, even while it runs.
@@ -134,6 +138,8 @@ pub(super) enum Action {
     Deploy(Kind, Caps),
     /// The same for code with these names.
     Rename(Names),
+    /// The same for the second version of the handler, or for the first one again.
+    Version(bool),
     /// Gives limits to this many unused lanes, so that a rename takes several steps.
     ManyLimits(Kind, usize),
     /// Stops the workers with old code.
@@ -232,6 +238,12 @@ pub(super) struct Batch {
     pub(super) program: Vec<Op>,
     /// The waits in these lines are in the work of a step, unless they are in a selection.
     pub(super) nested: Vec<usize>,
+    /// The transaction of each [`Op::StepIn`] is rolled back so often before it is committed.
+    pub(super) rollbacks: usize,
+    /// The second version of the handler has a marker and another step before each line.
+    pub(super) is_versioned: bool,
+    /// It also asks for another type in the first line that an earlier run has passed.
+    pub(super) changes_types: bool,
     /// A bulk goes through `enqueue_raw_many`.
     pub(super) is_raw: bool,
 }
@@ -314,6 +326,14 @@ pub(super) struct Race {
     pub(super) cancels_losers: bool,
     /// The next `Signal` has the name of its first signal. The next line with the same children has their name.
     pub(super) lends_names: bool,
+    /// Its one signal is the next of the job's series. Nothing else may win, so the nth such line gets the nth pushed signal.
+    pub(super) series: Option<SeriesCall>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum SeriesCall {
+    NextSignal,
+    FirstOf,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -478,6 +498,10 @@ impl Op {
             Self::FirstOf(race) => race.timeout,
             _ => None,
         }
+    }
+
+    pub(super) fn is_of_series(&self) -> bool {
+        matches!(self, Self::FirstOf(Race { series: Some(_), .. }))
     }
 
     /// True if the timeout counts from the creation of the job.

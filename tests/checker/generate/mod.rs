@@ -1,5 +1,6 @@
 //! Makes the workload of a seed.
 
+mod changes;
 mod renames;
 mod scenes;
 mod variations;
@@ -19,12 +20,15 @@ const LARGEST_BATCH: usize = 10_000;
 /// Returns the workload, and the features that it uses.
 pub(super) fn generate(seed: u64) -> (Workload, Features) {
     let (mut dice, mut variations) = (Dice::new(seed), Dice::new(!seed));
-    let on = switch_on(&mut dice, &mut variations);
+    let mut changes = Dice::new(seed.rotate_left(32) ^ 1);
+    let on = switch_on(&mut dice, &mut variations, &mut changes);
     let kinds = dice.pick(&[1, 1, 2, KINDS.len()]);
     let mut generator = Generator { dice, on, used: Features::new(), kinds };
     let mut workload = generator.workload();
     generator.dice = variations;
     generator.vary(&mut workload);
+    generator.dice = changes;
+    generator.add_changes(&mut workload);
     (workload, generator.used)
 }
 

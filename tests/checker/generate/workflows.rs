@@ -166,6 +166,7 @@ impl Generator {
             cancels_losers: children.is_some() && self.chance(50),
             children,
             lends_names: false,
+            series: None,
         }
     }
 

@@ -12,6 +12,7 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         found.extend(runs_once(visits));
         found.extend(host_runs_once(visits));
         found.extend(value_stays(history, visits));
+        found.extend(marker_is_right(history, visits));
         if let (_, Line { op: Op::Try(tries), .. }) = visits[0] {
             found.extend(has_its_attempts(history, visits, *tries));
             found.extend(requeue_gives_attempts(visits));
@@ -85,6 +86,21 @@ fn value_stays(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
     })
 }
 
+/// `changed` always gives the same answer. It is false if the job had stored the line or paused in it, and true if no run had come to it.
+fn marker_is_right(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
+    let (run, line) = visits[0];
+    let marker = history.markers.get(&(run.job, run.claim.life, line.name.clone()))?;
+    let &(answered_in, answer) = marker.answers.first()?;
+    let has_passed = |(run, line): &Visit<'_>| {
+        let stored = line.passed.as_ref().map(|(at, _)| *at).filter(|_| !matches!(line.op, Op::Sleep(_)));
+        let paused = history.pause_of(run).filter(|_| run.is_open(line));
+        stored.or(paused).is_some_and(|at| at < marker.first_asked)
+    };
+    let is_right = if answer { !visits.iter().any(has_passed) } else { run.number < answered_in };
+    (!is_right || marker.answers.iter().any(|(_, other)| *other != answer))
+        .then(|| Check::SameValue.of(run.job, format!("the marker before {} gave {:?}", line.name, marker.answers)))
+}
+
 fn has_its_attempts(history: &History, visits: &[Visit<'_>], tries: Tries) -> Option<Breach> {
     let most = if tries.is_permanent { 1 } else { tries.most as usize };
     let works: Vec<_> = visits.iter().filter(|(_, line)| line.worked).collect();
@@ -117,7 +133,7 @@ fn requeue_gives_attempts(visits: &[Visit<'_>]) -> Option<Breach> {
 
 /// Neither a wait nor a failed attempt is a failure of the job.
 fn is_no_failure(history: &History, run: &Run) -> Option<Breach> {
-    let error = run.error.as_ref().filter(|_| run.is_settled_as(JournalEvent::Retried))?;
+    let error = run.error.as_ref().filter(|_| run.is_settled_as(JournalEvent::Retried) && !run.asks_for_other_type)?;
     let is_undisturbed = !history.has_outages() && !history.workers[run.worker].spec.times_out;
     (is_undisturbed && run.stopped_at().is_some_and(|op| op.is_step() || op.is_wait()))
         .then(|| Check::Attempts.of(run.job, format!("run {} counts as a failure: {error}", run.number)))

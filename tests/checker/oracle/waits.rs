@@ -7,7 +7,7 @@ use venturi::{JournalEvent, SignalOutcome};
 use super::handler::{CHILDREN, TIMED_OUT};
 use super::history::{History, Line, Run, Signal, Time, Visit};
 use super::views::{JobRow, Snapshot};
-use super::workload::{Batch, Op, SOON, Status, Verb, ms};
+use super::workload::{Action, Batch, Op, SOON, Status, Verb, ms};
 use super::{Breach, Check, Debt, PATIENCE};
 
 /// Times travel as seconds in a float.
@@ -135,7 +135,8 @@ fn has_a_reason(history: &History, run: &Run) -> Option<Breach> {
             || matches!(line.op, Op::ChildrenOrCancel(_)) && history.runs.values().any(is_dead)
     };
     let is_requeued = run.claim.requeues != earlier.claim.requeues;
-    (is_same && !is_hurried && !is_merged && !is_requeued && !run.open_lines().any(has_news))
+    let is_replayed = history.has_since(earlier.began, |it| *it == Action::Replay(run.kind));
+    (is_same && !is_hurried && !is_replayed && !is_merged && !is_requeued && !run.open_lines().any(has_news))
         .then(|| Check::Runs.of(run.job, format!("run {} found none of its waits over", run.number)))
 }
 
@@ -171,8 +172,7 @@ pub(super) fn causes(history: &History, snapshot: &Snapshot, job: &JobRow) -> Op
             causes.push("children");
             continue;
         }
-        let signals = line.signals.iter().filter(|signal| !has_timed_out(run, signal));
-        causes.extend(signals.map(|_| "signal").chain(op.children().map(|_| "children")));
+        causes.extend(line.signals.iter().map(|_| "signal").chain(op.children().map(|_| "children")));
         match op {
             Op::Sleep(_) | Op::SleepUntil(_) => causes.push("sleep"),
             Op::FirstOf(race) => causes.extend(race.timeout.map(|_| "timeout")),
@@ -181,12 +181,6 @@ pub(super) fn causes(history: &History, snapshot: &Snapshot, job: &JobRow) -> Op
     }
     causes.sort_unstable();
     Some(causes)
-}
-
-/// Such a signal can't come any more.
-fn has_timed_out(run: &Run, signal: &(usize, usize)) -> bool {
-    let asks = |line: &&Line| matches!(line.op, Op::Signal(_)) && line.signals.contains(signal);
-    run.lines.iter().filter(asks).any(|line| line.passed.as_ref().is_some_and(|(_, value)| value == TIMED_OUT))
 }
 
 /// The last run of a job that is not due soon.
