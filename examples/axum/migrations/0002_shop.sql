@@ -9,6 +9,8 @@ CREATE TABLE orders (
   is_paid boolean
 );
 
--- These two have no unique key, so an effect that happens twice would show.
+-- These have no unique key, so an effect that happens twice would show.
 CREATE TABLE reservations (order_id bigint NOT NULL REFERENCES orders);
 CREATE TABLE parcels (order_id bigint NOT NULL REFERENCES orders);
+CREATE TABLE screenings (order_id bigint NOT NULL REFERENCES orders);
+CREATE TABLE invoices (order_id bigint NOT NULL REFERENCES orders);

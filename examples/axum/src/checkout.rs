@@ -1,4 +1,6 @@
 //! The workflow of an order: reserve the goods, wait for the bank, then send them or put them back.
+//!
+//! It has two versions, so that a test can deploy the second one and roll it back. A real shop would only have the code of today.
 
 use std::time::Duration;
 
@@ -32,7 +34,64 @@ impl Handler<PgPool> for Checkout {
 
         // The job takes no slot and no connection while it waits.
         let is_paid = context.signal(IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
+        self.finish(context, pool, is_paid).await
+    }
+}
 
+/// The second version has the same kind and payload. It screens an order first, and writes an invoice after the payment.
+#[derive(Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct CheckoutV2(Checkout);
+
+impl Task for CheckoutV2 {
+    const KIND: &'static str = Checkout::KIND;
+    type Carry = ();
+}
+
+impl Handler<PgPool> for CheckoutV2 {
+    async fn handle(&self, context: &mut Context<()>, pool: &PgPool) -> Result<Outcome, TaskError> {
+        let Self(order) = self;
+        // It is too late to screen an order whose goods the first version has reserved.
+        if context.changed("screen first").await? {
+            let mut tx = pool.begin().await?;
+            context.step_via(&mut Sqlx(&mut tx), "screen", async |tx| order.screen(tx).await).await?;
+            tx.commit().await?;
+        }
+
+        // The old steps keep their names and types.
+        let mut tx = pool.begin().await?;
+        context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| order.reserve(tx).await).await?;
+        tx.commit().await?;
+
+        let is_paid = context.signal(IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
+        // Old orders should get an invoice, too, so this step needs no marker.
+        if is_paid {
+            let mut tx = pool.begin().await?;
+            context.step_via(&mut Sqlx(&mut tx), "invoice", async |tx| order.invoice(tx).await).await?;
+            tx.commit().await?;
+        }
+        order.finish(context, pool, is_paid).await
+    }
+}
+
+impl Checkout {
+    async fn screen(&self, tx: &mut PgConnection) -> Result<(), TaskError> {
+        query("INSERT INTO screenings (order_id) VALUES ($1)").bind(self.id).execute(tx).await?;
+        Ok(())
+    }
+
+    async fn reserve(&self, tx: &mut PgConnection) -> Result<(), TaskError> {
+        query("INSERT INTO reservations (order_id) VALUES ($1)").bind(self.id).execute(&mut *tx).await?;
+        query("UPDATE stock SET pieces = pieces - $1").bind(self.pieces).execute(tx).await?;
+        Ok(())
+    }
+
+    async fn invoice(&self, tx: &mut PgConnection) -> Result<(), TaskError> {
+        query("INSERT INTO invoices (order_id) VALUES ($1)").bind(self.id).execute(tx).await?;
+        Ok(())
+    }
+
+    async fn finish(&self, context: &mut Context<()>, pool: &PgPool, is_paid: bool) -> Result<Outcome, TaskError> {
         let mut tx = pool.begin().await?;
         if is_paid {
             query("INSERT INTO parcels (order_id) VALUES ($1)").bind(self.id).execute(&mut *tx).await?;
@@ -42,13 +101,5 @@ impl Handler<PgPool> for Checkout {
         context.complete_via(&mut Sqlx(&mut tx)).await?;
         tx.commit().await?;
         Ok(Outcome::completed())
-    }
-}
-
-impl Checkout {
-    async fn reserve(&self, tx: &mut PgConnection) -> Result<(), TaskError> {
-        query("INSERT INTO reservations (order_id) VALUES ($1)").bind(self.id).execute(&mut *tx).await?;
-        query("UPDATE stock SET pieces = pieces - $1").bind(self.pieces).execute(tx).await?;
-        Ok(())
     }
 }

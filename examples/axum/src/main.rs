@@ -8,6 +8,7 @@
 //! ```
 //!
 //! `localhost:3000/queue` shows the jobs. `ADDRESS` sets where to listen. SIGTERM and Ctrl-C stop the shop in good order.
+//! `CHECKOUT_VERSION=2` deploys the second version of the workflow.
 
 mod checkout;
 mod routes;
@@ -24,7 +25,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use venturi::r#async::{Queue, Worker};
 use venturi::{CancellationToken, Database};
 
-use checkout::Checkout;
+use checkout::{Checkout, CheckoutV2};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -39,7 +40,11 @@ async fn main() -> Result<(), Error> {
     let shutdown = shutdown_on_signals()?;
     let routes = routes::all(pool.clone(), Queue::lazy(&database));
     // After a crash, a job goes on when its lease has ended.
-    let worker = Worker::builder(pool).database(database).register::<Checkout>().lease(Duration::from_secs(30));
+    let worker = Worker::builder(pool).database(database).lease(Duration::from_secs(30));
+    let worker = match env::var("CHECKOUT_VERSION").as_deref() {
+        Ok("2") => worker.register::<CheckoutV2>(),
+        _ => worker.register::<Checkout>(),
+    };
     let worker = worker.concurrency(4).spawner(tokio::spawn).build()?;
     let listener = TcpListener::bind(env::var("ADDRESS").unwrap_or_else(|_| "127.0.0.1:3000".into())).await?;
     println!("listening on {}", listener.local_addr()?);

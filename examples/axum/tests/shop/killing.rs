@@ -1,4 +1,4 @@
-//! Kills the shop at random while orders come in. `SEED` chooses other moments.
+//! Kills the shop at random while orders come in, across a deployment of the second version and its rollback. `SEED` chooses other moments.
 
 use std::time::Duration;
 use std::{env, thread};
@@ -12,6 +12,10 @@ use crate::cluster::Cluster;
 use crate::process::{Shop, eventually, request};
 
 const KILLS: u32 = 60;
+/// Each of these runs for a third of the kills.
+const VERSIONS: [u32; 3] = [1, 2, 1];
+/// The first of two orders that are placed under one version, and paid under the next one.
+const LATE_ORDER: i64 = 1_000_001;
 /// A job is dead after 20 losses. So lost jobs come back only after each fourth kill.
 const KILLS_PER_RECOVERY: u32 = 4;
 const CUSTOMERS: i64 = 3;
@@ -25,8 +29,12 @@ fn each_effect_happens_once_although_the_shop_is_killed_again_and_again() {
     let mut books = Books::of(&server);
     let mut customers: Vec<_> = (0..CUSTOMERS).map(|first| Customer { order: first }).collect();
     for kill in 1..=KILLS {
-        let shop = Shop::start(&server);
+        let (phase, is_first) = ((kill - 1) / (KILLS / 3), (kill - 1) % (KILLS / 3) == 0);
+        let shop = Shop::start(&server, VERSIONS[phase as usize]);
         let address = &shop.address.clone();
+        if is_first {
+            books.cross_versions(address, phase.into());
+        }
         let goal = books.number("SELECT count(*) FROM reservations") + random.i64(1..=10);
         thread::scope(|scope| {
             for customer in &mut customers {
@@ -41,14 +49,14 @@ fn each_effect_happens_once_although_the_shop_is_killed_again_and_again() {
         }
     }
 
-    let shop = Shop::start(&server);
+    let shop = Shop::start(&server, 1);
     assert!(customers.iter_mut().all(|customer| customer.buy(&shop.address)));
     eventually("all jobs have ended", || {
         books.queue.run_now_all(JobFilter::new()).unwrap();
         books.number("SELECT count(*) FROM venturi.jobs WHERE finished_at IS NULL") == 0
     });
     shop.stop();
-    books.check(customers.iter().map(|customer| customer.order / CUSTOMERS).sum());
+    books.check(customers.iter().map(|customer| customer.order / CUSTOMERS).sum::<i64>() + 2);
 }
 
 /// Repeats an order and its payment until both are answered.
@@ -88,6 +96,21 @@ impl Books {
         self.client.query_one(sql, &[]).unwrap().get(0)
     }
 
+    /// Pays the order that has waited since the last version, and leaves one waiting for the next.
+    fn cross_versions(&mut self, address: &str, phase: i64) {
+        let order = LATE_ORDER + phase;
+        if phase > 0 {
+            assert_eq!(request(address, "POST /payments", &format!("order={}&is_paid=true", order - 1)), Some(200));
+            let parcels = format!("SELECT count(*) FROM parcels WHERE order_id = {}", order - 1);
+            eventually("the late order is sent", || self.number(&parcels) > 0);
+        }
+        if phase < 2 {
+            assert_eq!(request(address, "POST /orders", &format!("id={order}&pieces=1")), Some(201));
+            let waits = format!("SELECT count(waits) FROM venturi.jobs WHERE payload ->> 'id' = '{order}'");
+            eventually("the late order waits", || self.number(&waits) > 0);
+        }
+    }
+
     /// Ends the leases of the killed processes, so that the test need not wait for them.
     fn take_jobs_back(&mut self) {
         let theirs = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend' AND application_name <> 'books'";
@@ -114,6 +137,12 @@ impl Books {
         };
         assert_eq!(self.number(&wrong("reservations", "1")), 0, "orders that are not reserved exactly once");
         assert_eq!(self.number(&wrong("parcels", "is_paid::int")), 0, "orders with a wrong number of parcels");
+        for (table, late_order) in [("screenings", LATE_ORDER + 1), ("invoices", LATE_ORDER)] {
+            let repeated = format!("SELECT count(*) - count(DISTINCT order_id) FROM {table}");
+            assert_eq!(self.number(&repeated), 0, "orders that are in {table} twice");
+            let late = format!("SELECT sum(order_id)::bigint FROM {table} WHERE order_id >= {LATE_ORDER}");
+            assert_eq!(self.number(&late), late_order, "only the second version adds {table}, and only in their place");
+        }
         let sold = self.number("SELECT sum(pieces) FROM orders WHERE is_paid");
         assert_eq!(self.number("SELECT pieces FROM stock"), 1_000_000 - sold);
     }

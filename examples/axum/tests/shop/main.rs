@@ -12,7 +12,7 @@ use process::{Shop, eventually, request};
 #[test]
 fn an_order_that_is_repeated_and_paid_twice_is_sent_once() {
     let server = Cluster::start().unwrap();
-    let shop = Shop::start(&server);
+    let shop = Shop::start(&server, 1);
     let post = |path: &str, form: &str| request(&shop.address, &format!("POST {path}"), form).unwrap();
     assert_eq!(post("/payments", "order=7&is_paid=true"), 404);
     assert_eq!(post("/orders", "id=7&pieces=0"), 422);

@@ -19,13 +19,14 @@ pub struct Shop {
 }
 
 impl Shop {
-    pub fn start(server: &Cluster) -> Self {
+    pub fn start(server: &Cluster, version: u32) -> Self {
         // The shop writes a migration, so it gets a copy of the folder.
         let migrations = server.folder().join("migrations");
         fs::create_dir_all(&migrations).unwrap();
         fs::write(migrations.join("0002_shop.sql"), include_str!("../../migrations/0002_shop.sql")).unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_shop"));
         command.current_dir(server.folder()).env("DATABASE_URL", server.url()).env("ADDRESS", "127.0.0.1:0");
+        command.env("CHECKOUT_VERSION", version.to_string());
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let mut said = BufReader::new(child.stdout.take().unwrap()).lines();
         let address = said.next().unwrap().unwrap().strip_prefix("listening on ").unwrap().to_owned();
