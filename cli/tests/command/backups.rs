@@ -10,7 +10,7 @@ const PAGE: &str = include_str!("../../../docs/backups.md");
 
 /// Rows in most tables: a dead job with a large payload, a waiting one with a signal, limits and a schedule.
 const SHOP: &str = "
-    CREATE TABLE orders (id int PRIMARY KEY);
+    CREATE TABLE public.orders (id int PRIMARY KEY);
     SET search_path = venturi;
     SELECT enqueue('charge', to_json(repeat('x', 2000)), lane => 'ada');
     SELECT cancel_jobs('{1}', true, true, NULL, true);

@@ -34,7 +34,7 @@ fn lists_have_a_column_and_a_field_with_the_schema() {
     let rows: Vec<Vec<&str>> = listed.lines().map(|line| line.split_whitespace().take(4).collect()).collect();
     assert_eq!(rows[0], ["SCHEMA", "ID", "KIND", "LANE"]);
     assert_eq!((rows[1][0], rows[1][1]), (north.schema.as_str(), "7"));
-    assert!(rows.contains(&vec![south.schema.as_str(), "1", "report", "7"]), "{listed}");
+    assert!(rows.contains(&vec![south.schema.as_str(), "8", "report", "7"]), "{listed}");
     let dead = both.venturi(&["dead", "list", "--json"]).json();
     assert_eq!((&dead[0]["schema"], &dead[1]["schema"]), (&json!(north.schema), &json!(south.schema)));
     assert!(north.venturi(&["dead", "list", "--json"]).json()[0].get("schema").is_none(), "one schema needs no name");
