@@ -1,4 +1,5 @@
 //! Runs each command of `docs/backups.md`, from one private server to another.
+#![expect(clippy::disallowed_methods, reason = "real servers are waited for by the real clock")]
 
 use std::path::Path;
 use std::process::Command;

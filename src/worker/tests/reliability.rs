@@ -84,6 +84,24 @@ fn a_job_that_runs_longer_than_its_lease_is_renewed_and_runs_once() {
     assert_eq!((world.entries("completed"), world.server.claims.len()), (1, 1));
 }
 
+/// A renewal would fail its completion in a transaction above READ COMMITTED.
+#[test]
+fn a_short_job_is_not_renewed_together_with_a_long_one() {
+    let mut world = World::new(1);
+    world.behave(|kind, _| Behaviour::takes(if kind == "long" { S(60) } else { S(4) }));
+    world.enqueue("long", Priority::Normal, Duration::ZERO);
+    world.enqueue_many("short", 10);
+    world.add(config(2), vec![leased("long", 6), leased("short", 30)]);
+    for second in 1..=70 {
+        world.run_until(S(second));
+        for (id, row) in world.server.live.range(2..) {
+            let is_renewed = matches!(row.state, State::Claimed { expires, .. } if expires != row.claimed + S(30));
+            assert!(!is_renewed, "job {id} after {second} s");
+        }
+    }
+    assert_eq!((world.entries("completed"), world.server.claims.len()), (11, 11));
+}
+
 #[test]
 fn a_worker_that_slept_past_its_lease_is_told_so_and_its_result_is_refused() {
     let mut world = World::new(1);

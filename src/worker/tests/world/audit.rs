@@ -198,7 +198,7 @@ impl World {
                 audit.result(&self.lost, *job, *run, "cancelled");
                 // A requeued job may start before this worker learns of the reply.
                 let begun = self.starts.iter().any(|(_, id)| id.job == job.get() && id.run_count() <= *run);
-                assert!(!begun || self.lost.has_claim_of(job.get()), "a job that has started never expires: {job} has");
+                assert!(!begun || self.lost.has_run_of(job.get()), "a job that has started never expires: {job} has");
                 audit.count("jobs expired");
             }
             Event::Defect { what } => panic!("the bookkeeping is right: {what}"),

@@ -34,6 +34,11 @@ impl LostCommits {
         self.claims.iter().any(|id| id.job == job)
     }
 
+    /// True if the server has lost a claim or the end of a run. Then nothing tells a worker that the job has started.
+    pub(super) fn has_run_of(&self, job: i64) -> bool {
+        self.has_claim_of(job) || self.ends.iter().any(|end| end.id.job == job)
+    }
+
     pub(super) fn run_started(&mut self, node: usize, id: RunId, claimed_at: SystemTime) {
         self.started.insert((node, id), claimed_at);
     }
