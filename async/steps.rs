@@ -161,9 +161,10 @@ pub trait Steps {
     fn next_signal<T: DeserializeOwned + Send>(
         &self,
         name: &str,
+        signal: &str,
         timeout: Duration,
     ) -> impl Future<Output = Result<Option<T>, TaskError>> + Send {
-        async move { unimplemented("next_signal", (name, timeout)) }
+        async move { unimplemented("next_signal", (name, signal, timeout)) }
     }
 
     #[doc = include_str!("../src/driver/changed_method.md")]
@@ -272,10 +273,11 @@ impl<C: Send + Sync> Steps for Context<C> {
     async fn next_signal<T: DeserializeOwned + Send>(
         &self,
         name: &str,
+        signal: &str,
         timeout: Duration,
     ) -> Result<Option<T>, TaskError> {
-        let step = self.steps_for(name)?.begin_next_signal(name)?.join_as_wait();
-        attend(&step, signal_waits::next_signal(&step, name, timeout)).await
+        let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
+        attend(&step, signal_waits::next_signal(&step, signal, timeout)).await
     }
 
     async fn changed(&self, name: &str) -> Result<bool, TaskError> {

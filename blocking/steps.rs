@@ -127,8 +127,13 @@ pub trait Steps {
     fn signal<T: DeserializeOwned>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError>;
 
     #[doc = include_str!("../src/driver/next_signal_method.md")]
-    fn next_signal<T: DeserializeOwned>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError> {
-        unimplemented("next_signal", (name, timeout))
+    fn next_signal<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        signal: &str,
+        timeout: Duration,
+    ) -> Result<Option<T>, TaskError> {
+        unimplemented("next_signal", (name, signal, timeout))
     }
 
     #[doc = include_str!("../src/driver/changed_method.md")]
@@ -221,8 +226,13 @@ impl<C> Steps for Context<C> {
         block_on(signal_waits::signal(&self.steps_for(name)?.begin_wait(name)?, timeout))
     }
 
-    fn next_signal<T: DeserializeOwned>(&self, name: &str, timeout: Duration) -> Result<Option<T>, TaskError> {
-        block_on(signal_waits::next_signal(&self.steps_for(name)?.begin_next_signal(name)?, name, timeout))
+    fn next_signal<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        signal: &str,
+        timeout: Duration,
+    ) -> Result<Option<T>, TaskError> {
+        block_on(signal_waits::next_signal(&self.steps_for(name)?.begin_wait(name)?, signal, timeout))
     }
 
     fn changed(&self, name: &str) -> Result<bool, TaskError> {

@@ -9,10 +9,13 @@ use super::crash::{CrashFailure, CrashReport, CrashTest};
 use super::drained::Drained;
 use super::schema::TestSchema;
 use crate::connection::database::Database;
+use crate::driver::testing::jobs;
 use crate::error::Error;
 use crate::handler::cancellation::CancellationToken;
 use crate::handler::outcome::TaskError;
 use crate::job::crash::{Crashes, Switch};
+use crate::job::filter::JobFilter;
+use crate::job::info::JobStatus;
 use crate::panic_boundary::GuardedFuture;
 
 /// Makes the builder of a worker from the application's state.
@@ -21,7 +24,8 @@ type Version<S, B> = Box<dyn Fn(S) -> B + Send + Sync>;
 /// Plays a scenario once for each step and wait at which a deployment can meet a job. [`CrashTest::across`] makes one.
 ///
 /// A play fails if the scenario does. It also fails if the new version can't decode a stored payload, result or signal, or completes a job
-/// without asking for one of its stored steps. That is how a renamed step shows, whose effect would happen twice.
+/// without asking for one of its stored steps or waits. That is how a renamed step shows, whose effect would happen twice. So the scenario
+/// has to run each workflow to its end.
 ///
 /// ```no_run
 /// use std::time::Duration;
@@ -87,7 +91,7 @@ impl<S, B> Across<S, B> {
         Self { test, versions: Arc::new([old, new]), removed: Vec::new() }
     }
 
-    /// Says that the new version no longer has this step, on purpose.
+    /// Says that the new version no longer has this step or wait, on purpose.
     pub fn removed(mut self, step: impl Into<String>) -> Self {
         self.removed.push(step.into());
         self
@@ -117,13 +121,23 @@ impl<S, B> Across<S, B> {
             let played = Box::pin(scenario(schema, &workers));
             let played = GuardedFuture::new(|| played).await;
             // A failed assertion of the scenario is often only the effect of such a fault.
-            match workers.switch().and_then(|switch| switch.fault(&self.removed)) {
-                Some(fault) => Err(fault.into()),
-                None => played?,
+            if let Some(fault) = workers.switch().and_then(|switch| switch.fault(&self.removed)) {
+                return Err(fault.into());
             }
+            played??;
+            check_none_waits(&workers.database).await
         };
         self.test.play_all(Crashes::across_versions, &mut play).await
     }
+}
+
+/// Only the end of a job shows which of its steps the new version never asks for.
+async fn check_none_waits(database: &Database) -> Result<(), TaskError> {
+    let pending = jobs(database, JobFilter::new().status(JobStatus::Pending).without_content()).await?;
+    let Some(job) = pending.iter().find(|job| job.waits().next().is_some()) else { return Ok(()) };
+    let note = job.note.as_deref().unwrap_or_default();
+    Err(format!("job {} of {} has not ended ({note}); let the scenario run each workflow to its end", job.id, job.kind)
+        .into())
 }
 
 impl<S, B> Deployment<S, B> {

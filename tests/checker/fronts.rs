@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use smol::Timer;
 use venturi::{Attempts, Context, FirstOf, JobInfo, Outcome, StepFailed, Submit, Task, TaskError, r#async, blocking};
 
-use super::handler::{Recorder, State, handle, step_or_wait};
+use super::handler::{Recorder, SERIES, State, handle, step_or_wait};
 use super::history::Time;
 use super::server::connect;
 use super::task::{Carry, Job};
@@ -149,7 +149,7 @@ impl Front for Threads {
     }
 
     async fn next_signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>> {
-        blocking::Steps::next_signal(run, name, time)
+        blocking::Steps::next_signal(run, name, SERIES, time)
     }
 
     async fn changed(run: &Run, name: &str) -> Tried<bool> {
@@ -250,7 +250,7 @@ impl Front for Futures {
     }
 
     async fn next_signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>> {
-        r#async::Steps::next_signal(run, name, time).await
+        r#async::Steps::next_signal(run, name, SERIES, time).await
     }
 
     async fn changed(run: &Run, name: &str) -> Tried<bool> {

@@ -229,7 +229,7 @@ pub(super) async fn step_or_wait<F: Front>(
             recorder.ends(line, &ends)
         }
         Op::FirstOf(Race { series: Some(SeriesCall::NextSignal), timeout: Some(time), .. }) => {
-            F::next_signal(context, SERIES, ms(*time)).await?.map_or(TIMED_OUT.to_owned(), signal_text)
+            F::next_signal(context, name, ms(*time)).await?.map_or(TIMED_OUT.to_owned(), signal_text)
         }
         Op::FirstOf(race) => match F::first_of(context, name, waits(race, line, context, recorder)).await? {
             Winner::Value(value) => value,

@@ -56,7 +56,7 @@ async fn read_as_bool<F: Front>(line: usize, context: &Context<Carry>, recorder:
     let read = match &recorder.payload.program[line] {
         Op::Signal(time) => F::signal::<bool>(context, &signal_name(line, 0), ms(*time)).await,
         Op::FirstOf(Race { series: Some(SeriesCall::NextSignal), .. }) => {
-            F::next_signal(context, SERIES, ms(NEVER)).await
+            F::next_signal(context, &name, ms(NEVER)).await
         }
         Op::FirstOf(_) => {
             F::first_of(context, &name, FirstOf::new().signal(SERIES, Some).timeout(ms(NEVER), None)).await

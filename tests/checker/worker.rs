@@ -70,14 +70,7 @@ impl Worker {
         stage.history().workers.push(WorkerLog { spec: spec.clone(), names, joined, ..WorkerLog::default() });
         let proxy = Proxy::start(site.server.socket())?;
         let database = Database::new(&proxy.dsn(WORKER, &site.name))?.pooled(spec.pooled);
-        let state = State {
-            worker: number,
-            is_second_version: stage.history().is_second_version,
-            history: Arc::clone(&history),
-            views: Arc::clone(&stage.views),
-            runtime: site.server.runtime().clone(),
-            dsn: proxy.dsn(USER, &site.name),
-        };
+        let state = state_of(stage, number, &proxy);
         DECLARED.set(code);
         RETRIES.set(setup.retries);
         macro_rules! build {
@@ -142,6 +135,17 @@ impl Worker {
             thread.join().map_err(|_| "a worker has panicked")??;
         }
         Ok(())
+    }
+}
+
+fn state_of(stage: &Stage<'_>, worker: usize, proxy: &Proxy) -> State {
+    State {
+        worker,
+        is_second_version: stage.history().is_second_version,
+        history: Arc::clone(&stage.history),
+        views: Arc::clone(&stage.views),
+        runtime: stage.site.server.runtime().clone(),
+        dsn: proxy.dsn(USER, &stage.site.name),
     }
 }
 

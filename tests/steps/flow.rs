@@ -61,8 +61,8 @@ pub(super) enum Op {
     Chat,
     /// A step whose work waits for the next "message".
     NestedMessage,
-    /// Notes the next "message".
-    Message,
+    /// Notes the next "message", in a wait of this name.
+    Message(String),
     /// Does the step "scan" if the marker of that name says so.
     Scan,
     /// A step with another one in its work.
@@ -117,6 +117,7 @@ fn ends(children: &[JobInfo]) -> String {
 macro_rules! handler {
     ($front:ident, [$($async:tt)?], [$($await:tt)*], $work:ident, $transaction:ident, [$($mut:tt)?]) => {
         impl venturi::$front::Handler<&'static Notes> for Flow {
+            #[expect(clippy::too_many_lines, reason = "each op has a short arm")]
             $($async)? fn handle(&self, context: &mut Context<()>, notes: &&'static Notes) -> Result<Outcome, TaskError> {
                 use venturi::$front::{CompleteIn, Steps};
                 for (line, op) in self.0.iter().enumerate() {
@@ -213,17 +214,17 @@ macro_rules! handler {
                         Op::GiveUp => _ = context.step_with(name, Attempts::at_most(3), $work!(book(notes, true)))$($await)*??,
                         Op::Attach(value) => _ = context.set_attachment(value).map_err(|error| notes.note(error.to_string())),
                         Op::Chat => {
-                            let mut round = 0;
-                            while let Some(message @ 1..) = context.next_signal::<i32>("message", DAY)$($await)*? {
-                                round += 1;
+                            for round in 1.. {
+                                let wait = format!("message {round}");
+                                let Some(message @ 1..) = context.next_signal::<i32>(&wait, "message", DAY)$($await)*? else { break };
                                 context.step(&format!("reply {round}"), $work!(Ok(notes.note(message.to_string()))))$($await)*?;
                             }
                         }
                         Op::NestedMessage => {
-                            let message = context.step(name, $work!(context.next_signal::<i32>("message", DAY)$($await)*))$($await)*?;
+                            let message = context.step(name, $work!(context.next_signal::<i32>("inner", "message", DAY)$($await)*))$($await)*?;
                             notes.note(format!("{message:?}"));
                         }
-                        Op::Message => _ = notes.note(format!("{:?}", context.next_signal::<i32>("message", DAY)$($await)*?)),
+                        Op::Message(wait) => _ = notes.note(format!("{:?}", context.next_signal::<i32>(wait, "message", DAY)$($await)*?)),
                         Op::Scan => {
                             if context.changed("scan")$($await)*? {
                                 context.step("scan", $work!(Ok(notes.note("scan"))))$($await)*?;
@@ -306,6 +307,10 @@ macro_rules! async_transaction {
 
 handler!(blocking, [], [], closure, transaction, [mut]);
 handler!(r#async, [async], [.await], async_closure, async_transaction, []);
+
+pub(super) fn message(wait: &str) -> Op {
+    Op::Message(wait.to_owned())
+}
 
 pub(super) fn step(name: &str) -> Op {
     Op::Do(name.to_owned())

@@ -106,10 +106,59 @@ fn read_signals_come_again_only_on_request_and_unread_ones_always_stay() {
                 place.push(job, "message", message, None);
             }
             assert_eq!((place.work(), place.take_notes().len()), (vec![Dead], 3));
-            place.repair(job, options.from_step("message (wait 2)")).expect("an answer");
+            place.repair(job, options.from_step("message 2")).expect("an answer");
             let (runs, notes) = place.work_repaired();
             assert_eq!((runs, notes), (vec![Completed], expected.iter().map(ToString::to_string).collect()));
         }
+    });
+}
+
+#[test]
+fn a_signal_that_one_repair_has_forgotten_hides_no_earlier_one_from_the_next() {
+    both(|place| {
+        let job = place.start(&[step("hello"), Op::Chat, die()]);
+        for message in [1, 2, 0, 3, 0] {
+            place.push(job, "message", message, None);
+        }
+        place.work();
+        place.repair(job, RequeueOptions::new().from_step("message 2")).expect("an answer");
+        assert_eq!((place.work(), place.take_notes()), (vec![Dead], names(["hello", "1", "2", "3"]).to_vec()));
+        place.repair(job, RequeueOptions::new().from_step("hello").keep_signals()).expect("an answer");
+        assert_eq!(place.work_repaired().1, ["hello", "1", "3"]);
+    });
+}
+
+#[test]
+fn a_first_of_is_forgotten_with_its_children() {
+    both(|place| {
+        let job = place.start(&[Op::Race(vec![Flow(vec![Op::Nap(2 * DAY)])], true), die()]);
+        place.work();
+        place.pass(DAY + DAY / 24);
+        place.work();
+        place.repair(job, RequeueOptions::new().from_step("line 0")).expect("an answer");
+        place.work_repaired();
+        assert_eq!(place.statuses(), "pending cancelled pending");
+    });
+}
+
+#[test]
+fn of_the_signals_that_a_worker_of_schema_31_has_read_only_those_after_the_step_are_forgotten() {
+    both(|place| {
+        let job = place.start(&[Op::Await("paid".to_owned()), step("draft"), Op::Approve(false), die()]);
+        place.work();
+        place.signal(job, "paid", 42);
+        place.work();
+        place.signal(job, "approved", true);
+        place.work();
+        // Such a worker stores no receipts. The last run stores them late.
+        place.value("DELETE FROM journal WHERE part_of IS NOT NULL");
+        place.pass(31 * DAY);
+        assert_eq!(place.work(), [Dead]);
+        let done = place.repair(job, RequeueOptions::new().from_step("draft")).expect("an answer");
+        assert_eq!(done.forgotten_signals, ["approved"]);
+        place.take_notes();
+        assert_eq!(place.work_repaired(), (vec![Paused], names(["Some(42)", "draft"]).to_vec()));
+        assert_eq!(place.signal(job, "approved", true), SignalOutcome::Sent);
     });
 }
 

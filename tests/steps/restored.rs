@@ -188,7 +188,7 @@ fn a_restore_of_data_alone_changes_no_row_and_a_paid_order_ships() {
          INSERT INTO limits (kind, declared, in_all) VALUES ('new', true, 2), ('old', true, 2)",
     );
     source.queue.set_limits("flow", None, Limits::none().per_lane(1)).expect("limits");
-    source.queue.enqueue(Submit::new(&Measure(String::new())).lane("ada")).expect("a job that dies");
+    source.queue.enqueue(Submit::new(Measure(String::new())).lane("ada")).expect("a job that dies");
     source.work();
     source.signal(paid, "paid", 7);
     source.work();
@@ -256,8 +256,9 @@ fn a_job_enqueues_its_children_again_if_the_server_has_lost_them() {
 fn no_step_builds_on_one_that_the_server_has_lost() {
     both(|place| {
         for first in [step("debit"), Op::Repeat(0)] {
-            for next in [step("ship"), Op::Hold] {
-                let job = place.start(&[first.clone(), Op::Stall, next]);
+            // The step is lost before the next one begins, or during its work.
+            for next in [&[Op::Stall, step("ship")][..], &[Op::Stall, Op::Hold], &[Op::Decline]] {
+                let job = place.start(&[std::slice::from_ref(&first), next].concat());
                 place.beside_worker(1, || {
                     place.notes.wait_for("held");
                     place.value(&format!("DELETE FROM journal WHERE job_id = {job}"));

@@ -114,8 +114,9 @@ fn a_full_journal_ends_the_job_before_the_next_work() {
     place.work();
     place.pass(DAY);
     let fill = format!("INSERT INTO journal (job_id, run_no, event, note, attachment) SELECT {job}, 1, 13, n, '1'");
+    // The run adds its step, and one entry which says that it has not come to these.
     place.value(&format!("{fill} FROM generate_series(1, 99998) n"));
     assert_eq!((place.work(), place.take_notes()), (vec![Dead], vec![]));
     let note = place.status(job).1;
-    assert!(note.contains("no capacity for the step \"one too many\": it has 100000 steps"), "{note}");
+    assert!(note.contains("no capacity for the step \"one too many\": it has 100001 steps"), "{note}");
 }

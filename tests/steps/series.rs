@@ -3,7 +3,7 @@
 use venturi::JournalEvent::{Completed, Paused, Retried};
 use venturi::{ErrorKind, Submit};
 
-use super::flow::{Flow, Op};
+use super::flow::{Flow, Op, message};
 use super::interrupted::until;
 use super::*;
 
@@ -51,8 +51,8 @@ fn a_loop_over_first_of_gets_each_pushed_payment() {
 #[test]
 fn a_signal_after_a_timeout_stays_for_the_next_wait() {
     both(|place| {
-        for first in [Op::Message, Op::Await("message".to_owned())] {
-            let job = place.start(&[first, Op::Message, Op::Message]);
+        for first in [message("first"), Op::Await("message".to_owned())] {
+            let job = place.start(&[first, message("second"), message("third")]);
             place.work();
             place.pass(2 * DAY);
             place.push(job, "message", 1, None);
@@ -67,12 +67,26 @@ fn a_signal_after_a_timeout_stays_for_the_next_wait() {
 #[test]
 fn a_wait_in_a_stored_step_does_not_shift_the_later_ones() {
     both(|place| {
-        let job = place.start(&[Op::NestedMessage, Op::Message, Op::Await("message".to_owned())]);
+        let job = place.start(&[Op::NestedMessage, message("second"), Op::Await("message".to_owned())]);
         for message in 1..=3 {
             place.push(job, "message", message, None);
             place.work();
         }
         assert_eq!(place.take_notes()[3..], ["Some(1)", "Some(2)", "Some(3)"]);
+    });
+}
+
+#[test]
+fn no_message_is_answered_twice_after_an_earlier_wait_is_removed() {
+    both(|place| {
+        let job = place.start(&[message("greeting"), Op::Chat]);
+        for message in 1..=2 {
+            place.push(job, "message", message, None);
+        }
+        assert_eq!((place.work(), place.take_notes()), (vec![Paused], names(["Some(1)", "2"]).to_vec()));
+        place.deploy(job, &[Op::Chat]);
+        place.push(job, "message", 3, None);
+        assert_eq!((place.work(), place.take_notes()), (vec![Paused], numbers(3..=3)));
     });
 }
 

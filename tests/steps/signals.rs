@@ -67,6 +67,7 @@ fn a_value_that_one_version_cannot_read_stays_for_one_that_can() {
         let job = place.start(&[Op::Approve(true)]);
         place.signal(job, "approved", true);
         assert_eq!(place.work(), [Retried, Paused]);
+        assert!(place.status(job).1.contains("can't read a stored value"), "{:?}", place.status(job));
         place.deploy(job, &[Op::Approve(false)]);
         place.pass(2 * DAY);
         assert_eq!((place.work(), place.take_notes()), (vec![Paused], vec!["publish".to_owned()]));

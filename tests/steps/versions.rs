@@ -7,7 +7,7 @@ use venturi::JournalEvent::{Completed, Paused};
 use venturi::testing::{CrashFailure, CrashReport, CrashTest, TestSchema};
 use venturi::{Context, r#async, blocking};
 
-use super::flow::{Op, step};
+use super::flow::{Op, message, step};
 use super::*;
 
 fn approval() -> Op {
@@ -19,7 +19,7 @@ fn a_marker_is_false_only_for_a_job_that_has_passed_it() {
     both(|place| {
         let before = [Op::Nest, Op::Await("first".to_owned()), step("charge")];
         let later: [&[Op]; 5] =
-            [&[approval()], &[Op::Message], &[Op::Nap(DAY)], &[Op::Book(2, false)], &[step("ship"), approval()]];
+            [&[approval()], &[message("reply")], &[Op::Nap(DAY)], &[Op::Book(2, false)], &[step("ship"), approval()]];
         for later in later {
             let old = [&before[..], later].concat();
             let (passed, behind) = (place.start(&old), place.start(&old));
@@ -42,6 +42,25 @@ fn a_marker_is_false_only_for_a_job_that_has_passed_it() {
                 );
                 place.queue.cancel(job).expect("an answer");
             }
+        }
+    });
+}
+
+#[test]
+fn a_marker_stays_false_behind_an_added_step_or_wait_that_old_jobs_do_too() {
+    both(|place| {
+        for added in [step("index"), Op::Nap(Duration::from_secs(60)), Op::Spawn(vec![flow::Flow(vec![])])] {
+            let job = place.start(&[step("charge"), approval()]);
+            place.work();
+            place.deploy(job, &[added, Op::DieUntil("# go".to_owned()), Op::Scan, step("charge"), approval()]);
+            place.signal(job, "yes", 1);
+            place.work();
+            place.pass(DAY / 24);
+            place.work();
+            place.notes.note("# go");
+            place.queue.requeue(job).expect("an answer");
+            assert_eq!(place.work(), [Completed]);
+            assert!(!place.take_notes().contains(&"scan".to_owned()));
         }
     });
 }
@@ -72,6 +91,7 @@ const ADDS_A_STEP: u8 = 1;
 const RENAMES_THE_CHARGE: u8 = 2;
 const CHANGES_THE_RECEIPT: u8 = 3;
 const CHANGES_THE_SIGNAL: u8 = 4;
+const RENAMES_THE_SIGNAL: u8 = 5;
 
 impl<const VERSION: u8> Task for Checkout<VERSION> {
     const KIND: &'static str = "checkout";
@@ -97,7 +117,8 @@ macro_rules! checkout {
                 if VERSION == CHANGES_THE_SIGNAL {
                     context.signal::<String>("approved", DAY)$($await)*?;
                 } else {
-                    context.signal::<bool>("approved", DAY)$($await)*?;
+                    let name = if VERSION == RENAMES_THE_SIGNAL { "reviewed" } else { "approved" };
+                    context.signal::<bool>(name, DAY)$($await)*?;
                 }
                 context.step("ship", $($async)? || context.step("label", $($async)? || Ok(()))$($await)*)$($await)*?;
                 Ok(Outcome::completed())
@@ -165,4 +186,6 @@ fn the_test_across_versions_finds_a_renamed_charge_and_changed_types_without_any
     assert!(result.message.contains("cannot read the result of the step \"charge\""), "{result}");
     let signal = across::<FIRST, CHANGES_THE_SIGNAL>(Front::Futures, "", false).expect_err("it fails");
     assert!(signal.message.contains("cannot read the signal \"approved\""), "{signal}");
+    let waits = across::<FIRST, RENAMES_THE_SIGNAL>(Front::Threads, "", false).expect_err("it fails");
+    assert!(waits.message.contains("has not ended (waits for signal: reviewed)"), "{waits}");
 }

@@ -118,7 +118,7 @@ fn a_workflow_is_requeued_with_its_children_or_from_a_step_and_a_dry_run_changes
     let place = dead_import("repair");
     let requeue = |words: &[&str]| place.venturi(&[&["jobs", "requeue", "11"], words].concat());
     let plan = requeue(&["--from-step", "<b>charge", "--dry-run"]).out;
-    let forgotten = r#"whose effects happen again: "<b>charge", "message (wait 1)", "pages""#;
+    let forgotten = r#"whose effects happen again: "<b>charge", "message 1", "pages""#;
     assert!(plan.contains(forgotten) && plan.contains(r#"forgotten signals: "message""#), "{plan}");
     let unknown = requeue(&["--from-step", "charge"]);
     assert!(unknown.code != 0 && unknown.err.contains("has not stored that step"), "{}", unknown.err);

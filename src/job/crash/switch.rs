@@ -67,8 +67,8 @@ impl Switch {
         let mut unasked = state.unasked.difference(&state.nested).filter(|(_, step)| !removed.contains(step));
         let unasked = unasked.next().filter(|_| state.is_done).map(|(kind, step)| {
             format!(
-                "the new version of {kind} never asks for the stored step {step:?}; if it has another name now, old jobs repeat \
-                 its effect; if it is gone, say so with `removed`"
+                "the new version of {kind} never asks for the stored step {step:?}; if that step or wait has another name now, old jobs \
+                 repeat it; if it is gone, say so with `removed`"
             )
         });
         state.undecodable.clone().or(unasked)

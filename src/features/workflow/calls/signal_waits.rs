@@ -65,7 +65,10 @@ async fn choose<T: DeserializeOwned>(step: &Step, end: End) -> Result<Standing<O
         // The timeout takes the number of the signal, because that may come at this very moment. The next round sees which one it was.
         let note = note(name, nth);
         if step.earlier(step.store(step.timeout(&note)).await?)?.is_none() {
-            step.learn_signal(note, Signal { value: None, at: end.at.unwrap_or(step.claimed_at()), is_pushed: false });
+            step.learn_signal(
+                note,
+                Signal { value: None, at: end.at.unwrap_or(step.claimed_at()), is_pushed: false, entry: None },
+            );
         }
     }
 }
@@ -73,10 +76,11 @@ async fn choose<T: DeserializeOwned>(step: &Step, end: End) -> Result<Standing<O
 /// Workers of schema 31 store nothing when they read a signal. If the job has gone on after this wait, its first signal is final.
 async fn check_unrecorded<T: DeserializeOwned>(step: &Step) -> Result<(), Error> {
     let name = &*step.name;
-    let first = step.signal(name, 1).and_then(|it| it.value).filter(|_| !step.is_marked_unreadable(name, 1));
-    let Some(Err(error)) = first.map(|value| decode_signal::<T>(name, &value).map(drop)) else { return Ok(()) };
+    let first = step.signal(name, 1).filter(|_| !step.is_marked_unreadable(name, 1));
+    let Some(Signal { value: Some(value), entry: Some(entry), .. }) = first else { return Ok(()) };
+    let Err(error) = decode_signal::<T>(name, &value).map(drop) else { return Ok(()) };
     let_others_replay(step).await;
-    if step.was_passed() { step.decoded(Err(error)) } else { Ok(()) }
+    if step.was_passed_after(entry) { step.decoded(Err(error)) } else { Ok(()) }
 }
 
 /// The value and the time of a signal that an earlier run has taken.
@@ -106,13 +110,17 @@ pub(super) async fn find_next(step: &Step, names: &[(&str, Fits)], wanted: Wante
     }
 }
 
-/// Fails one run for values that the wait can't decode, so that somebody notices. Later runs wait for another value.
+/// Fails one run for values that the wait can't decode, so that somebody notices. Later runs wait for another value, and say so in their pause.
 pub(super) async fn report_unreadable(step: &Step, name: &str, unreadable: Vec<(u32, Error)>) -> Result<(), Error> {
     let mut result = Ok(());
     for (nth, error) in unreadable {
         if !step.is_marked_unreadable(name, nth) {
             store_part(step, &note(name, nth), Part::Unreadable).await?;
             result = Err(error);
+        } else {
+            step.warn(format!(
+                "this code can't read a stored value of the signal {name:?}; after a rollback, replay the job"
+            ));
         }
     }
     step.decoded(result)

@@ -124,7 +124,10 @@ pub(super) async fn admit_by(step: &Step, check: fn(&Step) -> Answer<Verdict>) -
     step.pass(Moment::BeforeStep);
     loop {
         let reason = match step.admit(check(step).await)? {
-            Ok(running) => return Ok(running),
+            Ok(running) => {
+                step.look_ahead();
+                return Ok(running);
+            }
             Err(reason) => reason,
         };
         if !step.wake_others(reason) || let_others_finish(step).await || !step.exempt() {

@@ -61,7 +61,10 @@ async fn finish(step: &Step, since: SystemTime, receipt: Option<Receipt>) -> Res
     }
     step.line_up(Rank::Busy, Vec::new());
     match receipt {
-        Some(Receipt::Signal(nth)) => store_part(step, &step.name, Part::Took(nth)).await?,
+        Some(Receipt::Signal(nth)) => {
+            let is_late = step.was_passed_after(0);
+            store_part(step, &step.name, Part::Took { nth, is_late }).await?;
+        }
         Some(Receipt::FirstOf(winner)) => {
             step.take_signal(&winner.name, winner.nth);
             store_winner(step, winner).await?;
@@ -78,6 +81,7 @@ async fn finish(step: &Step, since: SystemTime, receipt: Option<Receipt>) -> Res
 
 pub(super) async fn store_winner(step: &Step, winner: Winner) -> Result<(), TaskError> {
     step.check_room()?;
+    step.look_ahead();
     let (_, winner) = step.encode(winner)?;
     step.earlier(step.store(step.entry(winner)).await?)?;
     step.mark_stored();

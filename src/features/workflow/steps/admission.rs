@@ -25,16 +25,16 @@ pub(super) struct Admission {
     running: BTreeMap<Arc<str>, Option<Waker>>,
     /// Steps that begin in spite of a shutdown.
     exempt: BTreeSet<Arc<str>>,
-    /// The steps whose work is being called or polled right now, the innermost last.
-    working: Vec<Arc<str>>,
+    /// The steps whose work is being called or polled right now.
+    working: usize,
     /// Refused steps that wait until none is running.
     waiting: Vec<AnswerSender<()>>,
 }
 
 impl Admission {
-    /// The step whose work is being called or polled.
-    pub(super) fn enclosing(&self) -> Option<&Arc<str>> {
-        self.working.last()
+    /// True while the work of a step is called or polled.
+    pub(super) fn is_in_work(&self) -> bool {
+        self.working > 0
     }
 
     pub(super) fn runs_other_than(&self, step: &str) -> bool {
@@ -112,7 +112,7 @@ impl Step {
     fn reason_to_end(&self) -> Option<CancelReason> {
         let admission = &self.steps.state().admission;
         let told = self.steps.0.token.reason();
-        let is_exempt = admission.enclosing().is_some() || admission.exempt.contains(&self.name);
+        let is_exempt = admission.is_in_work() || admission.exempt.contains(&self.name);
         admission.refused.or(told.filter(|reason| *reason != CancelReason::Shutdown || !is_exempt))
     }
 
@@ -125,7 +125,7 @@ impl Step {
     pub(crate) fn wake_others(&self, reason: CancelReason) -> bool {
         let mut state = self.steps.state();
         if !matches!(reason, CancelReason::Shutdown | CancelReason::Requested)
-            || state.admission.enclosing().is_some()
+            || state.admission.is_in_work()
             || !self.is_future()
         {
             return false;
@@ -176,8 +176,8 @@ impl Running<'_> {
 
     /// Calls or polls the work of the step.
     pub(crate) fn work<T>(&self, work: impl FnOnce() -> T) -> T {
-        self.steps.state().admission.working.push(Arc::clone(self.name));
-        let _working = Working(self.steps, self.name);
+        self.steps.state().admission.working += 1;
+        let _working = Working(self.steps);
         work()
     }
 }
@@ -195,10 +195,10 @@ impl Drop for Running<'_> {
     }
 }
 
-struct Working<'a>(&'a Steps, &'a Arc<str>);
+struct Working<'a>(&'a Steps);
 
 impl Drop for Working<'_> {
     fn drop(&mut self) {
-        self.0.state().admission.working.retain(|step| step != self.1);
+        self.0.state().admission.working -= 1;
     }
 }

@@ -106,6 +106,7 @@ impl Steps {
 impl Step {
     /// Ends the run with a pause for these waits, and for those that are blocked beside them. Returns the error for the handler.
     pub(crate) fn pause_for(&self, waits: Vec<Wait>) -> TaskError {
+        self.look_ahead();
         let state = &mut *self.steps.state();
         let ending = &mut state.ending;
         for waits in [waits].into_iter().chain(state.scheduler.take_blocked()) {
@@ -139,6 +140,11 @@ impl Step {
             ending.failures.push((error.watch(), copy));
         }
         result
+    }
+
+    /// Adds this to the note of the pause, if the run ends in one.
+    pub(crate) fn warn(&self, warning: String) {
+        self.steps.state().ending.last_failure.get_or_insert(warning);
     }
 
     /// True if an error of the work may only say that the run has to end.

@@ -70,6 +70,8 @@ pub(crate) struct State {
     reading: Reading,
     names: Names,
     visits: Visits,
+    /// This run has checked whether a stored place is still ahead of it.
+    has_looked_ahead: bool,
     admission: Admission,
     commits: Commits,
     scheduler: StepScheduler,
@@ -96,22 +98,12 @@ impl Steps {
         self.begin(name, Use::Running)
     }
 
-    /// Begins a wait of `next_signal`. Those for one signal are numbered.
-    pub(crate) fn begin_next_signal(&self, signal: &str) -> Result<Step, TaskError> {
-        check_name(signal).map_err(TaskError::permanent)?;
-        let mut state = self.state();
-        let enclosing = state.admission.enclosing().cloned();
-        let name = state.names.next_wait_for(signal, enclosing.as_deref());
-        drop(state);
-        self.begin(&name, Use::Stored)
-    }
-
     fn begin(&self, name: &str, used_as: Use) -> Result<Step, TaskError> {
         self.go_on()?;
         let mut state = self.state();
         state.names.take(name, used_as)?;
-        state.visits.add(name);
-        if let Some(crasher) = self.0.crasher.as_ref().filter(|_| state.admission.enclosing().is_some()) {
+        state.visits.insert(name.to_owned());
+        if let Some(crasher) = self.0.crasher.as_ref().filter(|_| state.admission.is_in_work()) {
             crasher.note_nested(name);
         }
         Ok(self.step(name))

@@ -14,8 +14,6 @@ pub(super) struct Names {
     taken: BTreeMap<String, Use>,
     /// Several waits may have the same children.
     children: BTreeSet<String>,
-    /// How often `next_signal` was called, by the signal and the enclosing step.
-    next_signals: BTreeMap<(String, Option<String>), u32>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -36,8 +34,8 @@ pub(crate) fn check_name(name: &str) -> Result<(), Error> {
 
 pub(crate) fn used_twice(name: &str) -> TaskError {
     let what = format!(
-        "the step {name:?} was used before in this run, and is stored or still running; give each effect a name of its own, and \
-         wait for a series of signals with next_signal"
+        "the step {name:?} was used before in this run, and is stored or still running; give each effect and each wait a name \
+         of its own"
     );
     TaskError::permanent(Error::new(ErrorKind::Config, what))
 }
@@ -83,15 +81,5 @@ impl Names {
 
     pub(super) fn has_children(&self) -> bool {
         !self.children.is_empty()
-    }
-
-    /// The name of the wait in the next call of `next_signal`. A replay skips the calls in a stored step, so those count apart.
-    pub(super) fn next_wait_for(&mut self, signal: &str, enclosing: Option<&str>) -> String {
-        let calls = self.next_signals.entry((signal.to_owned(), enclosing.map(str::to_owned))).or_default();
-        *calls += 1;
-        match enclosing {
-            Some(step) => format!("{signal} (wait {calls} in {step})"),
-            None => format!("{signal} (wait {calls})"),
-        }
     }
 }

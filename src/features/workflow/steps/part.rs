@@ -27,8 +27,15 @@ pub(crate) enum Part {
     Reopened,
     /// `run_now` has ended the backoff.
     Due,
-    /// The wait `signal` has returned the signal with this number. `None` means that it has timed out.
-    Took(Option<u32>),
+    /// The wait `signal` has returned.
+    Took {
+        /// The number of its signal. `None` means that it has timed out.
+        nth: Option<u32>,
+        /// An older worker has passed the wait without such an entry, so this one stands behind later steps.
+        is_late: bool,
+    },
+    /// A run has stored a step or paused before it came to this stored place.
+    Ahead,
     /// A run has failed because it could not decode this signal.
     Unreadable,
     /// The answer of `changed`.
@@ -46,7 +53,8 @@ impl Part {
             Self::Turn => format!("{of} (went first, run {run})"),
             Self::Reopened => format!("{of} (reopened, run {run})"),
             Self::Due => format!("{of} (due, run {run})"),
-            Self::Took(_) => format!("{of} (taken)"),
+            Self::Took { .. } => format!("{of} (taken)"),
+            Self::Ahead => format!("{of} (ahead)"),
             Self::Unreadable => format!("{of} (unreadable)"),
             Self::Changed(_) => marker_note(of),
             Self::Forgotten(_) => format!("{of} (forgotten)"),
@@ -66,7 +74,8 @@ impl Part {
             Self::Turn => tagged("turn", true),
             Self::Reopened => tagged("reopened", true),
             Self::Due => tagged("due", true),
-            Self::Took(nth) => tagged("took", nth),
+            Self::Took { nth, is_late } => tagged("took", (nth, is_late)),
+            Self::Ahead => tagged("ahead", true),
             Self::Unreadable => tagged("unreadable", true),
             Self::Changed(answer) => tagged("changed", answer),
             Self::Forgotten(taken) => tagged("forgotten", taken),
@@ -91,7 +100,8 @@ impl Part {
             "turn" => Some(Self::Turn),
             "reopened" => Some(Self::Reopened),
             "due" => Some(Self::Due),
-            "took" => serde_json::from_str(value).ok().map(Self::Took),
+            "took" => serde_json::from_str(value).ok().map(|(nth, is_late)| Self::Took { nth, is_late }),
+            "ahead" => Some(Self::Ahead),
             "unreadable" => Some(Self::Unreadable),
             "changed" => serde_json::from_str(value).ok().map(Self::Changed),
             "forgotten" => serde_json::from_str(value).ok().map(Self::Forgotten),
@@ -100,7 +110,13 @@ impl Part {
     }
 }
 
-/// A marker of `changed` may have the name of a step.
+/// A marker of `changed` may have the name of a step, so its note and its place have this ending.
+const MARKER: &str = " (changed)";
+
 pub(super) fn marker_note(name: &str) -> String {
-    format!("{name} (changed)")
+    format!("{name}{MARKER}")
+}
+
+pub(super) fn is_marker(place: &str) -> bool {
+    place.ends_with(MARKER)
 }

@@ -75,7 +75,7 @@ impl Past {
             (JournalEvent::Paused, ..) => waits.into_iter().for_each(|wait| self.add_wait(wait, at)),
             (JournalEvent::Signal, value, part_of) => {
                 self.last_step = if value.is_some() { self.last_step } else { self.entries };
-                self.signals.add(name, Signal { value, at, is_pushed: part_of.is_some() });
+                self.signals.add(name, Signal { value, at, is_pushed: part_of.is_some(), entry: Some(self.entries) });
             }
             (_, Some(json), Some(step)) => {
                 if let Some(part) = Part::decode(&json) {
@@ -98,7 +98,7 @@ impl Past {
     fn add_place_of(&mut self, step: &str, part: &Part) {
         match part {
             Part::Failed { .. } => self.places.add(step, self.entries),
-            Part::Took(_) => self.places.add_late(step, self.entries),
+            Part::Took { .. } => self.places.add_late(step, self.entries),
             Part::Changed(_) => self.places.add_late(&marker_note(step), self.entries),
             _ => {}
         }
@@ -173,20 +173,17 @@ impl Past {
                 self.turns.remove(&step);
             }
             Part::Due => _ = self.deadlines.remove(&(Cause::Attempt, step)),
-            Part::Took(nth) => self.signals.end_wait(step, nth),
+            Part::Took { nth, .. } => self.signals.end_wait(step, nth),
+            Part::Ahead => _ = self.places.add_ahead(step),
             Part::Unreadable => self.signals.mark_unreadable(step),
             Part::Changed(answer) => _ = self.markers.insert(step, answer),
-            Part::Forgotten(Some((signal, nth))) => self.signals.take(&signal, nth),
+            Part::Forgotten(Some((signal, nth))) => self.signals.forget(&signal, nth),
             Part::Forgotten(None) => {}
         }
     }
 
     pub(super) fn result(&self, name: &str) -> Option<Json> {
         self.results.get(name).cloned()
-    }
-
-    pub(super) fn steps(&self) -> impl Iterator<Item = &str> {
-        self.results.keys().map(String::as_str)
     }
 
     pub(super) fn marker(&self, name: &str) -> Option<bool> {

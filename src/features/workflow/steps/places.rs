@@ -1,58 +1,69 @@
 //! Says whether an earlier run has come further than this one is now. That is the answer of `changed`.
 //!
 //! A place is a step, a wait or a marker. A replay comes to the stored places again. So if the journal has one that this run has not
-//! come to, after the last one that it has come to, then the job has been past this point.
+//! come to, after the last one that it has come to, then the job has been past this point. Earlier entries don't count. They belong to
+//! steps that the code no longer has, or to steps within a stored one.
 //!
-//! Earlier entries don't count. They belong to steps that the code no longer has, or to steps within a stored one.
+//! New code may store a step before places that the job has passed. Its entry is then the last one, although its place is not. So such a
+//! run also stores which place is still ahead.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-/// The places in the journal, each with the number of its last entry.
+/// The places in the journal.
 #[derive(Default)]
 pub(super) struct StoredPlaces {
-    /// Only entries that were written when the job first came to their place, or was still there.
-    last_entry: BTreeMap<String, usize>,
-    in_order: BTreeSet<(usize, String)>,
+    /// Oldest first.
+    entries: Vec<Place>,
+    /// The places that an earlier run had not come to when it stored a step or paused.
+    ahead: BTreeSet<String>,
+}
+
+struct Place {
+    name: String,
+    /// The number of its entry. The waits of one pause have the same.
+    entry: usize,
+    /// A replay may have written it long after the job passed this place.
+    may_be_late: bool,
 }
 
 /// The places that this run has come to.
-#[derive(Default)]
-pub(super) struct Visits {
-    all: BTreeSet<String>,
-    in_order: Vec<String>,
-}
+pub(super) type Visits = BTreeSet<String>;
 
 impl StoredPlaces {
     pub(super) fn add(&mut self, name: &str, entry: usize) {
-        self.last_entry.insert(name.to_owned(), entry);
-        self.add_late(name, entry);
+        self.entries.push(Place { name: name.to_owned(), entry, may_be_late: false });
     }
 
-    /// For an entry that a replay may have written long after the job passed its place.
     pub(super) fn add_late(&mut self, name: &str, entry: usize) {
-        self.in_order.insert((entry, name.to_owned()));
+        self.entries.push(Place { name: name.to_owned(), entry, may_be_late: true });
+    }
+
+    /// Returns false if it was known to be ahead.
+    pub(super) fn add_ahead(&mut self, name: String) -> bool {
+        self.ahead.insert(name)
+    }
+
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.entries.iter().map(|place| place.name.as_str())
+    }
+
+    /// The furthest place beyond those that the run has come to, with the number of its entry.
+    pub(super) fn furthest(&self, visits: &Visits) -> Option<(&str, usize)> {
+        let mut here = 0;
+        for place in self.entries.iter().rev() {
+            if place.entry < here {
+                break;
+            } else if !visits.contains(&place.name) {
+                return Some((&place.name, place.entry));
+            } else if !place.may_be_late {
+                here = place.entry;
+            }
+        }
+        None
     }
 
     pub(super) fn has_any_beyond(&self, visits: &Visits) -> bool {
-        let here = visits.in_order.iter().rev().find_map(|name| self.last_entry.get(name)).copied().unwrap_or(0);
-        self.in_order.range((here, String::new())..).any(|(_, name)| !visits.has(name))
-    }
-}
-
-impl Visits {
-    pub(super) fn add(&mut self, name: &str) {
-        if self.all.insert(name.to_owned()) {
-            self.in_order.push(name.to_owned());
-        }
-    }
-
-    /// For a place that may be anywhere in the journal, such as a signal that many waits name.
-    pub(super) fn add_unordered(&mut self, name: &str) {
-        self.all.insert(name.to_owned());
-    }
-
-    pub(super) fn has(&self, name: &str) -> bool {
-        self.all.contains(name)
+        self.furthest(visits).is_some() || !self.ahead.is_subset(visits)
     }
 }
 
@@ -60,30 +71,37 @@ impl Visits {
 mod tests {
     use super::*;
 
-    fn has_passed(stored: &[&str], visited: &[&str]) -> bool {
+    fn places(stored: &[&str]) -> StoredPlaces {
         let mut places = StoredPlaces::default();
         for (entry, name) in stored.iter().enumerate() {
             places.add(name, entry + 1);
         }
-        let mut visits = Visits::default();
-        for name in visited {
-            visits.add(name);
-        }
-        places.has_any_beyond(&visits)
+        places
+    }
+
+    fn has_passed(places: &StoredPlaces, visited: &[&str]) -> bool {
+        places.has_any_beyond(&visited.iter().map(ToString::to_string).collect())
     }
 
     #[test]
     fn a_job_has_passed_a_point_if_it_has_stored_a_later_place() {
-        assert!(has_passed(&["charge"], &[]));
-        assert!(has_passed(&["charge", "approval"], &["charge"]));
-        assert!(has_passed(&["charge", "approval", "added"], &["added", "charge"]));
-        assert!(!has_passed(&[], &["charge"]));
-        assert!(!has_passed(&["charge", "approval"], &["charge", "approval", "new"]));
+        assert!(has_passed(&places(&["charge"]), &[]));
+        assert!(has_passed(&places(&["charge", "approval"]), &["charge"]));
+        assert!(!has_passed(&places(&[]), &["charge"]));
+        assert!(!has_passed(&places(&["charge", "approval"]), &["charge", "approval", "new"]));
     }
 
     #[test]
     fn nested_and_removed_steps_before_the_point_do_not_count() {
-        assert!(!has_passed(&["inner", "outer"], &["outer"]));
-        assert!(!has_passed(&["charge", "removed", "nap"], &["charge", "nap"]));
+        assert!(!has_passed(&places(&["fast", "inner", "outer"]), &["outer", "fast"]));
+        assert!(!has_passed(&places(&["charge", "removed", "nap"]), &["charge", "nap"]));
+    }
+
+    #[test]
+    fn a_step_that_was_added_before_the_point_hides_no_later_place() {
+        let mut places = places(&["charge", "approval", "added"]);
+        places.add_ahead("approval".to_owned());
+        assert!(has_passed(&places, &["added", "charge"]));
+        assert!(!has_passed(&places, &["added", "charge", "approval"]));
     }
 }

@@ -67,39 +67,92 @@ impl Record {
 
     /// Removes the step and all later ones from this record.
     pub(crate) fn cut(&mut self, step: &str, keeps_signals: bool) -> Result<Cut, Error> {
-        let first = self.0.iter().position(|it| places(it).contains(&step)).ok_or_else(|| self.unknown(step))?;
-        let (earlier, later) = self.0.split_at(first);
+        let first = self.first_entry_of(step).ok_or_else(|| self.unknown(step))?;
+        let later = self.0.get(first..).unwrap_or_default();
         let series: BTreeSet<&str> = self.0.iter().filter_map(series_of).collect();
         let mut cut = Cut::default();
         let mut seen = BTreeSet::new();
         // The signals of these names go as a whole, so that the next one is the first.
         let mut emptied = BTreeSet::new();
-        for entry in later.iter().filter(|it| is_written_by_runs(it)) {
-            let taken = taken_by(entry).filter(|_| !keeps_signals);
-            cut.signals.extend(taken.iter().map(|(name, _)| name.clone()));
-            let (pushed, single): (Vec<_>, Vec<_>) = taken.into_iter().partition(|(name, _)| series.contains(&**name));
-            emptied.extend(single.into_iter().map(|(name, _)| name));
-            cut.entries.push(forget(entry, pushed.into_iter().next())?);
+        for entry in later.iter().filter(|it| is_written_by_runs(it) && late_receipt(it).is_none()) {
+            let mut stays_taken = None;
+            if let Some((name, nth)) = taken_by(entry).filter(|_| !keeps_signals) {
+                cut.signals.push(name.clone());
+                if series.contains(&*name) {
+                    stays_taken = Some((name, nth));
+                } else {
+                    emptied.insert(name);
+                }
+            }
+            cut.entries.push(forget(entry, stays_taken)?);
             cut.children.extend(range(entry));
             cut.steps.extend(places(entry).into_iter().filter(|it| seen.insert(*it)).map(str::to_owned));
         }
         if !keeps_signals {
-            for name in read_by_older_workers(later) {
+            for name in self.read_by_older_workers(later).into_iter().filter(|name| !series.contains(name)) {
                 if emptied.insert(name.to_owned()) {
                     cut.signals.push(name.to_owned());
                 }
             }
         }
-        for (nth, entry) in earlier.iter().chain(later).enumerate().filter(|(_, it)| it.event == JournalEvent::Signal) {
-            let (name, number) = name_and_number(entry);
-            // Without the timeout, the job waits again. Only the last signal of a name can go, because their numbers have no gap.
-            let is_followed = || self.0.iter().any(|it| series_of(it) == Some(name) && name_and_number(it).1 > number);
-            if emptied.contains(name) || nth >= first && entry.result.is_none() && !is_followed() {
-                cut.entries.push(forget(entry, None)?);
-            }
+        for entry in self.signal_entries(first, &emptied) {
+            cut.entries.push(forget(entry, None)?);
         }
         self.0.truncate(first);
         Ok(cut)
+    }
+
+    /// A `first_of` begins with its children, which have names of their own.
+    fn first_entry_of(&self, step: &str) -> Option<usize> {
+        let waits = self.0.iter().flat_map(|it| &it.waits);
+        let children = waits.filter(|it| it.cause == Cause::Children && it.step() == step).map(|it| it.name.as_str());
+        let names: BTreeSet<&str> = children.chain([step]).collect();
+        self.0.iter().position(|it| places(it).iter().any(|place| names.contains(place)))
+    }
+
+    /// All signals of the `emptied` names, the timeouts from the entry `first` on, and the late receipts for either.
+    fn signal_entries(&self, first: usize, emptied: &BTreeSet<String>) -> Vec<&StepEntry> {
+        let mut found = Vec::new();
+        let mut names = BTreeSet::new();
+        for (nth, entry) in self.0.iter().enumerate().filter(|(_, it)| it.event == JournalEvent::Signal) {
+            let (name, number) = name_and_number(entry);
+            // Only the last signal of a name can go, because their numbers have no gap.
+            let is_followed = || self.0.iter().any(|it| series_of(it) == Some(name) && name_and_number(it).1 > number);
+            if emptied.contains(name) || nth >= first && entry.result.is_none() && !is_followed() {
+                found.push(entry);
+                names.insert(name);
+            }
+        }
+        found.extend(self.0.iter().filter(|it| late_receipt(it).is_some_and(|name| names.contains(name))));
+        found
+    }
+
+    /// Workers of schema 31 store nothing when they read a signal. So one without a receipt counts as read if it is among these entries,
+    /// and the job has gone on after it. Since schema 33, the job must also have paused for it.
+    fn read_by_older_workers<'a>(&self, entries: &'a [StepEntry]) -> Vec<&'a str> {
+        let receipts = self.0.iter().filter(|it| late_receipt(it).is_none()).filter_map(taken_by);
+        let has_receipt: BTreeSet<String> = receipts.map(|(name, _)| name).collect();
+        let mut awaited = Vec::new();
+        let mut come: Vec<&str> = Vec::new();
+        let mut read = Vec::new();
+        for entry in entries {
+            if entry.event != JournalEvent::Signal {
+                // A job that still waits for it has not read it.
+                let waits: Vec<&str> =
+                    entry.waits.iter().filter(|it| it.cause == Cause::Signal).map(|it| &*it.name).collect();
+                if !places(entry).is_empty() {
+                    read.extend(come.iter().filter(|name| !waits.contains(name)));
+                    come.retain(|name| waits.contains(name));
+                }
+                if !entry.waits.is_empty() {
+                    awaited = waits;
+                }
+            } else if entry.result.is_some() && (!entry.is_tracked || awaited.contains(&entry.name.as_str())) {
+                come.push(entry.name.as_str());
+            }
+        }
+        read.retain(|name| !has_receipt.contains(*name));
+        read
     }
 
     fn unknown(&self, step: &str) -> Error {
@@ -129,7 +182,9 @@ fn places(entry: &StepEntry) -> Vec<&str> {
     match (entry.event, &entry.part_of) {
         (JournalEvent::Paused, _) => entry.waits.iter().map(Wait::step).collect(),
         (JournalEvent::Step | JournalEvent::Children, None) => vec![&entry.name],
-        (_, Some(step)) if matches!(part(entry), Some(Part::Failed { .. } | Part::Took(_))) => vec![step],
+        (_, Some(step)) if matches!(part(entry), Some(Part::Failed { .. } | Part::Took { is_late: false, .. })) => {
+            vec![step]
+        }
         _ => Vec::new(),
     }
 }
@@ -153,28 +208,15 @@ fn series_of(entry: &StepEntry) -> Option<&str> {
 /// The name and the number of the signal that a wait has taken with this entry.
 fn taken_by(entry: &StepEntry) -> Option<(String, u32)> {
     match (&entry.part_of, part(entry)) {
-        (Some(name), Some(Part::Took(nth))) => Some((name.clone(), nth?)),
+        (Some(name), Some(Part::Took { nth, .. })) => Some((name.clone(), nth?)),
         (None, _) => Winner::signal_in(entry.result.as_ref()?).map(|winner| (winner.name, winner.nth)),
         _ => None,
     }
 }
 
-/// Workers of schema 31 store nothing when they read a signal. These are the ones that the job has paused for, and gone on after.
-fn read_by_older_workers(entries: &[StepEntry]) -> Vec<&str> {
-    let mut awaited = BTreeSet::new();
-    let mut come = Vec::new();
-    let mut read = Vec::new();
-    for entry in entries {
-        if entry.event != JournalEvent::Signal {
-            if !places(entry).is_empty() {
-                read.append(&mut come);
-            }
-            awaited.extend(entry.waits.iter().filter(|it| it.cause == Cause::Signal).map(|it| it.name.as_str()));
-        } else if !entry.is_tracked && entry.result.is_some() && awaited.contains(&*entry.name) {
-            come.push(entry.name.as_str());
-        }
-    }
-    read
+/// The name of the signal, if the entry is a receipt that was written long after its wait. Its place in the journal says nothing.
+fn late_receipt(entry: &StepEntry) -> Option<&str> {
+    entry.part_of.as_deref().filter(|_| matches!(part(entry), Some(Part::Took { is_late: true, .. })))
 }
 
 fn range(entry: &StepEntry) -> Option<Range> {

@@ -24,6 +24,8 @@ pub(super) struct Signals {
     results: BTreeMap<String, Option<u32>>,
     /// The notes of those for which a run has failed.
     unreadable: BTreeSet<String>,
+    /// The notes of pushed ones that a requeue has forgotten.
+    forgotten: BTreeSet<String>,
     /// The waits that have chosen a signal, and take it in their turn. Another one may be dropped before that, as in `select!`.
     reserved: BTreeMap<Arc<str>, (String, u32)>,
 }
@@ -34,6 +36,8 @@ pub(crate) struct Signal {
     pub(crate) value: Option<Json>,
     pub(crate) at: SystemTime,
     pub(crate) is_pushed: bool,
+    /// The number of its entry, if the run has read it with the journal.
+    pub(crate) entry: Option<usize>,
 }
 
 /// Fails if a value is not of the type that a wait asks for.
@@ -71,7 +75,7 @@ pub(super) fn name_and_number(entry: &StepEntry) -> (&str, u32) {
 
 impl Signal {
     pub(crate) fn of(entry: &StepEntry) -> Self {
-        Self { value: entry.result.clone(), at: entry.at, is_pushed: entry.part_of.is_some() }
+        Self { value: entry.result.clone(), at: entry.at, is_pushed: entry.part_of.is_some(), entry: None }
     }
 }
 
@@ -83,6 +87,10 @@ impl Signals {
     pub(super) fn take(&mut self, name: &str, nth: u32) {
         let last = self.last_taken.entry(name.to_owned()).or_default();
         *last = nth.max(*last);
+    }
+
+    pub(super) fn forget(&mut self, name: &str, nth: u32) {
+        self.forgotten.insert(note(name, nth));
     }
 
     /// The wait `signal` of this name has returned.
@@ -110,7 +118,8 @@ impl Signals {
         let (name, nth) = name_and_number(entry);
         let last_taken = self.last_taken.get(name).copied().unwrap_or(0);
         let is_unread = if entry.part_of.is_some() { nth > last_taken } else { last_taken == 0 };
-        let value = entry.result.clone().filter(|_| is_unread && entry.is_tracked)?;
+        let value =
+            entry.result.clone().filter(|_| is_unread && entry.is_tracked && !self.forgotten.contains(&entry.name))?;
         Some(UnreadSignal { name: name.to_owned(), sent_at: entry.at, value })
     }
 
@@ -141,6 +150,7 @@ impl Step {
                     next.is_closed = true;
                     wanted == Wanted::First
                 }
+                Some(_) if self.steps.state().past.signals.forgotten.contains(&note(name, next.nth)) => false,
                 Some(_) if signal.is_pushed => true,
                 Some(_) if passed > 0 || next.is_closed => false,
                 Some(value) => fits(name, value).map_err(|error| next.unreadable.push((next.nth, error))).is_ok(),

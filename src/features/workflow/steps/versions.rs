@@ -1,6 +1,6 @@
 //! What a run needs when its code is not the one that has written the journal: markers, and the findings of a test across versions.
 
-use super::part::marker_note;
+use super::part::{is_marker, marker_note};
 use super::{Part, Step, Steps, check_name};
 use crate::error::Error;
 use crate::handler::outcome::TaskError;
@@ -12,15 +12,15 @@ impl Steps {
         check_name(name).map_err(TaskError::permanent)?;
         self.go_on()?;
         let note = marker_note(name);
-        self.state().visits.add_unordered(&note);
+        self.state().visits.insert(note.clone());
         Ok(self.step(&note))
     }
 
-    /// Tells a crash test which stored steps this run has not asked for. Call it when the run completes its job.
+    /// Tells a crash test which stored steps and waits this run has not asked for. Call it when the run completes its job.
     pub(crate) fn report_unasked(&self) {
         let Some(crasher) = &self.0.crasher else { return };
         let state = self.state();
-        for step in state.past.steps().filter(|step| !state.visits.has(step)) {
+        for step in state.past.places.names().filter(|name| !state.visits.contains(*name) && !is_marker(name)) {
             crasher.note_unasked(step);
         }
     }
@@ -33,9 +33,31 @@ impl Step {
         state.past.places.has_any_beyond(&state.visits)
     }
 
+    /// True if such a place was stored after the entry with this number.
+    pub(crate) fn was_passed_after(&self, entry: usize) -> bool {
+        let state = self.steps.state();
+        state.past.places.furthest(&state.visits).is_some_and(|(_, furthest)| furthest > entry)
+    }
+
+    /// Call it before the run stores a place. If the journal has places that the run has not come to, it stores that they are ahead.
+    ///
+    /// It doesn't wait for the answer, because the handler's transaction may hold the last connection of a pooler.
+    pub(crate) fn look_ahead(&self) {
+        let mut state = self.steps.state();
+        if std::mem::replace(&mut state.has_looked_ahead, true) {
+            return;
+        }
+        let Some(place) = state.past.places.furthest(&state.visits).map(|(name, _)| name.to_owned()) else { return };
+        let is_new = state.past.places.add_ahead(place.clone());
+        drop(state);
+        if let Some(Ok(entry)) = is_new.then(|| self.part(&place, Part::Ahead)) {
+            drop(self.store(entry));
+        }
+    }
+
     /// Notes that a `first_of` names this signal or these children.
     pub(crate) fn visit(&self, name: &str) {
-        self.steps.state().visits.add_unordered(name);
+        self.steps.state().visits.insert(name.to_owned());
     }
 
     pub(crate) fn marker(&self, name: &str) -> Option<bool> {
