@@ -129,6 +129,21 @@ fn a_signal_that_one_repair_has_forgotten_hides_no_earlier_one_from_the_next() {
 }
 
 #[test]
+fn a_signal_that_has_lost_a_forgotten_first_of_stays() {
+    both(|place| {
+        let job = place.start(&[Op::Race(vec![], false), step("ship"), die()]);
+        place.work();
+        place.signal(job, "yes", 1);
+        place.signal(job, "no", 2);
+        place.work();
+        let done = place.repair(job, RequeueOptions::new().from_step("line 0")).expect("an answer");
+        assert_eq!(done.forgotten_signals, ["yes"]);
+        place.take_notes();
+        assert_eq!(place.work_repaired().1, ["no 2", "ship"]);
+    });
+}
+
+#[test]
 fn a_first_of_is_forgotten_with_its_children() {
     both(|place| {
         let job = place.start(&[Op::Race(vec![Flow(vec![Op::Nap(2 * DAY)])], true), die()]);

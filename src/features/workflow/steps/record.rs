@@ -137,9 +137,9 @@ impl Record {
         let mut read = Vec::new();
         for entry in entries {
             if entry.event != JournalEvent::Signal {
-                // A job that still waits for it has not read it.
-                let waits: Vec<&str> =
-                    entry.waits.iter().filter(|it| it.cause == Cause::Signal).map(|it| &*it.name).collect();
+                // A job that still waits for it has not read it. A `first_of` stores its winner, so its waits don't count.
+                let waits = entry.waits.iter().filter(|it| it.cause == Cause::Signal && it.part_of.is_none());
+                let waits: Vec<&str> = waits.map(|it| &*it.name).collect();
                 if !places(entry).is_empty() {
                     read.extend(come.iter().filter(|name| !waits.contains(name)));
                     come.retain(|name| waits.contains(name));
