@@ -79,7 +79,7 @@ impl What {
                 "Delayed jobs start, too, unless the state is retrying. Workflows that sleep, or wait for a signal or children, keep waiting.",
             ),
             Self::Replay => Some(
-                "Their handlers run again, with the code of now. No sleep or timeout ends, and other jobs stay as they are.",
+                "Their handlers run again, with the deployed code. No sleep or timeout ends, and other jobs stay as they are.",
             ),
             Self::Requeue | Self::Cancel => None,
         }
