@@ -17,6 +17,7 @@ pub(crate) mod worker;
 
 mod enqueueing;
 mod errors;
+mod generic_plans;
 mod handling;
 mod killing;
 mod pooling;

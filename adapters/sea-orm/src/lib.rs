@@ -77,6 +77,11 @@ impl Session for SeaOrm<'_> {
     }
 }
 
+/// The planner reads the setting when it estimates the rows. Only in the mode `auto` does it compare costs. With
+/// `force_generic_plan` it runs the plan that has this branch, and a high cost would make the JIT compile each call.
+const COSTLY_BRANCH: &str = "SELECT '' FROM pg_catalog.generate_series(1, \
+    CASE pg_catalog.current_setting('plan_cache_mode') WHEN 'auto' THEN 1000000000000 ELSE 1 END)";
+
 /// SeaORM keeps every statement prepared. After five calls the server may keep a generic plan, made for an empty queue.
 ///
 /// It does so only if that plan looks cheaper than those for given values. So each query gets a branch that looks very
@@ -86,8 +91,7 @@ fn planned_each_time(statement: &Statement<'_>) -> sea_orm::Statement {
     let mut values: Vec<Value> = statement.params().into_iter().map(Value::from).collect();
     if !values.is_empty() {
         values.push(false.into());
-        sql +=
-            &format!("\nUNION ALL SELECT '' FROM pg_catalog.generate_series(1, 1000000000000) WHERE ${}", values.len());
+        sql += &format!("\nUNION ALL {COSTLY_BRANCH} WHERE ${}", values.len());
     }
     sea_orm::Statement::from_sql_and_values(DbBackend::Postgres, sql, values)
 }
