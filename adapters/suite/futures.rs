@@ -1,9 +1,12 @@
 //! The async front-end, for the suite.
 
+use std::time::Duration;
+
 pub(crate) use venturi::r#async::Queue;
 use venturi::r#async::{CompleteIn, Handler, Session, Steps, Worker};
 use venturi::{CancellationToken, Context, Database, Outcome, TaskError};
 
+use crate::client;
 use crate::suite::stage::HOUR;
 pub(crate) use crate::suite::stage::block_on as wait;
 use crate::suite::tasks::{Order, Text};
@@ -15,13 +18,17 @@ impl Handler<Shop> for Order {
     }
 }
 
-pub(crate) fn work(shop: Shop, database: Database, stop: CancellationToken) {
+pub(crate) fn work(shop: Shop, database: Database, timeout: Option<Duration>, stop: CancellationToken) {
     let worker = Worker::builder(shop).database(database).register::<Order>().concurrency(1).poll_max(POLL);
-    wait(worker.spawner(tokio::spawn).build().unwrap().run(stop)).unwrap();
+    wait(worker.timeout(timeout).spawner(tokio::spawn).build().unwrap().run(stop)).unwrap();
 }
 
 pub(crate) async fn signal(context: &Context<()>, name: &str) -> Result<Option<Text>, TaskError> {
     context.signal(name, HOUR).await
+}
+
+pub(crate) async fn step(context: &Context<()>, session: &mut client::Session<'_>, sql: &str) -> Result<(), TaskError> {
+    context.step_via(session, "change", async |tx| Ok(client::execute(tx, sql).await?)).await
 }
 
 /// A step whose work must not begin.

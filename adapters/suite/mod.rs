@@ -1,7 +1,8 @@
-//! The tests of all adapters. Each package mounts this folder beside two modules:
+//! The tests of all adapters. Each package mounts this folder beside these modules:
 //!
 //! * `client` connects, and runs transactions as its users would.
 //! * `front` is `futures.rs` or `threads.rs`.
+//! * `pool` runs a transaction on the client's usual pool.
 //!
 //! The other files that are not named below hold tests that only some clients can have.
 
@@ -21,3 +22,4 @@ mod generic_plans;
 mod handling;
 mod killing;
 mod pooling;
+pub(crate) mod timeouts;

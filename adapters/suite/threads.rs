@@ -1,9 +1,13 @@
 //! The blocking front-end, for the suite. Some functions are `async` only to fit `futures.rs`.
 
+use std::time::Duration;
+
+use tokio::task::block_in_place;
 pub(crate) use venturi::blocking::Queue;
 use venturi::blocking::{CompleteIn, Handler, Session, Steps, Worker};
 use venturi::{CancellationToken, Context, Database, Outcome, TaskError};
 
+use crate::client;
 use crate::suite::stage::{HOUR, block_on};
 use crate::suite::tasks::{Order, Text};
 use crate::suite::worker::{POLL, Shop};
@@ -14,13 +18,17 @@ impl Handler<Shop> for Order {
     }
 }
 
-pub(crate) fn work(shop: Shop, database: Database, stop: CancellationToken) {
+pub(crate) fn work(shop: Shop, database: Database, timeout: Option<Duration>, stop: CancellationToken) {
     let worker = Worker::builder(shop).database(database).register::<Order>().concurrency(1).poll_max(POLL);
-    worker.build().unwrap().run(stop).unwrap();
+    worker.timeout(timeout).build().unwrap().run(stop).unwrap();
 }
 
 pub(crate) async fn signal(context: &Context<()>, name: &str) -> Result<Option<Text>, TaskError> {
     context.signal(name, HOUR)
+}
+
+pub(crate) async fn step(context: &Context<()>, session: &mut client::Session<'_>, sql: &str) -> Result<(), TaskError> {
+    context.step_via(session, "change", |tx| Ok(block_in_place(|| block_on(client::execute(tx, sql)))?))
 }
 
 /// A step whose work must not begin.

@@ -6,7 +6,6 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use tokio::sync::Mutex;
 use venturi::{CancellationToken, Context, Error, ErrorKind, Outcome, TaskError};
 
 use super::stage::{PATIENCE, Stage};
@@ -19,6 +18,7 @@ pub(crate) const POLL: Duration = Duration::from_millis(50);
 
 pub(crate) type Run<'a> = Pin<Box<dyn Future<Output = Result<(), TaskError>> + Send + 'a>>;
 pub(crate) type Handle = for<'a> fn(&'a Order, &'a mut Context<()>, &'a mut Connection) -> Run<'a>;
+type Handler = dyn for<'a> Fn(&'a Order, &'a mut Context<()>) -> Run<'a> + Send + Sync;
 
 /// How a handler has returned.
 #[derive(Debug, PartialEq)]
@@ -30,14 +30,13 @@ pub(crate) enum Returned {
 }
 
 pub(crate) struct Shop {
-    handle: Handle,
-    connection: Arc<Mutex<Connection>>,
+    handler: Box<Handler>,
     returns: Sender<Returned>,
 }
 
 impl Shop {
     pub(crate) async fn handle(&self, order: &Order, context: &mut Context<()>) -> Result<Outcome, TaskError> {
-        let result = (self.handle)(order, context, &mut *self.connection.lock().await).await;
+        let result = (self.handler)(order, context).await;
         _ = self.returns.send(match &result {
             Ok(()) => Returned::Done,
             Err(error) if error.is_wait() => Returned::Waits,
@@ -58,11 +57,24 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
+    /// The handler gets the connection of the stage, and has no timeout.
     pub(crate) fn start(stage: &Stage, handle: Handle) -> Self {
+        let connection = Arc::clone(&stage.connection);
+        Self::start_with(stage, None, move |order, context| {
+            let connection = Arc::clone(&connection);
+            Box::pin(async move { handle(order, context, &mut *connection.lock().await).await })
+        })
+    }
+
+    pub(crate) fn start_with(
+        stage: &Stage,
+        timeout: Option<Duration>,
+        handler: impl for<'a> Fn(&'a Order, &'a mut Context<()>) -> Run<'a> + Send + Sync + 'static,
+    ) -> Self {
         let ((sender, returns), stop) = (channel(), CancellationToken::new());
-        let shop = Shop { handle, connection: Arc::clone(&stage.connection), returns: sender };
+        let shop = Shop { handler: Box::new(handler), returns: sender };
         let (database, stopped) = (stage.database.clone(), stop.clone());
-        Self { returns, stop, thread: Some(thread::spawn(move || front::work(shop, database, stopped))) }
+        Self { returns, stop, thread: Some(thread::spawn(move || front::work(shop, database, timeout, stopped))) }
     }
 
     /// Waits for the end of the next run.

@@ -6,6 +6,7 @@ mod client;
 mod front;
 #[path = "../../../suite/outside.rs"]
 mod outside;
+mod pool;
 #[path = "../../../suite/mod.rs"]
 mod suite;
 #[path = "../../../suite/unprepared.rs"]

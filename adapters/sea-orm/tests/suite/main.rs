@@ -6,5 +6,6 @@ mod client;
 #[expect(dead_code, reason = "SeaORM has no tests without a transaction")]
 mod front;
 mod plans;
+mod pool;
 #[path = "../../../suite/mod.rs"]
 mod suite;

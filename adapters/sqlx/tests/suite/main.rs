@@ -8,6 +8,7 @@ mod front;
 mod migrations;
 #[path = "../../../suite/outside.rs"]
 mod outside;
+mod pool;
 #[path = "../../../suite/mod.rs"]
 mod suite;
 mod tool;

@@ -9,6 +9,8 @@ mod front;
 mod migrations;
 #[path = "../../../suite/outside.rs"]
 mod outside;
+#[path = "../../../sqlx/tests/suite/pool.rs"]
+mod pool;
 #[path = "../../../suite/mod.rs"]
 mod suite;
 #[path = "../../../sqlx/tests/suite/tool.rs"]
