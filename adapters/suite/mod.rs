@@ -2,6 +2,7 @@
 //!
 //! * `client` connects, and runs transactions as its users would.
 //! * `front` is `futures.rs` or `threads.rs`.
+//! * `mood` has a query of the application with an enum.
 //! * `pool` runs a transaction on the client's usual pool.
 //!
 //! The other files that are not named below hold tests that only some clients can have.
@@ -17,6 +18,7 @@ pub(crate) mod tour;
 pub(crate) mod worker;
 
 mod enqueueing;
+mod enums;
 mod errors;
 mod generic_plans;
 mod handling;

@@ -4,15 +4,19 @@ use venturi::Database;
 use venturi::blocking::postgres::Client;
 
 use super::pooler::Pooler;
-use super::stage::{SERVER, Stage, fresh_database, query, sql_client};
+use super::stage::{SERVER, Stage, block_on, fresh_database, query, sql_client};
 use super::tour::tour;
-use crate::client::BEHIND_POOLER;
+use crate::client::connect_behind_pooler;
 
 impl Stage {
+    pub(super) fn behind(pooler: &Pooler, url_of_server: &str) -> Self {
+        Self::with_connection(url_of_server, block_on(connect_behind_pooler(&pooler.url)))
+    }
+
     fn behind_one_server() -> (Self, Pooler) {
         let name = fresh_database();
         let pooler = Pooler::start(&name);
-        (Self::at(&SERVER.url_of(&name), &format!("{}{BEHIND_POOLER}", pooler.url)), pooler)
+        (Self::behind(&pooler, &SERVER.url_of(&name)), pooler)
     }
 
     /// Each transaction of the client gets another connection to the server than the last one.

@@ -29,6 +29,7 @@ pub(crate) static SERVER: LazyLock<Cluster> = LazyLock::new(|| {
     let url = server.create_database("prepared").unwrap();
     migrate(&Database::new(&url).unwrap()).unwrap();
     query(&mut sql_client(&url), EFFECTS);
+    query(&mut sql_client(&url), "CREATE TYPE mood AS ENUM ('glad', 'sad')");
     server
 });
 
@@ -58,9 +59,13 @@ impl Stage {
     }
 
     pub(crate) fn at(url: &str, url_of_client: &str) -> Self {
+        Self::with_connection(url, block_on(client::connect(url_of_client)))
+    }
+
+    pub(crate) fn with_connection(url: &str, connection: Connection) -> Self {
         let database = Database::new(url).unwrap();
         let (queue, admin) = (Queue::lazy(&database), blocking::Queue::lazy(&database));
-        let connection = Arc::new(Mutex::new(block_on(client::connect(url_of_client))));
+        let connection = Arc::new(Mutex::new(connection));
         Self { url: url.to_owned(), database, queue, connection, admin }
     }
 
@@ -108,7 +113,7 @@ impl Stage {
     }
 }
 
-/// Returns the name of a new database with venturi's schema and the table `effect`.
+/// Returns the name of a new database with venturi's schema, the table `effect` and the enum `mood`.
 pub(crate) fn fresh_database() -> String {
     let name = fresh_name();
     query(&mut sql_client(&SERVER.url()), &format!("CREATE DATABASE {name} TEMPLATE prepared"));

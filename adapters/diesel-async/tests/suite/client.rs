@@ -1,5 +1,6 @@
 //! Connections, transactions and handlers with diesel-async.
 
+use diesel::connection::CacheSize;
 pub(crate) use diesel::result::Error;
 pub(crate) use diesel_async::AsyncPgConnection as Connection;
 use diesel_async::{AnsiTransactionManager, AsyncConnection, SimpleAsyncConnection, TransactionManager};
@@ -11,10 +12,14 @@ pub(crate) use venturi_queue_diesel_async::DieselAsync as Session;
 use crate::suite::stage::{End, block_on};
 use crate::suite::tasks::{Text, effect};
 
-pub(crate) const BEHIND_POOLER: &str = "";
-
 pub(crate) async fn connect(url: &str) -> Connection {
     Connection::establish(url).await.unwrap()
+}
+
+pub(crate) async fn connect_behind_pooler(url: &str) -> Connection {
+    let mut connection = connect(url).await;
+    connection.set_prepared_statement_cache_size(CacheSize::Disabled);
+    connection
 }
 
 pub(crate) fn transaction<T>(connection: &mut Connection, end: End, work: impl FnOnce(&mut DieselAsync<'_>) -> T) -> T {

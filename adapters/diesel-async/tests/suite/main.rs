@@ -4,6 +4,9 @@
 mod client;
 #[path = "../../../suite/futures.rs"]
 mod front;
+mod mood;
+#[path = "../../../diesel/tests/suite/mood_type.rs"]
+mod mood_type;
 #[path = "../../../suite/outside.rs"]
 mod outside;
 mod pool;

@@ -2,7 +2,7 @@
 
 use diesel::Connection as _;
 pub(crate) use diesel::PgConnection as Connection;
-use diesel::connection::{AnsiTransactionManager, SimpleConnection, TransactionManager};
+use diesel::connection::{AnsiTransactionManager, CacheSize, SimpleConnection, TransactionManager};
 pub(crate) use diesel::result::Error;
 use venturi::blocking::{CompleteIn, Steps};
 use venturi::{Context, TaskError};
@@ -12,10 +12,14 @@ pub(crate) use venturi_queue_diesel::Diesel as Session;
 use crate::suite::stage::End;
 use crate::suite::tasks::{Text, effect};
 
-pub(crate) const BEHIND_POOLER: &str = "";
-
 pub(crate) async fn connect(url: &str) -> Connection {
     Connection::establish(url).unwrap()
+}
+
+pub(crate) async fn connect_behind_pooler(url: &str) -> Connection {
+    let mut connection = connect(url).await;
+    connection.set_prepared_statement_cache_size(CacheSize::Disabled);
+    connection
 }
 
 pub(crate) fn transaction<T>(connection: &mut Connection, end: End, work: impl FnOnce(&mut Diesel<'_>) -> T) -> T {

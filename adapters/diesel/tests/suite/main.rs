@@ -6,6 +6,8 @@ mod client;
 mod front;
 #[path = "../../../suite/migrations.rs"]
 mod migrations;
+mod mood;
+mod mood_type;
 #[path = "../../../suite/outside.rs"]
 mod outside;
 mod pool;

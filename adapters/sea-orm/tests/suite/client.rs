@@ -1,5 +1,6 @@
 //! Connections, transactions and handlers with SeaORM.
 
+use sea_orm::sqlx::{Executor, SqlStr};
 use sea_orm::{ConnectOptions, ConnectionTrait, Database, DatabaseTransaction, TransactionError, TransactionTrait};
 pub(crate) use sea_orm::{DatabaseConnection as Connection, DbErr as Error};
 use venturi::r#async::{CompleteIn, Steps};
@@ -10,10 +11,24 @@ pub(crate) use venturi_queue_sea_orm::SeaOrm as Session;
 use crate::suite::stage::{End, block_on};
 use crate::suite::tasks::{Text, effect};
 
-pub(crate) const BEHIND_POOLER: &str = "?statement-cache-capacity=0";
-
 pub(crate) async fn connect(url: &str) -> Connection {
     Database::connect(ConnectOptions::new(url).max_connections(1).to_owned()).await.unwrap()
+}
+
+/// The example of the adapter's documentation, with one connection.
+pub(crate) async fn connect_behind_pooler(url: &str) -> Connection {
+    let mut options = ConnectOptions::new(url);
+    options.map_sqlx_postgres_opts(|connection| connection.statement_cache_capacity(0));
+    options.map_sqlx_postgres_pool_opts(|pool| {
+        pool.after_connect(|connection, _| {
+            Box::pin(async move {
+                connection.prepare(SqlStr::from_static("SELECT NULL::mood, NULL::mood[]")).await?;
+                Ok(())
+            })
+        })
+    });
+    options.max_connections(1);
+    Database::connect(options).await.unwrap()
 }
 
 pub(crate) fn transaction<T>(connection: &mut Connection, end: End, work: impl FnOnce(&mut SeaOrm<'_>) -> T) -> T {

@@ -5,6 +5,7 @@ mod client;
 #[path = "../../../suite/futures.rs"]
 #[expect(dead_code, reason = "SeaORM has no tests without a transaction")]
 mod front;
+mod mood;
 mod plans;
 mod pool;
 #[path = "../../../suite/mod.rs"]

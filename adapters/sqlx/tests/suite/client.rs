@@ -10,10 +10,12 @@ use crate::suite::stage::{End, Stage, block_on};
 use crate::suite::tasks::{Order, Text, effect};
 use crate::{Sqlx, trusted};
 
-pub(crate) const BEHIND_POOLER: &str = "";
-
 pub(crate) async fn connect(url: &str) -> Connection {
     Connection::connect(url).await.unwrap()
+}
+
+pub(crate) async fn connect_behind_pooler(url: &str) -> Connection {
+    connect(url).await
 }
 
 pub(crate) fn transaction<T>(connection: &mut Connection, end: End, work: impl FnOnce(&mut Sqlx<'_>) -> T) -> T {

@@ -6,6 +6,7 @@ mod client;
 mod front;
 #[path = "../../../suite/migrations.rs"]
 mod migrations;
+mod mood;
 #[path = "../../../suite/outside.rs"]
 mod outside;
 mod pool;
