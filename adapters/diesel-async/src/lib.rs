@@ -2,6 +2,7 @@
 //!
 //! ```
 //! use diesel::sql_query;
+//! use diesel_async::pooled_connection::bb8::Pool;
 //! use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 //! use venturi::r#async::{CompleteIn, Queue, Steps};
 //! use venturi::{Context, Outcome, TaskError};
@@ -18,7 +19,9 @@
 //!     }).await
 //! }
 //!
-//! async fn handle(context: &mut Context<()>, connection: &mut AsyncPgConnection) -> Result<Outcome, TaskError> {
+//! // Use bb8, because it ends the transaction of a run that times out. For deadpool, see "Timeouts" below.
+//! async fn handle(context: &mut Context<()>, pool: &Pool<AsyncPgConnection>) -> Result<Outcome, TaskError> {
+//!     let mut connection = pool.get().await?;
 //!     connection.transaction(async |tx| {
 //!         context.step_via(&mut DieselAsync(tx), "reserve", async |tx| {
 //!             Ok(sql_query("UPDATE stock SET pieces = pieces - 1").execute(&mut **tx).await?)
@@ -33,13 +36,41 @@
 //! }
 //! ```
 //!
+//! # Timeouts
+//!
+//! When a run exceeds its timeout, venturi drops its future, but diesel-async leaves the transaction open. After `step_via` or
+//! `complete_via`, that transaction locks the job, so the job can't be retried. bb8 closes such a connection, which rolls it back.
+//!
+//! **deadpool keeps the transaction open** until a later `get` reaches its connection, which may never happen on a quiet worker.
+//! And with any pool, a statement that is still running keeps its transaction. So with deadpool, or if a statement may hang, let
+//! the server end the transaction. Choose the timeout of your kind for both settings:
+//!
+//! ```
+//! use diesel_async::pooled_connection::deadpool::Pool;
+//! use diesel_async::{AsyncConnection, AsyncPgConnection, SimpleAsyncConnection};
+//! # use venturi::r#async::CompleteIn;
+//! # use venturi::{Context, Outcome, TaskError};
+//! # use venturi_queue_diesel_async::DieselAsync;
+//!
+//! const TIMEOUTS: &str = "SET LOCAL statement_timeout = '30s'; SET LOCAL idle_in_transaction_session_timeout = '30s'";
+//!
+//! async fn handle(context: &mut Context<()>, pool: &Pool<AsyncPgConnection>) -> Result<Outcome, TaskError> {
+//!     let mut connection = pool.get().await?;
+//!     connection.transaction(async |tx| {
+//!         tx.batch_execute(TIMEOUTS).await?;
+//!         context.complete_via(&mut DieselAsync(tx)).await?;
+//!         Ok(Outcome::completed())
+//!     }).await
+//! }
+//! ```
+//!
 //! # Without a transaction
 //!
 //! A connection can enqueue one job or send a signal. `step_via`, `complete_via` and `enqueue_many_with` reject it.
 //! A pool does not compile:
 //!
 //! ```compile_fail,E0308
-//! use diesel_async::pooled_connection::deadpool::Pool;
+//! use diesel_async::pooled_connection::bb8::Pool;
 //!
 //! fn lend(pool: &mut Pool<diesel_async::AsyncPgConnection>) {
 //!     venturi_queue_diesel_async::DieselAsync(pool);
@@ -49,7 +80,7 @@
 //! A connection from the pool does:
 //!
 //! ```
-//! use diesel_async::pooled_connection::deadpool::Pool;
+//! use diesel_async::pooled_connection::bb8::Pool;
 //!
 //! async fn lend(pool: &mut Pool<diesel_async::AsyncPgConnection>) -> Result<(), Box<dyn std::error::Error>> {
 //!     let mut connection = pool.get().await?;
@@ -63,6 +94,10 @@
 //! diesel-async prepares each statement of venturi under a name, runs it, and closes it. In transaction mode that works
 //! inside a transaction. Outside of one, PgBouncer has to keep prepared statements, which it can since version 1.21.
 //! That also holds for the two statements with which diesel-async sets up each connection.
+//!
+//! If PgBouncer keeps no prepared statements, your own queries need `set_prepared_statement_cache_size(CacheSize::Disabled)` on
+//! each connection. Send and return enums as text there (`$1::mood`, `mood::text`), because the statements that look up a type
+//! stay prepared even without the cache.
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};

@@ -1,6 +1,7 @@
 //! Jobs, steps and signals of [venturi] in the transactions of diesel.
 //!
 //! ```
+//! use diesel::connection::SimpleConnection;
 //! use diesel::{Connection, PgConnection, RunQueryDsl, sql_query};
 //! use venturi::blocking::{CompleteIn, Queue, Steps};
 //! use venturi::{Context, Outcome, TaskError};
@@ -17,20 +18,31 @@
 //!     })
 //! }
 //!
+//! // A handler that hangs keeps its transaction, so the server has to end it.
+//! const TIMEOUTS: &str = "SET LOCAL statement_timeout = '30s'; SET LOCAL idle_in_transaction_session_timeout = '30s'";
+//!
 //! fn handle(context: &mut Context<()>, connection: &mut PgConnection) -> Result<Outcome, TaskError> {
 //!     connection.transaction(|tx| {
+//!         tx.batch_execute(TIMEOUTS)?;
 //!         context.step_via(&mut Diesel(tx), "reserve", |tx| {
 //!             Ok(sql_query("UPDATE stock SET pieces = pieces - 1").execute(&mut **tx)?)
 //!         })
 //!     })?;
 //!
 //!     connection.transaction(|tx| {
+//!         tx.batch_execute(TIMEOUTS)?;
 //!         sql_query("INSERT INTO parcels DEFAULT VALUES").execute(tx)?;
 //!         context.complete_via(&mut Diesel(tx))?;
 //!         Ok(Outcome::completed())
 //!     })
 //! }
 //! ```
+//!
+//! # Timeouts
+//!
+//! A blocking handler continues after its timeout, and keeps its transaction. After `step_via` or `complete_via`, that transaction
+//! locks the job, so the job can't be retried. With `TIMEOUTS` above, the server rolls back a transaction that hangs for 30 seconds.
+//! Choose the timeout of your kind for both settings.
 //!
 //! # Without a transaction
 //!
@@ -61,6 +73,9 @@
 //!
 //! Each statement of venturi is unnamed, and takes one round trip. So it works in transaction mode, with or without a
 //! transaction.
+//!
+//! If PgBouncer keeps no prepared statements, your own queries need `set_prepared_statement_cache_size(CacheSize::Disabled)` on
+//! each connection.
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};

@@ -35,6 +35,12 @@
 //! `transaction_async` wraps the error of its closure in a `TransactionError`. In a handler, take the `TaskError` out of it.
 //! With `?` alone, a permanent error would be retried.
 //!
+//! # Timeouts
+//!
+//! When a run exceeds its timeout, venturi drops its future, the pool of SeaORM rolls the transaction back, and the job is retried.
+//! The rollback waits for a statement that is still running. So begin a transaction whose statements may hang with
+//! `SET LOCAL statement_timeout = '30s'`.
+//!
 //! # Without a transaction
 //!
 //! A `DatabaseConnection` is a pool, so it does not compile:
@@ -45,13 +51,40 @@
 //! }
 //! ```
 //!
-//! # Prepared statements and PgBouncer
+//! # Prepared statements
 //!
 //! SeaORM keeps each statement in the cache of its connection, and so it does with those of venturi. They don't pile up.
 //! The server still makes a plan for each call, unless `plan_cache_mode` is `force_generic_plan`.
 //!
-//! Add `statement-cache-capacity=0` to SeaORM's URL for a PgBouncer in transaction mode that keeps no prepared statements.
-//! Then no statement stays prepared.
+//! If you use that mode, set it before the connection's first call of venturi, for example on the role. If you switch to it later,
+//! reconnect or run `DISCARD PLANS`. Otherwise the connection uses earlier plans that look so costly that the JIT compiles each call.
+//!
+//! # Behind PgBouncer
+//!
+//! If PgBouncer is in transaction mode and keeps no prepared statements, switch the cache off, and run each query in a transaction.
+//! Without the cache, sqlx 0.9.1 fails with "unnamed prepared statement does not exist" when a query returns an enum or another
+//! custom type that is new to the connection. So let each connection look up all your types first, here the enum `mood`:
+//!
+//! ```
+//! use sea_orm::sqlx::{Executor, SqlStr};
+//! use sea_orm::{ConnectOptions, Database, DatabaseConnection, DbErr};
+//!
+//! async fn connect_behind_pooler(url: &str) -> Result<DatabaseConnection, DbErr> {
+//!     let mut options = ConnectOptions::new(url);
+//!     options.map_sqlx_postgres_opts(|connection| connection.statement_cache_capacity(0));
+//!     options.map_sqlx_postgres_pool_opts(|pool| {
+//!         pool.after_connect(|connection, _| {
+//!             Box::pin(async move {
+//!                 connection.prepare(SqlStr::from_static("SELECT NULL::mood, NULL::mood[]")).await?;
+//!                 Ok(())
+//!             })
+//!         })
+//!     });
+//!     Database::connect(options).await
+//! }
+//! ```
+//!
+//! The types must exist, so run your migrations over another connection. This hook replaces that of `set_schema_search_path`.
 
 use std::ops::Deref;
 

@@ -32,6 +32,12 @@
 //! }
 //! ```
 //!
+//! # Timeouts
+//!
+//! When a run exceeds its timeout, venturi drops its future, the pool of sqlx rolls the transaction back, and the job is retried.
+//! The rollback waits for a statement that is still running. So begin a transaction whose statements may hang with
+//! `SET LOCAL statement_timeout = '30s'`.
+//!
 //! # Without a transaction
 //!
 //! A connection can enqueue one job or send a signal. `step_via`, `complete_via` and `enqueue_many_with` reject it.
@@ -47,6 +53,10 @@
 //!
 //! No statement of venturi stays prepared. In transaction mode, **always pass a transaction**. sqlx parses and runs a
 //! statement in two round trips. Without a transaction, these may reach different connections of the server.
+//!
+//! If PgBouncer keeps no prepared statements, your own queries need a transaction, too, and `.persistent(false)`.
+//! Send and return enums as text there (`$1::mood`, `mood::text`), because sqlx 0.8 keeps the statements prepared with which it
+//! looks up a type.
 
 mod session;
 
