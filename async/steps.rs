@@ -3,6 +3,8 @@
 use std::pin::Pin;
 use std::time::{Duration, SystemTime};
 
+use async_io::Timer;
+use futures_lite::future::or;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio_postgres::Transaction;
@@ -211,7 +213,7 @@ impl<C: Send + Sync> Steps for Context<C> {
         F: Future<Output = Result<T, E>> + Send,
     {
         let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
-        attend(&step, steps::step_with(&step, attempts, || with_task_error(work()))).await
+        attend(&step, steps::step_with(&step, attempts, || within(attempts.timeout, with_task_error(work())))).await
     }
 
     async fn step_in<T, F>(
@@ -306,6 +308,18 @@ impl<C: Send + Sync> Steps for Context<C> {
 
 async fn with_task_error<T, E: Into<TaskError>>(work: impl Future<Output = Result<T, E>>) -> Result<T, TaskError> {
     work.await.map_err(Into::into)
+}
+
+async fn within<T>(
+    timeout: Option<Duration>,
+    work: impl Future<Output = Result<T, TaskError>>,
+) -> Result<T, TaskError> {
+    let Some(timeout) = timeout else { return work.await };
+    let alarm = async {
+        Timer::after(timeout).await;
+        Err(TaskError::retryable(format!("timed out after {timeout:?}")))
+    };
+    or(work, alarm).await
 }
 
 /// A plain call would pick `AsyncFnOnce`, whose future is not known to be `Send`.

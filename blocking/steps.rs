@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::driver::block_on;
+use crate::error::{Error, ErrorKind};
 use crate::features::workflow::attempts::{Attempts, StepFailed};
 use crate::features::workflow::calls::changed::changed;
 use crate::features::workflow::calls::children::children;
@@ -173,6 +174,13 @@ impl<C> Steps for Context<C> {
         T: Serialize + DeserializeOwned,
         E: Into<TaskError>,
     {
+        if attempts.timeout.is_some() {
+            let what = format!(
+                "the step {name:?} has a timeout, but a thread can't be stopped; remove `Attempts::timeout`, and give the \
+                 timeout to the client that the step calls"
+            );
+            return Err(Error::new(ErrorKind::Config, what).into());
+        }
         block_on(steps::step_with(&self.steps_for(name)?.begin_wait(name)?, attempts, || {
             ready(work().map_err(Into::into))
         }))

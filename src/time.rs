@@ -22,3 +22,20 @@ pub(crate) fn later(now: Instant, wait: Duration) -> Instant {
 pub(crate) fn seconds(value: f64) -> Duration {
     Duration::try_from_secs_f64(value.max(0.0)).unwrap_or(MAX_DELAY).min(MAX_DELAY)
 }
+
+/// Measures time for code that must not read the clock itself.
+#[derive(Clone, Copy)]
+pub(crate) struct Stopwatch {
+    clock: fn() -> Instant,
+    started_at: Instant,
+}
+
+impl Stopwatch {
+    pub(crate) fn start(clock: fn() -> Instant) -> Self {
+        Self { clock, started_at: clock() }
+    }
+
+    pub(crate) fn elapsed(self) -> Duration {
+        (self.clock)().saturating_duration_since(self.started_at)
+    }
+}

@@ -105,6 +105,7 @@ fn start(payload: &str, drops: &Arc<Drops>) -> Run {
         send_request: Arc::new(|_, _| {}),
         report_guard: ReportGuard::new(|_| {}),
         info: crate::handler::context::WorkerInfo::for_tests(),
+        stopwatch: crate::threads::inbox::stopwatch(),
     };
     run::<Arc<Drops>, Mine>(job, worker, Arc::new(Contained::new(Arc::clone(drops))))
 }

@@ -30,7 +30,7 @@ pub(crate) fn value(name: &str, text: &LitStr) -> Result<TokenStream> {
     Ok(quote!(::core::time::Duration::from_millis(#milliseconds)))
 }
 
-fn milliseconds(text: &str) -> Option<u64> {
+pub(crate) fn milliseconds(text: &str) -> Option<u64> {
     let unit = text.trim_start_matches(|letter: char| letter.is_ascii_digit());
     let number: u64 = text.strip_suffix(unit)?.parse().ok()?;
     let factor = match unit {

@@ -18,8 +18,11 @@ pub(crate) fn attempts(attempts: &Expr) -> Result<TokenStream> {
     Ok(quote! { fn attempts() -> ::core::option::Option<u32> { ::core::option::Option::Some(#attempts) } })
 }
 
-/// A list of durations, one duration, or any expression of the type `Backoff`.
+/// A range of durations, a list of them, one duration, or any expression of the type `Backoff`.
 pub(crate) fn backoff(value: ParseStream<'_>) -> Result<TokenStream> {
+    if value.peek(LitStr) && value.peek2(Token![..]) {
+        return exponential(value);
+    }
     let (span, list);
     let delays: Vec<LitStr> = if value.peek(Bracket) {
         span = bracketed!(list in value).span.join();
@@ -35,6 +38,26 @@ pub(crate) fn backoff(value: ParseStream<'_>) -> Result<TokenStream> {
     }
     let delays = delays.iter().map(|delay| duration::value("delay", delay)).collect::<Result<Vec<_>>>()?;
     Ok(backoff_method(&quote!(::venturi::Backoff::delays([#(#delays),*]))))
+}
+
+/// `"10s".."1h"`.
+fn exponential(value: ParseStream<'_>) -> Result<TokenStream> {
+    let first: LitStr = value.parse()?;
+    if value.peek(Token![..=]) {
+        value.parse::<Token![..=]>()?;
+    } else {
+        value.parse::<Token![..]>()?;
+    }
+    if !value.peek(LitStr) {
+        return Err(syn::Error::new_spanned(first, "name the longest delay, too, as in \"10s\"..\"1h\""));
+    }
+    let cap: LitStr = value.parse()?;
+    let first_value = duration::value("growing delay", &first)?;
+    let cap_value = duration::value("growing delay", &cap)?;
+    if duration::milliseconds(&cap.value()) < duration::milliseconds(&first.value()) {
+        return Err(syn::Error::new_spanned(cap, "the longest delay is shorter than the first; swap them"));
+    }
+    Ok(backoff_method(&quote!(::venturi::Backoff::exponential(#first_value, #cap_value))))
 }
 
 fn backoff_method(backoff: &TokenStream) -> TokenStream {

@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::features;
 use crate::features::doctor::listening::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::handler::cancellation::{CancelHook, CancellationToken};
-use crate::handler::context::WorkerInfo;
+use crate::handler::context::{Policies, WorkerInfo};
 use crate::panic_boundary::{Contained, log_safely};
 use crate::threads::inbox::Inbox;
 use crate::threads::observers::EventSink;
@@ -89,13 +89,15 @@ pub(crate) fn start<S: Send + Sync + 'static>(
     health: Health,
     shutdown: CancellationToken,
 ) -> Result<Channels, Error> {
+    let policies = rules.policies();
+    warn_of_immediate_retries(&policies);
     // Not bounded, because each run sends at most one message and two inputs.
     let (inputs, receiver) = async_channel::unbounded();
     let (outbox, messages) = async_channel::unbounded();
     // Sending fails only when the worker has ended and needs no more inputs.
     let inbox = Inbox::new(
         move |input| drop(inputs.try_send(input)),
-        WorkerInfo::new(Arc::clone(&rules.worker), rules.config.layers.clone(), &database),
+        WorkerInfo::new(Arc::clone(&rules.worker), rules.config.layers.clone(), policies, &database),
     );
     let (own_inbox, own_outbox, own_health) = (inbox.clone(), outbox.clone(), health.clone());
     let hook = tell_shutdown(&shutdown, inbox.clone());
@@ -128,6 +130,18 @@ pub(crate) fn start<S: Send + Sync + 'static>(
     };
     thread::start("venturi-worker", make, end)?;
     Ok(Channels { inbox, messages })
+}
+
+fn warn_of_immediate_retries(policies: &Policies) {
+    for (kind, _) in policies.iter().filter(|(_, policy)| policy.never_waits()) {
+        log_safely(
+            Level::Warn,
+            format_args!(
+                "all retries of the kind {kind:?} start at once, so a short outage makes its jobs dead; give it a backoff \
+                 that waits after the first failure, such as `backoff = \"10s\"..\"1h\"` or `Backoff::exponential`"
+            ),
+        );
+    }
 }
 
 struct WorkerDriver<S> {

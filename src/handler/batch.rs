@@ -1,5 +1,6 @@
 //! One call of a batch handler: decoding its jobs, and making a report for each. Threads and futures share it.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -88,6 +89,19 @@ impl<T: Task> BatchJob<T> {
     /// Short for `end(Ok(Outcome::completed()))`.
     pub fn complete(&mut self) {
         self.end(Ok(Outcome::completed()));
+    }
+
+    /// Handles a 429 for a whole call, as [`Context::too_many_requests`] does for one job. It cools down the lane of each job
+    /// without an outcome, and returns the error for the call.
+    #[must_use = "return this error, or the jobs do not wait"]
+    pub fn too_many_requests(jobs: &[Self], retry_after: Option<&str>) -> TaskError {
+        let open = jobs.iter().filter(|job| !job.has_ended());
+        let by_lane: BTreeMap<_, _> = open.map(|job| (job.context.lane(), &job.context)).collect();
+        let mut error = TaskError::retryable("429 Too Many Requests");
+        for context in by_lane.into_values() {
+            error = context.too_many_requests(retry_after);
+        }
+        error
     }
 
     /// `true` after [`end`](Self::end).

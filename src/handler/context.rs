@@ -1,14 +1,16 @@
 //! The context of a run: the facts of the job, its carry, and requests to the database.
 
+mod cooldown;
+
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use serde::Serialize;
 
 use crate::connection::database::Database;
 use crate::error::{Error, ErrorKind};
-use crate::features::cooldown::queries::NewCooldown;
 use crate::features::workflow::steps::{Step, Steps, StepsOfRun};
 use crate::handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 use crate::handler::crash::Crasher;
@@ -21,11 +23,13 @@ use crate::job::claimed::JobFacts;
 use crate::job::crash::Crashes;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEntry;
+use crate::job::policy::Policy;
 use crate::job::task::Priority;
-use crate::limits::{MAX_ATTACHMENT, MAX_DELAY, MAX_HISTORY};
+use crate::limits::{MAX_ATTACHMENT, MAX_HISTORY};
 use crate::sql::text::Texts;
 use crate::sync::Mutex;
 use crate::text::{self, Json};
+use crate::time::Stopwatch;
 use crate::worker::queries::settle::Settled;
 
 #[cfg(test)]
@@ -42,6 +46,7 @@ pub(crate) struct WorkerHandle {
     /// Sends the report when the run has ended.
     pub(crate) report_guard: ReportGuard,
     pub(crate) info: WorkerInfo,
+    pub(crate) stopwatch: Stopwatch,
 }
 
 impl WorkerHandle {
@@ -52,29 +57,39 @@ impl WorkerHandle {
     }
 }
 
-/// The worker's name and layers, and the SQL for its schema. Cheap to clone.
+/// The worker's name, layers and policies, and the SQL for its schema. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct WorkerInfo(Arc<WorkerParts>);
+
+/// By kind.
+pub(crate) type Policies = BTreeMap<&'static str, Policy>;
 
 #[derive(Debug)]
 struct WorkerParts {
     name: Arc<str>,
     texts: Texts,
     layers: Layers,
+    policies: Policies,
     crashes: Option<Arc<Crashes>>,
 }
 
 impl WorkerInfo {
-    pub(crate) fn new(name: Arc<str>, layers: Layers, database: &Database) -> Self {
+    pub(crate) fn new(name: Arc<str>, layers: Layers, policies: Policies, database: &Database) -> Self {
         let (texts, crashes) = (Texts::new(database.schema_name()), database.crashes.clone());
-        Self(Arc::new(WorkerParts { name, texts, layers, crashes }))
+        Self(Arc::new(WorkerParts { name, texts, layers, policies, crashes }))
     }
 
     /// For tests that need no database.
     #[cfg(test)]
     pub(crate) fn for_tests() -> Self {
         let texts = Texts::new(&SchemaName::new("venturi").unwrap());
-        Self(Arc::new(WorkerParts { name: "here".into(), texts, layers: Layers::default(), crashes: None }))
+        Self(Arc::new(WorkerParts {
+            name: "here".into(),
+            texts,
+            layers: Layers::default(),
+            policies: Policies::new(),
+            crashes: None,
+        }))
     }
 }
 
@@ -145,6 +160,21 @@ impl<C> Context<C> {
     #[must_use]
     pub fn failure_count(&self) -> u32 {
         self.facts.failures()
+    }
+
+    /// `true` when a failure of this run makes the job dead, because its attempts are used up.
+    ///
+    /// A [permanent](TaskError::permanent) error does that in any run. To act on each death, also by a timeout or a crash, give the
+    /// task a [follow-up](crate::FollowUp).
+    #[must_use]
+    pub fn is_last_attempt(&self) -> bool {
+        self.policy().is_last_attempt(self.facts.failure_count)
+    }
+
+    /// The job's [lane](crate::Lane), as [`JobInfo::lane`](crate::JobInfo) names it.
+    #[must_use]
+    pub fn lane(&self) -> Option<&str> {
+        self.facts.lane.as_deref()
     }
 
     /// When the job was enqueued, by the database's clock.
@@ -274,35 +304,8 @@ impl<C> Context<C> {
         self.worker.report_guard.hold()
     }
 
-    /// Lets no worker start a job of this job's lane for this time. Use it when an API returns 429 with a `Retry-After`.
-    ///
-    /// The cooldown begins at once, however this run ends. Jobs that are claimed already continue. A shared lane cools down for all
-    /// its kinds. For a job without a lane, this is [`cool_down_kind`](Self::cool_down_kind).
-    ///
-    /// A later call can make a cooldown longer, but never shorter. The limit is 100 years.
-    /// [`lift_cooldown`](crate::blocking::Queue::lift_cooldown) ends it early.
-    ///
-    /// ```
-    /// # use {std::time::Duration, venturi::{Context, Outcome, TaskError}};
-    /// fn too_many_requests(context: &Context<()>, retry_after: Duration) -> Result<Outcome, TaskError> {
-    ///     context.cool_down_lane(retry_after);
-    ///     Err(TaskError::retryable("429 Too Many Requests").after(retry_after))
-    /// }
-    /// ```
-    #[doc(alias = "429", alias = "hold_lane")]
-    pub fn cool_down_lane(&self, time: Duration) {
-        self.cool_down(self.facts.lane.clone(), time);
-    }
-
-    /// As [`cool_down_lane`](Self::cool_down_lane), for all jobs of this kind.
-    #[doc(alias = "hold_kind")]
-    pub fn cool_down_kind(&self, time: Duration) {
-        self.cool_down(None, time);
-    }
-
-    fn cool_down(&self, lane: Option<Arc<str>>, time: Duration) {
-        let cooldown = NewCooldown { kind: self.facts.kind, lane, time: time.min(MAX_DELAY) };
-        (self.worker.send_request)(self.facts.id, HandlerRequest::CoolDown(cooldown));
+    fn policy(&self) -> Policy {
+        self.worker.info.0.policies.get(self.facts.kind).copied().unwrap_or_default()
     }
 
     /// Returns the statement that completes the job in the handler's own transaction.

@@ -8,6 +8,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use crate::features::workflow::attempts::StepFailed;
+use crate::job::retry_after::RetryAfter;
 use crate::limits::MAX_DELAY;
 use crate::text;
 
@@ -76,7 +77,7 @@ pub struct TaskError {
     source: Box<dyn StdError + Send + Sync>,
     permanent: bool,
     panicked: bool,
-    retry_after: Option<Duration>,
+    pub(crate) retry_after: Option<RetryAfter>,
     /// Says which of two errors was made first.
     serial: u64,
     /// The error of a step has it, so that its run can see when it is dropped.
@@ -109,28 +110,28 @@ impl TaskError {
         Self::new(source.into(), true)
     }
 
-    /// Makes the next attempt come after this time instead of the backoff, such as the time in a `Retry-After` header.
+    /// Makes the next attempt come after this time instead of the backoff.
     ///
     /// The failure counts as an attempt, and jitter does not shorten the time. In [`step_with`](crate::blocking::Steps::step_with) it
     /// holds for the step's next attempt. A permanent error stays permanent. The limit is 100 years.
     ///
-    /// It delays only this job. To hold back the others, too, call [`cool_down_lane`](crate::Context::cool_down_lane).
+    /// It delays only this job, and a task with the same dedup key does not end the delay. For a `Retry-After` header, call
+    /// [`too_many_requests`](crate::Context::too_many_requests), which also guards against times that are too short or too long.
     ///
     /// ```
     /// # use {std::time::Duration, venturi::TaskError};
-    /// let error = TaskError::retryable("429 Too Many Requests").after(Duration::from_secs(30));
+    /// let error = TaskError::retryable("the export is not ready").after(Duration::from_secs(30));
     /// assert_eq!(error.retry_after(), Some(Duration::from_secs(30)));
     /// ```
     #[must_use]
-    #[doc(alias = "429")]
     pub fn after(self, time: Duration) -> Self {
-        Self { retry_after: Some(time.min(MAX_DELAY)), ..self }
+        Self { retry_after: Some(RetryAfter { time: time.min(MAX_DELAY), is_minimum: false }), ..self }
     }
 
-    /// The time that was given to [`after`](Self::after).
+    /// The time that was given to [`after`](Self::after), or the cooldown of [`too_many_requests`](crate::Context::too_many_requests).
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
-        self.retry_after
+        self.retry_after.map(|after| after.time)
     }
 
     pub(crate) fn into_permanent(self) -> Self {

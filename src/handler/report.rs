@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::Weak;
 use std::time::Duration;
 
+use crate::job::retry_after::RetryAfter;
 use crate::job::wait::Wait;
 use crate::sync::Mutex;
 use crate::text::Json;
@@ -42,7 +43,7 @@ pub(crate) enum RunEnd {
     /// It has failed, and its error names the time of the next attempt.
     Deferred {
         message: Box<str>,
-        retry_in: Duration,
+        after: RetryAfter,
     },
     /// The text begins with "panicked: ".
     Panicked(String),

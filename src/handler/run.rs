@@ -76,25 +76,24 @@ pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Ou
 }
 
 /// Adds what the run knows about a retry, beyond the error that the handler has returned.
-fn with_verdict<C>(error: TaskError, context: &Context<C>) -> TaskError {
-    match context.steps().and_then(|steps| steps.retry_after(error.retry_after())) {
-        _ if context.must_not_retry => error.into_permanent(),
-        Some(time) => error.after(time),
-        None => error,
+fn with_verdict<C>(mut error: TaskError, context: &Context<C>) -> TaskError {
+    if let Some(steps) = context.steps() {
+        error.retry_after = steps.retry_after(error.retry_after);
     }
+    if context.must_not_retry { error.into_permanent() } else { error }
 }
 
 fn failed(error: TaskError) -> Result<RunEnd, String> {
     if error.is_panic() {
         return Err(error.to_string());
     }
-    let (permanent, retry_after) = (error.is_permanent(), error.retry_after());
+    let (permanent, retry_after) = (error.is_permanent(), error.retry_after);
     let message = guarded(|| error.to_string());
     // If both calls panic, report the first panic.
     let dropped = Contained::new(error).end();
     let message = message?;
     dropped.map(|()| match retry_after {
-        Some(retry_in) if !permanent => RunEnd::Deferred { message: message.into(), retry_in },
+        Some(after) if !permanent => RunEnd::Deferred { message: message.into(), after },
         _ => RunEnd::Failed { message, permanent },
     })
 }

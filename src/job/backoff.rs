@@ -13,46 +13,67 @@ const MIN_BASE: Duration = Duration::from_millis(1);
 /// A list has a fixed size, because a `Backoff` is `Copy`.
 const MAX_LISTED: usize = 16;
 
+/// From this failure on, each backoff has reached its last delay.
+const SETTLED: u32 = 48;
+
 pub(crate) const DEFAULT_JITTER: f64 = 0.5;
 
-/// How the delay of a failed job grows: like the Fibonacci numbers up to a cap, or by a [list](Self::delays).
+/// How long a failed job waits for its next attempt. Jitter shortens each delay, by default by up to half.
 ///
-/// After the n-th failure, a job waits `base × (fib(n) − 1)`, but never longer than `cap`. With the default base, the
-/// delays are 0, 0, 0.5 s, 1 s, 2 s, 3.5 s, 6 s and so on. The first two retries start at once, because most failures are
-/// gone by then. Jitter then shortens each delay.
-///
-/// Default: base 500 ms, cap 2 minutes.
+/// | constructor | delays after the first, second and later failures |
+/// |---|---|
+/// | [`exponential(10 s, 1 h)`](Self::exponential) | 10 s, 20 s, 40 s and so on, up to an hour |
+/// | [`delays([10 s, 5 min])`](Self::delays) | 10 s, and then always 5 minutes |
+/// | [`new(500 ms, 2 min)`](Self::new), the default | 0, 0, 0.5 s, 1 s, 2 s, 3.5 s and so on, up to 2 minutes |
 ///
 /// ```
 /// use std::time::Duration;
 /// use venturi::Backoff;
 ///
-/// let patient = Backoff::new(Duration::from_secs(5), Duration::from_secs(3_600));
+/// let patient = Backoff::exponential(Duration::from_secs(10), Duration::from_secs(3_600));
 /// assert_eq!(patient.cap(), Duration::from_secs(3_600));
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Backoff {
     base: Duration,
     cap: Duration,
+    growth: Growth,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Growth {
+    Fibonacci,
+    Doubling,
     /// Milliseconds. The last one that was given fills the rest.
-    list: Option<[u64; MAX_LISTED]>,
+    Listed([u64; MAX_LISTED]),
 }
 
 impl Default for Backoff {
     fn default() -> Self {
-        Self { base: DEFAULT_BASE, cap: DEFAULT_CAP, list: None }
+        Self { base: DEFAULT_BASE, cap: DEFAULT_CAP, growth: Growth::Fibonacci }
     }
 }
 
 impl Backoff {
-    /// Creates a backoff from its unit and its longest delay.
+    /// Waits for `first` after the first failure, and twice as long after each further one, but never longer than `cap`.
+    ///
+    /// In the macro, write `backoff = "10s".."1h"`. `first` is clamped to 1 ms … 100 years, and `cap` to `first` … 100 years.
+    #[must_use]
+    pub fn exponential(first: Duration, cap: Duration) -> Self {
+        Self { growth: Growth::Doubling, ..Self::new(first, cap) }
+    }
+
+    /// Waits for `base × (fib(n) − 1)` after the n-th failure, but never longer than `cap`.
+    ///
+    /// **The first two retries start at once**, whatever `base` is. That suits many attempts. For a few attempts that should
+    /// outlast an outage, use [`exponential`](Self::exponential).
     ///
     /// `base` is clamped to 1 ms … 100 years, and `cap` to `base` … 100 years. If both are equal, all delays from the
     /// third failure on are the same.
     #[must_use]
     pub fn new(base: Duration, cap: Duration) -> Self {
         let base = base.clamp(MIN_BASE, MAX_DELAY);
-        Self { base, cap: cap.clamp(base, MAX_DELAY), list: None }
+        Self { base, cap: cap.clamp(base, MAX_DELAY), growth: Growth::Fibonacci }
     }
 
     /// Creates a backoff from the delays after the first failure, the second and so on. The last one repeats.
@@ -73,7 +94,7 @@ impl Backoff {
         let list: [u64; MAX_LISTED] = std::array::from_fn(|nth| u64::try_from(millis(nth)).unwrap_or(u64::MAX));
         let [least, most] =
             [list.iter().min(), list.iter().max()].map(|it| Duration::from_millis(it.copied().unwrap_or(0)));
-        Self { list: Some(list), ..Self::new(if least.is_zero() { DEFAULT_BASE } else { least }, most) }
+        Self { growth: Growth::Listed(list), ..Self::new(if least.is_zero() { DEFAULT_BASE } else { least }, most) }
     }
 
     /// The part of a stored policy that one failure needs.
@@ -106,16 +127,21 @@ impl Backoff {
 
     /// The delays before jitter, up to the one that repeats.
     pub(crate) fn all_delays(self) -> impl Iterator<Item = Duration> {
-        // From this failure on, the multiplier overflows 32 bits. So the delay stays the same.
-        const SETTLED: u32 = 48;
         let last = (1..SETTLED).rfind(|nth| self.full_delay(*nth) != self.full_delay(SETTLED)).map_or(1, |nth| nth + 1);
         (1..=last).map(move |nth| self.full_delay(nth))
     }
 
     fn full_delay(self, failures: u32) -> Duration {
-        match self.list {
-            Some(list) => Duration::from_millis(list.into_iter().take(failures as usize).next_back().unwrap_or(0)),
-            None => multiplier(failures).map_or(self.cap, |times| self.base.saturating_mul(times)).min(self.cap),
+        match self.growth {
+            Growth::Fibonacci => {
+                multiplier(failures).map_or(self.cap, |times| self.base.saturating_mul(times)).min(self.cap)
+            }
+            Growth::Doubling => {
+                (1..failures.min(SETTLED)).fold(self.base, |delay, _| delay.saturating_mul(2)).min(self.cap)
+            }
+            Growth::Listed(list) => {
+                Duration::from_millis(list.into_iter().take(failures as usize).next_back().unwrap_or(0))
+            }
         }
     }
 }
@@ -206,6 +232,13 @@ mod tests {
     }
 
     #[test]
+    fn an_exponential_backoff_waits_after_the_first_failure_and_doubles_up_to_its_cap() {
+        let backoff = Backoff::exponential(10 * MS, 70 * MS);
+        assert_eq!([1, 2, 3, 4, u32::MAX].map(|nth| exact(backoff, nth).as_millis()), [10, 20, 40, 70, 70]);
+        assert_eq!(exact(Backoff::exponential(Duration::ZERO, Duration::MAX), u32::MAX), MAX_DELAY);
+    }
+
+    #[test]
     fn multipliers_are_the_fibonacci_numbers_less_one() {
         let wanted = [0, 0, 1, 2, 4, 7, 12, 20, 33, 54, 88, 143, 232, 376];
         let found: Vec<u32> = (1..).take(wanted.len()).map(|n| multiplier(n).unwrap()).collect();
@@ -245,9 +278,13 @@ mod tests {
     #[test]
     fn the_stored_delays_are_those_of_each_failure() {
         let hours = std::array::from_fn::<_, 16, _>(|nth| Duration::from_secs(3_600 * nth as u64));
-        for backoff in
-            [Backoff::default(), Backoff::new(MIN_BASE, MAX_DELAY), Backoff::delays(hours), Backoff::delays([MIN_BASE])]
-        {
+        for backoff in [
+            Backoff::default(),
+            Backoff::new(MIN_BASE, MAX_DELAY),
+            Backoff::exponential(MIN_BASE, MAX_DELAY),
+            Backoff::delays(hours),
+            Backoff::delays([MIN_BASE]),
+        ] {
             let stored = Vec::from_iter(backoff.all_delays());
             for nth in 1..100 {
                 assert_eq!(

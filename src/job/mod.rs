@@ -20,6 +20,7 @@ pub(crate) mod limits;
 pub(crate) mod lost_claim;
 pub(crate) mod pending_state;
 pub(crate) mod policy;
+pub(crate) mod retry_after;
 pub(crate) mod stats;
 pub(crate) mod submit;
 pub(crate) mod task;

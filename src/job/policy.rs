@@ -24,15 +24,34 @@ impl Default for Policy {
 }
 
 impl Policy {
-    /// The delay after one more failure. `None` means that the job is dead.
-    pub(crate) fn retry_in(&self, failures_before: i32, job: i64) -> Option<Duration> {
-        // A count that was written by hand may be negative.
-        let failures = failures_before.max(0).unsigned_abs().saturating_add(1);
-        self.attempts.is_none_or(|most| failures < most).then(|| self.backoff.delay(failures, self.jitter, job))
+    /// True if one more failure makes the job dead.
+    pub(crate) fn is_last_attempt(&self, failures_before: i32) -> bool {
+        self.attempts.is_some_and(|most| with_one_more(failures_before) >= most)
     }
 
-    /// The same after a crash or a timeout. It is never at once, because the job would most likely do the same again.
+    /// True if there are retries, and none of them waits. The shortest outage then uses them up.
+    pub(crate) fn never_waits(&self) -> bool {
+        let retries = self.attempts.map_or(0, |most| most.saturating_sub(1));
+        retries > 0 && self.backoff.all_delays().take(retries as usize).all(|delay| delay.is_zero())
+    }
+
+    /// The delay after one more failure. `None` means that the job is dead.
+    pub(crate) fn retry_in(&self, failures_before: i32, job: i64) -> Option<Duration> {
+        (!self.is_last_attempt(failures_before)).then(|| self.delay(failures_before, job))
+    }
+
+    /// The backoff after one more failure. Jobs with the same `seed` get the same jitter.
+    pub(crate) fn delay(&self, failures_before: i32, seed: i64) -> Duration {
+        self.backoff.delay(with_one_more(failures_before), self.jitter, seed)
+    }
+
+    /// As [`retry_in`](Self::retry_in), after a crash or a timeout. It is never at once, because the job would most likely do the same again.
     pub(crate) fn cautious_retry_in(&self, failures_before: i32, job: i64) -> Option<Duration> {
         Some(self.retry_in(failures_before, job)?.max(self.backoff.base()))
     }
+}
+
+/// A count that was written by hand may be negative.
+fn with_one_more(failures: i32) -> u32 {
+    failures.max(0).unsigned_abs().saturating_add(1)
 }

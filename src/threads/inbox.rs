@@ -1,12 +1,14 @@
 //! Connects runs with their worker.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use crate::handler::cancellation::CancellationToken;
 use crate::handler::context::{WorkerHandle, WorkerInfo};
 use crate::handler::report::ReportGuard;
 use crate::handler::request::SendRequest;
 use crate::job::id::RunId;
+use crate::time::Stopwatch;
 use crate::worker::Input;
 
 use super::gate::Gate;
@@ -48,6 +50,20 @@ impl Inbox {
                 inbox.send(Input::Finished(id, report));
             }
         });
-        WorkerHandle { token, send_request: Arc::clone(&self.0.send_request), report_guard, info: self.0.info.clone() }
+        WorkerHandle {
+            token,
+            send_request: Arc::clone(&self.0.send_request),
+            report_guard,
+            info: self.0.info.clone(),
+            stopwatch: stopwatch(),
+        }
     }
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "a handler adds the time since its start to the server's time of its claim"
+)]
+pub(crate) fn stopwatch() -> Stopwatch {
+    Stopwatch::start(Instant::now)
 }

@@ -44,6 +44,7 @@ use crate::connection::pooler::Route;
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::handler::cancellation::CancelReason;
+use crate::handler::context::Policies;
 use crate::handler::report::RunReport;
 use crate::handler::request::HandlerRequest;
 use crate::job::claimed::ClaimedJob;
@@ -193,6 +194,10 @@ impl Rules {
             jitter: *jitter,
             follow_up: rule.and_then(|rule| rule.follow_up),
         }
+    }
+
+    pub(crate) fn policies(&self) -> Policies {
+        self.kinds.iter().enumerate().map(|(index, rule)| (rule.kind, self.policy_of(Some(index)))).collect()
     }
 
     pub(crate) fn shortest_lease(&self) -> Duration {

@@ -11,17 +11,28 @@ use crate::job::backoff::{Backoff, DEFAULT_JITTER};
 pub struct Attempts {
     most: u32,
     backoff: Backoff,
+    pub(crate) timeout: Option<Duration>,
 }
 
 impl Attempts {
     /// The work is tried this often at most, and at least once.
     pub fn at_most(attempts: u32) -> Self {
-        Self { most: attempts, backoff: Backoff::default() }
+        Self { most: attempts, backoff: Backoff::default(), timeout: None }
     }
 
-    /// The delays between attempts. Default: [`Backoff::default`], whose first two retries come at once.
+    /// The delays between attempts. Default: [`Backoff::default`], whose first two retries come at once. To outlast an outage, choose
+    /// [`Backoff::exponential`].
     pub fn backoff(self, backoff: Backoff) -> Self {
         Self { backoff, ..self }
+    }
+
+    /// Drops the future of an attempt after this time. That is a failed attempt of the step, and no failure of the job. Default: none.
+    ///
+    /// The work may have had its effect by then, so give it an idempotency key. The timeout of the kind still limits the whole run.
+    ///
+    /// Only async handlers can use it, because a thread can't be stopped. In a blocking handler, the step fails before its work begins.
+    pub fn timeout(self, time: Duration) -> Self {
+        Self { timeout: Some(time), ..self }
     }
 
     /// The delay after so many failed attempts. `None` means that none is left.

@@ -129,6 +129,7 @@ fn report_of(payload: &str, carry: Option<&str>) -> RunReport {
             send_request: Arc::new(|_, _| {}),
             report_guard,
             info: crate::handler::context::WorkerInfo::for_tests(),
+            stopwatch: crate::threads::inbox::stopwatch(),
         },
         &(),
     )

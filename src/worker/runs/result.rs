@@ -113,9 +113,11 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             Settlement { attachment, note: note(Some(message)), ..bare(id, JournalEvent::Dead) }
         }
         RunEnd::Failed { message, permanent: false } => Settlement { attachment, carry, ..retried(message) },
-        RunEnd::Deferred { message, retry_in } => {
-            Settlement { attachment, carry, ..failed(id, backoff().and(Some(retry_in)), note(Some(message.into()))) }
-        }
+        RunEnd::Deferred { message, after } => Settlement {
+            attachment,
+            carry,
+            ..failed(id, backoff().map(|it| after.delay(it)), note(Some(message.into())))
+        },
         RunEnd::Panicked(message) => match rules.config.panic_policy {
             PanicPolicy::Retry => Settlement { suspect: run.batch.is_some(), ..retried(message) },
             PanicPolicy::Dead => Settlement { note: note(Some(message)), ..bare(id, JournalEvent::Dead) },

@@ -13,6 +13,7 @@ use std::time::Duration;
 use super::{Step, Steps};
 use crate::handler::cancellation::CancelReason;
 use crate::handler::outcome::{Outcome, TaskError};
+use crate::job::retry_after::RetryAfter;
 use crate::job::wait::{Cause, Wait};
 use crate::limits::MAX_DELAY;
 
@@ -35,7 +36,7 @@ pub(super) struct Ending {
     last_failure: Option<String>,
     warning: Option<String>,
     /// The times in the errors of steps.
-    retry_afters: Vec<Duration>,
+    retry_afters: Vec<RetryAfter>,
 }
 
 impl Steps {
@@ -90,9 +91,9 @@ impl Steps {
     }
 
     /// The next run repeats each failed step, so the longest of their times counts. A time that the handler has chosen goes first.
-    pub(crate) fn retry_after(&self, returned: Option<Duration>) -> Option<Duration> {
+    pub(crate) fn retry_after(&self, returned: Option<RetryAfter>) -> Option<RetryAfter> {
         let times = &self.state().ending.retry_afters;
-        returned.filter(|time| !times.contains(time)).or_else(|| times.iter().max().copied())
+        returned.filter(|time| !times.contains(time)).or_else(|| times.iter().copied().reduce(RetryAfter::longer))
     }
 
     /// The waits of the pause, and a warning about the handler's result.
@@ -132,7 +133,7 @@ impl Step {
         // The text of an error is the application's code, so it is made without the lock.
         let copy = error.copy();
         let super::State { ending, scheduler, .. } = &mut *self.steps.state();
-        ending.retry_afters.extend(copy.retry_after());
+        ending.retry_afters.extend(copy.retry_after);
         ending.last_failure = Some(format!("the job pauses although the step {:?} has failed: {copy}", self.name));
         if scheduler.has_others() {
             // The step around it answers for a nested one.
