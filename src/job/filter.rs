@@ -198,6 +198,18 @@ impl JobFilter {
         check_text("the note of a job filter", self.note.as_deref())
     }
 
+    /// Refuses a text that would match more jobs than its caller has meant, such as an empty field of a form.
+    pub(crate) fn check_for_change(&self) -> Result<(), Error> {
+        let what = if self.note.as_deref().is_some_and(|note| note.trim().is_empty()) {
+            "the note of a job filter is empty, and each note contains that; give a text, or leave it out"
+        } else if self.lane.as_deref() == Some("") {
+            "the lane of a job filter is empty; name a lane, or leave it out"
+        } else {
+            return Ok(());
+        };
+        Err(Error::new(ErrorKind::Config, what))
+    }
+
     /// Those of the `possible` statuses that the filter wants. A filter without statuses wants all.
     pub(crate) fn statuses_among(&self, possible: &[JobStatus]) -> Vec<JobStatus> {
         let asked = |status: &&JobStatus| self.statuses.is_empty() || self.statuses.contains(status);

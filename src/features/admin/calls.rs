@@ -218,6 +218,7 @@ async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
     change: fn(Touch) -> O,
     mut tally: impl FnMut(T) -> bool,
 ) -> Result<(u64, Option<Cursor>), Error> {
+    scan.filter.check_for_change()?;
     let mut left = scan.filter.limit.map(|jobs| rows(jobs.max(1)));
     let (mut batch, mut searches, mut matched, mut busy) = (BATCH, 0, 0, 0);
     while let Some(find) = scan.find(batch.min(left.unwrap_or(batch)), false) {

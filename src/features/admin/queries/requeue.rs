@@ -40,6 +40,7 @@ fn commands<'a>(touch: &'a Touch, runs: Option<u32>, forgotten: &'a [Forgotten])
         param(runs.map(|runs| i32::try_from(runs).unwrap_or(i32::MAX))),
         column(&forgotten, |it| it.entry),
         column(&forgotten, |it| AsJson(&*it.mark)),
+        param(!touch.patient),
     ];
     vec![Command::new(LOCK_KEYS, vec![param(ids)]), Command::new(Requeue::TEXT, params)]
 }

@@ -177,24 +177,31 @@ impl Server {
         let heirs: BTreeMap<i64, i64> = ids
             .iter()
             .filter_map(|id| self.finished.get(id).filter(|(_, status)| may(status)).map(|(row, _)| (*id, row)))
-            .map(|(id, row)| (id, self.heir(id, row, &ids, &may)))
+            .map(|(id, row)| (id, self.heir(id, row, &ids, &may, !requeue.patient)))
             .collect();
+        for (id, _) in heirs.iter().filter(|(id, heir)| id == heir && !requeue.patient) {
+            if let Some(key) = requeued_key(&self.finished[id].0) {
+                self.once_over.remove(&key);
+                self.once.insert(key, (*id, self.now + Duration::from_secs(3_600)));
+            }
+        }
         ids.iter().map(|id| (*id, self.requeue_one(*id, heirs.get(id).copied()))).collect()
     }
 
     /// The job that will be pending with this one's key after all of these were requeued.
-    fn heir(&self, id: i64, row: &Row, ids: &BTreeSet<i64>, may: &impl Fn(&str) -> bool) -> i64 {
-        if row.key.is_none() {
-            return id;
-        }
+    fn heir(&self, id: i64, row: &Row, ids: &BTreeSet<i64>, may: &impl Fn(&str) -> bool, is_bulk: bool) -> i64 {
+        let Some(key) = requeued_key(row) else { return id };
+        let remembered = self.once.get(&key).filter(|_| is_bulk && !self.once_over.contains(&key));
+        let newer = remembered.filter(|(job, expires)| *job > id && *expires > self.now).map(|(job, _)| *job);
         let same = |other: &Row| other.kind == row.kind && other.key == row.key;
         let pending = self.live.iter().filter(|(_, other)| same(other) && !other.is_claimed());
-        let first_back =
-            || ids.iter().find(|id| self.finished.get(id).is_some_and(|(other, how)| same(other) && may(how)));
+        let newest =
+            || ids.iter().rfind(|id| self.finished.get(id).is_some_and(|(other, how)| same(other) && may(how)));
         pending
             .min_by_key(|(id, other)| (other.created, **id))
             .map(|(id, _)| *id)
-            .or_else(|| first_back().copied())
+            .or(newer)
+            .or_else(|| newest().copied())
             .unwrap()
     }
 
@@ -223,4 +230,9 @@ impl Server {
         self.live.insert(id, row);
         Touched::Outcome(RequeueOutcome::Requeued, Some(kind))
     }
+}
+
+/// Where `once` remembers that a bulk requeue has brought back a job with this row's dedup key.
+fn requeued_key(row: &Row) -> Option<(String, String)> {
+    Some((row.kind.to_owned(), format!("\u{1}{}", row.key.as_ref()?)))
 }
