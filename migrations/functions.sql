@@ -49,11 +49,12 @@ COMMENT ON FUNCTION {schema}.current_trace() IS
 --   dedup_key        NULL means none. Then the job is inserted at once, and of what follows only notify and trace count.
 --   decision         what to do with the candidate. NULL means not decided yet.
 --                      'keep'         leave it as it is
---                      'replace'      give it this payload and priority, remove its carry, and forgive its failures
+--                      'replace'      give it this payload and priority, and remove its carry. Forgive its failures if the payload is another one
 --                      'with'         give it this payload, which was made of both, and this carry; keep the more urgent
 --                                     priority
 --                      'independent'  leave it as it is, and insert this job beside it
---                    'replace' and 'with' keep the earlier due time.
+--                    'replace' and 'with' keep the earlier due time. But they never end a time that an error has named, nor the
+--                    backoff of failures that they keep.
 --   expected         the candidate that the decision is about: the `version` from an earlier answer. NULL means that there is
 --                    none. '*' means any or none, and does not go with 'with'. 'look' fits nothing, even without a dedup
 --                    key. So the call takes the keys and describes the candidate, but never writes.
@@ -117,6 +118,7 @@ DECLARE
   due         timestamptz;
   deadline    timestamptz;
   is_recent   boolean;
+  failures    int := 0;
   passed      bigint[];
   large       CONSTANT boolean := octet_length(enqueue_keyed.payload::text) > 1024;
   limits_wait CONSTANT boolean := enqueue_keyed.wait AND current_setting('lock_timeout') = '0';
@@ -214,6 +216,7 @@ BEGIN
                               enqueue_keyed.until_ended);
       END IF;
       SELECT j.id, j.run_count, j.failure_count, j.priority, j.created_at, j.visible_at, j.start_by, j.lane, j.state, j.carry,
+             j.deferred_run = j.run_count AS is_deferred,
              j.payload IS NULL AS large, coalesce(j.payload, (SELECT p.body FROM payload p WHERE p.job_id = j.id)) AS payload,
              -- One transaction never puts two versions of a row at the same place.
              format('%s.%s.%s.%s', j.id, j.run_count, j.xmin, j.ctid) AS version
@@ -277,6 +280,14 @@ BEGIN
     WHEN enqueue_keyed.due_at IS NULL THEN
       at + make_interval(secs => least(greatest(coalesce(enqueue_keyed.delay, 0), 0), century))
     ELSE least(greatest(enqueue_keyed.due_at, at), end_of_9999) END;
+  IF held IS NOT NULL AND enqueue_keyed.decision IN ('replace', 'with') THEN
+    IF pending.failure_count > 0 AND (enqueue_keyed.decision = 'with' OR is_same_json(enqueue_keyed.payload, pending.payload)) THEN
+      failures := pending.failure_count;
+    END IF;
+    IF pending.is_deferred OR failures > 0 AND last_run_has_failed(held) THEN
+      due := greatest(due, pending.visible_at);
+    END IF;
+  END IF;
   deadline := CASE WHEN enqueue_keyed.start_within IS NOT NULL THEN
     greatest(due, at) + make_interval(secs => least(greatest(enqueue_keyed.start_within, 0), century)) END;
 
@@ -323,7 +334,7 @@ BEGIN
           priority      = CASE answer WHEN 'replaced' THEN enqueue_keyed.priority
                                       ELSE least(enqueue_keyed.priority, pending.priority) END,
           carry         = CASE answer WHEN 'merged' THEN coalesce(enqueue_keyed.carry, j.carry) END,
-          failure_count = CASE answer WHEN 'merged' THEN j.failure_count ELSE 0 END,
+          failure_count = failures,
           trace         = coalesce(nullif(enqueue_keyed.trace, ''), j.trace),
           start_by      = deadline
         WHERE j.id = held;

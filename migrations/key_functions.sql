@@ -1,4 +1,4 @@
--- The parts of enqueue_keyed that only debounced and unique jobs need. `migrate` runs this file after functions.sql, under the same rules.
+-- The parts of enqueue_keyed that only debounced, unique and failed jobs need. `migrate` runs this file after functions.sql, under the same rules.
 
 -- The pending jobs with this dedup key that the call must not meet, with those of `skip`.
 -- A job has only one unique key. A burst of debounced calls belongs to the newest job, because an older one may wait for its retry.
@@ -56,3 +56,26 @@ BEGIN
   RETURN EXISTS (SELECT FROM live j WHERE j.id = job AND (until_ended OR j.unique_key = once_key COLLATE "C"));
 END
 $venturi_holds_key$;
+
+-- True if two payloads differ at most in their spaces and in the order of their keys.
+CREATE OR REPLACE FUNCTION {schema}.is_same_json(one json, other json) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_is_same_json$
+BEGIN
+  RETURN one::text = other::text OR one::jsonb = other::jsonb;
+EXCEPTION WHEN data_exception OR feature_not_supported THEN
+  -- The type jsonb takes no NUL, no huge number, and no character that the encoding of the database lacks.
+  RETURN false;
+END
+$venturi_is_same_json$;
+
+-- True if a pending job waits for its backoff, and not for the end of a pause.
+CREATE OR REPLACE FUNCTION {schema}.last_run_has_failed(job bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_last_run_has_failed$
+BEGIN
+  RETURN (
+    SELECT e.event IN (6, 9) FROM journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = job AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1);
+END
+$venturi_last_run_has_failed$;

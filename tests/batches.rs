@@ -10,8 +10,8 @@ use futures_lite::future::block_on;
 use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
 use venturi::{
-    Backoff, Batch, BatchJob, CancellationToken, ErrorKind, JobId, Limits, Outcome, PanicPolicy, Priority,
-    ShutdownReport, Submit, Task, TaskError, r#async, blocking,
+    Backoff, Batch, BatchJob, CancellationToken, JobId, Limits, Outcome, PanicPolicy, Priority, ShutdownReport, Submit,
+    Task, TaskError, r#async, blocking,
 };
 
 use crate::cluster;
@@ -363,13 +363,11 @@ fn a_batch_that_lingers_starts_when_it_is_full_and_leaves_cancelled_jobs_out() {
     on_both(|site| {
         let worker = site.start(of(Batch::up_to(3).linger(HOUR)));
         let mut ids = site.enqueue([Item::Completes, Item::Completes]);
-        site.wait_for(&["claimed 0"; 2]);
         site.queue.cancel(ids.remove(0)).unwrap();
-        site.wait_for(&["cancelled 0 cancel-requested cancelled", "claimed 0"]);
         ids.extend(site.enqueue(vec![Item::Completes; 3]));
         assert_eq!(site.call(), ids[..3]);
-        site.wait_for(&["cancelled 0 cancel-requested cancelled", COMPLETED, COMPLETED, COMPLETED, "claimed 0"]);
-        assert_eq!(site.stop(worker).released, 1, "a shutdown gives back what has not started");
+        site.wait_for(&["cancelled 0", COMPLETED, COMPLETED, COMPLETED, "pending 0"]);
+        assert_eq!(site.stop(worker).released, 0);
         assert!(site.calls.try_recv().is_err());
     });
 }
@@ -380,7 +378,6 @@ fn a_job_with_a_deadline_shortens_the_linger() {
         let mut site = Site::new(Front::Threads);
         let worker = site.start(of(Batch::up_to(3).linger(HOUR)));
         site.queue.enqueue(lane.into_iter().fold(Submit::new(Item::Completes), Submit::lane)).unwrap();
-        site.wait_for(&["claimed 0"]);
         let urgent = || Submit::new(Item::Completes).start_within(Duration::from_secs(2));
         // On a busy machine, the job may expire before its claim.
         let call = (0..20).find_map(|_| {
@@ -443,12 +440,4 @@ fn a_shutdown_drops_a_future_and_waits_for_a_thread() {
         let rest = if site.front == Front::Threads { COMPLETED } else { "pending 0 released" };
         assert_eq!(site.jobs(), [COMPLETED, rest, rest]);
     });
-}
-
-#[test]
-fn a_batch_must_not_linger_beyond_a_lease_that_is_not_renewed() {
-    let state = State { calls: channel().0, gate: CancellationToken::new(), url: String::new(), insert: String::new() };
-    let worker = blocking::Worker::builder(state).database(venturi::Database::new("host=127.0.0.1").unwrap());
-    let error = worker.register_batch::<Item>(Batch::up_to(2).linger(HOUR)).renew_leases(false).build().unwrap_err();
-    assert!(error.kind() == ErrorKind::Config && error.to_string().contains("shorten `linger`"), "{error}");
 }

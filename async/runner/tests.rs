@@ -86,7 +86,7 @@ fn start(payload: &str, drops: &Arc<Drops>) -> Run {
     let job = ClaimedJob {
         suspect: false,
         expired: false,
-        start_by: None,
+        batch_limit: None,
         id: RunId { job: 7, run: 1 },
         kind: Mine::KIND.to_owned(),
         priority: Priority::Normal,

@@ -105,7 +105,7 @@ fn new_run(worker_loop: &WorkerLoop<String>, job: i64) -> WorkerMessage {
     let job = ClaimedJob {
         suspect: false,
         expired: false,
-        start_by: None,
+        batch_limit: None,
         id,
         kind: "noop".to_owned(),
         priority: crate::job::task::Priority::Normal,

@@ -62,6 +62,33 @@ AS $venturi_debt_of$
     least(0, rate.burst - 1 - date_part('epoch', at - least(at, greatest(since, at - interval '0.1 s'))) * rate.starts / rate.period))
 $venturi_debt_of$;
 
+-- How many starts a rate gives while a batch of this size lingers.
+CREATE OR REPLACE FUNCTION {schema}.starts_in_linger(rate {schema}.rate, size int, linger double precision) RETURNS int
+LANGUAGE sql IMMUTABLE
+AS $venturi_starts_in_linger$
+  SELECT least(size, rate.starts, greatest(floor(linger * rate.starts / rate.period), 1))::int
+$venturi_starts_in_linger$;
+
+-- A batch may take these starts at once, and those of the 0.1 s by which its claim may be late.
+CREATE OR REPLACE FUNCTION {schema}.burst_of_batches(rate {schema}.rate, size int, linger double precision) RETURNS int
+LANGUAGE sql IMMUTABLE
+AS $venturi_burst_of_batches$
+  SELECT greatest(rate.burst, least(rate.starts, starts_in_linger(rate, size, linger) + floor(0.1 * rate.starts / rate.period)))::int
+$venturi_burst_of_batches$;
+
+-- A rate as it applies to this claim. The setting has the size and the linger of each kind that lingers, as in {"mail": [100, 0.5]}.
+CREATE OR REPLACE FUNCTION {schema}.rate_in_claim(kind text, INOUT rate {schema}.rate)
+LANGUAGE plpgsql STABLE
+AS $venturi_rate_in_claim$
+DECLARE
+  batch CONSTANT json := nullif(current_setting('venturi.lingers', true), '')::json -> kind;
+BEGIN
+  IF batch IS NOT NULL AND rate.starts IS NOT NULL THEN
+    rate.burst := burst_of_batches(rate, (batch ->> 0)::int, (batch ->> 1)::double precision);
+  END IF;
+END
+$venturi_rate_in_claim$;
+
 -- How many jobs may start now, or else when the next one may. `since` is the age of the first of them.
 -- A cooldown of the lane leaves no room. Without that and without a rate, both are NULL.
 CREATE OR REPLACE FUNCTION {schema}.room_in_rate(
@@ -70,7 +97,8 @@ LANGUAGE plpgsql STABLE
 AS $venturi_room_in_rate$
 DECLARE
   state  CONSTANT record := starts_of(names, lane);
-  paced  CONSTANT double precision := rate.burst - debt_of(state, rate, since, at);
+  pace   CONSTANT rate := rate_in_claim(names[1], rate);
+  paced  CONSTANT double precision := pace.burst - debt_of(state, pace, since, at);
   fewest bigint := rate.starts;
   period interval;
   unused bigint;
@@ -108,7 +136,8 @@ AS $venturi_count_starts$
 #variable_conflict use_variable
 DECLARE
   state  CONSTANT record := starts_of(names[:1], lane);
-  debt   CONSTANT double precision := debt_of(CASE WHEN names[2] IS NULL THEN state ELSE starts_of(names, lane) END, rate, since, at);
+  pace   CONSTANT rate := rate_in_claim(names[1], rate);
+  debt   CONSTANT double precision := debt_of(CASE WHEN names[2] IS NULL THEN state ELSE starts_of(names, lane) END, pace, since, at);
   period CONSTANT interval := make_interval(secs => rate.period);
   memory CONSTANT double precision := greatest(state.memory, rate.period, rate.windows[array_length(rate.windows, 1)][2]);
 BEGIN

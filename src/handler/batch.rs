@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::context::{Context, WorkerHandle};
+use super::crash::CRASHED;
 use super::outcome::{Outcome, TaskError};
 use super::report::{ReportGuard, RunEnd, RunReport};
 use super::run::{DecodedJob, conclude, prepare};
@@ -135,6 +136,7 @@ pub(crate) struct Ending<T: Task> {
     pub(crate) context: Contained<Context<T::Carry>>,
     task: Contained<T>,
     report_guard: ReportGuard,
+    has_shared_error: bool,
 }
 
 impl<T: Task> BatchCall<T> {
@@ -164,14 +166,14 @@ impl<T: Task> BatchCall<T> {
     pub(crate) fn next(&mut self, returned: &Returned) -> Option<(Ending<T>, Option<JobResult>)> {
         let BatchJob { task, context, end, .. } = self.jobs.pop()?;
         let report_guard = context.report_guard().clone();
+        let has_shared_error = matches!((&end, &returned.0), (End::Open, Some(_)));
         let result = match (end, &returned.0) {
             (End::Reported, _) => None,
             (End::Kept(mut result), _) => result.0.take(),
             (End::Open, None) if context.completes_itself() => Some(Ok(Outcome::completed())),
             (End::Open, None) => Some(Err(TaskError::retryable(NO_OUTCOME))),
             (End::Open, Some(error)) if error.is_panic() => {
-                let end = if self.is_alone { RunEnd::Panicked } else { RunEnd::BatchPanicked };
-                report_guard.clone().report(RunReport::new(end(error.to_string())));
+                report_guard.clone().report(RunReport::new(self.end_after_panic(error.to_string(), &context)));
                 None
             }
             (End::Open, Some(error)) if error.is_wait() && self.waits_for_another(&context) => {
@@ -180,7 +182,18 @@ impl<T: Task> BatchCall<T> {
             }
             (End::Open, Some(error)) => Some(Err(error.copy())),
         };
-        Some((Ending { context: Contained::new(context), task: Contained::new(task), report_guard }, result))
+        Some((
+            Ending { context: Contained::new(context), task: Contained::new(task), report_guard, has_shared_error },
+            result,
+        ))
+    }
+
+    fn end_after_panic(&self, panic: String, context: &Context<T::Carry>) -> RunEnd {
+        match context.crasher() {
+            Some(crasher) if panic.contains(CRASHED) => crasher.end(),
+            _ if self.is_alone => RunEnd::Panicked(panic),
+            _ => RunEnd::BatchPanicked(panic),
+        }
     }
 
     fn waits_for_another(&self, context: &Context<T::Carry>) -> bool {
@@ -216,7 +229,8 @@ impl<T: Task> Ending<T> {
         let conclude = |(result, context)| Result::and_then(result, |result| guarded(|| conclude(context, result)));
         if let Some(report) = result.zip(self.context.0.as_mut()).map(conclude) {
             let dropped: Result<(), String> = [self.context.end(), self.task.end()].into_iter().collect();
-            let report = report.and_then(|report| dropped.map(|()| report));
+            let report = report
+                .and_then(|report| dropped.map(|()| RunReport { has_shared_error: self.has_shared_error, ..report }));
             self.report_guard.clone().report(report.unwrap_or_else(RunReport::panicked));
         }
         self.report_guard

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use crate::handler::report::{ReportGuard, RunEnd, RunReport};
 use crate::job::crash::{Crashes, Moment};
 
+pub(crate) const CRASHED: &str = "a crash test has interrupted the run";
+
 pub(crate) struct Crasher {
     pub(super) crashes: Arc<Crashes>,
     pub(super) kind: &'static str,
@@ -34,11 +36,16 @@ impl Crasher {
         }
     }
 
-    /// The job is given back as it is stored, and the handler unwinds without a message. So its open transactions roll back.
+    /// A crash is a failure of the job, and a deployment is none.
+    pub(super) fn end(&self) -> RunEnd {
+        if self.crashes.switch().is_some() { RunEnd::Aborted } else { RunEnd::Crashed }
+    }
+
+    /// Nothing more of the run is stored, and the handler unwinds without a message. So its open transactions roll back.
     pub(crate) fn pass_beside(&self, moment: Moment, drops_work: bool) {
         if self.crashes.pass(self.kind, moment, drops_work) {
-            self.report_guard.clone().report(RunReport::new(RunEnd::Aborted));
-            std::panic::resume_unwind(Box::new("a crash test has interrupted the run"));
+            self.report_guard.clone().report(RunReport::new(self.end()));
+            std::panic::resume_unwind(Box::new(CRASHED));
         }
     }
 }

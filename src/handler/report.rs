@@ -25,6 +25,8 @@ pub(crate) struct RunReport {
     pub(crate) has_children: bool,
     /// The waits of its pause.
     pub(crate) waits: Box<[Wait]>,
+    /// Its error is that of a whole batch, so another job may be the cause.
+    pub(crate) has_shared_error: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -55,6 +57,8 @@ pub(crate) enum RunEnd {
     CompletedItself,
     /// The payload or the carry did not decode.
     Undecodable(String),
+    /// A crash test has interrupted the run.
+    Crashed,
     /// The worker asked to drop the future.
     #[cfg_attr(not(feature = "async"), allow(dead_code, reason = "only a future can be dropped"))]
     Aborted,
@@ -66,7 +70,15 @@ pub(crate) enum RunEnd {
 
 impl RunReport {
     pub(crate) fn new(end: RunEnd) -> Self {
-        Self { end, carry: None, attachment: None, degraded: None, has_children: false, waits: Box::default() }
+        Self {
+            end,
+            carry: None,
+            attachment: None,
+            degraded: None,
+            has_children: false,
+            waits: Box::default(),
+            has_shared_error: false,
+        }
     }
 
     pub(crate) fn panicked(panic: String) -> Self {

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// A larger claim would take too long.
 const MAX_JOBS: usize = 10_000;
 
-/// A batch keeps its slot while it lingers.
+/// Longer waits are for delays and schedules.
 const MAX_LINGER: Duration = Duration::from_secs(3_600);
 
 const DEFAULT_BYTES: usize = 10_000_000;
@@ -32,7 +32,8 @@ impl Batch {
 
     /// How long a job waits for others while its batch is not full. Default: 0, so a batch has the jobs that are ready.
     ///
-    /// The time counts from the job's due time, so a backlog never waits. At most 1 hour. Longer times are clamped.
+    /// The time counts from the job's due time, so a backlog never waits. A job that lingers is still pending. Under a rate, a batch
+    /// takes the starts of one linger at once. At most 1 hour. Longer times are clamped.
     #[must_use]
     pub fn linger(self, time: Duration) -> Self {
         Self { linger: time.min(MAX_LINGER), ..self }

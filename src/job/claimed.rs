@@ -18,12 +18,12 @@ pub(crate) struct ClaimedJob {
     pub(crate) claimed_at: SystemTime,
     /// Failures before this run.
     pub(crate) failure_count: i32,
-    /// `true` when two workers were lost while they ran this job, or when its batch has panicked. It may be the cause.
+    /// `true` when this job may have ended a worker, or made its batch panic. `claim.sql` has the rule.
     pub(crate) suspect: bool,
     /// `true` when the job should have started earlier. It must not start any more.
     pub(crate) expired: bool,
-    /// Its latest start. A claim through lanes reads it only for batches that linger.
-    pub(crate) start_by: Option<SystemTime>,
+    /// The most jobs in its batch, after a call has failed as a whole.
+    pub(crate) batch_limit: Option<usize>,
     pub(crate) trace: Option<Arc<str>>,
     /// Empty means that it has no lane, and counts for the limits of its kind.
     pub(crate) lane: Option<Arc<str>>,
@@ -43,12 +43,6 @@ impl ClaimedJob {
     /// The time from the due time to the claim. Both are read from the database's clock.
     pub(crate) fn waited(&self) -> Duration {
         self.claimed_at.duration_since(self.visible_at).unwrap_or_default()
-    }
-
-    /// How much longer it may wait for other jobs, if it waits for `linger` in all. It keeps half of the time to its deadline.
-    pub(crate) fn may_wait(&self, linger: Duration) -> Duration {
-        let left = self.start_by.map(|at| at.duration_since(self.claimed_at).unwrap_or_default());
-        linger.saturating_sub(self.waited()).min(left.map_or(linger, |left| left / 2))
     }
 
     pub(crate) fn bytes(&self) -> usize {

@@ -31,17 +31,21 @@ pub(crate) struct ClaimRecovery {
     /// The worker that had the job when the lost claim was found.
     pub(crate) claimed_by: String,
     pub(crate) dead: bool,
+    /// It has one attempt left, which it must not spend beside the job that may have ended its worker.
+    pub(crate) suspect: bool,
     /// Seconds until the next run.
     pub(crate) delay: f64,
 }
 
-/// Treats a lost claim as a failed run. A worker that has the kind passes its own policy.
-pub(crate) fn decide(row: LostClaim, own: Option<Policy>) -> ClaimRecovery {
-    let delay = own.unwrap_or(row.policy).cautious_retry_in(row.failure_count, row.id.job);
+/// Treats a lost claim as a failed run. A worker that has the kind passes its own policy. Jobs with the same `seed` get the same jitter.
+pub(crate) fn decide(row: LostClaim, own: Option<Policy>, seed: Option<i64>) -> ClaimRecovery {
+    let policy = own.unwrap_or(row.policy);
+    let delay = policy.cautious_retry_in(row.failure_count, seed.unwrap_or(row.id.job));
     ClaimRecovery {
         id: row.id,
         claimed_by: row.claimed_by,
         dead: delay.is_none(),
+        suspect: policy.is_last_attempt(row.failure_count.saturating_add(1)),
         delay: delay.unwrap_or_default().as_secs_f64(),
     }
 }

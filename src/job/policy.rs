@@ -45,7 +45,7 @@ impl Policy {
         self.backoff.delay(with_one_more(failures_before), self.jitter, seed)
     }
 
-    /// As [`retry_in`](Self::retry_in), after a crash or a timeout. It is never at once, because the job would most likely do the same again.
+    /// As [`retry_in`](Self::retry_in), after a crash. It is never at once, because the job would most likely do the same again.
     pub(crate) fn cautious_retry_in(&self, failures_before: i32, job: i64) -> Option<Duration> {
         Some(self.retry_in(failures_before, job)?.max(self.backoff.base()))
     }

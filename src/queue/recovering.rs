@@ -12,7 +12,7 @@ use super::{QueueEngine, QueuePurpose};
 impl QueueEngine {
     /// Decides what happens to each job, by the stored policy of its kind.
     pub(super) fn found_stale(&mut self, id: CallId, done: RecoveredStale, rows: Vec<LostClaim>) {
-        let recovery = |row| lost_claim::decide(row, None);
+        let recovery = |row| lost_claim::decide(row, None, None);
         if rows.is_empty() {
             self.finish(id, Response::Recovered(done));
         } else {

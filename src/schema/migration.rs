@@ -248,6 +248,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0033_keep_signals.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 34,
+        name: "spare_innocent_jobs",
+        sql: include_str!("../../migrations/0034_spare_innocent_jobs.sql"),
+        compatible_from: 5,
+    },
 ];
 
 /// All functions of the schema, as this code needs them.
@@ -276,6 +282,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../../migrations/lanes/claim.sql"),
     include_str!("../../migrations/lanes/unserved.sql"),
     include_str!("../../migrations/lanes/waits_for.sql"),
+    include_str!("../../migrations/lanes/lingering.sql"),
     include_str!("../../migrations/lanes/deprecated.sql"),
     include_str!("../../migrations/workflows/wakes.sql"),
     include_str!("../../migrations/workflows/cancel.sql"),

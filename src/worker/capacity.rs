@@ -67,9 +67,9 @@ impl<'a> Capacity<'a> {
 }
 
 impl OpenKind<'_> {
-    /// How many rows a claim may read of it. Without a cap and reserved slots, the size of the claim is limit enough.
+    /// How many rows a claim may read of it. Without a cap, reserved slots and a linger, the size of the claim is limit enough.
     pub(super) fn rows(&self, class: Class) -> i32 {
-        if class != Class::FreeSlots || self.rule.cap.is_some() {
+        if class != Class::FreeSlots || self.rule.cap.is_some() || self.rule.lingering_batch().is_some() {
             i32::try_from(self.slots).unwrap_or(i32::MAX)
         } else {
             i32::MAX

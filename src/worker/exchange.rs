@@ -58,10 +58,17 @@ impl Duty for Exchanger {
                 it.claimer.counted(cx, at, sent, reply)
             }));
         }
+        if let Some(question) = self.ask_for_batch(cx) {
+            return Some(question);
+        }
         // A busy worker always has results, and new jobs arrive during each slow search. So the poll can't wait for a pause.
         let polls_first = (!self.settler.is_empty() || self.claimer.searches_slowly()) && self.claimer.poll_is_due(cx);
         let exchange = if polls_first { None } else { self.exchange(cx, link) };
-        exchange.or_else(|| self.poll(cx)).or_else(|| self.check(cx)).or_else(|| self.find_leftovers(cx))
+        exchange
+            .or_else(|| self.poll(cx))
+            .or_else(|| self.check(cx))
+            .or_else(|| self.find_leftovers(cx))
+            .or_else(|| self.ask_for_batch(cx))
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
@@ -144,6 +151,18 @@ impl Exchanger {
     fn poll(&mut self, cx: &Context) -> Option<Call<Self>> {
         let (poll, sent_at) = (self.claimer.poll(cx)?, cx.now);
         Some(Call::new(poll, move |it: &mut Self, cx, sent, reply| it.claimer.polled(cx, sent_at, sent, reply)))
+    }
+
+    fn ask_for_batch(&mut self, cx: &Context) -> Option<Call<Self>> {
+        let may_claim = cx.can_start_jobs() || cx.is_running() && !self.settler.is_empty();
+        if !may_claim {
+            return None;
+        }
+        let (kind, question) = self.claimer.ask_for_batch(cx)?;
+        let sent_at = cx.now;
+        Some(Call::new(question, move |it: &mut Self, cx, _, reply| {
+            it.claimer.heard_of_batch(cx, kind, sent_at, reply)
+        }))
     }
 
     fn check(&mut self, cx: &Context) -> Option<Call<Self>> {

@@ -45,6 +45,11 @@ impl KindRule {
         !self.limits.is_none() || self.attempts.is_some() || self.follow_up.is_some() || !self.formerly.is_empty()
     }
 
+    /// The limits of its batches, if they linger.
+    pub(crate) fn lingering_batch(&self) -> Option<Batch> {
+        self.batch.filter(|batch| !batch.linger.is_zero())
+    }
+
     /// The names that its jobs may be stored with.
     pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
         names(self.kind, self.formerly)
@@ -63,16 +68,6 @@ fn check_not_shared(rules: &[KindRule]) -> Result<(), Error> {
     let what = format!(
         "the kind {kind:?} has reserved slots, which a worker with `shared_slots` can't keep free; register it without \
          them, or give it a worker of its own without `shared_slots`"
-    );
-    Err(Error::new(ErrorKind::Config, what))
-}
-
-fn check_linger(rule: &KindRule) -> Result<(), Error> {
-    let Some(Batch { linger, .. }) = rule.batch.filter(|batch| batch.linger >= rule.lease) else { return Ok(()) };
-    let (kind, lease) = (rule.kind, rule.lease);
-    let what = format!(
-        "batches of the kind {kind:?} linger for {linger:?}, but their lease of {lease:?} is not renewed; shorten `linger`, or \
-         renew leases"
     );
     Err(Error::new(ErrorKind::Config, what))
 }
@@ -176,9 +171,6 @@ impl<R> Registry<R> {
             check_not_shared(&rules)?;
         }
         check_reserved(&rules, config.concurrency)?;
-        if !config.renew_leases {
-            rules.iter().try_for_each(check_linger)?;
-        }
         Ok(rules)
     }
 

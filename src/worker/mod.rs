@@ -196,6 +196,10 @@ impl Rules {
         }
     }
 
+    pub(crate) fn lingers(&self, kind: usize) -> bool {
+        self.kind(kind).and_then(KindRule::lingering_batch).is_some()
+    }
+
     pub(crate) fn policies(&self) -> Policies {
         self.kinds.iter().enumerate().map(|(index, rule)| (rule.kind, self.policy_of(Some(index)))).collect()
     }

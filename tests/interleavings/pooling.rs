@@ -89,7 +89,7 @@ impl Rig {
             lane: None,
             suspect: false,
             expired: false,
-            start_by: None,
+            batch_limit: None,
             id: id(job),
             kind: String::new(),
             priority: Priority::Normal,

@@ -1,16 +1,20 @@
 -- claim_in_lanes: take up to `want` ready jobs, where some kinds have lanes or limits. migrations/lanes/claim.sql does it.
 --   $7 spare int  $11 start text  $12 bounded bool  $13 survey_lasts float8   as in claim_request and claim_by_turns
 --   $14 floor int  $15 passed_at timestamptz   as in claim_favour
+--   $16 lingers text   as rate_in_claim reads it. The claim takes its worker from `s`, so the setting is made first
 --   $1 worker text  $2 leases float8[]  $3 kinds text[]  $4 room int[]  $5 floor int  $6 want int  $8 look_back float8
 --   $9 skip bigint[]  $10 suspect bool   as claim.sql. Names may share a room, as place_of_room says
--- Rows: those of claim_by_turns, with `stale` as in claim.sql.
+-- Rows: those of claim_by_turns, with `batch_limit` and `stale` as in claim.sql.
 -- Locks: as choose_by_turns. It waits for other claims of a kind that has a limit or a rate in all.
 -- Index: turn_due, turn_pkey, lane_change_pkey, live_pkey, live_lanes, live_ready, live_begun, live_shared, finished_stops, and the keys of limits.
 SELECT c.*,
+  -- It is no field of claim_row, because a change of that type would fail the prepared claims of running workers.
+  CASE WHEN c.failure_count > 0 THEN (SELECT l.batch_limit FROM "venturi".live l WHERE l.id = c.id) END AS batch_limit,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()
       AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
       AND s.claimed_by <> $1::text)) AS stale
-FROM "venturi".claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
-                             $11::text, $12::bool, NULL, NULL, $13::float8, ($14::int, $15::timestamptz)) c
+FROM (SELECT $1::text AS worker, set_config('venturi.lingers', $16::text, true)) s,
+  "venturi".claim_by_turns(s.worker, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
+                          $11::text, $12::bool, NULL, NULL, $13::float8, ($14::int, $15::timestamptz)) c

@@ -1,7 +1,7 @@
 -- claim_locking: a variant of this:
 -- claim: take up to `want` ready jobs of the given kinds, in the order of priority, created_at and id.
 -- Paused kinds are left alone, and kinds that need more than this code knows. A suspect is a job that was lost with its worker twice
--- in a row, or whose batch has panicked. It may be the cause, so a worker runs one of them at a time.
+-- in a row or before its last attempt, or whose batch has panicked. It may be the cause, so a worker runs one of them at a time.
 -- Rows: the claimed jobs, in no order, each with
 --   looked bigint       candidates read. If looked > rows < want, other workers took some first: ask again with twice the spare
 --                       rows, and then with claim_locking.
@@ -9,6 +9,7 @@
 --   looked_for float8   seconds until the rows were found and locked
 --   has_lanes bool      NULL beside a job. A row without one says if some of the kinds have limits or ready jobs in lanes
 --   suspect bool        this job is one
+--   batch_limit int     the most jobs in its batch. NULL: any number
 --   too_late bool       this job should have started earlier, so it must not start any more
 -- This reads candidates of all kinds, and then locks the first ones. claim_locking locks them as it reads, so it passes any number
 -- of locked rows. But it locks as many rows of each kind as it wants in all, and another claim may find too few at that moment.
@@ -87,7 +88,7 @@ taken AS (
   WHERE j.ctid = ANY (ARRAY(
       SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)))
   RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
-    j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, j.start_by,
+    j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, CASE WHEN j.failure_count > 0 THEN j.batch_limit END AS batch_limit,
     j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
     coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
     (SELECT count(*) FROM candidates) AS looked,

@@ -144,7 +144,7 @@ taken AS (
       LIMIT $6::int
       FOR NO KEY UPDATE OF r SKIP LOCKED))
   RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
-    j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, j.start_by,
+    j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, CASE WHEN j.failure_count > 0 THEN j.batch_limit END AS batch_limit,
     j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
     coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
     (SELECT count(*) FROM candidates) AS looked,

@@ -1,6 +1,6 @@
 -- exchange_in_lanes_discarded: a variant of this:
 -- exchange_in_lanes: settle runs that all completed, and claim through lanes, in one statement.
---   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13 $14 $15   as claim_in_lanes. Those of the settlement follow, without the worker.
+--   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13 $14 $15 $16   as claim_in_lanes. Those of the settlement follow, without the worker.
 -- Rows: those of claim_in_lanes. The first also has ids and runs as settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.  Index: as these.
 -- Trap: the setting keeps the trigger job_removed from storing changes, because the claim gets the lanes. It has to be made before
@@ -11,11 +11,11 @@ done AS (
   DELETE FROM "venturi".live j
   WHERE j.ctid = ANY (
     -- The rows that worker $1 has claimed for these runs.
-    --   $16 ids bigint[] ascending   $17 runs int[] (run_count as claimed)
+    --   $17 ids bigint[] ascending   $18 runs int[] (run_count as claimed)
     -- ARRAY(...) makes the server lock once. It then looks all rows up together, so it asks for the table's size once, not for each.
     ARRAY(
       SELECT l.ctid
-      FROM unnest($16::bigint[], $17::int[]) r (id, run_count)
+      FROM unnest($17::bigint[], $18::int[]) r (id, run_count)
       CROSS JOIN LATERAL (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
@@ -26,13 +26,15 @@ bodies AS (
 entries AS (
   DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT d.id FROM done d)))
 SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
+  -- It is no field of claim_row, because a change of that type would fail the prepared claims of running workers.
+  CASE WHEN c.failure_count > 0 THEN (SELECT l.batch_limit FROM "venturi".live l WHERE l.id = c.id) END AS batch_limit,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()
       AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
       AND s.claimed_by <> $1::text)) AS stale
 FROM (
-  SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
+  SELECT set_config('venturi.lingers', $16::text, true), array_agg(id) AS ids, array_agg(run_count) AS runs,
     array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes
   FROM done WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') d,
   "venturi".claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),

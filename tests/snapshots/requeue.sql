@@ -3,10 +3,13 @@
 --   $3 by text (the user who does it, for the journal; or NULL).
 --   For one job that is requeued from a step: $4 runs int (it stays unless it has had so many; NULL: any)
 --   $5 entries bigint[] (of its journal, to forget)  $6 marks json[] (for each, the object {"forgotten": …} that a replay reads)
+--   $7 is_bulk bool (the statement is a part of a call for all jobs that match, the newest first)
+-- Of several jobs with one key, the newest comes back. It may have ended again before a later part of the call finds an older job. So
+-- `once` remembers it for an hour, under its dedup key behind a control character, which no once key has.
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
 -- Rows: one per id: job, kind, answer
 --   0 requeued   1 not finished   2 not there
---   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, or comes back with this very statement
+--   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, or is newer and comes back with this call
 --   4 busy: another transaction holds the row or its key, or has just changed it; try again later
 --   5 not touched, because of its status or its runs
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey.
@@ -30,13 +33,16 @@ rivals AS MATERIALIZED (
      WHERE l.kind = h.kind AND l.dedup_key = h.dedup_key AND l.state < 2
        -- As in enqueue_keyed, the key doesn't find a job that has steps or signals.
        AND NOT EXISTS (SELECT 1 FROM "venturi".journal s WHERE s.job_id = l.id AND s.event > 12 OFFSET 0)
-     ORDER BY l.created_at, l.id LIMIT 1)) AS rival
+     ORDER BY l.created_at, l.id LIMIT 1),
+    (SELECT o.job_id FROM "venturi".once o
+     WHERE $7::bool AND o.kind = h.kind AND o.key = chr(1) || h.dedup_key AND o.job_id > h.id
+       AND num_nulls(o.is_over) = 1 AND o.expires_at > clock_timestamp())) AS rival
   FROM held h),
 fit AS MATERIALIZED (
-  SELECT r.id, coalesce(r.rival, least(
+  SELECT r.id, coalesce(r.rival, greatest(
     r.id,
-    min(r.id) FILTER (WHERE r.rival IS NULL AND r.dedup_key IS NOT NULL) OVER (PARTITION BY r.kind, r.dedup_key),
-    min(r.id) FILTER (WHERE r.rival IS NULL AND r.unique_key IS NOT NULL) OVER (PARTITION BY r.kind, r.unique_key))) AS heir
+    max(r.id) FILTER (WHERE r.rival IS NULL AND r.dedup_key IS NOT NULL) OVER (PARTITION BY r.kind, r.dedup_key),
+    max(r.id) FILTER (WHERE r.rival IS NULL AND r.unique_key IS NOT NULL) OVER (PARTITION BY r.kind, r.unique_key))) AS heir
   FROM rivals r),
 gone AS (
   DELETE FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id)) RETURNING f.*),
@@ -48,6 +54,10 @@ keyed AS (
   INSERT INTO "venturi".once (kind, key, job_id, expires_at)
   SELECT g.kind, g.unique_key, g.id, clock_timestamp() FROM gone g WHERE g.unique_key IS NOT NULL
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id),
+remembered AS (
+  INSERT INTO "venturi".once (kind, key, job_id, expires_at)
+  SELECT g.kind, chr(1) || g.dedup_key, g.id, clock_timestamp() + interval '1 hour' FROM gone g WHERE $7::bool AND g.dedup_key IS NOT NULL
+  ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, expires_at = excluded.expires_at, is_over = NULL),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
   DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3)) AND e.event > 12),

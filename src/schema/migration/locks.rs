@@ -10,7 +10,7 @@ use crate::sql::text::render;
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("jobs", 15),
     ("journal_entries", 10),
-    ("live", 23),
+    ("live", 34),
     ("kind_state", 30),
     ("finished", 26),
     ("journal", 18),

@@ -51,6 +51,7 @@ pub(crate) use crate::schema::inventory::TakeInventory;
 use crate::schema::setup::CheckSetup;
 pub(crate) use crate::sql::notify::*;
 pub(crate) use crate::worker::queries::any_startable::*;
+pub(crate) use crate::worker::queries::batch_due::BatchDue;
 pub(crate) use crate::worker::queries::cancellations::*;
 pub(crate) use crate::worker::queries::claim::*;
 pub(crate) use crate::worker::queries::exchange::*;
@@ -97,7 +98,8 @@ pub(crate) fn samples() -> Vec<Statement> {
         brief(vec![bare(id, JournalEvent::Completed)], true).into(),
         SettleAndClaim { settle: None, claim: Some(Claim { bounds: Some(bounds()), ..claim(ME) }) }.into(),
         Stale { worker: worker.clone(), look_back: 1.0, most: 1 }.into(),
-        Recover { rows: vec![ClaimRecovery { id, claimed_by: OTHER.into(), dead: false, delay: 1.0 }] }.into(),
+        Recover { rows: vec![ClaimRecovery { id, claimed_by: OTHER.into(), dead: false, suspect: false, delay: 1.0 }] }
+            .into(),
         Promote { kinds: vec!["a"], look_back: 1.0, most: 1 }.into(),
         survey_of(&["a"], ME).into(),
         Renew { worker: worker.clone(), rows: vec![(id, 60.0)] }.into(),
@@ -167,6 +169,7 @@ fn inquiries() -> Vec<Statement> {
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: false }.into(),
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: true }.into(),
         ReadyInSlice { kinds: vec!["a"], skip: vec![1], suspect: true, until: None, width: Some(1.0), most: 9 }.into(),
+        BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1) }.into(),
         FirstReady(1).into(),
         EstimateHistory.into(),
         Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
@@ -410,6 +413,7 @@ pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         attachment: None,
         carry: None,
         unstarted: false,
+        retry: Default::default(),
         suspect: false,
         waits: Vec::new(),
     }

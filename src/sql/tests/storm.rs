@@ -116,6 +116,7 @@ impl<'a> Worker<'a> {
             id: row.id,
             claimed_by: row.claimed_by,
             dead: row.failure_count >= 8,
+            suspect: false,
             delay: 0.0,
         });
         self.ask(Recover { rows: rows.collect() });

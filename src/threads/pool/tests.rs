@@ -104,7 +104,7 @@ impl Rig {
         let job = ClaimedJob {
             suspect: false,
             expired: false,
-            start_by: None,
+            batch_limit: None,
             id: id(job),
             kind: PoolJob::KIND.to_owned(),
             priority: Priority::Normal,

@@ -107,7 +107,7 @@ fn report_of(payload: &str, carry: Option<&str>) -> RunReport {
     let job = ClaimedJob {
         suspect: false,
         expired: false,
-        start_by: None,
+        batch_limit: None,
         id: RunId { job: 1, run: 1 },
         kind: "script".to_owned(),
         priority: Priority::Normal,

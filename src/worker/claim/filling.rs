@@ -1,7 +1,6 @@
 //! Decides when to claim jobs for open batches, and when such a batch starts although it is not full.
 //!
-//! It starts when it has lingered, and a claim after that time has found no more jobs. So it also gets the jobs that no
-//! notification has announced. It never starts while jobs are being claimed for it, because these would have no slot.
+//! It starts when a claim has found no more jobs. It never starts while jobs are being claimed for it, because these would have no slot.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -70,17 +69,15 @@ impl Filling {
     }
 
     pub(super) fn deadline(cx: &Context) -> Option<Instant> {
-        let times = cx.runs.open_batches().flat_map(|(_, open)| [open.lingers_until, latest_start(open)]);
+        let times = cx.runs.open_batches().map(|(_, open)| latest_start(open));
         times.filter(|at| *at > cx.now).min()
     }
 
     /// `claiming` is the kind whose batch is being filled.
     pub(super) fn tick(&mut self, cx: &Context, claiming: Option<usize>) {
-        for (kind, open) in
-            cx.runs.open_batches().filter(|(kind, it)| it.lingers_until <= cx.now && Some(*kind) != claiming)
-        {
+        for (kind, open) in cx.runs.open_batches().filter(|(kind, _)| Some(*kind) != claiming) {
             let Some(supply) = self.kinds.get_mut(&kind) else { continue };
-            if supply.exhausted_at >= Some(open.lingers_until) || latest_start(open) <= cx.now && !waits_for_claim(cx) {
+            if supply.exhausted_at >= Some(open.opened_at) || latest_start(open) <= cx.now && !waits_for_claim(cx) {
                 cx.out.effect(Effect::StartBatch(kind));
             } else if supply.demand == Demand::Idle {
                 supply.demand.raise();
@@ -99,5 +96,5 @@ fn waits_for_claim(cx: &Context) -> bool {
 }
 
 fn latest_start(open: &OpenBatch) -> Instant {
-    later(open.lingers_until.max(open.grown_at), PATIENCE)
+    later(open.grown_at, PATIENCE)
 }

@@ -183,7 +183,12 @@ impl Lanes {
         };
         let sharers =
             cx.rules.kinds.iter().filter(|rule| rule.shares_room()).flat_map(|rule| rule.formerly).copied().collect();
-        claim.round = Some(Round { cursor: self.cursor.clone(), bounded, survey_lasts, favour: None, sharers });
+        let mut lingers = Vec::new();
+        for rule in &cx.rules.kinds {
+            lingers.extend(rule.names().filter_map(|name| Some((name, rule.lingering_batch()?))));
+        }
+        claim.round =
+            Some(Round { cursor: self.cursor.clone(), bounded, survey_lasts, favour: None, sharers, lingers });
     }
 
     pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {

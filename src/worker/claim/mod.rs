@@ -7,6 +7,7 @@ mod favours;
 mod filling;
 mod lanes;
 mod leftovers;
+mod lingering;
 mod poll;
 mod priority_turns;
 mod replies;
@@ -37,6 +38,7 @@ use favours::Favours;
 use filling::Filling;
 use lanes::Lanes;
 use leftovers::Leftovers;
+use lingering::Lingering;
 use poll::Poll;
 use priority_turns::{Floor, PriorityTurns};
 use sharing::Sharing;
@@ -48,6 +50,7 @@ pub(super) struct Claimer {
     plain: Demand,
     reserved: Demand,
     filling: Filling,
+    lingering: Lingering,
     lanes: Option<Lanes>,
     leftovers: Leftovers,
     poll: Poll,
@@ -107,6 +110,7 @@ impl Claimer {
             plain: Demand::Wanted,
             reserved: Demand::Wanted,
             filling: Filling::new(rules),
+            lingering: Lingering::new(rules),
             lanes: None,
             leftovers: Leftovers::default(),
             poll: Poll::new(cx),
@@ -160,7 +164,10 @@ impl Claimer {
         let own = cx.soonest(self.quarantine.timers().chain(timers)).filter(|_| cx.can_start_jobs());
         let sharing = self.sharing.as_ref().and(Sharing::patience(cx).after(cx.now));
         let lanes = self.lanes.as_ref().and_then(|lanes| lanes.deadline(cx));
-        [own, sharing, lanes, self.leftovers.retry.after(cx.now), Filling::deadline(cx)].into_iter().flatten().min()
+        [own, sharing, lanes, self.leftovers.retry.after(cx.now), Filling::deadline(cx), self.lingering.deadline(cx)]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     pub(super) fn tick(&mut self, cx: &Context) {
@@ -211,6 +218,8 @@ impl Claimer {
                     .flat_map(KindRule::names)
                     .for_each(|name| cx.announce(name, 0.0));
             }
+            // The job may have kept its lane full.
+            Notice::Stored(result) if self.lanes.is_some() => self.lingering.job_ended(cx, result.kind),
             Notice::HandlerStopped(run) => {
                 // The exchange that stores its result claims the next job.
                 self.vacate(cx, run.kind);
@@ -229,7 +238,7 @@ impl Claimer {
     /// The claim to send now. `settling` are the results that the same exchange carries.
     pub(super) fn claim(&mut self, cx: &Context, link: Link, settling: &[Settlement]) -> Option<Claim> {
         // Without a backlog, one claim finds all jobs, also those for batches.
-        let claim = if matches!(self.last, Last::Full) {
+        let claim = if matches!(self.last, Last::Full) || self.lingering.has_open_batch(cx) {
             self.fill_batch(cx).or_else(|| self.fill_slots(cx, link, settling))
         } else {
             self.fill_slots(cx, link, settling).or_else(|| self.fill_batch(cx))
@@ -367,18 +376,15 @@ impl Claimer {
             return None;
         }
         let capacity = self.capacity(cx, &[], cx.runs.free_slots());
-        // A worker whose slots are all taken keeps its demand, but may still have room in a batch.
-        let lingers = cx.usable_slots() == 0 && cx.runs.open_batches().next().is_some();
-        let look_back = self.poll.start(cx, lingers || cx.can_start_jobs() && !self.claims(&capacity))?;
+        // The demand stays while all kinds with room linger, because no claim is sent.
+        let only_lingers = capacity.kinds.is_empty() && self.lingering.holds_any();
+        let look_back = self.poll.start(cx, cx.can_start_jobs() && (only_lingers || !self.claims(&capacity)))?;
         if self.lanes.is_none() {
             self.poll.restart_interval(cx);
         }
-        let batches = cx.runs.open_batches().filter(|(kind, _)| self.may_claim(*kind));
-        let rules = batches.filter_map(|(kind, _)| cx.rules.kind(kind));
-        let with_slots = capacity.kinds.iter().filter(|_| !lingers).map(|kind| kind.rule);
         // Looking for ready jobs is as slow as a full search. So the poll skips it if such a search follows.
         let search_follows = self.start.replaces_poll() || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
-        let open = with_slots.chain(rules).filter(|_| !search_follows);
+        let open = capacity.kinds.iter().map(|kind| kind.rule).filter(|_| !search_follows);
         Some(NextWork {
             kinds: cx.rules.names(),
             worker: cx.rules.worker.clone(),
@@ -386,7 +392,7 @@ impl Claimer {
             horizon: cx.rules.config.poll_max.as_secs_f64(),
             open: open.flat_map(KindRule::names).collect(),
             skip: self.skipped(cx).collect(),
-            suspect: !lingers && !cx.runs.have_suspect(),
+            suspect: !cx.runs.have_suspect(),
             finds_lanes: self.lanes.is_none(),
             finds_wakes: self.poll.checks_wakes(cx),
         })
@@ -435,6 +441,7 @@ impl Claimer {
     fn capacity<'a>(&self, cx: &'a Context, ending: &[usize], free: usize) -> Capacity<'a> {
         let mut capacity = Capacity::new(cx, ending, free);
         capacity.kinds.retain(|kind| self.may_claim(kind.index));
+        self.lingering.restrict(&mut capacity);
         capacity
     }
 
@@ -470,6 +477,11 @@ impl Claimer {
 
     /// There may be a job of any class.
     fn wake(&mut self) {
+        self.lingering.note_news();
+        self.expect_jobs();
+    }
+
+    fn expect_jobs(&mut self) {
         self.claim_again();
         self.lanes.iter_mut().for_each(Lanes::wake);
     }

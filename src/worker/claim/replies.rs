@@ -27,6 +27,7 @@ impl Claimer {
     ) {
         let got = reply.size();
         self.size.answered(got, cx.since(sent_at));
+        self.lingering.claimed(cx, sent, &reply);
         let scope = self.in_flight.take_if(|_| link == Link::Work);
         let (class, floor) = scope.as_ref().map_or((Class::FreeSlots, Floor::None), |it| (it.class, it.floor));
         let is_drawn = scope.as_ref().is_some_and(|it| it.is_drawn);

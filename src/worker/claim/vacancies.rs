@@ -67,7 +67,8 @@ impl Vacancies {
             }
             Notice::Claimed { may_be_more, .. } => {
                 let has_taken_all = self.claim.take() == Some(Left::Nothing) && !may_be_more;
-                self.vacated.retain(|_| !has_taken_all);
+                // The claim may have left out a kind that lingers.
+                self.vacated.retain(|kind| !has_taken_all || cx.rules.lingers(*kind));
             }
             _ => {}
         }

@@ -98,8 +98,10 @@ impl FirstLook {
             self.tell_taken(job);
             return true;
         }
+        // No worker takes a job that lingers, so each has to learn when its batch is due.
+        let is_left = |kind: usize| self.others.contains(&kind) && !cx.rules.lingers(kind);
         let mut own = kinds.iter().filter_map(|kind| cx.rules.kind_index(kind));
-        if !own.all(|kind| self.others.contains(&kind)) || self.left.len() >= MOST {
+        if !own.all(is_left) || self.left.len() >= MOST {
             self.seek(job);
             return false;
         }

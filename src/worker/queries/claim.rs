@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use log::Level;
+use serde_json::{Value, json};
 
+use crate::job::batch::Batch;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::panic_boundary::log_safely;
@@ -32,9 +34,6 @@ pub(super) enum Look {
     InLanes,
 }
 
-/// How many parameters a claim has, however it looks for jobs.
-pub(super) const PARAMS: usize = 15;
-
 /// How many rows a claim reads.
 const ROWS: &str = "$6::int + $7::int + $11::int";
 
@@ -43,6 +42,11 @@ const ALLOWED: &str =
     "SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)";
 
 impl Look {
+    /// How many parameters such a claim has.
+    pub(super) fn params(self) -> usize {
+        if self == Self::InLanes { 16 } else { 15 }
+    }
+
     /// Puts the parts of this look into a template.
     pub(super) fn fill(self, template: &str) -> String {
         let head =
@@ -63,6 +67,7 @@ impl Look {
             ("{take}", include_str!("parts/take.sql")),
             ("{locked}", &locked),
             ("{is_free}", include_str!("parts/is_free.sql")),
+            ("{batch_limit}", include_str!("parts/batch_limit.sql")),
             ("{stale}", include_str!("parts/stale.sql")),
         ];
         parts.iter().fold(template.to_owned(), |sql, (place, part)| with_part(&sql, place, part))
@@ -117,6 +122,15 @@ pub(crate) struct Round {
     pub(crate) favour: Option<Favour>,
     /// Names that share the room of the name before them.
     pub(crate) sharers: Vec<&'static str>,
+    /// The names whose batches linger. A rate saves its starts for them.
+    pub(crate) lingers: Vec<(&'static str, Batch)>,
+}
+
+impl Round {
+    fn lingers_as_json(&self) -> String {
+        let each = self.lingers.iter().map(|(name, batch)| (*name, json!([batch.jobs, batch.linger.as_secs_f64()])));
+        each.collect::<Value>().to_string()
+    }
 }
 
 /// The jobs that a claim takes before more urgent ones.
@@ -213,6 +227,7 @@ impl Claim {
                 param(round.survey_lasts.as_secs_f64()),
                 param(round.favour.map(|it| it.floor)),
                 param(round.favour.map(|it| Stamp::from(it.passed_at))),
+                param(round.lingers_as_json()),
             ]);
             return params;
         }
@@ -336,7 +351,7 @@ fn claimed_job(id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
         failure_count: get(row, "failure_count")?,
         suspect: get(row, "suspect")?,
         expired: get(row, "too_late")?,
-        start_by: get(row, "start_by").ok().flatten(),
+        batch_limit: get::<Option<i32>>(row, "batch_limit")?.and_then(|jobs| usize::try_from(jobs).ok()),
         payload: payload(row, "payload")?,
         carry: json(row, "carry")?,
         trace: get::<Option<&str>>(row, "trace")?.map(Arc::from),

@@ -5,7 +5,7 @@ use std::time::SystemTime;
 use crate::job::id::RunId;
 use crate::sql::prelude::*;
 use crate::sql::text::with_part;
-use crate::worker::queries::claim::{CLAIM, Claim, ClaimReply, Look, PARAMS};
+use crate::worker::queries::claim::{CLAIM, Claim, ClaimReply, Look};
 use crate::worker::queries::settle::{COMPLETED, DISCARDED, Settle, Settled, accepted, brief, settled};
 
 const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Look::Plain));
@@ -19,7 +19,7 @@ const EXCHANGE_IN_LANES_DISCARDED: Text =
 fn exchange(settle: &str, look: Look) -> String {
     let template =
         if look == Look::InLanes { include_str!("exchange_in_lanes.sql") } else { include_str!("exchange.sql") };
-    with_part(&look.fill(template), "{settled}", &behind(&brief(settle), PARAMS))
+    with_part(&look.fill(template), "{settled}", &behind(&brief(settle), look.params()))
 }
 
 /// The text with its parameters from the second on behind this many others. The first one, the worker, is the same.

@@ -1,6 +1,7 @@
 //! The statements that claim jobs, renew their leases and settle them.
 
 pub(crate) mod any_startable;
+pub(crate) mod batch_due;
 pub(crate) mod cancellations;
 pub(crate) mod claim;
 pub(crate) mod exchange;

@@ -54,6 +54,18 @@ pub(crate) struct Settlement {
     pub(crate) suspect: bool,
     /// The waits of a paused job.
     pub(crate) waits: Vec<Wait>,
+    pub(crate) retry: RetryTerms,
+}
+
+/// How a failed job is retried, apart from its delay.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct RetryTerms {
+    /// Its error has named the delay, so no duplicate ends it.
+    pub(crate) is_deferred: bool,
+    /// The most jobs in its next batch.
+    pub(crate) batch_limit: Option<usize>,
+    /// The failure does not count. It would be the job's last one, and another job of its batch may be the cause.
+    pub(crate) is_spared: bool,
 }
 
 impl Settlement {
@@ -114,6 +126,9 @@ impl Settle {
             let is_pause = |row: &Settlement| row.outcome == JournalEvent::Paused;
             params.push(column(&rows, |row| is_pause(row).then(|| AsJson(Wait::encode_all(&row.waits)))));
             params.push(column(&rows, |row| row.suspect));
+            params.push(column(&rows, |row| row.retry.is_deferred));
+            params.push(column(&rows, |row| row.retry.batch_limit.and_then(|jobs| i32::try_from(jobs).ok())));
+            params.push(column(&rows, |row| row.retry.is_spared));
         }
         params
     }

@@ -7,6 +7,9 @@
 --   $10 unstarted bool[]    the handler never began, so the job keeps its deadline
 --   $11 waits json[]        what a paused job waits for
 --   $12 suspects bool[]     the job becomes a suspect, as claim.sql has them
+--   $13 deferred bool[]     its error has named the delay, so no duplicate ends it
+--   $14 batch_limits int[]  the most jobs in its next batch (6, 7; NULL: any number)
+--   $15 spared bool[]       the retry does not count as a failure
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed.
 -- Rows: one per run of the input: job, run, answer
 --   0 accepted
@@ -26,10 +29,11 @@
 -- already, the result goes to the journal.
 WITH result AS MATERIALIZED (
   SELECT * FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
-                       $11::json[], $12::bool[])
-    r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect)),
+                       $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[])
+    r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared)),
 held AS MATERIALIZED (
-  SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted, r.waits, r.suspect,
+  SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted, r.waits, r.suspect, r.deferred, r.batch_limit,
+         (r.outcome = 6 AND NOT r.spared)::int AS failed,
          CASE WHEN r.outcome > 3 AND l.cancel_requested_at IS NOT NULL THEN 5 ELSE r.outcome END AS event
   FROM result r
   CROSS JOIN LATERAL (
@@ -53,9 +57,11 @@ back AS (
   UPDATE {schema}.live j SET
     state            = CASE WHEN h.event < 8 AND h.delay > 0 THEN 1 ELSE {ready} END,
     visible_at       = clock_timestamp() + make_interval(secs => CASE WHEN h.event < 8 THEN h.delay ELSE 0 END),
-    failure_count    = greatest(least(j.failure_count, j.run_count - (h.event = 6)::int), 0) + (h.event = 6)::int,
+    failure_count    = greatest(least(j.failure_count, j.run_count - h.failed), 0) + h.failed,
     carry            = CASE WHEN h.event < 8 THEN coalesce(h.carry, j.carry) ELSE j.carry END,
     losses           = CASE WHEN h.suspect THEN greatest(j.losses, 2) WHEN h.event < 8 THEN 0 ELSE j.losses END,
+    deferred_run     = CASE WHEN h.deferred THEN j.run_count END,
+    batch_limit      = CASE WHEN h.event < 8 THEN h.batch_limit ELSE j.batch_limit END,
     start_by         = CASE WHEN h.unstarted THEN j.start_by END,
     claimed_by       = NULL,
     claim_expires_at = NULL

@@ -4,15 +4,15 @@
 //! fill that batch (`claim/filling.rs`). Until it starts, its runs are renewed like others, but the driver does not know them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use super::Runs;
 use super::result::RunResult;
-use super::run::RowState;
+use super::run::{RowState, Run};
+use super::splitting::{FailedCall, Splitting};
 use crate::job::batch::Batch;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
-use crate::time::later;
 use crate::worker::notice::Effect;
 use crate::worker::{Output, Start};
 
@@ -26,12 +26,16 @@ pub(super) struct Batches {
     /// By kind.
     open: BTreeMap<usize, OpenBatch>,
     sizes: BTreeMap<usize, Sizes>,
+    pub(super) splitting: Splitting,
 }
 
 #[derive(Default)]
 struct Members {
     runs: BTreeSet<RunId>,
     running: usize,
+    /// How many jobs the handler was called with.
+    called_with: usize,
+    failed_call: Option<FailedCall>,
 }
 
 /// A batch that has room, and has not started.
@@ -42,8 +46,9 @@ pub(crate) struct OpenBatch {
     bytes: usize,
     /// How many more jobs are likely to fit.
     pub(crate) room: usize,
-    /// It waits for more jobs until then.
-    pub(crate) lingers_until: Instant,
+    /// The size of the kind's batches, or the smallest limit of its jobs.
+    most: usize,
+    pub(crate) opened_at: Instant,
     /// When its last job came.
     pub(crate) grown_at: Instant,
 }
@@ -51,6 +56,10 @@ pub(crate) struct OpenBatch {
 impl OpenBatch {
     pub(crate) fn len(&self) -> usize {
         self.jobs.len()
+    }
+
+    fn most_with(&self, job: &ClaimedJob) -> usize {
+        job.batch_limit.map_or(self.most, |limit| limit.clamp(1, self.most))
     }
 }
 
@@ -98,6 +107,12 @@ impl Batches {
         is_last
     }
 
+    /// The call of this run has failed as a whole. `None` if it had no other jobs.
+    pub(super) fn call_failed(&mut self, run: &Run) -> Option<FailedCall> {
+        let members = self.members.get_mut(&run.batch?).filter(|members| members.called_with > 1)?;
+        Some(*members.failed_call.get_or_insert_with(|| self.splitting.call_failed(run.kind, members.called_with)))
+    }
+
     pub(super) fn runs(&self, batch: RunId) -> impl ExactSizeIterator<Item = RunId> {
         self.members.get(&batch).map(|members| members.runs.iter()).unwrap_or_default().copied()
     }
@@ -107,6 +122,12 @@ impl Runs {
     /// With the indexes of their kinds.
     pub(crate) fn open_batches(&self) -> impl Iterator<Item = (usize, &OpenBatch)> {
         self.batches.open.iter().map(|(kind, open)| (*kind, open))
+    }
+
+    /// How many jobs are likely to fill a batch of this kind.
+    pub(crate) fn full_batch(&self, kind: usize, limits: Batch) -> usize {
+        let sizes = self.batches.sizes.get(&kind);
+        sizes.map_or(limits.jobs, |sizes| (limits.bytes / sizes.expected()).clamp(1, limits.jobs))
     }
 
     /// Takes jobs that were claimed for open batches. They have no slots of their own.
@@ -147,6 +168,9 @@ impl Runs {
     /// Starts the open batch of this kind, if there is one.
     pub(crate) fn start_batch(&mut self, now: Instant, kind: usize) {
         if let Some(open) = self.batches.open.remove(&kind) {
+            if let Some(members) = self.batches.members.get_mut(&open.id) {
+                members.called_with = open.jobs.len();
+            }
             self.launch(now, kind, open.jobs);
         }
     }
@@ -180,23 +204,22 @@ impl Runs {
 
     fn fits(&self, kind: usize, limits: Batch, job: &ClaimedJob) -> bool {
         let open = self.batches.open.get(&kind);
-        open.is_some_and(|open| open.jobs.len() < limits.jobs && open.bytes + job.bytes() <= limits.bytes)
+        open.is_some_and(|open| open.jobs.len() < open.most_with(job) && open.bytes + job.bytes() <= limits.bytes)
     }
 
     fn gather(&mut self, now: Instant, kind: usize, limits: Batch, job: ClaimedJob) {
-        // A worker of tests stops when it is idle, so it waits for nothing.
-        let linger = if self.rules.config.drain.is_some() { Duration::ZERO } else { limits.linger };
-        let (bytes, lingers_until) = (job.bytes(), later(now, job.may_wait(linger)));
+        let bytes = job.bytes();
         let id = self.batches.open.get(&kind).map_or(job.id, |open| open.id);
         self.insert(now, kind, &job, Some(id));
         let sizes = self.batches.sizes.entry(kind).or_insert(Sizes { mean: bytes, largest: bytes });
         sizes.learn(bytes);
-        let empty = || OpenBatch { id, jobs: Vec::new(), bytes: 0, room: 0, lingers_until, grown_at: now };
+        let empty =
+            || OpenBatch { id, jobs: Vec::new(), bytes: 0, room: 0, most: limits.jobs, opened_at: now, grown_at: now };
         let open = self.batches.open.entry(kind).or_insert_with(empty);
+        open.most = open.most_with(&job);
         open.jobs.push((job, now));
         (open.bytes, open.grown_at) = (open.bytes + bytes, now);
-        open.room = (limits.jobs - open.jobs.len()).min(limits.bytes.saturating_sub(open.bytes) / sizes.expected());
-        open.lingers_until = open.lingers_until.min(lingers_until);
+        open.room = (open.most - open.jobs.len()).min(limits.bytes.saturating_sub(open.bytes) / sizes.expected());
     }
 
     fn launch(&mut self, now: Instant, kind: usize, jobs: Vec<(ClaimedJob, Instant)>) {

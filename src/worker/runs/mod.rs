@@ -6,9 +6,11 @@
 pub(super) mod batches;
 pub(super) mod cancellations;
 mod counts;
+mod failure;
 mod hung;
 pub(super) mod result;
 pub(super) mod run;
+mod splitting;
 pub(super) mod stall;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -217,8 +219,8 @@ impl Runs {
         Start { id: job.id, kind, job, report_start: self.rules.timeout_of(kind).is_some() }
     }
 
-    fn observe_start(&self, kind: usize, job: &ClaimedJob, lingered: Duration) {
-        let (kind, waited) = (self.rules.kind_name(kind), job.waited().saturating_add(lingered));
+    fn observe_start(&self, kind: usize, job: &ClaimedJob, since_claim: Duration) {
+        let (kind, waited) = (self.rules.kind_name(kind), job.waited().saturating_add(since_claim));
         self.out.observe(Event::Started { job: job.id.job_id(), run: job.id.run_count(), kind, waited });
     }
 
@@ -257,6 +259,11 @@ impl Runs {
             }
             _ => Stop::Failed,
         };
+        if report.has_shared_error {
+            run.failed_call = self.batches.call_failed(run);
+        } else if let Stop::Succeeded(_) = how {
+            self.batches.splitting.job_succeeded(run.kind);
+        }
         self.out.notice(Notice::HandlerStopped(Stopped { started_at: run.started_at, kind: run.kind, how }));
         self.conclude(id, report);
     }
@@ -324,6 +331,7 @@ impl Runs {
             }
             if run.timeout.take(now) && run.is_running() && matches!(run.row, RowState::Claimed | RowState::Completed) {
                 self.out.output(Output::Cancel(id, CancelReason::TimedOut));
+                run.failed_call = self.batches.call_failed(run);
                 if run.blocking {
                     // A thread can't be stopped, so its failure is stored now, and it keeps its slot until it returns.
                     (run.ran, run.row) = (self.rules.timeout_of(run.kind), RowState::Unsettled);

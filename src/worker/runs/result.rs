@@ -2,16 +2,19 @@
 
 use std::time::Duration;
 
+use super::failure::next_attempt;
 use super::run::Run;
+use crate::handler::crash::CRASHED;
 use crate::handler::report::{RunEnd, RunReport};
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
+use crate::job::retry_after::RetryAfter;
 use crate::job::wait::Wait;
 use crate::limits::MAX_DELAY;
 use crate::text;
 use crate::worker::Rules;
 use crate::worker::queries::claim::Malformed;
-use crate::worker::queries::settle::Settlement;
+use crate::worker::queries::settle::{RetryTerms, Settlement};
 use crate::worker::settings::{DecodePolicy, PanicPolicy};
 
 /// The note of a run whose handler forgot to commit, or could not.
@@ -83,7 +86,7 @@ impl RunResult {
     }
 
     pub(super) fn timed_out(rules: &Rules, id: RunId, run: &Run) -> Box<Self> {
-        Box::new(Self::of_run(run, of_timeout(rules, id, run.kind, run.failure_count), CountsAs::TimedOut))
+        Box::new(Self::of_run(run, of_timeout(rules, id, run), CountsAs::TimedOut))
     }
 
     fn of_run(run: &Run, settlement: Settlement, counts_as: CountsAs) -> Self {
@@ -95,8 +98,7 @@ impl RunResult {
 fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settlement {
     let RunReport { end, carry, attachment, degraded, waits, .. } = report;
     let note = |text: Option<String>| join_notes(text, degraded.clone());
-    let backoff = || rules.policy_of(Some(run.kind)).retry_in(run.failure_count, id.job);
-    let retried = |text: String| failed(id, backoff(), note(Some(text)));
+    let retried = |text: String| of_failure(rules, id, run, None, note(Some(text)));
     match end {
         RunEnd::Completed { note: text } => {
             Settlement { attachment, note: note(text), ..bare(id, JournalEvent::Completed) }
@@ -113,11 +115,11 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             Settlement { attachment, note: note(Some(message)), ..bare(id, JournalEvent::Dead) }
         }
         RunEnd::Failed { message, permanent: false } => Settlement { attachment, carry, ..retried(message) },
-        RunEnd::Deferred { message, after } => Settlement {
-            attachment,
-            carry,
-            ..failed(id, backoff().map(|it| after.delay(it)), note(Some(message.into())))
-        },
+        RunEnd::Deferred { message, after } => {
+            Settlement { attachment, carry, ..of_failure(rules, id, run, Some(after), note(Some(message.into()))) }
+        }
+        // A test should not have to wait for the backoff.
+        RunEnd::Crashed => Settlement { delay: 0.0, ..retried(CRASHED.into()) },
         RunEnd::Panicked(message) => match rules.config.panic_policy {
             PanicPolicy::Retry => Settlement { suspect: run.batch.is_some(), ..retried(message) },
             PanicPolicy::Dead => Settlement { note: note(Some(message)), ..bare(id, JournalEvent::Dead) },
@@ -127,16 +129,25 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             Settlement { note, suspect: true, ..bare(id, JournalEvent::Released) }
         }
         RunEnd::Undecodable(message) => undecodable(rules, id, Some(run.kind), run.failure_count, message),
-        RunEnd::Aborted if run.has_timed_out() => of_timeout(rules, id, run.kind, run.failure_count),
+        RunEnd::Aborted if run.has_timed_out() => of_timeout(rules, id, run),
         RunEnd::NotStarted => Settlement { unstarted: true, ..bare(id, JournalEvent::Released) },
         RunEnd::Aborted | RunEnd::Discarded | RunEnd::BatchWaits => bare(id, JournalEvent::Released),
     }
 }
 
-/// The result for a run that took too long.
-fn of_timeout(rules: &Rules, id: RunId, kind: usize, failures_before: i32) -> Settlement {
-    let note = Some(format!("timed out after {:?}", rules.timeout_of(kind).unwrap_or_default()));
-    failed(id, rules.policy_of(Some(kind)).cautious_retry_in(failures_before, id.job), note)
+fn of_failure(rules: &Rules, id: RunId, run: &Run, after: Option<RetryAfter>, note: Option<String>) -> Settlement {
+    let (delay, terms) = next_attempt(rules.policy_of(Some(run.kind)), id, run, after).unzip();
+    Settlement { retry: terms.unwrap_or_default(), ..failed(id, delay, note) }
+}
+
+/// The result for a run that took too long. Its retry is never at once, because the job would most likely do the same again.
+fn of_timeout(rules: &Rules, id: RunId, run: &Run) -> Settlement {
+    let note = Some(format!("timed out after {:?}", rules.timeout_of(run.kind).unwrap_or_default()));
+    let mut settlement = of_failure(rules, id, run, None, note);
+    if !settlement.ends_job() {
+        settlement.delay = settlement.delay.max(rules.policy_of(Some(run.kind)).backoff.base().as_secs_f64());
+    }
+    settlement
 }
 
 /// Without a delay, the job is dead.
@@ -163,6 +174,7 @@ fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         unstarted: false,
         suspect: false,
         waits: Vec::new(),
+        retry: RetryTerms::default(),
     }
 }
 

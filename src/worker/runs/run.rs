@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use super::splitting::FailedCall;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::worker::timer::Timer;
@@ -12,9 +13,13 @@ pub(crate) struct Run {
     pub(super) blocking: bool,
     /// The batch whose slot it shares.
     pub(crate) batch: Option<RunId>,
+    /// As its job was claimed with.
+    pub(super) batch_limit: Option<usize>,
+    /// Set if the run has failed together with other jobs of its batch.
+    pub(super) failed_call: Option<FailedCall>,
     /// Failures before this run.
     pub(super) failure_count: i32,
-    /// The job was lost twice with its worker, or its batch has panicked. It may be the cause.
+    /// The job may have ended a worker, or made its batch panic.
     pub(super) suspect: bool,
     /// The job that waits for the end of this one.
     pub(crate) parent: Option<i64>,
@@ -89,6 +94,8 @@ impl Run {
             kind,
             blocking,
             batch,
+            batch_limit: job.batch_limit,
+            failed_call: None,
             failure_count: job.failure_count,
             suspect: job.suspect,
             parent: job.parent,

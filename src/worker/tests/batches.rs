@@ -71,15 +71,30 @@ fn a_backlog_behind_a_limit_does_not_linger_again() {
 }
 
 #[test]
-fn a_batch_starts_although_the_server_is_away_and_keeps_its_leases_until_then() {
+fn a_batch_that_lingers_takes_no_slot_and_gathers_the_jobs_of_all_workers() {
     let mut world = World::new(1);
-    world.enqueue_many("a", 3);
-    world.add(config(1), vec![KindRule { lease: S(3), ..in_batches(Batch::up_to(50).linger(S(100))) }]);
-    world.add(config(1), vec![kind("b")]);
-    world.run_until(S(99));
-    world.take_server_away(S(2));
-    world.run_until(ms(100_200));
-    assert_eq!((sizes(&world), world.entries("stale-recovered")), (vec![3], 0));
+    for _ in 0..4 {
+        world.add(config(16), vec![in_batches(Batch::up_to(50).linger(S(100)))]);
+    }
+    for second in 1..=10 {
+        world.run_until(S(second));
+        world.enqueue_many("a", 1);
+    }
+    world.run_until(S(100));
+    assert_eq!(world.server.running_in("a", None), 0);
+    world.run_until(S(102));
+    assert_eq!(sizes(&world), [10]);
+}
+
+#[test]
+fn a_long_outage_splits_only_a_few_batches() {
+    let mut world = World::new(1);
+    world.behave(|_, id| Behaviour::takes(if id.run <= 12 { S(100) } else { ms(1) }));
+    world.enqueue_many("a", 100);
+    world.add(config(4), vec![KindRule { timeout: Some(S(1)), ..in_batches(Batch::up_to(100)) }]);
+    assert!(world.run_while(S(3_600), |world| !world.all_finished()));
+    assert_eq!(world.entries("completed"), 100);
+    assert!(world.batches.len() <= 13 * 6, "{:?}", sizes(&world));
 }
 
 #[test]
@@ -140,11 +155,8 @@ fn all_jobs_of_a_thread_that_hangs_are_retried_beside_it() {
 }
 
 #[test]
-fn a_worker_without_a_free_slot_fills_its_batch_with_jobs_that_become_ready() {
-    let rate = Limits::none().rate_in_all(1, S(1));
-    for (slots, shared, limits) in
-        [(1, false, Limits::none()), (2, true, Limits::none()), (1, false, rate.clone()), (2, true, rate)]
-    {
+fn delayed_jobs_that_become_ready_fill_a_batch_that_lingers() {
+    for (slots, shared) in [(1, false), (2, true)] {
         for is_known in [false, true] {
             let mut world = World::new(1);
             world.shared_slots = shared.then(|| SharedSlots::new(1));
@@ -155,12 +167,9 @@ fn a_worker_without_a_free_slot_fills_its_batch_with_jobs_that_become_ready() {
             } else {
                 world.at(ms(200), later)
             }
-            world.add(
-                config(slots),
-                vec![KindRule { limits: limits.clone(), ..in_batches(Batch::up_to(3).linger(S(20))) }],
-            );
+            world.add(config(slots), vec![in_batches(Batch::up_to(3).linger(S(20)))]);
             world.run_until(S(3));
-            assert_eq!(sizes(&world), [3], "{slots} slots, shared: {shared}, known: {is_known}, {limits:?}");
+            assert_eq!(sizes(&world), [3], "{slots} slots, shared: {shared}, known: {is_known}");
         }
     }
 }

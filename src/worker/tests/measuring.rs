@@ -198,7 +198,7 @@ impl Server {
         let job = |id| ClaimedJob {
             suspect: false,
             expired: false,
-            start_by: None,
+            batch_limit: None,
             id: RunId { job: id, run: 1 },
             kind: KIND.to_owned(),
             priority: Priority::Normal,

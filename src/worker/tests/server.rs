@@ -4,6 +4,7 @@ mod claiming;
 mod control;
 mod keyed;
 pub(crate) mod lanes;
+mod lingering;
 mod live;
 pub(crate) mod schedules;
 mod settling;
@@ -57,6 +58,8 @@ pub(crate) struct Row {
     pub(crate) failures: i32,
     /// How many claims in a row have run out.
     pub(crate) losses: i16,
+    pub(crate) deferred_run: Option<i32>,
+    pub(crate) batch_limit: Option<usize>,
     pub(crate) payload: String,
     pub(crate) carry: Option<String>,
     pub(crate) key: Option<String>,
@@ -221,6 +224,8 @@ impl Server {
             run_count: 0,
             failures: 0,
             losses: 0,
+            deferred_run: None,
+            batch_limit: None,
             payload: job.payload.get().to_owned(),
             carry: None,
             key: job.dedup_key.clone(),

@@ -313,8 +313,13 @@ fn the_lane_is_kept_in_all_ways_to_enqueue_and_after_each_end() {
     db.expire();
     let lost = db.rows("SELECT id, run_count FROM {schema}.live WHERE state = 2");
     let rows = lost.iter().map(|row| RunId { job: row.get(0), run: row.get(1) });
-    let rows =
-        rows.map(|id| crate::job::lost_claim::ClaimRecovery { id, claimed_by: ME.into(), dead: false, delay: 0.0 });
+    let rows = rows.map(|id| crate::job::lost_claim::ClaimRecovery {
+        id,
+        claimed_by: ME.into(),
+        dead: false,
+        suspect: false,
+        delay: 0.0,
+    });
     let recovered = db.ask(Recover { rows: rows.collect() });
     assert!(recovered.len() == 3 && recovered.iter().all(|row| row.vacated.as_deref() == Some("a")));
     assert_eq!(db.value::<Vec<String>>(state), ["-1x"]);

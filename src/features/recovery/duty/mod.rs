@@ -133,9 +133,13 @@ impl Recovery {
             self.rescan();
         }
         let skipped: BTreeSet<i64> = self.quarantine.jobs().collect();
+        let first = rows.first().map(|row| row.id.job);
         for row in rows.into_iter().filter(|row| !skipped.contains(&row.id.job)) {
-            let own = rules.kind_index(&row.kind).map(|kind| rules.policy_of(Some(kind)));
-            self.found.push(lost_claim::decide(row, own));
+            let kind = rules.kind_index(&row.kind);
+            let own = kind.map(|kind| rules.policy_of(Some(kind)));
+            // The jobs of a batch come back together.
+            let seed = rules.kind(kind).and_then(|rule| rule.batch).and(first);
+            self.found.push(lost_claim::decide(row, own, seed));
         }
         if !self.found.is_empty() {
             cx.out.notice(Notice::PollWanted);

@@ -100,6 +100,7 @@ impl Operation for Recover {
             column(&rows, |row| row.claimed_by.as_str()),
             column(&rows, |row| row.dead),
             column(&rows, |row| seconds(row.delay)),
+            column(&rows, |row| row.suspect),
         ]
     }
 

@@ -177,7 +177,7 @@ fn a_result_of_a_claim_that_was_recovered_is_refused_not_landed() {
             db.request_cancel(run.job);
         }
         db.expire();
-        let rows = vec![ClaimRecovery { id: run, claimed_by: ME.into(), dead, delay: 50.0 }];
+        let rows = vec![ClaimRecovery { id: run, claimed_by: ME.into(), dead, suspect: false, delay: 50.0 }];
         let rows = db.ask(Recover { rows });
         assert_eq!(rows.len(), 1);
         for ending in [JournalEvent::Completed, JournalEvent::Dead, JournalEvent::Cancelled, JournalEvent::Retried] {

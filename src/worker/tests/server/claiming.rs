@@ -210,7 +210,7 @@ impl Server {
             failure_count: row.failures,
             suspect: row.losses > 1,
             expired: row.is_too_late(),
-            start_by: row.start_by.map(|at| SystemTime::UNIX_EPOCH + at),
+            batch_limit: row.batch_limit.filter(|_| row.failures > 0),
             parent: None,
             payload: json(&row.payload),
             carry: row.carry.as_deref().map(json),
@@ -264,7 +264,7 @@ impl Server {
         let (now, version) = (self.now, self.next_version());
         let row = self.live.get_mut(&it.id.job)?;
         row.failures += 1;
-        row.losses += 1;
+        row.losses = row.losses.max(it.suspect.into()) + 1;
         row.version = version;
         // A handler may have begun, unless it was too late for that.
         row.start_by = row.start_by.filter(|_| row.is_too_late());

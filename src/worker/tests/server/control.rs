@@ -18,6 +18,7 @@ use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::sql::statement::{Reply, Statement};
 use crate::worker::queries::any_startable::AnyStartable;
+use crate::worker::queries::batch_due::BatchDue;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::queries::ready_in_slice::ReadyInSlice;
@@ -82,6 +83,8 @@ impl Server {
             Reply::new::<Leave>(())
         } else if let Some(search) = inquiry.get::<AnyStartable>() {
             Reply::new::<AnyStartable>(self.any_startable(search))
+        } else if let Some(asked) = inquiry.get::<BatchDue>() {
+            Reply::new::<BatchDue>(self.batch_due(asked))
         } else if let Some(search) = inquiry.get::<NextReady>() {
             Reply::new::<NextReady>(self.next_ready(search).into_iter().collect())
         } else if let Some(asked) = inquiry.get::<ReadyInSlice>() {
@@ -222,6 +225,8 @@ impl Server {
             state: State::Ready,
             failures: 0,
             losses: 0,
+            deferred_run: None,
+            batch_limit: None,
             carry: row.carry.filter(|_| how != "completed"),
             cancel_requested: false,
             version: self.next_version(),

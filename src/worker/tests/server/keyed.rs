@@ -92,6 +92,12 @@ impl Server {
     fn merge(&mut self, id: i64, it: &KeyedJob, decision: &Decision, due: Duration) -> KeyedAnswer {
         let (now, version) = (self.now, self.next_version());
         let row = self.live.get_mut(&id).unwrap();
+        if matches!(decision, Decision::Replace) && row.payload != it.job.payload.get() {
+            row.failures = 0;
+        }
+        let last_run = self.journal.iter().rfind(|entry| entry.id.job == id).map(|entry| entry.what);
+        let backs_off = row.failures > 0 && matches!(last_run, Some("retried" | "stale-recovered"));
+        let due = if backs_off || row.deferred_run == Some(row.run_count) { due.max(row.visible) } else { due };
         let start_by = start_by(&it.job, due);
         let due = due.min(row.visible);
         let changes_state = (row.state == State::Scheduled) != (due > now);
@@ -108,7 +114,8 @@ impl Server {
             row.carry = carry.as_ref().map(|json| json.get().to_owned()).or(row.carry.take());
             Effect::Merged
         } else {
-            (row.priority, row.carry, row.failures) = (it.job.priority, None, 0);
+            row.priority = it.job.priority;
+            row.carry = None;
             row.start_by = start_by;
             Effect::Replaced
         };

@@ -81,13 +81,15 @@ impl Server {
         let (now, version) = (self.now, self.next_version());
         let row = self.live.get_mut(&it.id.job).unwrap();
         let delay = if outcome == JournalEvent::Released { 0.0 } else { it.delay };
-        row.failures += i32::from(outcome == JournalEvent::Retried);
+        row.failures += i32::from(outcome == JournalEvent::Retried && !it.retry.is_spared);
+        row.deferred_run = it.retry.is_deferred.then_some(row.run_count);
         row.state = if delay > 0.0 { State::Scheduled } else { State::Ready };
         row.visible = now + Duration::from_secs_f64(delay);
         row.version = version;
         row.start_by = row.start_by.filter(|_| it.unstarted);
         if outcome != JournalEvent::Released {
             row.carry = it.carry.as_ref().map(|json| json.get().to_owned()).or(row.carry.take());
+            row.batch_limit = it.retry.batch_limit;
             row.losses = if it.suspect { row.losses } else { 0 };
         }
         if it.suspect {

@@ -137,7 +137,13 @@ fn a_lane_that_is_freed_under_one_name_wakes_the_workers_of_the_others() {
     let retry_and_ready = db.enqueue(vec![in_lane("x"); 2]);
     let id = db.start()[0];
     db.expire();
-    let rows = vec![crate::job::lost_claim::ClaimRecovery { id, claimed_by: ME.into(), dead: false, delay: 100.0 }];
+    let rows = vec![crate::job::lost_claim::ClaimRecovery {
+        id,
+        claimed_by: ME.into(),
+        dead: false,
+        suspect: false,
+        delay: 100.0,
+    }];
     assert_eq!(db.ask(Recover { rows })[0].vacated.as_deref(), Some("*"));
     for id in retry_and_ready {
         let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], patient: true, by: None };

@@ -1,0 +1,148 @@
+-- When the next batch of a kind with a linger is due. Until then its jobs stay pending, and workers leave the kind out of their claims.
+-- These functions only read. An answer that is too early costs a smaller batch, because the claim checks all rules itself.
+
+-- The first ready jobs of one name and priority, at most `size`: of a lane, of all lanes (NULL), or without a lane ('').
+--   due      when the first of them has lingered. A suspect runs alone, so it does not linger
+--   urgent   when the first of them has used half of the time to its deadline
+CREATE OR REPLACE FUNCTION {schema}.lingering_jobs(of_kind text, of_priority int, of_lane text, size int, linger double precision)
+RETURNS TABLE (jobs int, due timestamptz, urgent timestamptz)
+LANGUAGE sql STABLE
+AS $venturi_lingering_jobs$
+  SELECT count(*)::int, min(j.visible_at + make_interval(secs => CASE WHEN j.losses < 2 THEN linger ELSE 0 END)),
+    min(j.visible_at + (j.start_by - j.visible_at) / 2) FILTER (WHERE isfinite(j.visible_at) AND isfinite(j.start_by))
+  FROM (
+    (SELECT j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
+     WHERE of_lane = '' AND j.state = 0 AND j.kind = of_kind AND j.priority = of_priority ORDER BY j.created_at, j.id LIMIT size)
+    UNION ALL
+    (SELECT j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
+     WHERE of_lane IS NULL AND j.state = -1 AND j.kind = of_kind AND j.priority = of_priority ORDER BY j.lane, j.created_at, j.id LIMIT size)
+    UNION ALL
+    (SELECT j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
+     WHERE of_lane > '' AND j.state = -1 AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
+     ORDER BY j.created_at, j.id LIMIT size)) j
+$venturi_lingering_jobs$;
+
+-- How many of so many waiting jobs a rate lets start now, and when it has saved enough starts for their batch.
+CREATE OR REPLACE FUNCTION {schema}.saved_starts(
+  names text[], lane text, rate {schema}.rate, size int, linger double precision, at timestamptz, INOUT jobs int, OUT due timestamptz)
+LANGUAGE plpgsql STABLE
+AS $venturi_saved_starts$
+DECLARE
+  wanted CONSTANT int := least(jobs, starts_in_linger(rate, size, linger));
+  saved  double precision;
+BEGIN
+  rate.burst := burst_of_batches(rate, size, linger);
+  saved      := rate.burst - debt_of(starts_of(names, lane), rate, at, at);
+  jobs       := least(jobs, floor(saved));
+  due        := at + make_interval(secs => (wanted - saved) * rate.period / rate.starts);
+END
+$venturi_saved_starts$;
+
+-- As lingering_jobs for one lane, as far as its rules let them start. For a blocked lane, `due` is when it opens, if that is known.
+CREATE OR REPLACE FUNCTION {schema}.lingering_in_lane(
+  kind text, priority int, lane text, names text[], size int, linger double precision, at timestamptz,
+  OUT jobs int, OUT due timestamptz, OUT urgent timestamptz)
+LANGUAGE plpgsql STABLE
+AS $venturi_lingering_in_lane$
+DECLARE
+  free  CONSTANT record := room_in_lane(names, lane, at);
+  rules record;
+  saved record;
+BEGIN
+  -- room_in_lane does not know that a rate saves starts for batches.
+  IF free.reason <> 'rate of lane' THEN
+    jobs := 0;
+    due  := free.free_at;
+    RETURN;
+  END IF;
+  SELECT * INTO rules FROM rules_of_lane(names, lane);
+  SELECT * INTO jobs, due, urgent FROM lingering_jobs(kind, priority, lane, least(size, rules.most), linger);
+  IF (rules.rate).starts IS NOT NULL THEN
+    saved := saved_starts(names, lane, rules.rate, size, linger, at, jobs);
+    jobs  := saved.jobs;
+    due   := greatest(due, saved.due);
+  END IF;
+END
+$venturi_lingering_in_lane$;
+
+-- The same for all lanes of a kind, and its jobs without a lane. It stops when the batch is full, or is due and not `counts_all`.
+CREATE OR REPLACE FUNCTION {schema}.lingering_in_all_lanes(
+  kinds text[], names text[], size int, linger double precision, counts_all boolean, at timestamptz,
+  OUT jobs int, OUT due timestamptz, OUT urgent timestamptz)
+LANGUAGE plpgsql STABLE
+AS $venturi_lingering_in_all_lanes$
+DECLARE
+  -- With more lanes than this the batch is due, so that the cost does not grow with the lanes.
+  lanes_left int := 500;
+  queue      record;
+  waiting    record;
+  name       text COLLATE "C";
+BEGIN
+  jobs := 0;
+  FOR queue IN SELECT k.kind, p.priority FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority) LOOP
+    name := '';
+    SELECT * INTO waiting FROM lingering_jobs(queue.kind, queue.priority, '', size, linger);
+    LOOP
+      jobs   := jobs + waiting.jobs;
+      due    := least(due, waiting.due, CASE WHEN lanes_left = 0 THEN at END);
+      urgent := least(urgent, waiting.urgent);
+      IF jobs >= size OR lanes_left = 0 OR due <= at AND NOT counts_all THEN
+        RETURN;
+      END IF;
+      name := (
+        SELECT j.lane FROM live j, generate_series(1, (SELECT 1)) in_order
+        WHERE j.state = -1 AND j.kind = queue.kind AND j.priority = queue.priority AND j.lane > name ORDER BY j.lane, j.created_at LIMIT 1);
+      EXIT WHEN name IS NULL;
+      lanes_left := lanes_left - 1;
+      SELECT * INTO waiting FROM lingering_jobs(queue.kind, queue.priority, name, 2, linger);
+      -- The rules of a lane are costly to check, and a single young job hardly changes the answer.
+      IF waiting.jobs > 1 OR least(waiting.due, waiting.urgent) <= at THEN
+        waiting := lingering_in_lane(queue.kind, queue.priority, name, names, size, linger, at);
+      END IF;
+    END LOOP;
+  END LOOP;
+END
+$venturi_lingering_in_all_lanes$;
+
+-- When a worker should claim the next batch of a kind, or ask again. NULL: no job of the kind may start until something changes.
+--   kinds     the names that the worker has for the kind
+--   has_rate  a rate may hold back the next batch, even in a backlog
+CREATE OR REPLACE FUNCTION {schema}.batch_due(kinds text[], size int, linger double precision, OUT due timestamptz, OUT has_rate boolean)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_batch_due$
+#variable_conflict use_variable
+DECLARE
+  at       CONSTANT timestamptz := clock_timestamp();
+  names    CONSTANT text[] := names_of(kinds[1]);
+  rule     limits;
+  pace     rate;
+  enough   int;
+  waiting  int;
+  urgent   timestamptz;
+  in_lanes boolean;
+BEGIN
+  SELECT * INTO rule FROM limits_of(names, '');
+  pace     := CASE WHEN rule.kind_starts IS NOT NULL THEN rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst, NULL) END;
+  has_rate := coalesce(rule.kind_starts, rule.lane_starts) IS NOT NULL;
+  enough   := least(size, rule.in_all, CASE WHEN pace.starts IS NOT NULL THEN burst_of_batches(pace, size, linger) END);
+
+  SELECT sum(w.jobs), min(w.due), min(w.urgent), bool_or(w.jobs > 0 AND l.lane IS NULL) INTO waiting, due, urgent, in_lanes
+  FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority), unnest('{"",NULL}'::text[]) l (lane),
+    lingering_jobs(k.kind, p.priority, l.lane, enough, linger) w;
+  -- Lanes can only make the batch later, so they are read when it would be due without them.
+  IF in_lanes AND (waiting >= enough OR least(due, urgent) <= at)
+      AND (EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.needs = 1)
+           OR EXISTS (SELECT FROM cooling_lanes(names || ''::text, at))) THEN
+    SELECT * INTO waiting, due, urgent FROM lingering_in_all_lanes(kinds, names, enough, linger, pace.starts IS NOT NULL, at);
+  END IF;
+
+  IF waiting >= enough THEN
+    due := at;
+  END IF;
+  IF waiting > 0 AND pace.starts IS NOT NULL THEN
+    due := greatest(due, (saved_starts(names, '', pace, size, linger, at, least(waiting, enough))).due);
+  END IF;
+  due := least(due, urgent);
+END
+$venturi_batch_due$;
