@@ -28,6 +28,7 @@ pub use self::spawn::Spawn;
 pub use self::steps::Steps;
 pub use self::worker::{Worker, WorkerBuilder};
 pub use crate::Context;
+pub use crate::handler::middleware::batches::{AsyncBatchNext as BatchNext, BlockingBatchNext};
 pub use crate::handler::middleware::{
     AsyncMiddleware as Middleware, AsyncNext as Next, BlockingMiddleware, BlockingNext,
 };

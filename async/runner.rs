@@ -8,7 +8,8 @@ use crate::features::workflow::calls::ending::{end_batch, outcome};
 use crate::features::workflow::steps::Steps;
 use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
-use crate::handler::middleware::{AsyncNext as Next, unpanicked};
+use crate::handler::middleware::batches::AsyncBatchNext;
+use crate::handler::middleware::{AsyncNext as Next, Layers, unpanicked};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{RunEnd, RunReport};
 use crate::handler::run::{DecodedJob, conclude, prepare};
@@ -43,10 +44,11 @@ where
     T: AsyncBatchHandler<S>,
 {
     Box::pin(async move {
-        let mut call = BatchCall::<T>::new(runs);
+        let (mut call, payloads) = BatchCall::<T>::new(runs);
         let Some(state) = state.0.as_ref().filter(|_| !call.jobs.is_empty()) else { return };
         let steps = Arc::clone(&call.steps);
-        let returned = {
+        let surroundings = call.surroundings(&payloads, Layers::surround_futures);
+        let handler = async {
             let jobs = call.jobs.as_mut_slice();
             let mut handler = GuardedFuture::new(|| T::handle_batch(jobs, state));
             poll_fn(|cx| {
@@ -56,9 +58,13 @@ where
                     let steps = steps.lock().clone();
                     steps.iter().for_each(Steps::handler_is_pending);
                 }
-                polled
+                polled.map(unpanicked)
             })
             .await
+        };
+        let returned = match surroundings {
+            Some((batch, layers)) => AsyncBatchNext::new(&batch, &layers, handler).run().await,
+            None => handler.await,
         };
         end_batch(call, Returned::new(returned)).await;
     })

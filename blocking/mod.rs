@@ -14,6 +14,7 @@ mod worker;
 crate::driver::migrate::migrate_functions!(threads);
 
 pub use crate::Context;
+pub use crate::handler::middleware::batches::BlockingBatchNext as BatchNext;
 pub use crate::handler::middleware::{BlockingMiddleware as Middleware, BlockingNext as Next};
 pub use crate::handler::{BlockingBatchHandler as BatchHandler, BlockingHandler as Handler};
 

@@ -213,6 +213,7 @@ pub use handler::batch::BatchJob;
 pub use handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 pub use handler::context::Context;
 pub use handler::middleware::RunInfo;
+pub use handler::middleware::batches::BatchInfo;
 pub use handler::outcome::{Outcome, TaskError};
 pub use handler::report::Hold;
 pub use handler::request::Answer;

@@ -12,10 +12,12 @@ use tracing::field::Empty;
 use crate::events::logging::EventFields;
 use crate::events::observer::{Observed, Observer};
 use crate::handler::middleware::RunInfo;
+use crate::handler::middleware::batches::BatchInfo;
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::panic_boundary::{guarded, log_safely};
 
 type OnStart = dyn Fn(&Span, &RunInfo<'_>) + Send + Sync;
+type OnBatchStart = dyn Fn(&Span, &BatchInfo<'_>) + Send + Sync;
 
 /// Creates a span for each run, and a tracing event for each [event](crate::Event). It is a middleware and an
 /// [`Observer`].
@@ -29,6 +31,9 @@ type OnStart = dyn Fn(&Span, &RunInfo<'_>) + Send + Sync;
 /// A span has no parent, even if the worker was started inside of a span. [`on_start`](Self::on_start) can give it one.
 /// The span of a future is entered for each poll and for its drop. `otel.name`, `otel.kind` and `otel.status_code` help
 /// programs that export spans to OpenTelemetry.
+///
+/// **Batches.** A call of a batch handler runs in a span named `batch`, with the fields `kind`, `jobs` (their number) and `worker`. In the
+/// end it gets `failed_jobs`, which counts the jobs with errors of their own, and `outcome` and `error` of the whole call.
 ///
 /// **Events.** Give a clone to `observer`. Each event becomes a tracing event with the target `venturi::event` and the
 /// fields of its log line. The log lines are still written, with the target `venturi`. If you collect log records as
@@ -47,6 +52,7 @@ type OnStart = dyn Fn(&Span, &RunInfo<'_>) + Send + Sync;
 #[derive(Clone, Default)]
 pub struct Tracing {
     on_start: Option<Arc<OnStart>>,
+    on_batch_start: Option<Arc<OnBatchStart>>,
 }
 
 impl Tracing {
@@ -64,6 +70,37 @@ impl Tracing {
     pub fn on_start(mut self, call: impl Fn(&Span, &RunInfo<'_>) + Send + Sync + 'static) -> Self {
         self.on_start = Some(Arc::new(call));
         self
+    }
+
+    /// As [`on_start`](Self::on_start), for the span of a batch. The function can add a link to the trace of each job.
+    #[must_use]
+    pub fn on_batch_start(mut self, call: impl Fn(&Span, &BatchInfo<'_>) + Send + Sync + 'static) -> Self {
+        self.on_batch_start = Some(Arc::new(call));
+        self
+    }
+
+    #[cfg(feature = "driver")]
+    fn batch_span(&self, batch: &BatchInfo<'_>) -> Span {
+        let span = tracing::info_span!(
+            target: "venturi::run",
+            parent: None,
+            "batch",
+            otel.name = batch.kind(),
+            otel.kind = "consumer",
+            otel.status_code = Empty,
+            kind = batch.kind(),
+            jobs = batch.runs().len(),
+            worker = batch.runs().first().map(RunInfo::worker),
+            failed_jobs = Empty,
+            outcome = Empty,
+            error = Empty,
+        );
+        if let Some(call) = &self.on_batch_start {
+            if let Err(panic) = guarded(|| call(&span, batch)) {
+                log_safely(Level::Error, format_args!("the function of Tracing::on_batch_start {panic}"));
+            }
+        }
+        span
     }
 
     #[cfg(feature = "driver")]
@@ -110,6 +147,17 @@ impl crate::handler::middleware::BlockingMiddleware for Tracing {
         ended(&span, &result);
         result
     }
+
+    fn around_batch(
+        &self,
+        batch: &BatchInfo<'_>,
+        next: crate::handler::middleware::batches::BlockingBatchNext<'_>,
+    ) -> Result<(), TaskError> {
+        let span = self.batch_span(batch);
+        let result = span.in_scope(|| next.run());
+        batch_ended(&span, batch, &result);
+        result
+    }
 }
 
 #[cfg(feature = "async")]
@@ -119,35 +167,56 @@ impl crate::handler::middleware::AsyncMiddleware for Tracing {
         run: &RunInfo<'_>,
         next: crate::handler::middleware::AsyncNext<'_>,
     ) -> impl Future<Output = Result<Outcome, TaskError>> + Send {
-        use std::pin::Pin;
+        in_span(self.span(run), next.run(), ended)
+    }
 
-        let span = self.span(run);
-        let mut inside = Box::pin(tracing::Instrument::instrument(next.run(), span.clone()));
-        std::future::poll_fn(move |cx| {
-            let polled = Pin::new(&mut inside).poll(cx);
-            if let std::task::Poll::Ready(result) = &polled {
-                ended(&span, result);
-            }
-            polled
-        })
+    fn around_batch(
+        &self,
+        batch: &BatchInfo<'_>,
+        next: crate::handler::middleware::batches::AsyncBatchNext<'_>,
+    ) -> impl Future<Output = Result<(), TaskError>> + Send {
+        in_span(self.batch_span(batch), next.run(), move |span, result| batch_ended(span, batch, result))
+    }
+}
+
+#[cfg(feature = "async")]
+fn in_span<F: Future>(span: Span, future: F, record: impl Fn(&Span, &F::Output)) -> impl Future<Output = F::Output> {
+    let mut inside = Box::pin(tracing::Instrument::instrument(future, span.clone()));
+    std::future::poll_fn(move |cx| {
+        let polled = inside.as_mut().poll(cx);
+        if let std::task::Poll::Ready(result) = &polled {
+            record(&span, result);
+        }
+        polled
+    })
+}
+
+#[cfg(feature = "driver")]
+fn ended(span: &Span, result: &Result<Outcome, TaskError>) {
+    match result {
+        Ok(Outcome::Completed { .. }) => _ = span.record("outcome", "completed"),
+        Ok(Outcome::Pause { .. }) => _ = span.record("outcome", "paused"),
+        Err(error) => failed(span, error),
+    }
+}
+
+#[cfg(feature = "driver")]
+fn batch_ended(span: &Span, batch: &BatchInfo<'_>, result: &Result<(), TaskError>) {
+    span.record("failed_jobs", batch.errors.lock().len());
+    match result {
+        Ok(()) => _ = span.record("outcome", "completed"),
+        Err(error) if guarded(|| error.is_wait()) == Ok(true) => _ = span.record("outcome", "paused"),
+        Err(error) => failed(span, error),
     }
 }
 
 /// The text of the error comes from the application's code, which may panic.
 #[cfg(feature = "driver")]
-fn ended(span: &Span, result: &Result<Outcome, TaskError>) {
-    let outcome = match result {
-        Ok(Outcome::Completed { .. }) => "completed",
-        Ok(Outcome::Pause { .. }) => "paused",
-        Err(error) if error.is_panic() => "panicked",
-        Err(_) => "failed",
-    };
-    span.record("outcome", outcome);
-    if let Err(error) = result {
-        span.record("otel.status_code", "ERROR");
-        let text = guarded(|| error.to_string()).unwrap_or_else(|panic| format!("its text {panic}"));
-        span.record("error", text.as_str());
-    }
+fn failed(span: &Span, error: &TaskError) {
+    span.record("outcome", if error.is_panic() { "panicked" } else { "failed" });
+    span.record("otel.status_code", "ERROR");
+    let text = guarded(|| error.to_string()).unwrap_or_else(|panic| format!("its text {panic}"));
+    span.record("error", text.as_str());
 }
 
 /// The key-values of an event, as in its log record.

@@ -7,6 +7,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::context::{Context, WorkerHandle};
 use super::crash::CRASHED;
+use super::middleware::Layers;
+use super::middleware::batches::{BatchInfo, JobErrors};
 use super::outcome::{Outcome, TaskError};
 use super::report::{ReportGuard, RunEnd, RunReport};
 use super::run::{DecodedJob, conclude, prepare};
@@ -15,6 +17,7 @@ use crate::job::claimed::ClaimedJob;
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
 use crate::sync::Mutex;
+use crate::text::Json;
 
 const NO_OUTCOME: &str = "the batch handler has returned without an outcome for this job; call `end` for each job";
 
@@ -43,6 +46,7 @@ struct Shared {
     unreported: AtomicUsize,
     /// For the contexts of jobs whose reports are sent.
     no_report: ReportGuard,
+    errors: JobErrors,
 }
 
 impl<T: Task> BatchJob<T> {
@@ -72,6 +76,9 @@ impl<T: Task> BatchJob<T> {
         let mut result = Contained::new(result);
         if self.has_ended() {
             return;
+        }
+        if let Some(Err(error)) = &result.0 {
+            self.note_error(error);
         }
         if self.context.ends_later() {
             self.end = End::Kept(result);
@@ -110,6 +117,14 @@ impl<T: Task> BatchJob<T> {
     pub fn has_ended(&self) -> bool {
         !matches!(self.end, End::Open)
     }
+
+    /// Keeps a copy for middleware. The text of an error is the application's code, which may panic.
+    fn note_error(&self, error: &TaskError) {
+        let copy = guarded(|| error.copy()).unwrap_or_else(TaskError::panicked);
+        if !copy.is_wait() {
+            self.shared.errors.lock().push((self.context.job_id(), copy));
+        }
+    }
 }
 
 impl<T: Task> fmt::Debug for BatchJob<T> {
@@ -140,9 +155,14 @@ pub(crate) struct Ending<T: Task> {
 }
 
 impl<T: Task> BatchCall<T> {
-    /// Reports the jobs that can't be decoded, and keeps the others.
-    pub(crate) fn new(runs: BatchRuns) -> Self {
-        let shared = Arc::new(Shared { unreported: AtomicUsize::new(0), no_report: ReportGuard::new(drop) });
+    /// Reports the jobs that can't be decoded, and keeps the others. Their payloads come with the call, for middleware.
+    pub(crate) fn new(runs: BatchRuns) -> (Self, Vec<Json>) {
+        let mut payloads = Vec::with_capacity(runs.len());
+        let shared = Arc::new(Shared {
+            unreported: AtomicUsize::new(0),
+            no_report: ReportGuard::new(drop),
+            errors: JobErrors::default(),
+        });
         let (mut jobs, steps) = (Vec::with_capacity(runs.len()), Arc::new(Mutex::new(Vec::new())));
         for (job, worker) in runs {
             let report_guard = worker.report_guard.clone();
@@ -150,12 +170,25 @@ impl<T: Task> BatchCall<T> {
                 Ok(DecodedJob { task, mut context }) => {
                     context.steps_of_batch = Some(Arc::clone(&steps));
                     jobs.push(BatchJob { task, context, end: End::Open, shared: Arc::clone(&shared) });
+                    payloads.push(job.payload);
                 }
                 Err(report) => report_guard.report(report),
             }
         }
         shared.unreported.store(jobs.len(), Ordering::Release);
-        Self { is_alone: jobs.len() == 1, has_wait: false, jobs, steps }
+        (Self { is_alone: jobs.len() == 1, has_wait: false, jobs, steps }, payloads)
+    }
+
+    /// The layers and their view of the call. `None` if `has_layers` finds none for this sort of handler.
+    pub(crate) fn surroundings<'a>(
+        &self,
+        payloads: &'a [Json],
+        has_layers: fn(&Layers) -> bool,
+    ) -> Option<(BatchInfo<'a>, Layers)> {
+        let first = self.jobs.first().filter(|job| has_layers(job.context.layers()))?;
+        let runs = self.jobs.iter().zip(payloads).map(|(job, payload)| job.context.surroundings(payload.get()).0);
+        let batch = BatchInfo { kind: T::KIND, runs: runs.collect(), errors: Arc::clone(&first.shared.errors) };
+        Some((batch, first.context.layers().clone()))
     }
 
     pub(crate) fn handler_returned(&mut self) {
@@ -210,15 +243,14 @@ impl<T: Task> Drop for BatchCall<T> {
 }
 
 impl Returned {
-    /// The outer error is the text of a panic.
-    pub(crate) fn new(returned: Result<Result<(), TaskError>, String>) -> Self {
+    pub(crate) fn new(returned: Result<(), TaskError>) -> Self {
         // Each job gets a copy, which has nothing of the user's that could panic.
         let copy = |error: TaskError| {
             let mut error = Contained::new(error);
             let copy = guarded(|| error.0.as_ref().map(TaskError::copy))?;
             error.end().map(|()| copy)
         };
-        let error = returned.and_then(|returned| returned.err().map_or(Ok(None), copy));
+        let error = returned.err().map_or(Ok(None), copy);
         Self(error.unwrap_or_else(|panic| Some(TaskError::panicked(panic))))
     }
 }

@@ -1,5 +1,7 @@
 //! Middleware: layers of the application that surround each run of a worker.
 
+pub(crate) mod batches;
+
 use std::fmt;
 #[cfg(feature = "async")]
 use std::future::poll_fn;
@@ -15,6 +17,11 @@ use crate::job::task::Priority;
 #[cfg(feature = "async")]
 use crate::panic_boundary::GuardedFuture;
 use crate::panic_boundary::{Contained, guarded};
+
+#[cfg(feature = "async")]
+use batches::AsyncBatchNext;
+#[cfg(feature = "driver")]
+use batches::{BatchInfo, BlockingBatchNext};
 
 /// One run of a job, as middleware sees it.
 #[derive(Clone, Debug)]
@@ -92,7 +99,7 @@ impl<'a> RunInfo<'a> {
 
 /// A layer around each run of a blocking handler. Use one for tracing, tenants, error reports or limits.
 ///
-/// Give layers to the builder of a worker. A closure can be a layer, too. The first layer is the outermost. A layer is
+/// Give layers to the builder of a worker. A closure can be a layer, too, but sees no batches. The first layer is the outermost. A layer is
 /// called on the handler's thread, after the job was decoded and before the result is stored. If a job does not decode,
 /// no layer is called.
 ///
@@ -121,6 +128,14 @@ pub trait BlockingMiddleware: Send + Sync + 'static {
     /// # Errors
     /// The error that the run ends with.
     fn around(&self, run: &RunInfo<'_>, next: BlockingNext<'_>) -> Result<Outcome, TaskError>;
+
+    /// Surrounds one call of a batch handler, which [`around`](Self::around) does not see. The default only runs the handler.
+    ///
+    /// # Errors
+    /// The error of the whole call. The jobs that the handler has ended keep their outcomes.
+    fn around_batch(&self, _batch: &BatchInfo<'_>, next: BlockingBatchNext<'_>) -> Result<(), TaskError> {
+        next.run()
+    }
 }
 
 #[cfg(feature = "driver")]
@@ -139,6 +154,13 @@ impl<M: BlockingMiddleware> BlockingMiddleware for Contained<M> {
     fn around(&self, run: &RunInfo<'_>, next: BlockingNext<'_>) -> Result<Outcome, TaskError> {
         match &self.0 {
             Some(layer) => layer.around(run, next),
+            None => next.run(),
+        }
+    }
+
+    fn around_batch(&self, batch: &BatchInfo<'_>, next: BlockingBatchNext<'_>) -> Result<(), TaskError> {
+        match &self.0 {
+            Some(layer) => layer.around_batch(batch, next),
             None => next.run(),
         }
     }
@@ -221,6 +243,18 @@ pub trait AsyncMiddleware: Send + Sync + 'static {
     /// The error that the run ends with.
     fn around(&self, run: &RunInfo<'_>, next: AsyncNext<'_>)
     -> impl Future<Output = Result<Outcome, TaskError>> + Send;
+
+    /// Surrounds one call of a batch handler, which [`around`](Self::around) does not see. The default only runs the handler.
+    ///
+    /// # Errors
+    /// The error of the whole call. The jobs that the handler has ended keep their outcomes.
+    fn around_batch(
+        &self,
+        _batch: &BatchInfo<'_>,
+        next: AsyncBatchNext<'_>,
+    ) -> impl Future<Output = Result<(), TaskError>> + Send {
+        next.run()
+    }
 }
 
 /// The inner layers and the handler.
@@ -234,12 +268,13 @@ pub struct AsyncNext<'a> {
 
 /// The future of a handler, or of the layers around it.
 #[cfg(feature = "async")]
-type BoxedRun<'a> = Pin<Box<dyn Future<Output = Result<Outcome, TaskError>> + Send + 'a>>;
+type BoxedRun<'a, T = Outcome> = Pin<Box<dyn Future<Output = Result<T, TaskError>> + Send + 'a>>;
 
 /// An [`AsyncMiddleware`] as a trait object.
 #[cfg(feature = "async")]
 trait BoxedMiddleware: Send + Sync {
     fn around<'a>(&'a self, run: &'a RunInfo<'a>, next: AsyncNext<'a>) -> BoxedRun<'a>;
+    fn around_batch<'a>(&'a self, batch: &'a BatchInfo<'a>, next: AsyncBatchNext<'a>) -> BoxedRun<'a, ()>;
 }
 
 #[cfg(feature = "async")]
@@ -247,6 +282,13 @@ impl<M: AsyncMiddleware> BoxedMiddleware for Contained<M> {
     fn around<'a>(&'a self, run: &'a RunInfo<'a>, next: AsyncNext<'a>) -> BoxedRun<'a> {
         match &self.0 {
             Some(layer) => Box::pin(layer.around(run, next)),
+            None => Box::pin(next.run()),
+        }
+    }
+
+    fn around_batch<'a>(&'a self, batch: &'a BatchInfo<'a>, next: AsyncBatchNext<'a>) -> BoxedRun<'a, ()> {
+        match &self.0 {
+            Some(layer) => Box::pin(layer.around_batch(batch, next)),
             None => Box::pin(next.run()),
         }
     }
@@ -293,7 +335,7 @@ impl fmt::Debug for AsyncNext<'_> {
 }
 
 /// Turns a panic into an error for the layers.
-pub(crate) fn unpanicked(result: Result<Result<Outcome, TaskError>, String>) -> Result<Outcome, TaskError> {
+pub(crate) fn unpanicked<T>(result: Result<Result<T, TaskError>, String>) -> Result<T, TaskError> {
     result.unwrap_or_else(|panic| Err(TaskError::panicked(panic)))
 }
 

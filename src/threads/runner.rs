@@ -5,7 +5,8 @@ use futures_lite::future::block_on;
 use crate::features::workflow::calls::ending::{end_batch, outcome};
 use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
-use crate::handler::middleware::BlockingNext;
+use crate::handler::middleware::batches::BlockingBatchNext;
+use crate::handler::middleware::{BlockingNext, Layers, unpanicked};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{ReportGuard, RunEnd, RunReport};
 use crate::handler::run::{DecodedJob, conclude, prepare};
@@ -31,12 +32,17 @@ impl<S> BlockingRunner<S> {
 }
 
 fn run_batch<S, T: BlockingBatchHandler<S>>(runs: BatchRuns, state: &S) -> Vec<ReportGuard> {
-    let mut call = BatchCall::<T>::new(runs);
+    let (mut call, payloads) = BatchCall::<T>::new(runs);
     if call.jobs.is_empty() {
         return Vec::new();
     }
-    let returned = Returned::new(guarded(|| T::handle_batch(&mut call.jobs, state)));
-    block_on(end_batch(call, returned))
+    let surroundings = call.surroundings(&payloads, Layers::surround_threads);
+    let handler = || T::handle_batch(&mut call.jobs, state);
+    let returned = match surroundings {
+        Some((batch, layers)) => BlockingBatchNext::new(&batch, &layers, handler).run(),
+        None => unpanicked(guarded(handler)),
+    };
+    block_on(end_batch(call, Returned::new(returned)))
 }
 
 fn run<S, T: BlockingHandler<S>>(job: &ClaimedJob, worker: WorkerHandle, state: &S) -> RunReport {
