@@ -334,12 +334,12 @@ guide! {
     "traces": "docs/observability.md",
     "testing": "docs/testing.md",
     "payloads": "docs/security.md",
-    "admin": "docs/admin.md",
+    "retries": "docs/retries.md",
     "bookmarks": "examples/bookmarks/main.rs",
     "progress": "examples/progress.rs",
     "workflows": "docs/workflows.md",
     "capped": "examples/capped.rs",
-    "cooldown": "docs/lanes.md",
+    "open-transaction": "docs/transactions.md",
     "once": "docs/enqueueing.md",
     "debounce": "docs/enqueueing.md",
     "unique": "docs/enqueueing.md",
@@ -365,7 +365,11 @@ struct Schedules;
 #[doc = include_str!("../docs/lanes.md")]
 struct Lanes;
 
-#[cfg(all(doctest, feature = "blocking", feature = "derive"))]
+#[cfg(all(doctest, feature = "blocking", feature = "async", feature = "derive"))]
+#[doc = include_str!("../docs/retries.md")]
+struct Retries;
+
+#[cfg(all(doctest, feature = "blocking", feature = "async", feature = "derive"))]
 #[doc = include_str!("../docs/batches.md")]
 struct Batches;
 

@@ -4,11 +4,11 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use venturi::r#async::Next;
+use venturi::r#async::{BatchNext, Next};
 use venturi::blocking::{Handler, Queue, Worker};
 use venturi::{
-    Context, Database, Error, Event, JobId, Metrics, Observed, Outcome, RunInfo, Shards, SharedSlots, Submit, Task,
-    TaskError, Tracing,
+    BatchInfo, Context, Database, Error, Event, JobId, Metrics, Observed, Outcome, RunInfo, Shards, SharedSlots,
+    Submit, Task, TaskError, Tracing,
 };
 
 #[derive(Serialize, Deserialize, Task)]
@@ -119,6 +119,17 @@ impl venturi::r#async::Middleware for Reporting {
         let result = next.run().await;
         if let Err(error) = &result {
             self.0.report(run.kind(), run.job_id(), error, error.is_panic());
+        }
+        result
+    }
+
+    async fn around_batch(&self, batch: &BatchInfo<'_>, next: BatchNext<'_>) -> Result<(), TaskError> {
+        let result = next.run().await;
+        if let Err(error) = &result {
+            self.0.report(batch.kind(), batch.runs()[0].job_id(), error, error.is_panic());
+        }
+        for (job, error) in batch.errors() {
+            self.0.report(batch.kind(), job, &error, false);
         }
         result
     }

@@ -34,7 +34,7 @@ impl Task for FetchBookmark {
     }
 
     fn backoff() -> Option<Backoff> {
-        Some(Backoff::new(Duration::from_millis(200), Duration::from_secs(3_600)))
+        Some(Backoff::exponential(Duration::from_millis(200), Duration::from_secs(3_600)))
     }
 }
 

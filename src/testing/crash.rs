@@ -20,7 +20,8 @@ const VISITS: usize = 3;
 ///
 /// The scenario enqueues jobs, runs workers on the given schema, and checks the effects. Its first play records the points: before and
 /// after each step and commit, and before each result. Each further play gets a new schema, and one run is interrupted at one point.
-/// Its handler unwinds, so open transactions roll back, and the job runs again at once.
+/// Its handler unwinds, so open transactions roll back. The crash counts as a failure, and the job runs again at once if it has an
+/// attempt left.
 ///
 /// ```no_run
 /// use std::sync::Arc;
