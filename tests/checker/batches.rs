@@ -10,7 +10,7 @@ use postgres::NoTls;
 use venturi::{BatchJob, Outcome, TaskError, r#async, blocking};
 
 use super::fronts::{Futures, Threads};
-use super::handler::{State, handle};
+use super::handler::{IT_FAILS, State, handle, it_fails};
 use super::lock;
 use super::server::connect;
 use super::task::Job;
@@ -23,12 +23,13 @@ impl<const KIND: usize, const NAMES: u8> blocking::BatchHandler<State> for Job<K
         let run = |job: &mut BatchJob<Self>| {
             let payload = job.task().0.clone();
             let result = block_on(handle::<Threads>(KIND, &payload, job.context_mut(), state));
-            end(job, result, call);
+            end(job, result, call, state);
         };
         thread::scope(|scope| {
             let each = jobs.iter_mut().map(|job| scope.spawn(|| catch_unwind(AssertUnwindSafe(|| run(job)))));
             pass_on_panics(each.collect::<Vec<_>>().into_iter().map(|it| it.join().and_then(|it| it)).collect());
         });
+        result_of_call(call, state)?;
         if jobs.iter().any(|job| !job.has_ended()) {
             let mut client = postgres::Client::connect(&state.dsn, NoTls)?;
             let mut transaction = client.transaction()?;
@@ -46,11 +47,12 @@ impl<const KIND: usize, const NAMES: u8> r#async::BatchHandler<State> for Job<KI
             let run = async move {
                 let payload = job.task().0.clone();
                 let result = handle::<Futures>(KIND, &payload, job.context_mut(), state).await;
-                end(job, result, call);
+                end(job, result, call, state);
             };
             runs.push(AssertUnwindSafe(run).catch_unwind());
         }
         pass_on_panics(join_all(runs).await);
+        result_of_call(call, state)?;
         if jobs.iter().any(|job| !job.has_ended()) {
             let mut client = connect(&state.runtime, state.dsn.clone()).await?;
             let transaction = client.transaction().await?;
@@ -71,15 +73,24 @@ fn record<const KIND: usize, const NAMES: u8>(jobs: &[BatchJob<Job<KIND, NAMES>>
     call
 }
 
-/// Each third call leaves the jobs that complete to one transaction. They have no outcome if another job panics.
+/// Each third call leaves the jobs that complete to one transaction. They have no outcome if another job panics, or fails the call.
 fn end<const KIND: usize, const NAMES: u8>(
     job: &mut BatchJob<Job<KIND, NAMES>>,
     result: Result<Outcome, TaskError>,
     call: usize,
+    state: &State,
 ) {
-    if result.is_err() || call % 3 != 0 || job.task().0.program.contains(&Op::CompleteIn) {
+    let fails_calls = lock(&state.history).setup.retries.fails_calls;
+    if fails_calls && result.as_ref().is_err_and(|error| error.to_string() == IT_FAILS) {
+        lock(&state.history).failed_calls.insert(call);
+    } else if result.is_err() || call % 3 != 0 || job.task().0.program.contains(&Op::CompleteIn) {
         job.end(result);
     }
+}
+
+fn result_of_call(call: usize, state: &State) -> Result<(), TaskError> {
+    let history = lock(&state.history);
+    if history.failed_calls.contains(&call) { Err(it_fails(history.setup.retries)) } else { Ok(()) }
 }
 
 fn pass_on_panics(ends: Vec<thread::Result<()>>) {

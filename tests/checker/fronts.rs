@@ -59,6 +59,7 @@ pub(super) trait Front {
         run: &Run,
         name: &str,
         attempts: Attempts,
+        hangs: bool,
         work: impl FnOnce() -> Tried<String> + Send,
     ) -> Tried<Result<String, StepFailed>>;
     async fn sleep_until(run: &Run, name: &str, time: Time) -> Tried<()>;
@@ -106,6 +107,7 @@ impl Front for Threads {
         run: &Run,
         name: &str,
         attempts: Attempts,
+        _: bool,
         work: impl FnOnce() -> Tried<String> + Send,
     ) -> Tried<Result<String, StepFailed>> {
         blocking::Steps::step_with(run, name, attempts, work)
@@ -204,9 +206,16 @@ impl Front for Futures {
         run: &Run,
         name: &str,
         attempts: Attempts,
+        hangs: bool,
         work: impl FnOnce() -> Tried<String> + Send,
     ) -> Tried<Result<String, StepFailed>> {
-        r#async::Steps::step_with(run, name, attempts, || async { work() }).await
+        let attempt = || async {
+            match work() {
+                Err(error) if hangs && !error.is_permanent() => std::future::pending().await,
+                result => result,
+            }
+        };
+        r#async::Steps::step_with(run, name, attempts.timeout(Duration::from_millis(20)), attempt).await
     }
 
     async fn sleep_until(run: &Run, name: &str, time: Time) -> Tried<()> {

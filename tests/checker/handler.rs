@@ -17,13 +17,15 @@ use super::oracle::Check;
 use super::task::{Carry, Job, Origin, Payload, float, with_kind};
 use super::versions;
 use super::views::{Claim, Views};
-use super::workload::{Combinator, Kind, Op, Race, SeriesCall, Tries, ms, owner, signals_of};
+use super::workload::{Combinator, Kind, Op, Race, Retries, SeriesCall, Tries, ms, owner, signals_of};
 
 /// The value of a wait whose time has run out.
 pub(super) const TIMED_OUT: &str = "timed out";
 /// How the values of children and of a step without attempts left begin.
 pub(super) const CHILDREN: &str = "children";
 pub(super) const FAILED: &str = "failed";
+
+pub(super) const IT_FAILS: &str = "it fails";
 
 /// The state that the handlers of one worker share.
 pub(super) struct State {
@@ -133,10 +135,7 @@ async fn follow<F: Front>(
             or(gate.cancelled(), context.cancelled()).await;
             recorder.run(|run| run.gate = None);
         }
-        Op::Fail(times) if context.failure_count() < *times => {
-            let after = lock(&state.history).setup.retries.after;
-            return Err(after.into_iter().fold(TaskError::retryable("it fails"), |error, time| error.after(ms(time))));
-        }
+        Op::Fail(times) if context.failure_count() < *times => return Err(failure(context, recorder)?),
         Op::Panic if context.failure_count() == 0 => std::panic::resume_unwind(Box::new("it panics")),
         op @ (Op::CoolLane(time) | Op::CoolKind(time)) if *number == 1 && job % 4 == 0 => {
             // Under the lock, so that the history has them in the order in which the worker gets them.
@@ -171,6 +170,33 @@ async fn follow<F: Front>(
         _ => {}
     }
     Ok(String::new())
+}
+
+/// The error of [`Op::Fail`].
+fn failure(context: &Context<Carry>, recorder: &Recorder<'_>) -> Result<TaskError, TaskError> {
+    let Recorder { state, id: (job, number), claim, .. } = recorder;
+    let retries = lock(&state.history).setup.retries;
+    if context.is_last_attempt() != (retries.attempts == Some(context.failure_count() + 1)) {
+        recorder.report(Check::Attempts, format!("run {number} is wrong about its last attempt"));
+    }
+    if retries.throttles && *number == 1 && job % 8 == 0 {
+        let cooldown = Cooldown {
+            kind: context.kind().parse()?,
+            lane: claim.lane.clone(),
+            worker: state.worker,
+            time: 1_000,
+            asked: now(),
+            stored: None,
+        };
+        let mut history = lock(&state.history);
+        history.cooldowns.push(cooldown);
+        return Ok(context.too_many_requests(Some("0")));
+    }
+    Ok(it_fails(retries))
+}
+
+pub(super) fn it_fails(retries: Retries) -> TaskError {
+    retries.after.into_iter().fold(TaskError::retryable(IT_FAILS), |error, time| error.after(ms(time)))
 }
 
 async fn maybe_nested<F: Front>(
@@ -209,7 +235,8 @@ pub(super) async fn step_or_wait<F: Front>(
         }
         Op::Try(tries) => {
             let attempts = Attempts::at_most(tries.most).backoff(Backoff::new(ms(20), ms(200)));
-            let result = F::step_with(context, name, attempts, || recorder.attempt(line, *tries)).await?;
+            let hangs = lock(&recorder.state.history).setup.retries.steps_hang;
+            let result = F::step_with(context, name, attempts, hangs, || recorder.attempt(line, *tries)).await?;
             result.unwrap_or_else(|it| format!("{FAILED} {} times: {}", it.attempts, it.error))
         }
         Op::Sleep(time) => F::sleep(context, name, ms(*time)).await.map(|()| TIMED_OUT.to_owned())?,

@@ -50,6 +50,8 @@ pub(super) struct History {
     pub(super) batches: Vec<(usize, Vec<(i64, u32)>)>,
     /// The place of each run in `batches`.
     pub(super) batch_of: BTreeMap<(i64, u32), usize>,
+    /// The calls that have failed as a whole.
+    pub(super) failed_calls: BTreeSet<usize>,
     /// When runs have paused for a wait, by job and number. Each is known once a later run has begun.
     pub(super) pauses: BTreeMap<(i64, u32), Time>,
     /// How many runs and lines have begun.

@@ -19,7 +19,7 @@ use super::proxy::Proxy;
 use super::server::WORKER;
 use super::stage::{Stage, until};
 use super::task::{DECLARED, Job, RETRIES, with_kind};
-use super::workload::{Caps, KINDS, Kind, NEVER, Op, SOON, Share, WorkerSpec, ms};
+use super::workload::{Caps, KINDS, Kind, NEVER, Op, Retries, SOON, Share, WorkerSpec, ms};
 use super::{Outcomes, lock};
 
 pub(super) const POLL: Duration = ms(400);
@@ -83,7 +83,7 @@ impl Worker {
                     .lease(if setup.short_leases { SHORT_LEASE } else { ms(NEVER) })
                     .timeout(spec.times_out.then_some(ms(SOON)))
                     .priority_ratio((!spec.strict_priority).then_some(4))
-                    .backoff(Backoff::new(ms(20), ms(200)))
+                    .backoff(backoff(setup.retries))
                     .backstop(None)
                     .observer(move |it: &Observed<'_>| observe(&mut lock(&history), number, it.event));
                 if spec.shares_slots {
@@ -136,6 +136,10 @@ impl Worker {
         }
         Ok(())
     }
+}
+
+fn backoff(retries: Retries) -> Backoff {
+    if retries.throttles { Backoff::exponential(ms(20), ms(200)) } else { Backoff::new(ms(20), ms(200)) }
 }
 
 fn state_of(stage: &Stage<'_>, worker: usize, proxy: &Proxy) -> State {

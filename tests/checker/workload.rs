@@ -63,6 +63,12 @@ pub(super) struct Retries {
     pub(super) attempts: Option<u32>,
     /// The time in the error of [`Op::Fail`].
     pub(super) after: Option<u64>,
+    /// That error is a 429 instead, for the first failure of each eighth job. The backoff is exponential.
+    pub(super) throttles: bool,
+    /// A batch handler returns that error for its whole call.
+    pub(super) fails_calls: bool,
+    /// In a future, an attempt of [`Op::Try`] hangs until its timeout instead of failing.
+    pub(super) steps_hang: bool,
     /// No worker serves the follow-ups, so they can be counted in the end.
     pub(super) on_dead: bool,
     pub(super) on_cancel: bool,

@@ -24,6 +24,7 @@ impl Generator {
             let story = self.failed_import();
             workload.actions.insert(repair, story);
         }
+        self.add_outages(workload);
     }
 
     fn repeat_transactions(&mut self, action: &mut Action) {

@@ -1,6 +1,7 @@
 //! Makes the workload of a seed.
 
 mod changes;
+mod outages;
 mod renames;
 mod scenes;
 mod variations;

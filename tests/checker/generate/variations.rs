@@ -28,6 +28,7 @@ impl Generator {
             after: self.uses(F::RetryAfter, 100).then(|| self.pick(&[1, 400])),
             on_dead,
             on_cancel: on_dead && self.chance(60),
+            ..Retries::default()
         };
         workload.actions.iter_mut().for_each(|action| self.vary_keys_and_cool_down(action));
         if self.uses(F::Debounce, 30) {
