@@ -27,6 +27,10 @@ impl Task for Edit {
     const KIND: &'static str = "edit";
     type Carry = ();
 
+    fn backoff() -> Option<venturi::Backoff> {
+        Some(venturi::Backoff::delays([100 * SECOND]))
+    }
+
     fn merge(&self, _: &Pending<Self>) -> Merge<Self> {
         if self.0 < 0 { Merge::Keep } else { Merge::Replace }
     }
@@ -35,7 +39,7 @@ impl Task for Edit {
 impl blocking::Handler<Sender<i32>> for Edit {
     fn handle(&self, _: &mut Context<()>, runs: &Sender<i32>) -> Result<Outcome, TaskError> {
         runs.send(self.0)?;
-        if self.0 == 0 { Err(TaskError::retryable("it fails").after(100 * SECOND)) } else { Ok(Outcome::completed()) }
+        if self.0 == 0 { Err(TaskError::retryable("it fails")) } else { Ok(Outcome::completed()) }
     }
 }
 
@@ -127,7 +131,7 @@ impl Site {
     fn after(&self, time: Duration) -> Vec<i32> {
         self.schema.advance(time).unwrap();
         let worker = blocking::Worker::builder(self.runs.0.clone()).database(self.schema.database());
-        worker.register::<Edit>().build().unwrap().drain().unwrap();
+        worker.jitter(0.0).register::<Edit>().build().unwrap().drain().unwrap();
         self.runs.1.try_iter().collect()
     }
 
@@ -225,13 +229,13 @@ fn a_requeue_takes_the_key_again_unless_another_job_has_it() {
     site.sql("DELETE FROM {schema}.once");
     let all = site.queue.requeue_all(JobFilter::new().status(venturi::JobStatus::Cancelled)).unwrap();
     assert_eq!((all.requeued, all.conflicts), (1, 2));
-    assert_eq!(site.enqueue(5, Key::Unique), first);
-    assert_eq!(site.queue.requeue(second).unwrap(), RequeueOutcome::Conflict(first));
-    assert_eq!(site.after(Duration::ZERO), [1]);
-
-    assert_eq!(site.queue.requeue(third).unwrap(), RequeueOutcome::Requeued);
-    assert_eq!(site.queue.requeue(first).unwrap(), RequeueOutcome::Conflict(third));
     assert_eq!(site.enqueue(5, Key::Unique), third);
+    assert_eq!(site.queue.requeue(second).unwrap(), RequeueOutcome::Conflict(third));
+    assert_eq!(site.after(Duration::ZERO), [4]);
+
+    assert_eq!(site.queue.requeue(first).unwrap(), RequeueOutcome::Requeued);
+    assert_eq!(site.queue.requeue(third).unwrap(), RequeueOutcome::Conflict(first));
+    assert_eq!(site.enqueue(5, Key::Unique), first);
 }
 
 #[test]

@@ -26,6 +26,7 @@ mod examples;
 mod excerpts;
 mod inspection;
 mod keys;
+mod outages;
 mod pgbouncer;
 mod releases;
 mod retries;

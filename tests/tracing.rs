@@ -257,3 +257,47 @@ fn what_is_called_before_a_span_begins_may_panic() {
         worker.drain().expect("it ends");
     });
 }
+
+impl venturi::blocking::BatchHandler<()> for Work {
+    fn handle_batch(jobs: &mut [venturi::BatchJob<Self>], (): &()) -> Result<(), TaskError> {
+        jobs[0].end(Err(TaskError::permanent("its own")));
+        let span = tracing::Span::current().metadata().map(tracing::Metadata::name);
+        Err(TaskError::permanent(format!("{} in {span:?}", jobs[0].task().tag)))
+    }
+}
+
+impl venturi::r#async::BatchHandler<()> for Work {
+    async fn handle_batch(jobs: &mut [venturi::BatchJob<Self>], state: &()) -> Result<(), TaskError> {
+        venturi::blocking::BatchHandler::handle_batch(jobs, state)
+    }
+}
+
+#[test]
+fn a_batch_has_a_span_that_can_be_linked_to_the_traces_of_its_jobs() -> Result<(), TaskError> {
+    let seen = Arc::clone(&SEEN);
+    let schema = crate::suite::spare::SpareSchema::new();
+    let queue = venturi::blocking::Queue::connect(&schema.database())?;
+    for tag in ["threads", "futures"] {
+        let work = Work { tag: tag.to_owned(), ending: String::new() };
+        queue.enqueue_many(["a", "b", "c"].map(|trace| Submit::new(&work).trace(trace)))?;
+        let (sender, traces) = std::sync::mpsc::channel::<String>();
+        let tracing = Tracing::new().on_batch_start(move |_, batch| {
+            sender.send(batch.runs().iter().filter_map(venturi::RunInfo::trace).collect()).expect("the test listens");
+        });
+        let batch = venturi::Batch::up_to(5);
+        if tag == "threads" {
+            let worker = venturi::blocking::Worker::builder(()).database(schema.database()).middleware(tracing);
+            worker.register_batch::<Work>(batch).build()?.drain()?;
+        } else {
+            let worker = venturi::r#async::Worker::builder(()).database(schema.database()).middleware(tracing);
+            futures_lite::future::block_on(worker.register_batch::<Work>(batch).build()?.drain())?;
+        }
+        assert_eq!(Vec::from_iter(traces.try_iter()), ["abc"]);
+        let spans = seen.spans.lock().expect("whole").clone();
+        let error = format!("{tag} in Some(\"batch\")");
+        let span = spans.iter().find(|span| span.get("error") == Some(&error)).expect("the span of the batch");
+        let fields = ["kind", "jobs", "failed_jobs", "outcome", "otel.status_code"].map(|name| span[name].as_str());
+        assert_eq!(fields, ["work", "3", "1", "failed", "ERROR"]);
+    }
+    Ok(())
+}

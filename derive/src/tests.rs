@@ -21,6 +21,9 @@ fn each_mistake_is_marked_and_explained() {
         ("#[task(kind = \"a\", attempts = 0)] struct A;", "0", "write 1 for no retries"),
         ("#[task(kind = \"a\", backoff = [])] struct A;", "[]", "list 1 to 16 delays"),
         ("#[task(kind = \"a\", backoff = [\"1s\", \"2\"])] struct A;", "\"2\"", "such as \"30s\""),
+        (r#"#[task(kind = "a", backoff = "1s".., attempts = 3)] struct A;"#, r#""1s""#, "name the longest delay"),
+        (r#"#[task(kind = "a", backoff = "1h"..="1s")] struct A;"#, r#""1s""#, "swap them"),
+        (r#"#[task(kind = "a", backoff = "0s".."1h")] struct A;"#, r#""0s""#, "at least 1 ms"),
         (
             "#[task(kind = \"a\", on_dead = B, on_dead_or_cancelled = C)] struct A;",
             "on_dead_or_cancelled",

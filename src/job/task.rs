@@ -217,12 +217,15 @@ pub(crate) fn problem_of_name(name: &str, most: usize) -> Option<String> {
 pub enum Merge<T: Task> {
     /// Drops the new task. The pending job stays as it is, with its due time and priority.
     Keep,
-    /// Replaces the payload and priority of the pending job with those of the new task. Its carry and its failures are
-    /// cleared. The job is due at the earlier of the two times.
+    /// Replaces the payload and priority of the pending job with those of the new task. Its carry is cleared, and the
+    /// job is due at the earlier of the two times.
+    ///
+    /// Another payload also clears the failures. With the same payload, the job keeps them and waits for its backoff. It always
+    /// waits for a time that [its error has named](crate::TaskError::after).
     #[default]
     Replace,
     /// Stores a task made of both. The job is due at the earlier of the two times, has the higher of the priorities,
-    /// and keeps its failures.
+    /// and keeps its failures. A job that waits for its retry does not become due earlier.
     With {
         /// The new payload.
         task: T,

@@ -44,8 +44,8 @@ pub struct RawJob {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum OnDuplicate {
-    /// The pending job gets the new payload and priority, and the earlier due time of both. Its carry is deleted, and
-    /// its failures start from 0.
+    /// The pending job gets the new payload and priority, and the earlier due time of both. Its carry is deleted.
+    /// [`Merge::Replace`](crate::Merge::Replace) has the rules for a job that has failed.
     #[default]
     Replace,
     /// The pending job stays as it is.

@@ -171,9 +171,9 @@ fn a_transaction_that_uses_a_table_of_the_migration_is_named_with_its_age() {
     };
     assert_eq!(holders(&mut db, 10), [""; 0]);
     let mut report = session();
-    report.batch_execute(&db.render("SET application_name = report; BEGIN; SELECT FROM {schema}.live")).unwrap();
+    report.batch_execute(&db.render("SET application_name = report; BEGIN; SELECT FROM {schema}.journal")).unwrap();
     let pid: i32 = report.query_one("SELECT pg_backend_pid()", &[]).unwrap().get(0);
-    assert_eq!(holders(&mut db, 29), [""; 0], "the later steps leave `live` alone");
+    assert_eq!(holders(&mut db, 29), [""; 0], "the later steps leave `journal` alone");
     let found = holders(&mut db, 10);
     assert!(
         found.len() == 1 && found[0].starts_with(&format!("process {pid} (report), in a transaction for 0 s")),

@@ -14,7 +14,8 @@ fn crash(front: Front, atomic_steps: bool, ops: &[Op]) -> Result<CrashReport, Cr
         let queue = venturi::blocking::Queue::connect(&schema.database())?;
         let job = queue.enqueue(Flow(ops.to_vec()))?.id;
         place.work_with(schema.database(), place.notes);
-        assert_eq!(queue.job(job)?.map(|it| (it.status, it.failure_count)), Some((JobStatus::Completed, 0)));
+        let end = queue.job(job)?.map(|it| (it.status, it.failure_count));
+        assert!(matches!(end, Some((JobStatus::Completed, 0 | 1))), "only the crash is a failure: {end:?}");
         let charges = place.take_notes().iter().filter(|it| *it == "charge").count();
         assert!(charges == 1, "{charges} charges");
         Ok(())

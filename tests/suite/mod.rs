@@ -273,7 +273,7 @@ pub(crate) mod spare;
 mod child;
 pub(crate) mod effects;
 mod interest;
-mod place;
+pub(crate) mod place;
 mod proxy;
 mod purse;
 mod stage;

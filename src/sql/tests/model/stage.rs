@@ -296,7 +296,7 @@ impl Stage<'_> {
             delay: seconds(result.delay),
             carry: result.carry.map(|carry| json(&carry.to_string())),
             unstarted: result.unstarted,
-            retry: crate::worker::queries::settle::RetryTerms {
+            retry: RetryTerms {
                 is_deferred: result.unstarted,
                 batch_limit: result.carry.is_some().then_some(7),
                 is_spared: result.suspect,

@@ -215,18 +215,18 @@ fn a_job_whose_key_is_taken_stays_finished() {
     cancel(&mut db, &ids);
     let answers = requeue(&mut db, &ids);
     assert_eq!(
-        answers[1],
-        Touched::Outcome(RequeueOutcome::Conflict(ids[0].into()), None),
-        "of two that come together the older one comes back"
+        answers[0],
+        Touched::Outcome(RequeueOutcome::Conflict(ids[1].into()), None),
+        "of two that come together the newer one comes back"
     );
     assert!(matches!(
         answers[..],
-        [Touched::Outcome(RequeueOutcome::Requeued, Some(_)), _, Touched::Outcome(RequeueOutcome::Requeued, Some(_))]
+        [_, Touched::Outcome(RequeueOutcome::Requeued, Some(_)), Touched::Outcome(RequeueOutcome::Requeued, Some(_))]
     ));
-    assert_eq!(requeue(&mut db, &[ids[1]]), [Touched::Outcome(RequeueOutcome::Conflict(ids[0].into()), None)]);
-    let run = db.claim_one(ME, ids[0]);
+    assert_eq!(requeue(&mut db, &[ids[0]]), [Touched::Outcome(RequeueOutcome::Conflict(ids[1].into()), None)]);
+    let run = db.claim_one(ME, ids[1]);
     assert!(
-        matches!(requeue(&mut db, &[ids[1]])[..], [Touched::Outcome(RequeueOutcome::Requeued, Some(_))]),
+        matches!(requeue(&mut db, &[ids[0]])[..], [Touched::Outcome(RequeueOutcome::Requeued, Some(_))]),
         "a running one is no conflict"
     );
     db.settle_one(ME, bare(run, JournalEvent::Completed));

@@ -312,7 +312,7 @@ fn replacing_forgives_failures_and_merging_does_not() {
     let job = db.job(id);
     assert_eq!((job.runs, job.failures, job.carry.as_deref()), (3, 3, Some("5")), "the carry that was stored stays");
     let version = db.round(FIRST).version.unwrap();
-    db.round(Round { decision: Some("replace"), expected: Some(&version), carry: Some("9"), ..FIRST });
+    db.round(Round { decision: Some("replace"), expected: Some(&version), payload: "99", carry: Some("9"), ..FIRST });
     let job = db.job(id);
     assert_eq!((job.runs, job.failures, job.carry), (3, 0, None));
 }

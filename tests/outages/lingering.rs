@@ -1,0 +1,80 @@
+//! A job that lingers is pending, and batches stay together under limits.
+
+use venturi::{Batch, Effect, JobStatus, Limits, Submit, TaskError};
+
+use super::site::{HOUR, MINUTE, Row, SECOND, Setup, sites};
+
+fn three_or_an_hour() -> Setup {
+    Setup::batches(Batch::up_to(3).linger(HOUR))
+}
+
+#[test]
+fn a_batch_gathers_the_starts_that_a_rate_gives_in_its_linger() {
+    let rates = [Limits::none().rate_in_all(600, MINUTE), Limits::none().rate_per_lane(600, MINUTE)];
+    for (rate, lane) in rates.into_iter().zip([None, Some("7")]) {
+        for site in sites() {
+            site.queue.set_limits("row", None, rate.clone()).unwrap();
+            let rows = (0..60).map(|number| lane.into_iter().fold(Submit::new(Row::new(number)), Submit::lane));
+            site.queue.enqueue_many(rows).unwrap();
+            let _worker = site.start(Setup::batches(Batch::up_to(100).linger(2 * SECOND)));
+            site.wait_for_completed(60);
+            let calls = site.api.take_sizes();
+            assert!(calls.len() <= 6, "{calls:?}");
+        }
+    }
+}
+
+#[test]
+fn a_batch_that_has_reached_the_limit_of_its_kind_starts() {
+    for site in sites() {
+        site.queue.set_limits("row", None, Limits::none().in_all(10)).unwrap();
+        let _worker = site.start(Setup::batches(Batch::up_to(100).linger(HOUR)));
+        site.enqueue(0..10);
+        site.wait_for_completed(10);
+        assert_eq!(site.api.take_sizes(), [10]);
+    }
+}
+
+#[test]
+fn a_duplicate_and_a_pause_reach_a_job_that_lingers() {
+    for site in sites() {
+        site.enqueue(0..3);
+        let id = site.queue.enqueue(Row::keyed(3)).unwrap().id;
+        let _worker = site.start(three_or_an_hour());
+        site.wait_for_completed(3);
+        assert_eq!(site.queue.enqueue(Row::keyed(4)).unwrap().effect, Effect::Replaced);
+        site.queue.pause_kind("row").unwrap();
+        site.enqueue([5, 6]);
+        assert_eq!((site.job(id).status, site.job(id).run_count), (JobStatus::Pending, 0));
+        site.queue.resume_kind("row").unwrap();
+        site.wait_for_completed(6);
+        assert_eq!(site.api.take_calls(), [[0, 1, 2], [4, 5, 6]]);
+    }
+}
+
+#[test]
+fn old_jobs_of_a_lane_that_cools_down_neither_start_nor_hurry_the_others() {
+    for site in sites() {
+        let enqueue = |lane: &str, numbers: &[u32]| {
+            site.queue.enqueue_many(numbers.iter().map(|number| Submit::new(Row::new(*number)).lane(lane))).unwrap();
+        };
+        enqueue("banned", &[0]);
+        site.api.answer(|_, context| {
+            context.cool_down_lane(9 * HOUR);
+            Err(TaskError::permanent("429"))
+        });
+        site.drain(three_or_an_hour());
+        site.api.come_back();
+        enqueue("banned", &[1, 2, 3]);
+        site.schema.advance(2 * HOUR).unwrap();
+
+        enqueue("free", &[4, 5, 6, 7]);
+        let _worker = site.start(three_or_an_hour());
+        site.wait_for_completed(3);
+        enqueue("free", &[8, 9]);
+        site.wait_for_completed(6);
+        site.queue.lift_cooldown("row", Some("banned")).unwrap();
+        site.wait_for_completed(9);
+        assert_eq!(site.api.take_calls()[1..], [[4, 5, 6], [7, 8, 9], [1, 2, 3]]);
+    }
+}
