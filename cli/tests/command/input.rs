@@ -44,7 +44,7 @@ fn files_times_and_filters_mean_what_they_say() {
 fn an_empty_filter_widens_no_change() {
     let place = Place::new("empty_filter");
     place.add_dead();
-    for (filter, code) in [("--note", 2), ("--kind", 0), ("--lane", 0), ("--key", 0)] {
+    for (filter, code) in [("--note", 2), ("--kind", 0), ("--lane", 2), ("--key", 0)] {
         for change in ["delete", "requeue"] {
             let done = place.venturi(&["jobs", change, "--all", "--status", "dead", filter, "", "--yes"]);
             assert_eq!(done.code, code, "{change} {filter}: {}", done.err);
