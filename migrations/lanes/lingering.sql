@@ -66,40 +66,48 @@ END
 $venturi_lingering_in_lane$;
 
 -- The same for all lanes of a kind, and its jobs without a lane. It stops when the batch is full, or is due and not `counts_all`.
+-- A lane with neither a change nor a due turn is blocked, and is not read.
 CREATE OR REPLACE FUNCTION {schema}.lingering_in_all_lanes(
   kinds text[], names text[], size int, linger double precision, counts_all boolean, at timestamptz,
   OUT jobs int, OUT due timestamptz, OUT urgent timestamptz)
 LANGUAGE plpgsql STABLE
 AS $venturi_lingering_in_all_lanes$
 DECLARE
-  -- With more lanes than this the batch is due, so that the cost does not grow with the lanes.
-  lanes_left int := 500;
-  queue      record;
-  waiting    record;
-  name       text COLLATE "C";
+  most_changes CONSTANT int := 500;
+  -- The rules of a lane are costly to check. Further lanes are taken to be open.
+  checks_left  int := 32;
+  changed      text[];
+  waiting      record;
+  queue        record;
 BEGIN
+  SELECT array_agg(DISTINCT c.lane), CASE WHEN count(*) >= most_changes OR bool_or(c.sweeps) THEN at END INTO changed, due
+  FROM (SELECT c.lane, c.sweeps FROM lane_change c WHERE c.kind = ANY (kinds || ''::text) LIMIT most_changes) c;
+  IF due IS NOT NULL THEN
+    -- Only a claim can find out what these changes mean.
+    jobs := size;
+    RETURN;
+  END IF;
+  SELECT min(t.due) INTO due FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority), LATERAL (
+    SELECT t.due FROM turn t WHERE t.kind = k.kind AND t.priority = p.priority AND t.due > at ORDER BY t.due LIMIT 1) t;
   jobs := 0;
-  FOR queue IN SELECT k.kind, p.priority FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority) LOOP
-    name := '';
-    SELECT * INTO waiting FROM lingering_jobs(queue.kind, queue.priority, '', size, linger);
-    LOOP
-      jobs   := jobs + waiting.jobs;
-      due    := least(due, waiting.due, CASE WHEN lanes_left = 0 THEN at END);
-      urgent := least(urgent, waiting.urgent);
-      IF jobs >= size OR lanes_left = 0 OR due <= at AND NOT counts_all THEN
-        RETURN;
-      END IF;
-      name := (
-        SELECT j.lane FROM live j, generate_series(1, (SELECT 1)) in_order
-        WHERE j.state = -1 AND j.kind = queue.kind AND j.priority = queue.priority AND j.lane > name ORDER BY j.lane, j.created_at LIMIT 1);
-      EXIT WHEN name IS NULL;
-      lanes_left := lanes_left - 1;
-      SELECT * INTO waiting FROM lingering_jobs(queue.kind, queue.priority, name, 2, linger);
-      -- The rules of a lane are costly to check, and a single young job hardly changes the answer.
-      IF waiting.jobs > 1 OR least(waiting.due, waiting.urgent) <= at THEN
-        waiting := lingering_in_lane(queue.kind, queue.priority, name, names, size, linger, at);
-      END IF;
-    END LOOP;
+  FOR queue IN
+    SELECT k.kind, p.priority, l.lane, w.* FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority), LATERAL (
+      (SELECT t.lane FROM turn t WHERE t.kind = k.kind AND t.priority = p.priority AND t.due <= at ORDER BY t.due LIMIT size + most_changes)
+      UNION
+      SELECT unnest(changed || ''::text)) l,
+      lingering_jobs(k.kind, p.priority, l.lane, size, linger) w
+    WHERE w.jobs > 0
+  LOOP
+    SELECT queue.jobs, queue.due, queue.urgent INTO waiting;
+    -- A single young job hardly changes the answer.
+    IF queue.lane > '' AND checks_left > 0 AND (queue.jobs > 1 OR least(queue.due, queue.urgent) <= at) THEN
+      checks_left := checks_left - 1;
+      waiting     := lingering_in_lane(queue.kind, queue.priority, queue.lane, names, size, linger, at);
+    END IF;
+    jobs   := jobs + waiting.jobs;
+    due    := least(due, waiting.due);
+    urgent := least(urgent, waiting.urgent);
+    EXIT WHEN jobs >= size OR due <= at AND NOT counts_all;
   END LOOP;
 END
 $venturi_lingering_in_all_lanes$;
