@@ -162,7 +162,8 @@ impl<C> Context<C> {
         self.facts.failures()
     }
 
-    /// `true` when a failure of this run makes the job dead, because its attempts are used up.
+    /// `true` when a failure of this run makes the job dead, because its attempts are used up. In a batch, that is true only of
+    /// an error for this job, because a job survives an error that it shares with others.
     ///
     /// A [permanent](TaskError::permanent) error does that in any run. To act on each death, also by a timeout or a crash, give the
     /// task a [follow-up](crate::FollowUp).
