@@ -58,6 +58,8 @@ pub(crate) struct Row {
     pub(crate) failures: i32,
     /// How many claims in a row have run out.
     pub(crate) losses: i16,
+    /// When it got its last task, and the version then.
+    pub(crate) tasked: (Duration, u64),
     pub(crate) deferred_run: Option<i32>,
     pub(crate) batch_limit: Option<usize>,
     pub(crate) payload: String,
@@ -123,6 +125,8 @@ pub(crate) struct Server {
     pub(crate) once: BTreeMap<(String, String), (i64, Duration)>,
     /// Those of them whose period is over, and whose job had not ended then.
     pub(crate) once_over: BTreeSet<(String, String)>,
+    /// For the rows of `once` that bulk requeues have stored: how new the task is.
+    requeued: BTreeMap<(String, String), (Duration, u64)>,
     pub(crate) policies: BTreeMap<&'static str, crate::job::policy::Policy>,
     pub(crate) paused_kinds: BTreeSet<String>,
     pub(crate) lanes: lanes::LanesModel,
@@ -224,6 +228,7 @@ impl Server {
             run_count: 0,
             failures: 0,
             losses: 0,
+            tasked: (created, self.next_version()),
             deferred_run: None,
             batch_limit: None,
             payload: job.payload.get().to_owned(),

@@ -4,19 +4,22 @@
 --   For one job that is requeued from a step: $4 runs int (it stays unless it has had so many; NULL: any)
 --   $5 entries bigint[] (of its journal, to forget)  $6 marks json[] (for each, the object {"forgotten": …} that a replay reads)
 --   $7 is_bulk bool (the statement is a part of a call for all jobs that match, the newest first)
--- Of several jobs with one key, the newest comes back. It may have ended again before a later part of the call finds an older job. So
--- `once` remembers it for an hour, under its dedup key behind a control character, which no once key has.
+-- Of several jobs with one key, the one with the newest task comes back. It may have ended again before a later part of the call, or a later
+-- call, finds an older job. So `once` remembers it, under its dedup key behind a control character, which no once key has. That row expires two
+-- years after the task, so its time also says how new the task is.
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
 -- Rows: one per id: job, kind, answer
 --   0 requeued   1 not finished   2 not there
 --   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, or is newer and comes back with this call
 --   4 busy: another transaction holds the row or its key, or has just changed it; try again later
 --   5 not touched, because of its status or its runs
--- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey.
+-- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey, journal_pkey.
 -- Writes live, once, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id) ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT f.id, f.kind, f.dedup_key, f.unique_key
+  SELECT f.id, f.kind, f.dedup_key, f.unique_key, interval '17520 hours' + greatest(f.created_at, (
+    SELECT max(e.at) FROM {schema}.journal e
+    WHERE f.dedup_key IS NOT NULL AND e.job_id = f.id AND e.event = 10 AND e.note <> 'kept')) AS remembered_until
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM {schema}.finished f
@@ -35,15 +38,18 @@ rivals AS MATERIALIZED (
        AND NOT EXISTS (SELECT 1 FROM {schema}.journal s WHERE s.job_id = l.id AND s.event > 12 OFFSET 0)
      ORDER BY l.created_at, l.id LIMIT 1),
     (SELECT o.job_id FROM {schema}.once o
-     WHERE $7::bool AND o.kind = h.kind AND o.key = chr(1) || h.dedup_key AND o.job_id > h.id
-       AND num_nulls(o.is_over) = 1 AND o.expires_at > clock_timestamp())) AS rival
+     WHERE $7::bool AND o.kind = h.kind AND o.key = chr(1) || h.dedup_key AND o.job_id <> h.id
+       AND ((o.expires_at, o.job_id) > (h.remembered_until, h.id)) IS TRUE)) AS rival
   FROM held h),
 fit AS MATERIALIZED (
-  SELECT r.id, coalesce(r.rival, greatest(
-    r.id,
-    max(r.id) FILTER (WHERE r.rival IS NULL AND r.dedup_key IS NOT NULL) OVER (PARTITION BY r.kind, r.dedup_key),
-    max(r.id) FILTER (WHERE r.rival IS NULL AND r.unique_key IS NOT NULL) OVER (PARTITION BY r.kind, r.unique_key))) AS heir
-  FROM rivals r),
+  SELECT r.*, coalesce(
+    r.rival,
+    CASE WHEN r.dedup_key IS NOT NULL THEN nullif(first_value(r.id) OVER same_dedup_key, r.id) END,
+    CASE WHEN r.unique_key IS NOT NULL THEN first_value(r.id) OVER same_unique_key END,
+    r.id) AS heir
+  FROM rivals r
+  WINDOW same_dedup_key AS (PARTITION BY r.kind, r.dedup_key, r.rival ORDER BY r.remembered_until DESC, r.id DESC),
+    same_unique_key AS (PARTITION BY r.kind, r.unique_key, r.rival ORDER BY r.remembered_until DESC, r.id DESC)),
 gone AS (
   DELETE FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id)) RETURNING f.*),
 back AS (
@@ -56,7 +62,7 @@ keyed AS (
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id),
 remembered AS (
   INSERT INTO {schema}.once (kind, key, job_id, expires_at)
-  SELECT g.kind, chr(1) || g.dedup_key, g.id, clock_timestamp() + interval '1 hour' FROM gone g WHERE $7::bool AND g.dedup_key IS NOT NULL
+  SELECT h.kind, chr(1) || h.dedup_key, h.id, h.remembered_until FROM fit h WHERE $7::bool AND h.heir = h.id AND h.dedup_key IS NOT NULL
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, expires_at = excluded.expires_at, is_over = NULL),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (

@@ -184,8 +184,9 @@ impl Server {
             .collect();
         for (id, _) in heirs.iter().filter(|(id, heir)| id == heir && !requeue.patient) {
             if let Some(key) = requeued_key(&self.finished[id].0) {
-                self.once_over.remove(&key);
-                self.once.insert(key, (*id, self.now + Duration::from_secs(3_600)));
+                let tasked = self.finished[id].0.tasked;
+                self.requeued.insert(key.clone(), tasked);
+                self.once.insert(key, (*id, tasked.0 + Duration::from_secs(17_520 * 3_600)));
             }
         }
         ids.iter().map(|id| (*id, self.requeue_one(*id, heirs.get(id).copied()))).collect()
@@ -194,12 +195,18 @@ impl Server {
     /// The job that will be pending with this one's key after all of these were requeued.
     fn heir(&self, id: i64, row: &Row, ids: &BTreeSet<i64>, may: &impl Fn(&str) -> bool, is_bulk: bool) -> i64 {
         let Some(key) = requeued_key(row) else { return id };
-        let remembered = self.once.get(&key).filter(|_| is_bulk && !self.once_over.contains(&key));
-        let newer = remembered.filter(|(job, expires)| *job > id && *expires > self.now).map(|(job, _)| *job);
+        let newer = self
+            .once
+            .get(&key)
+            .map(|(job, _)| *job)
+            .filter(|job| is_bulk && *job != id && self.requeued[&key] > row.tasked);
         let same = |other: &Row| other.kind == row.kind && other.key == row.key;
         let pending = self.live.iter().filter(|(_, other)| same(other) && !other.is_claimed());
-        let newest =
-            || ids.iter().rfind(|id| self.finished.get(id).is_some_and(|(other, how)| same(other) && may(how)));
+        let newest = || {
+            ids.iter()
+                .filter(|id| self.finished.get(id).is_some_and(|(other, how)| same(other) && may(how)))
+                .max_by_key(|id| self.finished[*id].0.tasked)
+        };
         pending
             .min_by_key(|(id, other)| (other.created, **id))
             .map(|(id, _)| *id)

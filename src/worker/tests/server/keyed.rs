@@ -103,6 +103,7 @@ impl Server {
         let changes_state = (row.state == State::Scheduled) != (due > now);
         let wakes = due < row.visible || it.job.priority < row.priority || changes_state;
         row.visible = due;
+        row.tasked = (now, version);
         row.version = version;
         row.state = if due > now { State::Scheduled } else { State::Ready };
         row.payload = it.job.payload.get().to_owned();
