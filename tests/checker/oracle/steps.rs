@@ -109,7 +109,12 @@ fn has_its_attempts(history: &History, visits: &[Visit<'_>], tries: Tries) -> Op
         let (run, line) = many[0];
         return Some(Check::Attempts.of(run.job, format!("{} has paused after {} attempts", line.name, many.len())));
     }
+    let may_time_out = history.setup.retries.steps_hang && !tries.is_permanent && works.len() >= most;
+    let timed_out = format!("{FAILED} {most} times: timed out after 20ms");
     let is_last_error = |line: &Line| {
+        if may_time_out && value(line) == Some(&timed_out) {
+            return true;
+        }
         let mut last = works.iter().skip(most - 1);
         last.any(|(run, _)| value(line) == Some(&format!("{FAILED} {most} times: the work of run {}", run.number)))
     };
