@@ -375,7 +375,7 @@ fn a_batch_that_lingers_starts_when_it_is_full_and_leaves_cancelled_jobs_out() {
 #[test]
 fn a_job_with_a_deadline_shortens_the_linger() {
     for lane in [None, Some("7")] {
-        let mut site = Site::new(Front::Threads);
+        let site = Site::new(Front::Threads);
         let worker = site.start(of(Batch::up_to(3).linger(HOUR)));
         site.queue.enqueue(lane.into_iter().fold(Submit::new(Item::Completes), Submit::lane)).unwrap();
         let urgent = || Submit::new(Item::Completes).start_within(Duration::from_secs(2));
