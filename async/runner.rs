@@ -90,7 +90,7 @@ where
 {
     let DecodedJob { task, context } = match guarded(|| prepare::<T>(&job, worker))? {
         Ok(prepared) => prepared,
-        Err(undecodable) => return Ok(undecodable),
+        Err(undecodable) => return Ok(RunReport::new(undecodable)),
     };
     // The context is dropped before the task, as below. Both are contained, because dropping an unfinished run drops a
     // future, a context and a task one after the other, and each may panic.

@@ -166,13 +166,13 @@ impl<T: Task> BatchCall<T> {
         let (mut jobs, steps) = (Vec::with_capacity(runs.len()), Arc::new(Mutex::new(Vec::new())));
         for (job, worker) in runs {
             let report_guard = worker.report_guard.clone();
-            match guarded(|| prepare::<T>(&job, worker)).unwrap_or_else(|panic| Err(RunReport::panicked(panic))) {
+            match guarded(|| prepare::<T>(&job, worker)).unwrap_or_else(|panic| Err(RunEnd::Panicked(panic))) {
                 Ok(DecodedJob { task, mut context }) => {
                     context.steps_of_batch = Some(Arc::clone(&steps));
                     jobs.push(BatchJob { task, context, end: End::Open, shared: Arc::clone(&shared) });
                     payloads.push(job.payload);
                 }
-                Err(report) => report_guard.report(report),
+                Err(end) => report_guard.report(RunReport::new(end)),
             }
         }
         shared.unreported.store(jobs.len(), Ordering::Release);

@@ -24,16 +24,16 @@ pub(crate) struct DecodedJob<T: Task> {
 }
 
 /// Decodes payload and carry.
-pub(crate) fn prepare<T: Task>(job: &ClaimedJob, worker: WorkerHandle) -> Result<DecodedJob<T>, RunReport> {
+pub(crate) fn prepare<T: Task>(job: &ClaimedJob, worker: WorkerHandle) -> Result<DecodedJob<T>, RunEnd> {
     let carry = job.carry.as_deref().map(RawValue::get);
     let (task, carry) = decode_job::<T>(job.payload.get(), carry).map_err(|why| {
         if let (DecodeError::Undecodable(text), Some(crasher)) = (&why, worker.crasher(T::KIND)) {
             crasher.note_undecodable(text);
         }
-        RunReport::new(match why {
+        match why {
             DecodeError::Undecodable(text) => RunEnd::Undecodable(text),
             DecodeError::Panicked(text) => RunEnd::Panicked(text),
-        })
+        }
     })?;
     Ok(DecodedJob { task, context: Context::new(JobFacts::new(job, T::KIND), worker, carry) })
 }

@@ -56,7 +56,7 @@ fn run<S, T: BlockingHandler<S>>(job: &ClaimedJob, worker: WorkerHandle, state: 
 fn attempt<S, T: BlockingHandler<S>>(job: &ClaimedJob, worker: WorkerHandle, state: &S) -> Result<RunReport, String> {
     let DecodedJob { task, mut context } = match guarded(|| prepare::<T>(job, worker))? {
         Ok(prepared) => prepared,
-        Err(undecodable) => return Ok(undecodable),
+        Err(undecodable) => return Ok(RunReport::new(undecodable)),
     };
     let result = handle(&task, job.payload.get(), &mut context, state);
     let report = result.and_then(|result| guarded(|| conclude(&mut context, result)));
