@@ -125,8 +125,8 @@ impl venturi::r#async::Middleware for Reporting {
 
     async fn around_batch(&self, batch: &BatchInfo<'_>, next: BatchNext<'_>) -> Result<(), TaskError> {
         let result = next.run().await;
-        if let Err(error) = &result {
-            self.0.report(batch.kind(), batch.runs()[0].job_id(), error, error.is_panic());
+        if let (Err(error), Some(first)) = (&result, batch.runs().first()) {
+            self.0.report(batch.kind(), first.job_id(), error, error.is_panic());
         }
         for (job, error) in batch.errors() {
             self.0.report(batch.kind(), job, &error, false);
