@@ -126,7 +126,7 @@ pub(crate) struct Server {
     /// Those of them whose period is over, and whose job had not ended then.
     pub(crate) once_over: BTreeSet<(String, String)>,
     /// For the rows of `once` that bulk requeues have stored: how new the task is.
-    requeued: BTreeMap<(String, String), (Duration, u64)>,
+    pub(crate) requeued: BTreeMap<(String, String), (Duration, u64)>,
     pub(crate) policies: BTreeMap<&'static str, crate::job::policy::Policy>,
     pub(crate) paused_kinds: BTreeSet<String>,
     pub(crate) lanes: lanes::LanesModel,

@@ -451,6 +451,7 @@ impl Stage<'_> {
         let passed = Duration::from_secs(time);
         for row in self.model.live.values_mut() {
             (row.created, row.visible) = (row.created - passed, row.visible - passed);
+            row.tasked.0 -= passed;
             (row.claimed, row.start_by) = (row.claimed.saturating_sub(passed), row.start_by.map(|at| at - passed));
             if let State::Claimed { expires, .. } = &mut row.state {
                 *expires -= passed;
@@ -458,7 +459,9 @@ impl Stage<'_> {
         }
         for (row, _) in self.model.finished.values_mut() {
             (row.created, row.visible, row.ended) = (row.created - passed, row.visible - passed, row.ended - passed);
+            row.tasked.0 -= passed;
         }
+        self.model.requeued.values_mut().for_each(|(tasked, _)| *tasked -= passed);
         self.model.once.values_mut().for_each(|(_, expires)| *expires -= passed);
         Ok(())
     }
