@@ -25,6 +25,9 @@ static BROWSER: LazyLock<Option<Mutex<Browser>>> = LazyLock::new(|| {
 /// The browser waits this long for an element that the test looks for.
 const PATIENCE: Duration = Duration::from_secs(10);
 
+/// One script follows all links of the site, which takes minutes on a busy machine.
+const SCRIPT_PATIENCE: Duration = Duration::from_secs(600);
+
 /// Runs the driver until our end of the pipe is closed. That happens even if we are killed. The browser then ends, too, because
 /// its own pipe to the driver is closed.
 const GUARDIAN: &str = r#"
@@ -62,7 +65,7 @@ impl Browser {
         let port = port.expect("the driver starts").trim_end_matches('.').to_owned();
 
         let http = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
-        let http = http.timeout_global(Some(PATIENCE * 3)).build().into();
+        let http = http.timeout_global(Some(SCRIPT_PATIENCE + PATIENCE)).build().into();
         let mut browser = Self { http, address: format!("http://127.0.0.1:{port}/session"), _guardian: guardian };
         let session = browser.post("", &json!({ "capabilities": { "alwaysMatch": capabilities(&chromium) } }));
         let session = session.expect("a browser")["sessionId"].as_str().expect("a name").to_owned();
@@ -130,7 +133,7 @@ fn capabilities(chromium: &Path) -> Value {
     json!({
         "goog:chromeOptions": { "binary": chromium, "args": arguments },
         "goog:loggingPrefs": { "browser": "ALL" },
-        "timeouts": { "implicit": PATIENCE.as_millis(), "pageLoad": PATIENCE.as_millis(), "script": 20 * PATIENCE.as_millis() },
+        "timeouts": { "implicit": PATIENCE.as_millis(), "pageLoad": SCRIPT_PATIENCE.as_millis(), "script": SCRIPT_PATIENCE.as_millis() },
     })
 }
 
