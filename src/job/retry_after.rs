@@ -16,7 +16,7 @@ impl RetryAfter {
         if self.is_minimum { self.time.max(backoff) } else { self.time }
     }
 
-    /// One that is no sooner than either.
+    /// Combines two waits, so that neither is cut short.
     pub(crate) fn longer(self, other: Self) -> Self {
         Self { time: self.time.max(other.time), is_minimum: self.is_minimum || other.is_minimum }
     }

@@ -14,13 +14,13 @@ use crate::worker::prelude::*;
 use crate::worker::queries::batch_due::BatchDue;
 use crate::worker::queries::claim::{Claim, ClaimReply};
 
-/// The least time between two questions that only news have caused. A batch that has become full starts so much later at most.
+/// The least time between two questions that only news have caused. A full batch starts at most this late.
 const REST: Duration = Duration::from_millis(100);
 
-/// After a slow question, the rest is so many times as long as the question took.
+/// After a slow question, the rest is this many times as long as the question took.
 const REST_FACTOR: u32 = 20;
 
-/// The time until a question is repeated that has failed.
+/// The wait before a failed question is repeated.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// By kind.
