@@ -15,12 +15,21 @@ use crate::sql::text::Texts;
 
 /// A connection of any database client, over which venturi enqueues, signals, stores steps and completes jobs.
 ///
-#[doc = include_str!("../src/driver/session.md")]
+/// The clients and transactions of rust-postgres implement it. There are adapters for sqlx, SeaORM, diesel and diesel-async. The module
+/// [`session`](crate::session) shows how to write one.
+///
+/// All statements of a session must go over one connection. So never implement it for a pool.
 pub trait Session: Send {
-    #[doc = include_str!("../src/driver/run_statement_method.md")]
+    /// Runs the statement in the transaction that the connection is in, if it is in one.
+    ///
+    /// Don't keep it prepared. The server may keep a plan that it has made while the queue was empty.
+    ///
+    /// # Errors
+    /// The client's own error, with the SQLSTATE.
     fn run_statement(&mut self, statement: &Statement<'_>) -> impl Future<Output = Result<Rows, ClientError>> + Send;
 
-    #[doc = include_str!("../src/driver/is_in_transaction_method.md")]
+    /// Returns `true` if the client knows that it is in a transaction. Otherwise venturi asks the server before it stores a step or
+    /// completes a job. That takes two round trips.
     fn is_in_transaction(&mut self) -> bool {
         false
     }

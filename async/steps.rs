@@ -63,9 +63,42 @@ type Boxed<'a, T> = Pin<Box<dyn Future<Output = Result<T, TaskError>> + Send + '
 ///     }
 /// }
 /// ```
-#[doc = include_str!("../src/driver/steps.md")]
+///
+/// # How it works
+///
+/// The result of a step is stored in the job's journal, under its name. If the job runs again, because its worker died or because it
+/// waited, the handler begins again. Steps that have succeeded return their stored results, and are not repeated.
+///
+/// * **Code between steps runs each time.** It may do anything, such as read the clock. Only the names must stay the same.
+/// * **A new version of the handler** continues the old jobs. Never rename a step that has an effect, because old jobs would repeat the effect.
+///   Mark an added step or wait with [`changed`](Steps::changed). `docs/change-a-workflow.md` has the rules.
+/// * **A dead job** that is requeued continues at the step that failed. A completed one begins again.
+/// * **A step that was running** when its worker died runs again. [`step_in`](Steps::step_in) prevents that for changes in the
+///   database.
+///
+/// # When a run has to end
+///
+/// No step begins after a timeout, a lost claim or a cancel. Each new step first checks the claim in the database, and waits while that
+/// can't be reached. At shutdown, running steps finish, and the job pauses before the next one. That is no failure, and another worker
+/// resumes the job at once.
+///
+/// A rejected step returns an error. It ends the run, whatever the handler returns.
+///
+/// # Waiting
+///
+/// Waits such as [`sleep`](Steps::sleep) return an error when the job has to wait. Return it with `?`. The worker then
+/// stores a pause instead of a failure, and the job has no slot, thread or connection until it continues. Changes to the carry are
+/// dropped, because the handler begins again.
 pub trait Steps {
-    #[doc = include_str!("../src/driver/step_method.md")]
+    /// Does `work` once, and returns its result. A later run of the job gets the stored result, and doesn't repeat the work.
+    ///
+    /// The result is stored as JSON, and has at most 1 MB. This run gets it read back from that JSON, as each replay does.
+    ///
+    /// # Errors
+    /// The error of `work`. It is stored nowhere, so the next run tries the step again. This run may do so too, under the same name.
+    ///
+    /// There are errors of its own, too. The result can't be encoded, decoded or stored, the journal is full, or the name is that of a step that is running or stored.
+    /// Or the run has to end: after a timeout, a lost claim or a cancel, or at shutdown. Then `work` does not begin. Return these errors like any other.
     ///
     /// # Cancellation
     /// If the future is dropped, the step may or may not be stored. The next run finds out.
@@ -78,7 +111,10 @@ pub trait Steps {
         T: Serialize + DeserializeOwned + Send + Sync,
         F: Future<Output = Result<T, TaskError>> + Send;
 
-    #[doc = include_str!("../src/driver/try_step_method.md")]
+    /// As [`step`](Self::step), for work with another error type, such as a function that returns `anyhow::Result`.
+    ///
+    /// # Errors
+    /// As [`step`](Self::step). Only a [`TaskError`] can be permanent.
     fn try_step<T, E, F>(
         &self,
         name: &str,
@@ -92,7 +128,17 @@ pub trait Steps {
         self.step(name, || with_task_error(work()))
     }
 
-    #[doc = include_str!("../src/driver/step_with_method.md")]
+    /// As [`try_step`](Self::try_step), with attempts of its own. The inner error is the last one, and you can undo earlier steps then.
+    ///
+    /// A failed attempt is stored, and pauses the job until the next one. It is no failure of the job. A permanent error is the last one at
+    /// once. An async attempt can have a [timeout](Attempts::timeout) of its own.
+    ///
+    /// An attempt that panics, exceeds the timeout of the kind or dies with its worker counts for the job instead. So does a retryable error after the run was told to end.
+    ///
+    /// Each replay gets the same [`StepFailed`]. A requeue gives the step new attempts, unless a later step or wait is stored.
+    ///
+    /// # Errors
+    /// As [`sleep`](Self::sleep).
     fn step_with<T, E, F>(
         &self,
         name: &str,
@@ -107,7 +153,14 @@ pub trait Steps {
         async move { unimplemented("step_with", (name, attempts, work)) }
     }
 
-    #[doc = include_str!("../src/driver/step_in_method.md")]
+    /// Does `work` once, in your transaction, and stores its result there. So its changes happen exactly once.
+    ///
+    /// Commit the transaction before the next step. After a rollback, such as for a serialization failure, repeat the transaction with the same
+    /// names. Or return an error, and the next run repeats it. A run fails if it goes on to another step after a rollback. It can't complete the
+    /// job before the commit either.
+    ///
+    /// # Errors
+    /// As [`step`](Self::step). After any error, roll back.
     fn step_in<T, F>(
         &self,
         transaction: &Transaction<'_>,
@@ -118,7 +171,10 @@ pub trait Steps {
         T: Serialize + DeserializeOwned + Send + Sync,
         F: Future<Output = Result<T, TaskError>> + Send;
 
-    #[doc = include_str!("../src/driver/step_via_method.md")]
+    /// As [`step_in`](Self::step_in), in the transaction of any [`Session`]. `work` gets the session.
+    ///
+    /// # Errors
+    /// As [`step_in`](Self::step_in). If the session is in no transaction, the step fails permanently, before `work` begins.
     fn step_via<'a, S, T, W>(&'a self, session: &'a mut S, name: &'a str, work: W) -> Boxed<'a, T>
     where
         S: Session,
@@ -131,10 +187,19 @@ pub trait Steps {
         Box::pin(async move { unimplemented("step_via", (session, name, work)) })
     }
 
-    #[doc = include_str!("../src/driver/sleep_method.md")]
+    /// Lets the job continue after this time. Meanwhile it takes no slot, thread or connection, and makes no runs.
+    ///
+    /// The first call ends the run with an error that you return with `?`, and stores when the sleep ends. Only `run_now` for this job ends it
+    /// earlier.
+    ///
+    /// # Errors
+    /// The end of this run, or the errors of [`step`](Self::step).
     fn sleep(&self, name: &str, time: Duration) -> impl Future<Output = Result<(), TaskError>> + Send;
 
-    #[doc = include_str!("../src/driver/sleep_until_method.md")]
+    /// As [`sleep`](Self::sleep), until this time on the database's clock. If it was before this run, the job continues without a pause.
+    ///
+    /// # Errors
+    /// As [`sleep`](Self::sleep).
     fn sleep_until(
         &self,
         name: &str,
@@ -143,7 +208,13 @@ pub trait Steps {
         async move { unimplemented("sleep_until", (name, time)) }
     }
 
-    #[doc = include_str!("../src/driver/first_of_method.md")]
+    /// Waits for the first of several signals, children and a deadline. The winner is stored, so each replay gets the same.
+    /// The ends of children that have won are read again until a later step or wait is stored, as in [`children`](Self::children).
+    ///
+    /// If several are over when the job runs, the one wins that was over first. A signal that is sent after the deadline doesn't win.
+    ///
+    /// # Errors
+    /// As [`signal`](Self::signal) and [`children`](Self::children). The job ends as dead if nothing could end the wait.
     fn first_of<R: Send>(
         &self,
         name: &str,
@@ -152,14 +223,31 @@ pub trait Steps {
         async move { unimplemented("first_of", (name, waits)) }
     }
 
-    #[doc = include_str!("../src/driver/signal_method.md")]
+    /// Waits for the signal with this name, which `signal` of a queue sends. `None` means that it has not come in this time.
+    ///
+    /// The first signal counts. It may be sent before the job waits for it, and even before the job starts. While the job waits, it takes no
+    /// slot, thread or connection. The time begins when the job first waits. A signal after its end doesn't count.
+    ///
+    /// # Errors
+    /// As [`sleep`](Self::sleep). [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the value is no `T`, and no later one is.
+    /// The next run then waits for another value, and this one stays for code that can read it. But a value that an earlier run has read is
+    /// final: each run fails until the code can read it again.
     fn signal<T: DeserializeOwned + Send>(
         &self,
         name: &str,
         timeout: Duration,
     ) -> impl Future<Output = Result<Option<T>, TaskError>> + Send;
 
-    #[doc = include_str!("../src/driver/next_signal_method.md")]
+    /// Waits for the next `signal` of a series, which `push_signal` of a queue sends. `None` means that none has come in this time.
+    ///
+    /// `name` names this wait, not the signal, so number it in a loop. The job gets each signal once, in the order in which they were sent. One
+    /// that comes after the timeout stays for the next wait.
+    ///
+    /// This method is short for a [`first_of`](Self::first_of) with one signal and a timeout. A new version can replace either with the other.
+    ///
+    /// # Errors
+    /// As [`sleep`](Self::sleep). [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the value is no `T`. A pushed signal then keeps its
+    /// place, so each run fails until the code can read it. For senders that may make mistakes, read a `serde_json::Value`.
     fn next_signal<T: DeserializeOwned + Send>(
         &self,
         name: &str,
@@ -169,18 +257,41 @@ pub trait Steps {
         async move { unimplemented("next_signal", (name, signal, timeout)) }
     }
 
-    #[doc = include_str!("../src/driver/changed_method.md")]
+    /// Marks a point at which a new version of the handler differs. It is `false` for a job that had passed this point under the old code.
+    ///
+    /// A job has passed it if it has stored a step, or has paused in a wait, that comes later in the handler. The answer is stored under the name,
+    /// so each replay and each further call gets the same. `docs/change-a-workflow.md` has examples.
+    ///
+    /// Call it outside of `join!` and `select!`, because their branches have no order in the journal.
+    ///
+    /// # Errors
+    /// As [`sleep`](Self::sleep).
     fn changed(&self, name: &str) -> impl Future<Output = Result<bool, TaskError>> + Send {
         async move { unimplemented("changed", name) }
     }
 
-    #[doc = include_str!("../src/driver/children_method.md")]
+    /// Enqueues these tasks as children of this job, once, and returns how they have ended, in the order of the tasks.
+    ///
+    /// While they run, the job has no slot. So one slot is enough for a job and its children. It continues when the last one has ended:
+    /// completed, dead or cancelled. Their results are their attachments. Each replay gets the same result once a later step or wait
+    /// is stored. Retention keeps the children while this job can continue, also after a requeue.
+    ///
+    /// If this job is cancelled, its children are cancelled, too. Dedup keys and once keys of the tasks don't count, because each task is a
+    /// child of its own. A step has at most 10,000 children, with 8 MB of payloads.
+    ///
+    /// # Errors
+    /// As [`sleep`](Self::sleep), and the errors of `enqueue_many` for a task that can't be stored. A run that has to end enqueues no children.
     fn children<'a, T, I>(&self, name: &str, tasks: I) -> impl Future<Output = Result<Vec<JobInfo>, TaskError>> + Send
     where
         T: Task,
         I: IntoIterator<Item: Into<Submit<'a, T>>> + Send;
 
-    #[doc = include_str!("../src/driver/children_or_cancel_method.md")]
+    /// As [`children`](Self::children), but when one of them is dead, the others are cancelled.
+    ///
+    /// Running ones are asked to end. The job continues when all have ended.
+    ///
+    /// # Errors
+    /// As [`children`](Self::children).
     fn children_or_cancel<'a, T, I>(
         &self,
         name: &str,

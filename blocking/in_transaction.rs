@@ -29,9 +29,32 @@ use crate::job::task::Task;
 /// Ok(Outcome::completed())
 /// # }
 /// ```
-#[doc = include_str!("../src/driver/complete_in.md")]
+/// * If the transaction is rolled back, the job is not completed. Return an error, and it is run again. A handler that
+///   returns `Completed` although its transaction was not committed counts as failed, so that a forgotten commit does not
+///   lose the effects.
+/// * Once the transaction is committed the job is completed, whatever the handler does next. An error, a panic or a timeout
+///   after the commit is logged and counted in [`ShutdownReport::overruled`](crate::ShutdownReport::overruled), and the job is
+///   not run again.
+/// * If the worker dies before the commit, nothing has happened. If it dies after the commit, everything has.
+/// * The job's row is locked until the transaction ends, so make this the last statement before the commit. The lease can't be
+///   renewed meanwhile. That does no harm, because no other worker can take the job before the transaction ends.
+/// * [`checkpoint`](Context::checkpoint) is rejected from here on.
+///
+/// The transaction's user needs the privileges on venturi's tables that a worker has.
 pub trait CompleteIn {
-    #[doc = include_str!("../src/driver/complete_in_method.md")]
+    /// Settles the job as completed when `transaction` commits. The job keeps the attachment that is set by now.
+    ///
+    /// # Errors
+    /// Nothing was written. Roll the transaction back.
+    ///
+    /// * [`ErrorKind::ClaimLost`](crate::ErrorKind::ClaimLost) when the lease expired and the job was taken back, or when a wait or
+    ///   a rejected step has ended this run.
+    /// * [`ErrorKind::AlreadyCompleted`](crate::ErrorKind::AlreadyCompleted) when this run has completed the job before, in this
+    ///   transaction or in an earlier one.
+    /// * [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when another session held the job's row until the session's
+    ///   `lock_timeout`, or when the transaction is REPEATABLE READ or SERIALIZABLE and the lease was renewed since its first
+    ///   statement. Repeat the whole transaction.
+    /// * Other kinds as for any statement of the transaction.
     fn complete_in(&mut self, transaction: &mut Transaction<'_>) -> Result<(), Error>;
 
     /// As [`complete_in`](Self::complete_in), with a note for the journal. A note of more than 8 kB is cut.
@@ -42,7 +65,11 @@ pub trait CompleteIn {
     /// As [`complete_in`](Self::complete_in).
     fn complete_in_with(&mut self, transaction: &mut Transaction<'_>, note: impl Into<String>) -> Result<(), Error>;
 
-    #[doc = include_str!("../src/driver/complete_via_method.md")]
+    /// As [`complete_in`](Self::complete_in), in the transaction of any [`Session`].
+    ///
+    /// # Errors
+    /// As [`complete_in`](Self::complete_in). [`ErrorKind::Config`](crate::ErrorKind::Config) when the session is in no transaction.
+    /// If the handler then fails, the job is dead, because a retry would repeat its committed effects.
     fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
         _ = session;
         Err(missing("CompleteIn", "complete_via"))

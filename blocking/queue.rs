@@ -32,12 +32,29 @@ pub struct Queue {
 }
 
 impl Queue {
-    #[doc = include_str!("../src/driver/connect_method.md")]
+    /// Connects, and checks that the tables are there.
+    ///
+    /// If there is only a standby, the queue can read from it. Calls that write fail with
+    /// [`ErrorKind::ReadOnly`](crate::ErrorKind::ReadOnly).
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) when no server could be reached.
+    /// [`ErrorKind::Authentication`](crate::ErrorKind::Authentication),
+    /// [`ErrorKind::Permission`](crate::ErrorKind::Permission) or [`ErrorKind::Config`](crate::ErrorKind::Config)
+    /// when the server rejects the connection. [`ErrorKind::SchemaMissing`](crate::ErrorKind::SchemaMissing) or
+    /// [`ErrorKind::SchemaTooOld`](crate::ErrorKind::SchemaTooOld) when `migrate` has to run first.
+    /// [`ErrorKind::SchemaTooNew`](crate::ErrorKind::SchemaTooNew) when this program has to be updated first.
     pub fn connect(database: &Database) -> Result<Self, Error> {
         Self::builder(database).connect()
     }
 
-    #[doc = include_str!("../src/driver/lazy_method.md")]
+    /// Returns at once. The first call that needs a connection opens it.
+    ///
+    /// [`enqueue_with`](Self::enqueue_with) and [`enqueue_many_with`](Self::enqueue_many_with) never do, because
+    /// they use your client. So a program that enqueues only in its own transactions has no connection here.
+    ///
+    /// If the server rejects the connection or the tables, the first call fails with the error that
+    /// [`connect`](Self::connect) would have returned. The next call tries again.
     #[must_use]
     pub fn lazy(database: &Database) -> Self {
         Self::builder(database).lazy()

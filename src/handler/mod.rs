@@ -96,7 +96,15 @@ pub trait AsyncHandler<S>: Task {
     note = "implement `venturi::blocking::BatchHandler<{S}>` for it"
 )]
 pub trait BlockingBatchHandler<S>: Task {
-    #[doc = include_str!("handle_batch_method.md")]
+    /// Does the work of these jobs. There is at least one.
+    ///
+    /// Give each job its outcome with [`BatchJob::end`](crate::BatchJob::end), or complete them with `complete_in`. A job without an
+    /// outcome has failed. After a panic, such jobs run again one by one, and only the job that panics alone counts a failure.
+    /// `docs/batches.md` has the details.
+    ///
+    /// # Errors
+    /// The error is the result of each job that has no outcome. So a permanent one makes all of these dead. After a retryable one they
+    /// return in smaller batches, and only a job that fails alone dies, unless the kind has just one attempt.
     fn handle_batch(jobs: &mut [BatchJob<Self>], state: &S) -> Result<(), TaskError>;
 }
 
@@ -126,6 +134,14 @@ pub trait BlockingBatchHandler<S>: Task {
     note = "implement `venturi::r#async::BatchHandler<{S}>` for it"
 )]
 pub trait AsyncBatchHandler<S>: Task {
-    #[doc = include_str!("handle_batch_method.md")]
+    /// Does the work of these jobs. There is at least one.
+    ///
+    /// Give each job its outcome with [`BatchJob::end`](crate::BatchJob::end), or complete them with `complete_in`. A job without an
+    /// outcome has failed. After a panic, such jobs run again one by one, and only the job that panics alone counts a failure.
+    /// `docs/batches.md` has the details.
+    ///
+    /// # Errors
+    /// The error is the result of each job that has no outcome. So a permanent one makes all of these dead. After a retryable one they
+    /// return in smaller batches, and only a job that fails alone dies, unless the kind has just one attempt.
     fn handle_batch(jobs: &mut [BatchJob<Self>], state: &S) -> impl Future<Output = Result<(), TaskError>> + Send;
 }

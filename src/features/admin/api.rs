@@ -21,7 +21,24 @@ use crate::driver::block_on;
 /// Administration.
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
-    #[doc = include_str!("docs/cancel.md")]
+    /// Cancels a job. A pending one is cancelled at once. The handler of a running one is asked to end.
+    ///
+    /// The request to a running job is stored in its row, and its worker is notified. The run's context is
+    /// cancelled with [`CancelReason::Requested`](crate::CancelReason::Requested) within a second, at the latest
+    /// when its lease is renewed. The handler may ignore it. The job ends as completed if the handler completes it,
+    /// else as cancelled, even when it pauses or fails. A handler with steps begins no further step.
+    ///
+    /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
+    ///
+    /// A worker that doesn't listen for notifications checks as often as it polls, at most once a second. A worker
+    /// with `renew_leases(false)` that misses the notification doesn't learn of the request. The job still ends as
+    /// cancelled.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) when the server could not be reached in time, or
+    /// when another session held the job's row all that time. [`ErrorKind::Database`](crate::ErrorKind::Database)
+    /// when the server rejects. Nothing was changed then. [`ErrorKind::Unknown`](crate::ErrorKind::Unknown) when
+    /// the connection ended before the reply arrived. Repeating the call is harmless.
     ///
     /// # Example
     /// ```no_run
@@ -40,42 +57,103 @@ impl crate::r#async::Queue {
         calls::cancel(&self.handle, id).await
     }
 
-    #[doc = include_str!("docs/cancel_all.md")]
+    /// Cancels all jobs that match, pending or running, as [`cancel`](Self::cancel) does. An empty filter matches
+    /// all jobs.
+    ///
+    /// It cancels the jobs that exist when it begins, newest first, in batches of 500. Each batch is a transaction.
+    /// Rows that other sessions hold are skipped and counted. The queue's `timeout` bounds each batch, not the call.
+    ///
+    /// To show the progress, give the filter a [`limit`](JobFilter::limit). The call then ends after that many jobs,
+    /// or after a search of about 0.1 seconds, and its result says where the next one continues.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). If batches were done before, the message begins with "after" and says how many
+    /// jobs they had; repeating the call continues. [`ErrorKind::Config`](crate::ErrorKind::Config) when the filter
+    /// is not valid, or has an empty [`note`](JobFilter::note) or [`lane`](JobFilter::lane).
     pub async fn cancel_all(&self, filter: JobFilter) -> Result<CancelledAll, Error> {
         calls::cancel_all(&self.handle, filter).await
     }
 
-    #[doc = include_str!("docs/requeue.md")]
+    /// Makes a dead, cancelled or completed job pending again, and wakes a worker.
+    ///
+    /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
+    /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
+    /// former end becomes an entry of its journal, followed by an entry `requeued`.
+    ///
+    /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
+    /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
+    /// session held the dedup key all the time.
     pub async fn requeue(&self, id: JobId) -> Result<RequeueOutcome, Error> {
         calls::requeue(&self.handle, id).await
     }
 
-    #[doc = include_str!("docs/requeue_all.md")]
+    /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
+    /// these are the dead ones.
+    ///
+    /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
+    /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
     pub async fn requeue_all(&self, filter: JobFilter) -> Result<RequeuedAll, Error> {
         calls::requeue_all(&self.handle, filter).await
     }
 
-    #[doc = include_str!("docs/run_now.md")]
+    /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
+    ///
+    /// The job keeps its age, and so its place in the order. It also keeps its failures and its carry. If its kind
+    /// is paused, it runs when the kind is resumed.
+    ///
+    /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
     pub async fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
         calls::run_now(&self.handle, id).await
     }
 
-    #[doc = include_str!("docs/run_now_all.md")]
+    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. For example, call it when a
+    /// service is back that many jobs have failed for.
+    ///
+    /// It ends no sleep, and leaves workflows alone that wait for a sleep, a signal or children.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
     pub async fn run_now_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
         calls::run_now_all(&self.handle, filter).await
     }
 
-    #[doc = include_str!("docs/delete.md")]
+    /// Deletes a job that has ended, with its payload and its journal. This can't be undone.
+    ///
+    /// If a dead job has [stopped its lane](crate::OnDead::Stop), the lane continues. A [once key](crate::Submit::once) of
+    /// the job stays, so a repeated call still stores no second job and returns the number of the deleted one.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
     pub async fn delete(&self, id: JobId) -> Result<DeleteOutcome, Error> {
         calls::delete(&self.handle, id).await
     }
 
-    #[doc = include_str!("docs/delete_all.md")]
+    /// Deletes all jobs that match, as [`delete`](Self::delete) does. The filter must name their statuses, so that a
+    /// forgotten one does not delete the whole history. To delete jobs by their age, use [`cleanup`](Self::cleanup).
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all). [`ErrorKind::Config`](crate::ErrorKind::Config) also when the filter has no
+    /// status, or one of jobs that have not ended.
     pub async fn delete_all(&self, filter: JobFilter) -> Result<DeletedAll, Error> {
         calls::delete_all(&self.handle, filter).await
     }
 
-    #[doc = include_str!("docs/as_user.md")]
+    /// Returns the same queue for one of your users. The journal names them for each job that they cancel or requeue.
     ///
     /// # Example
     /// ```no_run
@@ -89,22 +167,39 @@ impl crate::r#async::Queue {
         Self { handle: self.handle.as_user(name) }
     }
 
-    #[doc = include_str!("docs/pause_kind.md")]
+    /// Leaves the jobs of a kind pending until the kind is resumed. Returns `false` if it was paused before.
+    ///
+    /// No worker claims one from here on. Runs that have begun continue. The pause is stored, so it outlives every
+    /// process.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when the name is not valid for
+    /// a kind.
     pub async fn pause_kind(&self, kind: &str) -> Result<bool, Error> {
         calls::pause_kind(&self.handle, kind).await
     }
 
-    #[doc = include_str!("docs/resume_kind.md")]
+    /// Lets workers claim the jobs of a kind again, and wakes them. Returns `false` if the kind was not paused.
+    ///
+    /// # Errors
+    /// As [`pause_kind`](Self::pause_kind).
     pub async fn resume_kind(&self, kind: &str) -> Result<bool, Error> {
         calls::resume_kind(&self.handle, kind).await
     }
 
-    #[doc = include_str!("docs/paused_kinds.md")]
+    /// The kinds that are paused, by name.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn paused_kinds(&self) -> Result<Vec<PausedKind>, Error> {
         self.handle.run(ListPausedKinds).await
     }
 
-    #[doc = include_str!("docs/job.md")]
+    /// One job, whatever its status. `None` means that there is no job with this ID.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) when the server could not be reached in time,
+    /// [`ErrorKind::Database`](crate::ErrorKind::Database) when it rejects.
     ///
     /// # Example
     /// ```no_run
@@ -121,7 +216,19 @@ impl crate::r#async::Queue {
         self.handle.run(ReadJob(id.get())).await
     }
 
-    #[doc = include_str!("docs/jobs.md")]
+    /// The jobs that match, newest first.
+    ///
+    /// Give [`JobPage::next`](crate::JobPage::next) to the filter to get the next page. No job is skipped or
+    /// repeated, whatever happens between the calls, because jobs are ordered by their IDs. Jobs that are
+    /// enqueued later are newer than the first page.
+    ///
+    /// Dead and cancelled jobs have an index. So have retrying, sleeping and waiting ones. For other filters the server reads jobs from the newest on, which
+    /// takes about 0.7 ms per 1,000 jobs. After 40,000 to 160,000 jobs it returns the page as it is, even if it is not full. That comes sooner
+    /// with filters that cost more: for dead and cancelled jobs alone, or for the states and errors of unfinished ones.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job). [`ErrorKind::Config`](crate::ErrorKind::Config) when the filter holds a NUL, or a
+    /// cursor that is not of a list of jobs.
     ///
     /// # Example
     /// ```no_run
@@ -142,22 +249,45 @@ impl crate::r#async::Queue {
         calls::jobs(&self.handle, filter).await
     }
 
-    #[doc = include_str!("docs/journal.md")]
+    /// The history of a job, oldest entry first. There is an entry for each run and event. A page has at most
+    /// 1,000.
+    ///
+    /// `after` is `None` for the first page, and the [`JournalPage::next`](crate::JournalPage::next) of the last
+    /// page for the next one. A job that doesn't exist has no entries.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job). [`ErrorKind::Config`](crate::ErrorKind::Config) when the cursor is not of this job's
+    /// journal.
     pub async fn journal(&self, id: JobId, after: Option<Cursor>) -> Result<JournalPage, Error> {
         calls::journal(&self.handle, id, after).await
     }
 
-    #[doc = include_str!("docs/stats.md")]
+    /// How many jobs of each kind there are, all as of one instant.
+    ///
+    /// It reads everything that is pending, claimed, dead or cancelled, and what ended within the last minute. That
+    /// takes about 1 ms per 1,000 jobs. The number of completed jobs does not matter.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn stats(&self) -> Result<Stats, Error> {
         self.handle.run(CountJobs).await
     }
 
-    #[doc = include_str!("docs/stats_up_to.md")]
+    /// As [`stats`](Self::stats), but each count stops at `most`. So it is quick, however many jobs are pending.
+    ///
+    /// `finished_last_minute` is an estimate if over 5,000 jobs complete in a minute, or if they are discarded. `oldest_ready` may be too short
+    /// if there are over 10,000 older jobs.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn stats_up_to(&self, most: u32) -> Result<Stats, Error> {
         calls::stats_up_to(&self.handle, most).await
     }
 
-    #[doc = include_str!("docs/workers.md")]
+    /// The workers that hold claims, and how long their leases have left. [`live_workers`](Self::live_workers) also lists idle ones.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn workers(&self) -> Result<Vec<WorkerClaims>, Error> {
         self.handle.run(ListWorkers).await
     }
@@ -166,7 +296,24 @@ impl crate::r#async::Queue {
 /// Administration.
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
-    #[doc = include_str!("docs/cancel.md")]
+    /// Cancels a job. A pending one is cancelled at once. The handler of a running one is asked to end.
+    ///
+    /// The request to a running job is stored in its row, and its worker is notified. The run's context is
+    /// cancelled with [`CancelReason::Requested`](crate::CancelReason::Requested) within a second, at the latest
+    /// when its lease is renewed. The handler may ignore it. The job ends as completed if the handler completes it,
+    /// else as cancelled, even when it pauses or fails. A handler with steps begins no further step.
+    ///
+    /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
+    ///
+    /// A worker that doesn't listen for notifications checks as often as it polls, at most once a second. A worker
+    /// with `renew_leases(false)` that misses the notification doesn't learn of the request. The job still ends as
+    /// cancelled.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) when the server could not be reached in time, or
+    /// when another session held the job's row all that time. [`ErrorKind::Database`](crate::ErrorKind::Database)
+    /// when the server rejects. Nothing was changed then. [`ErrorKind::Unknown`](crate::ErrorKind::Unknown) when
+    /// the connection ended before the reply arrived. Repeating the call is harmless.
     ///
     /// # Example
     /// ```no_run
@@ -185,42 +332,103 @@ impl crate::blocking::Queue {
         block_on(calls::cancel(&self.handle, id))
     }
 
-    #[doc = include_str!("docs/cancel_all.md")]
+    /// Cancels all jobs that match, pending or running, as [`cancel`](Self::cancel) does. An empty filter matches
+    /// all jobs.
+    ///
+    /// It cancels the jobs that exist when it begins, newest first, in batches of 500. Each batch is a transaction.
+    /// Rows that other sessions hold are skipped and counted. The queue's `timeout` bounds each batch, not the call.
+    ///
+    /// To show the progress, give the filter a [`limit`](JobFilter::limit). The call then ends after that many jobs,
+    /// or after a search of about 0.1 seconds, and its result says where the next one continues.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). If batches were done before, the message begins with "after" and says how many
+    /// jobs they had; repeating the call continues. [`ErrorKind::Config`](crate::ErrorKind::Config) when the filter
+    /// is not valid, or has an empty [`note`](JobFilter::note) or [`lane`](JobFilter::lane).
     pub fn cancel_all(&self, filter: JobFilter) -> Result<CancelledAll, Error> {
         block_on(calls::cancel_all(&self.handle, filter))
     }
 
-    #[doc = include_str!("docs/requeue.md")]
+    /// Makes a dead, cancelled or completed job pending again, and wakes a worker.
+    ///
+    /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
+    /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
+    /// former end becomes an entry of its journal, followed by an entry `requeued`.
+    ///
+    /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
+    /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
+    /// session held the dedup key all the time.
     pub fn requeue(&self, id: JobId) -> Result<RequeueOutcome, Error> {
         block_on(calls::requeue(&self.handle, id))
     }
 
-    #[doc = include_str!("docs/requeue_all.md")]
+    /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
+    /// these are the dead ones.
+    ///
+    /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
+    /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
     pub fn requeue_all(&self, filter: JobFilter) -> Result<RequeuedAll, Error> {
         block_on(calls::requeue_all(&self.handle, filter))
     }
 
-    #[doc = include_str!("docs/run_now.md")]
+    /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
+    ///
+    /// The job keeps its age, and so its place in the order. It also keeps its failures and its carry. If its kind
+    /// is paused, it runs when the kind is resumed.
+    ///
+    /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
     pub fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
         block_on(calls::run_now(&self.handle, id))
     }
 
-    #[doc = include_str!("docs/run_now_all.md")]
+    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. For example, call it when a
+    /// service is back that many jobs have failed for.
+    ///
+    /// It ends no sleep, and leaves workflows alone that wait for a sleep, a signal or children.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
     pub fn run_now_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
         block_on(calls::run_now_all(&self.handle, filter))
     }
 
-    #[doc = include_str!("docs/delete.md")]
+    /// Deletes a job that has ended, with its payload and its journal. This can't be undone.
+    ///
+    /// If a dead job has [stopped its lane](crate::OnDead::Stop), the lane continues. A [once key](crate::Submit::once) of
+    /// the job stays, so a repeated call still stores no second job and returns the number of the deleted one.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
     pub fn delete(&self, id: JobId) -> Result<DeleteOutcome, Error> {
         block_on(calls::delete(&self.handle, id))
     }
 
-    #[doc = include_str!("docs/delete_all.md")]
+    /// Deletes all jobs that match, as [`delete`](Self::delete) does. The filter must name their statuses, so that a
+    /// forgotten one does not delete the whole history. To delete jobs by their age, use [`cleanup`](Self::cleanup).
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all). [`ErrorKind::Config`](crate::ErrorKind::Config) also when the filter has no
+    /// status, or one of jobs that have not ended.
     pub fn delete_all(&self, filter: JobFilter) -> Result<DeletedAll, Error> {
         block_on(calls::delete_all(&self.handle, filter))
     }
 
-    #[doc = include_str!("docs/as_user.md")]
+    /// Returns the same queue for one of your users. The journal names them for each job that they cancel or requeue.
     ///
     /// # Example
     /// ```no_run
@@ -234,22 +442,39 @@ impl crate::blocking::Queue {
         Self { handle: self.handle.as_user(name) }
     }
 
-    #[doc = include_str!("docs/pause_kind.md")]
+    /// Leaves the jobs of a kind pending until the kind is resumed. Returns `false` if it was paused before.
+    ///
+    /// No worker claims one from here on. Runs that have begun continue. The pause is stored, so it outlives every
+    /// process.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when the name is not valid for
+    /// a kind.
     pub fn pause_kind(&self, kind: &str) -> Result<bool, Error> {
         block_on(calls::pause_kind(&self.handle, kind))
     }
 
-    #[doc = include_str!("docs/resume_kind.md")]
+    /// Lets workers claim the jobs of a kind again, and wakes them. Returns `false` if the kind was not paused.
+    ///
+    /// # Errors
+    /// As [`pause_kind`](Self::pause_kind).
     pub fn resume_kind(&self, kind: &str) -> Result<bool, Error> {
         block_on(calls::resume_kind(&self.handle, kind))
     }
 
-    #[doc = include_str!("docs/paused_kinds.md")]
+    /// The kinds that are paused, by name.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn paused_kinds(&self) -> Result<Vec<PausedKind>, Error> {
         block_on(self.handle.run(ListPausedKinds))
     }
 
-    #[doc = include_str!("docs/job.md")]
+    /// One job, whatever its status. `None` means that there is no job with this ID.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) when the server could not be reached in time,
+    /// [`ErrorKind::Database`](crate::ErrorKind::Database) when it rejects.
     ///
     /// # Example
     /// ```no_run
@@ -266,7 +491,19 @@ impl crate::blocking::Queue {
         block_on(self.handle.run(ReadJob(id.get())))
     }
 
-    #[doc = include_str!("docs/jobs.md")]
+    /// The jobs that match, newest first.
+    ///
+    /// Give [`JobPage::next`](crate::JobPage::next) to the filter to get the next page. No job is skipped or
+    /// repeated, whatever happens between the calls, because jobs are ordered by their IDs. Jobs that are
+    /// enqueued later are newer than the first page.
+    ///
+    /// Dead and cancelled jobs have an index. So have retrying, sleeping and waiting ones. For other filters the server reads jobs from the newest on, which
+    /// takes about 0.7 ms per 1,000 jobs. After 40,000 to 160,000 jobs it returns the page as it is, even if it is not full. That comes sooner
+    /// with filters that cost more: for dead and cancelled jobs alone, or for the states and errors of unfinished ones.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job). [`ErrorKind::Config`](crate::ErrorKind::Config) when the filter holds a NUL, or a
+    /// cursor that is not of a list of jobs.
     ///
     /// # Example
     /// ```no_run
@@ -287,22 +524,45 @@ impl crate::blocking::Queue {
         block_on(calls::jobs(&self.handle, filter))
     }
 
-    #[doc = include_str!("docs/journal.md")]
+    /// The history of a job, oldest entry first. There is an entry for each run and event. A page has at most
+    /// 1,000.
+    ///
+    /// `after` is `None` for the first page, and the [`JournalPage::next`](crate::JournalPage::next) of the last
+    /// page for the next one. A job that doesn't exist has no entries.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job). [`ErrorKind::Config`](crate::ErrorKind::Config) when the cursor is not of this job's
+    /// journal.
     pub fn journal(&self, id: JobId, after: Option<Cursor>) -> Result<JournalPage, Error> {
         block_on(calls::journal(&self.handle, id, after))
     }
 
-    #[doc = include_str!("docs/stats.md")]
+    /// How many jobs of each kind there are, all as of one instant.
+    ///
+    /// It reads everything that is pending, claimed, dead or cancelled, and what ended within the last minute. That
+    /// takes about 1 ms per 1,000 jobs. The number of completed jobs does not matter.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn stats(&self) -> Result<Stats, Error> {
         block_on(self.handle.run(CountJobs))
     }
 
-    #[doc = include_str!("docs/stats_up_to.md")]
+    /// As [`stats`](Self::stats), but each count stops at `most`. So it is quick, however many jobs are pending.
+    ///
+    /// `finished_last_minute` is an estimate if over 5,000 jobs complete in a minute, or if they are discarded. `oldest_ready` may be too short
+    /// if there are over 10,000 older jobs.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn stats_up_to(&self, most: u32) -> Result<Stats, Error> {
         block_on(calls::stats_up_to(&self.handle, most))
     }
 
-    #[doc = include_str!("docs/workers.md")]
+    /// The workers that hold claims, and how long their leases have left. [`live_workers`](Self::live_workers) also lists idle ones.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn workers(&self) -> Result<Vec<WorkerClaims>, Error> {
         block_on(self.handle.run(ListWorkers))
     }

@@ -11,12 +11,21 @@ use crate::driver::block_on;
 /// Cooldowns.
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
-    #[doc = include_str!("docs/cooldowns.md")]
+    /// The kinds and lanes that [cool down](crate::Context::cool_down_lane) now. It returns at most 1,000, and first those that end last.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn cooldowns(&self) -> Result<Vec<Cooldown>, Error> {
         self.handle.run(ListCooldowns).await
     }
 
-    #[doc = include_str!("docs/lift_cooldown.md")]
+    /// Ends the [cooldown](crate::Context::cool_down_lane) of a lane now, or without a lane that of the kind. Returns `false` if there was none.
+    ///
+    /// The lanes of a kind have cooldowns of their own, which stay. For a shared lane, the kind does not matter, and may be empty.
+    /// A job that waits for its next try continues waiting: see [`run_now`](Self::run_now).
+    ///
+    /// # Errors
+    /// As [`set_limits`](Self::set_limits).
     pub async fn lift_cooldown(&self, kind: &str, lane: Option<&str>) -> Result<bool, Error> {
         self.handle.run(LiftCooldown::new(kind, lane)?).await
     }
@@ -25,12 +34,21 @@ impl crate::r#async::Queue {
 /// Cooldowns.
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
-    #[doc = include_str!("docs/cooldowns.md")]
+    /// The kinds and lanes that [cool down](crate::Context::cool_down_lane) now. It returns at most 1,000, and first those that end last.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn cooldowns(&self) -> Result<Vec<Cooldown>, Error> {
         block_on(self.handle.run(ListCooldowns))
     }
 
-    #[doc = include_str!("docs/lift_cooldown.md")]
+    /// Ends the [cooldown](crate::Context::cool_down_lane) of a lane now, or without a lane that of the kind. Returns `false` if there was none.
+    ///
+    /// The lanes of a kind have cooldowns of their own, which stay. For a shared lane, the kind does not matter, and may be empty.
+    /// A job that waits for its next try continues waiting: see [`run_now`](Self::run_now).
+    ///
+    /// # Errors
+    /// As [`set_limits`](Self::set_limits).
     pub fn lift_cooldown(&self, kind: &str, lane: Option<&str>) -> Result<bool, Error> {
         block_on(self.handle.run(LiftCooldown::new(kind, lane)?))
     }

@@ -57,7 +57,7 @@ impl fmt::Display for Severity {
 
 /// A problem that [`doctor`](crate::blocking::Queue::doctor) has found.
 ///
-#[doc = include_str!("docs/findings.md")]
+#[doc = include_str!("findings.md")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Finding {

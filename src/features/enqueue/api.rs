@@ -19,7 +19,33 @@ use crate::r#async as futures;
 /// Enqueueing.
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
-    #[doc = include_str!("docs/enqueue.md")]
+    /// Stores a job for `task`. Returns when it is committed. Waiting workers are notified, even if the program ends then.
+    ///
+    /// Takes `&task`, `task`, or a [`Submit`](crate::Submit) with a delay, a priority and so on.
+    ///
+    /// A task with a [dedup key](crate::Task::dedup_key) may become part of a pending job:
+    /// [`Enqueued::effect`](crate::Enqueued::effect) tells. Its [`merge`](crate::Task::merge) is called by the
+    /// caller of this method, not on another thread.
+    ///
+    /// # Errors
+    /// If the job was certainly not stored and the call may be repeated:
+    /// [`ErrorKind::NotEnqueued`](crate::ErrorKind::NotEnqueued) when the server could not be reached within
+    /// [`timeout`], and [`ErrorKind::Overloaded`](crate::ErrorKind::Overloaded) when too
+    /// many calls wait already.
+    ///
+    /// If the job may have been stored: [`ErrorKind::Unknown`](crate::ErrorKind::Unknown), because the connection
+    /// ended before the reply arrived. That takes 12 seconds longer than the `timeout` when the server stops
+    /// responding.
+    ///
+    /// If repeating the call does not help: [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the task can't
+    /// be written as JSON of at most [`max_payload`] bytes. The kinds of
+    /// [`connect`](Self::connect) and [`ErrorKind::Database`](crate::ErrorKind::Database) when the server rejects
+    /// it.
+    ///
+    /// Only with a dedup key, and then nothing was stored: [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) when
+    /// the key is not valid. [`ErrorKind::Merge`](crate::ErrorKind::Merge) when `merge` panicked.
+    /// [`ErrorKind::Contended`](crate::ErrorKind::Contended) when other calls used the key all the time, or when
+    /// `merge` took longer than the `timeout`.
     ///
     /// # Example
     /// ```no_run
@@ -39,7 +65,34 @@ impl crate::r#async::Queue {
         self.handle.store([task]).await.finish_one()
     }
 
-    #[doc = include_str!("docs/call.md")]
+    /// Stores a job as [`enqueue`](Self::enqueue) does, and waits until it has ended. Returns what it has
+    /// [attached](crate::Attaches).
+    ///
+    /// When the `timeout` is over, the job continues, and the result is [`Ended::Late`](crate::Ended::Late) with its
+    /// ID. Respond with "202 Accepted" then, continue [waiting](Self::wait), or [cancel](Self::cancel) it. The same holds
+    /// when the caller stops waiting, such as an async call that is dropped.
+    ///
+    /// If the task becomes part of a pending job by its dedup key, or repeats a call by its
+    /// [once key](crate::Submit::once), this waits for that job.
+    ///
+    /// Any number of callers can wait, over the queue's own connection. The queue polls the jobs of all callers
+    /// together. It does so often for a new caller, and four times a second for an old one. So the result is late by
+    /// a few milliseconds after a quick job, and by up to 250 ms after a long one. Workers have no extra work.
+    ///
+    /// # What to avoid
+    /// * A worker with [`discard_completed`] keeps no results. Each of its completed
+    ///   jobs is [`Ended::Gone`](crate::Ended::Gone). Use `retain_completed` instead where results matter.
+    /// * Don't call from a handler. If handlers that wait take all slots, no worker is left for the jobs that they wait
+    ///   for. A job that waits with [`Steps`] takes no slot.
+    ///
+    /// # Errors
+    /// As [`enqueue`](Self::enqueue). Storing the job can take longer than `timeout`, up to the queue's own
+    /// [`timeout`].
+    ///
+    /// If [`Error::job`](crate::Error::job) names a job, that job is stored, and only waiting for it has failed. The
+    /// kind is [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the job has completed, but its attachment does
+    /// not fit the type. [`job`](Self::job) returns the attachment as it is. Other kinds say why the server rejects the
+    /// query. A server that is unreachable is no error: the queue connects again, and the result is late at worst.
     ///
     /// # Example
     /// ```no_run
@@ -69,12 +122,34 @@ impl crate::r#async::Queue {
         self.handle.store_and_wait(task, timeout).await
     }
 
-    #[doc = include_str!("docs/wait.md")]
+    /// Waits until a job of this task has ended, as [`call`](Self::call) does. Any process can wait.
+    ///
+    /// With a `timeout` of zero it checks once, which takes a second at most. Wait for a job only after the transaction
+    /// that stores it is committed. Until then it is [`Ended::Gone`](crate::Ended::Gone).
+    ///
+    /// # Errors
+    /// As [`call`](Self::call) after the job is stored.
     pub async fn wait<T: Attaches>(&self, job: JobId, timeout: Duration) -> Result<Ended<T::Attachment>, Error> {
         self.handle.wait_for::<T>(job, timeout).await
     }
 
-    #[doc = include_str!("docs/enqueue_many.md")]
+    /// Stores a job for each task. The results are in the order of the tasks.
+    ///
+    /// It takes any number of tasks in bounded memory, in batches of up to 10,000 tasks and 1 MB. Each task counts
+    /// 100 bytes besides its payload. Over a connection that has proved fast, a batch grows to up to 8 MB. All jobs
+    /// of a batch are stored together, or none. The caller's thread pulls the next batch from the iterator while
+    /// one is being stored. Workers start on each batch as soon as it is stored, and other calls of the queue come
+    /// in between.
+    ///
+    /// Tasks with the same lane or the same key keep their order. Tasks with dedup keys or once keys are stored one by
+    /// one, and so are those that share a lane with them. When one fails, others of its batch may be stored.
+    ///
+    /// # Errors
+    /// As [`enqueue`](Self::enqueue), if nothing was stored. [`ErrorKind::Partly`](crate::ErrorKind::Partly) if
+    /// something was stored; its source is the failure. [`ErrorKind::Unknown`](crate::ErrorKind::Unknown) if the
+    /// reply to the first batch was lost. [`Error::partial`](crate::Error::partial) says which tasks are stored
+    /// and which are in doubt, and so where to continue. A panic of the iterator, or of a task that is written as
+    /// JSON, is an error of the kind [`ErrorKind::Payload`](crate::ErrorKind::Payload).
     ///
     /// # Example
     /// ```no_run
@@ -99,17 +174,55 @@ impl crate::r#async::Queue {
         self.handle.store(tasks).await.finish()
     }
 
-    #[doc = include_str!("docs/enqueue_raw.md")]
+    /// Stores a job that is given by name and JSON text, if there is no [`Task`](crate::Task) type for it.
+    ///
+    /// # Errors
+    /// As [`enqueue`](Self::enqueue).
     pub async fn enqueue_raw(&self, job: RawJob) -> Result<Enqueued, Error> {
         self.handle.enqueue_raw(job).await
     }
 
-    #[doc = include_str!("docs/enqueue_raw_many.md")]
+    /// Stores jobs that are given by name and JSON text, in their order. They may have different kinds.
+    ///
+    /// It takes all jobs into memory, and checks them before it stores any. It stores them in the batches of
+    /// [`enqueue_many`](Self::enqueue_many). Jobs with dedup keys or once keys are stored one by one.
+    ///
+    /// # Errors
+    /// As [`enqueue_many`](Self::enqueue_many). But a panic of the iterator reaches the caller, and nothing is stored.
     pub async fn enqueue_raw_many(&self, jobs: impl IntoIterator<Item = RawJob>) -> Result<Vec<Enqueued>, Error> {
         self.handle.enqueue_raw_many(jobs.into_iter().collect()).await
     }
 
-    #[doc = include_str!("docs/enqueue_with.md")]
+    /// Stores one job over a client of the application's, in the transaction that the client is in.
+    ///
+    /// The job is there when the transaction commits, and the commit wakes waiting workers. If the transaction is
+    /// rolled back, there has never been a job. The queue's own connection is not used. The client may be a
+    /// `Client`, a `Transaction`, what the guard of a connection pool derefs to (`&mut **guard`), or the
+    /// [adapter](crate::session) of another library. Outside of a transaction the job is stored at once.
+    ///
+    /// The client has to be connected to the schema's database, as a user with the privileges of a producer.
+    ///
+    /// It takes one round trip to the server, and a second one if the task is merged with a pending job.
+    ///
+    /// A task with a dedup key needs READ COMMITTED. The key stays locked until the transaction ends, so end it
+    /// soon. Take several keys in the same order everywhere; [`enqueue_many_with`](Self::enqueue_many_with) does
+    /// that for the tasks of a call.
+    ///
+    /// PostgreSQL rejects `PREPARE TRANSACTION` after a notification. For a two-phase commit use a queue that was
+    /// built with [`notify(false)`].
+    ///
+    /// # Errors
+    /// [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the task can't be written as JSON, and
+    /// [`ErrorKind::Merge`](crate::ErrorKind::Merge) when its `merge` panics. Nothing is stored then.
+    /// [`ErrorKind::Isolation`](crate::ErrorKind::Isolation) when the task has a key and the transaction is not
+    /// READ COMMITTED. [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when another transaction holds the key
+    /// for 5 seconds (or the session's `lock_timeout`), or when two transactions wait for each other: roll back,
+    /// and repeat the whole transaction. Other kinds when the server rejects it.
+    ///
+    /// When the server rejects the job, the transaction has failed, as after any failed statement: roll it back.
+    /// After [`ErrorKind::Payload`](crate::ErrorKind::Payload),
+    /// [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) and [`ErrorKind::Merge`](crate::ErrorKind::Merge) it can
+    /// continue.
     ///
     /// # Example
     /// ```no_run
@@ -138,7 +251,18 @@ impl crate::r#async::Queue {
         tasks.finish_one()
     }
 
-    #[doc = include_str!("docs/enqueue_many_with.md")]
+    /// As [`enqueue_with`](Self::enqueue_with), for any number of tasks. All are stored, or none.
+    ///
+    /// The results are in the order of the tasks. The call takes a savepoint, so the transaction can continue after
+    /// any error. That costs two more round trips than [`enqueue_with`](Self::enqueue_with).
+    ///
+    /// Enqueue a few thousand tasks with dedup keys at most in one transaction. Each takes a lock until the
+    /// transaction ends, and the whole server has about 6,400 by default (`max_locks_per_transaction` times
+    /// `max_connections`).
+    ///
+    /// # Errors
+    /// As [`enqueue_with`](Self::enqueue_with). [`ErrorKind::Database`](crate::ErrorKind::Database) also when the
+    /// server has no locks left. [`ErrorKind::Config`](crate::ErrorKind::Config) when an adapter's connection is in no transaction.
     ///
     /// # Cancellation
     /// If the future is dropped, some of the jobs may be in your transaction. Roll it back.
@@ -160,7 +284,33 @@ impl crate::r#async::Queue {
 /// Enqueueing.
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
-    #[doc = include_str!("docs/enqueue.md")]
+    /// Stores a job for `task`. Returns when it is committed. Waiting workers are notified, even if the program ends then.
+    ///
+    /// Takes `&task`, `task`, or a [`Submit`](crate::Submit) with a delay, a priority and so on.
+    ///
+    /// A task with a [dedup key](crate::Task::dedup_key) may become part of a pending job:
+    /// [`Enqueued::effect`](crate::Enqueued::effect) tells. Its [`merge`](crate::Task::merge) is called by the
+    /// caller of this method, not on another thread.
+    ///
+    /// # Errors
+    /// If the job was certainly not stored and the call may be repeated:
+    /// [`ErrorKind::NotEnqueued`](crate::ErrorKind::NotEnqueued) when the server could not be reached within
+    /// [`timeout`], and [`ErrorKind::Overloaded`](crate::ErrorKind::Overloaded) when too
+    /// many calls wait already.
+    ///
+    /// If the job may have been stored: [`ErrorKind::Unknown`](crate::ErrorKind::Unknown), because the connection
+    /// ended before the reply arrived. That takes 12 seconds longer than the `timeout` when the server stops
+    /// responding.
+    ///
+    /// If repeating the call does not help: [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the task can't
+    /// be written as JSON of at most [`max_payload`] bytes. The kinds of
+    /// [`connect`](Self::connect) and [`ErrorKind::Database`](crate::ErrorKind::Database) when the server rejects
+    /// it.
+    ///
+    /// Only with a dedup key, and then nothing was stored: [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) when
+    /// the key is not valid. [`ErrorKind::Merge`](crate::ErrorKind::Merge) when `merge` panicked.
+    /// [`ErrorKind::Contended`](crate::ErrorKind::Contended) when other calls used the key all the time, or when
+    /// `merge` took longer than the `timeout`.
     ///
     /// # Example
     /// ```no_run
@@ -180,7 +330,34 @@ impl crate::blocking::Queue {
         block_on(self.handle.store([task])).finish_one()
     }
 
-    #[doc = include_str!("docs/call.md")]
+    /// Stores a job as [`enqueue`](Self::enqueue) does, and waits until it has ended. Returns what it has
+    /// [attached](crate::Attaches).
+    ///
+    /// When the `timeout` is over, the job continues, and the result is [`Ended::Late`](crate::Ended::Late) with its
+    /// ID. Respond with "202 Accepted" then, continue [waiting](Self::wait), or [cancel](Self::cancel) it. The same holds
+    /// when the caller stops waiting, such as an async call that is dropped.
+    ///
+    /// If the task becomes part of a pending job by its dedup key, or repeats a call by its
+    /// [once key](crate::Submit::once), this waits for that job.
+    ///
+    /// Any number of callers can wait, over the queue's own connection. The queue polls the jobs of all callers
+    /// together. It does so often for a new caller, and four times a second for an old one. So the result is late by
+    /// a few milliseconds after a quick job, and by up to 250 ms after a long one. Workers have no extra work.
+    ///
+    /// # What to avoid
+    /// * A worker with [`discard_completed`] keeps no results. Each of its completed
+    ///   jobs is [`Ended::Gone`](crate::Ended::Gone). Use `retain_completed` instead where results matter.
+    /// * Don't call from a handler. If handlers that wait take all slots, no worker is left for the jobs that they wait
+    ///   for. A job that waits with [`Steps`] takes no slot.
+    ///
+    /// # Errors
+    /// As [`enqueue`](Self::enqueue). Storing the job can take longer than `timeout`, up to the queue's own
+    /// [`timeout`].
+    ///
+    /// If [`Error::job`](crate::Error::job) names a job, that job is stored, and only waiting for it has failed. The
+    /// kind is [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the job has completed, but its attachment does
+    /// not fit the type. [`job`](Self::job) returns the attachment as it is. Other kinds say why the server rejects the
+    /// query. A server that is unreachable is no error: the queue connects again, and the result is late at worst.
     ///
     /// # Example
     /// ```no_run
@@ -210,12 +387,34 @@ impl crate::blocking::Queue {
         block_on(self.handle.store_and_wait(task, timeout))
     }
 
-    #[doc = include_str!("docs/wait.md")]
+    /// Waits until a job of this task has ended, as [`call`](Self::call) does. Any process can wait.
+    ///
+    /// With a `timeout` of zero it checks once, which takes a second at most. Wait for a job only after the transaction
+    /// that stores it is committed. Until then it is [`Ended::Gone`](crate::Ended::Gone).
+    ///
+    /// # Errors
+    /// As [`call`](Self::call) after the job is stored.
     pub fn wait<T: Attaches>(&self, job: JobId, timeout: Duration) -> Result<Ended<T::Attachment>, Error> {
         block_on(self.handle.wait_for::<T>(job, timeout))
     }
 
-    #[doc = include_str!("docs/enqueue_many.md")]
+    /// Stores a job for each task. The results are in the order of the tasks.
+    ///
+    /// It takes any number of tasks in bounded memory, in batches of up to 10,000 tasks and 1 MB. Each task counts
+    /// 100 bytes besides its payload. Over a connection that has proved fast, a batch grows to up to 8 MB. All jobs
+    /// of a batch are stored together, or none. The caller's thread pulls the next batch from the iterator while
+    /// one is being stored. Workers start on each batch as soon as it is stored, and other calls of the queue come
+    /// in between.
+    ///
+    /// Tasks with the same lane or the same key keep their order. Tasks with dedup keys or once keys are stored one by
+    /// one, and so are those that share a lane with them. When one fails, others of its batch may be stored.
+    ///
+    /// # Errors
+    /// As [`enqueue`](Self::enqueue), if nothing was stored. [`ErrorKind::Partly`](crate::ErrorKind::Partly) if
+    /// something was stored; its source is the failure. [`ErrorKind::Unknown`](crate::ErrorKind::Unknown) if the
+    /// reply to the first batch was lost. [`Error::partial`](crate::Error::partial) says which tasks are stored
+    /// and which are in doubt, and so where to continue. A panic of the iterator, or of a task that is written as
+    /// JSON, is an error of the kind [`ErrorKind::Payload`](crate::ErrorKind::Payload).
     ///
     /// # Example
     /// ```no_run
@@ -239,17 +438,55 @@ impl crate::blocking::Queue {
         block_on(self.handle.store(tasks)).finish()
     }
 
-    #[doc = include_str!("docs/enqueue_raw.md")]
+    /// Stores a job that is given by name and JSON text, if there is no [`Task`](crate::Task) type for it.
+    ///
+    /// # Errors
+    /// As [`enqueue`](Self::enqueue).
     pub fn enqueue_raw(&self, job: RawJob) -> Result<Enqueued, Error> {
         block_on(self.handle.enqueue_raw(job))
     }
 
-    #[doc = include_str!("docs/enqueue_raw_many.md")]
+    /// Stores jobs that are given by name and JSON text, in their order. They may have different kinds.
+    ///
+    /// It takes all jobs into memory, and checks them before it stores any. It stores them in the batches of
+    /// [`enqueue_many`](Self::enqueue_many). Jobs with dedup keys or once keys are stored one by one.
+    ///
+    /// # Errors
+    /// As [`enqueue_many`](Self::enqueue_many). But a panic of the iterator reaches the caller, and nothing is stored.
     pub fn enqueue_raw_many(&self, jobs: impl IntoIterator<Item = RawJob>) -> Result<Vec<Enqueued>, Error> {
         block_on(self.handle.enqueue_raw_many(jobs.into_iter().collect()))
     }
 
-    #[doc = include_str!("docs/enqueue_with.md")]
+    /// Stores one job over a client of the application's, in the transaction that the client is in.
+    ///
+    /// The job is there when the transaction commits, and the commit wakes waiting workers. If the transaction is
+    /// rolled back, there has never been a job. The queue's own connection is not used. The client may be a
+    /// `Client`, a `Transaction`, what the guard of a connection pool derefs to (`&mut **guard`), or the
+    /// [adapter](crate::session) of another library. Outside of a transaction the job is stored at once.
+    ///
+    /// The client has to be connected to the schema's database, as a user with the privileges of a producer.
+    ///
+    /// It takes one round trip to the server, and a second one if the task is merged with a pending job.
+    ///
+    /// A task with a dedup key needs READ COMMITTED. The key stays locked until the transaction ends, so end it
+    /// soon. Take several keys in the same order everywhere; [`enqueue_many_with`](Self::enqueue_many_with) does
+    /// that for the tasks of a call.
+    ///
+    /// PostgreSQL rejects `PREPARE TRANSACTION` after a notification. For a two-phase commit use a queue that was
+    /// built with [`notify(false)`].
+    ///
+    /// # Errors
+    /// [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the task can't be written as JSON, and
+    /// [`ErrorKind::Merge`](crate::ErrorKind::Merge) when its `merge` panics. Nothing is stored then.
+    /// [`ErrorKind::Isolation`](crate::ErrorKind::Isolation) when the task has a key and the transaction is not
+    /// READ COMMITTED. [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when another transaction holds the key
+    /// for 5 seconds (or the session's `lock_timeout`), or when two transactions wait for each other: roll back,
+    /// and repeat the whole transaction. Other kinds when the server rejects it.
+    ///
+    /// When the server rejects the job, the transaction has failed, as after any failed statement: roll it back.
+    /// After [`ErrorKind::Payload`](crate::ErrorKind::Payload),
+    /// [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) and [`ErrorKind::Merge`](crate::ErrorKind::Merge) it can
+    /// continue.
     ///
     /// # Example
     /// ```no_run
@@ -278,7 +515,18 @@ impl crate::blocking::Queue {
         tasks.finish_one()
     }
 
-    #[doc = include_str!("docs/enqueue_many_with.md")]
+    /// As [`enqueue_with`](Self::enqueue_with), for any number of tasks. All are stored, or none.
+    ///
+    /// The results are in the order of the tasks. The call takes a savepoint, so the transaction can continue after
+    /// any error. That costs two more round trips than [`enqueue_with`](Self::enqueue_with).
+    ///
+    /// Enqueue a few thousand tasks with dedup keys at most in one transaction. Each takes a lock until the
+    /// transaction ends, and the whole server has about 6,400 by default (`max_locks_per_transaction` times
+    /// `max_connections`).
+    ///
+    /// # Errors
+    /// As [`enqueue_with`](Self::enqueue_with). [`ErrorKind::Database`](crate::ErrorKind::Database) also when the
+    /// server has no locks left. [`ErrorKind::Config`](crate::ErrorKind::Config) when an adapter's connection is in no transaction.
     pub fn enqueue_many_with<'a, T, I>(
         &self,
         client: &mut impl crate::blocking::Session,

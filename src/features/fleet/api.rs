@@ -11,12 +11,24 @@ use crate::driver::block_on;
 /// Live workers.
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
-    #[doc = include_str!("docs/live_workers.md")]
+    /// The workers that run, busy or idle, by name. Each has its version, slots, kinds and the limits in its code.
+    ///
+    /// A worker sends a heartbeat every 30 to 60 seconds, or about every `poll_max` if that is longer. It leaves the list when it stops. A killed
+    /// worker stays for about three minutes, or for three times a long `poll_max`. The list has no effect on recovery:
+    /// [`workers`](Self::workers) shows the claims and their leases.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn live_workers(&self) -> Result<Vec<LiveWorker>, Error> {
         self.handle.run(ListLiveWorkers).await
     }
 
-    #[doc = include_str!("docs/unserved_kinds.md")]
+    /// The kinds that have pending or claimed jobs, and that no [live worker](Self::live_workers) runs. They come by name.
+    ///
+    /// A killed worker counts until that list shows it as expired. Workers of schema 12 and older don't report themselves.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn unserved_kinds(&self) -> Result<Vec<String>, Error> {
         self.handle.run(ListUnservedKinds).await
     }
@@ -25,12 +37,24 @@ impl crate::r#async::Queue {
 /// Live workers.
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
-    #[doc = include_str!("docs/live_workers.md")]
+    /// The workers that run, busy or idle, by name. Each has its version, slots, kinds and the limits in its code.
+    ///
+    /// A worker sends a heartbeat every 30 to 60 seconds, or about every `poll_max` if that is longer. It leaves the list when it stops. A killed
+    /// worker stays for about three minutes, or for three times a long `poll_max`. The list has no effect on recovery:
+    /// [`workers`](Self::workers) shows the claims and their leases.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn live_workers(&self) -> Result<Vec<LiveWorker>, Error> {
         block_on(self.handle.run(ListLiveWorkers))
     }
 
-    #[doc = include_str!("docs/unserved_kinds.md")]
+    /// The kinds that have pending or claimed jobs, and that no [live worker](Self::live_workers) runs. They come by name.
+    ///
+    /// A killed worker counts until that list shows it as expired. Workers of schema 12 and older don't report themselves.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn unserved_kinds(&self) -> Result<Vec<String>, Error> {
         block_on(self.handle.run(ListUnservedKinds))
     }

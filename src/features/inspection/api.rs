@@ -14,22 +14,47 @@ use crate::driver::block_on;
 /// Inspection.
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
-    #[doc = include_str!("docs/failures.md")]
+    /// The retrying and the dead jobs, grouped by kind and error. The largest group comes first.
+    ///
+    /// Errors that differ only in numbers, IDs or e-mail addresses are one group. HTTP statuses are told apart. It reads the
+    /// first 1,000 characters of an error. If their pattern is long, only 120 characters at each end count. If several steps of a job have failed, the first one counts. To retry a group, give its
+    /// [`filter`](crate::FailureGroup::filter) to [`run_now_all`](Self::run_now_all), or to [`requeue_all`](Self::requeue_all) if it is dead.
+    ///
+    /// It reads the 5,000 latest deaths, the 5,000 newest unfinished jobs with failures, and as many other ones that have run before.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn failures(&self) -> Result<Failures, Error> {
         self.failures_up_to(calls::FAILURES).await
     }
 
-    #[doc = include_str!("docs/failures_up_to.md")]
+    /// As [`failures`](Self::failures), but each of its three limits is `most` instead of 5,000. 0 counts as 1.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn failures_up_to(&self, most: u32) -> Result<Failures, Error> {
         calls::failures(&self.handle, most).await
     }
 
-    #[doc = include_str!("docs/search.md")]
+    /// Finds jobs by an ID, a key, a lane or a value in the payload. [`Search`](crate::Search) says what fits.
+    ///
+    /// A job ID, a once key within its period and the dedup key of a pending job are found by an index, however old the job is. Such keys must
+    /// be exact. For all else, a call reads the
+    /// next 10,000 jobs or 2 MB of payloads, newest first. So a page may be empty although there is a next one.
+    ///
+    /// # Errors
+    /// As [`jobs`](Self::jobs). [`ErrorKind::Config`](crate::ErrorKind::Config) when the text is empty, or has more than 1,000 bytes.
     pub async fn search(&self, search: Search) -> Result<SearchPage, Error> {
         calls::search(&self.handle, search).await
     }
 
-    #[doc = include_str!("docs/timeline.md")]
+    /// The runs, steps and waits of a job with their durations and results, and the progress of its children.
+    ///
+    /// A page covers 200 entries of the [`journal`](Self::journal), which has the whole results. `after` is `None` for the first page, and the
+    /// [`Timeline::next`](crate::Timeline::next) of the last page for the next one. A job that doesn't exist has no spans.
+    ///
+    /// # Errors
+    /// As [`journal`](Self::journal).
     pub async fn timeline(&self, id: JobId, after: Option<Cursor>) -> Result<Timeline, Error> {
         calls::timeline(&self.handle, id, after).await
     }
@@ -38,22 +63,47 @@ impl crate::r#async::Queue {
 /// Inspection.
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
-    #[doc = include_str!("docs/failures.md")]
+    /// The retrying and the dead jobs, grouped by kind and error. The largest group comes first.
+    ///
+    /// Errors that differ only in numbers, IDs or e-mail addresses are one group. HTTP statuses are told apart. It reads the
+    /// first 1,000 characters of an error. If their pattern is long, only 120 characters at each end count. If several steps of a job have failed, the first one counts. To retry a group, give its
+    /// [`filter`](crate::FailureGroup::filter) to [`run_now_all`](Self::run_now_all), or to [`requeue_all`](Self::requeue_all) if it is dead.
+    ///
+    /// It reads the 5,000 latest deaths, the 5,000 newest unfinished jobs with failures, and as many other ones that have run before.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn failures(&self) -> Result<Failures, Error> {
         self.failures_up_to(calls::FAILURES)
     }
 
-    #[doc = include_str!("docs/failures_up_to.md")]
+    /// As [`failures`](Self::failures), but each of its three limits is `most` instead of 5,000. 0 counts as 1.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn failures_up_to(&self, most: u32) -> Result<Failures, Error> {
         block_on(calls::failures(&self.handle, most))
     }
 
-    #[doc = include_str!("docs/search.md")]
+    /// Finds jobs by an ID, a key, a lane or a value in the payload. [`Search`](crate::Search) says what fits.
+    ///
+    /// A job ID, a once key within its period and the dedup key of a pending job are found by an index, however old the job is. Such keys must
+    /// be exact. For all else, a call reads the
+    /// next 10,000 jobs or 2 MB of payloads, newest first. So a page may be empty although there is a next one.
+    ///
+    /// # Errors
+    /// As [`jobs`](Self::jobs). [`ErrorKind::Config`](crate::ErrorKind::Config) when the text is empty, or has more than 1,000 bytes.
     pub fn search(&self, search: Search) -> Result<SearchPage, Error> {
         block_on(calls::search(&self.handle, search))
     }
 
-    #[doc = include_str!("docs/timeline.md")]
+    /// The runs, steps and waits of a job with their durations and results, and the progress of its children.
+    ///
+    /// A page covers 200 entries of the [`journal`](Self::journal), which has the whole results. `after` is `None` for the first page, and the
+    /// [`Timeline::next`](crate::Timeline::next) of the last page for the next one. A job that doesn't exist has no spans.
+    ///
+    /// # Errors
+    /// As [`journal`](Self::journal).
     pub fn timeline(&self, id: JobId, after: Option<Cursor>) -> Result<Timeline, Error> {
         block_on(calls::timeline(&self.handle, id, after))
     }

@@ -14,7 +14,15 @@ use crate::driver::block_on;
 /// Lanes and limits.
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
-    #[doc = include_str!("docs/set_limits.md")]
+    /// Limits how many jobs of a kind may run or start, or of one of its lanes. Workers follow at once.
+    ///
+    /// They count instead of those that [`Task::limits`](crate::Task::limits) declares, until
+    /// [`reset_limits`](Self::reset_limits). Limits of a lane replace [those](Limits::of_one_lane) that the kind gives
+    /// each lane. Runs that have begun continue.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when the kind, the lane or the
+    /// limits make no sense.
     ///
     /// # Example
     /// ```no_run
@@ -31,27 +39,48 @@ impl crate::r#async::Queue {
         calls::set(&self.handle, kind, lane, limits).await
     }
 
-    #[doc = include_str!("docs/reset_limits.md")]
+    /// Removes limits that were set. Those in the code count again. Returns `false` if none were set.
+    ///
+    /// # Errors
+    /// As [`set_limits`](Self::set_limits).
     pub async fn reset_limits(&self, kind: &str, lane: Option<&str>) -> Result<bool, Error> {
         calls::reset(&self.handle, kind, lane).await
     }
 
-    #[doc = include_str!("docs/limits.md")]
+    /// All limits that count, by kind and lane.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn limits(&self) -> Result<Vec<LimitsInfo>, Error> {
         self.handle.run(ListLimits).await
     }
 
-    #[doc = include_str!("docs/limits_for.md")]
+    /// The entries of [`limits`](Self::limits) for a kind and for one of its lanes: at most two, that of the kind first.
+    ///
+    /// It reads no other lane, so it is fast with any number of limits.
+    ///
+    /// # Errors
+    /// As [`reset_limits`](Self::reset_limits).
     pub async fn limits_for(&self, kind: &str, lane: Option<&str>) -> Result<Vec<LimitsInfo>, Error> {
         calls::read(&self.handle, kind, lane).await
     }
 
-    #[doc = include_str!("docs/resume_lane.md")]
+    /// Lets a lane continue that a dead job has stopped. The dead job stays dead. Returns `false` if none had stopped it.
+    ///
+    /// To run the dead job again instead, [`requeue`](Self::requeue) it.
+    ///
+    /// # Errors
+    /// As [`set_limits`](Self::set_limits).
     pub async fn resume_lane(&self, kind: &str, lane: &str) -> Result<bool, Error> {
         calls::resume_lane(&self.handle, kind, lane).await
     }
 
-    #[doc = include_str!("docs/lanes.md")]
+    /// The 100 lanes with the most ready jobs, the largest first.
+    ///
+    /// With more than about 50,000 jobs, the numbers of ready jobs are estimates from a sample.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn lanes(&self) -> Result<Vec<LaneStats>, Error> {
         self.handle.run(ListLanes).await
     }
@@ -60,7 +89,15 @@ impl crate::r#async::Queue {
 /// Lanes and limits.
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
-    #[doc = include_str!("docs/set_limits.md")]
+    /// Limits how many jobs of a kind may run or start, or of one of its lanes. Workers follow at once.
+    ///
+    /// They count instead of those that [`Task::limits`](crate::Task::limits) declares, until
+    /// [`reset_limits`](Self::reset_limits). Limits of a lane replace [those](Limits::of_one_lane) that the kind gives
+    /// each lane. Runs that have begun continue.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when the kind, the lane or the
+    /// limits make no sense.
     ///
     /// # Example
     /// ```no_run
@@ -77,27 +114,48 @@ impl crate::blocking::Queue {
         block_on(calls::set(&self.handle, kind, lane, limits))
     }
 
-    #[doc = include_str!("docs/reset_limits.md")]
+    /// Removes limits that were set. Those in the code count again. Returns `false` if none were set.
+    ///
+    /// # Errors
+    /// As [`set_limits`](Self::set_limits).
     pub fn reset_limits(&self, kind: &str, lane: Option<&str>) -> Result<bool, Error> {
         block_on(calls::reset(&self.handle, kind, lane))
     }
 
-    #[doc = include_str!("docs/limits.md")]
+    /// All limits that count, by kind and lane.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn limits(&self) -> Result<Vec<LimitsInfo>, Error> {
         block_on(self.handle.run(ListLimits))
     }
 
-    #[doc = include_str!("docs/limits_for.md")]
+    /// The entries of [`limits`](Self::limits) for a kind and for one of its lanes: at most two, that of the kind first.
+    ///
+    /// It reads no other lane, so it is fast with any number of limits.
+    ///
+    /// # Errors
+    /// As [`reset_limits`](Self::reset_limits).
     pub fn limits_for(&self, kind: &str, lane: Option<&str>) -> Result<Vec<LimitsInfo>, Error> {
         block_on(calls::read(&self.handle, kind, lane))
     }
 
-    #[doc = include_str!("docs/resume_lane.md")]
+    /// Lets a lane continue that a dead job has stopped. The dead job stays dead. Returns `false` if none had stopped it.
+    ///
+    /// To run the dead job again instead, [`requeue`](Self::requeue) it.
+    ///
+    /// # Errors
+    /// As [`set_limits`](Self::set_limits).
     pub fn resume_lane(&self, kind: &str, lane: &str) -> Result<bool, Error> {
         block_on(calls::resume_lane(&self.handle, kind, lane))
     }
 
-    #[doc = include_str!("docs/lanes.md")]
+    /// The 100 lanes with the most ready jobs, the largest first.
+    ///
+    /// With more than about 50,000 jobs, the numbers of ready jobs are estimates from a sample.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn lanes(&self) -> Result<Vec<LaneStats>, Error> {
         block_on(self.handle.run(ListLanes))
     }

@@ -15,37 +15,75 @@ use crate::driver::block_on;
 #[cfg(feature = "async")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 impl crate::r#async::Queue {
-    #[doc = include_str!("docs/set_schedule.md")]
+    /// Stores a schedule, or changes the one with this name. Workers follow at once.
+    ///
+    /// New times or a new zone count from now, so they never make up for earlier times. Other changes also apply to earlier
+    /// times that no worker has seen yet. A change survives restarts of workers whose code declares the schedule, until that
+    /// code changes.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a schedule of this name
+    /// has jobs of another kind, or when the job has a time or a once key of its own. The errors of the task that
+    /// [`enqueue`](Self::enqueue) would return.
     pub async fn set_schedule(&self, schedule: &Schedule) -> Result<(), Error> {
         calls::set(&self.handle, schedule).await
     }
 
-    #[doc = include_str!("docs/change_schedule.md")]
+    /// Replaces the given parts of a schedule. The others stay, also if someone changes them at the same time.
+    ///
+    /// If there is no such schedule, a change with a kind and times stores a new one. New times count from now, as with
+    /// [`set_schedule`](Self::set_schedule).
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a part is not valid, when the schedule
+    /// has another kind, when there is no such schedule, or when there is one and the change is
+    /// [only for a new one](crate::ScheduleChange::only_new). The errors of [`RawJob`](crate::RawJob) for the parts of its job.
     pub async fn change_schedule(&self, name: &str, change: &ScheduleChange) -> Result<(), Error> {
         calls::change(&self.handle, name, change).await
     }
 
-    #[doc = include_str!("docs/pause_schedule.md")]
+    /// Stops a schedule until it is resumed. Returns `false` if it was paused before.
+    ///
+    /// The pause is stored, so it outlives every process. Jobs that are stored already run.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when there is no such schedule.
     pub async fn pause_schedule(&self, name: &str) -> Result<bool, Error> {
         calls::pause(&self.handle, name, true).await
     }
 
-    #[doc = include_str!("docs/resume_schedule.md")]
+    /// Lets a schedule continue from now. The times in its pause have no jobs. Returns `false` if it was not paused.
+    ///
+    /// # Errors
+    /// As [`pause_schedule`](Self::pause_schedule).
     pub async fn resume_schedule(&self, name: &str) -> Result<bool, Error> {
         calls::pause(&self.handle, name, false).await
     }
 
-    #[doc = include_str!("docs/run_schedule_now.md")]
+    /// Stores a job of a schedule now, even if the schedule is paused. Its other times stay.
+    ///
+    /// Returns the job, or the pending one with the same dedup key.
+    ///
+    /// # Errors
+    /// As [`pause_schedule`](Self::pause_schedule).
     pub async fn run_schedule_now(&self, name: &str) -> Result<JobId, Error> {
         calls::run_now(&self.handle, name, None).await
     }
 
-    #[doc = include_str!("docs/remove_schedule.md")]
+    /// Deletes a schedule. Returns `false` if there is none with this name. Its jobs stay.
+    ///
+    /// A worker whose code still declares it stores it again when it starts.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
     pub async fn remove_schedule(&self, name: &str) -> Result<bool, Error> {
         self.handle.run(RemoveSchedule(name.to_owned())).await
     }
 
-    #[doc = include_str!("docs/schedules.md")]
+    /// All schedules, by name.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn schedules(&self) -> Result<Vec<ScheduleInfo>, Error> {
         self.handle.run(ListSchedules).await
     }
@@ -55,37 +93,75 @@ impl crate::r#async::Queue {
 #[cfg(feature = "blocking")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 impl crate::blocking::Queue {
-    #[doc = include_str!("docs/set_schedule.md")]
+    /// Stores a schedule, or changes the one with this name. Workers follow at once.
+    ///
+    /// New times or a new zone count from now, so they never make up for earlier times. Other changes also apply to earlier
+    /// times that no worker has seen yet. A change survives restarts of workers whose code declares the schedule, until that
+    /// code changes.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a schedule of this name
+    /// has jobs of another kind, or when the job has a time or a once key of its own. The errors of the task that
+    /// [`enqueue`](Self::enqueue) would return.
     pub fn set_schedule(&self, schedule: &Schedule) -> Result<(), Error> {
         block_on(calls::set(&self.handle, schedule))
     }
 
-    #[doc = include_str!("docs/change_schedule.md")]
+    /// Replaces the given parts of a schedule. The others stay, also if someone changes them at the same time.
+    ///
+    /// If there is no such schedule, a change with a kind and times stores a new one. New times count from now, as with
+    /// [`set_schedule`](Self::set_schedule).
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a part is not valid, when the schedule
+    /// has another kind, when there is no such schedule, or when there is one and the change is
+    /// [only for a new one](crate::ScheduleChange::only_new). The errors of [`RawJob`](crate::RawJob) for the parts of its job.
     pub fn change_schedule(&self, name: &str, change: &ScheduleChange) -> Result<(), Error> {
         block_on(calls::change(&self.handle, name, change))
     }
 
-    #[doc = include_str!("docs/pause_schedule.md")]
+    /// Stops a schedule until it is resumed. Returns `false` if it was paused before.
+    ///
+    /// The pause is stored, so it outlives every process. Jobs that are stored already run.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when there is no such schedule.
     pub fn pause_schedule(&self, name: &str) -> Result<bool, Error> {
         block_on(calls::pause(&self.handle, name, true))
     }
 
-    #[doc = include_str!("docs/resume_schedule.md")]
+    /// Lets a schedule continue from now. The times in its pause have no jobs. Returns `false` if it was not paused.
+    ///
+    /// # Errors
+    /// As [`pause_schedule`](Self::pause_schedule).
     pub fn resume_schedule(&self, name: &str) -> Result<bool, Error> {
         block_on(calls::pause(&self.handle, name, false))
     }
 
-    #[doc = include_str!("docs/run_schedule_now.md")]
+    /// Stores a job of a schedule now, even if the schedule is paused. Its other times stay.
+    ///
+    /// Returns the job, or the pending one with the same dedup key.
+    ///
+    /// # Errors
+    /// As [`pause_schedule`](Self::pause_schedule).
     pub fn run_schedule_now(&self, name: &str) -> Result<JobId, Error> {
         block_on(calls::run_now(&self.handle, name, None))
     }
 
-    #[doc = include_str!("docs/remove_schedule.md")]
+    /// Deletes a schedule. Returns `false` if there is none with this name. Its jobs stay.
+    ///
+    /// A worker whose code still declares it stores it again when it starts.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
     pub fn remove_schedule(&self, name: &str) -> Result<bool, Error> {
         block_on(self.handle.run(RemoveSchedule(name.to_owned())))
     }
 
-    #[doc = include_str!("docs/schedules.md")]
+    /// All schedules, by name.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn schedules(&self) -> Result<Vec<ScheduleInfo>, Error> {
         block_on(self.handle.run(ListSchedules))
     }

@@ -11,12 +11,20 @@ use crate::driver::block_on;
 /// Throughput.
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
-    #[doc = include_str!("docs/throughput.md")]
+    /// How many runs ended in each minute of the last hour, by kind and minute.
+    ///
+    /// Workers report them every 10 seconds. The runs of a worker that is killed meanwhile are missing.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn throughput(&self) -> Result<Vec<Throughput>, Error> {
         self.handle.run(ReadThroughput).await
     }
 
-    #[doc = include_str!("docs/daily_throughput.md")]
+    /// As [`throughput`](Self::throughput), for each half hour of the last day. `minute` is the beginning of that half hour.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn daily_throughput(&self) -> Result<Vec<Throughput>, Error> {
         self.handle.run(ReadDailyThroughput).await
     }
@@ -25,12 +33,20 @@ impl crate::r#async::Queue {
 /// Throughput.
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
-    #[doc = include_str!("docs/throughput.md")]
+    /// How many runs ended in each minute of the last hour, by kind and minute.
+    ///
+    /// Workers report them every 10 seconds. The runs of a worker that is killed meanwhile are missing.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn throughput(&self) -> Result<Vec<Throughput>, Error> {
         block_on(self.handle.run(ReadThroughput))
     }
 
-    #[doc = include_str!("docs/daily_throughput.md")]
+    /// As [`throughput`](Self::throughput), for each half hour of the last day. `minute` is the beginning of that half hour.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn daily_throughput(&self) -> Result<Vec<Throughput>, Error> {
         block_on(self.handle.run(ReadDailyThroughput))
     }

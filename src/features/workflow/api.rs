@@ -23,7 +23,18 @@ use crate::driver::block_on;
 /// Workflows.
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
-    #[doc = include_str!("docs/signal.md")]
+    /// Sends a signal to a job, which may wait for it with `Steps::signal`.
+    ///
+    /// The first signal of a name counts. The job gets it whenever it asks, even if it has not started yet. A signal
+    /// that is sent to a job that never asks does nothing. A dead job keeps it for its requeue.
+    ///
+    /// If the job can't decode the first value, it takes the next value that it can decode.
+    /// For a series of signals, use [`push_signal`](Self::push_signal).
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the value can't be encoded
+    /// as JSON, or has more than 1 MB. [`ErrorKind::Config`](crate::ErrorKind::Config) when the name is empty, longer
+    /// than 200 bytes, or has a control character.
     ///
     /// # Example
     /// ```no_run
@@ -37,7 +48,12 @@ impl crate::r#async::Queue {
         self.signal_to(id, name, value).await
     }
 
-    #[doc = include_str!("docs/signal_to.md")]
+    /// As [`signal`](Self::signal), for a job that may also be named by its once key: `Recipient::key::<Checkout>("order-7")`.
+    ///
+    /// The result is [`SignalOutcome::NotFound`] if no job has the key, and the signal is not stored then.
+    ///
+    /// # Errors
+    /// As [`signal`](Self::signal). [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) when the key is not valid.
     pub async fn signal_to(
         &self,
         job: impl Into<Recipient>,
@@ -47,7 +63,13 @@ impl crate::r#async::Queue {
         Ok(self.handle.run(signal(job.into(), name, value)?).await?.0)
     }
 
-    #[doc = include_str!("docs/signal_with.md")]
+    /// As [`signal_to`](Self::signal_to), in your transaction. The job gets the signal if that is committed.
+    ///
+    /// It also finds a job that the same transaction has enqueued. Until the commit, a running job can't end or pause, and a pending one
+    /// can't be cancelled. So keep the transaction short.
+    ///
+    /// # Errors
+    /// As [`signal_to`](Self::signal_to). If the server rejects the signal, your transaction has failed.
     pub async fn signal_with(
         &self,
         client: &mut impl crate::r#async::Session,
@@ -60,7 +82,15 @@ impl crate::r#async::Queue {
         crate::r#async::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING).await
     }
 
-    #[doc = include_str!("docs/push_signal.md")]
+    /// Adds a signal to a series, such as a message of a chat. The job gets each one once and in order, from `Steps::next_signal` or `first_of`.
+    ///
+    /// `id` is your own ID of this signal, such as that of a webhook's event. If the job has one with the same name and ID, the result is
+    /// [`SignalOutcome::NotNeeded`]. So a call that has an ID can be repeated. Without one, each call adds a signal.
+    ///
+    /// A job may end before it has read all. [`unread_signals`](Self::unread_signals) lists those.
+    ///
+    /// # Errors
+    /// As [`signal_to`](Self::signal_to). An ID has the limits of a name.
     ///
     /// # Example
     /// ```no_run
@@ -79,7 +109,12 @@ impl crate::r#async::Queue {
         Ok(self.handle.run(pushed(job.into(), name, value, id)?).await?.0)
     }
 
-    #[doc = include_str!("docs/push_signal_with.md")]
+    /// Adds a signal to a series in your transaction. It is to [`push_signal`](Self::push_signal) what [`signal_with`](Self::signal_with) is to `signal`.
+    ///
+    /// Until the commit, other senders of this name to this job wait. Above READ COMMITTED, they get a serialization failure then.
+    ///
+    /// # Errors
+    /// As [`signal_with`](Self::signal_with).
     pub async fn push_signal_with(
         &self,
         client: &mut impl crate::r#async::Session,
@@ -93,22 +128,45 @@ impl crate::r#async::Queue {
         crate::r#async::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING).await
     }
 
-    #[doc = include_str!("docs/unread_signals.md")]
+    /// The signals of a job that no wait has taken, oldest first. A job that has completed never reads them, so pass them on to another one.
+    ///
+    /// The list leaves out repeated signals of a name whose first one has counted, and those that were sent before schema 33.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub async fn unread_signals(&self, id: JobId) -> Result<Vec<UnreadSignal>, Error> {
         repairs::unread_signals(&self.handle, id).await
     }
 
-    #[doc = include_str!("docs/requeue_workflow.md")]
+    /// As [`requeue`](Self::requeue) for a dead or cancelled job, together with its dead children, or from an earlier step.
+    ///
+    /// The children are requeued first. If the call fails in between, repeat it.
+    ///
+    /// # Errors
+    /// As [`requeue`](Self::requeue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has completed, or has not stored the step.
+    /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when a step to forget has children that have not ended.
     pub async fn requeue_workflow(&self, id: JobId, options: RequeueOptions) -> Result<RequeuedWorkflow, Error> {
         repairs::requeue_workflow(&self.handle, id, options).await
     }
 
-    #[doc = include_str!("docs/replay.md")]
+    /// Runs the handler of a waiting workflow again, with the code that is deployed now. Its sleeps, timeouts and backoffs keep their ends.
+    ///
+    /// Returns `false` if the job has not paused in a wait of a workflow, or is ready already.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
     pub async fn replay(&self, id: JobId) -> Result<bool, Error> {
         replay(&self.handle, id).await
     }
 
-    #[doc = include_str!("docs/replay_all.md")]
+    /// As [`replay`](Self::replay), for all jobs that match. Call it after a deployment that removes a wait or renames a signal.
+    ///
+    /// A job that the new code can't read fails at once, and not only when its wait is over. Each such run counts as a failure.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
     pub async fn replay_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
         replay_all(&self.handle, filter).await
     }
@@ -117,7 +175,18 @@ impl crate::r#async::Queue {
 /// Workflows.
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
-    #[doc = include_str!("docs/signal.md")]
+    /// Sends a signal to a job, which may wait for it with `Steps::signal`.
+    ///
+    /// The first signal of a name counts. The job gets it whenever it asks, even if it has not started yet. A signal
+    /// that is sent to a job that never asks does nothing. A dead job keeps it for its requeue.
+    ///
+    /// If the job can't decode the first value, it takes the next value that it can decode.
+    /// For a series of signals, use [`push_signal`](Self::push_signal).
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the value can't be encoded
+    /// as JSON, or has more than 1 MB. [`ErrorKind::Config`](crate::ErrorKind::Config) when the name is empty, longer
+    /// than 200 bytes, or has a control character.
     ///
     /// # Example
     /// ```no_run
@@ -131,7 +200,12 @@ impl crate::blocking::Queue {
         self.signal_to(id, name, value)
     }
 
-    #[doc = include_str!("docs/signal_to.md")]
+    /// As [`signal`](Self::signal), for a job that may also be named by its once key: `Recipient::key::<Checkout>("order-7")`.
+    ///
+    /// The result is [`SignalOutcome::NotFound`] if no job has the key, and the signal is not stored then.
+    ///
+    /// # Errors
+    /// As [`signal`](Self::signal). [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) when the key is not valid.
     pub fn signal_to(
         &self,
         job: impl Into<Recipient>,
@@ -141,7 +215,13 @@ impl crate::blocking::Queue {
         Ok(block_on(self.handle.run(signal(job.into(), name, value)?))?.0)
     }
 
-    #[doc = include_str!("docs/signal_with.md")]
+    /// As [`signal_to`](Self::signal_to), in your transaction. The job gets the signal if that is committed.
+    ///
+    /// It also finds a job that the same transaction has enqueued. Until the commit, a running job can't end or pause, and a pending one
+    /// can't be cancelled. So keep the transaction short.
+    ///
+    /// # Errors
+    /// As [`signal_to`](Self::signal_to). If the server rejects the signal, your transaction has failed.
     pub fn signal_with(
         &self,
         client: &mut impl crate::blocking::Session,
@@ -154,7 +234,15 @@ impl crate::blocking::Queue {
         block_on(crate::blocking::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING))
     }
 
-    #[doc = include_str!("docs/push_signal.md")]
+    /// Adds a signal to a series, such as a message of a chat. The job gets each one once and in order, from `Steps::next_signal` or `first_of`.
+    ///
+    /// `id` is your own ID of this signal, such as that of a webhook's event. If the job has one with the same name and ID, the result is
+    /// [`SignalOutcome::NotNeeded`]. So a call that has an ID can be repeated. Without one, each call adds a signal.
+    ///
+    /// A job may end before it has read all. [`unread_signals`](Self::unread_signals) lists those.
+    ///
+    /// # Errors
+    /// As [`signal_to`](Self::signal_to). An ID has the limits of a name.
     ///
     /// # Example
     /// ```no_run
@@ -173,7 +261,12 @@ impl crate::blocking::Queue {
         Ok(block_on(self.handle.run(pushed(job.into(), name, value, id)?))?.0)
     }
 
-    #[doc = include_str!("docs/push_signal_with.md")]
+    /// Adds a signal to a series in your transaction. It is to [`push_signal`](Self::push_signal) what [`signal_with`](Self::signal_with) is to `signal`.
+    ///
+    /// Until the commit, other senders of this name to this job wait. Above READ COMMITTED, they get a serialization failure then.
+    ///
+    /// # Errors
+    /// As [`signal_with`](Self::signal_with).
     pub fn push_signal_with(
         &self,
         client: &mut impl crate::blocking::Session,
@@ -187,22 +280,45 @@ impl crate::blocking::Queue {
         block_on(crate::blocking::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING))
     }
 
-    #[doc = include_str!("docs/unread_signals.md")]
+    /// The signals of a job that no wait has taken, oldest first. A job that has completed never reads them, so pass them on to another one.
+    ///
+    /// The list leaves out repeated signals of a name whose first one has counted, and those that were sent before schema 33.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
     pub fn unread_signals(&self, id: JobId) -> Result<Vec<UnreadSignal>, Error> {
         block_on(repairs::unread_signals(&self.handle, id))
     }
 
-    #[doc = include_str!("docs/requeue_workflow.md")]
+    /// As [`requeue`](Self::requeue) for a dead or cancelled job, together with its dead children, or from an earlier step.
+    ///
+    /// The children are requeued first. If the call fails in between, repeat it.
+    ///
+    /// # Errors
+    /// As [`requeue`](Self::requeue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has completed, or has not stored the step.
+    /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when a step to forget has children that have not ended.
     pub fn requeue_workflow(&self, id: JobId, options: RequeueOptions) -> Result<RequeuedWorkflow, Error> {
         block_on(repairs::requeue_workflow(&self.handle, id, options))
     }
 
-    #[doc = include_str!("docs/replay.md")]
+    /// Runs the handler of a waiting workflow again, with the code that is deployed now. Its sleeps, timeouts and backoffs keep their ends.
+    ///
+    /// Returns `false` if the job has not paused in a wait of a workflow, or is ready already.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
     pub fn replay(&self, id: JobId) -> Result<bool, Error> {
         block_on(replay(&self.handle, id))
     }
 
-    #[doc = include_str!("docs/replay_all.md")]
+    /// As [`replay`](Self::replay), for all jobs that match. Call it after a deployment that removes a wait or renames a signal.
+    ///
+    /// A job that the new code can't read fails at once, and not only when its wait is over. Each such run counts as a failure.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
     pub fn replay_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
         block_on(replay_all(&self.handle, filter))
     }
