@@ -5,7 +5,7 @@ use std::pin::{Pin, pin};
 use std::sync::Arc;
 
 use crate::features::workflow::calls::ending::{end_batch, outcome};
-use crate::features::workflow::steps::Steps;
+use crate::features::workflow::steps::RunSteps;
 use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::middleware::batches::AsyncBatchNext;
@@ -56,7 +56,7 @@ where
                 if polled.is_pending() {
                     // Without the lock, because this calls wakers.
                     let steps = steps.lock().clone();
-                    steps.iter().for_each(Steps::handler_is_pending);
+                    steps.iter().for_each(RunSteps::handler_is_pending);
                 }
                 polled.map(unpanicked)
             })
@@ -124,7 +124,7 @@ where
             let mut handler = pin!(task.handle(context, state));
             poll_fn(|cx| {
                 let polled = handler.as_mut().poll(cx);
-                steps.get().filter(|_| polled.is_pending()).into_iter().for_each(Steps::handler_is_pending);
+                steps.get().filter(|_| polled.is_pending()).into_iter().for_each(RunSteps::handler_is_pending);
                 polled
             })
             .await

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use futures_util::future::{join_all, join4, try_join_all};
 use futures_util::{FutureExt, SinkExt};
 use tokio_postgres::error::{DbError, Severity};
-use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
+use tokio_postgres::{AnyStatement as Prepared, Client, Error, Row, ToStatement};
 
 use crate::connection::database::Database;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
@@ -17,7 +17,7 @@ use crate::connection::pooler::Route;
 use crate::sql::citus::{FIND_HOME, SESSION_ON_CITUS};
 use crate::sql::param::typed;
 use crate::sql::session::{LONG_LOCK_WAIT, LockWait, SHORT_LOCK_WAIT};
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::sql::text::{Text, Texts};
 use crate::sql::{Command, Encoded, rows};
 
@@ -45,7 +45,7 @@ impl StatementClient {
     /// `is_sent` becomes `true` when another statement may be sent behind this one. Some are in doubt until they have ended.
     pub(super) async fn execute(
         &self,
-        statement: &Statement,
+        statement: &AnyStatement,
         wait: LockWait,
         is_sent: &Cell<bool>,
     ) -> Result<Reply, Fault> {

@@ -16,7 +16,7 @@ use crate::connection::fault::Fault;
 use crate::connection::link::{Epoch, StatementId};
 use crate::connection::pooler::Route;
 use crate::sql::session::LockWait;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::sql::text::Texts;
 
 use super::cancel::CancelOnDrop;
@@ -102,7 +102,7 @@ impl LinkDriver {
     }
 
     /// Sends the statement behind those that are in flight. It is executed after their commits, even if they fail.
-    pub(super) fn execute(&mut self, id: StatementId, statement: Statement, lock_wait: LockWait) {
+    pub(super) fn execute(&mut self, id: StatementId, statement: AnyStatement, lock_wait: LockWait) {
         let ConnectionState::Up(up) = &mut self.state else {
             debug_assert!(false, "a statement is sent only while the link is up");
             return;

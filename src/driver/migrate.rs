@@ -7,7 +7,7 @@ use crate::connection::database::{Database, SchemaName};
 use crate::connection::fault::Fault;
 use crate::error::Error;
 use crate::schema::inventory::Piece;
-use crate::schema::migration::attempts::{Attempts, BEGIN, Holder, UNDO, holders};
+use crate::schema::migration::attempts::{BEGIN, Holder, MigrationAttempts, UNDO, holders};
 use crate::schema::migration::commands::commands;
 use crate::schema::migration::{
     PendingMigrations, applied, bootstrap, check_whole, inventory, lock, pending, pieces, plan,
@@ -77,7 +77,7 @@ pub(crate) async fn migrate(database: &Database) -> Result<(), Error> {
     let in_words = |fault: Fault| fault.to_error(DOING);
     let connection = Connection::open(database).await.map_err(in_words)?;
     let schema = database.schema_name();
-    let mut session = Session(connection);
+    let mut session = MigrationSession(connection);
     session.run(database.begin(session.0.route)).await.map_err(in_words)?;
     session.run(&lock(schema)).await.map_err(in_words)?;
     session.run(&bootstrap(schema)).await.map_err(in_words)?;
@@ -95,7 +95,7 @@ pub(crate) async fn migrate(database: &Database) -> Result<(), Error> {
 pub(crate) async fn pending_migrations(database: &Database) -> Result<PendingMigrations, Error> {
     let in_words = |fault: Fault| fault.to_error(DOING);
     let database = database.clone().for_reading();
-    let mut session = Session(Connection::open(&database).await.map_err(in_words)?);
+    let mut session = MigrationSession(Connection::open(&database).await.map_err(in_words)?);
     // Over a pooler the settings come with the transaction.
     session.run(database.begin(session.0.route)).await.map_err(in_words)?;
     let pieces = session.pieces(database.schema_name()).await?;
@@ -108,9 +108,9 @@ fn of_record(fault: Fault) -> Error {
     fault.of_record().to_error(DOING)
 }
 
-struct Session(Connection);
+struct MigrationSession(Connection);
 
-impl Session {
+impl MigrationSession {
     /// Sends all commands at once, and returns the first error. The others fail with it, because they share a transaction.
     async fn run(&mut self, script: &str) -> Result<(), Fault> {
         let Connection { client, traffic, .. } = &mut self.0;
@@ -121,11 +121,11 @@ impl Session {
     /// Tries again while other sessions use the tables.
     async fn apply(&mut self, batches: &[String], holders: &str) -> Result<(), Error> {
         let in_words = |fault: Fault| fault.to_error(DOING);
-        let mut attempts = Attempts::default();
+        let mut attempts = MigrationAttempts::default();
         loop {
             self.run(BEGIN).await.map_err(in_words)?;
             let fault = match self.run(&batches.concat()).await {
-                Err(fault) if Attempts::may_help(&fault) => fault,
+                Err(fault) if MigrationAttempts::may_help(&fault) => fault,
                 applied => return applied.map_err(in_words),
             };
             self.run(UNDO).await.map_err(in_words)?;

@@ -26,7 +26,7 @@ use crate::queue::settings::QueueSettings;
 use crate::queue::watching::Watcher;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
 use crate::sql::session::LockWait;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::sql::text::Texts;
 use crate::threads::observers::EventSink;
 use crate::time::{later, sooner};
@@ -230,7 +230,7 @@ impl QueueHandle {
 }
 
 impl Runner for QueueHandle {
-    async fn send(&self, statement: Statement) -> Result<Reply, Error> {
+    async fn send(&self, statement: AnyStatement) -> Result<Reply, Error> {
         match self.call(Request::Inquire(statement)).await? {
             Response::Found(reply) => Ok(reply),
             _ => Err(has_ended()),

@@ -18,11 +18,11 @@ pub(crate) mod throughput;
 pub(crate) mod transactions;
 pub(crate) mod workflow;
 
-use crate::worker::context::Context;
+use crate::worker::context::WorkerContext;
 use crate::worker::duty::{Duties, Scheduled};
 
 /// The duties of the features. On each connection, an earlier duty goes first.
-pub(crate) fn duties(cx: &Context) -> Duties {
+pub(crate) fn duties(cx: &WorkerContext) -> Duties {
     let mut duties: Duties = vec![
         Scheduled::new(fleet::duty::presence::Presence::new(cx)),
         Scheduled::new(cooldown::duty::Cooldowns::default()),

@@ -12,7 +12,7 @@ use super::middleware::batches::{BatchInfo, JobErrors};
 use super::outcome::{Outcome, TaskError};
 use super::report::{ReportGuard, RunEnd, RunReport};
 use super::run::{DecodedJob, conclude, prepare};
-use crate::features::workflow::steps::Steps;
+use crate::features::workflow::steps::RunSteps;
 use crate::job::claimed::ClaimedJob;
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
@@ -140,7 +140,7 @@ pub(crate) struct BatchCall<T: Task> {
     /// A job has begun a wait. It is set when the handler has returned.
     has_wait: bool,
     /// The steps of the jobs that have begun any.
-    pub(crate) steps: Arc<Mutex<Vec<Steps>>>,
+    pub(crate) steps: Arc<Mutex<Vec<RunSteps>>>,
 }
 
 /// The error of a batch handler, if it has one. A panic is an error, too.
@@ -192,7 +192,7 @@ impl<T: Task> BatchCall<T> {
     }
 
     pub(crate) fn handler_returned(&mut self) {
-        self.has_wait = self.steps.lock().iter().any(Steps::pauses);
+        self.has_wait = self.steps.lock().iter().any(RunSteps::pauses);
     }
 
     /// Takes the next job out, with its result. A job without one has its report already.
@@ -230,7 +230,7 @@ impl<T: Task> BatchCall<T> {
     }
 
     fn waits_for_another(&self, context: &Context<T::Carry>) -> bool {
-        self.has_wait && !context.must_not_retry && !context.steps().is_some_and(Steps::pauses)
+        self.has_wait && !context.must_not_retry && !context.steps().is_some_and(RunSteps::pauses)
     }
 }
 

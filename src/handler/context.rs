@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::connection::database::Database;
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::steps::{Step, Steps, StepsOfRun};
+use crate::features::workflow::steps::{RunSteps, SharedSteps, Step};
 use crate::handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 use crate::handler::crash::Crasher;
 use crate::handler::middleware::{Layers, RunInfo};
@@ -110,9 +110,9 @@ pub struct Context<C> {
     /// The handler has tried to complete the job outside of a transaction. So its effects are committed, and a retry would repeat them.
     pub(crate) must_not_retry: bool,
     /// Only a handler that has steps needs this.
-    steps: Arc<OnceLock<Steps>>,
+    steps: Arc<OnceLock<RunSteps>>,
     /// Where the jobs of a batch note their steps.
-    pub(super) steps_of_batch: Option<Arc<Mutex<Vec<Steps>>>>,
+    pub(super) steps_of_batch: Option<Arc<Mutex<Vec<RunSteps>>>>,
 }
 
 impl<C> Context<C> {
@@ -313,10 +313,10 @@ impl<C> Context<C> {
     ///
     /// From now on, that transaction may hold the lock of the job's row, or may have deleted it.
     pub(crate) fn completion(&mut self, note: Option<String>) -> Result<Complete, Error> {
-        if let Some(refusal) = self.steps().and_then(Steps::refusal) {
+        if let Some(refusal) = self.steps().and_then(RunSteps::refusal) {
             return Err(refusal);
         }
-        if self.steps().is_some_and(Steps::pauses) {
+        if self.steps().is_some_and(RunSteps::pauses) {
             let what = format!("{COMPLETING}: a wait has ended this run; roll back, and return the error of the wait");
             return Err(Error::new(ErrorKind::ClaimLost, what));
         }
@@ -336,7 +336,7 @@ impl<C> Context<C> {
 
     /// As [`completes_itself`](Self::completes_itself), unless a repeated step has shown that this was rolled back.
     fn may_have_completed(&self) -> bool {
-        self.completes_itself && !self.steps().is_some_and(Steps::is_completion_rolled_back)
+        self.completes_itself && !self.steps().is_some_and(RunSteps::is_completion_rolled_back)
     }
 
     /// `true` when the result of the run can only be judged after the handler has returned.
@@ -362,7 +362,7 @@ impl<C> Context<C> {
     }
 
     /// The steps of this run, for a handler that is about to begin the step or the wait of this name.
-    pub(crate) fn steps_for(&self, name: &str) -> Result<&Steps, TaskError> {
+    pub(crate) fn steps_for(&self, name: &str) -> Result<&RunSteps, TaskError> {
         if self.may_have_completed() {
             // They would wait for each other, as in `checkpoint`.
             let what = format!(
@@ -375,7 +375,7 @@ impl<C> Context<C> {
             let (facts, token, send_request) =
                 (self.facts.clone(), self.token(), Arc::clone(&self.worker.send_request));
             let (worker, crasher, state) = (Arc::clone(&self.worker.info.0.name), self.crasher(), Default::default());
-            let steps = Steps::new(StepsOfRun { facts, worker, send_request, token, crasher, state });
+            let steps = RunSteps::new(SharedSteps { facts, worker, send_request, token, crasher, state });
             self.steps_of_batch.iter().for_each(|all| all.lock().push(steps.clone()));
             steps
         };
@@ -383,13 +383,13 @@ impl<C> Context<C> {
     }
 
     /// `None` means that the handler has not begun a step or a wait.
-    pub(crate) fn steps(&self) -> Option<&Steps> {
+    pub(crate) fn steps(&self) -> Option<&RunSteps> {
         self.steps.get()
     }
 
     /// The same for code that runs while the handler has this context.
     #[cfg(feature = "async")]
-    pub(crate) fn shared_steps(&self) -> Arc<OnceLock<Steps>> {
+    pub(crate) fn shared_steps(&self) -> Arc<OnceLock<RunSteps>> {
         Arc::clone(&self.steps)
     }
 

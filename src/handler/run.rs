@@ -7,7 +7,7 @@
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-use crate::features::workflow::steps::Steps;
+use crate::features::workflow::steps::RunSteps;
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{RunEnd, RunReport};
@@ -59,7 +59,7 @@ pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Ou
         (report.waits, report.degraded) = steps.take_waits();
     }
     // A run that waits is repeated from its beginning, so it must find the carry as it was.
-    if stores_carry(&report.end) && !context.steps().is_some_and(Steps::pauses) {
+    if stores_carry(&report.end) && !context.steps().is_some_and(RunSteps::pauses) {
         match encode(context.carry()) {
             Ok(json) => report.carry = Some(json),
             // The next run would compute the same float from the stored carry, and pauses have no limit.

@@ -6,7 +6,7 @@ use tokio_postgres::error::SqlState;
 
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::error::{Error, ErrorKind};
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::time::later;
 
 use super::QueueEngine;
@@ -17,7 +17,7 @@ use super::call::{Call, Request, Response};
 const BUSY_RETRY: Duration = Duration::from_millis(50);
 
 impl QueueEngine {
-    pub(super) fn inquired(&mut self, now: Instant, call: Call<Statement>, found: Reply) {
+    pub(super) fn inquired(&mut self, now: Instant, call: Call<AnyStatement>, found: Reply) {
         if call.request.should_retry(&found) {
             self.busy.push((later(now, BUSY_RETRY), call.map(Request::Inquire)));
         } else {
@@ -26,7 +26,7 @@ impl QueueEngine {
         }
     }
 
-    pub(super) fn inquiry_failed(&mut self, now: Instant, call: Call<Statement>, fault: &Fault) {
+    pub(super) fn inquiry_failed(&mut self, now: Instant, call: Call<AnyStatement>, fault: &Fault) {
         let doing = call.request.doing();
         let unknown = fault.kind == FaultKind::Link && fault.outcome == OutcomeKnown::Unknown;
         if unknown && call.request.writes() {

@@ -12,7 +12,7 @@ use crate::job::ended::Ended;
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
 use crate::job::submit::NewJobs;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::text::Json;
 
 /// Bytes that a job holds besides its payload, and a call besides its jobs. An estimate.
@@ -37,7 +37,7 @@ pub(crate) enum Request {
     /// Put jobs back whose leases have run out.
     RecoverStale,
     /// Run one statement of an admin call.
-    Inquire(Statement),
+    Inquire(AnyStatement),
 }
 
 impl Request {

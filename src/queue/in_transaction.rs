@@ -19,7 +19,7 @@ use crate::job::task::Task;
 use crate::queue::call::{Request, Response};
 use crate::queue::keyed::MAX_KEYED;
 use crate::sql::client::ClientError;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 
 use super::call::KeyedResponse;
 use super::enqueue_tasks::EnqueueTasks;
@@ -59,7 +59,7 @@ where
     }
 
     /// The next statement. `None` means that the call is over.
-    pub(crate) fn next(&mut self) -> Option<Statement> {
+    pub(crate) fn next(&mut self) -> Option<AnyStatement> {
         if self.is_over() {
             return None;
         }

@@ -7,7 +7,7 @@ use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
 use crate::features::enqueue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
 use crate::job::submit::NewJobs;
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 
 use super::call::{Call, Request, Response};
 use super::{QueueEngine, QueuePurpose};
@@ -51,7 +51,7 @@ impl QueueEngine {
     }
 
     /// Reserves the ids of rows that are going to be copied, because a COPY returns none.
-    pub(super) fn reserve(call: Call<NewJobs>) -> (Statement, QueuePurpose) {
+    pub(super) fn reserve(call: Call<NewJobs>) -> (AnyStatement, QueuePurpose) {
         let count = i32::try_from(call.request.len()).unwrap_or(i32::MAX);
         (ReserveIds(count).into(), QueuePurpose::Reserve(call))
     }
@@ -60,7 +60,7 @@ impl QueueEngine {
         self.waiting.push_first(call.map(|jobs| Request::Copy(CopyJobs { jobs, numbers })));
     }
 
-    pub(super) fn copy(call: Call<CopyJobs>) -> (Statement, QueuePurpose) {
+    pub(super) fn copy(call: Call<CopyJobs>) -> (AnyStatement, QueuePurpose) {
         (call.request.clone().into(), QueuePurpose::Enqueue(vec![call.map(|copy| copy.jobs)], None))
     }
 

@@ -17,7 +17,7 @@ use crate::job::backoff::Retry;
 use crate::job::enqueued::Effect;
 use crate::job::id::JobId;
 use crate::job::submit::NewJob;
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::time::{later, sooner};
 
 use super::call::{CallId, KeyedRequest, KeyedResponse, Response, unreachable_server};
@@ -207,7 +207,7 @@ impl KeyedCalls {
 }
 
 impl QueueEngine {
-    pub(super) fn next_keyed(&mut self) -> Option<(Statement, QueuePurpose)> {
+    pub(super) fn next_keyed(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
         let calls = self.keyed.gather(self.batch_size.get());
         if calls.is_empty() {
             return None;

@@ -45,7 +45,7 @@ use crate::schema::migration::check_version;
 use crate::schema::setup::CheckSetup;
 use crate::sql::news::News;
 use crate::sql::notify::Notify;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::time::later;
 
 use call::{Call, CallId, RecoveredStale, Request, Response, WaitingCalls, overloaded, timed_out};
@@ -75,7 +75,7 @@ pub(crate) enum QueueOutput {
     /// The same, but take a standby if there is no primary. Do so from now on.
     ConnectToStandby(Epoch),
     Disconnect,
-    Execute(StatementId, Statement),
+    Execute(StatementId, AnyStatement),
     Answer(CallId, Result<Response, Error>),
     /// Log the event, and pass it to the observers.
     Observe(Event),
@@ -96,7 +96,7 @@ enum QueuePurpose {
     /// Looks for jobs whose leases have run out.
     Stale(CallId, RecoveredStale),
     Recover(CallId, RecoveredStale),
-    Inquire(Call<Statement>),
+    Inquire(Call<AnyStatement>),
     Look(Look),
     /// Wakes the jobs that may go on.
     Wake,
@@ -156,12 +156,12 @@ pub(crate) struct QueueEngine {
     /// Calls whose row another session held, and when to try them again.
     busy: Vec<(Instant, Call)>,
     /// The next statement of the recovery in progress.
-    recovery: Option<(Statement, QueuePurpose)>,
+    recovery: Option<(AnyStatement, QueuePurpose)>,
     news: News,
     /// Calls that are done, and are answered when `news` has been sent.
     done: Vec<(CallId, Response)>,
     /// A refused notification, in the form in which it is sent again, and its calls.
-    refused_news: Option<(Statement, QueuePurpose)>,
+    refused_news: Option<(AnyStatement, QueuePurpose)>,
     /// The server has accepted a notification.
     is_heard: bool,
     /// The latest fault since the last successful statement. Calls that time out report it.
@@ -293,7 +293,7 @@ impl QueueEngine {
         }
     }
 
-    fn execute(&mut self, statement: Statement) -> StatementId {
+    fn execute(&mut self, statement: AnyStatement) -> StatementId {
         self.statements += 1;
         let id = StatementId(self.statements);
         self.outbox.push_back(QueueOutput::Execute(id, statement));
@@ -315,7 +315,7 @@ impl QueueEngine {
     }
 
     /// The next statement. Notifications go first, then a recovery in progress, then a look for ended jobs, then calls.
-    fn next(&mut self, now: Instant) -> Option<(Statement, QueuePurpose)> {
+    fn next(&mut self, now: Instant) -> Option<(AnyStatement, QueuePurpose)> {
         if !self.checked {
             // Only for a waiting call. Otherwise an unusable schema would be checked forever.
             return self.has_callers().then_some((CheckVersion.into(), QueuePurpose::Check));
@@ -328,7 +328,7 @@ impl QueueEngine {
             .or_else(|| self.next_calls())
     }
 
-    fn next_calls(&mut self) -> Option<(Statement, QueuePurpose)> {
+    fn next_calls(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
         if self.waiting.is_empty() || self.keyed_is_next {
             self.keyed_is_next = false;
             if let Some(next) = self.next_keyed() {
@@ -345,7 +345,7 @@ impl QueueEngine {
     }
 
     /// A call that shares its statement with no other. `gather` stopped at it.
-    fn next_alone(&mut self) -> Option<(Statement, QueuePurpose)> {
+    fn next_alone(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
         let Call { id, request, deadline } = self.waiting.pop()?;
         Some(match request {
             Request::Enqueue(request) => Self::reserve(Call { id, request, deadline }),

@@ -12,7 +12,7 @@ use crate::connection::link::StatementId;
 use crate::features::workflow::queries::wake::Wake;
 use crate::sql::news::News;
 use crate::sql::notify::Notify;
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 
 use super::call::{CallId, Response};
 use super::{QueueEngine, QueuePurpose};
@@ -60,13 +60,13 @@ impl QueueEngine {
     }
 
     /// Wakes the jobs that may go on. If this fails, a worker finds them when it polls.
-    pub(super) fn next_wake(&mut self) -> Option<(Statement, QueuePurpose)> {
+    pub(super) fn next_wake(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
         let jobs: Vec<i64> = std::mem::take(&mut self.news.may_go_on).into_iter().collect();
         (!jobs.is_empty()).then(|| (Wake { jobs, after: None, waits: true }.into(), QueuePurpose::Wake))
     }
 
     /// The next notification, and the calls that are answered when it has been sent.
-    pub(super) fn next_notification(&mut self) -> Option<(Statement, QueuePurpose)> {
+    pub(super) fn next_notification(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
         if self.refused_news.is_some() {
             return self.refused_news.take();
         }

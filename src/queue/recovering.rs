@@ -4,7 +4,7 @@ use crate::events::observer::Event;
 use crate::features::recovery::queries::{Recover, Recovered, Stale};
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{self, LostClaim};
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 
 use super::call::{CallId, RecoveredStale, Response};
 use super::{QueueEngine, QueuePurpose};
@@ -47,7 +47,7 @@ impl QueueEngine {
 }
 
 /// Begins a pass.
-pub(super) fn find_stale(id: CallId, done: RecoveredStale) -> (Statement, QueuePurpose) {
+pub(super) fn find_stale(id: CallId, done: RecoveredStale) -> (AnyStatement, QueuePurpose) {
     // No worker has an empty name, so this finds the claims of all workers.
     let stale = Stale { worker: "".into(), look_back: lost_claim::UNBOUNDED, most: lost_claim::PASS };
     (stale.into(), QueuePurpose::Stale(id, done))

@@ -2,11 +2,11 @@
 
 use crate::error::Error;
 use crate::sql::Operation;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 
 /// Runs statements on the connection of a queue. Tests reply without a server.
 pub(crate) trait Runner: Sync {
-    fn send(&self, statement: Statement) -> impl Future<Output = Result<Reply, Error>> + Send;
+    fn send(&self, statement: AnyStatement) -> impl Future<Output = Result<Reply, Error>> + Send;
 
     fn run<O: Operation>(&self, operation: O) -> impl Future<Output = Result<O::Output, Error>> + Send {
         async { self.send(operation.into()).await?.take::<O>().map_err(|_| unexpected_answer()) }

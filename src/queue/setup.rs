@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::schema::setup::{CheckSetup, Problem, recheck_after};
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::time::later;
 
 use super::call::Request;
@@ -12,7 +12,7 @@ use super::{QueueEngine, QueuePurpose};
 
 impl QueueEngine {
     /// The check, if the next statement may write and the last check of this connection is too old, or has found a problem.
-    pub(super) fn next_setup_check(&self, now: Instant) -> Option<(Statement, QueuePurpose)> {
+    pub(super) fn next_setup_check(&self, now: Instant) -> Option<(AnyStatement, QueuePurpose)> {
         let check = match self.setup_holds_until {
             Some(until) if now < until => return None,
             Some(_) => CheckSetup::QUICK,

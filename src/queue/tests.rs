@@ -23,7 +23,7 @@ use crate::job::submit::{NewJob, NewJobs};
 use crate::job::task::Priority;
 use crate::schema::migration::latest;
 use crate::schema::setup::Problem;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 
 use super::inserting::COPY_FROM;
 use super::*;
@@ -45,7 +45,7 @@ struct TestQueue {
     now: Instant,
     epoch: Epoch,
     /// Only a notification follows another statement.
-    in_flight: VecDeque<(StatementId, Statement)>,
+    in_flight: VecDeque<(StatementId, AnyStatement)>,
     answers: BTreeMap<CallId, Result<Response, Error>>,
     connects: usize,
     takes_standby: bool,
@@ -165,7 +165,7 @@ impl TestQueue {
         self.tell(QueueInput::Connected(self.epoch, Route::Direct));
     }
 
-    fn sent(&self) -> &Statement {
+    fn sent(&self) -> &AnyStatement {
         &self.in_flight.front().expect("a statement is in flight").1
     }
 
@@ -680,11 +680,11 @@ fn a_queue_without_notifications_answers_at_the_commit() {
     assert!(queue.answers[&1].is_ok() && queue.in_flight.is_empty());
 }
 
-fn inquire(queue: &mut TestQueue, id: CallId, inquiry: Statement) {
+fn inquire(queue: &mut TestQueue, id: CallId, inquiry: AnyStatement) {
     queue.tell(QueueInput::Call(id, Request::Inquire(inquiry)));
 }
 
-fn cancel(patient: bool) -> Statement {
+fn cancel(patient: bool) -> AnyStatement {
     Cancel(Touch { ids: vec![7], statuses: vec![JobStatus::Pending, JobStatus::Claimed], patient, by: None }).into()
 }
 

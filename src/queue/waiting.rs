@@ -8,7 +8,7 @@ use crate::connection::fault::{Fault, FaultKind};
 use crate::error::Error;
 use crate::features::enqueue::queries::ends::{Ends, JobEnd, ReadEnds};
 use crate::job::ended::Ended;
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::time::{later, sooner};
 
 use super::call::{CallId, Response, WaitForEnd};
@@ -186,7 +186,7 @@ pub(super) struct Look {
 }
 
 impl QueueEngine {
-    pub(super) fn next_look(&mut self, now: Instant) -> Option<(Statement, QueuePurpose)> {
+    pub(super) fn next_look(&mut self, now: Instant) -> Option<(AnyStatement, QueuePurpose)> {
         let jobs = self.waiters.due(now);
         if jobs.is_empty() {
             return None;

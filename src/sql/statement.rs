@@ -14,9 +14,9 @@ use super::{Command, Operation};
 
 /// Any [`Operation`]. A clone shares it.
 #[derive(Clone)]
-pub(crate) struct Statement(Arc<dyn AnyOperation>);
+pub(crate) struct AnyStatement(Arc<dyn AnyOperation>);
 
-impl Statement {
+impl AnyStatement {
     /// For a caller that needs the operation again when the reply comes.
     pub(crate) fn shared<O: Operation>(operation: Arc<O>) -> Self {
         Self(operation)
@@ -33,13 +33,13 @@ impl Statement {
     }
 }
 
-impl<O: Operation> From<O> for Statement {
+impl<O: Operation> From<O> for AnyStatement {
     fn from(operation: O) -> Self {
         Self::shared(Arc::new(operation))
     }
 }
 
-impl Deref for Statement {
+impl Deref for AnyStatement {
     type Target = dyn AnyOperation;
 
     fn deref(&self) -> &Self::Target {
@@ -47,7 +47,7 @@ impl Deref for Statement {
     }
 }
 
-impl Debug for Statement {
+impl Debug for AnyStatement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }

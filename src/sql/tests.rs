@@ -55,7 +55,7 @@ pub(crate) use super::param::*;
 pub(crate) use super::rows::Row as ReadRow;
 pub(crate) use super::samples::*;
 pub(crate) use super::session::*;
-pub(crate) use super::statement::{self, Reply, Statement};
+pub(crate) use super::statement::{self, AnyStatement, Reply};
 pub(crate) use super::text::*;
 pub(crate) use super::{Command, Operation};
 
@@ -332,7 +332,7 @@ impl<O: Operation> Question for O {
     }
 }
 
-impl Question for Statement {
+impl Question for AnyStatement {
     type Output = Reply;
 
     fn erased(&self) -> &dyn statement::AnyOperation {

@@ -23,8 +23,8 @@ impl Bookkeeping {
         self.is_broken
     }
 
-    /// Call it when all effects are routed.
-    pub(super) fn check(&mut self, cx: &Context, exchanger: &Exchanger) {
+    /// Call it when all directives are routed.
+    pub(super) fn check(&mut self, cx: &WorkerContext, exchanger: &Exchanger) {
         if self.is_broken || self.rest.is_running(cx.now) {
             return;
         }
@@ -36,7 +36,7 @@ impl Bookkeeping {
     }
 }
 
-fn missing_result(cx: &Context, exchanger: &Exchanger) -> Option<String> {
+fn missing_result(cx: &WorkerContext, exchanger: &Exchanger) -> Option<String> {
     let (id, _) = cx.runs.iter().find(|(id, run)| run.row == RowState::Unsettled && !exchanger.has_result(*id))?;
     Some(format!("job {}, run {}, has a slot until its result is stored, but has no result", id.job, id.run))
 }

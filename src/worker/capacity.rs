@@ -1,6 +1,6 @@
 //! Which kinds have capacity for more runs.
 
-use super::context::Context;
+use super::context::WorkerContext;
 use super::kinds::KindRule;
 
 /// The kinds that may get some of the free slots.
@@ -36,7 +36,7 @@ impl Class {
 
 impl<'a> Capacity<'a> {
     /// For `free` slots, once a run of each kind in `ending` is settled.
-    pub(crate) fn new(cx: &'a Context, ending: &[usize], free: usize) -> Self {
+    pub(crate) fn new(cx: &'a WorkerContext, ending: &[usize], free: usize) -> Self {
         let running =
             |index| cx.runs.of_kind(index).saturating_sub(ending.iter().filter(|kind| **kind == index).count());
         let kinds = || cx.rules.kinds.iter().enumerate();
@@ -50,7 +50,7 @@ impl<'a> Capacity<'a> {
         Self { kinds: open.filter(|kind| kind.slots > 0).collect(), free, class }
     }
 
-    pub(super) fn of_batch(cx: &'a Context, index: usize, jobs: usize) -> Self {
+    pub(super) fn of_batch(cx: &'a WorkerContext, index: usize, jobs: usize) -> Self {
         let kinds = Vec::from_iter(cx.rules.kind(index).map(|rule| OpenKind { index, rule, slots: jobs }));
         Self { kinds, free: jobs, class: Class::Batch(index) }
     }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::notice::{Effect, Notice, Outage, Outbox};
+use super::notice::{Directive, Notice, Outage, Outbox};
 use super::server_clock::ServerClock;
 use super::timer::Timer;
 use super::{Link, Output, Rules};
@@ -12,7 +12,7 @@ use crate::connection::pooler::Route;
 use crate::error::ErrorKind;
 use crate::events::observer::Event;
 use crate::sql::session::LockWait;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 
 /// A statement in flight.
 #[derive(Debug)]
@@ -32,7 +32,7 @@ impl Purpose for Sent {
 }
 
 /// A statement that is no longer in flight.
-pub(crate) struct Ended {
+pub(crate) struct EndedStatement {
     pub(super) link: Link,
     pub(super) duty: usize,
     pub(super) reply: Result<Reply, Fault>,
@@ -149,12 +149,12 @@ impl Connections {
         self.out.notice(Notice::Connected(link));
     }
 
-    pub(super) fn lost(&mut self, now: Instant, link: Link, epoch: Epoch, fault: Fault) -> Option<Ended> {
+    pub(super) fn lost(&mut self, now: Instant, link: Link, epoch: Epoch, fault: Fault) -> Option<EndedStatement> {
         let state = Some(&self.get(link).state).filter(|state| state.is_current(epoch))?;
         let is_fatal = matches!(fault.kind, FaultKind::Fatal(kind) if link.pick([true, false, kind == ErrorKind::Tls]));
         if is_fatal && !state.proven {
             let doing = if link == Link::Work { "connecting the worker" } else { "connecting the worker to listen" };
-            self.out.effect(Effect::Fail(fault.to_error(doing)));
+            self.out.direct(Directive::Fail(fault.to_error(doing)));
             return None;
         }
         if link == Link::Work {
@@ -167,10 +167,10 @@ impl Connections {
         if sent.is_some() && link != Link::Watch {
             self.out.notice(Notice::ReplyLost);
         }
-        Some(Ended { link, duty: sent?.duty, reply: Err(fault) })
+        Some(EndedStatement { link, duty: sent?.duty, reply: Err(fault) })
     }
 
-    pub(super) fn execute(&mut self, now: Instant, link: Link, statement: Statement, sent: Sent) {
+    pub(super) fn execute(&mut self, now: Instant, link: Link, statement: AnyStatement, sent: Sent) {
         self.statements += 1;
         let id = StatementId(self.statements);
         self.out.output(Output::Execute(link, id, statement, sent.lock_wait));
@@ -179,7 +179,12 @@ impl Connections {
         it.used_at = now;
     }
 
-    pub(super) fn replied(&mut self, now: Instant, id: StatementId, reply: Result<Reply, Fault>) -> Option<Ended> {
+    pub(super) fn replied(
+        &mut self,
+        now: Instant,
+        id: StatementId,
+        reply: Result<Reply, Fault>,
+    ) -> Option<EndedStatement> {
         let link = Link::ALL.into_iter().find(|link| self.get(*link).state.is_in_flight(id))?;
         if let Err(fault @ Fault { kind: FaultKind::Link, .. }) = reply {
             return self.disconnect(now, link, fault);
@@ -205,7 +210,7 @@ impl Connections {
             }
             Err(_) => {}
         }
-        Some(Ended { link, duty: sent.duty, reply })
+        Some(EndedStatement { link, duty: sent.duty, reply })
     }
 
     /// The worker has heard nothing in this time, although it has waited for something.
@@ -216,11 +221,11 @@ impl Connections {
     }
 
     /// Drops the connection if connecting or its statement takes too long.
-    pub(super) fn time_out(&mut self, now: Instant, link: Link) -> Option<Ended> {
+    pub(super) fn time_out(&mut self, now: Instant, link: Link) -> Option<EndedStatement> {
         if self.get(link).state.is_overdue(now) { self.disconnect(now, link, Fault::deadline()) } else { None }
     }
 
-    fn disconnect(&mut self, now: Instant, link: Link, fault: Fault) -> Option<Ended> {
+    fn disconnect(&mut self, now: Instant, link: Link, fault: Fault) -> Option<EndedStatement> {
         self.out.output(Output::Disconnect(link));
         self.lost(now, link, self.get(link).state.epoch, fault)
     }

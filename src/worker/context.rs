@@ -14,7 +14,7 @@ use crate::sql::notification::ALL;
 use crate::time::{later, seconds};
 
 /// Only the engine has it mutably.
-pub(crate) struct Context {
+pub(crate) struct WorkerContext {
     pub(crate) now: Instant,
     pub(crate) rules: Rc<Rules>,
     pub(crate) connections: Connections,
@@ -23,7 +23,7 @@ pub(crate) struct Context {
     pub(crate) out: Outbox,
 }
 
-impl Context {
+impl WorkerContext {
     pub(super) fn new(rules: Rules, now: Instant) -> Self {
         let (rules, out) = (Rc::new(rules), Outbox::default());
         let (runs, shutdown) = (Runs::new(&rules, &out), Shutdown::new(&rules, &out));

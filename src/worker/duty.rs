@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::Link;
-use super::connections::{Ended, Sent};
-use super::context::Context;
+use super::connections::{EndedStatement, Sent};
+use super::context::WorkerContext;
 use super::notice::Notice;
 use super::timer::Timer;
 use crate::connection::fault::Fault;
@@ -19,7 +19,7 @@ use crate::job::backoff::{Retry, mix};
 use crate::job::id::RunId;
 use crate::sql::Operation;
 use crate::sql::session::LockWait;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::time::sooner;
 
 /// Short waits for locks fail in ordinary use. They are reported when they have failed this often in a row.
@@ -31,36 +31,36 @@ pub(crate) trait Duty: Sized + 'static {
     const LOCK_WAIT: LockWait = LockWait::Short;
 
     /// The statement to send now over this connection, which is free.
-    fn next(&mut self, _: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, _: &WorkerContext, _: Link) -> Option<Call<Self>> {
         None
     }
 
     /// When to come back even if nothing happens.
-    fn deadline(&self, _: &Context) -> Option<Instant> {
+    fn deadline(&self, _: &WorkerContext) -> Option<Instant> {
         None
     }
 
-    fn on_notice(&mut self, _: &Context, _: &Notice) {}
+    fn on_notice(&mut self, _: &WorkerContext, _: &Notice) {}
 
     /// Does what follows from the time alone, whatever the state of the connections is.
-    fn tick(&mut self, _: &Context) {}
+    fn tick(&mut self, _: &WorkerContext) {}
 
     /// Takes the request of a handler, or returns it if it is for another duty.
-    fn on_request(&mut self, _: &Context, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+    fn on_request(&mut self, _: &WorkerContext, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         Some(request)
     }
 
-    fn uses(&self, _: &Context, link: Link) -> bool {
+    fn uses(&self, _: &WorkerContext, link: Link) -> bool {
         link == Self::LINK
     }
 
     /// True if a graceful shutdown has to wait for it.
-    fn delays_stop(&self, _: &Context) -> bool {
+    fn delays_stop(&self, _: &WorkerContext) -> bool {
         false
     }
 
     /// True if it has work now that may make jobs claimable. A worker that drains waits for that.
-    fn may_find_jobs(&self, _: &Context) -> bool {
+    fn may_find_jobs(&self, _: &WorkerContext) -> bool {
         false
     }
 }
@@ -89,11 +89,11 @@ pub(crate) fn halves<T: Clone>(batch: &[T]) -> impl Iterator<Item = Vec<T>> {
     batch.chunks(batch.len().div_ceil(2).max(1)).map(<[T]>::to_vec)
 }
 
-type Then<D> = Box<dyn FnOnce(&mut D, &Context, Result<Reply, &Fault>) -> Handled>;
+type Then<D> = Box<dyn FnOnce(&mut D, &WorkerContext, Result<Reply, &Fault>) -> Handled>;
 
 /// A statement, and the function of its duty that takes the reply.
 pub(crate) struct Call<D> {
-    statement: Statement,
+    statement: AnyStatement,
     name: &'static str,
     then: Then<D>,
     delays_stop: bool,
@@ -102,10 +102,10 @@ pub(crate) struct Call<D> {
 impl<D> Call<D> {
     pub(crate) fn new<O: Operation>(
         operation: O,
-        then: impl FnOnce(&mut D, &Context, &O, Replied<'_, O>) -> Handled + 'static,
+        then: impl FnOnce(&mut D, &WorkerContext, &O, Replied<'_, O>) -> Handled + 'static,
     ) -> Self {
         let operation = Arc::new(operation);
-        let statement = Statement::shared(Arc::clone(&operation));
+        let statement = AnyStatement::shared(Arc::clone(&operation));
         let then: Then<D> = Box::new(move |duty, cx, reply| match reply.map(Reply::take::<O>) {
             Ok(Ok(output)) => then(duty, cx, &operation, Ok(output)),
             Ok(Err(ref fault)) | Err(&ref fault) => then(duty, cx, &operation, Err(fault)),
@@ -145,13 +145,13 @@ impl<D: Duty> Scheduled<D> {
         self.backoff.is_running(now)
     }
 
-    fn back_off(&mut self, cx: &Context) -> Duration {
+    fn back_off(&mut self, cx: &WorkerContext) -> Duration {
         let wait = self.retry.get_or_insert_with(|| Retry::new(mix(cx.rules.seed))).next_delay();
         self.backoff.set(cx.after(wait));
         wait
     }
 
-    fn rejected(&mut self, cx: &Context, statement: &'static str, fault: &Fault, resend: Resend) {
+    fn rejected(&mut self, cx: &WorkerContext, statement: &'static str, fault: &Fault, resend: Resend) {
         let retry_in = if let Resend::In(wait) = resend { wait } else { self.back_off(cx) };
         let is_short = D::LOCK_WAIT == LockWait::Short && fault.is_lock_timeout();
         self.lock_timeouts = self.lock_timeouts.saturating_add(is_short.into());
@@ -164,18 +164,18 @@ impl<D: Duty> Scheduled<D> {
 /// A [`Scheduled`] duty of any type.
 pub(crate) trait AnyDuty {
     /// `nth` is its place among the duties.
-    fn send(&mut self, cx: &Context, link: Link, nth: usize) -> Option<(Statement, Sent)>;
-    fn on_end(&mut self, cx: &Context, ended: Ended);
-    fn on_notice(&mut self, cx: &Context, notice: &Notice);
-    fn on_request(&mut self, cx: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest>;
-    fn tick(&mut self, cx: &Context);
-    fn deadline(&self, cx: &Context) -> Option<Instant>;
-    fn delays_stop(&self, cx: &Context) -> bool;
-    fn may_find_jobs(&self, cx: &Context) -> bool;
+    fn send(&mut self, cx: &WorkerContext, link: Link, nth: usize) -> Option<(AnyStatement, Sent)>;
+    fn on_end(&mut self, cx: &WorkerContext, ended: EndedStatement);
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice);
+    fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest>;
+    fn tick(&mut self, cx: &WorkerContext);
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant>;
+    fn delays_stop(&self, cx: &WorkerContext) -> bool;
+    fn may_find_jobs(&self, cx: &WorkerContext) -> bool;
 }
 
 impl<D: Duty> AnyDuty for Scheduled<D> {
-    fn send(&mut self, cx: &Context, link: Link, nth: usize) -> Option<(Statement, Sent)> {
+    fn send(&mut self, cx: &WorkerContext, link: Link, nth: usize) -> Option<(AnyStatement, Sent)> {
         if self.backs_off(cx.now) || !self.duty.uses(cx, link) {
             return None;
         }
@@ -185,7 +185,7 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
         Some(sent)
     }
 
-    fn on_end(&mut self, cx: &Context, Ended { link, reply, .. }: Ended) {
+    fn on_end(&mut self, cx: &WorkerContext, EndedStatement { link, reply, .. }: EndedStatement) {
         let Some(Call { name, then, .. }) = self.in_flight.remove(&link) else { return };
         match reply {
             Ok(reply) => {
@@ -200,7 +200,7 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
         }
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         if matches!(notice, Notice::Connected(link) if *link == D::LINK) {
             self.backoff.stop();
             // It may be the cause, so the others go first.
@@ -211,23 +211,23 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
         self.duty.on_notice(cx, notice);
     }
 
-    fn on_request(&mut self, cx: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+    fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         self.duty.on_request(cx, id, request)
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         self.duty.tick(cx);
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         sooner(self.duty.deadline(cx), self.backoff.after(cx.now))
     }
 
-    fn delays_stop(&self, cx: &Context) -> bool {
+    fn delays_stop(&self, cx: &WorkerContext) -> bool {
         self.duty.delays_stop(cx) || self.in_flight.values().any(|call| call.delays_stop)
     }
 
-    fn may_find_jobs(&self, cx: &Context) -> bool {
+    fn may_find_jobs(&self, cx: &WorkerContext) -> bool {
         self.duty.may_find_jobs(cx) || !self.in_flight.is_empty()
     }
 }

@@ -3,13 +3,13 @@
 use std::time::{Duration, Instant};
 
 use super::bookkeeping::Bookkeeping;
-use super::connections::Ended;
-use super::context::Context;
+use super::connections::EndedStatement;
+use super::context::WorkerContext;
 use super::duty::{AnyDuty, Duties, Duty, Scheduled};
 use super::exchange::Exchanger;
 use super::health::{Ping, SchemaCheck};
 use super::lease::{reconcile::Reconciler, renew::Renewer};
-use super::notice::{Admission, Effect, Notice};
+use super::notice::{Admission, Directive, Notice};
 use super::notify::{Notifier, subscription::Subscription};
 use super::runs::{cancellations::Cancelling, stall::StallDetector};
 use super::status::HealthStatus;
@@ -32,7 +32,7 @@ const SUSPENDED: Duration = Duration::from_secs(1);
 /// An input may come late, twice or never. The engine has its own deadline for each statement and for each attempt to
 /// connect. `now` must not run backwards.
 pub(crate) struct Engine {
-    cx: Context,
+    cx: WorkerContext,
     duties: AllDuties,
     bookkeeping: Bookkeeping,
     admission: Admission,
@@ -58,11 +58,11 @@ impl Engine {
     /// `wake` has to pass on [`Input::SlotsLeft`]. It is called on threads of other workers.
     pub(crate) fn new(
         rules: Rules,
-        features: fn(&Context) -> Duties,
+        features: fn(&WorkerContext) -> Duties,
         now: Instant,
         wake: impl Fn() + Send + Sync + 'static,
     ) -> Self {
-        let cx = Context::new(rules, now);
+        let cx = WorkerContext::new(rules, now);
         let mut others: Duties = vec![
             Scheduled::new(SchemaCheck::new()),
             Scheduled::new(Renewer::default()),
@@ -151,7 +151,7 @@ impl Engine {
     }
 
     #[cfg(test)]
-    pub(super) fn context(&self) -> &Context {
+    pub(super) fn context(&self) -> &WorkerContext {
         &self.cx
     }
 
@@ -217,7 +217,7 @@ impl Engine {
     }
 
     /// Gives a reply to its duty, which first hears what else has happened.
-    fn deliver(&mut self, ended: Option<Ended>) {
+    fn deliver(&mut self, ended: Option<EndedStatement>) {
         self.route();
         let Some(ended) = ended else { return };
         if let Some(duty) = self.duties.iter().nth(ended.duty) {
@@ -228,26 +228,26 @@ impl Engine {
 
     fn route(&mut self) {
         let cx = &mut self.cx;
-        while let Some(effect) = cx.out.next_effect() {
-            match effect {
-                Effect::Notice(notice) => {
+        while let Some(directive) = cx.out.next_directive() {
+            match directive {
+                Directive::Notice(notice) => {
                     cx.shutdown.on_notice(&notice);
                     self.duties.iter().for_each(|duty| duty.on_notice(cx, &notice));
                 }
-                Effect::Admit(admission) => {
+                Directive::Admit(admission) => {
                     if std::mem::replace(&mut self.admission, admission) == Admission::Suspended {
                         cx.out.notice(Notice::Rescan);
                     }
                 }
-                Effect::Start(jobs) => cx.runs.start(cx.now, jobs),
-                Effect::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),
-                Effect::StartBatch(kind) => cx.runs.start_batch(cx.now, kind),
-                Effect::Cancel(id) => cx.runs.cancel(id),
-                Effect::Settle(result) => self.duties.exchanger.duty.settle(result),
-                Effect::Orphan(id) => self.duties.exchanger.duty.release_orphan(cx, id),
-                Effect::Row(id, row) => cx.runs.set_row(id, row),
-                Effect::ClaimLost(id) => cx.runs.claim_lost(cx.now, id),
-                Effect::Fail(error) => cx.shutdown.begin(cx.now, &mut cx.runs, Some(error)),
+                Directive::Start(jobs) => cx.runs.start(cx.now, jobs),
+                Directive::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),
+                Directive::StartBatch(kind) => cx.runs.start_batch(cx.now, kind),
+                Directive::Cancel(id) => cx.runs.cancel(id),
+                Directive::Settle(result) => self.duties.exchanger.duty.settle(result),
+                Directive::Orphan(id) => self.duties.exchanger.duty.release_orphan(cx, id),
+                Directive::Row(id, row) => cx.runs.set_row(id, row),
+                Directive::ClaimLost(id) => cx.runs.claim_lost(cx.now, id),
+                Directive::Fail(error) => cx.shutdown.begin(cx.now, &mut cx.runs, Some(error)),
             }
         }
     }

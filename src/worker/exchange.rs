@@ -38,11 +38,11 @@ impl Duty for Exchanger {
     const LINK: Link = Link::Work;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn uses(&self, cx: &Context, link: Link) -> bool {
+    fn uses(&self, cx: &WorkerContext, link: Link) -> bool {
         link == Link::Work || link == Link::Second && self.is_exchanging && self.second_helps(cx)
     }
 
-    fn next(&mut self, cx: &Context, link: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, link: Link) -> Option<Call<Self>> {
         if self.settler.is_gathering(cx) {
             return None;
         }
@@ -71,11 +71,11 @@ impl Duty for Exchanger {
             .or_else(|| self.ask_for_batch(cx))
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         sooner(self.claimer.deadline(cx), self.settler.deadline(cx))
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         if let Notice::ReconcileWaits(waits) = notice {
             self.reconcile_waits = *waits;
         }
@@ -84,21 +84,21 @@ impl Duty for Exchanger {
         self.claimer.on_notice(cx, notice);
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         self.claimer.tick(cx);
     }
 
-    fn delays_stop(&self, _: &Context) -> bool {
+    fn delays_stop(&self, _: &WorkerContext) -> bool {
         !self.settler.is_empty()
     }
 
-    fn may_find_jobs(&self, cx: &Context) -> bool {
+    fn may_find_jobs(&self, cx: &WorkerContext) -> bool {
         !self.claimer.is_quiet(cx)
     }
 }
 
 impl Exchanger {
-    pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
+    pub(super) fn new(cx: &WorkerContext, wake: impl Fn() + Send + Sync + 'static) -> Self {
         Self {
             claimer: Claimer::new(cx, wake),
             settler: Settler::new(),
@@ -113,7 +113,7 @@ impl Exchanger {
         self.settler.add(result);
     }
 
-    pub(super) fn release_orphan(&mut self, cx: &Context, id: RunId) {
+    pub(super) fn release_orphan(&mut self, cx: &WorkerContext, id: RunId) {
         if !self.has_result(id) {
             self.settler.add(RunResult::released(
                 id,
@@ -128,15 +128,15 @@ impl Exchanger {
         self.settler.has(id)
     }
 
-    pub(super) fn give_up(&mut self, cx: &Context) {
+    pub(super) fn give_up(&mut self, cx: &WorkerContext) {
         self.settler.give_up(cx);
     }
 
-    pub(super) fn report_shared_slots(&mut self, cx: &Context, backs_off: bool) {
+    pub(super) fn report_shared_slots(&mut self, cx: &WorkerContext, backs_off: bool) {
         self.claimer.report_shared_slots(cx, backs_off);
     }
 
-    fn second_helps(&self, cx: &Context) -> bool {
+    fn second_helps(&self, cx: &WorkerContext) -> bool {
         let config = &cx.rules.config;
         config.concurrency / 2 >= config.least_beside
             && cx.is_running()
@@ -148,12 +148,12 @@ impl Exchanger {
             && !self.reconcile_waits
     }
 
-    fn poll(&mut self, cx: &Context) -> Option<Call<Self>> {
+    fn poll(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
         let (poll, sent_at) = (self.claimer.poll(cx)?, cx.now);
         Some(Call::new(poll, move |it: &mut Self, cx, sent, reply| it.claimer.polled(cx, sent_at, sent, reply)))
     }
 
-    fn ask_for_batch(&mut self, cx: &Context) -> Option<Call<Self>> {
+    fn ask_for_batch(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
         let may_claim = cx.can_start_jobs() || cx.is_running() && !self.settler.is_empty();
         if !may_claim {
             return None;
@@ -165,18 +165,18 @@ impl Exchanger {
         }))
     }
 
-    fn check(&mut self, cx: &Context) -> Option<Call<Self>> {
+    fn check(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
         let check = SettleAndClaim { settle: None, claim: Some(self.claimer.check(cx)?) };
         Some(Call::new(check, |it: &mut Self, cx, _, reply| it.claimer.checked(cx, reply)).named("exchange"))
     }
 
-    fn find_leftovers(&self, cx: &Context) -> Option<Call<Self>> {
+    fn find_leftovers(&self, cx: &WorkerContext) -> Option<Call<Self>> {
         let search = self.claimer.find_leftovers(cx)?;
         Some(Call::new(search, |it: &mut Self, cx, _, reply| it.claimer.found_leftovers(cx, reply)))
     }
 
     /// Settles results, and claims jobs for the slots that become free.
-    fn exchange(&mut self, cx: &Context, link: Link) -> Option<Call<Self>> {
+    fn exchange(&mut self, cx: &WorkerContext, link: Link) -> Option<Call<Self>> {
         let is_split = cx.connections.is_up(Link::Second) && self.second_helps(cx);
         let most = if is_split { cx.rules.config.concurrency.div_ceil(2) } else { usize::MAX };
         let settle = self.settler.batch(cx, link, most);
@@ -199,7 +199,7 @@ impl Exchanger {
 
     fn exchanged(
         &mut self,
-        cx: &Context,
+        cx: &WorkerContext,
         link: Link,
         sent_at: Instant,
         sent: &SettleAndClaim,
@@ -217,7 +217,7 @@ impl Exchanger {
     }
 
     /// The next exchange is smaller. This one may have been too large for the network, or the server may reject one of its jobs.
-    fn failed(&mut self, cx: &Context, link: Link, sent: &SettleAndClaim, fault: &Fault) -> Resend {
+    fn failed(&mut self, cx: &WorkerContext, link: Link, sent: &SettleAndClaim, fault: &Fault) -> Resend {
         let is_rejected = fault.kind == FaultKind::Statement;
         if let Some(claim) = &sent.claim {
             self.claimer.failed(link, claim, Some(fault).filter(|_| is_rejected && sent.settle.is_none()));

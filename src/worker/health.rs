@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::notice::{Admission, Effect};
+use super::notice::{Admission, Directive};
 use crate::connection::fault::FaultKind;
 use crate::error::Error;
 use crate::schema::check::CheckVersion;
@@ -38,7 +38,7 @@ impl Duty for SchemaCheck {
     const LINK: Link = Link::Work;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         match self.stage {
             Stage::Version => Some(Call::new(CheckVersion, Self::version_checked)),
             Stage::FirstSetup | Stage::Started if cx.is_running() && !self.rest.is_running(cx.now) => {
@@ -48,11 +48,11 @@ impl Duty for SchemaCheck {
         }
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.rest])
     }
 
-    fn on_notice(&mut self, _: &Context, notice: &Notice) {
+    fn on_notice(&mut self, _: &WorkerContext, notice: &Notice) {
         if let Notice::Connected(Link::Work) = notice {
             self.next_setup = CheckSetup::FIRST;
             self.rest.stop();
@@ -65,7 +65,7 @@ impl SchemaCheck {
         Self { stage: Stage::Version, next_setup: CheckSetup::FIRST, rest: Timer::default() }
     }
 
-    fn version_checked(&mut self, cx: &Context, _: &CheckVersion, reply: Replied<'_, CheckVersion>) -> Handled {
+    fn version_checked(&mut self, cx: &WorkerContext, _: &CheckVersion, reply: Replied<'_, CheckVersion>) -> Handled {
         let checked = match reply.map_err(|fault| fault.of_record()) {
             Ok(found) => check_version(found.version, found.compatible_from),
             Err(fault) if matches!(fault.kind, FaultKind::Fatal(_)) => {
@@ -80,7 +80,7 @@ impl SchemaCheck {
         Ok(())
     }
 
-    fn setup_checked(&mut self, cx: &Context, _: &CheckSetup, reply: Replied<'_, CheckSetup>) -> Handled {
+    fn setup_checked(&mut self, cx: &WorkerContext, _: &CheckSetup, reply: Replied<'_, CheckSetup>) -> Handled {
         let interval = recheck_after(cx.connections.is_pooled(Self::LINK));
         match reply.as_deref() {
             Ok([problem, ..]) => self.refuse(cx, problem),
@@ -97,18 +97,18 @@ impl SchemaCheck {
         Ok(())
     }
 
-    fn accept(&mut self, cx: &Context, interval: Duration) {
+    fn accept(&mut self, cx: &WorkerContext, interval: Duration) {
         if std::mem::replace(&mut self.stage, Stage::Started) == Stage::FirstSetup {
             let (worker, slots) = (cx.rules.worker.to_string(), cx.rules.config.concurrency);
             cx.out.observe(Event::WorkerStarted { worker, slots });
         }
         self.next_setup = CheckSetup::QUICK;
         self.rest.set(cx.after(interval));
-        cx.out.effect(Effect::Admit(Admission::Open));
+        cx.out.direct(Directive::Admit(Admission::Open));
     }
 
     /// A worker that has started waits for the repair, as it would wait for a lost server.
-    fn refuse(&mut self, cx: &Context, problem: &Problem) {
+    fn refuse(&mut self, cx: &WorkerContext, problem: &Problem) {
         if self.stage == Stage::FirstSetup {
             return self.fail(cx, problem.to_error("starting the worker", &cx.rules.channel));
         }
@@ -116,12 +116,12 @@ impl SchemaCheck {
         cx.out.observe(Event::StatementFailed { statement: CheckSetup::TEXT.name, error, retry_in: RECHECK_REFUSED });
         self.next_setup = CheckSetup::FIRST;
         self.rest.set(cx.after(RECHECK_REFUSED));
-        cx.out.effect(Effect::Admit(Admission::Suspended));
+        cx.out.direct(Directive::Admit(Admission::Suspended));
     }
 
-    fn fail(&mut self, cx: &Context, error: Error) {
+    fn fail(&mut self, cx: &WorkerContext, error: Error) {
         self.stage = Stage::Failed;
-        cx.out.effect(Effect::Fail(error));
+        cx.out.direct(Directive::Fail(error));
     }
 }
 
@@ -132,11 +132,11 @@ impl Duty for Ping {
     const LINK: Link = Link::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         self.deadline(cx).is_none().then(|| Call::new(CheckVersion, |_, _, _, reply| Ok(reply.map(drop)?)))
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([Timer::at(later(cx.connections.used_at(Link::Watch), SILENCE))])
     }
 }

@@ -51,7 +51,7 @@ use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::job::policy::Policy;
 use crate::sql::session::LockWait;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 
 use kinds::KindRule;
 use settings::Config;
@@ -125,7 +125,7 @@ pub(crate) enum Output {
     /// Drop the link's connection at once, whatever it is doing. Report nothing.
     Disconnect(Link),
     /// Execute this statement on the link. Report `Reply`, or `Lost` if the connection ends.
-    Execute(Link, StatementId, Statement, LockWait),
+    Execute(Link, StatementId, AnyStatement, LockWait),
     /// Start this run. Report `Finished` in the end.
     Start(Box<Start>),
     /// Start one call for these runs. Report `Finished` for each, the last one when the call has ended. One `Started` counts for all.

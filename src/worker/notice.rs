@@ -137,7 +137,7 @@ pub(super) enum Admission {
 
 /// A message for one part, or a notice for all.
 #[derive(Debug)]
-pub(super) enum Effect {
+pub(super) enum Directive {
     Notice(Notice),
     /// The result of a check of the schema.
     Admit(Admission),
@@ -161,29 +161,29 @@ pub(super) enum Effect {
 /// Takes the messages of all parts, and their instructions to the driver. Clones share them.
 #[derive(Clone, Default)]
 pub(crate) struct Outbox {
-    effects: Rc<RefCell<VecDeque<Effect>>>,
+    directives: Rc<RefCell<VecDeque<Directive>>>,
     outputs: Rc<RefCell<VecDeque<Output>>>,
 }
 
 impl Outbox {
     pub(crate) fn notice(&self, notice: Notice) {
-        self.effect(Effect::Notice(notice));
+        self.direct(Directive::Notice(notice));
     }
 
     pub(crate) fn observe(&self, event: Event) {
         self.output(Output::Observe(event));
     }
 
-    pub(super) fn effect(&self, effect: Effect) {
-        self.effects.borrow_mut().push_back(effect);
+    pub(super) fn direct(&self, directive: Directive) {
+        self.directives.borrow_mut().push_back(directive);
     }
 
     pub(super) fn output(&self, output: Output) {
         self.outputs.borrow_mut().push_back(output);
     }
 
-    pub(super) fn next_effect(&self) -> Option<Effect> {
-        self.effects.borrow_mut().pop_front()
+    pub(super) fn next_directive(&self) -> Option<Directive> {
+        self.directives.borrow_mut().pop_front()
     }
 
     pub(super) fn next_output(&self) -> Option<Output> {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::context::Context;
+use super::context::WorkerContext;
 use super::timer::Timer;
 use crate::events::observer::Event;
 
@@ -23,7 +23,7 @@ const MOST: usize = 1_000;
 pub(crate) struct Quarantine(BTreeMap<i64, (Timer, Duration)>);
 
 impl Quarantine {
-    pub(crate) fn add(&mut self, cx: &Context, job: i64, error: String) {
+    pub(crate) fn add(&mut self, cx: &WorkerContext, job: i64, error: String) {
         let retry_in = self.0.remove(&job).map_or(FIRST, |(_, before)| before.saturating_mul(2).min(LONGEST));
         if self.0.len() >= MOST {
             self.0.pop_first();
@@ -41,7 +41,7 @@ impl Quarantine {
     }
 
     /// Ends the quarantines whose time is over. Returns true if there were any.
-    pub(crate) fn release(&mut self, cx: &Context) -> bool {
+    pub(crate) fn release(&mut self, cx: &WorkerContext) -> bool {
         self.0.values_mut().fold(false, |any, (end, _)| end.take(cx.now) | any)
     }
 }

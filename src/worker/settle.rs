@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use tokio_postgres::error::SqlState;
 
-use super::notice::Effect;
+use super::notice::Directive;
 use super::queries::settle::{Settle, Settled, Settlement};
 use super::runs::result::{CountsAs, RunResult};
 use super::runs::run::RowState;
@@ -42,7 +42,7 @@ const DELAY_PART: u32 = 4;
 const MAX_DELAY: Duration = Duration::from_millis(5);
 
 pub(super) struct Settler {
-    pending: BTreeMap<RunId, Pending>,
+    pending: BTreeMap<RunId, Unsettled>,
     /// How many results the next statement may carry.
     size: BatchSize,
     /// The last exchange failed, so results go without a claim. Otherwise a failing claim would hold them back.
@@ -51,7 +51,7 @@ pub(super) struct Settler {
 }
 
 /// The boxes keep the map quick, because removing an entry moves its neighbours.
-struct Pending {
+struct Unsettled {
     result: Box<RunResult>,
     attempt: Attempt,
     not_before: Timer,
@@ -69,7 +69,7 @@ enum Attempt {
     InDoubt,
 }
 
-impl Pending {
+impl Unsettled {
     /// For such results a brief reply is enough, which lists only the accepted ones.
     fn is_simple(&self) -> bool {
         self.attempt == Attempt::First && self.result.settlement.outcome == JournalEvent::Completed
@@ -111,7 +111,7 @@ impl Settler {
     pub(super) fn add(&mut self, result: Box<RunResult>) {
         let id = result.settlement.id;
         let pending =
-            Pending { result, attempt: Attempt::First, not_before: Timer::default(), locked: 0, degraded: None };
+            Unsettled { result, attempt: Attempt::First, not_before: Timer::default(), locked: 0, degraded: None };
         self.pending.insert(id, pending);
     }
 
@@ -132,23 +132,23 @@ impl Settler {
         self.alone
     }
 
-    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+    pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest(self.pending.values().map(|it| it.not_before).chain([self.gathering.timer()]))
     }
 
     /// The jobs of a claim that was sent at this time are about to start.
-    pub(super) fn gather(&mut self, cx: &Context, sent_at: Instant) {
+    pub(super) fn gather(&mut self, cx: &WorkerContext, sent_at: Instant) {
         let end = Timer::at(cx.after((cx.since(sent_at) / DELAY_PART).min(MAX_DELAY)));
-        let joins = self.gathering.are_short && self.pending.values().any(Pending::is_simple);
+        let joins = self.gathering.are_short && self.pending.values().any(Unsettled::is_simple);
         self.gathering = Gathering { started_at: Some(cx.now), end, joins, ..Gathering::default() };
     }
 
     /// True while results wait for those of other short runs.
-    pub(super) fn is_gathering(&self, cx: &Context) -> bool {
+    pub(super) fn is_gathering(&self, cx: &WorkerContext) -> bool {
         cx.is_running() && self.gathering.timer().is_running(cx.now)
     }
 
-    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::RunStarted(..) => self.gathering.started += 1,
             Notice::HandlerStopped(run) if self.gathering.started_at == Some(run.started_at) => {
@@ -160,12 +160,12 @@ impl Settler {
     }
 
     /// True if enough results can go over the second connection.
-    pub(super) fn has_for_second(&self, cx: &Context) -> bool {
+    pub(super) fn has_for_second(&self, cx: &WorkerContext) -> bool {
         self.pending.values().filter(|it| it.is_simple()).nth(cx.rules.config.least_beside.saturating_sub(1)).is_some()
     }
 
     /// The results that the next statement of this connection carries, at most `most`.
-    pub(super) fn batch(&mut self, cx: &Context, link: Link, most: usize) -> Option<Settle> {
+    pub(super) fn batch(&mut self, cx: &WorkerContext, link: Link, most: usize) -> Option<Settle> {
         // The first result decides whether the jobs of all stay.
         let (mut rows, mut brief, mut kept) = (Vec::new(), true, None);
         let ready = self.pending.values_mut().filter(|it| it.can_go(cx.now, link));
@@ -181,7 +181,7 @@ impl Settler {
 
     pub(super) fn settled(
         &mut self,
-        cx: &Context,
+        cx: &WorkerContext,
         sent_at: Instant,
         sent: &[Settlement],
         replies: Vec<(RunId, Settled)>,
@@ -196,7 +196,7 @@ impl Settler {
                 Settled::Completed => completed_itself(cx, it.result),
                 Settled::Refused => {
                     cx.out.notice(Notice::LateResult(id, it.result.kind));
-                    cx.out.effect(Effect::Row(id, RowState::Gone));
+                    cx.out.direct(Directive::Row(id, RowState::Gone));
                 }
                 Settled::Busy => {
                     it.not_before.set(cx.after(LOCKED_RETRY * (1 << it.locked)));
@@ -209,7 +209,7 @@ impl Settler {
     }
 
     /// `rejection` is the fault if one of these results has caused it.
-    pub(super) fn failed(&mut self, cx: &Context, sent: &[Settlement], rejection: Option<&Fault>) {
+    pub(super) fn failed(&mut self, cx: &WorkerContext, sent: &[Settlement], rejection: Option<&Fault>) {
         self.returned(sent);
         self.size.failed(sent.len());
         self.alone |= rejection.is_none();
@@ -218,7 +218,7 @@ impl Settler {
         }
     }
 
-    pub(super) fn give_up(&mut self, cx: &Context) {
+    pub(super) fn give_up(&mut self, cx: &WorkerContext) {
         for (id, it) in std::mem::take(&mut self.pending) {
             cx.out.notice(Notice::LeftClaimed(id, it.result.kind, LeftReason::NotStored));
         }
@@ -234,7 +234,7 @@ impl Settler {
     }
 
     /// The server rejects the content of a result. Sends it without that, and if this doesn't help, later.
-    fn degrade(&mut self, cx: &Context, id: RunId, fault: &Fault) {
+    fn degrade(&mut self, cx: &WorkerContext, id: RunId, fault: &Fault) {
         let Some(it) = self.pending.get_mut(&id) else { return };
         let settlement = &mut it.result.settlement;
         // The database has another encoding than UTF-8.
@@ -252,7 +252,7 @@ impl Settler {
 }
 
 /// The job was cancelled before its result was stored. That counts, whatever the result was.
-fn cancelled(cx: &Context, mut result: Box<RunResult>) {
+fn cancelled(cx: &WorkerContext, mut result: Box<RunResult>) {
     result.settlement.outcome = JournalEvent::Cancelled;
     if let CountsAs::Released(_) = result.counts_as {
         result.counts_as = CountsAs::Settled;
@@ -261,7 +261,7 @@ fn cancelled(cx: &Context, mut result: Box<RunResult>) {
 }
 
 /// The handler had completed the job itself. That counts, however it ended afterwards.
-fn completed_itself(cx: &Context, mut result: Box<RunResult>) {
+fn completed_itself(cx: &WorkerContext, mut result: Box<RunResult>) {
     let outcome = std::mem::replace(&mut result.settlement.outcome, JournalEvent::Completed);
     if result.counts_as != CountsAs::CompletedItself {
         result.counts_as = CountsAs::Overruled;
@@ -271,7 +271,7 @@ fn completed_itself(cx: &Context, mut result: Box<RunResult>) {
     stored(cx, result, RowState::Done);
 }
 
-fn stored(cx: &Context, result: Box<RunResult>, row: RowState) {
+fn stored(cx: &WorkerContext, result: Box<RunResult>, row: RowState) {
     let Settlement { id, outcome, delay, .. } = result.settlement;
     let is_pending = matches!(outcome, JournalEvent::Retried | JournalEvent::Paused | JournalEvent::Released);
     if let Some(rule) = cx.rules.kind(result.kind) {
@@ -290,5 +290,5 @@ fn stored(cx: &Context, result: Box<RunResult>, row: RowState) {
         cx.out.notice(Notice::Claimable);
     }
     cx.out.notice(Notice::Stored(result));
-    cx.out.effect(Effect::Row(id, row));
+    cx.out.direct(Directive::Row(id, row));
 }

@@ -32,7 +32,7 @@ use crate::sql::Operation;
 use crate::sql::notification::{self, CancelledJobs, Kinds};
 use crate::sql::param::typed;
 use crate::sql::samples::{ME, claim, samples};
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::sql::text::render;
 use crate::worker::queries::claim::{Bounds, Claim};
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
@@ -315,7 +315,7 @@ fn writable(id: i64, at: SystemTime) {
 }
 
 /// Enqueues of so many jobs.
-fn new_jobs(rows: usize) -> [Statement; 2] {
+fn new_jobs(rows: usize) -> [AnyStatement; 2] {
     let job = NewJob::new("a".into(), Priority::Normal, RawValue::NULL.to_owned());
     let keyed = Arc::new(KeyedJob { job: Arc::new(job.clone()), stance: None, skip: Vec::new() });
     let plain = Enqueue { calls: vec![NewJobs::new(vec![job; rows])], channel: None };

@@ -30,7 +30,7 @@ pub(crate) struct Cooldowns {
 impl Duty for Cooldowns {
     const LINK: Link = Link::Work;
 
-    fn on_request(&mut self, cx: &Context, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+    fn on_request(&mut self, cx: &WorkerContext, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let HandlerRequest::CoolDown(NewCooldown { kind, lane, time }) = request else { return Some(request) };
         let until = self.unstored.entry((cx.rules.kind_index(kind)?, lane)).or_insert(cx.now);
         *until = cx.after(time).max(*until);
@@ -38,7 +38,7 @@ impl Duty for Cooldowns {
         None
     }
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         let sent: BTreeMap<Scope, Instant> =
             self.unstored.iter().take(BATCH).map(|(scope, until)| (scope.clone(), *until)).collect();
         let row = |((kind, lane), until): (&Scope, &Instant)| NewCooldown {
@@ -51,22 +51,22 @@ impl Duty for Cooldowns {
             .then(|| Call::new(statement, move |it: &mut Self, cx, rows, reply| it.replied(cx, &sent, rows, reply)))
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         if self.unstored.values().any(|until| *until <= cx.now) {
             self.unstored.retain(|_, until| *until > cx.now);
             self.keep_claims_away(cx);
         }
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest(self.unstored.values().copied().map(Timer::at))
     }
 
-    fn delays_stop(&self, cx: &Context) -> bool {
+    fn delays_stop(&self, cx: &WorkerContext) -> bool {
         !self.unstored.is_empty() && self.failures < FAILURES_AT_STOP && cx.connections.is_up(Self::LINK)
     }
 
-    fn may_find_jobs(&self, _: &Context) -> bool {
+    fn may_find_jobs(&self, _: &WorkerContext) -> bool {
         !self.unstored.is_empty() && self.failures < FAILURES_AT_STOP
     }
 }
@@ -74,7 +74,7 @@ impl Duty for Cooldowns {
 impl Cooldowns {
     fn replied(
         &mut self,
-        cx: &Context,
+        cx: &WorkerContext,
         sent: &BTreeMap<Scope, Instant>,
         rows: &CoolDown,
         reply: Replied<'_, CoolDown>,
@@ -90,7 +90,7 @@ impl Cooldowns {
         Ok(())
     }
 
-    fn keep_claims_away(&self, cx: &Context) {
+    fn keep_claims_away(&self, cx: &WorkerContext) {
         cx.out.notice(Notice::Cooling(self.unstored.keys().map(|(kind, _)| *kind).collect()));
     }
 }

@@ -39,7 +39,7 @@ pub(crate) struct Promotion {
 impl Duty for Promotion {
     const LINK: Link = Link::Work;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         let is_busy = self.has_backlog || !cx.can_start_jobs();
         if self.is_caught_up || !cx.is_running() || is_busy && self.interval.is_running(cx.now) {
             return None;
@@ -55,11 +55,11 @@ impl Duty for Promotion {
         )
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.next_due, self.interval]).filter(|_| cx.can_start_jobs())
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match *notice {
             Notice::Claimable => self.has_backlog = true,
             Notice::Claimed { may_be_more, .. } => {
@@ -86,7 +86,7 @@ impl Duty for Promotion {
         }
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         self.due_since_query.take(cx.now);
         self.is_caught_up &= !self.next_due.take(cx.now);
         if self.has_untold && !cx.is_running() {
@@ -94,7 +94,7 @@ impl Duty for Promotion {
         }
     }
 
-    fn may_find_jobs(&self, _: &Context) -> bool {
+    fn may_find_jobs(&self, _: &WorkerContext) -> bool {
         !self.is_caught_up
     }
 }
@@ -107,17 +107,23 @@ impl Promotion {
     }
 
     /// We don't know the kinds of the promoted jobs.
-    fn tell_others(&mut self, cx: &Context) {
+    fn tell_others(&mut self, cx: &WorkerContext) {
         self.has_untold = false;
         cx.rules.names().iter().for_each(|kind| cx.announce(kind, 0.0));
     }
 
-    fn learn(&mut self, cx: &Context, next_due: Option<f64>) {
+    fn learn(&mut self, cx: &WorkerContext, next_due: Option<f64>) {
         self.next_due = self.due_since_query;
         self.next_due.set_sooner(next_due.map(|due| cx.after(seconds(due))));
     }
 
-    fn promoted(&mut self, cx: &Context, sent_at: Instant, sent: &Promote, reply: Replied<'_, Promote>) -> Handled {
+    fn promoted(
+        &mut self,
+        cx: &WorkerContext,
+        sent_at: Instant,
+        sent: &Promote,
+        reply: Replied<'_, Promote>,
+    ) -> Handled {
         self.has_untold |= !reply.as_ref().is_ok_and(|reply| reply.promoted == 0);
         let reply = reply.inspect_err(|_| self.rescan())?;
         if sent.look_back >= UNBOUNDED && reply.promoted <= FEW.into() {

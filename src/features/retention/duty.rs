@@ -32,14 +32,14 @@ const SHORT_ROUNDS: u8 = 9;
 
 /// What a part of a round deletes.
 #[derive(Clone, Copy, Debug)]
-enum Rows {
+enum OldRows {
     /// Jobs that ended with this status so long ago.
     Jobs(JobStatus, Duration),
     OnceKeys,
 }
 
 struct Part {
-    rows: Rows,
+    rows: OldRows,
     /// How far its batches have come, in seconds since 1970.
     from: f64,
     /// How many more rounds begin there.
@@ -59,39 +59,39 @@ pub(crate) struct Retention {
 impl Duty for Retention {
     const LINK: Link = Link::Watch;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         if !cx.is_running() || !self.due.take(cx.now) {
             return None;
         }
         let (&Part { rows, from, .. }, most, sent_at) = (self.parts.get(self.current)?, self.most, cx.now);
         Some(match rows {
-            Rows::Jobs(status, age) => {
+            OldRows::Jobs(status, age) => {
                 let batch = CleanupBatch { status, age: age.as_secs_f64(), from, most };
                 Call::new(batch, move |it: &mut Self, cx, _, reply| it.replied(cx, sent_at, reply))
             }
-            Rows::OnceKeys => {
+            OldRows::OnceKeys => {
                 let batch = CleanupOnce { from, most };
                 Call::new(batch, move |it: &mut Self, cx, _, reply| it.replied(cx, sent_at, reply)).named("cleanup")
             }
         })
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.due])
     }
 }
 
 impl Retention {
-    pub(crate) fn new(cx: &Context) -> Self {
-        let jobs = cx.rules.config.retention.ages().map(|(status, age)| Rows::Jobs(status, age));
-        let parts = jobs.chain([Rows::OnceKeys]).map(|rows| Part { rows, from: f64::NEG_INFINITY, short_rounds: 0 });
+    pub(crate) fn new(cx: &WorkerContext) -> Self {
+        let jobs = cx.rules.config.retention.ages().map(|(status, age)| OldRows::Jobs(status, age));
+        let parts = jobs.chain([OldRows::OnceKeys]).map(|rows| Part { rows, from: f64::NEG_INFINITY, short_rounds: 0 });
         let mut new =
             Self { parts: parts.collect(), current: 0, most: BATCH, seed: cx.rules.seed, due: Timer::default() };
         new.due = Timer::at(cx.after(new.rest() / FIRST_REST_PART));
         new
     }
 
-    fn replied(&mut self, cx: &Context, sent_at: Instant, reply: Replied<'_, CleanupBatch>) -> Handled {
+    fn replied(&mut self, cx: &WorkerContext, sent_at: Instant, reply: Replied<'_, CleanupBatch>) -> Handled {
         let wait = match reply {
             Ok(deleted) => self.deleted(deleted, cx.on_server(Self::LINK, sent_at)),
             Err(fault) => self.failed(fault),
@@ -137,7 +137,7 @@ impl Retention {
     fn failed(&mut self, fault: &Fault) -> Duration {
         self.most = (self.most / 2).max(1);
         let may_pass = matches!(fault.kind, FaultKind::Link | FaultKind::Transient);
-        if !may_pass || matches!(self.parts.get(self.current), Some(Part { rows: Rows::OnceKeys, .. })) {
+        if !may_pass || matches!(self.parts.get(self.current), Some(Part { rows: OldRows::OnceKeys, .. })) {
             // The other parts must not wait for this one.
             self.end_part();
         }

@@ -64,7 +64,7 @@ pub(crate) struct Scheduler {
 impl Duty for Scheduler {
     const LINK: Link = Link::Watch;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         if !cx.is_running() {
             None
         } else if self.declare.take(cx.now) {
@@ -84,11 +84,11 @@ impl Duty for Scheduler {
         }
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.declare, self.check, self.retry])
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         if let Notice::Connected(Link::Watch) | Notice::SchedulesChanged | Notice::Rescan = notice {
             self.check.set(cx.now);
             if let Notice::SchedulesChanged = notice {
@@ -101,7 +101,7 @@ impl Duty for Scheduler {
         }
     }
 
-    fn may_find_jobs(&self, cx: &Context) -> bool {
+    fn may_find_jobs(&self, cx: &WorkerContext) -> bool {
         self.retry.is_running(cx.now)
             || self.declare.has_expired(cx.now)
             || !self.due.is_empty()
@@ -110,12 +110,17 @@ impl Duty for Scheduler {
 }
 
 impl Scheduler {
-    pub(crate) fn new(cx: &Context) -> Self {
+    pub(crate) fn new(cx: &WorkerContext) -> Self {
         let own = &cx.rules.config.schedules;
         Self { unstored: (!own.is_empty()).then(|| own.to_vec()).into_iter().collect(), ..Self::default() }
     }
 
-    fn declared(&mut self, cx: &Context, sent: &DeclareSchedules, reply: Replied<'_, DeclareSchedules>) -> Handled {
+    fn declared(
+        &mut self,
+        cx: &WorkerContext,
+        sent: &DeclareSchedules,
+        reply: Replied<'_, DeclareSchedules>,
+    ) -> Handled {
         if reply.is_err() && sent.store {
             self.unstored.extend(halves(&sent.schedules));
         }
@@ -142,7 +147,7 @@ impl Scheduler {
         Ok(())
     }
 
-    fn found(&mut self, cx: &Context, _: &FindDueSchedules, reply: Replied<'_, FindDueSchedules>) -> Handled {
+    fn found(&mut self, cx: &WorkerContext, _: &FindDueSchedules, reply: Replied<'_, FindDueSchedules>) -> Handled {
         let DueSchedules { due, at, next_in } = reply.map_err(|fault| self.retry(cx, |it| &mut it.check, fault))?;
         for (name, rule) in due.iter().filter_map(|it| Some((&it.name, it.rule.as_ref().ok()?))) {
             self.warn(cx, name, rule);
@@ -174,7 +179,7 @@ impl Scheduler {
         Ok(())
     }
 
-    fn fired(&mut self, cx: &Context, sent: &FireSchedules, reply: Replied<'_, FireSchedules>) -> Handled {
+    fn fired(&mut self, cx: &WorkerContext, sent: &FireSchedules, reply: Replied<'_, FireSchedules>) -> Handled {
         let jobs = reply.map_err(|fault| self.not_fired(cx, &sent.0, fault))?;
         let has_job = |name: &str| jobs.iter().any(|job| job.schedule == name);
         if sent.0.iter().any(|firing| !firing.times.is_empty() && !has_job(&firing.name)) {
@@ -192,7 +197,7 @@ impl Scheduler {
 
     /// A schedule whose job the server rejects must not hold up the others. It shows the problem, but keeps its time, because the
     /// cause may lie outside its row.
-    fn not_fired(&mut self, cx: &Context, sent: &[Firing], fault: &Fault) -> Resend {
+    fn not_fired(&mut self, cx: &WorkerContext, sent: &[Firing], fault: &Fault) -> Resend {
         if fault.kind == FaultKind::Statement {
             let [only] = sent else {
                 self.due.extend(sent.iter().map(|one| Arc::from([one.clone()])));
@@ -211,7 +216,7 @@ impl Scheduler {
         self.retry(cx, |it| &mut it.check, fault)
     }
 
-    fn warn(&mut self, cx: &Context, name: &str, rule: &Rule) {
+    fn warn(&mut self, cx: &WorkerContext, name: &str, rule: &Rule) {
         if self.warned.len() > WARNINGS {
             self.warned.clear();
         }
@@ -223,7 +228,7 @@ impl Scheduler {
     }
 
     /// A long wait after a fault that passes would miss a time, which `Missed::Skip` then drops.
-    fn retry(&mut self, cx: &Context, timer: fn(&mut Self) -> &mut Timer, fault: &Fault) -> Resend {
+    fn retry(&mut self, cx: &WorkerContext, timer: fn(&mut Self) -> &mut Timer, fault: &Fault) -> Resend {
         let may_pass = matches!(fault.kind, FaultKind::Link | FaultKind::Transient);
         let wait = if may_pass { SOON } else { REJECTED };
         timer(self).set_sooner(cx.after(wait));

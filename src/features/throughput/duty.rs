@@ -34,7 +34,7 @@ impl Duty for Reporter {
     const LINK: Link = Link::Watch;
 
     /// A worker that stops reports its last runs at once. A forced one doesn't wait for the others, which may never end.
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         if self.pause.is_running(cx.now) {
             return None;
         }
@@ -46,11 +46,11 @@ impl Duty for Reporter {
         })
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.due, self.pause])
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         let Notice::Stored(result) = notice else { return };
         let Some(kind) = cx.rules.kind(result.kind).map(|rule| rule.kind) else { return };
         let count: fn(&mut EndedRuns) = match result.settlement.outcome {
@@ -65,7 +65,7 @@ impl Duty for Reporter {
         }
     }
 
-    fn delays_stop(&self, cx: &Context) -> bool {
+    fn delays_stop(&self, cx: &WorkerContext) -> bool {
         cx.connections.is_up(Self::LINK) && (!self.ended.is_empty() || self.again.is_some())
     }
 }

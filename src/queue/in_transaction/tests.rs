@@ -9,7 +9,7 @@ use crate::job::enqueued::Effect;
 use crate::job::id::JobId;
 use crate::job::task::{Merge, Pending, Priority};
 use crate::sql::notify::Listen;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 
 use super::*;
 
@@ -58,8 +58,8 @@ fn changed() -> KeyedAnswer {
     KeyedAnswer::Changed(Some(Candidate { id: 7, version: "v".into(), found: Ok(found) }))
 }
 
-fn keys(inside: Option<Statement>) -> Vec<String> {
-    let Some(EnqueueKeyed { rows, wait: true, notify: true }) = inside.as_ref().and_then(Statement::get) else {
+fn keys(inside: Option<AnyStatement>) -> Vec<String> {
+    let Some(EnqueueKeyed { rows, wait: true, notify: true }) = inside.as_ref().and_then(AnyStatement::get) else {
         panic!("{inside:?}")
     };
     rows.iter().map(|row| row.job.dedup_key.clone().unwrap()).collect()
@@ -69,7 +69,7 @@ fn keys(inside: Option<Statement>) -> Vec<String> {
 fn a_job_without_a_key_is_one_statement() {
     let mut enqueue = enqueue(&["plain"]);
     let asked = enqueue.next();
-    let Some(Enqueue { channel: Some(channel), .. }) = asked.as_ref().and_then(Statement::get) else {
+    let Some(Enqueue { channel: Some(channel), .. }) = asked.as_ref().and_then(AnyStatement::get) else {
         panic!("{asked:?}")
     };
     assert_eq!(channel, "venturi");
@@ -124,7 +124,7 @@ fn a_task_that_meets_a_pending_job_decides_and_asks_again() {
     enqueue.next();
     enqueue.answered(Ok(Reply::new::<EnqueueKeyed>(vec![changed()])));
     let asked = enqueue.next();
-    let Some(EnqueueKeyed { rows, .. }) = asked.as_ref().and_then(Statement::get) else { panic!("{asked:?}") };
+    let Some(EnqueueKeyed { rows, .. }) = asked.as_ref().and_then(AnyStatement::get) else { panic!("{asked:?}") };
     let stance = rows[0].stance.as_ref().unwrap();
     assert!(matches!(stance.decision, Decision::Replace) && stance.expected == "v");
     enqueue.answered(Ok(Reply::new::<EnqueueKeyed>(vec![stored(7)])));

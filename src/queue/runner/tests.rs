@@ -5,16 +5,16 @@ use parking_lot::Mutex;
 
 use crate::connection::fault::tests::refusal;
 use crate::error::ErrorKind;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 
 use super::*;
 
-type Replies<'a> = dyn FnMut(&Statement) -> Result<Reply, Error> + Send + 'a;
+type Replies<'a> = dyn FnMut(&AnyStatement) -> Result<Reply, Error> + Send + 'a;
 
 pub(crate) struct Scripted<'a>(Mutex<&'a mut Replies<'a>>);
 
 impl Runner for Scripted<'_> {
-    async fn send(&self, statement: Statement) -> Result<Reply, Error> {
+    async fn send(&self, statement: AnyStatement) -> Result<Reply, Error> {
         self.0.lock()(&statement)
     }
 
@@ -26,10 +26,10 @@ impl Runner for Scripted<'_> {
 /// Replies to every statement of a call, and counts them.
 pub(crate) fn run<T>(
     call: impl AsyncFnOnce(&Scripted<'_>) -> T,
-    mut reply: impl FnMut(&Statement) -> Result<Reply, Error> + Send,
+    mut reply: impl FnMut(&AnyStatement) -> Result<Reply, Error> + Send,
 ) -> (T, usize) {
     let mut sent = 0;
-    let mut counted = |statement: &Statement| {
+    let mut counted = |statement: &AnyStatement| {
         sent += 1;
         reply(statement)
     };

@@ -51,13 +51,13 @@ impl Holder {
 
 /// The attempts of one migration that have failed.
 #[derive(Debug, Default)]
-pub(crate) struct Attempts {
+pub(crate) struct MigrationAttempts {
     failed: usize,
     /// Those that used the tables after the latest one.
     holders: Vec<Holder>,
 }
 
-impl Attempts {
+impl MigrationAttempts {
     /// Another attempt may help if this one failed because of other transactions.
     pub(crate) fn may_help(fault: &Fault) -> bool {
         [SqlState::LOCK_NOT_AVAILABLE, SqlState::T_R_DEADLOCK_DETECTED].map(Some).contains(&fault.code)
@@ -94,7 +94,7 @@ mod tests {
     }
 
     fn given_up(holders: [Vec<Holder>; 2]) -> Error {
-        let (mut attempts, [before, last]) = (Attempts::default(), holders);
+        let (mut attempts, [before, last]) = (MigrationAttempts::default(), holders);
         for _ in 1..ATTEMPTS {
             assert_eq!(attempts.failed(&Fault::deadline(), before.clone()).unwrap(), PAUSE);
         }
@@ -115,7 +115,10 @@ mod tests {
     #[test]
     fn only_what_others_hold_is_tried_again() {
         let fault = |code| Fault { code: Some(code), ..Fault::deadline() };
-        assert!(Attempts::may_help(&fault(SqlState::LOCK_NOT_AVAILABLE)));
-        assert!(!Attempts::may_help(&fault(SqlState::DUPLICATE_COLUMN)) && !Attempts::may_help(&Fault::deadline()));
+        assert!(MigrationAttempts::may_help(&fault(SqlState::LOCK_NOT_AVAILABLE)));
+        assert!(
+            !MigrationAttempts::may_help(&fault(SqlState::DUPLICATE_COLUMN))
+                && !MigrationAttempts::may_help(&Fault::deadline())
+        );
     }
 }

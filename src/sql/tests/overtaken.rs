@@ -18,7 +18,7 @@ fn changes() -> impl Iterator<Item = (&'static str, &'static str)> {
 }
 
 /// Runs a statement whose snapshot shows a new job as `before`, and whose lock finds it as `after`.
-fn overtaken(db: &mut Db, (before, after): (&str, &str), statement: fn(RunId) -> Statement) -> (i64, Reply) {
+fn overtaken(db: &mut Db, (before, after): (&str, &str), statement: fn(RunId) -> AnyStatement) -> (i64, Reply) {
     let job = db.enqueue_one("a");
     db.run(&format!("UPDATE {{schema}}.live SET run_count = 1, {before} WHERE id = {job}"));
     let statement = statement(RunId { job, run: 1 });
@@ -63,7 +63,7 @@ fn a_cancel_reaches_a_job_that_changes_at_that_moment() {
 
 #[test]
 fn no_statement_fails_or_drops_a_cancel_because_its_job_changes_at_that_moment() {
-    let statements: [fn(RunId) -> Statement; 4] = [
+    let statements: [fn(RunId) -> AnyStatement; 4] = [
         |id| RunNow(touch(id)).into(),
         |id| Renew { worker: ME.into(), rows: vec![(id, 60.0)] }.into(),
         |id| {

@@ -18,7 +18,7 @@ use crate::job::limits::Limits;
 use crate::job::lost_claim::ClaimRecovery;
 use crate::job::submit::{NewJob, NewJobs};
 use crate::job::task::Priority;
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::text::Json;
 
 pub(crate) use crate::features::admin::queries::cancel::*;
@@ -67,7 +67,7 @@ pub(crate) const OTHER: &str = "there:2:other";
 pub(crate) const ALWAYS: f64 = 1e9;
 
 /// One statement per text at least, with rows in it.
-pub(crate) fn samples() -> Vec<Statement> {
+pub(crate) fn samples() -> Vec<AnyStatement> {
     let id = RunId { job: 1, run: 1 };
     let worker: Arc<str> = ME.into();
     vec![
@@ -136,7 +136,7 @@ pub(crate) fn samples() -> Vec<Statement> {
 }
 
 /// Those for a transaction of the application's.
-pub(crate) fn samples_inside() -> Vec<Statement> {
+pub(crate) fn samples_inside() -> Vec<AnyStatement> {
     let id = RunId { job: 1, run: 1 };
     let (note, attachment) = (Some("note".into()), Some(json("[1]")));
     let complete = Complete { worker: ME.into(), id, note, attachment };
@@ -154,7 +154,7 @@ pub(crate) fn samples_inside() -> Vec<Statement> {
     ]
 }
 
-fn inquiries() -> Vec<Statement> {
+fn inquiries() -> Vec<AnyStatement> {
     let id = RunId { job: 1, run: 1 };
     vec![
         ReadJob(1).into(),
@@ -220,7 +220,7 @@ fn inquiries() -> Vec<Statement> {
     ]
 }
 
-pub(crate) fn inspections() -> Vec<Statement> {
+pub(crate) fn inspections() -> Vec<AnyStatement> {
     vec![
         ListFailures(20).into(),
         LookUp { id: Some(1), key: "k".into() }.into(),
@@ -232,7 +232,7 @@ pub(crate) fn inspections() -> Vec<Statement> {
     ]
 }
 
-fn workflows() -> Vec<Statement> {
+fn workflows() -> Vec<AnyStatement> {
     let signal = SendSignal {
         job: Some(1),
         kinds: vec!["a".into()],

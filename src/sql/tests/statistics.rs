@@ -133,7 +133,7 @@ fn check(gather_statistics: impl Fn(&mut Db), grows: bool) {
 }
 
 /// A statement for each text, none of them for many jobs.
-fn own() -> Vec<Statement> {
+fn own() -> Vec<AnyStatement> {
     let mut all = samples();
     all.push(Cancel(Touch { ids: vec![1, 2], statuses: JobStatus::ALL.into(), patient: true, by: None }).into());
     all.push(find(JobFilter::new(), &JobStatus::ALL).into());
@@ -160,8 +160,8 @@ fn own() -> Vec<Statement> {
     all
 }
 
-fn of_application() -> Vec<Statement> {
-    let of_workflow = |it: &Statement| {
+fn of_application() -> Vec<AnyStatement> {
+    let of_workflow = |it: &AnyStatement| {
         it.is::<CheckClaims>() || it.is::<StoreSteps>() || it.is::<FindSteps>() || it.is::<ReadSteps>()
     };
     let shared =
@@ -171,8 +171,8 @@ fn of_application() -> Vec<Statement> {
 
 struct Session {
     client: Client,
-    statements: Vec<Statement>,
-    prepared: BTreeMap<&'static str, postgres::Statement>,
+    statements: Vec<AnyStatement>,
+    prepared: BTreeMap<&'static str, postgres::AnyStatement>,
 }
 
 impl Session {

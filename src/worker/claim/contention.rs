@@ -10,7 +10,7 @@
 
 use std::time::Duration;
 
-use crate::worker::context::Context;
+use crate::worker::context::WorkerContext;
 use crate::worker::queries::claim::Claim;
 use crate::worker::timer::Timer;
 
@@ -58,7 +58,7 @@ impl Contention {
         self.short_claims >= SHORT_CLAIMS
     }
 
-    pub(super) fn needs_locking_read(&mut self, cx: &Context, claim: &Claim) -> bool {
+    pub(super) fn needs_locking_read(&mut self, cx: &WorkerContext, claim: &Claim) -> bool {
         let lacks_spare_rows = claim.room.iter().any(|room| *room < claim.want.saturating_add(claim.spare));
         let may_miss = claim.round.is_none() && (claim.floor > 0 || claim.passes_busy && lacks_spare_rows);
         let rest = usize::try_from(claim.floor).ok().and_then(|floor| self.rests.get_mut(floor));
@@ -73,14 +73,14 @@ impl Contention {
     }
 
     /// Returns true if it is time to try locked jobs again. They may be free by now, so one usual claim comes first.
-    pub(super) fn tick(&mut self, cx: &Context) -> bool {
+    pub(super) fn tick(&mut self, cx: &WorkerContext) -> bool {
         let is_time = self.retry.take(cx.now);
         self.short_claims -= u32::from(is_time && self.steps_over_locks());
         is_time
     }
 
     /// Says whether other transactions hold jobs that the last claim didn't get. Returns true if another claim should follow at once.
-    pub(super) fn short(&mut self, cx: &Context, some_are_locked: bool) -> bool {
+    pub(super) fn short(&mut self, cx: &WorkerContext, some_are_locked: bool) -> bool {
         if !some_are_locked {
             self.short_claims = 0;
             return false;
@@ -99,7 +99,7 @@ impl Contention {
         self.has_backlog = false;
     }
 
-    pub(super) fn full(&mut self, cx: &Context, past_locked: bool) {
+    pub(super) fn full(&mut self, cx: &WorkerContext, past_locked: bool) {
         self.has_backlog = true;
         self.extra_rows = self.extra_rows() - self.extra_rows() / 8;
         if past_locked { self.retry.set_sooner(cx.after(RETRY_LOCKED)) } else { self.short_claims = 0 }

@@ -8,7 +8,7 @@ use std::time::SystemTime;
 
 use super::priority_turns::Floor;
 use crate::worker::capacity::{Capacity, Class};
-use crate::worker::context::Context;
+use crate::worker::context::WorkerContext;
 use crate::worker::queries::claim::{Claim, ClaimReply, Favour};
 
 pub(super) struct Favours {
@@ -43,7 +43,7 @@ impl Favours {
         }
     }
 
-    pub(super) fn handler_stopped(&mut self, cx: &Context, kind: usize) {
+    pub(super) fn handler_stopped(&mut self, cx: &WorkerContext, kind: usize) {
         let slots = cx.rules.kind(kind).and_then(|rule| rule.cap.or((rule.reserved > 0).then_some(rule.reserved)));
         if slots.is_some_and(|slots| cx.runs.of_kind(kind) >= slots) {
             self.were_full.insert(kind);
@@ -80,7 +80,7 @@ impl Favours {
     }
 
     /// A batch takes several claims. So a full one shows that its room is scarce only if it fills the batch.
-    pub(super) fn batch_claimed(&mut self, cx: &Context, kind: usize, sent: &Claim, reply: &ClaimReply) {
+    pub(super) fn batch_claimed(&mut self, cx: &WorkerContext, kind: usize, sent: &Claim, reply: &ClaimReply) {
         if cx.runs.open_batches().any(|(it, open)| it == kind && open.room <= reply.size()) {
             self.short_batches.remove(&kind);
         } else if reply.size() < sent.size() && sent.floor == 0 && reply.lanes.as_ref().is_some_and(|it| it.limited) {

@@ -9,8 +9,8 @@ use super::demand::Demand;
 use super::priority_turns::Floor;
 use crate::time::later;
 use crate::worker::Rules;
-use crate::worker::context::Context;
-use crate::worker::notice::Effect;
+use crate::worker::context::WorkerContext;
+use crate::worker::notice::Directive;
 use crate::worker::runs::batches::OpenBatch;
 
 /// How long a batch waits for the next claim, in case the connection is busy or down.
@@ -46,7 +46,7 @@ impl Filling {
     /// The kind to claim next, and how many jobs. Jobs that don't fit have used up starts of a rate, so `has_limits` makes it careful.
     pub(super) fn next(
         &self,
-        cx: &Context,
+        cx: &WorkerContext,
         has_limits: bool,
         may_claim: impl Fn(usize) -> bool,
     ) -> Option<(usize, usize)> {
@@ -61,24 +61,24 @@ impl Filling {
         self.of(kind).for_each(|it| it.demand = Demand::InFlight);
     }
 
-    pub(super) fn claimed(&mut self, cx: &Context, kind: Option<usize>, may_be_more: bool) {
+    pub(super) fn claimed(&mut self, cx: &WorkerContext, kind: Option<usize>, may_be_more: bool) {
         for it in self.of(kind) {
             it.demand.ended(may_be_more);
             it.exhausted_at = it.exhausted_at.max((!may_be_more).then_some(cx.now));
         }
     }
 
-    pub(super) fn deadline(cx: &Context) -> Option<Instant> {
+    pub(super) fn deadline(cx: &WorkerContext) -> Option<Instant> {
         let times = cx.runs.open_batches().map(|(_, open)| latest_start(open));
         times.filter(|at| *at > cx.now).min()
     }
 
     /// `claiming` is the kind whose batch is being filled.
-    pub(super) fn tick(&mut self, cx: &Context, claiming: Option<usize>) {
+    pub(super) fn tick(&mut self, cx: &WorkerContext, claiming: Option<usize>) {
         for (kind, open) in cx.runs.open_batches().filter(|(kind, _)| Some(*kind) != claiming) {
             let Some(supply) = self.kinds.get_mut(&kind) else { continue };
             if supply.exhausted_at >= Some(open.opened_at) || latest_start(open) <= cx.now && !waits_for_claim(cx) {
-                cx.out.effect(Effect::StartBatch(kind));
+                cx.out.direct(Directive::StartBatch(kind));
             } else if supply.demand == Demand::Idle {
                 supply.demand.raise();
             }
@@ -91,7 +91,7 @@ impl Filling {
 }
 
 /// In a test, the size of a batch must not depend on the machine's load.
-fn waits_for_claim(cx: &Context) -> bool {
+fn waits_for_claim(cx: &WorkerContext) -> bool {
     cx.shutdown.stops_by_itself() && cx.shutdown.claims_left() > 0
 }
 

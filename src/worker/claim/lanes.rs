@@ -99,7 +99,7 @@ impl Lanes {
         self.is_idle = false;
     }
 
-    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         self.vacancies.on_notice(cx, notice);
         // An exchange only checks the lanes of the jobs that it completes.
         if let Notice::Stored(result) = notice {
@@ -109,7 +109,7 @@ impl Lanes {
     }
 
     /// Never in a drain, whose order must not depend on the machine's load.
-    fn is_bounded(&self, cx: &Context) -> bool {
+    fn is_bounded(&self, cx: &WorkerContext) -> bool {
         !cx.shutdown.stops_by_itself() && cx.soonest([self.bounded, self.backlog]).is_some()
     }
 
@@ -117,7 +117,7 @@ impl Lanes {
         self.may_have_missed
     }
 
-    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+    pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         let timers =
             [self.retry].into_iter().chain([self.bounded, self.backlog].into_iter().filter(|_| self.may_have_missed));
         let for_jobs = cx.soonest(timers).filter(|_| cx.can_start_jobs());
@@ -126,7 +126,7 @@ impl Lanes {
     }
 
     /// Returns the kinds that have capacity again.
-    pub(super) fn tick(&mut self, cx: &Context) -> BTreeSet<usize> {
+    pub(super) fn tick(&mut self, cx: &WorkerContext) -> BTreeSet<usize> {
         let searches = !self.is_bounded(cx) && std::mem::take(&mut self.may_have_missed);
         if self.retry.take(cx.now) || searches {
             cx.out.notice(Notice::Claimable);
@@ -135,36 +135,36 @@ impl Lanes {
     }
 
     /// Lets this claim go through lanes.
-    pub(super) fn send(&mut self, cx: &Context, claim: &mut Claim) {
+    pub(super) fn send(&mut self, cx: &WorkerContext, claim: &mut Claim) {
         self.demand = Demand::InFlight;
         self.aim(cx, claim, self.is_bounded(cx));
     }
 
-    pub(super) fn check_is_due(&self, cx: &Context) -> bool {
+    pub(super) fn check_is_due(&self, cx: &WorkerContext) -> bool {
         self.check.has_expired(cx.now) && self.needs_checks(cx)
     }
 
     /// False if a claim for jobs would follow each notification. Also in a drain, for the same reason as in `is_bounded`.
-    fn needs_checks(&self, cx: &Context) -> bool {
+    fn needs_checks(&self, cx: &WorkerContext) -> bool {
         let waits_for_room = self.demand.is_wanted() && !self.is_idle;
         cx.is_running() && !cx.shutdown.stops_by_itself() && (waits_for_room || !cx.can_start_jobs())
     }
 
     /// Turns a claim without room into a check. It begins at the cursor, because no change can hide behind that.
-    pub(super) fn send_check(&mut self, cx: &Context, claim: &mut Claim) {
+    pub(super) fn send_check(&mut self, cx: &WorkerContext, claim: &mut Claim) {
         self.check.set(cx.after(CHECK_EVERY));
         claim.want = 1;
         self.aim(cx, claim, true);
     }
 
-    pub(super) fn checked(&mut self, cx: &Context, seen: LanesReply) {
+    pub(super) fn checked(&mut self, cx: &WorkerContext, seen: LanesReply) {
         self.check.set(if seen.more { cx.now } else { cx.after(CHECK_EVERY) });
         self.is_idle = !(seen.more || self.needs_survey);
         self.vacancies.announce(&seen.wakes);
         self.cursor = seen.cursor;
     }
 
-    fn aim(&mut self, cx: &Context, claim: &mut Claim, bounded: bool) {
+    fn aim(&mut self, cx: &WorkerContext, claim: &mut Claim, bounded: bool) {
         // The cursor has a place for each name, so each claim has all of them.
         let mut asked = std::mem::take(&mut claim.kinds).into_iter().zip(std::mem::take(&mut claim.room)).peekable();
         claim.leases.clear();
@@ -191,7 +191,7 @@ impl Lanes {
             Some(Round { cursor: self.cursor.clone(), bounded, survey_lasts, favour: None, sharers, lingers });
     }
 
-    pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
+    pub(super) fn claimed(&mut self, cx: &WorkerContext, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
         self.demand.ended(seen.served || seen.more);
         self.is_idle = reply.size() == 0 && !(seen.more || seen.busy || self.needs_survey);
         self.vacancies.claimed(cx, &reply.jobs, &seen);

@@ -19,7 +19,7 @@ pub(super) struct Leftovers {
 }
 
 impl Leftovers {
-    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::Claimable => self.are_possible = cx.shutdown.stops_by_itself(),
             Notice::Claimed { jobs: 1.., .. } => self.retry.stop(),
@@ -27,7 +27,7 @@ impl Leftovers {
         }
     }
 
-    pub(super) fn tick(&mut self, cx: &Context) {
+    pub(super) fn tick(&mut self, cx: &WorkerContext) {
         if self.retry.take(cx.now) {
             cx.out.notice(Notice::Claimable);
             cx.out.notice(Notice::PollWanted);
@@ -37,13 +37,17 @@ impl Leftovers {
 
 impl Claimer {
     /// The query to send now.
-    pub(in crate::worker) fn find_leftovers(&self, cx: &Context) -> Option<AnyStartable> {
+    pub(in crate::worker) fn find_leftovers(&self, cx: &WorkerContext) -> Option<AnyStartable> {
         let is_due = self.leftovers.are_possible && !self.leftovers.retry.is_set();
         (is_due && cx.is_running() && cx.runs.is_empty() && self.expects_no_job(cx))
             .then(|| AnyStartable { kinds: cx.rules.names(), skip: self.skipped(cx).collect() })
     }
 
-    pub(in crate::worker) fn found_leftovers(&mut self, cx: &Context, reply: Replied<'_, AnyStartable>) -> Handled {
+    pub(in crate::worker) fn found_leftovers(
+        &mut self,
+        cx: &WorkerContext,
+        reply: Replied<'_, AnyStartable>,
+    ) -> Handled {
         let found = reply?;
         self.leftovers = Leftovers { are_possible: found, retry: Timer::at(found.then(|| cx.after(RETRY))) };
         Ok(())

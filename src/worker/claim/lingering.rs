@@ -80,7 +80,7 @@ impl Lingering {
     }
 
     /// A backlog behind the limit of a lane goes on at once. A job of another kind can only have been in a shared lane.
-    pub(super) fn job_ended(&mut self, cx: &Context, kind: Option<usize>) {
+    pub(super) fn job_ended(&mut self, cx: &WorkerContext, kind: Option<usize>) {
         self.note_news();
         if let Some(linger) = kind.and_then(|kind| self.0.get_mut(&kind)).filter(|it| it.state == State::NotDue) {
             linger.question.set(cx.now);
@@ -93,7 +93,7 @@ impl Lingering {
     }
 
     /// True while a batch is being filled. The answer for the next batch has to wait for that.
-    pub(super) fn has_open_batch(&self, cx: &Context) -> bool {
+    pub(super) fn has_open_batch(&self, cx: &WorkerContext) -> bool {
         cx.runs.open_batches().any(|(kind, _)| self.0.contains_key(&kind))
     }
 
@@ -106,13 +106,13 @@ impl Lingering {
         });
     }
 
-    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+    pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         let questions = self.0.values().map(|linger| linger.question);
         let rests = self.0.values().filter(|linger| linger.has_news).map(|linger| linger.rest);
         cx.soonest(questions.chain(rests)).filter(|_| cx.can_start_jobs())
     }
 
-    pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) {
+    pub(super) fn claimed(&mut self, cx: &WorkerContext, sent: &Claim, reply: &ClaimReply) {
         let is_full = reply.size() >= sent.size();
         for (kind, linger) in &mut self.0 {
             let jobs = reply.jobs.iter().filter(|job| cx.rules.kind_index(&job.kind) == Some(*kind));
@@ -134,7 +134,7 @@ impl Lingering {
 
 impl Claimer {
     /// The question to send before the next claim, with the index of its kind.
-    pub(in crate::worker) fn ask_for_batch(&mut self, cx: &Context) -> Option<(usize, BatchDue)> {
+    pub(in crate::worker) fn ask_for_batch(&mut self, cx: &WorkerContext) -> Option<(usize, BatchDue)> {
         let is_filling = |kind: usize| cx.runs.open_batches().any(|(open, _)| open == kind);
         let mut kinds = self.lingering.0.iter_mut();
         let Some((kind, linger)) = kinds.find(|(kind, linger)| linger.wants_to_ask(cx.now) && !is_filling(**kind))
@@ -152,7 +152,7 @@ impl Claimer {
 
     pub(in crate::worker) fn heard_of_batch(
         &mut self,
-        cx: &Context,
+        cx: &WorkerContext,
         kind: usize,
         sent_at: Instant,
         reply: Replied<'_, BatchDue>,

@@ -95,7 +95,7 @@ enum Last {
 }
 
 impl Claimer {
-    pub(super) fn new(cx: &Context, wake: impl Fn() + Send + Sync + 'static) -> Self {
+    pub(super) fn new(cx: &WorkerContext, wake: impl Fn() + Send + Sync + 'static) -> Self {
         let rules = &cx.rules;
         let drains = rules.config.drain.is_some();
         let batches: usize =
@@ -148,18 +148,18 @@ impl Claimer {
     }
 
     /// True if we know that there is nothing to claim now.
-    pub(super) fn is_quiet(&self, cx: &Context) -> bool {
+    pub(super) fn is_quiet(&self, cx: &WorkerContext) -> bool {
         self.expects_no_job(cx) && !self.leftovers.are_possible
     }
 
-    fn expects_no_job(&self, cx: &Context) -> bool {
+    fn expects_no_job(&self, cx: &WorkerContext) -> bool {
         let waits = cx.soonest([self.contention.timer(), self.throttle.timer(), self.start.timer()]).is_some();
         let waits = waits || self.lanes.as_ref().is_some_and(Lanes::may_have_missed);
         let claims = self.claims(&self.capacity(cx, &[], cx.runs.free_slots()));
         !claims && !self.poll.is_wanted() && !waits && self.undeclared.is_empty()
     }
 
-    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+    pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         let timers = [self.poll.timer(), self.contention.timer(), self.throttle.timer(), self.start.timer()];
         let own = cx.soonest(self.quarantine.timers().chain(timers)).filter(|_| cx.can_start_jobs());
         let sharing = self.sharing.as_ref().and(Sharing::patience(cx).after(cx.now));
@@ -170,7 +170,7 @@ impl Claimer {
             .min()
     }
 
-    pub(super) fn tick(&mut self, cx: &Context) {
+    pub(super) fn tick(&mut self, cx: &WorkerContext) {
         if self.contention.tick(cx) | self.start.tick(cx.now) {
             self.claim_again();
         }
@@ -186,7 +186,7 @@ impl Claimer {
         self.filling.tick(cx, self.in_flight.as_ref().and_then(|scope| scope.class.batch()));
     }
 
-    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         self.poll.on_notice(cx, notice);
         self.leftovers.on_notice(cx, notice);
         self.lanes.iter_mut().for_each(|lanes| lanes.on_notice(cx, notice));
@@ -236,7 +236,7 @@ impl Claimer {
     }
 
     /// The claim to send now. `settling` are the results that the same exchange carries.
-    pub(super) fn claim(&mut self, cx: &Context, link: Link, settling: &[Settlement]) -> Option<Claim> {
+    pub(super) fn claim(&mut self, cx: &WorkerContext, link: Link, settling: &[Settlement]) -> Option<Claim> {
         // Without a backlog, one claim finds all jobs, also those for batches.
         let claim = if matches!(self.last, Last::Full) || self.lingering.has_open_batch(cx) {
             self.fill_batch(cx).or_else(|| self.fill_slots(cx, link, settling))
@@ -249,7 +249,7 @@ impl Claimer {
         claim
     }
 
-    fn fill_slots(&mut self, cx: &Context, link: Link, settling: &[Settlement]) -> Option<Claim> {
+    fn fill_slots(&mut self, cx: &WorkerContext, link: Link, settling: &[Settlement]) -> Option<Claim> {
         if !self.wants_jobs(cx) {
             return None;
         }
@@ -283,7 +283,7 @@ impl Claimer {
     }
 
     /// The turns of priorities count slots, so they don't count these jobs.
-    fn fill_batch(&mut self, cx: &Context) -> Option<Claim> {
+    fn fill_batch(&mut self, cx: &WorkerContext) -> Option<Claim> {
         let (kind, room) = self.filling.next(cx, self.lanes.is_some(), |kind| self.may_claim(kind))?;
         let jobs = Some(room.min(cx.shutdown.claims_left())).filter(|jobs| *jobs > 0)?;
         self.filling.sent(Some(kind));
@@ -293,7 +293,7 @@ impl Claimer {
         Some(self.narrow(cx, claim, &capacity, floor))
     }
 
-    fn plain_claim(&self, cx: &Context, capacity: &Capacity<'_>) -> Claim {
+    fn plain_claim(&self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
         let named = || capacity.kinds.iter().flat_map(|kind| kind.rule.names().map(move |name| (name, kind)));
         Claim {
             worker: cx.rules.worker.clone(),
@@ -318,7 +318,7 @@ impl Claimer {
     }
 
     /// Adds what only the work connection cares for: priorities, lanes and locked rows.
-    fn narrow(&mut self, cx: &Context, mut claim: Claim, capacity: &Capacity<'_>, floor: Floor) -> Claim {
+    fn narrow(&mut self, cx: &WorkerContext, mut claim: Claim, capacity: &Capacity<'_>, floor: Floor) -> Claim {
         if let Some(lanes) =
             self.lanes.as_mut().filter(|it| it.demand.is_wanted() || capacity.shares_room(claim.size()))
         {
@@ -347,7 +347,7 @@ impl Claimer {
     }
 
     /// The claim without room to send now. It takes no job, but checks lanes that have changed.
-    pub(super) fn check(&mut self, cx: &Context) -> Option<Claim> {
+    pub(super) fn check(&mut self, cx: &WorkerContext) -> Option<Claim> {
         self.lanes.as_ref().filter(|lanes| lanes.check_is_due(cx))?;
         let mut claim = Claim { bounds: None, passes_busy: false, ..self.plain_claim(cx, &self.capacity(cx, &[], 0)) };
         self.lanes.as_mut()?.send_check(cx, &mut claim);
@@ -355,7 +355,7 @@ impl Claimer {
     }
 
     /// The slice of a full search to send now.
-    pub(super) fn slice(&mut self, cx: &Context) -> Option<ReadyInSlice> {
+    pub(super) fn slice(&mut self, cx: &WorkerContext) -> Option<ReadyInSlice> {
         if !cx.is_running() || !self.start.slice_is_due(cx.now) {
             return None;
         }
@@ -366,12 +366,12 @@ impl Claimer {
         self.start.is_very_slow()
     }
 
-    pub(super) fn poll_is_due(&self, cx: &Context) -> bool {
+    pub(super) fn poll_is_due(&self, cx: &WorkerContext) -> bool {
         cx.is_running() && self.poll.is_due(cx)
     }
 
     /// The poll to send now.
-    pub(super) fn poll(&mut self, cx: &Context) -> Option<NextWork> {
+    pub(super) fn poll(&mut self, cx: &WorkerContext) -> Option<NextWork> {
         if !cx.is_running() || !self.poll.is_wanted() {
             return None;
         }
@@ -400,7 +400,7 @@ impl Claimer {
 
     pub(super) fn polled(
         &mut self,
-        cx: &Context,
+        cx: &WorkerContext,
         sent_at: Instant,
         sent: &NextWork,
         reply: Replied<'_, NextWork>,
@@ -416,7 +416,7 @@ impl Claimer {
         Ok(())
     }
 
-    pub(super) fn report_shared_slots(&mut self, cx: &Context, backs_off: bool) {
+    pub(super) fn report_shared_slots(&mut self, cx: &WorkerContext, backs_off: bool) {
         let Some(mut sharing) = self.sharing.take() else { return };
         let claims_soon = self.wants_jobs(cx) && !backs_off;
         sharing.report(cx, self.claiming(), claims_soon.then(|| self.capacity(cx, &[], cx.runs.free_slots()).slots()));
@@ -428,7 +428,7 @@ impl Claimer {
         self.plain.is_wanted() && (self.reserved.is_wanted() || capacity.class != Class::Reserved)
     }
 
-    fn wants_jobs(&self, cx: &Context) -> bool {
+    fn wants_jobs(&self, cx: &WorkerContext) -> bool {
         let expects_jobs = self.plain.is_wanted() || matches!(self.last, Last::Full);
         expects_jobs && cx.is_running() && !self.throttle.timer().is_running(cx.now)
     }
@@ -438,7 +438,7 @@ impl Claimer {
         self.in_flight.as_ref().filter(|scope| scope.class.batch().is_none()).map_or(0, |scope| scope.want)
     }
 
-    fn capacity<'a>(&self, cx: &'a Context, ending: &[usize], free: usize) -> Capacity<'a> {
+    fn capacity<'a>(&self, cx: &'a WorkerContext, ending: &[usize], free: usize) -> Capacity<'a> {
         let mut capacity = Capacity::new(cx, ending, free);
         capacity.kinds.retain(|kind| self.may_claim(kind.index));
         self.lingering.restrict(&mut capacity);
@@ -450,19 +450,19 @@ impl Claimer {
     }
 
     /// Jobs that this worker must not claim now.
-    fn skipped(&self, cx: &Context) -> impl Iterator<Item = i64> {
+    fn skipped(&self, cx: &WorkerContext) -> impl Iterator<Item = i64> {
         let of_tests = cx.rules.config.drain.iter().flat_map(|drain| drain.skip.iter().copied());
         cx.runs.zombies().chain(self.quarantine.jobs()).chain(of_tests)
     }
 
-    fn note_locked(&mut self, cx: &Context, some_are_locked: bool) {
+    fn note_locked(&mut self, cx: &WorkerContext, some_are_locked: bool) {
         if self.contention.short(cx, some_are_locked) {
             self.claim_again();
         }
     }
 
     /// A run of this kind has ended. It may have counted for a limit, even if it started before that was set.
-    fn vacate(&mut self, cx: &Context, kind: usize) {
+    fn vacate(&mut self, cx: &WorkerContext, kind: usize) {
         let Some(lanes) = self.lanes.as_mut().filter(|lanes| lanes.vacancies.counts(kind)) else { return };
         lanes.demand.raise();
         if cx.rules.kind(kind).is_some_and(|rule| rule.reserved > 0) { self.claim_again() } else { self.plain.raise() }

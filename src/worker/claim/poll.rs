@@ -42,7 +42,7 @@ pub(super) struct Poll {
 }
 
 impl Poll {
-    pub(super) fn new(cx: &Context) -> Self {
+    pub(super) fn new(cx: &WorkerContext) -> Self {
         let interval = Timer::at(cx.after(cx.rules.config.poll_max));
         let (busy_interval, slow, leases, leases_checked, wakes_checked) = Default::default();
         Self {
@@ -73,16 +73,16 @@ impl Poll {
     }
 
     /// True if even a busy worker has to poll.
-    pub(super) fn is_due(&self, cx: &Context) -> bool {
+    pub(super) fn is_due(&self, cx: &WorkerContext) -> bool {
         self.urgency == Urgency::Due && !self.busy_interval.is_running(cx.now)
     }
 
-    pub(super) fn failed(&mut self, cx: &Context) {
+    pub(super) fn failed(&mut self, cx: &WorkerContext) {
         self.busy_interval.set(cx.after(BUSY_INTERVAL));
         self.want();
     }
 
-    pub(super) fn answered(&mut self, cx: &Context, sent_at: Instant, sent: &NextWork) {
+    pub(super) fn answered(&mut self, cx: &WorkerContext, sent_at: Instant, sent: &NextWork) {
         self.is_first = false;
         self.busy_interval.set(cx.after(BUSY_INTERVAL));
         if sent.look_back >= UNBOUNDED {
@@ -99,12 +99,12 @@ impl Poll {
         self.interval
     }
 
-    pub(super) fn restart_interval(&mut self, cx: &Context) {
+    pub(super) fn restart_interval(&mut self, cx: &WorkerContext) {
         self.interval.set(cx.after(cx.rules.config.poll_max));
     }
 
     /// Returns true if `poll_max` has passed.
-    pub(super) fn tick(&mut self, cx: &Context) -> bool {
+    pub(super) fn tick(&mut self, cx: &WorkerContext) -> bool {
         let has_passed = self.interval.has_expired(cx.now);
         if has_passed {
             self.urgency = Urgency::Due;
@@ -113,7 +113,7 @@ impl Poll {
         has_passed
     }
 
-    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::PollWanted => {
                 self.want();
@@ -130,7 +130,7 @@ impl Poll {
     }
 
     /// If it is time to poll: how many seconds to look back.
-    pub(super) fn start(&mut self, cx: &Context, is_idle: bool) -> Option<f64> {
+    pub(super) fn start(&mut self, cx: &WorkerContext, is_idle: bool) -> Option<f64> {
         (is_idle && self.is_wanted() || self.is_due(cx)).then(|| {
             self.urgency = Urgency::NotDue;
             cx.out.notice(Notice::PollSent);
@@ -139,7 +139,7 @@ impl Poll {
     }
 
     /// True if the poll that starts now checks the table `wake`. That steps over deleted rows, too, so few polls do.
-    pub(super) fn checks_wakes(&mut self, cx: &Context) -> bool {
+    pub(super) fn checks_wakes(&mut self, cx: &WorkerContext) -> bool {
         let is_due = !self.wakes_checked.is_running(cx.now);
         if is_due {
             self.wakes_checked.set(cx.after(CHECK_LEASES_EVERY.min(cx.rules.config.poll_max / 10)));
@@ -148,11 +148,11 @@ impl Poll {
     }
 
     /// How many seconds the next claim looks back for expired leases. 0 if another claim has just checked.
-    pub(super) fn look_back_of_claim(&self, cx: &Context) -> f64 {
+    pub(super) fn look_back_of_claim(&self, cx: &WorkerContext) -> f64 {
         if self.leases_checked.is_running(cx.now) { 0.0 } else { self.leases.since_last(cx.now) }
     }
 
-    pub(super) fn claim_checked(&mut self, cx: &Context, sent_at: Instant, look_back: f64, found: bool) {
+    pub(super) fn claim_checked(&mut self, cx: &WorkerContext, sent_at: Instant, look_back: f64, found: bool) {
         if look_back > 0.0 {
             self.leases_checked.set(later(sent_at, CHECK_LEASES_EVERY));
             if found { cx.out.notice(Notice::LeaseExpired) } else { self.leases.searched(sent_at, look_back) }

@@ -8,7 +8,7 @@ use super::slices::Progress;
 use super::{Claimer, Last, Scope};
 use crate::connection::fault::Fault;
 use crate::worker::capacity::Class;
-use crate::worker::notice::Effect;
+use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Claim, ClaimReply};
 use crate::worker::queries::exchange::SettleAndClaim;
@@ -19,7 +19,7 @@ use crate::worker::runs::result::RunResult;
 impl Claimer {
     pub(in crate::worker) fn claimed(
         &mut self,
-        cx: &Context,
+        cx: &WorkerContext,
         link: Link,
         sent_at: Instant,
         sent: &Claim,
@@ -66,12 +66,12 @@ impl Claimer {
             self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
             cx.out.observe(Event::Claimed { count: got });
         }
-        reply.malformed.iter().for_each(|row| cx.out.effect(Effect::Settle(RunResult::unreadable(&cx.rules, row))));
-        cx.out.effect(if class.batch().is_some() { Effect::Fill(reply.jobs) } else { Effect::Start(reply.jobs) });
+        reply.malformed.iter().for_each(|row| cx.out.direct(Directive::Settle(RunResult::unreadable(&cx.rules, row))));
+        cx.out.direct(if class.batch().is_some() { Directive::Fill(reply.jobs) } else { Directive::Start(reply.jobs) });
         cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
     }
 
-    fn learn(&mut self, cx: &Context, scope: &Scope, sent_at: Instant, sent: &Claim, reply: &mut ClaimReply) {
+    fn learn(&mut self, cx: &WorkerContext, scope: &Scope, sent_at: Instant, sent: &Claim, reply: &mut ClaimReply) {
         let is_full = reply.size() >= scope.want;
         let mut left_some_out = scope.class != Class::FreeSlots || scope.yielded || !scope.floor.is_none();
         if let Class::Batch(kind) = scope.class {
@@ -135,7 +135,7 @@ impl Claimer {
     }
 
     /// Finds out why a claim for all jobs came back short. Returns `true` if another one should follow at once.
-    fn explain_short(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) -> bool {
+    fn explain_short(&mut self, cx: &WorkerContext, sent: &Claim, reply: &ClaimReply) -> bool {
         let (got, saw_more) = (reply.size(), reply.saw_more());
         if let Some(lanes) = &reply.lanes {
             if got == 0 && !lanes.busy {
@@ -161,7 +161,7 @@ impl Claimer {
         false
     }
 
-    pub(in crate::worker) fn checked(&mut self, cx: &Context, reply: Replied<'_, SettleAndClaim>) -> Handled {
+    pub(in crate::worker) fn checked(&mut self, cx: &WorkerContext, reply: Replied<'_, SettleAndClaim>) -> Handled {
         let seen = reply?.claim.and_then(|claim| claim.lanes).unwrap_or_default();
         if !seen.wakes.is_empty() {
             self.wake();
@@ -174,7 +174,7 @@ impl Claimer {
 
     pub(in crate::worker) fn counted(
         &mut self,
-        cx: &Context,
+        cx: &WorkerContext,
         sent_at: Instant,
         sent: &ReadyInSlice,
         reply: Replied<'_, ReadyInSlice>,
@@ -198,12 +198,12 @@ impl Claimer {
     }
 
     /// The query for the job that a rejected claim was for.
-    pub(in crate::worker) fn find_rejected(&self, cx: &Context) -> Option<NextReady> {
+    pub(in crate::worker) fn find_rejected(&self, cx: &WorkerContext) -> Option<NextReady> {
         let Last::Rejected(search, _) = &self.last else { return None };
         cx.is_running().then(|| search.clone())
     }
 
-    pub(in crate::worker) fn found_rejected(&mut self, cx: &Context, reply: Replied<'_, NextReady>) -> Handled {
+    pub(in crate::worker) fn found_rejected(&mut self, cx: &WorkerContext, reply: Replied<'_, NextReady>) -> Handled {
         if let (Last::Rejected(_, error), Some(job)) = (std::mem::replace(&mut self.last, Last::Short), reply?.first())
         {
             self.quarantine.add(cx, *job, error);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::time::later;
-use crate::worker::context::Context;
+use crate::worker::context::WorkerContext;
 use crate::worker::shared_slots::{Membership, Usage};
 use crate::worker::timer::Timer;
 use crate::worker::{Link, Rules};
@@ -29,7 +29,7 @@ impl Sharing {
     }
 
     /// When it expires, other workers no longer leave slots to this one.
-    pub(super) fn patience(cx: &Context) -> Timer {
+    pub(super) fn patience(cx: &WorkerContext) -> Timer {
         Timer::at(cx.connections.busy_since(Link::Work).map(|since| later(since, PATIENCE)))
     }
 
@@ -38,7 +38,7 @@ impl Sharing {
     }
 
     /// Takes slots for a claim, and returns how many. The worker itself has capacity for `most` jobs.
-    pub(super) fn take(&mut self, cx: &Context, most: usize) -> usize {
+    pub(super) fn take(&mut self, cx: &WorkerContext, most: usize) -> usize {
         if most == 0 { 0 } else { self.membership.take(cx.runs.handlers(), most, self.likely) }
     }
 
@@ -53,7 +53,7 @@ impl Sharing {
 
     /// Tells the other workers what this one has, and how many more slots it could fill at once. `capacity` is `None` if it doesn't
     /// want to claim.
-    pub(super) fn report(&mut self, cx: &Context, claiming: usize, capacity: Option<usize>) {
+    pub(super) fn report(&mut self, cx: &WorkerContext, claiming: usize, capacity: Option<usize>) {
         let taken = cx.runs.handlers() + claiming;
         let wanted = match capacity {
             Some(slots) if cx.connections.is_idle(Link::Work) => slots,

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use super::start::FULL_SEARCH_EVERY;
 use crate::time::{later, seconds};
-use crate::worker::context::Context;
+use crate::worker::context::WorkerContext;
 use crate::worker::queries::claim::{Claim, ClaimReply};
 use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
 use crate::worker::timer::Timer;
@@ -112,7 +112,7 @@ impl SlicedSearch {
         !self.has_found() && !self.rest.is_running(now)
     }
 
-    pub(super) fn next(&mut self, cx: &Context, skip: Vec<i64>) -> ReadyInSlice {
+    pub(super) fn next(&mut self, cx: &WorkerContext, skip: Vec<i64>) -> ReadyInSlice {
         self.slices += 1;
         self.covered = self.covered.saturating_add(self.width);
         let is_last = self.slices >= MOST_SLICES || self.covered > OLDEST;
@@ -126,7 +126,13 @@ impl SlicedSearch {
         }
     }
 
-    pub(super) fn counted(&mut self, cx: &Context, sent_at: Instant, sent: &ReadyInSlice, slice: &Slice) -> Progress {
+    pub(super) fn counted(
+        &mut self,
+        cx: &WorkerContext,
+        sent_at: Instant,
+        sent: &ReadyInSlice,
+        slice: &Slice,
+    ) -> Progress {
         self.pace(cx, sent_at, seconds(slice.took));
         (self.first, self.reached) = (self.first.or(slice.begins), slice.begins);
         let places = sent.kinds.iter().flat_map(|kind| (0..3).map(move |priority| (*kind, priority)));
@@ -147,7 +153,7 @@ impl SlicedSearch {
     }
 
     /// Sets the time and the width of the next slice.
-    fn pace(&mut self, cx: &Context, sent_at: Instant, took: Duration) {
+    fn pace(&mut self, cx: &WorkerContext, sent_at: Instant, took: Duration) {
         // The network may take far longer than the server. Other statements get at least half of the connection's time.
         self.rest.set(cx.after(took.saturating_mul(FULL_SEARCH_EVERY - 1).max(cx.since(sent_at))));
         self.quickest = self.quickest.min(took);

@@ -19,7 +19,7 @@ use super::slices::{Progress, SlicedSearch};
 use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
 use crate::worker::Link;
-use crate::worker::context::Context;
+use crate::worker::context::WorkerContext;
 use crate::worker::queries::claim::{Bounds, Claim, ClaimReply};
 use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
 use crate::worker::timer::Timer;
@@ -117,7 +117,7 @@ impl ClaimStart {
         self.has_slices_left() && self.sliced.as_ref().is_some_and(|search| search.is_due(now))
     }
 
-    pub(super) fn slice(&mut self, cx: &Context, skip: Vec<i64>) -> Option<ReadyInSlice> {
+    pub(super) fn slice(&mut self, cx: &WorkerContext, skip: Vec<i64>) -> Option<ReadyInSlice> {
         let search = self.sliced.as_mut()?;
         self.owes_search &= search.has_begun();
         Some(search.next(cx, skip))
@@ -126,7 +126,7 @@ impl ClaimStart {
     /// The reply is `None` if the statement has failed.
     pub(super) fn counted(
         &mut self,
-        cx: &Context,
+        cx: &WorkerContext,
         sent_at: Instant,
         sent: &ReadyInSlice,
         reply: Option<&Slice>,
@@ -136,7 +136,7 @@ impl ClaimStart {
     }
 
     /// True if the last slice has found jobs that claims have not reached yet, because older ones are waiting.
-    fn would_overtake(&self, cx: &Context) -> bool {
+    fn would_overtake(&self, cx: &WorkerContext) -> bool {
         self.sliced.iter().flat_map(SlicedSearch::found).any(|(kind, priority, begins)| {
             let first = cx.rules.kind_index(kind).and_then(|kind| *self.first.get(kind)?.get(priority)?);
             first.is_some_and(|(created_at, _)| created_at < begins)
@@ -188,7 +188,14 @@ impl ClaimStart {
         Some(Bounds { created_at, ids })
     }
 
-    pub(super) fn claimed(&mut self, cx: &Context, sent_at: Instant, sent: &Claim, settles: bool, reply: &ClaimReply) {
+    pub(super) fn claimed(
+        &mut self,
+        cx: &WorkerContext,
+        sent_at: Instant,
+        sent: &Claim,
+        settles: bool,
+        reply: &ClaimReply,
+    ) {
         if self.drains {
             return;
         }
@@ -224,7 +231,7 @@ impl ClaimStart {
 
     /// Lets later claims skip the part of the index in which this one has left no job.
     /// Otherwise each claim would read the deleted rows of the kinds and priorities that get no new jobs.
-    fn pass_empty_queues(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply) {
+    fn pass_empty_queues(&mut self, cx: &WorkerContext, sent: &Claim, reply: &ClaimReply) {
         let Some(until) = self.committed_until else { return };
         let last_of_all = reply.jobs.last().filter(|_| reply.size() >= sent.size());
         for (name, room) in sent.kinds.iter().zip(&sent.room) {
@@ -246,7 +253,7 @@ impl ClaimStart {
     }
 
     /// An empty reply does not say how long the search took. But a worker that others outrun gets no other replies.
-    fn guess(&self, cx: &Context, sent_at: Instant, settles: bool) -> Option<Duration> {
+    fn guess(&self, cx: &WorkerContext, sent_at: Instant, settles: bool) -> Option<Duration> {
         let on_server = cx.on_server(Link::Work, sent_at);
         if on_server > TOO_SLOW && !settles {
             // It may have waited for a lock instead, so the guess grows step by step.

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::error::{Error, ErrorKind};
-use crate::worker::context::Context;
-use crate::worker::notice::{Effect, Stop};
+use crate::worker::context::WorkerContext;
+use crate::worker::notice::{Directive, Stop};
 use crate::worker::timer::Timer;
 
 /// The pause doubles each time.
@@ -27,7 +27,7 @@ impl Throttle {
         self.pause
     }
 
-    pub(super) fn handler_stopped(&mut self, cx: &Context, how: Stop) {
+    pub(super) fn handler_stopped(&mut self, cx: &WorkerContext, how: Stop) {
         if !matches!(how, Stop::NotStarted | Stop::Discarded) {
             self.wasted = 0;
         } else if !self.pause.is_running(cx.now) {
@@ -38,7 +38,7 @@ impl Throttle {
         if how == Stop::Discarded && self.wasted >= MAX_DISCARDED {
             let what = "the spawner threw away several runs in a row without running them; \
                         check that its executor is running where `run` is polled";
-            cx.out.effect(Effect::Fail(Error::new(ErrorKind::Spawner, what)));
+            cx.out.direct(Directive::Fail(Error::new(ErrorKind::Spawner, what)));
         }
     }
 }

@@ -44,7 +44,7 @@ impl Vacancies {
         self.limited || self.sharing.contains(&kind)
     }
 
-    pub(super) fn claimed(&mut self, cx: &Context, jobs: &[ClaimedJob], seen: &LanesReply) {
+    pub(super) fn claimed(&mut self, cx: &WorkerContext, jobs: &[ClaimedJob], seen: &LanesReply) {
         self.limited = seen.limited;
         self.sharing
             .extend(jobs.iter().filter(|job| job.shares_lane()).filter_map(|job| cx.rules.kind_index(&job.kind)));
@@ -56,7 +56,7 @@ impl Vacancies {
         self.unsent.extend(kinds.iter().cloned());
     }
 
-    pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::Stored(result) => {
                 let Some(kind) = result.kind.filter(|kind| self.counts(*kind)) else { return };
@@ -74,12 +74,12 @@ impl Vacancies {
         }
     }
 
-    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+    pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         self.announced.after(cx.now).filter(|_| !self.is_empty())
     }
 
     /// Announces the kinds that have capacity again, and returns those of this worker.
-    pub(super) fn tick(&mut self, cx: &Context) -> BTreeSet<usize> {
+    pub(super) fn tick(&mut self, cx: &WorkerContext) -> BTreeSet<usize> {
         if self.is_empty() || self.announced.is_running(cx.now) && cx.is_running() {
             return BTreeSet::new();
         }

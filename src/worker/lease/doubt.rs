@@ -18,7 +18,7 @@ pub(crate) struct JobsInDoubt {
 }
 
 impl JobsInDoubt {
-    pub(in crate::worker) fn on_notice(&mut self, cx: &Context, notice: &Notice, settler: &Settler) {
+    pub(in crate::worker) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice, settler: &Settler) {
         match notice {
             Notice::Connected(Link::Work | Link::Second) => self.since_reconnect = held(cx, settler),
             // The server has rejected a result, perhaps because the job is ready again. Claims have passed over it.
@@ -30,7 +30,7 @@ impl JobsInDoubt {
     }
 
     /// The jobs that the next claim must not take.
-    pub(in crate::worker) fn skipped(&mut self, cx: &Context, settler: &Settler) -> BTreeSet<i64> {
+    pub(in crate::worker) fn skipped(&mut self, cx: &WorkerContext, settler: &Settler) -> BTreeSet<i64> {
         if is_pooled(cx) {
             return held(cx, settler);
         }
@@ -41,12 +41,12 @@ impl JobsInDoubt {
     }
 }
 
-fn is_pooled(cx: &Context) -> bool {
+fn is_pooled(cx: &WorkerContext) -> bool {
     cx.connections.is_pooled(Link::Work)
 }
 
 /// Hung runs are left out, because their jobs have to use up their attempts. `Runs::admit` gives back a twin of such a run.
-fn held(cx: &Context, settler: &Settler) -> BTreeSet<i64> {
+fn held(cx: &WorkerContext, settler: &Settler) -> BTreeSet<i64> {
     let runs = cx.runs.iter().filter(|(_, run)| !run.is_hung).map(|(id, _)| id);
     runs.chain(settler.runs()).map(|id| id.job).collect()
 }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use crate::connection::link::STATEMENT_DEADLINE;
 use crate::job::id::RunId;
-use crate::worker::notice::Effect;
+use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
 use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::runs::run::RowState;
@@ -42,7 +42,7 @@ impl Duty for Reconciler {
     const LINK: Link = Link::Work;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         if !self.due.has_expired(cx.now) {
             return None;
         }
@@ -57,11 +57,11 @@ impl Duty for Reconciler {
         Some(Call::new(OwnClaims { worker: cx.rules.worker.clone(), runs: claimed(cx).collect() }, Self::compare))
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.due])
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::ReconcileWanted => self.due.set(cx.now),
             Notice::ReplyLost => (self.due, self.doubt) = (Timer::at(cx.now), Timer::at(cx.after(IN_DOUBT))),
@@ -75,17 +75,17 @@ impl Duty for Reconciler {
         }
     }
 
-    fn delays_stop(&self, _: &Context) -> bool {
+    fn delays_stop(&self, _: &WorkerContext) -> bool {
         self.may_have_orphans
     }
 }
 
-fn claimed(cx: &Context) -> impl Iterator<Item = RunId> {
+fn claimed(cx: &WorkerContext) -> impl Iterator<Item = RunId> {
     cx.runs.iter().filter(|(_, run)| run.row == RowState::Claimed).map(|(id, _)| id)
 }
 
 impl Reconciler {
-    fn reconnected(&mut self, cx: &Context) {
+    fn reconnected(&mut self, cx: &WorkerContext) {
         if self.has_claimed {
             self.due.set(cx.now);
         }
@@ -95,26 +95,26 @@ impl Reconciler {
         }
     }
 
-    fn watch_pooler(&mut self, cx: &Context) {
+    fn watch_pooler(&mut self, cx: &WorkerContext) {
         if cx.connections.is_pooled(Link::Work) {
             self.due.set_sooner(cx.after(INTERVAL_BEHIND_POOLER));
         }
     }
 
-    fn compare(&mut self, cx: &Context, _: &OwnClaims, reply: Replied<'_, OwnClaims>) -> Handled {
+    fn compare(&mut self, cx: &WorkerContext, _: &OwnClaims, reply: Replied<'_, OwnClaims>) -> Handled {
         // The server's claims, and the runs that have completed their jobs themselves.
         let completed: BTreeMap<RunId, bool> = reply.inspect_err(|_| self.due.set(cx.now))?.into_iter().collect();
         self.may_have_orphans = false;
         for id in claimed(cx) {
             match completed.get(&id) {
-                Some(true) => cx.out.effect(Effect::Row(id, RowState::Completed)),
+                Some(true) => cx.out.direct(Directive::Row(id, RowState::Completed)),
                 Some(false) => {}
-                None => cx.out.effect(Effect::ClaimLost(id)),
+                None => cx.out.direct(Directive::ClaimLost(id)),
             }
         }
         for (id, completed) in completed {
             if !completed && cx.runs.get(id).is_none_or(|run| run.row.is_over()) {
-                cx.out.effect(Effect::Orphan(id));
+                cx.out.direct(Directive::Orphan(id));
             }
         }
         Ok(())

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use crate::job::id::RunId;
 use crate::time::later;
 use crate::worker::RENEWALS_PER_LEASE;
-use crate::worker::notice::Effect;
+use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
 use crate::worker::queries::renew::Renew;
 use crate::worker::runs::run::RowState;
@@ -39,12 +39,12 @@ impl Duty for Renewer {
     const LINK: Link = Link::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn uses(&self, cx: &Context, link: Link) -> bool {
+    fn uses(&self, cx: &WorkerContext, link: Link) -> bool {
         let can_watch = cx.connections.is_up(Link::Watch) && !stuck(cx).has_expired(cx.now);
         link == if can_watch { Link::Watch } else { Link::Work }
     }
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         if !self.due.take(cx.now) {
             return None;
         }
@@ -67,11 +67,11 @@ impl Duty for Renewer {
         Some(Call::new(Renew { worker: cx.rules.worker.clone(), rows }, Self::renewed))
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.due, stuck(cx)])
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::RunStarted(_, kind) if cx.rules.config.renew_leases => {
                 self.due.set_sooner(cx.rules.kind(*kind).map(|rule| cx.after(rule.lease / RENEWALS_PER_LEASE)));
@@ -86,12 +86,12 @@ impl Duty for Renewer {
     }
 }
 
-fn stuck(cx: &Context) -> Timer {
+fn stuck(cx: &WorkerContext) -> Timer {
     Timer::at(cx.connections.busy_since(Link::Watch).map(|since| later(since, STUCK)))
 }
 
 impl Renewer {
-    fn renewed(&mut self, cx: &Context, sent: &Renew, reply: Replied<'_, Renew>) -> Handled {
+    fn renewed(&mut self, cx: &WorkerContext, sent: &Renew, reply: Replied<'_, Renew>) -> Handled {
         cx.out.notice(Notice::RenewalsFail(reply.is_err()));
         let Ok((renewed, _)) = reply else {
             self.is_urgent = true;
@@ -103,7 +103,7 @@ impl Renewer {
         let cancelled: BTreeMap<RunId, bool> = renewed.into_iter().collect();
         for (id, run) in sent.rows.iter().filter_map(|(id, _)| Some((*id, cx.runs.get(*id)?))) {
             match cancelled.get(&id) {
-                Some(true) => cx.out.effect(Effect::Cancel(id)),
+                Some(true) => cx.out.direct(Directive::Cancel(id)),
                 None if run.row == RowState::Claimed => cx.out.notice(Notice::ReconcileWanted),
                 _ => {}
             }

@@ -46,11 +46,11 @@ pub(super) struct FirstLook {
 }
 
 impl FirstLook {
-    pub(super) fn deadline(&self, cx: &Context) -> Option<Instant> {
+    pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.take_over]).filter(|_| cx.can_start_jobs())
     }
 
-    pub(super) fn tick(&mut self, cx: &Context) {
+    pub(super) fn tick(&mut self, cx: &WorkerContext) {
         if self.take_over.take(cx.now) {
             cx.out.notice(Notice::Claimable);
         }
@@ -76,12 +76,12 @@ impl FirstLook {
     }
 
     /// There was no other worker to tell.
-    pub(super) fn is_alone(&mut self, cx: &Context) {
+    pub(super) fn is_alone(&mut self, cx: &WorkerContext) {
         self.alone.set(cx.after(ALONE_FOR));
     }
 
     /// Takes in what another worker says, or this one's own message when it comes back. The last one counts.
-    pub(super) fn heard(&mut self, cx: &Context, news: &Notification, is_ours: bool) {
+    pub(super) fn heard(&mut self, cx: &WorkerContext, news: &Notification, is_ours: bool) {
         let Some((room, kinds)) = &news.looks else { return };
         for kind in kinds.iter().filter_map(|kind| cx.rules.kind_index(kind)) {
             _ = if is_ours || *room == Room::Full { self.others.remove(&kind) } else { self.others.insert(kind) };
@@ -93,7 +93,7 @@ impl FirstLook {
     }
 
     /// Returns true if another worker looks for this new job first.
-    pub(super) fn leaves_to_others(&mut self, cx: &Context, job: i64, kinds: &[String]) -> bool {
+    pub(super) fn leaves_to_others(&mut self, cx: &WorkerContext, job: i64, kinds: &[String]) -> bool {
         if cx.runs.has_claim(job) {
             self.tell_taken(job);
             return true;
@@ -114,7 +114,7 @@ impl FirstLook {
     }
 
     /// Tells the others which jobs this worker has taken.
-    pub(super) fn next(&mut self, cx: &Context) -> Option<Notify> {
+    pub(super) fn next(&mut self, cx: &WorkerContext) -> Option<Notify> {
         let taken = std::mem::take(&mut self.taken);
         if taken.is_empty() || self.alone.is_running(cx.now) {
             return None;

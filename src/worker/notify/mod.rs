@@ -30,11 +30,11 @@ impl Duty for Notifier {
     const LINK: Link = Link::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn uses(&self, cx: &Context, link: Link) -> bool {
+    fn uses(&self, cx: &WorkerContext, link: Link) -> bool {
         link == Self::link(cx)
     }
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         let notify = self.unsent.next(cx.now, &cx.rules.channel).or_else(|| self.first_look.next(cx))?;
         self.echoes.push_back(notify.payload.clone());
         if self.echoes.len() > MAX_ECHOES {
@@ -43,11 +43,11 @@ impl Duty for Notifier {
         Some(Call::new(notify, Self::sent).delaying_stop())
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         self.first_look.deadline(cx)
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::Notified(payload) => self.heard(cx, payload),
             Notice::Announce(announcement) => self.unsent.add(announcement),
@@ -57,22 +57,22 @@ impl Duty for Notifier {
         }
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         self.first_look.tick(cx);
     }
 
-    fn delays_stop(&self, cx: &Context) -> bool {
+    fn delays_stop(&self, cx: &WorkerContext) -> bool {
         cx.connections.is_up(Self::link(cx)) && self.unsent != Unsent::default()
     }
 }
 
 impl Notifier {
     /// A worker that stops doesn't wait for its watch connection. That may be lost, or not up yet.
-    fn link(cx: &Context) -> Link {
+    fn link(cx: &WorkerContext) -> Link {
         if cx.is_running() || cx.connections.is_up(Self::LINK) { Self::LINK } else { Link::Work }
     }
 
-    fn heard(&mut self, cx: &Context, payload: &str) {
+    fn heard(&mut self, cx: &WorkerContext, payload: &str) {
         let (is_ours, news) = (self.is_echo(payload), notification::parse(payload));
         self.first_look.heard(cx, &news, is_ours);
         if is_ours {
@@ -94,7 +94,7 @@ impl Notifier {
         cx.out.notice(Notice::CancelRequested(news.cancelled));
     }
 
-    fn sent(&mut self, cx: &Context, sent: &Notify, reply: Replied<'_, Notify>) -> Handled {
+    fn sent(&mut self, cx: &WorkerContext, sent: &Notify, reply: Replied<'_, Notify>) -> Handled {
         // If no other worker listens for these kinds, the server has sent nothing. So this notification does not come back.
         if !matches!(reply, Ok(true)) {
             let is_echo = self.is_echo(&sent.payload);

@@ -31,7 +31,7 @@ impl Duty for Subscription {
     const LINK: Link = Link::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         if !cx.connections.listens() {
             None
         } else if self.announce.take(cx.now) {
@@ -41,11 +41,11 @@ impl Duty for Subscription {
         }
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.announce])
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         if let Notice::Connected(Link::Watch) = notice {
             let unannounced = interest::of_worker(&cx.rules.channel, &cx.rules.names());
             *self = Self { unannounced, announce: Timer::at(cx.now), retry_in: FIRST_RETRY, listens: false };
@@ -54,7 +54,7 @@ impl Duty for Subscription {
 }
 
 impl Subscription {
-    fn announced(&mut self, cx: &Context, sent: &ShowInterest, reply: Replied<'_, ShowInterest>) -> Handled {
+    fn announced(&mut self, cx: &WorkerContext, sent: &ShowInterest, reply: Replied<'_, ShowInterest>) -> Handled {
         let Ok(rejected) = reply else {
             self.announce.set(cx.after(MAX_RETRY));
             return Err(Resend::In(MAX_RETRY));
@@ -70,7 +70,7 @@ impl Subscription {
         Ok(())
     }
 
-    fn listening(&mut self, cx: &Context, _: &Listen, reply: Replied<'_, Listen>) -> Handled {
+    fn listening(&mut self, cx: &WorkerContext, _: &Listen, reply: Replied<'_, Listen>) -> Handled {
         reply?;
         self.listens = true;
         cx.out.notice(Notice::Rescan);

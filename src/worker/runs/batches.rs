@@ -13,7 +13,7 @@ use super::splitting::{FailedCall, Splitting};
 use crate::job::batch::Batch;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
-use crate::worker::notice::Effect;
+use crate::worker::notice::Directive;
 use crate::worker::{Output, Start};
 
 /// The mean size of payloads is taken over about this many jobs.
@@ -141,7 +141,7 @@ impl Runs {
             } else {
                 overflown.insert(kind);
                 self.batches.sizes.get_mut(&kind).into_iter().for_each(|sizes| sizes.learn(job.bytes()));
-                self.out.effect(Effect::Settle(RunResult::released(job.id, Some(kind), "batch_full")));
+                self.out.direct(Directive::Settle(RunResult::released(job.id, Some(kind), "batch_full")));
             }
         }
         overflown.into_iter().for_each(|kind| self.start_batch(now, kind));
@@ -189,7 +189,7 @@ impl Runs {
         if self.runs.get(&id).is_some_and(|run| run.row == RowState::Claimed) {
             self.set_row(id, RowState::Unsettled);
             let released = RunResult { parent: job.parent, ..*RunResult::released(id, Some(kind), "not_started") };
-            self.out.effect(Effect::Settle(Box::new(released)));
+            self.out.direct(Directive::Settle(Box::new(released)));
         } else {
             self.remove(id);
         }

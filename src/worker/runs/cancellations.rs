@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use super::run::{RowState, Run};
 use crate::job::id::RunId;
 use crate::sql::notification::CancelledJobs;
-use crate::worker::notice::Effect;
+use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
 use crate::worker::queries::cancellations::Cancellations;
 
@@ -34,17 +34,17 @@ impl Duty for Cancelling {
     const LINK: Link = Link::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         let named = std::mem::take(&mut self.named).into_iter().flat_map(|job| cx.runs.of_job(job));
         let runs: Vec<RunId> = named.filter(|(_, run)| run.row == RowState::Claimed).map(|(id, _)| id).collect();
         (!runs.is_empty()).then(|| Call::new(Cancellations { worker: cx.rules.worker.clone(), runs }, Self::checked))
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.poll])
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::Rescan | Notice::CancelRequested(CancelledJobs::Any) => self.name_all(cx),
             Notice::CancelRequested(CancelledJobs::These(jobs)) => jobs.iter().for_each(|job| self.name(cx, *job)),
@@ -53,7 +53,7 @@ impl Duty for Cancelling {
         }
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         // Only a claim that was sent before a job was named can bring it.
         let mut sent = [Link::Work, Link::Second].into_iter().filter_map(|link| cx.connections.busy_since(link));
         if self.early_at.take_if(|named_at| sent.all(|at| at > *named_at)).is_some() {
@@ -69,7 +69,7 @@ impl Duty for Cancelling {
 }
 
 impl Cancelling {
-    fn name(&mut self, cx: &Context, job: i64) {
+    fn name(&mut self, cx: &WorkerContext, job: i64) {
         if cx.runs.has_job(job) {
             self.named.insert(job);
         } else if self.early.len() < MAX_EARLY {
@@ -78,14 +78,14 @@ impl Cancelling {
         }
     }
 
-    fn name_all(&mut self, cx: &Context) {
+    fn name_all(&mut self, cx: &WorkerContext) {
         self.named.extend(cx.runs.running().map(|(id, _)| id.job));
     }
 
-    fn checked(&mut self, cx: &Context, sent: &Cancellations, reply: Replied<'_, Cancellations>) -> Handled {
+    fn checked(&mut self, cx: &WorkerContext, sent: &Cancellations, reply: Replied<'_, Cancellations>) -> Handled {
         for id in reply.inspect_err(|_| self.named.extend(sent.runs.iter().map(|id| id.job)))? {
             if cx.runs.get(id).is_some_and(Run::is_running) {
-                cx.out.effect(Effect::Cancel(id));
+                cx.out.direct(Directive::Cancel(id));
             }
         }
         Ok(())

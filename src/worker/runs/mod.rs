@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use super::notice::{Effect, Notice, Outbox, Stop, Stopped};
+use super::notice::{Directive, Notice, Outbox, Stop, Stopped};
 use super::timer::Timer;
 use super::{Output, Rules, Start};
 use crate::events::observer::Event;
@@ -198,7 +198,7 @@ impl Runs {
             Some(_) if self.told != Told::Nothing => release("claimed while shutting down"),
             Some(kind) => return Some(kind),
         };
-        self.out.effect(Effect::Settle(result));
+        self.out.direct(Directive::Settle(result));
         None
     }
 
@@ -277,7 +277,7 @@ impl Runs {
                 }
                 run.row = RowState::Unsettled;
                 let is_forced = self.told == Told::Abort;
-                self.out.effect(Effect::Settle(RunResult::reported(&self.rules, id, run, report, is_forced)));
+                self.out.direct(Directive::Settle(RunResult::reported(&self.rules, id, run, report, is_forced)));
             }
             // Its timeout is not stored yet. The handler may have completed the job, and then that counts.
             RowState::Unsettled => {}
@@ -339,7 +339,7 @@ impl Runs {
                     let has_attempts = self.rules.kind(run.kind).is_some_and(|rule| rule.attempts.is_some());
                     let last_wait = run.ran.filter(|_| has_attempts && !result.settlement.ends_job());
                     run.last_wait.set(last_wait.map(|timeout| later(now, timeout)));
-                    self.out.effect(Effect::Settle(result));
+                    self.out.direct(Directive::Settle(result));
                 } else {
                     let patience = Timer::at(later(now, self.rules.config.abort_grace));
                     run.abort = Some(Abort { reason: AbortReason::TimedOut, patience });

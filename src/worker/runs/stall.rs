@@ -21,11 +21,11 @@ pub(crate) struct StallDetector {
 impl Duty for StallDetector {
     const LINK: Link = Link::Watch;
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.report])
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::Claimed { jobs: 1.., .. } if cx.usable_slots() == 0 => self.wait(cx),
             Notice::HandlerStopped(run) => {
@@ -38,7 +38,7 @@ impl Duty for StallDetector {
         }
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         if !self.report.take(cx.now) || !cx.is_running() {
             return;
         }
@@ -61,7 +61,7 @@ impl StallDetector {
         self.longest_run.saturating_mul(2).max(PATIENCE)
     }
 
-    fn wait(&mut self, cx: &Context) {
+    fn wait(&mut self, cx: &WorkerContext) {
         self.report.set(cx.after(self.patience()));
         self.ended_before = cx.rules.config.shared_slots.as_ref().map_or(0, |slots| slots.occupancy().ended);
     }

@@ -17,7 +17,7 @@ use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
 use crate::sql::notify::ShowInterest;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::worker::engine::Engine;
 use crate::worker::queries::claim::{Claim, ClaimReply};
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
@@ -154,7 +154,7 @@ struct Server {
 }
 
 impl Server {
-    fn answer(&mut self, statement: &Statement) -> Reply {
+    fn answer(&mut self, statement: &AnyStatement) -> Reply {
         if let Some(SettleAndClaim { settle, claim }) = statement.get() {
             Reply::new::<SettleAndClaim>(Exchanged {
                 settled: accepted(settle.iter().flat_map(|settle| settle.rows.iter().map(|row| row.id))),

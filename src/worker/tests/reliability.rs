@@ -6,7 +6,7 @@ use crate::features::retention::queries::CleanupBatch;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::worker::Link;
 use crate::worker::kinds::KindRule;
 use crate::worker::queries::cancellations::Cancellations;
@@ -653,7 +653,7 @@ fn a_claim_that_takes_effect_late_is_given_back_although_a_renewal_missed_a_row(
 
 #[test]
 fn statements_that_the_server_keeps_refusing_delay_no_renewal() {
-    let refused: [fn(&Statement) -> bool; 3] = [
+    let refused: [fn(&AnyStatement) -> bool; 3] = [
         |it| it.is::<ShowInterest>(),
         |it| it.is::<Listen>(),
         |it| {

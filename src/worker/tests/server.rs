@@ -29,7 +29,7 @@ use crate::job::task::Priority;
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::setup::{CheckSetup, Problem};
 use crate::sql::notify::{Listen, Notify, ShowInterest};
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::text::Json;
 use crate::worker::queries::claim::Round;
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
@@ -266,7 +266,7 @@ impl Server {
         usize::try_from(self.next_id).unwrap()
     }
 
-    pub(crate) fn execute(&mut self, statement: &Statement) -> Reply {
+    pub(crate) fn execute(&mut self, statement: &AnyStatement) -> Reply {
         if let Some(SettleAndClaim { settle, claim }) = statement.get() {
             Reply::new::<SettleAndClaim>(Exchanged {
                 settled: settle.as_ref().map(|settle| self.settle(settle)).unwrap_or_default(),

@@ -39,7 +39,7 @@ use crate::schema::check::CheckVersion;
 use crate::schema::setup::CheckSetup;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::session::LockWait;
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::worker::engine::Engine;
 use crate::worker::kinds::KindRule;
 use crate::worker::queries::any_startable::AnyStartable;
@@ -82,7 +82,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(10);
 
 /// True for a claim through lanes that is no full search.
-pub(super) fn begins_at_cursor(statement: &Statement) -> bool {
+pub(super) fn begins_at_cursor(statement: &AnyStatement) -> bool {
     let round = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref()?.round.as_ref());
     round.is_some_and(|round| round.bounded)
 }
@@ -149,7 +149,7 @@ struct Arrival {
     link: Link,
     epoch: u64,
     id: StatementId,
-    statement: Statement,
+    statement: AnyStatement,
     /// Its reply gets lost.
     reply_lost: bool,
     /// How much longer it waits for a lock.
@@ -222,13 +222,13 @@ pub(super) struct World {
     /// The way of new connections.
     pub(super) route: Route,
     /// Statements that the server always refuses.
-    pub(super) refuses: fn(&Statement) -> bool,
+    pub(super) refuses: fn(&AnyStatement) -> bool,
     /// How long the line of a node needs for each claimed job and each result.
     pub(super) lines: BTreeMap<usize, Duration>,
     /// Keys of interests that another session has locked.
     pub(super) contested: BTreeSet<i64>,
     /// Statements that the server executes without a reply, as when it waits for a standby.
-    pub(super) ignores: fn(&Statement) -> bool,
+    pub(super) ignores: fn(&AnyStatement) -> bool,
     /// How many notifications were sent.
     pub(super) notified: usize,
     /// Workers that are added from now on don't listen for notifications.
@@ -605,7 +605,7 @@ impl World {
         sent_again
     }
 
-    fn send(&mut self, node: usize, link: Link, id: StatementId, statement: Statement, lock_wait: LockWait) {
+    fn send(&mut self, node: usize, link: Link, id: StatementId, statement: AnyStatement, lock_wait: LockWait) {
         self.nodes[node].statements.push((self.time, statement.name()));
         // Slices have their own pace, which `slices.rs` tests.
         if statement.is::<ReadyInSlice>() {
@@ -651,7 +651,7 @@ impl World {
     }
 
     /// How long the statement steps over deleted rows.
-    fn search_time(&self, statement: &Statement) -> Duration {
+    fn search_time(&self, statement: &AnyStatement) -> Duration {
         let is_unbounded =
             statement.get::<NextWork>().is_some_and(|poll| !poll.open.is_empty() || poll.look_back >= UNBOUNDED)
                 || statement.get::<Promote>().is_some_and(|scan| scan.look_back >= UNBOUNDED)
@@ -665,7 +665,7 @@ impl World {
     }
 
     /// How long the node's line needs for the statement and its reply.
-    fn transfer(&self, node: usize, statement: &Statement) -> Duration {
+    fn transfer(&self, node: usize, statement: &AnyStatement) -> Duration {
         let Some(each) = self.lines.get(&node) else { return Duration::ZERO };
         let Some(SettleAndClaim { settle, claim }) = statement.get::<SettleAndClaim>() else { return Duration::ZERO };
         let rows = settle.as_ref().map_or(0, |settle| settle.rows.len());
@@ -843,7 +843,7 @@ impl World {
     }
 }
 
-fn writes(statement: &Statement) -> bool {
+fn writes(statement: &AnyStatement) -> bool {
     !(statement.is::<CheckVersion>()
         || statement.is::<CheckSetup>()
         || statement.is::<Stale>()

@@ -19,7 +19,7 @@ pub(crate) struct Departure {
 impl Duty for Departure {
     const LINK: Link = Link::Work;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         if !is_finished(cx) {
             return None;
         }
@@ -32,21 +32,21 @@ impl Duty for Departure {
         })
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         if is_finished(cx) {
             self.patience.set_sooner(cx.after(PATIENCE));
         }
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.patience])
     }
 
-    fn on_notice(&mut self, _: &Context, notice: &Notice) {
+    fn on_notice(&mut self, _: &WorkerContext, notice: &Notice) {
         self.has_row |= matches!(notice, Notice::Joining);
     }
 
-    fn delays_stop(&self, cx: &Context) -> bool {
+    fn delays_stop(&self, cx: &WorkerContext) -> bool {
         self.has_row && cx.connections.is_up(Self::LINK) && self.patience.is_running(cx.now)
     }
 }

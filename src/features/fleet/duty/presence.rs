@@ -38,11 +38,11 @@ pub(crate) struct Presence {
 impl Duty for Presence {
     const LINK: Link = Link::Work;
 
-    fn uses(&self, _: &Context, link: Link) -> bool {
+    fn uses(&self, _: &WorkerContext, link: Link) -> bool {
         matches!(link, Link::Work | Link::Watch)
     }
 
-    fn next(&mut self, cx: &Context, link: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, link: Link) -> Option<Call<Self>> {
         if is_finished(cx) {
             return None;
         }
@@ -57,11 +57,11 @@ impl Duty for Presence {
         batch.map(|batch| self.declare(cx, batch)).or_else(|| beats.then(|| self.beat(cx)))
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([Timer::at(self.due), self.expiry])
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         // After a reconnect, the server may have lost the declarations. The reply to a heartbeat tells.
         if matches!(notice, Notice::Outage(Outage::ClockJumped) | Notice::Connected(Link::Work)) {
             self.due = self.due.min(Some(cx.now));
@@ -70,7 +70,7 @@ impl Duty for Presence {
 }
 
 impl Presence {
-    pub(crate) fn new(cx: &Context) -> Self {
+    pub(crate) fn new(cx: &WorkerContext) -> Self {
         let batches = [(0..cx.rules.kinds.len()).collect()].into();
         Self {
             batches,
@@ -82,7 +82,7 @@ impl Presence {
         }
     }
 
-    fn declare(&self, cx: &Context, batch: Vec<usize>) -> Call<Self> {
+    fn declare(&self, cx: &WorkerContext, batch: Vec<usize>) -> Call<Self> {
         cx.out.notice(Notice::Joining);
         let kinds = batch.iter().filter_map(|kind| cx.rules.kind(*kind)).map(declaration).collect();
         let (names, slots, sent_at) = (cx.rules.names(), cx.rules.config.concurrency, cx.now);
@@ -109,7 +109,7 @@ impl Presence {
         })
     }
 
-    fn beat(&mut self, cx: &Context) -> Call<Self> {
+    fn beat(&mut self, cx: &WorkerContext) -> Call<Self> {
         self.is_beating = true;
         let (expected, sent_at) = (u64::try_from(self.declared.len()).unwrap_or(u64::MAX), cx.now);
         Call::new(self.heartbeat(cx), move |it: &mut Self, cx, _, reply| {
@@ -126,12 +126,12 @@ impl Presence {
         })
     }
 
-    fn heartbeat(&self, cx: &Context) -> Heartbeat {
+    fn heartbeat(&self, cx: &WorkerContext) -> Heartbeat {
         let after_outage = self.due.is_some_and(|due| cx.since(due) >= LATE);
         Heartbeat { worker: cx.rules.worker.clone(), lifetime: lifetime(cx), after_outage }
     }
 
-    fn renewed(&mut self, cx: &Context, sent_at: Instant, again_in: Option<Duration>) {
+    fn renewed(&mut self, cx: &WorkerContext, sent_at: Instant, again_in: Option<Duration>) {
         let left = |time: Duration| time.saturating_sub(cx.since(sent_at));
         let removal = again_in.map_or(Duration::MAX, |wait| wait.max(SHORTEST_INTERVAL));
         self.due = Some(cx.after(left(interval(cx).saturating_add(SILENCE)).min(removal)));
@@ -145,12 +145,12 @@ impl Presence {
     }
 }
 
-fn interval(cx: &Context) -> Duration {
+fn interval(cx: &WorkerContext) -> Duration {
     cx.rules.config.poll_max.max(SILENCE)
 }
 
 /// A heartbeat may be a whole interval late.
-fn lifetime(cx: &Context) -> Duration {
+fn lifetime(cx: &WorkerContext) -> Duration {
     interval(cx).saturating_mul(2).saturating_add(SILENCE)
 }
 

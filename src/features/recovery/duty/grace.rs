@@ -31,11 +31,11 @@ impl Grace {
         self.end
     }
 
-    pub(super) fn holds(&self, cx: &Context) -> bool {
+    pub(super) fn holds(&self, cx: &WorkerContext) -> bool {
         self.end.is_running(cx.now)
     }
 
-    pub(super) fn extend(&mut self, cx: &Context, outage: Outage) {
+    pub(super) fn extend(&mut self, cx: &WorkerContext, outage: Outage) {
         match outage {
             Outage::Began => _ = self.outage_since.get_or_insert(cx.now),
             Outage::Ended => {
@@ -52,13 +52,13 @@ impl Grace {
     }
 
     /// Adds an outage that ends now.
-    fn add(&mut self, cx: &Context, since: Instant) {
+    fn add(&mut self, cx: &WorkerContext, since: Instant) {
         let (left, whole) = (self.end.after(since).map(|end| end - since), whole(cx, DELAY));
         self.end.set(cx.after(left.map_or(whole, |left| left.saturating_add(cx.since(since)).min(whole).max(left))));
     }
 }
 
-fn whole(cx: &Context, least: Duration) -> Duration {
+fn whole(cx: &WorkerContext, least: Duration) -> Duration {
     // A worker that drains is the only one.
     if cx.rules.config.drain.is_some() { Duration::ZERO } else { cx.rules.renewal_interval().clamp(least, LONGEST) }
 }

@@ -51,7 +51,7 @@ impl Duty for Recovery {
     /// It skips locked rows. A lock on its tables stops the work of all workers, and counts as an outage.
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         if !cx.is_running() || self.grace.holds(cx) {
             // Their workers may renew them meanwhile.
             if !std::mem::take(&mut self.found).is_empty() {
@@ -78,12 +78,12 @@ impl Duty for Recovery {
         }
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         let timers = [self.next_expiry, self.interval, self.grace.timer()];
         cx.soonest(self.quarantine.timers().chain(timers)).filter(|_| cx.can_start_jobs())
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match *notice {
             Notice::LeaseExpired => self.wanted = true,
             Notice::RenewalsFail(fail) => self.renewals_fail = fail,
@@ -99,7 +99,7 @@ impl Duty for Recovery {
         }
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         if self.next_expiry.take(cx.now) {
             cx.out.notice(Notice::PollWanted);
         }
@@ -108,7 +108,7 @@ impl Duty for Recovery {
         }
     }
 
-    fn may_find_jobs(&self, _: &Context) -> bool {
+    fn may_find_jobs(&self, _: &WorkerContext) -> bool {
         self.wanted || !self.found.is_empty()
     }
 }
@@ -127,7 +127,7 @@ impl Recovery {
     }
 
     /// Decides what happens to the jobs whose claims were lost.
-    fn scanned(&mut self, cx: &Context, _: &Stale, reply: Replied<'_, Stale>) -> Handled {
+    fn scanned(&mut self, cx: &WorkerContext, _: &Stale, reply: Replied<'_, Stale>) -> Handled {
         let (rows, rules) = (reply.inspect_err(|_| self.rescan())?, &cx.rules);
         if rows.len() >= MOST {
             self.rescan();
@@ -147,7 +147,7 @@ impl Recovery {
         Ok(())
     }
 
-    fn failed(&mut self, cx: &Context, sent: &Recover, fault: &Fault) -> Resend {
+    fn failed(&mut self, cx: &WorkerContext, sent: &Recover, fault: &Fault) -> Resend {
         self.rescan();
         if fault.kind == FaultKind::Statement {
             self.size.failed(sent.rows.len());
@@ -158,7 +158,7 @@ impl Recovery {
     }
 }
 
-fn recovered(cx: &Context, Recovered { id, kind, status, delay, vacated, parent }: Recovered) {
+fn recovered(cx: &WorkerContext, Recovered { id, kind, status, delay, vacated, parent }: Recovered) {
     if status == JobStatus::Pending {
         cx.announce(&kind, delay);
     }

@@ -8,7 +8,7 @@ use super::steps::{admit_by, check_earlier_try, perform, watch};
 use crate::error::{Error, ErrorKind};
 use crate::features::transactions::calls::{Borrowed, Client, no_transaction};
 use crate::features::workflow::queries::steps::{ReadSteps, StoreSteps};
-use crate::features::workflow::steps::{Running, Step, Steps};
+use crate::features::workflow::steps::{RunSteps, Running, Step};
 use crate::handler::batch::BatchJob;
 use crate::handler::context::{COMPLETING, Context, completed};
 use crate::handler::outcome::TaskError;
@@ -75,7 +75,7 @@ pub(crate) async fn store<T: Serialize + DeserializeOwned>(
 }
 
 /// Fails if the transaction doesn't see an earlier step of this run. With its own id, it stores a step. Without, it completes the job.
-async fn check_commits(steps: &Steps, own: Option<i64>, session: &mut Borrowed<impl Client>) -> Result<(), Error> {
+async fn check_commits(steps: &RunSteps, own: Option<i64>, session: &mut Borrowed<impl Client>) -> Result<(), Error> {
     let Some(find) = steps.find_uncommitted(own, own.is_none()) else { return Ok(()) };
     steps.judge_commits(session.ask(&find, "checking that earlier steps were committed").await?, own, own.is_none())
 }
@@ -130,7 +130,7 @@ pub(crate) async fn complete_batch<T: Task>(
     }
     open.sort_by_key(|context| context.job_id());
     let all = CompleteAll(open.iter_mut().map(|context| context.completion(note.clone())).collect::<Result<_, _>>()?);
-    let steps: Vec<Steps> = open.iter().filter_map(|context| context.steps().cloned()).collect();
+    let steps: Vec<RunSteps> = open.iter().filter_map(|context| context.steps().cloned()).collect();
     for steps in steps {
         check_commits(&steps, None, &mut session).await?;
     }

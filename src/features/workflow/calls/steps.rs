@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::features::workflow::attempts::{Attempts, StepFailed};
 use crate::features::workflow::steps::scheduler::Rank;
 use crate::features::workflow::steps::waits::Timing;
-use crate::features::workflow::steps::{Part, Running, Step, Steps, Use};
+use crate::features::workflow::steps::{Part, RunSteps, Running, Step, Use};
 use crate::handler::outcome::TaskError;
 use crate::handler::request::{Answer, HandlerRequest, Verdict};
 use crate::job::crash::Moment;
@@ -106,7 +106,7 @@ pub(super) async fn check_earlier_try(step: &Step, in_transaction: bool) -> Resu
 }
 
 /// Fails if a step of this run was not committed.
-pub(crate) async fn check_commits(steps: &Steps, completes: bool) -> Result<(), Error> {
+pub(crate) async fn check_commits(steps: &RunSteps, completes: bool) -> Result<(), Error> {
     let Some(find) = steps.find_uncommitted(None, completes) else { return Ok(()) };
     let found = steps.ask(|sender| HandlerRequest::FindSteps(find, sender)).await?;
     steps.has_waited_for_commits();

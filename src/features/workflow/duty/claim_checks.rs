@@ -38,7 +38,7 @@ impl Duty for ClaimChecks {
     const LINK: Link = Link::Work;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         (self.waiting, self.in_flight) =
             take(&mut self.waiting).into_iter().partition(|it| it.not_before.is_running(cx.now));
         (!self.in_flight.is_empty()).then(|| {
@@ -49,17 +49,17 @@ impl Duty for ClaimChecks {
         })
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest(self.waiting.iter().map(|it| it.not_before))
     }
 
-    fn on_request(&mut self, _: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+    fn on_request(&mut self, _: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let HandlerRequest::CheckClaim { in_transaction, last_step, sender } = request else { return Some(request) };
         self.waiting.push(Check { id, in_transaction, last_step, sender, not_before: Timer::default() });
         None
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         // As for other requests.
         if cx.shutdown.is_forced() && !cx.connections.is_up(Self::LINK) {
             self.waiting.clear();
@@ -68,7 +68,7 @@ impl Duty for ClaimChecks {
 }
 
 impl ClaimChecks {
-    fn checked(&mut self, cx: &Context, sent_at: Instant, reply: Replied<'_, CheckClaims>) -> Handled {
+    fn checked(&mut self, cx: &WorkerContext, sent_at: Instant, reply: Replied<'_, CheckClaims>) -> Handled {
         let checks = take(&mut self.in_flight);
         match reply {
             Ok(states) => {
@@ -86,7 +86,7 @@ impl ClaimChecks {
         Ok(())
     }
 
-    fn judge(&mut self, cx: &Context, sent_at: Instant, check: Check, state: ClaimState) {
+    fn judge(&mut self, cx: &WorkerContext, sent_at: Instant, check: Check, state: ClaimState) {
         let verdict = match state {
             _ if cx.runs.get(check.id).is_some_and(|run| run.is_past_timeout(cx.now)) => {
                 Verdict::End(CancelReason::TimedOut)

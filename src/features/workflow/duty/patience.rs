@@ -19,17 +19,17 @@ pub(crate) struct Patience(VecDeque<(Instant, Fallback)>);
 impl Duty for Patience {
     const LINK: Link = Link::Work;
 
-    fn deadline(&self, _: &Context) -> Option<Instant> {
+    fn deadline(&self, _: &WorkerContext) -> Option<Instant> {
         self.0.front().map(|(at, _)| *at)
     }
 
-    fn on_request(&mut self, cx: &Context, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+    fn on_request(&mut self, cx: &WorkerContext, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let HandlerRequest::InTransaction(fallback) = request else { return Some(request) };
         self.0.extend(cx.connections.is_pooled(Self::LINK).then(|| (cx.after(PATIENCE), fallback)));
         None
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         self.0.drain(..self.0.partition_point(|(at, _)| *at <= cx.now)).for_each(|(_, fallback)| fallback.send());
     }
 }

@@ -57,7 +57,7 @@ type Request = Box<dyn FnOnce(RunId) -> Call<Requests>>;
 impl Duty for Requests {
     const LINK: Link = Link::Work;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         let backs_off = |id| self.failing.get(&id).is_some_and(|(timer, ..)| timer.is_running(cx.now));
         // The requests of a run that has ended must come before its result.
         let can_go =
@@ -72,11 +72,11 @@ impl Duty for Requests {
         })
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest(self.failing.values().map(|(timer, ..)| *timer).chain([self.pause]))
     }
 
-    fn on_request(&mut self, cx: &Context, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+    fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let worker = cx.rules.worker.clone();
         let request = match request {
             HandlerRequest::CheckClaim { .. } | HandlerRequest::InTransaction(_) | HandlerRequest::CoolDown(_) => {
@@ -109,14 +109,14 @@ impl Duty for Requests {
     }
 
     /// Dropping a request fails it. Otherwise a worker that stops without a server would wait for its handlers, and they for it.
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         if cx.shutdown.is_forced() && !cx.connections.is_up(Self::LINK) {
             self.waiting.clear();
         }
     }
 }
 
-fn has_ended(cx: &Context, id: RunId) -> bool {
+fn has_ended(cx: &WorkerContext, id: RunId) -> bool {
     !cx.runs.get(id).is_some_and(|run| run.is_running())
 }
 
@@ -125,7 +125,7 @@ fn ask<O: Operation + Clone, T: 'static>(
     operation: O,
     doing: &'static str,
     sender: AnswerSender<T>,
-    then: impl FnOnce(&Context, &O, O::Output, AnswerSender<T>) -> Option<Request> + 'static,
+    then: impl FnOnce(&WorkerContext, &O, O::Output, AnswerSender<T>) -> Option<Request> + 'static,
 ) -> Request {
     Box::new(move |id| {
         let call = Call::new(operation, move |requests: &mut Requests, cx, sent: &O, reply| {
@@ -150,7 +150,7 @@ fn ask<O: Operation + Clone, T: 'static>(
     })
 }
 
-fn answer<O, T>(_: &Context, _: &O, output: T, sender: AnswerSender<T>) -> Option<Request> {
+fn answer<O, T>(_: &WorkerContext, _: &O, output: T, sender: AnswerSender<T>) -> Option<Request> {
     sender.send(Ok(output));
     None
 }
@@ -198,7 +198,7 @@ fn cancel(ids: Vec<i64>, sender: AnswerSender<()>) -> Request {
     })
 }
 
-fn store_steps(cx: &Context, asked: Vec<StoreStep>) -> Call<Requests> {
+fn store_steps(cx: &WorkerContext, asked: Vec<StoreStep>) -> Call<Requests> {
     let (worker, steps) = (cx.rules.worker.clone(), asked.iter().map(|it| it.step.clone()).collect());
     Call::new(StoreSteps { worker, steps }, |requests: &mut Requests, cx, _, reply| {
         requests.steps_stored(cx, asked, reply)
@@ -217,7 +217,7 @@ impl Requests {
         }
     }
 
-    fn steps_stored(&mut self, cx: &Context, asked: Vec<StoreStep>, reply: Replied<'_, StoreSteps>) -> Handled {
+    fn steps_stored(&mut self, cx: &WorkerContext, asked: Vec<StoreStep>, reply: Replied<'_, StoreSteps>) -> Handled {
         let answers = match reply {
             Ok(answers) => answers,
             Err(fault) => return Err(self.steps_failed(cx, asked, fault)),
@@ -236,7 +236,7 @@ impl Requests {
     }
 
     /// The cause may be only one of several steps, so each is then sent alone.
-    fn steps_failed(&mut self, cx: &Context, asked: Vec<StoreStep>, fault: &Fault) -> Resend {
+    fn steps_failed(&mut self, cx: &WorkerContext, asked: Vec<StoreStep>, fault: &Fault) -> Resend {
         let retry_in =
             if let [only] = &*asked { self.retry_in(cx, only.step.id, Some(fault)) } else { Some(Duration::ZERO) };
         for it in asked.into_iter().rev() {
@@ -249,7 +249,7 @@ impl Requests {
     }
 
     /// Lets this run back off, unless it has waited long enough.
-    fn repeats(&mut self, cx: &Context, id: RunId) -> bool {
+    fn repeats(&mut self, cx: &WorkerContext, id: RunId) -> bool {
         let (timer, retry, since) = self.failing.entry(id).or_insert((
             Timer::default(),
             Retry::between(cx.rules.seed, PAUSE, LAST_CHANCE),
@@ -261,7 +261,7 @@ impl Requests {
 
     /// When a request of this run is sent again, which does no harm. It fails only if the server rejects its content, or if there is
     /// no time left.
-    fn retry_in(&mut self, cx: &Context, id: RunId, fault: Option<&Fault>) -> Option<Duration> {
+    fn retry_in(&mut self, cx: &WorkerContext, id: RunId, fault: Option<&Fault>) -> Option<Duration> {
         let (earlier, fault) = (self.failing.remove(&id), fault.filter(|fault| fault.kind != FaultKind::Statement)?);
         let (mut retry, since) =
             earlier.map_or((Retry::new(cx.rules.seed), cx.now), |(_, retry, since)| (retry, since));

@@ -39,7 +39,7 @@ pub(crate) struct Wakes {
 impl Duty for Wakes {
     const LINK: Link = Link::Work;
 
-    fn next(&mut self, cx: &Context, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         let (jobs, after) = if !self.new.is_empty() {
             self.patience.set(cx.after(PATIENCE));
             (take(&mut self.new), None)
@@ -55,11 +55,11 @@ impl Duty for Wakes {
         Some(Call::new(Wake { jobs: jobs.into_iter().collect(), after, waits: false }, Self::woken).delaying_stop())
     }
 
-    fn deadline(&self, cx: &Context) -> Option<Instant> {
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.pause])
     }
 
-    fn tick(&mut self, cx: &Context) {
+    fn tick(&mut self, cx: &WorkerContext) {
         let is_leaving = !cx.is_running() && cx.runs.is_empty() && !self.may_find_jobs(cx);
         if is_leaving && (self.sweep.is_some() || !self.again.is_empty()) {
             (self.sweep, self.again) = Default::default();
@@ -67,7 +67,7 @@ impl Duty for Wakes {
         }
     }
 
-    fn on_notice(&mut self, cx: &Context, notice: &Notice) {
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         let result = match notice {
             Notice::Stored(result) => {
                 self.new.extend(result.parent.filter(|_| result.settlement.ends_job()));
@@ -90,24 +90,24 @@ impl Duty for Wakes {
         }
     }
 
-    fn delays_stop(&self, cx: &Context) -> bool {
+    fn delays_stop(&self, cx: &WorkerContext) -> bool {
         cx.connections.is_up(Self::LINK) && (self.may_find_jobs(cx) || !self.deleted.is_empty())
     }
 
-    fn may_find_jobs(&self, cx: &Context) -> bool {
+    fn may_find_jobs(&self, cx: &WorkerContext) -> bool {
         let sweeps = self.sweep.is_some() && cx.is_running() && !self.pause.is_running(cx.now);
         !self.new.is_empty() || sweeps || !self.again.is_empty() && self.patience.is_running(cx.now)
     }
 }
 
 impl Wakes {
-    pub(crate) fn new(cx: &Context) -> Self {
+    pub(crate) fn new(cx: &WorkerContext) -> Self {
         let (new, again, pause, patience, deleted) = Default::default();
         let retry = Retry::between(cx.rules.seed, FIRST_PAUSE, MAX_PAUSE);
         Self { new, again, pause, retry, patience, sweep: None, deleted }
     }
 
-    fn woken(&mut self, cx: &Context, sent: &Wake, reply: Replied<'_, Wake>) -> Handled {
+    fn woken(&mut self, cx: &WorkerContext, sent: &Wake, reply: Replied<'_, Wake>) -> Handled {
         self.sweep = reply.as_ref().map_or(sent.after, |woken| woken.next).into_iter().chain(self.sweep).min();
         let woken = reply.map_err(|_| self.postpone(cx, &sent.jobs))?;
         announce(cx, &woken);
@@ -124,7 +124,7 @@ impl Wakes {
         Ok(())
     }
 
-    fn postpone(&mut self, cx: &Context, jobs: &[i64]) -> Resend {
+    fn postpone(&mut self, cx: &WorkerContext, jobs: &[i64]) -> Resend {
         self.again.extend(jobs);
         let until = self.pause.after(cx.now).unwrap_or_else(|| cx.after(self.retry.next_delay()));
         self.pause.set(until);
@@ -132,7 +132,7 @@ impl Wakes {
     }
 
     /// After other faults than a lock, they stay until an operator deletes them.
-    fn forgotten(&mut self, cx: &Context, sent: &ForgetChildren, reply: Replied<'_, ForgetChildren>) -> Handled {
+    fn forgotten(&mut self, cx: &WorkerContext, sent: &ForgetChildren, reply: Replied<'_, ForgetChildren>) -> Handled {
         if reply.is_err_and(|fault| fault.is_lock_timeout()) && cx.is_running() {
             self.deleted.extend(&sent.0);
         }
@@ -140,7 +140,7 @@ impl Wakes {
     }
 }
 
-pub(super) fn announce(cx: &Context, woken: &Woken) {
+pub(super) fn announce(cx: &WorkerContext, woken: &Woken) {
     woken.kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
     for job in &woken.cancelled {
         cx.out.notice(Notice::Announce(Announcement::Cancelled(*job)));

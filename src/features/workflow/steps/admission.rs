@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::task::Waker;
 
-use super::{Step, Steps};
+use super::{RunSteps, Step};
 use crate::error::{Error, ErrorKind};
 use crate::features::workflow::queries::claims::{CheckClaims, ClaimState};
 use crate::handler::cancellation::CancelReason;
@@ -46,7 +46,7 @@ impl Admission {
     }
 }
 
-impl Steps {
+impl RunSteps {
     /// The error of a run in which a step was refused.
     pub(crate) fn refusal(&self) -> Option<Error> {
         self.state().admission.refused.map(refusal)
@@ -162,7 +162,7 @@ fn refusal(reason: CancelReason) -> Error {
 
 /// A step that has begun. Drop it when its result is stored.
 pub(crate) struct Running<'a> {
-    steps: &'a Steps,
+    steps: &'a RunSteps,
     name: &'a Arc<str>,
     /// The server has said that the run has its job.
     pub(crate) is_confirmed: bool,
@@ -195,7 +195,7 @@ impl Drop for Running<'_> {
     }
 }
 
-struct Working<'a>(&'a Steps);
+struct Working<'a>(&'a RunSteps);
 
 impl Drop for Working<'_> {
     fn drop(&mut self) {

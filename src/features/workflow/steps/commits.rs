@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{Step, Steps, used_twice};
+use super::{RunSteps, Step, used_twice};
 use crate::error::{Error, ErrorKind};
 use crate::features::workflow::queries::steps::{FindSteps, FoundStep, StepAnswer, Writer};
 use crate::handler::outcome::TaskError;
@@ -63,7 +63,7 @@ impl Commits {
     }
 }
 
-impl Steps {
+impl RunSteps {
     /// The question about those steps, apart from the ones of this transaction. `None` means that there are none.
     ///
     /// It asks for only one of those, the step before the new one. A rollback to a savepoint can't take an earlier one without it.

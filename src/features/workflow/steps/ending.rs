@@ -10,7 +10,7 @@
 use std::sync::Weak;
 use std::time::Duration;
 
-use super::{Step, Steps};
+use super::{RunSteps, Step};
 use crate::handler::cancellation::CancelReason;
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::job::retry_after::RetryAfter;
@@ -39,7 +39,7 @@ pub(super) struct Ending {
     retry_afters: Vec<RetryAfter>,
 }
 
-impl Steps {
+impl RunSteps {
     /// Notes that the handler begins a step or a wait. Fails if a wait or a refused step has ended the run.
     pub(super) fn go_on(&self) -> Result<(), TaskError> {
         self.state().ending.unanswered = None;

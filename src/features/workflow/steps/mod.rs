@@ -53,9 +53,9 @@ use scheduler::{StepScheduler, Ticket};
 
 /// The steps of one run. All clones share them.
 #[derive(Clone)]
-pub(crate) struct Steps(Arc<StepsOfRun>);
+pub(crate) struct RunSteps(Arc<SharedSteps>);
 
-pub(crate) struct StepsOfRun {
+pub(crate) struct SharedSteps {
     pub(crate) facts: JobFacts,
     pub(crate) worker: Arc<str>,
     pub(crate) send_request: SendRequest,
@@ -78,8 +78,8 @@ pub(crate) struct State {
     ending: Ending,
 }
 
-impl Steps {
-    pub(crate) fn new(run: StepsOfRun) -> Self {
+impl RunSteps {
+    pub(crate) fn new(run: SharedSteps) -> Self {
         Self(Arc::new(run))
     }
 
@@ -128,7 +128,7 @@ impl Steps {
 
 /// A step, or a wait, of a run.
 pub(crate) struct Step {
-    pub(crate) steps: Steps,
+    pub(crate) steps: RunSteps,
     pub(crate) name: Arc<str>,
     /// Only a future has one, because only it may be dropped by another step's end.
     ticket: Option<Ticket>,

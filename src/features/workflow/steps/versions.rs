@@ -1,12 +1,12 @@
 //! What a run needs when its code is not the one that has written the journal: markers, and the findings of a test across versions.
 
 use super::part::{is_marker, marker_note};
-use super::{Part, Step, Steps, check_name};
+use super::{Part, RunSteps, Step, check_name};
 use crate::error::Error;
 use crate::handler::outcome::TaskError;
 use crate::text::{self, Json};
 
-impl Steps {
+impl RunSteps {
     /// Begins a call of `changed`. It takes no name, so the handler may ask again.
     pub(crate) fn begin_marker(&self, name: &str) -> Result<Step, TaskError> {
         check_name(name).map_err(TaskError::permanent)?;

@@ -14,7 +14,7 @@ use crate::queue::{QueueEngine, QueueInput, QueueOutput};
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::migration::latest;
 use crate::schema::setup::CheckSetup;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 
 use super::*;
 
@@ -131,7 +131,7 @@ impl SimRow {
 struct SimQueue {
     engine: QueueEngine,
     epoch: Epoch,
-    there: Option<(StatementId, Statement)>,
+    there: Option<(StatementId, AnyStatement)>,
     back: Option<(StatementId, Result<Reply, Fault>)>,
 }
 

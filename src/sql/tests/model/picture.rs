@@ -189,7 +189,7 @@ fn job(id: i64, row: &ModelRow, state: &str, asked: bool, times: [Option<Duratio
 }
 
 /// What an answer is an example of.
-pub(super) fn sorts(statement: &Statement, reply: &Reply) -> Vec<&'static str> {
+pub(super) fn sorts(statement: &AnyStatement, reply: &Reply) -> Vec<&'static str> {
     if let Some(Exchanged { settled, claim }) = reply.get::<SettleAndClaim>() {
         let jobs = claim.iter().flat_map(|claim| &claim.jobs);
         let jobs = jobs.map(|job| if job.expired { "claimed too late" } else { "claimed" });

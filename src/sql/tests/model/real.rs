@@ -9,8 +9,8 @@ pub(super) struct Real {
     db: Db,
     /// Of somebody else, who holds a row.
     other: Client,
-    prepared: HashMap<Text, postgres::Statement>,
-    tables: postgres::Statement,
+    prepared: HashMap<Text, postgres::AnyStatement>,
+    tables: postgres::AnyStatement,
 }
 
 impl Real {
@@ -30,7 +30,7 @@ impl Real {
         );
     }
 
-    pub(super) fn execute(&mut self, statement: &Statement) -> Result<Reply, String> {
+    pub(super) fn execute(&mut self, statement: &AnyStatement) -> Result<Reply, String> {
         let mut results = Vec::new();
         let commands = statement.commands();
         let statements: Vec<_> = commands.iter().map(|it| self.prepared(it.text)).collect::<Result<_, _>>()?;
@@ -52,11 +52,11 @@ impl Real {
     }
 
     /// In a transaction that is committed.
-    pub(super) fn execute_inside(&mut self, inside: &Statement) -> Result<Reply, String> {
+    pub(super) fn execute_inside(&mut self, inside: &AnyStatement) -> Result<Reply, String> {
         ask_inside(&mut self.db.client, &self.db.texts, inside).map_err(told)
     }
 
-    fn prepared(&mut self, text: Text) -> Result<postgres::Statement, String> {
+    fn prepared(&mut self, text: Text) -> Result<postgres::AnyStatement, String> {
         if let Some(prepared) = self.prepared.get(&text) {
             return Ok(prepared.clone());
         }

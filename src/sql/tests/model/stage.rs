@@ -113,11 +113,11 @@ impl Stage<'_> {
     }
 
     /// What is the same for both.
-    fn both(&mut self, statement: &Statement) -> Outcome {
+    fn both(&mut self, statement: &AnyStatement) -> Outcome {
         self.ask(statement, statement).map(drop)
     }
 
-    fn ask(&mut self, for_model: &Statement, for_server: &Statement) -> Result<(Reply, Reply), String> {
+    fn ask(&mut self, for_model: &AnyStatement, for_server: &AnyStatement) -> Result<(Reply, Reply), String> {
         self.set_clock();
         let model = self.model.execute(for_model);
         let server = self.real.execute(for_server).map_err(|error| format!("fails: {error}\n{for_server:?}"))?;
@@ -133,7 +133,7 @@ impl Stage<'_> {
     }
 
     /// `partly`: which of several rows come is not said, only how many.
-    fn compare(&mut self, statement: &Statement, model: &Reply, server: &Reply, partly: bool) -> Outcome {
+    fn compare(&mut self, statement: &AnyStatement, model: &Reply, server: &Reply, partly: bool) -> Outcome {
         let (tables, clock) = self.real.tables();
         self.slack = self.slack.max(clock - self.clock + ROUNDING);
         self.clock = clock;
@@ -360,7 +360,7 @@ impl Stage<'_> {
         self.both(&Checkpoint { worker, id, carry: json(&carry.to_string()) }.into())
     }
 
-    fn read(&self, step: &Step) -> Statement {
+    fn read(&self, step: &Step) -> AnyStatement {
         match step {
             Step::Renew { worker, runs, lease } => {
                 let runs = self.runs(*worker, runs.iter().copied());
@@ -387,7 +387,7 @@ impl Stage<'_> {
         }
     }
 
-    fn inquiry(&self, step: &Step) -> Statement {
+    fn inquiry(&self, step: &Step) -> AnyStatement {
         match step {
             Step::Cancellations { worker, runs } => {
                 let runs = self.runs(*worker, runs.iter().copied());

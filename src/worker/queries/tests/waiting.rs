@@ -129,7 +129,7 @@ fn answers_tell_the_servers_time() {
     for statement in asked {
         let clock = |db: &mut Db| db.value::<SystemTime>("SELECT clock_timestamp()");
         let before = clock(&mut db);
-        let told = db.ask(Statement::clone(&statement)).server_time().unwrap();
+        let told = db.ask(AnyStatement::clone(&statement)).server_time().unwrap();
         assert!((before..=clock(&mut db)).contains(&told), "{statement:?}");
     }
 }

@@ -9,7 +9,7 @@ use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{ClaimRecovery, LostClaim};
 use crate::job::task::Priority;
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::sql::text::KNOWN_NEEDS;
 use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply};
 use crate::worker::queries::exchange::SettleAndClaim;
@@ -60,7 +60,7 @@ impl Server {
     }
 
     /// The server refuses this statement if it cannot return one of the rows.
-    pub(crate) fn refuses(&self, statement: &Statement) -> bool {
+    pub(crate) fn refuses(&self, statement: &AnyStatement) -> bool {
         if let Some(FireSchedules(due)) = statement.get() {
             due.iter().any(|firing| {
                 !firing.times.is_empty() && self.schedules.get(&firing.name).is_some_and(|row| row.is_refused)

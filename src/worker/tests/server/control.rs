@@ -16,7 +16,7 @@ use crate::features::throughput::queries::AddThroughput;
 use crate::features::workflow::queries::claims::{CheckClaims, ClaimState};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::worker::queries::any_startable::AnyStartable;
 use crate::worker::queries::batch_due::BatchDue;
 use crate::worker::queries::cancellations::Cancellations;
@@ -26,7 +26,7 @@ use crate::worker::queries::ready_in_slice::ReadyInSlice;
 use super::{Row, Server, State, seconds_to};
 
 impl Server {
-    pub(super) fn inquire(&mut self, inquiry: &Statement) -> Reply {
+    pub(super) fn inquire(&mut self, inquiry: &AnyStatement) -> Reply {
         if let Some(Cancellations { worker, runs }) = inquiry.get() {
             let asked = |id: &&RunId| {
                 let row = self.live.get(&id.job);

@@ -7,7 +7,7 @@ use crate::handler::report::{RunEnd, RunReport};
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
 use crate::job::wait::{Cause, Limit, Wait};
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::{Input, Start};
 
@@ -206,7 +206,7 @@ impl World {
     }
 
     /// Checks that no job is released while its handler runs.
-    pub(super) fn assert_released_jobs_rest(&self, node: usize, statement: &Statement) {
+    pub(super) fn assert_released_jobs_rest(&self, node: usize, statement: &AnyStatement) {
         let Some(SettleAndClaim { settle: Some(settle), .. }) = statement.get::<SettleAndClaim>() else { return };
         let released = settle.rows.iter().filter(|row| row.outcome == JournalEvent::Released);
         // A claim is back if the server has forgotten its end.

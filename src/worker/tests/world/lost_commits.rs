@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 use super::{Happening, World};
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
-use crate::sql::statement::Statement;
+use crate::sql::statement::AnyStatement;
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::renew::Renew;
 use crate::worker::tests::server::Entry;
@@ -66,7 +66,7 @@ impl World {
         self.take_server_away(away);
     }
 
-    pub(super) fn assert_writes_reach_their_claims(&self, node: usize, statement: &Statement) {
+    pub(super) fn assert_writes_reach_their_claims(&self, node: usize, statement: &AnyStatement) {
         if let Some(SettleAndClaim { settle: Some(settle), .. }) = statement.get() {
             // A worker also releases and cancels claims for which it has started no run.
             let results = settle.rows.iter();

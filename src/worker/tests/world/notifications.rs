@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::sql::notification;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
-use crate::sql::statement::{Reply, Statement};
+use crate::sql::statement::{AnyStatement, Reply};
 use crate::worker::{Input, Link};
 
 use super::{Happening, TRIP, World};
@@ -23,7 +23,7 @@ pub(super) struct Session {
 
 impl World {
     /// Executes a statement about notifications.
-    pub(super) fn execute_in_session(&mut self, node: usize, epoch: u64, statement: &Statement) -> Option<Reply> {
+    pub(super) fn execute_in_session(&mut self, node: usize, epoch: u64, statement: &AnyStatement) -> Option<Reply> {
         if let Some(notify) = statement.get::<Notify>() {
             Some(Reply::new::<Notify>(self.notify(notify, Some(node))))
         } else if let Some(ShowInterest { keys }) = statement.get() {

@@ -282,7 +282,7 @@ fn history_costs_what_it_returns_beside_a_million_finished_jobs() {
 }
 
 /// With the most entries that each may read, from all indexes together.
-fn inquiries() -> Vec<(&'static str, Statement, i64)> {
+fn inquiries() -> Vec<(&'static str, AnyStatement, i64)> {
     let all = JobStatus::ALL;
     let page = |filter: JobFilter, look| {
         let statuses = filter.statuses_among(&all);
@@ -321,7 +321,7 @@ fn inquiries() -> Vec<(&'static str, Statement, i64)> {
 }
 
 /// Runs the statement as a session does, rolls it back, and returns how many entries its scans have read.
-fn rows_read(db: &mut Db, what: &str, statement: &Statement) -> i64 {
+fn rows_read(db: &mut Db, what: &str, statement: &AnyStatement) -> i64 {
     let mut client = session();
     let mut transaction = client.transaction().unwrap();
     for Command { text, params, .. } in statement.commands() {

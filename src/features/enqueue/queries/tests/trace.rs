@@ -42,7 +42,7 @@ impl Db {
         assert_eq!(rows.len(), 1);
     }
 
-    fn touch(&mut self, operation: fn(Touch) -> Statement, id: i64, status: JobStatus) {
+    fn touch(&mut self, operation: fn(Touch) -> AnyStatement, id: i64, status: JobStatus) {
         self.ask(operation(Touch { ids: vec![id], statuses: vec![status], patient: true, by: None }));
     }
 }
