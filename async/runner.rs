@@ -4,15 +4,15 @@ use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 
-use crate::features::workflow::calls::ending::{end_batch, outcome};
-use crate::features::workflow::steps::RunSteps;
 use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
+use crate::handler::ending::{end_batch, outcome};
 use crate::handler::middleware::batches::AsyncBatchNext;
 use crate::handler::middleware::{AsyncNext as Next, Layers, unpanicked};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{RunEnd, RunReport};
 use crate::handler::run::{DecodedJob, conclude, prepare};
+use crate::handler::steps::RunSteps;
 use crate::handler::{AsyncBatchHandler, AsyncHandler};
 use crate::job::claimed::ClaimedJob;
 use crate::panic_boundary::{Contained, GuardedFuture, guarded};

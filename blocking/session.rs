@@ -7,10 +7,10 @@ use postgres::{GenericClient, Transaction};
 use crate::connection::fault::Fault;
 use crate::driver::block_on;
 use crate::error::Error;
-use crate::features::transactions::calls::{Borrowed, Client, no_transaction};
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::in_transaction::{DOING, EnqueueInTransaction, failed};
+use crate::queue::transactions::{Borrowed, Client, no_transaction};
 use crate::sql::client::{ClientError, Rows, Statement};
 use crate::sql::text::Texts;
 

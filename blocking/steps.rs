@@ -9,15 +9,15 @@ use serde::de::DeserializeOwned;
 
 use crate::driver::block_on;
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::attempts::{Attempts, StepFailed};
 use crate::features::workflow::calls::changed::changed;
 use crate::features::workflow::calls::children::children;
 use crate::features::workflow::calls::first_of::first_of;
 use crate::features::workflow::calls::{in_transaction, signal_waits, steps, unimplemented, waits};
-use crate::features::workflow::steps::first_of::FirstOf;
-use crate::features::workflow::steps::waits::Timing;
 use crate::handler::context::Context;
 use crate::handler::outcome::TaskError;
+use crate::handler::steps::attempts::{Attempts, StepFailed};
+use crate::handler::steps::first_of::FirstOf;
+use crate::handler::steps::waits::Timing;
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;

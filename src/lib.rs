@@ -139,6 +139,8 @@ mod threads;
 pub mod blocking;
 
 // After the front-ends, so that the page of a `Queue` begins with its constructors.
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod api;
 mod features;
 
 #[cfg(all(feature = "testing", feature = "driver"))]
@@ -203,20 +205,20 @@ pub use features::retention::calls::Cleaned;
 #[cfg(feature = "schedules")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleChange, ScheduleInfo};
-pub use features::workflow::attempts::{Attempts, StepFailed};
-pub use features::workflow::queries::signals::SignalOutcome;
 pub use features::workflow::recipient::Recipient;
 pub use features::workflow::requeue::{RequeueOptions, RequeuedWorkflow};
-pub use features::workflow::steps::first_of::FirstOf;
-pub use features::workflow::unread::UnreadSignal;
 pub use handler::batch::BatchJob;
 pub use handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 pub use handler::context::Context;
 pub use handler::middleware::RunInfo;
 pub use handler::middleware::batches::BatchInfo;
 pub use handler::outcome::{Outcome, TaskError};
+pub use handler::queries::signals::SignalOutcome;
 pub use handler::report::Hold;
 pub use handler::request::Answer;
+pub use handler::steps::attempts::{Attempts, StepFailed};
+pub use handler::steps::first_of::FirstOf;
+pub use handler::steps::unread::UnreadSignal;
 pub use job::backoff::Backoff;
 pub use job::batch::Batch;
 pub use job::dedup_key::DedupKey;

@@ -8,9 +8,21 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The levels of `src/`, from the top to the bottom. All but `api` are folders. [`level`] places the files of features.
-const FOLDERS: [&str; 11] =
-    ["testing", "api", "driver", "threads", "worker", "queue", "events", "handler", "sql", "connection", "job"];
+/// The folders of `src/`, from the top to the bottom.
+const FOLDERS: [&str; 12] = [
+    "testing",
+    "features",
+    "api",
+    "driver",
+    "threads",
+    "worker",
+    "queue",
+    "events",
+    "handler",
+    "sql",
+    "connection",
+    "job",
+];
 
 /// The single files below all folders.
 const TOOLS: [&str; 6] = ["error", "limits", "panic_boundary", "sync", "text", "time"];
@@ -21,10 +33,14 @@ const UPWARDS: &[(&str, &str)] = &[
     ("src/error.rs", "job::enqueued::Enqueued"),
     // An error names the job that its caller has waited for.
     ("src/error.rs", "job::id::JobId"),
+    // A worker gets the settings and duties of the features from their registry.
+    ("src/driver/worker.rs", "features::registry"),
+    ("src/worker/builder.rs", "features::registry::Schedule"),
+    ("src/worker/settings.rs", "features::registry::FeatureSettings"),
 ];
 
-/// These folders may wait. The others of `src/` never do.
-const WAITING: [&str; 3] = ["src/driver/", "src/threads/", "src/testing/"];
+/// These may wait. The rest of `src/` never does.
+const WAITING: [&str; 4] = ["src/driver/", "src/threads/", "src/testing/", "src/features/doctor/driver.rs"];
 
 /// Words that files must not contain, comments left out.
 struct Rule {
@@ -54,11 +70,22 @@ const RULES: &[Rule] = &[
         ],
         exempt: &WAITING,
     },
-    // The calls of a feature await nothing but the replies of a `Runner`.
+    // Outside the driver, code awaits nothing but replies: of a `Runner`, a worker or the application's client.
     Rule {
         folders: &["src"],
         forbidden: &[".await", "async fn", "async move"],
-        exempt: &["src/driver/", "src/threads/", "src/testing/", "src/queue/runner.rs", "api", "calls"],
+        exempt: &[
+            "src/driver/",
+            "src/threads/",
+            "src/testing/",
+            "src/api/",
+            "src/handler/ending.rs",
+            "src/queue/runner.rs",
+            "src/queue/transactions.rs",
+            "api",
+            "calls",
+            "driver",
+        ],
     },
     // A panic must not poison a lock.
     Rule { folders: &["src", "blocking", "async"], forbidden: &["PoisonError", "std::sync::Mutex"], exempt: &[] },
@@ -69,7 +96,11 @@ const RULES: &[Rule] = &[
         exempt: &["src/panic_boundary.rs"],
     },
     // The test kit works with the front-end that is there, and each feature adds methods to both.
-    Rule { folders: &["src"], forbidden: &["crate::blocking", "crate::r#async"], exempt: &["src/testing/", "api"] },
+    Rule {
+        folders: &["src"],
+        forbidden: &["crate::blocking", "crate::r#async"],
+        exempt: &["src/testing/", "src/api/", "api"],
+    },
     // The core decides whether to encrypt. Only those who talk to the server do it.
     Rule {
         folders: &["src"],
@@ -187,18 +218,11 @@ fn role<'a>(path: &[&'a str]) -> Option<&'a str> {
     if let ["features", _, role, ..] = path { Some(role) } else { None }
 }
 
-/// 0 is the top. A file of a feature has the level of its role, so a new feature needs no entry here.
+/// 0 is the top. Statements stand beside the code that sends them, but belong to the level of `sql`.
 fn level(path: &[&str]) -> Option<usize> {
     let folder = match *path {
-        ["features", _, "api", ..] => "api",
-        ["features", _, "duty", ..] => "worker",
-        ["features", _, "calls", ..] => "queue",
-        ["features", _, "steps", ..] => "handler",
-        // Its queries, and the types that they read and write.
-        ["features", feature, ..] if root().join("src/features").join(feature).is_dir() => "sql",
-        // The list of duties.
-        ["features", ..] => "worker",
-        ["schema", ..] | [_, "queries", ..] => "sql",
+        ["features", ..] => "features",
+        ["schema", ..] | [_, "queries", ..] | [_, _, "queries", ..] => "sql",
         [tool, ..] if TOOLS.contains(&tool) => return Some(FOLDERS.len()),
         _ => path.first()?,
     };
@@ -287,23 +311,68 @@ fn nothing_outside_the_dev_dependencies_brings_an_executor() {
     }
 }
 
+/// The name and the rustdoc of each public method in the blocks that begin with `head`.
+fn documented_methods(source: &str, head: &str) -> Vec<(String, String)> {
+    let lines = source.split(head).skip(1).flat_map(|block| block.lines().take_while(|line| *line != "}"));
+    let mut methods = Vec::new();
+    let mut rustdoc = String::new();
+    for line in lines.map(str::trim) {
+        if let Some(words) = line.strip_prefix("///") {
+            rustdoc.push_str(words);
+        } else if let Some((before, signature)) = line.split_once("fn ") {
+            let name = signature.split(['(', '<']).next().unwrap_or_default();
+            let rustdoc = std::mem::take(&mut rustdoc);
+            if before.starts_with("pub ") || head.contains("trait") {
+                methods.push((name.to_owned(), rustdoc));
+            }
+        }
+    }
+    methods
+}
+
+/// The rustdoc of the methods in `differing` has an example or a caveat for its own front-end.
+fn assert_same_methods(blocking: &[(String, String)], futures: &[(String, String)], differing: &[&str]) {
+    assert!(!blocking.is_empty());
+    let names = |methods: &[(String, String)]| methods.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>();
+    assert_eq!(names(blocking), names(futures));
+    let pairs = blocking.iter().zip(futures);
+    let found: Vec<_> = pairs.filter(|(one, other)| one != other).map(|((name, _), _)| name).collect();
+    assert_eq!(found, differing, "these methods have another rustdoc in each front-end");
+}
+
 #[test]
 fn both_queues_have_the_same_methods_with_the_same_documents() {
+    let shared: String = ["src/api", "src/features"].into_iter().flat_map(files).map(|file| text(&file)).collect();
     let methods = |front: &str| {
         let own = text(&format!("{}/queue.rs", front.trim_start_matches("r#")));
-        let head = format!("impl crate::{front}::Queue {{");
-        let all = own + &files("src/features").iter().map(|file| text(file)).collect::<String>();
-        let all = all.replace(&head, "impl Queue {").replace("pub async fn", "pub fn");
-        let blocks = all.split("impl Queue {").skip(1).flat_map(|block| block.lines().take_while(|line| *line != "}"));
-        let named = |line: &str| match line.trim().strip_prefix("pub fn ") {
-            Some(method) => method.split(['(', '<']).next().map(str::to_owned),
-            None => line.contains("#[doc = ").then(|| line.to_owned()),
-        };
-        blocks.filter_map(named).collect::<Vec<_>>()
+        let mut methods = documented_methods(&own, "impl Queue {");
+        methods.extend(documented_methods(&shared, &format!("impl crate::{front}::Queue {{")));
+        methods
     };
-    let blocking = methods("blocking");
-    assert!(["connect", "enqueue"].iter().all(|name| blocking.iter().any(|it| it == name)), "{blocking:?}");
-    assert_eq!(blocking, methods("r#async"));
+    assert_same_methods(&methods("blocking"), &methods("r#async"), &[]);
+}
+
+#[test]
+fn both_front_ends_have_the_same_steps_with_the_same_documents() {
+    let methods = |file: &str| documented_methods(&text(file), "pub trait Steps {");
+    assert_same_methods(&methods("blocking/steps.rs"), &methods("async/steps.rs"), &[]);
+}
+
+#[test]
+fn no_private_type_has_the_name_of_a_public_one() {
+    let mut public = BTreeSet::new();
+    let mut private = BTreeSet::new();
+    for file in ["src", "blocking", "async"].into_iter().flat_map(files).filter(|file| !is_test(file)) {
+        for (_, line) in code(without_tests(&text(&file))) {
+            let definition = ["struct ", "enum ", "trait "].into_iter().find_map(|keyword| line.split_once(keyword));
+            let Some((visibility, rest)) = definition else { continue };
+            let name: String = rest.chars().take_while(|letter| letter.is_alphanumeric()).collect();
+            let names = if visibility.trim() == "pub" { &mut public } else { &mut private };
+            names.insert(name);
+        }
+    }
+    assert!(public.contains("Context") && private.contains("WorkerContext"));
+    assert_eq!(&public & &private, BTreeSet::new());
 }
 
 #[test]
@@ -311,7 +380,7 @@ fn only_the_engine_knows_the_engine_and_changes_what_its_parts_share() {
     const ENGINE: &str = "src/worker/engine.rs";
     let found = violations(&Rule {
         folders: &["src/worker", "src/features"],
-        forbidden: &["Engine", "&mut Context", "&mut Connections", "&mut Shutdown"],
+        forbidden: &["Engine", "&mut WorkerContext", "&mut Connections", "&mut Shutdown"],
         exempt: &[ENGINE],
     });
     assert!(found.is_empty(), "{}", found.join("\n"));

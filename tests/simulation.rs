@@ -35,6 +35,9 @@ mod time;
 mod worker;
 
 // The features add methods to the queues of the front-ends.
+#[cfg(any(feature = "async", feature = "blocking"))]
+#[path = "../src/api/mod.rs"]
+mod api;
 #[cfg(feature = "async")]
 #[path = "../async/mod.rs"]
 mod r#async;

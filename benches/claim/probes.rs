@@ -75,7 +75,7 @@ impl Probe {
     fn text(self, schema: &str) -> String {
         let text = match self {
             Self::Claim { .. } | Self::ClaimFrom { .. } => include_str!("../../tests/snapshots/claim.sql"),
-            Self::Stale { .. } => include_str!("../../src/features/recovery/queries/stale.sql"),
+            Self::Stale { .. } => include_str!("../../src/worker/recovery/queries/stale.sql"),
             Self::Promote { .. } => include_str!("../../tests/snapshots/promote.sql"),
             Self::NextWork => include_str!("../../tests/snapshots/next_work.sql"),
             Self::DueSchedules => include_str!("../../src/features/schedule/queries/due_schedules.sql"),

@@ -20,7 +20,7 @@ use crate::support::{Result, process, session};
 use crate::{SCHEMA, Settings};
 
 const NEXT_WORK: &str = include_str!("../../tests/snapshots/next_work.sql");
-const WAKE: &str = include_str!("../../src/features/workflow/queries/wake.sql");
+const WAKE: &str = include_str!("../../src/handler/queries/wake.sql");
 
 /// The children of one parent.
 const FAMILY: usize = 50;

@@ -1,4 +1,4 @@
--- The signals of a job, as its journal has them. `src/features/workflow/steps/signals.rs` reads the same rows.
+-- The signals of a job, as its journal has them. `src/handler/steps/signals.rs` reads the same rows.
 --
 -- The signals of one name are numbered from 1 without a gap, and none is ever changed. Each is an entry with event 14:
 --   note         `signal_note` of its name and number. The unique index journal_step makes concurrent senders take turns.

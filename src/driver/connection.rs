@@ -31,10 +31,10 @@ use super::{credentials, fallback, pool_mode, process_id};
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// An open connection. The client sends statements, and the traffic carries them.
-pub(super) struct Connection {
-    pub(super) client: Client,
-    pub(super) traffic: Traffic,
-    pub(super) route: Route,
+pub(crate) struct Connection {
+    pub(crate) client: Client,
+    pub(crate) traffic: Traffic,
+    pub(crate) route: Route,
 }
 
 impl Connection {
@@ -43,12 +43,12 @@ impl Connection {
     ///
     /// Each address has the full `connect_timeout` for socket, encryption, login and settings together. Fetching the
     /// password has the same time before that.
-    pub(super) async fn open(database: &Database) -> Result<Self, Fault> {
+    pub(crate) async fn open(database: &Database) -> Result<Self, Fault> {
         Self::open_for(database, false).await
     }
 
     /// As [`open`](Self::open). For `listening`, it also finds out whether a pooler is in session mode.
-    pub(super) async fn open_for(database: &Database, listening: bool) -> Result<Self, Fault> {
+    pub(crate) async fn open_for(database: &Database, listening: bool) -> Result<Self, Fault> {
         database.check_tls().map_err(|error| Fault::of_settings(&error))?;
         match Self::open_any(database, false, listening).await {
             Err(fault) if fault.is_read_only() && database.is_for_reading() => {
@@ -269,7 +269,7 @@ type Raw = tokio_postgres::Connection<Stream, <Connector as TlsConnect<Stream>>:
 
 /// Sends and receives the bytes of a connection while it is polled. After the connection's end, each poll returns the
 /// reason.
-pub(super) struct Traffic {
+pub(crate) struct Traffic {
     raw: Result<Raw, Fault>,
     /// How to cancel a statement. `None` means that there is a pooler. It may have given the server's connection to
     /// another client when the request arrives. PgBouncer 1.18 can even crash (its issue 801).
@@ -278,7 +278,7 @@ pub(super) struct Traffic {
 
 impl Traffic {
     /// Returns the next notification, or the reason of the connection's end. Poll it until it is pending.
-    pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<String, Fault>> {
+    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<String, Fault>> {
         let raw = match &mut self.raw {
             Ok(raw) => raw,
             Err(fault) => return Poll::Ready(Err(fault.clone())),
@@ -304,7 +304,7 @@ impl Traffic {
 
     /// Runs `work`, which sends statements over this connection. If the future is dropped, the server cancels the
     /// statement.
-    pub(super) async fn drive<T>(&mut self, work: impl Future<Output = Result<T, Error>>) -> Result<T, Fault> {
+    pub(crate) async fn drive<T>(&mut self, work: impl Future<Output = Result<T, Error>>) -> Result<T, Fault> {
         let mut cancel_on_drop = self.cancel_on_drop();
         let result = self.complete(work).await;
         cancel_on_drop.answered();

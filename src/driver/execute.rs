@@ -9,7 +9,7 @@ use std::sync::Arc;
 use futures_util::future::{join_all, join4, try_join_all};
 use futures_util::{FutureExt, SinkExt};
 use tokio_postgres::error::{DbError, Severity};
-use tokio_postgres::{AnyStatement as Prepared, Client, Error, Row, ToStatement};
+use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
 
 use crate::connection::database::Database;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};

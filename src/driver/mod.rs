@@ -4,9 +4,8 @@
 //! and waits.
 
 mod cancel;
-mod connection;
+pub(crate) mod connection;
 mod credentials;
-mod doctor;
 mod execute;
 mod fallback;
 pub(crate) mod health;
@@ -17,9 +16,7 @@ pub(crate) mod migrate;
 mod pool_mode;
 mod process_id;
 pub(crate) mod queue;
-#[cfg(feature = "testing")]
-pub(crate) mod testing;
-mod thread;
+pub(crate) mod thread;
 pub(crate) mod worker;
 
 /// Blocks the calling thread until a future of a [`QueueHandle`](queue::QueueHandle) is complete.

@@ -8,9 +8,9 @@ use async_channel::{Receiver, Sender};
 use log::Level;
 
 use crate::connection::database::Database;
+use crate::connection::pooler::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::error::Error;
-use crate::features;
-use crate::features::doctor::listening::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
+use crate::features::registry;
 use crate::handler::cancellation::{CancelHook, CancellationToken};
 use crate::handler::context::{Policies, WorkerInfo};
 use crate::panic_boundary::{Contained, log_safely};
@@ -107,7 +107,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
             pool: Pool::new(handlers.runners, handlers.state, own_inbox.clone(), rules.config.concurrency),
             runs: RunHandles::new(own_inbox, shutdown.clone()),
             events: EventSink::new(rules.config.observers.clone(), Some(Arc::clone(&rules.worker))),
-            engine: Engine::new(rules, features::duties, now(), move || woken.send(Input::SlotsLeft)),
+            engine: Engine::new(rules, registry::duties, now(), move || woken.send(Input::SlotsLeft)),
             links: [
                 LinkDriver::new(database.clone()),
                 LinkDriver::new(database.clone()),

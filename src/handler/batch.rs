@@ -12,7 +12,7 @@ use super::middleware::batches::{BatchInfo, JobErrors};
 use super::outcome::{Outcome, TaskError};
 use super::report::{ReportGuard, RunEnd, RunReport};
 use super::run::{DecodedJob, conclude, prepare};
-use crate::features::workflow::steps::RunSteps;
+use crate::handler::steps::RunSteps;
 use crate::job::claimed::ClaimedJob;
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};

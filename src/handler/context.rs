@@ -11,7 +11,6 @@ use serde::Serialize;
 
 use crate::connection::database::Database;
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::steps::{RunSteps, SharedSteps, Step};
 use crate::handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 use crate::handler::crash::Crasher;
 use crate::handler::middleware::{Layers, RunInfo};
@@ -19,6 +18,7 @@ use crate::handler::outcome::TaskError;
 use crate::handler::queries::Complete;
 use crate::handler::report::{Hold, ReportGuard};
 use crate::handler::request::{Answer, HandlerRequest, SendRequest, ask};
+use crate::handler::steps::{RunSteps, SharedSteps, Step};
 use crate::job::claimed::JobFacts;
 use crate::job::crash::Crashes;
 use crate::job::id::JobId;

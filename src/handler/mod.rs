@@ -8,12 +8,14 @@ pub(crate) mod batch;
 pub(crate) mod cancellation;
 pub(crate) mod context;
 pub(crate) mod crash;
+pub(crate) mod ending;
 pub(crate) mod middleware;
 pub(crate) mod outcome;
 pub(crate) mod queries;
 pub(crate) mod report;
 pub(crate) mod request;
 pub(crate) mod run;
+pub(crate) mod steps;
 
 use crate::job::task::Task;
 use batch::BatchJob;

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use crate::features::workflow::attempts::StepFailed;
+use crate::handler::steps::attempts::StepFailed;
 use crate::job::retry_after::RetryAfter;
 use crate::limits::MAX_DELAY;
 use crate::text;

@@ -7,10 +7,10 @@ use std::task::{Context as TaskContext, Poll, Waker};
 use std::time::SystemTime;
 
 use crate::error::{Error, ErrorKind};
-use crate::features::cooldown::queries::NewCooldown;
-use crate::features::workflow::queries::children::ChildrenPage;
-use crate::features::workflow::queries::steps::{FindSteps, FoundStep, StepAnswer, StepEntry, StepResult};
 use crate::handler::cancellation::CancelReason;
+use crate::handler::queries::children::ChildrenPage;
+use crate::handler::queries::steps::{FindSteps, FoundStep, StepAnswer, StepEntry, StepResult};
+use crate::job::cooldown::NewCooldown;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEntry;
 use crate::job::submit::NewJob;

@@ -7,10 +7,10 @@
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-use crate::features::workflow::steps::RunSteps;
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{RunEnd, RunReport};
+use crate::handler::steps::RunSteps;
 use crate::job::claimed::{ClaimedJob, JobFacts};
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::task::Task;

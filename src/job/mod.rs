@@ -4,6 +4,7 @@
 pub(crate) mod backoff;
 pub(crate) mod batch;
 pub(crate) mod claimed;
+pub(crate) mod cooldown;
 pub(crate) mod crash;
 pub(crate) mod decode;
 pub(crate) mod dedup_key;

@@ -6,12 +6,12 @@ use std::time::Instant;
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
-use crate::features::enqueue::queries::CopyJobs;
-use crate::features::enqueue::queries::keyed::{Candidate, KeyedAnswer, KeyedJob};
 use crate::job::ended::Ended;
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
 use crate::job::submit::NewJobs;
+use crate::queue::queries::CopyJobs;
+use crate::queue::queries::keyed::{Candidate, KeyedAnswer, KeyedJob};
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::text::Json;
 

@@ -11,13 +11,13 @@ use std::sync::Arc;
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::error::{Error, ErrorKind};
-use crate::features::enqueue::queries::Enqueue;
-use crate::features::enqueue::queries::keyed::{EnqueueChain, EnqueueKeyed};
 use crate::job::enqueued::Enqueued;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::call::{Request, Response};
 use crate::queue::keyed::MAX_KEYED;
+use crate::queue::queries::Enqueue;
+use crate::queue::queries::keyed::{EnqueueChain, EnqueueKeyed};
 use crate::sql::client::ClientError;
 use crate::sql::statement::{AnyStatement, Reply};
 

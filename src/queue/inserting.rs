@@ -5,8 +5,8 @@ use std::time::Instant;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
-use crate::features::enqueue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
 use crate::job::submit::NewJobs;
+use crate::queue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
 use crate::sql::statement::AnyStatement;
 
 use super::call::{Call, Request, Response};

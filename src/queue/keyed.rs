@@ -12,11 +12,11 @@ use std::time::{Duration, Instant};
 use crate::connection::fault::Fault;
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
-use crate::features::enqueue::queries::keyed::{EnqueueChain, EnqueueKeyed, KeyedAnswer, KeyedJob};
 use crate::job::backoff::Retry;
 use crate::job::enqueued::Effect;
 use crate::job::id::JobId;
 use crate::job::submit::NewJob;
+use crate::queue::queries::keyed::{EnqueueChain, EnqueueKeyed, KeyedAnswer, KeyedJob};
 use crate::sql::statement::AnyStatement;
 use crate::time::{later, sooner};
 

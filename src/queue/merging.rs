@@ -13,13 +13,13 @@ use log::Level;
 use serde_json::value::RawValue;
 
 use crate::error::{Error, ErrorKind};
-use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found, KeyedJob, Stance};
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
 use crate::job::submit::{MaybeOwned, NewJob, checked_payload};
 use crate::job::task::{Merge, Pending, Task};
 use crate::panic_boundary::{Contained, guarded, log_safely};
+use crate::queue::queries::keyed::{Candidate, Decision, Found, KeyedJob, Stance};
 use crate::text::{encode, not_encoded};
 
 use super::call::{KeyedRequest, KeyedResponse};

@@ -9,7 +9,7 @@
 use std::time::Instant;
 
 use crate::connection::link::StatementId;
-use crate::features::workflow::queries::wake::Wake;
+use crate::handler::queries::wake::Wake;
 use crate::sql::news::News;
 use crate::sql::notify::Notify;
 use crate::sql::statement::AnyStatement;

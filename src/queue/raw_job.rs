@@ -6,7 +6,6 @@ use std::time::{Duration, SystemTime};
 use serde_json::value::RawValue;
 
 use crate::error::{Error, ErrorKind, Partial};
-use crate::features::enqueue::queries::keyed::{Decision, KeyedJob, Stance};
 use crate::job::dedup_key::DedupKey;
 use crate::job::enqueued::{Effect, Enqueued};
 use crate::job::id::JobId;
@@ -15,6 +14,7 @@ use crate::job::submit::{NewJob, NewJobs, Once, checked_trace, payload_too_large
 use crate::job::task::{Priority, check_kind};
 use crate::queue::call::{KeyedRequest, KeyedResponse, Request, Response};
 use crate::queue::enqueue_tasks::{MAX_BATCH, ROW};
+use crate::queue::queries::keyed::{Decision, KeyedJob, Stance};
 
 /// A job given by the name of its kind and its payload as JSON text, for tools and gateways that have no [`Task`] type
 /// for it.

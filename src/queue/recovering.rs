@@ -1,10 +1,10 @@
 //! Puts jobs back whose leases have run out, when a caller asks for it.
 
 use crate::events::observer::Event;
-use crate::features::recovery::queries::{Recover, Recovered, Stale};
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{self, LostClaim};
 use crate::sql::statement::AnyStatement;
+use crate::worker::recovery::queries::{Recover, Recovered, Stale};
 
 use super::call::{CallId, RecoveredStale, Response};
 use super::{QueueEngine, QueuePurpose};

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::Error;
-use crate::features::enqueue::queries::ends::{Ends, JobEnd, ReadEnds};
 use crate::job::ended::Ended;
+use crate::queue::queries::ends::{Ends, JobEnd, ReadEnds};
 use crate::sql::statement::AnyStatement;
 use crate::time::{later, sooner};
 

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use crate::connection::fault::{Fault, FaultKind};
 use crate::connection::link::{LinkState, StatementId};
 use crate::events::observer::Event;
-use crate::features::admin::queries::stats::CountJobs;
+use crate::queue::queries::stats::CountJobs;
 use crate::sql::statement::Reply;
 use crate::time::later;
 

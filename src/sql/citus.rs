@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio_postgres::AnyStatement as Prepared;
+use tokio_postgres::Statement as Prepared;
 use tokio_postgres::types::Type;
 
 use crate::sql::notification;

@@ -9,7 +9,6 @@ use super::crash::{CrashFailure, CrashReport, CrashTest};
 use super::drained::Drained;
 use super::schema::TestSchema;
 use crate::connection::database::Database;
-use crate::driver::testing::jobs;
 use crate::error::Error;
 use crate::handler::cancellation::CancellationToken;
 use crate::handler::outcome::TaskError;
@@ -17,6 +16,7 @@ use crate::job::crash::{Crashes, Switch};
 use crate::job::filter::JobFilter;
 use crate::job::info::JobStatus;
 use crate::panic_boundary::GuardedFuture;
+use crate::testing::statements::jobs;
 
 /// Makes the builder of a worker from the application's state.
 type Version<S, B> = Box<dyn Fn(S) -> B + Send + Sync>;

@@ -85,7 +85,7 @@ macro_rules! drain_methods {
         /// As [`run`](Self::run), and as `Queue::jobs`.
         #[cfg_attr(docsrs, doc(cfg(feature = "testing")))]
         pub $($async)? fn run_one(self, id: $crate::job::id::JobId) -> Result<$crate::testing::drained::Drained, $crate::error::Error> {
-            let pending = $crate::driver::testing::jobs(&self.database, $crate::worker::drain::Drain::pending());
+            let pending = $crate::testing::statements::jobs(&self.database, $crate::worker::drain::Drain::pending());
             let pending = $($block_on)* (pending) $($await)* ?;
             self.run_until_drained($crate::worker::drain::Drain::only(id, &pending)) $($await)*
         }

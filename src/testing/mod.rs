@@ -36,6 +36,7 @@ mod crash;
 pub(crate) mod drained;
 mod expected;
 mod schema;
+pub(crate) mod statements;
 
 pub use crate::worker::drain::Ran;
 pub use across::{Across, Deployment};

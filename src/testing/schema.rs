@@ -5,14 +5,14 @@ use std::time::Duration;
 use log::Level;
 
 use crate::connection::database::Database;
-#[cfg(feature = "schedules")]
-use crate::driver::testing::fire_schedule;
-use crate::driver::testing::{execute, migrate, wait_for_jobs};
 use crate::error::Error;
 use crate::job::filter::JobFilter;
 use crate::job::info::JobInfo;
 use crate::job::task::Task;
 use crate::panic_boundary::log_safely;
+#[cfg(feature = "schedules")]
+use crate::testing::statements::fire_schedule;
+use crate::testing::statements::{execute, migrate, wait_for_jobs};
 use crate::worker::builder::random_seed;
 
 use super::advance;

@@ -2,9 +2,9 @@
 
 use futures_lite::future::block_on;
 
-use crate::features::workflow::calls::ending::{end_batch, outcome};
 use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
+use crate::handler::ending::{end_batch, outcome};
 use crate::handler::middleware::batches::BlockingBatchNext;
 use crate::handler::middleware::{BlockingNext, Layers, unpanicked};
 use crate::handler::outcome::{Outcome, TaskError};

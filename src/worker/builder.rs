@@ -226,8 +226,8 @@ macro_rules! builder_setters {
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         #[must_use]
-        pub fn schedule(mut self, schedule: $crate::features::schedule::Schedule) -> Self {
-            self.config.new_schedules.push(schedule);
+        pub fn schedule(mut self, schedule: $crate::features::registry::Schedule) -> Self {
+            self.config.features.schedules.given.push(schedule);
             self
         }
 
@@ -262,7 +262,7 @@ pub(crate) fn assemble<R>(
 ) -> Result<(Rules, Database), Error> {
     config.validate()?;
     config.limit_to_shared_slots();
-    config.check_schedules()?;
+    config.features.check()?;
     let kinds = registry.rules(&config)?;
     let database = database.map_or_else(Database::from_env, Ok)?;
     database.check_tls()?;

@@ -1,13 +1,10 @@
 //! The settings of a worker, with their defaults and limits.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Observers;
-use crate::features::schedule::queries::NewSchedule;
-use crate::features::schedule::{Schedule, refused, timetable};
+use crate::features::registry::FeatureSettings;
 use crate::handler::middleware::Layers;
 use crate::job::backoff::{Backoff, DEFAULT_JITTER};
 use crate::job::filter::Cleanup;
@@ -94,12 +91,7 @@ pub(crate) struct Config {
     /// The finished jobs that this worker deletes.
     pub(crate) retention: Cleanup,
     pub(crate) discard_completed: bool,
-    /// The schedules in the code of this worker, as they were given.
-    pub(crate) new_schedules: Vec<Schedule>,
-    /// The same, after [`check_schedules`](Self::check_schedules).
-    pub(crate) schedules: Arc<[NewSchedule]>,
-    /// Only tests change it.
-    pub(crate) fires_schedules: bool,
+    pub(crate) features: FeatureSettings,
     pub(crate) observers: Observers,
     /// Set for a worker that stops by itself.
     pub(crate) drain: Option<Drain>,
@@ -130,9 +122,7 @@ impl Config {
             claimed_by: None,
             retention: Cleanup::new(),
             discard_completed: false,
-            new_schedules: Vec::new(),
-            schedules: Arc::new([]),
-            fires_schedules: timetable::IS_KNOWN,
+            features: FeatureSettings::default(),
             observers: Observers::default(),
             drain: None,
             layers: Layers::default(),
@@ -227,20 +217,6 @@ impl Config {
             return Ok(());
         }
         Err(Error::new(ErrorKind::Config, format!("building the worker: {}", problems.join("; "))))
-    }
-
-    /// Refuses schedules whose tasks can't be stored, and names that come twice.
-    pub(crate) fn check_schedules(&mut self) -> Result<(), Error> {
-        let mut names = BTreeSet::new();
-        let checked = std::mem::take(&mut self.new_schedules).into_iter().map(|schedule| {
-            if names.insert(schedule.name.clone()) {
-                NewSchedule::try_from(schedule)
-            } else {
-                Err(refused(&schedule.name, "the worker has two with this name; choose another name for one of them"))
-            }
-        });
-        self.schedules = checked.collect::<Result<_, _>>()?;
-        Ok(())
     }
 
     fn concurrency_problem(&self) -> Option<String> {

@@ -6,11 +6,11 @@ use crate::features::admin::outcomes::{
 };
 use crate::features::admin::queries::find::ReadJob;
 use crate::features::admin::queries::kinds::ListPausedKinds;
-use crate::features::admin::queries::stats::{CountJobs, ListWorkers};
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
 use crate::job::id::JobId;
 use crate::job::info::JobInfo;
 use crate::job::stats::{PausedKind, Stats, WorkerClaims};
+use crate::queue::queries::stats::{CountJobs, ListWorkers};
 use crate::queue::runner::Runner;
 
 use super::calls;

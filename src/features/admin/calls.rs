@@ -13,7 +13,6 @@ use crate::features::admin::queries::journal::ReadJournal;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::run_now::{Replay, RunNow};
-use crate::features::admin::queries::stats::CountJobsUpTo;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
 use crate::job::id::JobId;
@@ -21,6 +20,7 @@ use crate::job::info::JobStatus;
 use crate::job::stats::Stats;
 use crate::job::task::check_kind;
 use crate::limits::MAX_PAGE;
+use crate::queue::queries::stats::CountJobsUpTo;
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done, unexpected_answer};
 use crate::sql::Operation;
 

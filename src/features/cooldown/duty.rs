@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::queries::{CoolDown, NewCooldown};
+use super::queries::CoolDown;
 use crate::handler::request::HandlerRequest;
+use crate::job::cooldown::NewCooldown;
 use crate::job::id::RunId;
 use crate::worker::prelude::*;
 

@@ -8,16 +8,11 @@
 use std::time::Duration;
 
 use crate::connection::database::Database;
+use crate::connection::pooler::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::sql::notification;
 use crate::sql::notify::Notify;
 
 use super::{Finding, Severity, found};
-
-/// A worker logs this finding and its remedy too.
-pub(crate) const CANNOT_LISTEN: &str =
-    "workers can't listen through a pooler that seems to be in transaction mode, so a job starts at their next poll";
-pub(crate) const LISTEN_ELSEWHERE: &str = "Set Database::listen_on to an address past the pooler. Or set \
-                                           Database::pooled(true) and poll more often (poll_max). See docs/connecting.md.";
 
 #[derive(Clone, Debug)]
 pub(crate) struct ListenTest {

@@ -7,6 +7,8 @@
 mod api;
 pub(crate) mod calls;
 mod declarations;
+#[cfg(feature = "driver")]
+mod driver;
 mod history;
 pub(crate) mod listening;
 pub(crate) mod queries;

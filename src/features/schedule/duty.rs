@@ -69,7 +69,10 @@ impl Duty for Scheduler {
             None
         } else if self.declare.take(cx.now) {
             let store = !self.unstored.is_empty();
-            let schedules = self.unstored.pop_front().map_or_else(|| Arc::clone(&cx.rules.config.schedules), Arc::from);
+            let schedules = self
+                .unstored
+                .pop_front()
+                .map_or_else(|| Arc::clone(&cx.rules.config.features.schedules.checked), Arc::from);
             Some(Call::new(DeclareSchedules { schedules, store }, Self::declared))
         } else if let Some(due) = self.due.pop() {
             Some(Call::new(FireSchedules(due), Self::fired))
@@ -111,7 +114,7 @@ impl Duty for Scheduler {
 
 impl Scheduler {
     pub(crate) fn new(cx: &WorkerContext) -> Self {
-        let own = &cx.rules.config.schedules;
+        let own = &cx.rules.config.features.schedules.checked;
         Self { unstored: (!own.is_empty()).then(|| own.to_vec()).into_iter().collect(), ..Self::default() }
     }
 

@@ -11,6 +11,7 @@ mod change;
 pub(super) mod duty;
 mod expression;
 pub(crate) mod queries;
+pub(super) mod settings;
 pub(crate) mod timetable;
 pub(crate) mod warnings;
 

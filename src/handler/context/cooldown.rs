@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Context;
-use crate::features::cooldown::queries::NewCooldown;
 use crate::handler::outcome::TaskError;
 use crate::handler::request::HandlerRequest;
+use crate::job::cooldown::NewCooldown;
 use crate::job::retry_after::{RetryAfter, parse_header};
 use crate::limits::MAX_DELAY;
 

@@ -1,13 +1,19 @@
-//! The statements that a handler sends about its own job.
+//! The statements that a handler sends about its own job, and those for its steps, signals and children.
+
+pub(crate) mod children;
+pub(crate) mod claims;
+pub(crate) mod signals;
+pub(crate) mod steps;
+pub(crate) mod wake;
 
 use std::sync::Arc;
 
 use tokio_postgres::types::Json as AsJson;
 
 use crate::connection::batch_size::PORTION;
-use crate::features::admin::queries::journal::readable;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEntry;
+use crate::sql::job_rows::readable;
 use crate::sql::prelude::*;
 use crate::text::Json;
 use crate::worker::queries::settle::{Settled, answer};

@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::features::enqueue::queries::NewId;
-use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found, KeyedAnswer};
 use crate::job::dedup_key::DedupKey;
 use crate::job::enqueued::Effect;
 use crate::job::id::JobId;
 use crate::job::task::{Merge, Pending, Priority};
+use crate::queue::queries::NewId;
+use crate::queue::queries::keyed::{Candidate, Decision, Found, KeyedAnswer};
 use crate::sql::notify::Listen;
 use crate::sql::statement::{AnyStatement, Reply};
 

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::features::enqueue::queries::keyed::{Candidate, Decision, KeyedAnswer, KeyedJob, Stance};
 use crate::job::enqueued::{Effect, Enqueued};
 use crate::job::id::JobId;
 use crate::job::submit::Once;
 use crate::queue::call::{KeyedRequest, KeyedResponse};
+use crate::queue::queries::keyed::{Candidate, Decision, KeyedAnswer, KeyedJob, Stance};
 use crate::sql::statement::Reply;
 
 use super::*;

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::features::enqueue::queries::ends::{Ends, JobEnd, ReadEnds};
 use crate::job::ended::Ended;
 use crate::job::id::JobId;
 use crate::queue::call::WaitForEnd;
+use crate::queue::queries::ends::{Ends, JobEnd, ReadEnds};
 
 use super::*;
 

@@ -172,7 +172,7 @@ fn of_application() -> Vec<AnyStatement> {
 struct Session {
     client: Client,
     statements: Vec<AnyStatement>,
-    prepared: BTreeMap<&'static str, postgres::AnyStatement>,
+    prepared: BTreeMap<&'static str, postgres::Statement>,
 }
 
 impl Session {

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use crate::features::workflow::queries::wake::Wake;
+use crate::handler::queries::wake::Wake;
 use crate::handler::report::RunEnd;
 use crate::sql::notify::Listen;
 use crate::worker::kinds::KindRule;

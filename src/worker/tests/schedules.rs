@@ -21,8 +21,8 @@ pub(super) fn schedule(name: &str, times: &str, missed: Missed) -> NewSchedule {
 
 pub(super) fn fires(schedules: Vec<NewSchedule>) -> Config {
     let mut config = config(4);
-    config.fires_schedules = true;
-    config.schedules = Arc::from(schedules);
+    config.features.schedules.fires = true;
+    config.features.schedules.checked = Arc::from(schedules);
     config
 }
 

@@ -15,27 +15,27 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::value::RawValue;
 
-use crate::features::enqueue::queries::keyed::EnqueueKeyed;
-use crate::features::enqueue::queries::{CopyJobs, Enqueue, NewId, ReserveIds, ReservedIds};
-use crate::features::promotion::queries::{Promote, Promoted};
-use crate::features::recovery::queries::{Recover, Stale};
 use crate::features::retention::queries::CleanupBatch;
 use crate::features::throughput::queries::EndedRuns;
-use crate::features::workflow::queries::wake::{Wake, Woken};
+use crate::handler::queries::wake::{Wake, Woken};
 use crate::handler::queries::{Checkpoint, History};
 use crate::job::id::RunId;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
+use crate::queue::queries::keyed::EnqueueKeyed;
+use crate::queue::queries::{CopyJobs, Enqueue, NewId, ReserveIds, ReservedIds};
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::setup::{CheckSetup, Problem};
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::text::Json;
+use crate::worker::promotion::queries::{Promote, Promoted};
 use crate::worker::queries::claim::Round;
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::queries::renew::Renew;
+use crate::worker::recovery::queries::{Recover, Stale};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum State {

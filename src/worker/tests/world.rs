@@ -19,15 +19,13 @@ use crate::connection::pooler::Route;
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::features::fleet::queries::{Declare, Heartbeat, Leave};
-use crate::features::promotion::queries::Promote;
-use crate::features::recovery::queries::Stale;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce};
 use crate::features::schedule::queries::FindDueSchedules;
 use crate::features::throughput::queries::AddThroughput;
-use crate::features::workflow::queries::claims::CheckClaims;
-use crate::features::workflow::queries::wake::Wake;
 use crate::handler::cancellation::CancelReason;
 use crate::handler::queries::History;
+use crate::handler::queries::claims::CheckClaims;
+use crate::handler::queries::wake::Wake;
 use crate::handler::report::RunEnd;
 use crate::job::backoff::{Backoff, mix};
 use crate::job::id::RunId;
@@ -42,6 +40,7 @@ use crate::sql::session::LockWait;
 use crate::sql::statement::AnyStatement;
 use crate::worker::engine::Engine;
 use crate::worker::kinds::KindRule;
+use crate::worker::promotion::queries::Promote;
 use crate::worker::queries::any_startable::AnyStartable;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::exchange::SettleAndClaim;
@@ -49,6 +48,7 @@ use crate::worker::queries::next_ready::NextReady;
 use crate::worker::queries::next_work::NextWork;
 use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::queries::ready_in_slice::ReadyInSlice;
+use crate::worker::recovery::queries::Stale;
 use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
 use crate::worker::shutdown_report::{LeftClaimed, LeftReason, ShutdownReport};
@@ -112,7 +112,7 @@ pub(super) fn config(concurrency: usize) -> Config {
     let mut config = Config::new(2);
     config.concurrency = concurrency;
     config.jitter = 0.0;
-    config.fires_schedules = false;
+    config.features.schedules.fires = false;
     config
 }
 
@@ -362,7 +362,7 @@ impl World {
         self.nodes.push(node);
         let woken = Arc::clone(&self.woken);
         let wake = move || woken.lock().unwrap().push(index);
-        self.nodes[index].engine = Some(Engine::new(rules, crate::features::duties, self.now(index), wake));
+        self.nodes[index].engine = Some(Engine::new(rules, crate::features::registry::duties, self.now(index), wake));
         self.drive(index);
         index
     }

@@ -1,7 +1,6 @@
 //! Looking at jobs: one by its id, and those that fit a filter.
 
 use std::sync::Arc;
-use std::time::SystemTime;
 
 use log::Level;
 
@@ -9,11 +8,10 @@ use crate::connection::batch_size::PORTION;
 use crate::job::error_pattern::like;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
-use crate::job::info::{JobInfo, JobStatus, WaitsFor};
-use crate::job::journal::JournalEvent;
+use crate::job::info::{JobInfo, JobStatus};
 use crate::panic_boundary::log_safely;
+use crate::sql::job_rows::job_info;
 use crate::sql::prelude::*;
-use crate::sql::rows::waits;
 
 #[derive(Clone, Debug)]
 pub(crate) struct ReadJob(pub(crate) i64);
@@ -117,48 +115,4 @@ impl FoundJobs {
         }
         Ok(found)
     }
-}
-
-fn waits_for(row: &Row) -> Result<Option<WaitsFor>, ReadError> {
-    let (reason, until): (Option<&str>, Option<SystemTime>) = (get(row, "waits_for")?, get(row, "waits_until")?);
-    Ok(reason.and_then(|reason| WaitsFor::from_word(reason, until)))
-}
-
-pub(crate) fn job_info(row: &Row) -> Result<JobInfo, ReadError> {
-    let status: &str = get(row, "status")?;
-    let outcome: Option<&str> = get(row, "outcome")?;
-    let waits = waits(row, None)?;
-    // Statements for finished jobs lack these columns.
-    let of_pending = |name| if status == "pending" { get::<Option<&str>>(row, name) } else { Ok(None) };
-    Ok(JobInfo {
-        id: JobId(get(row, "id")?),
-        kind: get(row, "kind")?,
-        priority: priority(get::<i16>(row, "priority")?.into())?,
-        status: JobStatus::from_word(status).ok_or_else(|| ReadError::new(format!("status is {status}")))?,
-        created_at: get(row, "created_at")?,
-        due_at: get(row, "visible_at")?,
-        claimed_at: get(row, "claimed_at")?,
-        lease_expires_at: get(row, "claim_expires_at")?,
-        cancel_requested_at: get(row, "cancel_requested_at")?,
-        finished_at: get(row, "finished_at")?,
-        claimed_by: get(row, "claimed_by")?,
-        run_count: unsigned(row, "run_count")?,
-        failure_count: unsigned(row, "failure_count")?,
-        dedup_key: get(row, "dedup_key")?,
-        outcome: outcome.and_then(JournalEvent::from_word),
-        note: get(row, "note")?,
-        trace: get(row, "trace")?,
-        start_by: get(row, "start_by")?,
-        lane: get(row, "lane")?,
-        waits_for: WaitsFor::first_of(&waits).or(waits_for(row)?),
-        parent: get::<Option<i64>>(row, "parent")?.map(JobId),
-        children: count(row, "children")?.try_into().unwrap_or(u32::MAX),
-        pending_state: of_pending("pending_state")?.and_then(|word| word.parse().ok()),
-        last_error: of_pending("error")?.map(str::to_owned),
-        preview: None,
-        waits,
-        payload: json(row, "payload")?,
-        carry: json(row, "carry")?,
-        attachment: json(row, "attachment")?,
-    })
 }

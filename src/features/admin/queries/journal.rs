@@ -1,10 +1,8 @@
 //! The journal of a job.
 
-use log::Level;
-
 use crate::connection::batch_size::PORTION;
-use crate::job::journal::{JournalEntry, JournalEvent};
-use crate::panic_boundary::log_safely;
+use crate::job::journal::JournalEntry;
+use crate::sql::job_rows::readable;
 use crate::sql::prelude::*;
 
 /// One page of the journal.
@@ -45,23 +43,4 @@ impl Operation for ReadJournal {
             last: rows.last().and_then(|row| get(row, "entry").ok().flatten()),
         })
     }
-}
-
-/// Leaves out an entry that cannot be read, because its reader can do nothing about it.
-pub(crate) fn readable(row: &Row) -> Option<JournalEntry> {
-    entry(row)
-        .inspect_err(|error| log_safely(Level::Warn, format_args!("a journal entry cannot be read: {error}")))
-        .ok()
-}
-
-fn entry(row: &Row) -> Result<JournalEntry, ReadError> {
-    let event: i16 = get(row, "event")?;
-    Ok(JournalEntry {
-        run_count: unsigned(row, "run_no")?,
-        at: get(row, "at")?,
-        event: JournalEvent::from_code(event).ok_or_else(|| ReadError::new(format!("event is {event}")))?,
-        claimed_by: get(row, "claimed_by")?,
-        note: get(row, "note")?,
-        attachment: json(row, "attachment")?,
-    })
 }

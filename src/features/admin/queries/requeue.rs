@@ -4,9 +4,9 @@ use tokio_postgres::types::Json as AsJson;
 
 use crate::features::admin::outcomes::RequeueOutcome;
 use crate::features::admin::queries::touch::{self, Touch, Touched};
+use crate::handler::queries::steps::Forgotten;
 use crate::job::id::JobId;
 use crate::sql::prelude::*;
-use crate::text::Json;
 
 const LOCK_KEYS: Text = sql!("lock_keys");
 
@@ -20,12 +20,6 @@ pub(crate) struct RequeueFrom {
     /// The job's runs when its journal was read.
     pub(crate) runs: u32,
     pub(crate) forgotten: Vec<Forgotten>,
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct Forgotten {
-    pub(crate) entry: i64,
-    pub(crate) mark: Json,
 }
 
 type Answers = Vec<(i64, Touched<RequeueOutcome>)>;

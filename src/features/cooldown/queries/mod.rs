@@ -1,23 +1,12 @@
 //! Cooldowns: storing, listing and lifting them.
 
-use std::sync::Arc;
-use std::time::Duration;
-
 use crate::error::Error;
+use crate::job::cooldown::NewCooldown;
 use crate::job::lane::Lane;
 use crate::job::stats::Cooldown;
 use crate::job::task::check_kind;
 use crate::sql::notification::ALL;
 use crate::sql::prelude::*;
-
-/// The cooldown that a handler has asked for.
-#[derive(Clone, Debug)]
-pub(crate) struct NewCooldown {
-    pub(crate) kind: &'static str,
-    /// `None` means the whole kind.
-    pub(crate) lane: Option<Arc<str>>,
-    pub(crate) time: Duration,
-}
 
 #[derive(Clone, Debug)]
 pub(crate) struct CoolDown(pub(crate) Vec<NewCooldown>);

@@ -2,8 +2,8 @@
 
 use super::steps::read;
 use super::turns::let_others_replay;
-use crate::features::workflow::steps::{Part, Step};
 use crate::handler::outcome::TaskError;
+use crate::handler::steps::{Part, Step};
 
 pub(crate) async fn changed(step: &Step, name: &str) -> Result<bool, TaskError> {
     read(step).await?;

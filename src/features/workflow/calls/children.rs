@@ -4,10 +4,10 @@ use std::time::SystemTime;
 
 use super::steps::{admit, store_part, watch};
 use super::waits::{Standing, wait};
-use crate::features::workflow::queries::children::ChildrenPage;
-use crate::features::workflow::steps::children::{check_all_there, new_jobs};
-use crate::features::workflow::steps::{Part, Step};
 use crate::handler::outcome::TaskError;
+use crate::handler::queries::children::ChildrenPage;
+use crate::handler::steps::children::{check_all_there, new_jobs};
+use crate::handler::steps::{Part, Step};
 use crate::job::crash::Moment;
 use crate::job::info::JobInfo;
 use crate::job::submit::{NewJob, Submit};

@@ -8,11 +8,11 @@ use super::signal_waits::{find_next, report_unreadable, taken_signal};
 use super::steps::store_part;
 use super::waits::{Receipt, Standing, store_winner, wait};
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::steps::first_of::{AwaitedSignal, Children, FirstOf};
-use crate::features::workflow::steps::signals::{Next, Signal, Wanted};
-use crate::features::workflow::steps::winner::Winner;
-use crate::features::workflow::steps::{Part, Step, check_name};
 use crate::handler::outcome::TaskError;
+use crate::handler::steps::first_of::{AwaitedSignal, Children, FirstOf};
+use crate::handler::steps::signals::{Next, Signal, Wanted};
+use crate::handler::steps::winner::Winner;
+use crate::handler::steps::{Part, Step, check_name};
 use crate::job::wait::{Cause, Limit, Wait};
 use crate::text::Json;
 

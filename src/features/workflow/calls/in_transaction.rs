@@ -6,15 +6,15 @@ use tokio_postgres::error::SqlState;
 
 use super::steps::{admit_by, check_earlier_try, perform, watch};
 use crate::error::{Error, ErrorKind};
-use crate::features::transactions::calls::{Borrowed, Client, no_transaction};
-use crate::features::workflow::queries::steps::{ReadSteps, StoreSteps};
-use crate::features::workflow::steps::{RunSteps, Running, Step};
 use crate::handler::batch::BatchJob;
 use crate::handler::context::{COMPLETING, Context, completed};
 use crate::handler::outcome::TaskError;
 use crate::handler::queries::CompleteAll;
+use crate::handler::queries::steps::{ReadSteps, StoreSteps};
+use crate::handler::steps::{RunSteps, Running, Step};
 use crate::job::crash::Moment;
 use crate::job::task::Task;
+use crate::queue::transactions::{Borrowed, Client, no_transaction};
 use crate::sql::Operation;
 use crate::worker::queries::settle::Settled;
 

@@ -9,11 +9,11 @@ use super::steps::store_part;
 use super::turns::let_others_replay;
 use super::waits::{Receipt, Standing, wait};
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::steps::first_of::{FirstOf, decode_signal, fits};
-use crate::features::workflow::steps::signals::{Fits, Next, Signal, Wanted, note};
-use crate::features::workflow::steps::waits::{End, Timing};
-use crate::features::workflow::steps::{Part, Step};
 use crate::handler::outcome::TaskError;
+use crate::handler::steps::first_of::{FirstOf, decode_signal, fits};
+use crate::handler::steps::signals::{Fits, Next, Signal, Wanted, note};
+use crate::handler::steps::waits::{End, Timing};
+use crate::handler::steps::{Part, Step};
 use crate::job::wait::{Cause, Wait};
 use crate::text::Json;
 

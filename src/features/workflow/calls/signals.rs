@@ -3,9 +3,9 @@
 use serde::Serialize;
 
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::queries::signals::SendSignal;
 use crate::features::workflow::recipient::{Address, Recipient};
-use crate::features::workflow::steps::check_name;
+use crate::handler::queries::signals::SendSignal;
+use crate::handler::steps::check_name;
 use crate::job::task::{check_kind, problem_of_name};
 use crate::limits::{MAX_KEY, MAX_RESULT};
 use crate::text;

@@ -9,12 +9,13 @@ use serde::de::DeserializeOwned;
 
 use super::turns::{POLLS, block, let_others_replay, yield_now};
 use crate::error::Error;
-use crate::features::workflow::attempts::{Attempts, StepFailed};
-use crate::features::workflow::steps::scheduler::Rank;
-use crate::features::workflow::steps::waits::Timing;
-use crate::features::workflow::steps::{Part, RunSteps, Running, Step, Use};
+use crate::handler::ending::check_commits;
 use crate::handler::outcome::TaskError;
-use crate::handler::request::{Answer, HandlerRequest, Verdict};
+use crate::handler::request::{Answer, Verdict};
+use crate::handler::steps::attempts::{Attempts, StepFailed};
+use crate::handler::steps::scheduler::Rank;
+use crate::handler::steps::waits::Timing;
+use crate::handler::steps::{Part, Running, Step, Use};
 use crate::job::crash::Moment;
 use crate::job::wait::{Cause, Limit, Wait};
 use crate::text;
@@ -103,14 +104,6 @@ async fn store<T: Serialize + DeserializeOwned>(step: &Step, running: &Running<'
 pub(super) async fn check_earlier_try(step: &Step, in_transaction: bool) -> Result<(), TaskError> {
     let Some(found) = step.find_earlier_try(in_transaction) else { return Ok(()) };
     step.judge_earlier_try(&found.await?)
-}
-
-/// Fails if a step of this run was not committed.
-pub(crate) async fn check_commits(steps: &RunSteps, completes: bool) -> Result<(), Error> {
-    let Some(find) = steps.find_uncommitted(None, completes) else { return Ok(()) };
-    let found = steps.ask(|sender| HandlerRequest::FindSteps(find, sender)).await?;
-    steps.has_waited_for_commits();
-    steps.judge_commits(found, None, completes)
 }
 
 /// Lets new work begin, or ends the run.

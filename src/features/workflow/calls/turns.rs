@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::future::poll_fn;
 use std::task::Poll;
 
-use crate::features::workflow::steps::Step;
-use crate::features::workflow::steps::scheduler::{Ahead, Rank, Ticket};
 use crate::handler::outcome::TaskError;
+use crate::handler::steps::Step;
+use crate::handler::steps::scheduler::{Ahead, Rank, Ticket};
 use crate::job::wait::Wait;
 
 /// A future that was woken and not polled in so many rounds is stuck. A combinator may poll only some of its futures at a time.

@@ -6,11 +6,11 @@ use serde::de::IgnoredAny;
 
 use super::steps::{read, store_part};
 use super::turns::{block, take_turn};
-use crate::features::workflow::steps::scheduler::Rank;
-use crate::features::workflow::steps::waits::Timing;
-use crate::features::workflow::steps::winner::Winner;
-use crate::features::workflow::steps::{Part, Step};
 use crate::handler::outcome::TaskError;
+use crate::handler::steps::scheduler::Rank;
+use crate::handler::steps::waits::Timing;
+use crate::handler::steps::winner::Winner;
+use crate::handler::steps::{Part, Step};
 use crate::job::crash::Moment;
 use crate::job::wait::{Cause, Wait};
 

@@ -9,8 +9,8 @@ pub(super) struct Real {
     db: Db,
     /// Of somebody else, who holds a row.
     other: Client,
-    prepared: HashMap<Text, postgres::AnyStatement>,
-    tables: postgres::AnyStatement,
+    prepared: HashMap<Text, postgres::Statement>,
+    tables: postgres::Statement,
 }
 
 impl Real {
@@ -56,7 +56,7 @@ impl Real {
         ask_inside(&mut self.db.client, &self.db.texts, inside).map_err(told)
     }
 
-    fn prepared(&mut self, text: Text) -> Result<postgres::AnyStatement, String> {
+    fn prepared(&mut self, text: Text) -> Result<postgres::Statement, String> {
         if let Some(prepared) = self.prepared.get(&text) {
             return Ok(prepared.clone());
         }

@@ -2,7 +2,6 @@
 
 use std::time::{Duration, SystemTime};
 
-use crate::features::recovery::queries::{Recover, Recovered, Stale};
 use crate::features::schedule::queries::FireSchedules;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
@@ -15,6 +14,7 @@ use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply};
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
+use crate::worker::recovery::queries::{Recover, Recovered, Stale};
 
 use super::{Entry, Flaw, Row, Server, State, json, seconds_to};
 

@@ -13,7 +13,7 @@ use crate::features::fleet::queries::{Declare, DeclareReply, Heartbeat, Heartbea
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
-use crate::features::workflow::queries::claims::{CheckClaims, ClaimState};
+use crate::handler::queries::claims::{CheckClaims, ClaimState};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::sql::statement::{AnyStatement, Reply};

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, SystemTime};
 
-use crate::features::enqueue::queries::keyed::{Candidate, Decision, Found, KeyedAnswer, KeyedJob};
 use crate::job::enqueued::Effect;
+use crate::queue::queries::keyed::{Candidate, Decision, Found, KeyedAnswer, KeyedJob};
 
 use super::{Row, Server, State, due, seconds_to, start_by};
 

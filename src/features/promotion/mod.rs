@@ -1,4 +1,0 @@
-//! Promotion: scheduled jobs become ready when they are due.
-
-pub(super) mod duty;
-pub(crate) mod queries;

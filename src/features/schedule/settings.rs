@@ -1,0 +1,40 @@
+//! The schedules in the code of a worker.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::queries::NewSchedule;
+use super::{Schedule, refused, timetable};
+use crate::error::Error;
+
+#[derive(Clone, Debug)]
+pub(crate) struct ScheduleSettings {
+    /// The schedules as the builder got them.
+    pub(crate) given: Vec<Schedule>,
+    /// The same, after [`check`](Self::check).
+    pub(crate) checked: Arc<[NewSchedule]>,
+    /// Whether this worker stores the jobs of due schedules. Only tests change it.
+    pub(crate) fires: bool,
+}
+
+impl Default for ScheduleSettings {
+    fn default() -> Self {
+        Self { given: Vec::new(), checked: Arc::new([]), fires: timetable::IS_KNOWN }
+    }
+}
+
+impl ScheduleSettings {
+    /// Refuses schedules whose tasks can't be stored, and names that come twice.
+    pub(crate) fn check(&mut self) -> Result<(), Error> {
+        let mut names = BTreeSet::new();
+        let checked = std::mem::take(&mut self.given).into_iter().map(|schedule| {
+            if names.insert(schedule.name.clone()) {
+                NewSchedule::try_from(schedule)
+            } else {
+                Err(refused(&schedule.name, "the worker has two with this name; choose another name for one of them"))
+            }
+        });
+        self.checked = checked.collect::<Result<_, _>>()?;
+        Ok(())
+    }
+}

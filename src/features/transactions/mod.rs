@@ -1,3 +1,0 @@
-//! Statements in a transaction of the application's, over any client.
-
-pub(crate) mod calls;

@@ -1,0 +1,72 @@
+//! The end of a run, after its handler has returned.
+
+use crate::error::Error;
+use crate::handler::batch::{BatchCall, Returned};
+use crate::handler::context::Context;
+use crate::handler::outcome::{Outcome, TaskError};
+use crate::handler::report::ReportGuard;
+use crate::handler::request::HandlerRequest;
+use crate::handler::steps::RunSteps;
+use crate::job::crash::Moment;
+use crate::job::task::Task;
+use crate::panic_boundary::GuardedFuture;
+
+/// How the run ends. A wait, a refused step or a step that was not committed may decide that, whatever the handler has returned.
+pub(crate) fn outcome<C>(
+    context: &Context<C>,
+    mut result: Result<Outcome, TaskError>,
+) -> impl Future<Output = Result<Outcome, TaskError>> + use<C> {
+    let (steps, crasher, completes_itself) = (context.steps().cloned(), context.crasher(), context.completes_itself());
+    async move {
+        if let Some(steps) = steps {
+            result = steps.outcome(result);
+            if let Ok(Outcome::Completed { .. }) = result {
+                steps.report_unasked();
+                if !completes_itself {
+                    check_commits(&steps, true).await?;
+                }
+            }
+        }
+        if let Some(crasher) = crasher {
+            crasher.pass(Moment::BeforeResult(in_words(&result)));
+            if let Ok(Outcome::Pause { .. }) = result {
+                crasher.pass(Moment::AfterResult(in_words(&result)));
+            }
+        }
+        result
+    }
+}
+
+/// Ends the runs of a batch. Their reports are sent when the guards are dropped.
+pub(crate) async fn end_batch<T: Task>(mut call: BatchCall<T>, returned: Returned) -> Vec<ReportGuard> {
+    call.handler_returned();
+    let mut guards = Vec::with_capacity(call.jobs.len());
+    while let Some((job, result)) = call.next(&returned) {
+        let judged = result.zip(job.context.0.as_ref()).map(|(result, context)| outcome(context, result));
+        let result = match judged {
+            Some(judged) => Some(GuardedFuture::new(Box::new(|| judged)).await),
+            None => None,
+        };
+        guards.push(job.report(result));
+    }
+    // The last job came first. Released jobs must start again in their order, even if the reports arrive one by one.
+    guards.reverse();
+    guards
+}
+
+/// Fails if a step of this run was not committed.
+pub(crate) async fn check_commits(steps: &RunSteps, completes: bool) -> Result<(), Error> {
+    let Some(find) = steps.find_uncommitted(None, completes) else { return Ok(()) };
+    let found = steps.ask(|sender| HandlerRequest::FindSteps(find, sender)).await?;
+    steps.has_waited_for_commits();
+    steps.judge_commits(found, None, completes)
+}
+
+fn in_words(result: &Result<Outcome, TaskError>) -> String {
+    match result {
+        Ok(Outcome::Completed { .. }) => "completion".to_owned(),
+        Ok(Outcome::Pause { note: Some(note), .. }) => format!("pause ({note})"),
+        Ok(Outcome::Pause { note: None, .. }) => "pause".to_owned(),
+        Err(_) => "failure".to_owned(),
+    }
+}

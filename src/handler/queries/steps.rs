@@ -1,0 +1,205 @@
+//! Reading and storing the steps of a job.
+
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use tokio_postgres::types::Json as AsJson;
+
+use crate::connection::batch_size::PORTION;
+use crate::job::id::RunId;
+use crate::job::journal::JournalEvent;
+use crate::job::wait::Wait;
+use crate::sql::param::Stamp;
+use crate::sql::prelude::*;
+use crate::sql::rows::waits;
+use crate::text::Json;
+
+/// A part of the stored steps of a job.
+#[derive(Clone, Debug)]
+pub(crate) struct ReadSteps {
+    pub(crate) job: i64,
+    /// The last entry of the part before; 0 for the first part.
+    pub(crate) after: i64,
+}
+
+/// A part of the stored steps of a job.
+#[derive(Debug, Default)]
+pub(crate) struct StepsPage {
+    /// Oldest first.
+    pub(crate) entries: Vec<StepEntry>,
+    /// There are more, behind this entry.
+    pub(crate) next: Option<i64>,
+}
+
+/// A step, a signal or a wait of an earlier run.
+#[derive(Clone, Debug)]
+pub(crate) struct StepEntry {
+    pub(crate) id: i64,
+    pub(crate) event: JournalEvent,
+    /// The name of a step or a signal.
+    pub(crate) name: String,
+    /// `None` means that the job has stopped waiting for this signal.
+    pub(crate) result: Option<Json>,
+    pub(crate) at: SystemTime,
+    pub(crate) part_of: Option<String>,
+    pub(crate) waits: Vec<Wait>,
+    /// A signal of schema 33 or later. Only of those does the journal say whether they were read.
+    pub(crate) is_tracked: bool,
+}
+
+impl Operation for ReadSteps {
+    type Output = StepsPage;
+    const TEXT: Text = sql!("steps");
+    const DOING: &'static str = "reading the steps of a job";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.job), param(self.after), param(i64::from(PORTION))]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let last = rows.last().filter(|row| get(row, "more").unwrap_or_default());
+        Ok(StepsPage { entries: each(rows, step_entry)?, next: last.map(|row| get(row, "entry")).transpose()? })
+    }
+}
+
+pub(super) fn step_entry(row: &Row) -> Result<StepEntry, ReadError> {
+    let event: i16 = get(row, "event")?;
+    Ok(StepEntry {
+        id: get(row, "entry")?,
+        event: JournalEvent::from_code(event).ok_or_else(|| ReadError::new(format!("event is {event}")))?,
+        name: get::<Option<String>>(row, "name")?.unwrap_or_default(),
+        result: json(row, "result")?,
+        at: get(row, "at")?,
+        part_of: get(row, "part_of")?,
+        waits: waits(row, get(row, "at")?)?,
+        is_tracked: json(row, "waits")?.is_some(),
+    })
+}
+
+/// A result to store, or the end of a wait without one.
+#[derive(Clone, Debug)]
+pub(crate) struct StepResult {
+    pub(crate) id: RunId,
+    pub(crate) name: Arc<str>,
+    pub(crate) result: Option<Json>,
+    /// The step that it belongs to, if it is not the handler's.
+    pub(crate) part_of: Option<Arc<str>>,
+    pub(crate) began_at: Option<SystemTime>,
+    /// It is stored only if the server still has this earlier step of its run.
+    pub(crate) last_step: Option<Arc<str>>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct StoreSteps {
+    pub(crate) worker: Arc<str>,
+    pub(crate) steps: Vec<StepResult>,
+}
+
+/// The transaction that has stored a step.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Writer {
+    pub(crate) xid: i64,
+    /// Inside a savepoint, the row has the ID of a subtransaction.
+    pub(crate) row_xid: i64,
+}
+
+/// The answer to one result of a step.
+#[derive(Clone, Debug)]
+pub(crate) enum StepAnswer {
+    Stored(Writer),
+    /// This was stored before.
+    Earlier(Option<Json>),
+    /// The job is not this run's any more, or the server has lost its last step.
+    Lost,
+    /// Another transaction has just stored it. Ask again to read it.
+    Again,
+}
+
+impl Operation for StoreSteps {
+    /// In the order of the request.
+    type Output = Vec<StepAnswer>;
+    const TEXT: Text = sql!("store_steps");
+    const DOING: &'static str = "storing a step";
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let steps: Vec<&StepResult> = self.steps.iter().collect();
+        vec![
+            param(&*self.worker),
+            column(&steps, |step| step.id.job),
+            column(&steps, |step| step.id.run),
+            column(&steps, |step| &*step.name),
+            column(&steps, |step| step.result.as_deref().map(AsJson)),
+            column(&steps, |step| step.part_of.as_deref()),
+            column(&steps, |step| step.began_at.map(Stamp::from)),
+            column(&steps, |step| step.last_step.as_deref()),
+        ]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, step_answer)
+    }
+}
+
+pub(super) fn step_answer(row: &Row) -> Result<StepAnswer, ReadError> {
+    match get::<i16>(row, "answer")? {
+        0 => Ok(StepAnswer::Stored(Writer { xid: get(row, "xid")?, row_xid: get(row, "row_xid")? })),
+        1 => Ok(StepAnswer::Earlier(json(row, "result")?)),
+        2 => Ok(StepAnswer::Lost),
+        3 => Ok(StepAnswer::Again),
+        other => Err(ReadError::new(format!("answer {other} of a step"))),
+    }
+}
+
+/// Asks for steps that were stored in the handler's transactions.
+#[derive(Clone, Debug)]
+pub(crate) struct FindSteps {
+    pub(crate) job: i64,
+    pub(crate) steps: Vec<(Arc<str>, Writer)>,
+    /// Look for their rows, which a failover may have lost after the commit. A SERIALIZABLE transaction does so only to complete the job.
+    pub(crate) reads_journal: bool,
+    /// A worker asks again for a while if one is open. The rollback of a dropped transaction may be on its way.
+    pub(crate) is_patient: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct FoundStep {
+    pub(crate) name: String,
+    pub(crate) is_there: bool,
+    /// Its transaction has not ended.
+    pub(crate) is_open: bool,
+}
+
+impl Operation for FindSteps {
+    type Output = Vec<FoundStep>;
+    const TEXT: Text = sql!("find_steps");
+    const DOING: &'static str = "checking that earlier steps were committed";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let steps: Vec<_> = self.steps.iter().collect();
+        vec![
+            param(self.job),
+            column(&steps, |(name, _)| &**name),
+            column(&steps, |(_, writer)| writer.xid),
+            column(&steps, |(_, writer)| writer.row_xid),
+            param(self.reads_journal),
+        ]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| {
+            Ok(FoundStep { name: get(row, "name")?, is_there: get(row, "is_there")?, is_open: get(row, "is_open")? })
+        })
+    }
+
+    fn should_retry(&self, found: &Self::Output) -> bool {
+        self.is_patient && found.iter().any(|step| step.is_open)
+    }
+}
+
+/// An entry of the journal that a requeue takes out of the replay.
+#[derive(Clone, Debug)]
+pub(crate) struct Forgotten {
+    pub(crate) entry: i64,
+    pub(crate) mark: Json,
+}

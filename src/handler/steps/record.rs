@@ -1,0 +1,229 @@
+//! The journal of a job as an operator's call sees it: its unread signals, its children, and what a requeue from a step forgets.
+
+use std::collections::BTreeSet;
+
+use super::children::Range;
+use super::part::Part;
+use super::past::Past;
+use super::signals::name_and_number;
+use super::winner::Winner;
+use crate::error::{Error, ErrorKind};
+use crate::handler::queries::steps::Forgotten;
+use crate::handler::queries::steps::StepEntry;
+use crate::handler::steps::unread::UnreadSignal;
+use crate::job::journal::JournalEvent;
+use crate::job::wait::{Cause, Wait};
+
+/// So many steps are named in the error about an unknown one.
+const MOST_NAMES: usize = 20;
+
+/// The entries since the job last began, oldest first.
+pub(crate) struct Record(Vec<StepEntry>);
+
+/// The children of one step.
+pub(crate) struct ChildrenStep {
+    pub(crate) range: Range,
+    /// A replay would read their ends again.
+    pub(crate) is_awaited: bool,
+    /// A dead one has cancelled the others.
+    pub(crate) cancels_siblings: bool,
+}
+
+/// What a requeue from a step forgets.
+#[derive(Default)]
+pub(crate) struct Cut {
+    pub(crate) entries: Vec<Forgotten>,
+    pub(crate) steps: Vec<String>,
+    pub(crate) signals: Vec<String>,
+    pub(crate) children: Vec<Range>,
+}
+
+impl Record {
+    pub(crate) fn new(mut entries: Vec<StepEntry>) -> Self {
+        let last_end = entries.iter().rposition(|it| it.event == JournalEvent::Completed);
+        Self(entries.split_off(last_end.map_or(0, |end| end + 1)))
+    }
+
+    pub(crate) fn unread_signals(&self) -> Vec<UnreadSignal> {
+        let past = Past::of(self.0.iter().cloned());
+        let signals = self.0.iter().filter(|it| it.event == JournalEvent::Signal);
+        signals.filter_map(|it| past.signals.unread(it)).collect()
+    }
+
+    pub(crate) fn children(&self) -> Vec<ChildrenStep> {
+        let past = Past::of(self.0.iter().cloned());
+        let last = self.0.iter().rfind(|it| !places(it).is_empty());
+        let describe = |entry: &StepEntry| {
+            let names = |it: &Wait| it.cause == Cause::Children && it.name == entry.name;
+            let is_last = last.is_some_and(|last| last.id == entry.id || last.waits.iter().any(names));
+            Some(ChildrenStep {
+                range: range(entry)?,
+                is_awaited: past.ends(&entry.name).map_or(is_last, |(_, is_fixed)| !is_fixed),
+                cancels_siblings: self.0.iter().flat_map(|it| &it.waits).any(|it| names(it) && it.or_dead),
+            })
+        };
+        self.0.iter().filter_map(describe).collect()
+    }
+
+    /// Removes the step and all later ones from this record.
+    pub(crate) fn cut(&mut self, step: &str, keeps_signals: bool) -> Result<Cut, Error> {
+        let first = self.first_entry_of(step).ok_or_else(|| self.unknown(step))?;
+        let later = self.0.get(first..).unwrap_or_default();
+        let series: BTreeSet<&str> = self.0.iter().filter_map(series_of).collect();
+        let mut cut = Cut::default();
+        let mut seen = BTreeSet::new();
+        // The signals of these names go as a whole, so that the next one is the first.
+        let mut emptied = BTreeSet::new();
+        for entry in later.iter().filter(|it| is_written_by_runs(it) && late_receipt(it).is_none()) {
+            let mut stays_taken = None;
+            if let Some((name, nth)) = taken_by(entry).filter(|_| !keeps_signals) {
+                cut.signals.push(name.clone());
+                if series.contains(&*name) {
+                    stays_taken = Some((name, nth));
+                } else {
+                    emptied.insert(name);
+                }
+            }
+            cut.entries.push(forget(entry, stays_taken)?);
+            cut.children.extend(range(entry));
+            cut.steps.extend(places(entry).into_iter().filter(|it| seen.insert(*it)).map(str::to_owned));
+        }
+        if !keeps_signals {
+            for name in self.read_by_older_workers(later).into_iter().filter(|name| !series.contains(name)) {
+                if emptied.insert(name.to_owned()) {
+                    cut.signals.push(name.to_owned());
+                }
+            }
+        }
+        for entry in self.signal_entries(first, &emptied) {
+            cut.entries.push(forget(entry, None)?);
+        }
+        self.0.truncate(first);
+        Ok(cut)
+    }
+
+    /// A `first_of` begins with its children, which have names of their own.
+    fn first_entry_of(&self, step: &str) -> Option<usize> {
+        let waits = self.0.iter().flat_map(|it| &it.waits);
+        let children = waits.filter(|it| it.cause == Cause::Children && it.step() == step).map(|it| it.name.as_str());
+        let names: BTreeSet<&str> = children.chain([step]).collect();
+        self.0.iter().position(|it| places(it).iter().any(|place| names.contains(place)))
+    }
+
+    /// All signals of the `emptied` names, the timeouts from the entry `first` on, and the late receipts for either.
+    fn signal_entries(&self, first: usize, emptied: &BTreeSet<String>) -> Vec<&StepEntry> {
+        let mut found = Vec::new();
+        let mut names = BTreeSet::new();
+        for (nth, entry) in self.0.iter().enumerate().filter(|(_, it)| it.event == JournalEvent::Signal) {
+            let (name, number) = name_and_number(entry);
+            // Only the last signal of a name can go, because their numbers have no gap.
+            let is_followed = || self.0.iter().any(|it| series_of(it) == Some(name) && name_and_number(it).1 > number);
+            if emptied.contains(name) || nth >= first && entry.result.is_none() && !is_followed() {
+                found.push(entry);
+                names.insert(name);
+            }
+        }
+        found.extend(self.0.iter().filter(|it| late_receipt(it).is_some_and(|name| names.contains(name))));
+        found
+    }
+
+    /// Workers of schema 31 store nothing when they read a signal. So one without a receipt counts as read if it is among these entries,
+    /// and the job has gone on after it. Since schema 33, the job must also have paused for it.
+    fn read_by_older_workers<'a>(&self, entries: &'a [StepEntry]) -> Vec<&'a str> {
+        let receipts = self.0.iter().filter(|it| late_receipt(it).is_none()).filter_map(taken_by);
+        let has_receipt: BTreeSet<String> = receipts.map(|(name, _)| name).collect();
+        let mut awaited = Vec::new();
+        let mut come: Vec<&str> = Vec::new();
+        let mut read = Vec::new();
+        for entry in entries {
+            if entry.event != JournalEvent::Signal {
+                // A job that still waits for it has not read it. A `first_of` stores its winner, so its waits don't count.
+                let waits = entry.waits.iter().filter(|it| it.cause == Cause::Signal && it.part_of.is_none());
+                let waits: Vec<&str> = waits.map(|it| &*it.name).collect();
+                if !places(entry).is_empty() {
+                    read.extend(come.iter().filter(|name| !waits.contains(name)));
+                    come.retain(|name| waits.contains(name));
+                }
+                if !entry.waits.is_empty() {
+                    awaited = waits;
+                }
+            } else if entry.result.is_some() && (!entry.is_tracked || awaited.contains(&entry.name.as_str())) {
+                come.push(entry.name.as_str());
+            }
+        }
+        read.retain(|name| !has_receipt.contains(*name));
+        read
+    }
+
+    fn unknown(&self, step: &str) -> Error {
+        let mut seen = BTreeSet::new();
+        let stored = self.0.iter().rev().flat_map(places).filter(|it| seen.insert(*it)).take(MOST_NAMES);
+        let mut stored: Vec<String> = stored.map(|name| format!("{name:?}")).collect();
+        stored.reverse();
+        let known = if stored.is_empty() {
+            "it has none".to_owned()
+        } else {
+            format!("its last ones are {}", stored.join(", "))
+        };
+        Error::new(
+            ErrorKind::Config,
+            format!("requeueing from the step {step:?}: the job has not stored that step; {known}"),
+        )
+    }
+}
+
+fn part(entry: &StepEntry) -> Option<Part> {
+    let is_part = entry.event == JournalEvent::Step && entry.part_of.is_some();
+    Part::decode(entry.result.as_ref().filter(|_| is_part)?)
+}
+
+/// The steps and waits that an entry says the job has come to.
+fn places(entry: &StepEntry) -> Vec<&str> {
+    match (entry.event, &entry.part_of) {
+        (JournalEvent::Paused, _) => entry.waits.iter().map(Wait::step).collect(),
+        (JournalEvent::Step | JournalEvent::Children, None) => vec![&entry.name],
+        (_, Some(step)) if matches!(part(entry), Some(Part::Failed { .. } | Part::Took { is_late: false, .. })) => {
+            vec![step]
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// False for signals, their senders' IDs, requeues, and entries that are forgotten already.
+fn is_written_by_runs(entry: &StepEntry) -> bool {
+    match entry.event {
+        JournalEvent::Paused | JournalEvent::Children => true,
+        JournalEvent::Step => {
+            entry.part_of.is_none() || part(entry).is_some_and(|it| !matches!(it, Part::Forgotten(_)))
+        }
+        _ => false,
+    }
+}
+
+/// The name of a pushed signal.
+fn series_of(entry: &StepEntry) -> Option<&str> {
+    entry.part_of.as_deref().filter(|_| entry.event == JournalEvent::Signal)
+}
+
+/// The name and the number of the signal that a wait has taken with this entry.
+fn taken_by(entry: &StepEntry) -> Option<(String, u32)> {
+    match (&entry.part_of, part(entry)) {
+        (Some(name), Some(Part::Took { nth, .. })) => Some((name.clone(), nth?)),
+        (None, _) => Winner::signal_in(entry.result.as_ref()?).map(|winner| (winner.name, winner.nth)),
+        _ => None,
+    }
+}
+
+/// The name of the signal, if the entry is a receipt that was written long after its wait. Its place in the journal says nothing.
+fn late_receipt(entry: &StepEntry) -> Option<&str> {
+    entry.part_of.as_deref().filter(|_| matches!(part(entry), Some(Part::Took { is_late: true, .. })))
+}
+
+fn range(entry: &StepEntry) -> Option<Range> {
+    serde_json::from_str(entry.result.as_ref().filter(|_| entry.event == JournalEvent::Children)?.get()).ok()
+}
+
+/// `stays_taken` is a pushed signal that must not be delivered again.
+fn forget(entry: &StepEntry, stays_taken: Option<(String, u32)>) -> Result<Forgotten, Error> {
+    Ok(Forgotten { entry: entry.id, mark: Part::Forgotten(stays_taken).encode()? })
+}

@@ -1,0 +1,213 @@
+//! One round of an enqueue with a dedup key or a once key.
+
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use serde_json::value::RawValue;
+use tokio_postgres::types::Json as AsJson;
+
+use crate::connection::batch_size::PORTION;
+use crate::job::enqueued::Effect;
+use crate::job::submit::NewJob;
+use crate::job::task::Priority;
+use crate::queue::queries::columns;
+use crate::sql::prelude::*;
+use crate::text::Json;
+
+#[derive(Clone, Debug)]
+pub(crate) struct EnqueueKeyed {
+    pub(crate) rows: Vec<Arc<KeyedJob>>,
+    /// Wait for other transactions that have a key.
+    pub(crate) wait: bool,
+    /// Wakes workers when the transaction commits.
+    pub(crate) notify: bool,
+}
+
+/// A job with a dedup key or a once key, and what to do if one with the dedup key is pending already.
+#[derive(Clone, Debug)]
+pub(crate) struct KeyedJob {
+    /// The job to write, if any is written.
+    pub(crate) job: Arc<NewJob>,
+    pub(crate) stance: Option<Stance>,
+    /// Candidates to leave alone.
+    pub(crate) skip: Vec<i64>,
+}
+
+impl KeyedJob {
+    /// Bytes that it holds, roughly.
+    pub(crate) fn weight(&self) -> usize {
+        self.job.size() + 400
+    }
+}
+
+/// A decision, and the version of the candidate that it is about.
+#[derive(Clone, Debug)]
+pub(crate) struct Stance {
+    pub(crate) decision: Decision,
+    pub(crate) expected: String,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Decision {
+    Keep,
+    Replace,
+    /// Without a carry the stored one stays.
+    With(Option<Json>),
+    Independent,
+}
+
+impl Decision {
+    fn word(&self) -> &'static str {
+        match self {
+            Self::Keep => "keep",
+            Self::Replace => "replace",
+            Self::With(_) => "with",
+            Self::Independent => "independent",
+        }
+    }
+
+    fn carry(&self) -> Option<&RawValue> {
+        if let Self::With(carry) = self { carry.as_deref() } else { None }
+    }
+}
+
+/// The answer to one job with a dedup key.
+#[derive(Debug)]
+pub(crate) enum KeyedAnswer {
+    Stored {
+        id: i64,
+        effect: Effect,
+        /// Seconds from now.
+        due_in: f64,
+        /// `true` means that waiting workers should hear of it.
+        wakes: bool,
+    },
+    /// There is another candidate than was expected, or none any more.
+    Changed(Option<Candidate>),
+    /// Another transaction has the key or the candidate.
+    Busy,
+}
+
+/// The pending job that a new one may be merged into.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Candidate {
+    pub(crate) id: i64,
+    pub(crate) version: String,
+    /// An error says why the row makes no sense.
+    pub(crate) found: Result<Found, String>,
+}
+
+/// The row of a candidate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Found {
+    pub(crate) payload: String,
+    pub(crate) carry: Option<String>,
+    pub(crate) priority: Priority,
+    pub(crate) created_at: SystemTime,
+    pub(crate) visible_at: SystemTime,
+    pub(crate) run_count: i32,
+    pub(crate) failure_count: i32,
+}
+
+impl Operation for EnqueueKeyed {
+    /// In the order of the request.
+    type Output = Vec<KeyedAnswer>;
+    const TEXT: Text = sql!("enqueue_keyed");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let rows: Vec<&KeyedJob> = self.rows.iter().map(|row| &**row).collect();
+        let jobs: Vec<&NewJob> = rows.iter().map(|row| &*row.job).collect();
+        let asked = [
+            column(&rows, |row| row.stance.as_ref().map(|stance| stance.decision.word())),
+            column(&rows, |row| row.stance.as_ref().map(|stance| &*stance.expected)),
+            column(&rows, |row| row.stance.as_ref().and_then(|stance| stance.decision.carry()).map(AsJson)),
+            column(&rows, |row| array_text(&row.skip)),
+            param(self.wait),
+            param(self.notify),
+            param(if self.wait { i64::MAX } else { i64::from(PORTION) }),
+            column(&jobs, |job| job.once.as_ref().map(|once| &*once.key)),
+            column(&jobs, |job| job.once.as_ref().map(|once| seconds(once.period))),
+        ];
+        let options = [
+            column(&jobs, |job| job.debounce_at_most.map(seconds)),
+            column(&jobs, |job| job.once.as_ref().map(|once| once.until_ended)),
+        ];
+        asked.into_iter().chain(columns(&jobs)).chain(options).collect()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let asked = self.rows.len();
+        if rows.len() != asked {
+            return Err(ReadError::new(format!("{} answers for {asked} jobs with keys", rows.len())));
+        }
+        each(rows, |row| {
+            let effect = match get::<String>(row, "answer")?.as_str() {
+                "inserted" => Effect::Inserted,
+                "kept" => Effect::Kept,
+                "replaced" => Effect::Replaced,
+                "merged" => Effect::Merged,
+                "repeated" => Effect::Repeated,
+                "busy" => return Ok(KeyedAnswer::Busy),
+                "changed" => return Ok(KeyedAnswer::Changed(candidate(row)?)),
+                other => return Err(ReadError::new(format!("answer {other:?} to an enqueue"))),
+            };
+            Ok(KeyedAnswer::Stored {
+                id: get(row, "id")?,
+                effect,
+                due_in: get(row, "due_in")?,
+                wakes: get(row, "wakes")?,
+            })
+        })
+    }
+
+    fn notified_kinds(&self) -> Option<Vec<&str>> {
+        self.notify.then(|| self.rows.iter().map(|row| &*row.job.kind).collect())
+    }
+}
+
+/// The same, but no job is stored before those in front of it.
+#[derive(Clone, Debug)]
+pub(crate) struct EnqueueChain(pub(crate) EnqueueKeyed);
+
+impl Operation for EnqueueChain {
+    type Output = Vec<KeyedAnswer>;
+    const TEXT: Text = sql!("enqueue_chain");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        self.0.params()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        self.0.read(rows)
+    }
+
+    fn notified_kinds(&self) -> Option<Vec<&str>> {
+        self.0.notified_kinds()
+    }
+}
+
+/// An array of arrays would need them to be of one length.
+fn array_text(ids: &[i64]) -> String {
+    let ids: Vec<String> = ids.iter().map(i64::to_string).collect();
+    format!("{{{}}}", ids.join(","))
+}
+
+fn candidate(row: &Row) -> Result<Option<Candidate>, ReadError> {
+    let Some(id) = get(row, "id")? else { return Ok(None) };
+    let found = found(row).map_err(|error| error.to_string());
+    Ok(Some(Candidate { id, version: get(row, "version")?, found }))
+}
+
+fn found(row: &Row) -> Result<Found, ReadError> {
+    Ok(Found {
+        payload: payload(row, "found_payload")?.get().to_owned(),
+        carry: json(row, "found_carry")?.map(|carry| carry.get().to_owned()),
+        priority: priority(get(row, "found_priority")?)?,
+        created_at: get(row, "found_created_at")?,
+        visible_at: get(row, "found_visible_at")?,
+        run_count: get(row, "found_run_count")?,
+        failure_count: get(row, "found_failure_count")?,
+    })
+}

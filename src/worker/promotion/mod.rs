@@ -1,0 +1,151 @@
+//! Decides when to scan for due jobs.
+//!
+//! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is.
+//! 2. While this worker has enough to do, scan at most twice a second. Each scan may notify other workers.
+//! 3. Usually look back only to the previous scan (`src/worker/look_back.rs`).
+//! 4. Claim the promoted jobs, or tell the others. Their own scans find nothing, so they make no claim.
+
+pub(crate) mod queries;
+
+use std::time::{Duration, Instant};
+
+use crate::job::lost_claim::{PASS, UNBOUNDED};
+use crate::time::seconds;
+use crate::worker::capacity::Capacity;
+use crate::worker::claim::contention::RETRY_LOCKED;
+use crate::worker::look_back::{LookBack, SLOW};
+use crate::worker::prelude::*;
+use crate::worker::promotion::queries::Promote;
+
+/// The shortest time between two scans of a busy worker.
+const BUSY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// A scan that promotes more jobs than this may be slow without any deleted rows.
+const FEW: u16 = 100;
+
+#[derive(Default)]
+pub(crate) struct Promotion {
+    /// No job is known to be due.
+    is_caught_up: bool,
+    next_due: Timer,
+    /// A due time that we learned after sending the current query. The reply can't include it.
+    due_since_query: Timer,
+    /// There may be jobs that are ready already.
+    has_backlog: bool,
+    /// Only this worker may know of some of them.
+    has_untold: bool,
+    interval: Timer,
+    look_back: LookBack,
+}
+
+impl Duty for Promotion {
+    const LINK: Link = Link::Work;
+
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+        let is_busy = self.has_backlog || !cx.can_start_jobs();
+        if self.is_caught_up || !cx.is_running() || is_busy && self.interval.is_running(cx.now) {
+            return None;
+        }
+        self.is_caught_up = true;
+        self.due_since_query.stop();
+        self.interval.set(cx.after(BUSY_INTERVAL));
+        let (look_back, sent_at) = (self.look_back.start(cx.now), cx.now);
+        let promote = Promote { kinds: cx.rules.names(), look_back, most: PASS };
+        Some(
+            Call::new(promote, move |it: &mut Self, cx, sent, reply| it.promoted(cx, sent_at, sent, reply))
+                .delaying_stop(),
+        )
+    }
+
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
+        cx.soonest([self.next_due, self.interval]).filter(|_| cx.can_start_jobs())
+    }
+
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
+        match *notice {
+            Notice::Claimable => self.has_backlog = true,
+            Notice::Claimed { may_be_more, .. } => {
+                self.has_backlog = may_be_more;
+                self.has_untold &= may_be_more;
+            }
+            Notice::Rescan => self.rescan(),
+            Notice::DueAt(at) => {
+                self.next_due.set_sooner(at);
+                self.due_since_query.set_sooner(at);
+                // After a long transaction, the job may be far overdue. If full scans are slow, a later one finds it.
+                if self.look_back.unbounded_takes <= SLOW {
+                    self.look_back.search_everything();
+                }
+            }
+            Notice::PollSent => self.due_since_query.stop(),
+            Notice::Polled(work) => {
+                self.learn(cx, work.next_due);
+                if work.due {
+                    self.rescan();
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn tick(&mut self, cx: &WorkerContext) {
+        self.due_since_query.take(cx.now);
+        self.is_caught_up &= !self.next_due.take(cx.now);
+        if self.has_untold && !cx.is_running() {
+            self.tell_others(cx);
+        }
+    }
+
+    fn may_find_jobs(&self, _: &WorkerContext) -> bool {
+        !self.is_caught_up
+    }
+}
+
+impl Promotion {
+    /// We may have missed some, however long ago they were due.
+    fn rescan(&mut self) {
+        self.is_caught_up = false;
+        self.look_back.search_everything();
+    }
+
+    /// We don't know the kinds of the promoted jobs.
+    fn tell_others(&mut self, cx: &WorkerContext) {
+        self.has_untold = false;
+        cx.rules.names().iter().for_each(|kind| cx.announce(kind, 0.0));
+    }
+
+    fn learn(&mut self, cx: &WorkerContext, next_due: Option<f64>) {
+        self.next_due = self.due_since_query;
+        self.next_due.set_sooner(next_due.map(|due| cx.after(seconds(due))));
+    }
+
+    fn promoted(
+        &mut self,
+        cx: &WorkerContext,
+        sent_at: Instant,
+        sent: &Promote,
+        reply: Replied<'_, Promote>,
+    ) -> Handled {
+        self.has_untold |= !reply.as_ref().is_ok_and(|reply| reply.promoted == 0);
+        let reply = reply.inspect_err(|_| self.rescan())?;
+        if sent.look_back >= UNBOUNDED && reply.promoted <= FEW.into() {
+            self.look_back.unbounded_takes = cx.on_server(Self::LINK, sent_at);
+        }
+        self.learn(cx, reply.next_due);
+        if reply.more_due {
+            self.look_back.search_everything();
+            self.next_due.set_sooner(if reply.promoted > 0 { cx.now } else { cx.after(RETRY_LOCKED) });
+        }
+        if let Ok(jobs @ 1..) = usize::try_from(reply.promoted) {
+            cx.out.notice(Notice::Claimable);
+            let open = Capacity::new(cx, &[], cx.usable_slots()).kinds;
+            let may_lack_capacity = open.iter().filter(|kind| kind.slots >= jobs).count() < cx.rules.kinds.len();
+            // This worker does not claim a job whose earlier run still goes on here.
+            let may_skip_some = cx.runs.zombies().next().is_some();
+            if may_lack_capacity || may_skip_some {
+                self.tell_others(cx);
+            }
+        }
+        Ok(())
+    }
+}

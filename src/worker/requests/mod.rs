@@ -1,0 +1,290 @@
+//! Requests of running handlers, such as to store a carry or the result of a step.
+//!
+//! They are sent one at a time, in the order in which they came, between two exchanges. Only the results of steps go together,
+//! because most handlers that use steps have several. A request that fails or meets a lock delays only its own run.
+
+pub(crate) mod claim_checks;
+pub(crate) mod patience;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, Instant};
+
+use crate::connection::fault::{Fault, FaultKind};
+use crate::error::{Error, ErrorKind};
+use crate::handler::queries::children::{ChildrenPage, ReadChildren, StoreChildren};
+use crate::handler::queries::signals::ReadSignals;
+use crate::handler::queries::steps::{FindSteps, ReadSteps, StepAnswer, StepEntry, StoreSteps};
+use crate::handler::queries::wake::{CancelChildren, Woken};
+use crate::handler::queries::{Checkpoint, History};
+use crate::handler::request::{AnswerSender, HandlerRequest, StoreStep};
+use crate::job::backoff::Retry;
+use crate::job::id::RunId;
+use crate::job::info::JobInfo;
+use crate::sql::Operation;
+use crate::sql::notification::CancelledJobs;
+use crate::worker::prelude::*;
+
+/// The most steps that one statement stores, and the bytes after which it takes no more.
+const MAX_STEPS: usize = 500;
+const MAX_BYTES: usize = 1_000_000;
+
+/// Children for later are announced as due in so many seconds. Workers then scan for due jobs, and learn the true time.
+const DUE_SOON: f64 = 0.001;
+
+/// The pause of all requests after a failure. It leaves the connection to exchanges.
+const PAUSE: Duration = Duration::from_millis(25);
+
+/// How long a request is tried against a lock, even if there is no time left for it.
+const LAST_CHANCE: Duration = Duration::from_millis(300);
+
+/// How long a request is repeated whose reply asks for that.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+#[derive(Default)]
+pub(crate) struct Requests {
+    waiting: VecDeque<Waiting>,
+    /// Runs whose last request has failed: their backoff, and since when.
+    failing: BTreeMap<RunId, (Timer, Retry, Instant)>,
+    pause: Timer,
+}
+
+enum Waiting {
+    Single(RunId, Request),
+    /// With the bytes of their results.
+    Steps(Vec<StoreStep>, usize),
+}
+
+/// Makes the statement for a run.
+type Request = Box<dyn FnOnce(RunId) -> Call<Requests>>;
+
+impl Duty for Requests {
+    const LINK: Link = Link::Work;
+
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+        let backs_off = |id| self.failing.get(&id).is_some_and(|(timer, ..)| timer.is_running(cx.now));
+        // The requests of a run that has ended must come before its result.
+        let can_go =
+            |id| has_ended(cx, id) || !self.pause.is_running(cx.now) && (cx.shutdown.is_forced() || !backs_off(id));
+        let first = self.waiting.iter().position(|waiting| match waiting {
+            Waiting::Single(id, _) => can_go(*id),
+            Waiting::Steps(steps, _) => steps.iter().any(|it| can_go(it.step.id)),
+        });
+        Some(match self.waiting.remove(first?)? {
+            Waiting::Single(id, request) => request(id),
+            Waiting::Steps(steps, _) => store_steps(cx, steps),
+        })
+    }
+
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
+        cx.soonest(self.failing.values().map(|(timer, ..)| *timer).chain([self.pause]))
+    }
+
+    fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+        let worker = cx.rules.worker.clone();
+        let request = match request {
+            HandlerRequest::CheckClaim { .. } | HandlerRequest::InTransaction(_) | HandlerRequest::CoolDown(_) => {
+                return Some(request);
+            }
+            HandlerRequest::StoreStep(step) => {
+                self.add_step(step);
+                return None;
+            }
+            HandlerRequest::Checkpoint { carry, sender } => checkpoint(Checkpoint { worker, id, carry }, sender),
+            HandlerRequest::History { most, sender } => {
+                let history = History { job: id.job, most: i32::try_from(most).unwrap_or(i32::MAX) };
+                ask(history, "reading a job's history", sender, answer)
+            }
+            HandlerRequest::Steps(sender) => read_steps(ReadSteps { job: id.job, after: 0 }, Vec::new(), sender),
+            HandlerRequest::Signals { notes, sender } => {
+                ask(ReadSignals { job: id.job, notes }, ReadSignals::DOING, sender, answer)
+            }
+            HandlerRequest::FindSteps(find, sender) => ask(find, FindSteps::DOING, sender, answer),
+            HandlerRequest::StoreChildren { name, jobs, began_at, sender } => {
+                store_children(StoreChildren { worker, id, name, jobs, began_at }, sender)
+            }
+            HandlerRequest::Children { first, last, rest, sender } => {
+                read_children(ReadChildren { parent: id.job, first, last, after: 0, rest }, Vec::new(), sender)
+            }
+            HandlerRequest::Cancel { jobs, sender } => cancel(jobs, sender),
+        };
+        self.waiting.push_back(Waiting::Single(id, request));
+        None
+    }
+
+    /// Dropping a request fails it. Otherwise a worker that stops without a server would wait for its handlers, and they for it.
+    fn tick(&mut self, cx: &WorkerContext) {
+        if cx.shutdown.is_forced() && !cx.connections.is_up(Self::LINK) {
+            self.waiting.clear();
+        }
+    }
+}
+
+fn has_ended(cx: &WorkerContext, id: RunId) -> bool {
+    !cx.runs.get(id).is_some_and(|run| run.is_running())
+}
+
+/// `then` answers the handler, or returns the next request for it.
+fn ask<O: Operation + Clone, T: 'static>(
+    operation: O,
+    doing: &'static str,
+    sender: AnswerSender<T>,
+    then: impl FnOnce(&WorkerContext, &O, O::Output, AnswerSender<T>) -> Option<Request> + 'static,
+) -> Request {
+    Box::new(move |id| {
+        let call = Call::new(operation, move |requests: &mut Requests, cx, sent: &O, reply| {
+            if reply.as_ref().is_ok_and(|output| sent.should_retry(output)) && requests.repeats(cx, id) {
+                requests.waiting.push_front(Waiting::Single(id, ask(sent.clone(), doing, sender, then)));
+                return Ok(());
+            }
+            let retry_in = requests.retry_in(cx, id, reply.as_ref().err().copied());
+            let handled = if reply.is_ok() { Ok(()) } else { Err(Resend::In(retry_in.unwrap_or_default())) };
+            let next = match reply {
+                Ok(output) => then(cx, sent, output, sender),
+                Err(_) if retry_in.is_some() => Some(ask(sent.clone(), doing, sender, then)),
+                Err(fault) => {
+                    sender.send(Err(fault.to_error(doing)));
+                    None
+                }
+            };
+            next.into_iter().for_each(|next| requests.waiting.push_front(Waiting::Single(id, next)));
+            handled
+        });
+        call.named("ask")
+    })
+}
+
+fn answer<O, T>(_: &WorkerContext, _: &O, output: T, sender: AnswerSender<T>) -> Option<Request> {
+    sender.send(Ok(output));
+    None
+}
+
+fn checkpoint(checkpoint: Checkpoint, sender: AnswerSender<()>) -> Request {
+    ask(checkpoint, "storing a checkpoint", sender, |_, _, is_stored, sender| {
+        let lost = "storing a checkpoint: the job is not this run's any more; stop working on it";
+        sender.send(if is_stored { Ok(()) } else { Err(Error::new(ErrorKind::ClaimLost, lost)) });
+        None
+    })
+}
+
+fn read_steps(read: ReadSteps, mut found: Vec<StepEntry>, sender: AnswerSender<Vec<StepEntry>>) -> Request {
+    ask(read, ReadSteps::DOING, sender, |cx, sent, page, sender| {
+        found.extend(page.entries);
+        let Some(after) = page.next else { return answer(cx, sent, found, sender) };
+        Some(read_steps(ReadSteps { after, ..*sent }, found, sender))
+    })
+}
+
+fn read_children(read: ReadChildren, mut jobs: Vec<JobInfo>, sender: AnswerSender<ChildrenPage>) -> Request {
+    ask(read, "reading the ends of children", sender, |cx, sent, mut page, sender| {
+        jobs.append(&mut page.jobs);
+        let Some(after) = page.next else { return answer(cx, sent, ChildrenPage { jobs, ..page }, sender) };
+        Some(read_children(ReadChildren { after, ..*sent }, jobs, sender))
+    })
+}
+
+fn store_children(store: StoreChildren, sender: AnswerSender<StepAnswer>) -> Request {
+    ask(store, StoreChildren::DOING, sender, |cx, sent, (stored, kinds), sender| {
+        kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
+        if sent.jobs.iter().any(|job| job.delay > 0.0 || job.due_at.is_some()) {
+            kinds.iter().for_each(|kind| cx.announce(kind, DUE_SOON));
+        }
+        let StepAnswer::Again = stored else { return answer(cx, sent, stored, sender) };
+        Some(store_children(sent.clone(), sender))
+    })
+}
+
+fn cancel(ids: Vec<i64>, sender: AnswerSender<()>) -> Request {
+    ask(CancelChildren(ids), CancelChildren::DOING, sender, |cx, sent, woken, sender| {
+        announce(cx, &woken);
+        woken.again.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job)));
+        answer(cx, sent, (), sender)
+    })
+}
+
+fn store_steps(cx: &WorkerContext, asked: Vec<StoreStep>) -> Call<Requests> {
+    let (worker, steps) = (cx.rules.worker.clone(), asked.iter().map(|it| it.step.clone()).collect());
+    Call::new(StoreSteps { worker, steps }, |requests: &mut Requests, cx, _, reply| {
+        requests.steps_stored(cx, asked, reply)
+    })
+}
+
+impl Requests {
+    fn add_step(&mut self, it: StoreStep) {
+        let size = it.step.result.as_ref().map_or(0, |result| result.get().len());
+        match self.waiting.iter_mut().rfind(|waiting| matches!(waiting, Waiting::Steps(..))) {
+            Some(Waiting::Steps(steps, bytes)) if steps.len() < MAX_STEPS && *bytes < MAX_BYTES => {
+                steps.push(it);
+                *bytes += size;
+            }
+            _ => self.waiting.push_back(Waiting::Steps(vec![it], size)),
+        }
+    }
+
+    fn steps_stored(&mut self, cx: &WorkerContext, asked: Vec<StoreStep>, reply: Replied<'_, StoreSteps>) -> Handled {
+        let answers = match reply {
+            Ok(answers) => answers,
+            Err(fault) => return Err(self.steps_failed(cx, asked, fault)),
+        };
+        for (it, answer) in asked.into_iter().zip(answers) {
+            self.failing.remove(&it.step.id);
+            // A step without a result is the end of a wait.
+            if let (Some(_), None, StepAnswer::Stored(_), id) = (&it.step.result, &it.step.part_of, &answer, it.step.id)
+            {
+                let (kind, step) = (cx.rules.kind_name(cx.runs.get(id).map(|run| run.kind)), it.step.name.to_string());
+                cx.out.observe(Event::StepStored { job: id.job_id(), run: id.run_count(), kind, step });
+            }
+            if let StepAnswer::Again = answer { self.add_step(it) } else { it.sender.send(Ok(answer)) }
+        }
+        Ok(())
+    }
+
+    /// The cause may be only one of several steps, so each is then sent alone.
+    fn steps_failed(&mut self, cx: &WorkerContext, asked: Vec<StoreStep>, fault: &Fault) -> Resend {
+        let retry_in =
+            if let [only] = &*asked { self.retry_in(cx, only.step.id, Some(fault)) } else { Some(Duration::ZERO) };
+        for it in asked.into_iter().rev() {
+            match retry_in {
+                Some(_) => self.waiting.push_front(Waiting::Steps(vec![it], MAX_BYTES)),
+                None => it.sender.send(Err(fault.to_error(StoreSteps::DOING))),
+            }
+        }
+        Resend::In(retry_in.unwrap_or_default())
+    }
+
+    /// Lets this run back off, unless it has waited long enough.
+    fn repeats(&mut self, cx: &WorkerContext, id: RunId) -> bool {
+        let (timer, retry, since) = self.failing.entry(id).or_insert((
+            Timer::default(),
+            Retry::between(cx.rules.seed, PAUSE, LAST_CHANCE),
+            cx.now,
+        ));
+        timer.set(cx.after(retry.next_delay()));
+        cx.since(*since) < PATIENCE && !cx.shutdown.is_forced() && !has_ended(cx, id)
+    }
+
+    /// When a request of this run is sent again, which does no harm. It fails only if the server rejects its content, or if there is
+    /// no time left.
+    fn retry_in(&mut self, cx: &WorkerContext, id: RunId, fault: Option<&Fault>) -> Option<Duration> {
+        let (earlier, fault) = (self.failing.remove(&id), fault.filter(|fault| fault.kind != FaultKind::Statement)?);
+        let (mut retry, since) =
+            earlier.map_or((Retry::new(cx.rules.seed), cx.now), |(_, retry, since)| (retry, since));
+        let is_late = cx.shutdown.is_forced() || has_ended(cx, id) && cx.connections.is_up(Self::LINK);
+        if is_late && (!fault.is_lock_timeout() || cx.since(since) >= LAST_CHANCE) {
+            return None;
+        }
+        let wait = retry.next_delay();
+        self.failing.insert(id, (Timer::at(cx.after(wait)), retry, since));
+        self.pause.set(cx.after(PAUSE));
+        Some(wait)
+    }
+}
+
+/// Tells all workers of the jobs that a statement has woken or cancelled.
+pub(crate) fn announce(cx: &WorkerContext, woken: &Woken) {
+    woken.kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
+    for job in &woken.cancelled {
+        cx.out.notice(Notice::Announce(Announcement::Cancelled(*job)));
+        // A worker doesn't hear its own notifications.
+        cx.out.notice(Notice::CancelRequested(CancelledJobs::These(vec![*job])));
+    }
+}
