@@ -37,8 +37,6 @@
     reason = "the bans are for the library; a bench measures, and prints what it measured"
 )]
 
-#[path = "../tests/cluster/mod.rs"]
-mod cluster;
 #[path = "claim/probes.rs"]
 mod probes;
 #[path = "claim/situations.rs"]

@@ -23,10 +23,6 @@
 
 #[path = "enqueue/case.rs"]
 mod case;
-#[path = "../tests/cluster/mod.rs"]
-mod cluster;
-#[path = "../tests/suite/interest.rs"]
-mod interest;
 mod support;
 #[path = "enqueue/table.rs"]
 mod table;

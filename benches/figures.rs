@@ -13,8 +13,6 @@
     reason = "the bans are for the library; a bench measures, and prints what it measured"
 )]
 
-#[path = "../tests/cluster/mod.rs"]
-mod cluster;
 #[path = "figures/exactness.rs"]
 mod exactness;
 mod support;

@@ -23,8 +23,6 @@
 
 #[path = "lanes/blocked.rs"]
 mod blocked;
-#[path = "../tests/cluster/mod.rs"]
-mod cluster;
 #[path = "lanes/kinds.rs"]
 mod kinds;
 #[path = "lanes/rates.rs"]

@@ -28,8 +28,6 @@
 
 #[path = "latency/by_hand.rs"]
 mod by_hand;
-#[path = "../tests/cluster/mod.rs"]
-mod cluster;
 #[path = "latency/party.rs"]
 mod party;
 mod support;

@@ -18,8 +18,6 @@
     reason = "the bans are for the library; a bench measures, and prints what it measured"
 )]
 
-#[path = "../tests/cluster/mod.rs"]
-mod cluster;
 mod support;
 
 use std::process::ExitCode;

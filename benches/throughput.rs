@@ -45,8 +45,6 @@
 
 #[path = "throughput/cases.rs"]
 mod cases;
-#[path = "../tests/cluster/mod.rs"]
-mod cluster;
 #[path = "throughput/crew.rs"]
 mod crew;
 #[path = "throughput/drain.rs"]

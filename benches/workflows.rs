@@ -25,8 +25,6 @@
     reason = "the bans are for the library; a bench measures, and prints what it measured"
 )]
 
-#[path = "../tests/cluster/mod.rs"]
-mod cluster;
 #[path = "workflows/replays.rs"]
 mod replays;
 mod support;

@@ -2,7 +2,7 @@
 //!
 //! A client looks up such a type with further statements when a connection first meets it.
 
-use super::pooler::Pooler;
+use super::pooler;
 use super::stage::{End, SERVER, Stage, block_on, fresh_database, query, sql_client};
 use super::tasks::Order;
 use crate::front::wait;
@@ -24,7 +24,7 @@ fn a_query_with_an_enum_shares_a_transaction_with_an_enqueue() {
 #[test]
 fn behind_a_pooler_the_first_query_of_each_client_may_have_an_enum() {
     let name = fresh_database();
-    let pooler = Pooler::start(&name);
+    let pooler = pooler::start(&name);
     for clients in 1..=2 {
         let stage = Stage::behind(&pooler, &SERVER.url_of(&name));
         stage.transaction(End::Commit, |tx| {
@@ -33,5 +33,5 @@ fn behind_a_pooler_the_first_query_of_each_client_may_have_an_enum() {
         });
         assert_eq!(stage.count_jobs(), clients);
     }
-    assert_eq!(query(&mut sql_client(&pooler.url), "SELECT statement FROM pg_prepared_statements"), [""; 0]);
+    assert_eq!(query(&mut sql_client(&pooler.url()), "SELECT statement FROM pg_prepared_statements"), [""; 0]);
 }

@@ -1,8 +1,9 @@
 //! Steps and completions in the client's transaction.
 
+use test_support::wait::{until};
 use venturi::{ErrorKind, JobStatus};
 
-use super::stage::{Stage, eventually, query, sql_client};
+use super::stage::{Stage, query, sql_client};
 use super::tasks::Order;
 use super::tour::tour;
 use super::worker::{Handle, Returned, Worker};
@@ -74,7 +75,7 @@ fn effects_after_a_lost_claim(handle: Handle) -> Vec<String> {
     let worker = Worker::start(&stage, handle);
     let waiting = "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'relation' \
                    AND query LIKE 'INSERT INTO effect%'";
-    eventually("the handler waits", || !stage.sql(waiting).is_empty());
+    until("the handler waits", || !stage.sql(waiting).is_empty());
     stage.take_jobs_back();
     query(&mut locker, "COMMIT");
     assert_eq!([worker.next(), worker.next()], [Returned::Refused(ErrorKind::ClaimLost), Returned::Done]);

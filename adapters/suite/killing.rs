@@ -3,10 +3,11 @@
 use std::process::{Command, Stdio, exit};
 use std::{env, future, io};
 
+use test_support::wait::{until};
 use venturi::{JobId, JobStatus};
 
 use super::handling::{COMPLETE, STEP};
-use super::stage::{Stage, eventually};
+use super::stage::{Stage};
 use super::tasks::Order;
 use super::worker::{Handle, Returned, Worker};
 
@@ -48,7 +49,7 @@ fn killed(test: &str, handle: Handle) -> (Stage, JobId) {
     let mut command = Command::new(env::current_exe().unwrap());
     command.args(["--exact", &format!("suite::killing::{test}"), "--nocapture"]).env(VICTIM, &stage.url);
     let mut victim = command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
-    eventually("the effect is committed", || !stage.effects().is_empty());
+    until("the effect is committed", || !stage.effects().is_empty());
     victim.kill().unwrap();
     assert_eq!(victim.wait().unwrap().code(), None, "a signal has ended it");
     (stage, id)

@@ -3,11 +3,11 @@
 use std::fs;
 use std::path::PathBuf;
 
+use test_support::cluster::Cluster;
 use venturi::blocking::{migrate, pending_migrations};
 use venturi::{Database, JobStatus};
 
 use crate::client;
-use crate::suite::cluster::Cluster;
 use crate::suite::stage::{EFFECTS, SERVER, Stage, fresh_name, query, sql_client};
 use crate::suite::tasks::Order;
 use crate::suite::worker::{Returned, Worker};

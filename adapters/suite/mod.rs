@@ -9,8 +9,6 @@
 
 #![expect(clippy::disallowed_methods, reason = "real servers and processes are waited for by the real clock")]
 
-#[path = "../../tests/cluster/mod.rs"]
-pub(crate) mod cluster;
 mod pooler;
 pub(crate) mod stage;
 pub(crate) mod tasks;

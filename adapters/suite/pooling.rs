@@ -1,31 +1,32 @@
 //! The client behind PgBouncer in transaction mode.
 
+use test_support::pooler::PgBouncer;
 use venturi::Database;
 use venturi::blocking::postgres::Client;
 
-use super::pooler::Pooler;
+use super::pooler;
 use super::stage::{SERVER, Stage, block_on, fresh_database, query, sql_client};
 use super::tour::tour;
 use crate::client::connect_behind_pooler;
 
 impl Stage {
-    pub(super) fn behind(pooler: &Pooler, url_of_server: &str) -> Self {
-        Self::with_connection(url_of_server, block_on(connect_behind_pooler(&pooler.url)))
+    pub(super) fn behind(pooler: &PgBouncer, url_of_server: &str) -> Self {
+        Self::with_connection(url_of_server, block_on(connect_behind_pooler(&pooler.url())))
     }
 
-    fn behind_one_server() -> (Self, Pooler) {
+    fn behind_one_server() -> (Self, PgBouncer) {
         let name = fresh_database();
-        let pooler = Pooler::start(&name);
+        let pooler = pooler::start(&name);
         (Self::behind(&pooler, &SERVER.url_of(&name)), pooler)
     }
 
     /// Each transaction of the client gets another connection to the server than the last one.
-    pub(crate) fn behind_two_servers() -> (Self, Pooler) {
+    pub(crate) fn behind_two_servers() -> (Self, PgBouncer) {
         // diesel-async prepares and closes statements while it connects, so it needs a single one until its first transaction.
         let (stage, pooler) = Self::behind_one_server();
         let pid = || stage.seen_by_client("SELECT pg_backend_pid()");
         pid();
-        pooler.grow();
+        pooler::grow(&pooler);
         for mut client in on_each_server(&pooler) {
             query(&mut client, "COMMIT");
         }
@@ -34,9 +35,9 @@ impl Stage {
     }
 }
 
-fn on_each_server(pooler: &Pooler) -> [Client; 2] {
+fn on_each_server(pooler: &PgBouncer) -> [Client; 2] {
     [(); 2].map(|()| {
-        let mut client = sql_client(&pooler.url);
+        let mut client = sql_client(&pooler.url());
         query(&mut client, "BEGIN");
         client
     })
@@ -55,6 +56,6 @@ fn behind_a_pooler_each_call_works_and_leaves_nothing_prepared() {
 #[test]
 fn a_worker_and_its_handler_can_share_the_only_connection_of_a_pooler() {
     let (mut stage, pooler) = Stage::behind_one_server();
-    stage.database = Database::new(&pooler.url).unwrap().pooled(true);
+    stage.database = Database::new(&pooler.url()).unwrap().pooled(true);
     tour(&stage);
 }

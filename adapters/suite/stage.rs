@@ -5,13 +5,14 @@ use std::sync::{Arc, LazyLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use test_support::cluster::Cluster;
+use test_support::wait::until;
 use tokio::runtime::Runtime;
 use tokio::sync::Mutex;
 use venturi::blocking::postgres::{Client, NoTls, SimpleQueryMessage};
 use venturi::blocking::{self, migrate};
 use venturi::{Database, JobFilter, JobId, JobInfo, Submit};
 
-use super::cluster::Cluster;
 use super::tasks::Order;
 use crate::client::{self, Connection, Session};
 use crate::front::{Queue, wait};
@@ -104,7 +105,7 @@ impl Stage {
 
     /// Takes each running job from its worker, and makes it ready.
     pub(crate) fn take_jobs_back(&self) {
-        eventually("no job is claimed", || {
+        until("no job is claimed", || {
             self.sql("UPDATE venturi.live SET claim_expires_at = now() - interval '1 hour' WHERE state = 2");
             self.admin.recover_stale().unwrap();
             self.sql("SELECT id FROM venturi.live WHERE state = 2").is_empty()
@@ -145,10 +146,3 @@ pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
     RUNTIME.block_on(future)
 }
 
-pub(crate) fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !is_true() {
-        assert!(Instant::now() < deadline, "it never became true that {what}");
-        thread::sleep(Duration::from_millis(20));
-    }
-}

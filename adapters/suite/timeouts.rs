@@ -3,10 +3,11 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use test_support::wait::{until};
 use tokio::sync::Notify;
 use venturi::{Context, JobStatus, TaskError};
 
-use super::stage::{Stage, block_on, eventually};
+use super::stage::{Stage, block_on};
 use super::tasks::{Order, effect};
 use super::worker::Worker;
 use crate::client::{self, Session};
@@ -100,12 +101,12 @@ pub(crate) fn assert_retried<P: Pool>(call: Call, hang: Hang, first_statement: O
     let id = stage.enqueue(Order::plain());
     // A worker whose thread hangs leaves the retry to another worker.
     let workers = [start_worker(&stage, &pool, &work), start_worker(&stage, &pool, &work)];
-    eventually("a retry completes the job", || stage.job(id).status == JobStatus::Completed);
+    until("a retry completes the job", || stage.job(id).status == JobStatus::Completed);
 
     // A blocking handler is still there, and now tries to commit.
     work.release.notify_one();
     drop(workers);
-    eventually("each handler has ended", || Arc::strong_count(&work) == 1);
+    until("each handler has ended", || Arc::strong_count(&work) == 1);
 
     let hanging_run = work.hanging_run.get().unwrap();
     let effects = stage.effects();

@@ -7,10 +7,10 @@ use postgres::binary_copy::BinaryCopyInWriter;
 use postgres::types::{Json, ToSql, Type};
 use postgres::{Client, Statement};
 use serde_json::value::{RawValue, to_raw_value};
+use test_support::interest::in_everything;
 use venturi::{Database, Task, r#async, blocking};
 
 use crate::case::{Case, Settings, Way};
-use crate::interest::in_everything;
 use crate::support::nothing::Nothing;
 use crate::support::server::Server;
 use crate::support::{Result, at_once, session};

@@ -4,10 +4,10 @@ use std::env;
 
 use postgres::{Client, Config, NoTls};
 use serde_json::Value;
+use test_support::cluster::{Cluster, DATABASE, URL_VARIABLE};
 use venturi::Database;
 
 use super::Result;
-use crate::cluster::{Cluster, DATABASE, URL_VARIABLE};
 
 /// The setting of every session, if this variable is set: `on` (the default), `off`, `local` and others.
 const SYNCHRONOUS_COMMIT: &str = "SYNCHRONOUS_COMMIT";

@@ -7,10 +7,11 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
+use test_support::cluster::URL_VARIABLE;
+
 use super::cases::Case;
 use super::drain::Account;
 use super::neighbours::Neighbours;
-use crate::cluster::URL_VARIABLE;
 use crate::support::Result;
 use crate::support::server::Server;
 

@@ -1,5 +1,8 @@
 //! The statements against a server: that they fit their parameters, use their indexes, and do what their heads say.
 #![allow(
+pub(crate) use test_support::cluster;
+use test_support::spare_schemas;
+
     clippy::disallowed_methods,
     clippy::unwrap_used,
     clippy::expect_used,
@@ -10,16 +13,12 @@
 
 mod assembled;
 mod citus;
-#[path = "../../tests/cluster/mod.rs"]
-pub(crate) mod cluster;
 mod deadlines;
 mod model;
 mod nonsense;
 mod notifying;
 mod overtaken;
 mod rights;
-#[path = "../../tests/spare_schemas.rs"]
-mod spare_schemas;
 mod statistics;
 mod storm;
 mod text_form;

@@ -15,7 +15,7 @@ use super::lock;
 use super::server::connect;
 use super::task::Job;
 use super::workload::Op;
-use crate::text_only::TextOnly;
+use crate::harness::text_only::TextOnly;
 
 impl<const KIND: usize, const NAMES: u8> blocking::BatchHandler<State> for Job<KIND, NAMES> {
     fn handle_batch(jobs: &mut [BatchJob<Self>], state: &State) -> Result<(), TaskError> {

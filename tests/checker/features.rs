@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::dice::Dice;
+use test_support::dice::Dice;
 
 macro_rules! features {
     ($($($name:ident $percent:literal),*;)*) => {

@@ -14,7 +14,7 @@ use super::handler::{Recorder, SERIES, State, handle, step_or_wait};
 use super::history::Time;
 use super::server::connect;
 use super::task::{Carry, Job};
-use crate::text_only::TextOnly;
+use crate::harness::text_only::TextOnly;
 
 /// A queue, and a client for the transactions of the application.
 pub(super) enum Queue {

@@ -10,9 +10,6 @@
 #![allow(clippy::disallowed_methods, reason = "real workers are waited for by the real clock")]
 #![allow(clippy::indexing_slicing, reason = "kinds, workers and lines are positions that the checker has given out")]
 
-use crate::cluster;
-use crate::trouble::dice;
-
 // What is played
 mod features;
 mod generate;
@@ -29,7 +26,6 @@ mod inspection;
 mod operator;
 mod play;
 mod producer;
-mod proxy;
 mod rest;
 mod server;
 mod signals;
@@ -58,6 +54,7 @@ use self::generate::generate;
 use self::play::play;
 use self::server::Server;
 use self::workload::Workload;
+use test_support::cluster;
 
 type Outcomes<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 

@@ -12,7 +12,7 @@ use super::oracle::Check;
 use super::stage::Stage;
 use super::task::{Ballast, Origin, with_kind};
 use super::workload::{Batch, FORMER, KINDS, NEVER, Via, ms};
-use crate::text_only::either_way;
+use crate::harness::text_only::either_way;
 
 pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
     let (first, began) = (stage.history().tasks.len(), now());

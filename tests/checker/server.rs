@@ -4,12 +4,12 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_lite::future::block_on;
+use test_support::cluster::{Cluster, USER};
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio_postgres::{Client, NoTls};
 use venturi::Database;
 
 use super::Outcomes;
-use super::cluster::{Cluster, USER};
 
 /// The role of workers. The server counts its statements apart from the checker's own.
 pub(super) const WORKER: &str = "worker";

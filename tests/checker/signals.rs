@@ -11,7 +11,7 @@ use super::oracle::Check;
 use super::stage::Stage;
 use super::task::{Job, float, with_kind};
 use super::workload::{KINDS, Kind, Route, Via, signals_of};
-use crate::text_only::either_way;
+use crate::harness::text_only::either_way;
 
 /// A job by its id, or by its kind and once key.
 type Address = (i64, Option<(Kind, String)>);

@@ -4,10 +4,10 @@ use std::cell::Cell;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 use serde::{Deserialize, Serialize};
+use test_support::dice::Dice;
 use venturi::{DeadJob, FollowUp, Lane, Limits, Merge, Pending, Priority, RawJob, Submit, Task};
 
 use super::Outcomes;
-use super::dice::Dice;
 use super::names::Names;
 use super::workload::{Batch, Caps, FORMER, KINDS, Merging, NEVER, Op, Retries, ms};
 

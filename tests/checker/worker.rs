@@ -5,17 +5,17 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use futures_lite::future::block_on;
+use test_support::cluster::USER;
+use test_support::proxy::{Mode, Proxy};
 use venturi::{
     Backoff, Batch, CancellationToken, Database, Event, JournalEvent, Observed, Schedule, ShutdownReport, r#async,
     blocking,
 };
 
-use super::cluster::USER;
 use super::handler::State;
 use super::history::{Cooldown, History, WorkerLog, now};
 use super::names::Names;
 use super::oracle::Check;
-use super::proxy::Proxy;
 use super::server::WORKER;
 use super::stage::{Stage, until};
 use super::task::{DECLARED, Job, RETRIES, with_kind};
@@ -68,7 +68,7 @@ impl Worker {
         let joined =
             stage.history().workers.iter().filter(|it| !it.gone).flat_map(|it| it.spec.kinds.clone()).collect();
         stage.history().workers.push(WorkerLog { spec: spec.clone(), names, joined, ..WorkerLog::default() });
-        let proxy = Proxy::start(site.server.socket())?;
+        let proxy = Proxy::before_socket(site.server.socket())?;
         let database = Database::new(&proxy.dsn(WORKER, &site.name))?.pooled(spec.pooled);
         let state = state_of(stage, number, &proxy);
         DECLARED.set(code);
@@ -156,7 +156,7 @@ fn state_of(stage: &Stage<'_>, worker: usize, proxy: &Proxy) -> State {
 impl Drop for Worker {
     fn drop(&mut self) {
         lock(&self.history).workers[self.number].gone = true;
-        self.proxy.close();
+        self.proxy.set(Mode::Closed);
         self.shutdown.cancel();
     }
 }

@@ -6,10 +6,9 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use postgres::{Client, NoTls};
+use test_support::cluster::shared_url;
 use venturi::Database;
 use venturi::testing::TestSchema;
-
-use super::cluster::shared_url;
 
 /// The roles of `docs/security.md`, the one that migrates, and one without privileges.
 const ROLES: [&str; 7] = ["caller", "producer", "worker", "reader", "operator", "owner", "guest"];

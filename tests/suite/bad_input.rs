@@ -2,12 +2,13 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
+use test_support::wait::for_a_while;
 use venturi::{Database, Error, ErrorKind};
 
-use super::front::{Front, QueueSpec, WorkerSpec, refusals};
-use super::place;
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, QueueSpec, WorkerSpec, refusals};
+use crate::harness::place;
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 /// The shared server with a changed address.
 fn elsewhere(change: impl FnOnce(&mut tokio_postgres::Config) -> &mut tokio_postgres::Config) -> Database {
@@ -40,7 +41,7 @@ pub(crate) fn without_a_server_a_call_says_so_and_a_worker_waits(front: &dyn Fro
         assert!(error.to_string().contains("refused"), "{error}");
     }
     let worker = front.start(&WorkerSpec::default(), nowhere, Default::default()).expect("a worker");
-    place::for_a_while(Duration::from_millis(200), "it has found that no server answers");
+    for_a_while(Duration::from_millis(200), "it has found that no server answers");
     assert!(!worker.has_ended());
     worker.stop();
 }

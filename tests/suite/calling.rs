@@ -3,14 +3,13 @@
 use std::thread;
 use std::time::Duration;
 
+use test_support::proxy::Proxy;
+use test_support::wait::{PATIENCE, eventually};
 use venturi::{Ended, ErrorKind};
 
-use super::PATIENCE;
-use super::front::{Front, Job, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Manner, Step, job};
-use super::proxy::Proxy;
-use super::stage::Stage;
+use crate::harness::front::{Front, Job, WorkerSpec};
+use crate::harness::probe::{Manner, Step, job};
+use crate::harness::stage::Stage;
 
 const MOMENT: Duration = Duration::from_millis(20);
 
@@ -106,8 +105,8 @@ pub(crate) fn a_result_that_does_not_fit_the_type_is_an_error_that_names_the_job
 
 pub(crate) fn a_caller_gets_its_answer_over_a_new_connection(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = Proxy::start(&stage.place);
-    let queue = front.connect(&proxy.database(&stage.place)).expect("a queue");
+    let proxy = stage.place.proxy();
+    let queue = front.connect(&stage.place.database_through(&proxy)).expect("a queue");
     stage.work(&WorkerSpec::default());
     thread::scope(|scope| {
         let caller = scope.spawn(|| queue.call(slow_echo("slow", "gate"), PATIENCE));
@@ -122,8 +121,8 @@ pub(crate) fn a_caller_gets_its_answer_over_a_new_connection(front: &dyn Front) 
 
 pub(crate) fn many_callers_wait_over_one_connection(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = Proxy::start(&stage.place);
-    let queue = front.connect(&proxy.database(&stage.place)).expect("a queue");
+    let proxy = stage.place.proxy();
+    let queue = front.connect(&stage.place.database_through(&proxy)).expect("a queue");
     stage.work(&WorkerSpec { concurrency: Some(8), ..WorkerSpec::default() });
     thread::scope(|scope| {
         for nth in 0..50 {

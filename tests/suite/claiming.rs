@@ -5,13 +5,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, SystemTime};
 
+use test_support::wait::eventually;
 use venturi::Priority;
 
-use super::front::{Front, WorkerSpec};
-use super::lab::Book;
-use super::place::eventually;
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::lab::Book;
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 pub(crate) fn a_job_runs_once_and_completes(front: &dyn Front) {
     let stage = Stage::new(front);

@@ -6,14 +6,15 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use test_support::cluster::Cluster;
+use test_support::wait::eventually;
 use venturi::{Database, ErrorKind, Event, JobFilter, Login};
 
-use super::cluster::Cluster;
-use super::front::{Front, WorkerSpec, refusals};
 use super::migrating::Role;
-use super::place::{self, Place, eventually};
-use super::probe::job;
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec, refusals};
+use crate::harness::place::{self, Place};
+use crate::harness::probe::job;
+use crate::harness::stage::Stage;
 
 /// A role that may work in the stage's schema, and a connection string for it without a password.
 fn role(place: &Place) -> (Role<'_>, String) {
@@ -170,7 +171,7 @@ pub(crate) fn a_database_or_server_that_is_set_to_read_only_gets_no_writes(front
     worker.stop();
 
     // The server's configuration also reaches sessions that are open.
-    let spec = super::front::QueueSpec { timeout: Some(Duration::from_millis(300)), ..Default::default() };
+    let spec = crate::harness::front::QueueSpec { timeout: Some(Duration::from_millis(300)), ..Default::default() };
     let open = both.each_ref().map(|it| eventually("a queue", || front.connect_as(it, &spec).ok()));
     cluster.set("default_transaction_read_only", "on").expect("a superuser");
     for queue in open {

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use super::front::{Front, Inside, Job, WorkerSpec};
-use super::lab::End;
-use super::place::{eventually, for_a_while};
-use super::probe::{Blast, Kind, Manner, Step, job};
-use super::stage::Stage;
+use test_support::wait::{PATIENCE, eventually, for_a_while};
+
+use crate::harness::front::{Front, Inside, Job, WorkerSpec};
+use crate::harness::lab::End;
+use crate::harness::probe::{Blast, Kind, Manner, Step, job};
+use crate::harness::stage::Stage;
 
 const MS: Duration = Duration::from_millis(1);
 
@@ -108,7 +109,7 @@ pub(crate) fn a_run_that_is_held_has_not_ended(front: &dyn Front) {
     assert!(!worker.has_ended());
     assert_eq!([held, next].map(|id| stage.place.job(id).status), ["claimed", "pending"]);
     stage.open("let go");
-    let report = worker.end_within(super::PATIENCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.left_claimed.len()), (1, 0), "{report:?}");
     let row = stage.place.job(held);
     assert_eq!((row.status.as_str(), row.note.as_deref()), ("completed", Some("done")));

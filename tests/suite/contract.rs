@@ -3,14 +3,14 @@
 
 use std::time::{Duration, Instant};
 
+use test_support::proxy::Proxy;
+use test_support::wait::{PATIENCE, eventually, for_a_while};
 use venturi::{CancelReason, LeftReason, ShutdownReport};
 
-use super::front::{Front, Job, WorkerSpec};
-use super::lab::End;
-use super::place::{eventually, for_a_while};
-use super::probe::{Blast, Kind, Step, job};
-use super::proxy::Proxy;
-use super::stage::Stage;
+use crate::harness::front::{Front, Job, WorkerSpec};
+use crate::harness::lab::End;
+use crate::harness::probe::{Blast, Kind, Step, job};
+use crate::harness::stage::Stage;
 
 #[cfg(all(feature = "blocking", feature = "async"))]
 mod futures;
@@ -99,7 +99,7 @@ pub(crate) fn a_stopping_worker_keeps_the_claim_of_a_running_handler_beside_a_pe
     assert!(!worker.has_ended());
     let opened = Instant::now();
     stage.open("end");
-    let report = worker.end_within(super::PATIENCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert!(opened.elapsed() < AT_ONCE, "{:?}", opened.elapsed());
     assert_eq!((report.settled, report.late), (1, 0));
     assert_eq!((stage.starts("long"), stage.place.job(id).run_count), (1, 1));
@@ -128,7 +128,7 @@ pub(crate) fn a_job_whose_claim_is_answered_during_the_drain_is_released_before_
     eventually("the claim hangs", hangs);
     worker.tell_to_stop();
     transaction.rollback().expect("a roll-back");
-    let report = worker.end_within(super::PATIENCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.released, report.settled, stage.starts("untouched")), (1, 0, 0), "{report:?}");
     assert_given_back(&stage, id);
     let after = rest_of_row(&stage, id);
@@ -149,7 +149,7 @@ pub(crate) fn a_job_that_another_has_by_now_is_neither_settled_nor_released(fron
     if stage.on_threads() {
         stage.open("end");
     }
-    let report = worker.end_within(super::PATIENCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.released, report.late), (0, 0, 1), "{report:?}");
     let row = stage.place.job(id);
     assert_eq!((row.status.as_str(), row.claimed_by.as_deref()), ("claimed", Some("another")));
@@ -177,8 +177,8 @@ pub(crate) fn without_a_time_to_wind_down_only_threads_are_waited_for(front: &dy
 /// C-37. The server accepts everything but does not answer.
 pub(crate) fn a_worker_whose_server_hangs_ends_in_its_time_and_says_what_it_left(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = Proxy::start(&stage.place);
-    let worker = stage.work_on(&giving_up(&stage), proxy.database(&stage.place));
+    let proxy = stage.place.proxy();
+    let worker = stage.work_on(&giving_up(&stage), stage.place.database_through(&proxy));
     // A job may start before the second connection is there.
     eventually("the worker listens", || stage.listeners().pop());
     assert_left_behind(&stage, &worker, || {
@@ -205,7 +205,7 @@ fn giving_up(stage: &Stage<'_>) -> WorkerSpec {
 }
 
 /// Futures are dropped when their time is over, and a thread returns later. The server takes the result of neither.
-fn assert_left_behind(stage: &Stage<'_>, worker: &super::front::Running, break_it: impl FnOnce()) {
+fn assert_left_behind(stage: &Stage<'_>, worker: &crate::harness::front::Running, break_it: impl FnOnce()) {
     let id = stage.enqueue(waiting("going"));
     stage.wait_start("going", 1);
     break_it();
@@ -243,7 +243,7 @@ pub(crate) fn a_held_run_delays_the_stop(front: &dyn Front) {
     }
     assert!(!worker.has_ended());
     stage.open("let go");
-    let report = worker.end_within(super::PATIENCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     let events = if stage.on_threads() { ["completed"] } else { ["released"] };
     assert_eq!((stage.place.events(id), stage.place.job(id).failure_count), (events.map(str::to_owned).to_vec(), 0));
     assert_owns_nothing(&stage, &report);
@@ -437,10 +437,10 @@ pub(crate) fn a_release_whose_reply_was_lost_is_stored_once(front: &dyn Front) {
 /// Returns false if a background statement has lost its reply instead. The release then goes over a new connection.
 fn loses_the_reply_to_a_release(front: &dyn Front) -> bool {
     let stage = Stage::new(front);
-    let proxy = Proxy::start(&stage.place);
+    let proxy = stage.place.proxy();
     // With one slot, the worker sends no claim in between.
     let spec = WorkerSpec { concurrency: Some(1), abort_grace: Some(Duration::from_secs(60)), ..impatient() };
-    let worker = stage.work_on(&spec, proxy.database(&stage.place));
+    let worker = stage.work_on(&spec, stage.place.database_through(&proxy));
     // After the worker has settled such a run once, the next one takes one message and no reply.
     let warm_up = stage.enqueue(job("warm-up").run([Step::Fail("once".to_owned())]).run([Step::Complete]));
     stage.place.wait_status(warm_up, "completed");
@@ -452,7 +452,7 @@ fn loses_the_reply_to_a_release(front: &dyn Front) -> bool {
     let (has_ended, is_lost) = (worker.has_ended(), proxy.connections() <= 2);
     assert!(!is_lost || !has_ended, "it waits for the reply");
     proxy.wire(0).cut();
-    let report = worker.end_within(super::PATIENCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.released, stage.place.events(id)), (1, vec!["released".to_owned()]));
     assert_owns_nothing(&stage, &report);
     is_lost

@@ -3,16 +3,16 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
+use test_support::wait::{eventually, for_a_while};
 use venturi::{
     CancelOutcome, CancelReason, DeleteOutcome, ErrorKind, Event, JobFilter, JobStatus, Limits, OnDead, RequeueOutcome,
     RunNowOutcome,
 };
 
-use super::front::{Front, WorkerSpec};
-use super::lab::End;
-use super::place::{eventually, for_a_while};
-use super::probe::{Blast, Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::lab::End;
+use crate::harness::probe::{Blast, Kind, Step, job};
+use crate::harness::stage::Stage;
 
 const MS: Duration = Duration::from_millis(1);
 

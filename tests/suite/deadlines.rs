@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use super::front::{Front, Inside, Job, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use test_support::wait::eventually;
+
+use crate::harness::front::{Front, Inside, Job, WorkerSpec};
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 

@@ -3,14 +3,14 @@
 use std::time::{Duration, Instant};
 
 use postgres::{Client, NoTls};
+use test_support::cluster::Cluster;
+use test_support::wait::{eventually, for_a_while};
 use venturi::{Database, Limits, Severity};
 
-use super::cluster::Cluster;
-use super::front::{Front, Producer, WorkerSpec};
 use super::migrating::Role;
-use super::place::{eventually, for_a_while};
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, Producer, WorkerSpec};
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 /// Longer than a transaction may be open before the doctor reports it, with time for a busy machine.
 const LONG: Duration = Duration::from_secs(180);

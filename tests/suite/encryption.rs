@@ -7,15 +7,16 @@ use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, 
 use rustls::pki_types::UnixTime;
 use rustls::time_provider::TimeProvider;
 use rustls::{ClientConfig, RootCertStore};
+use test_support::cluster::{Cluster, PASSWORD, USER};
+use test_support::wait::{PATIENCE, eventually};
 use venturi::{Database, Error, ErrorKind};
 
-use super::cluster::{Cluster, PASSWORD, USER};
 use super::diagnosis::found_by;
-use super::front::{Front, WorkerSpec, refusals};
 use super::futures::drop_a_migration;
-use super::place::{self, Place, eventually};
-use super::probe::{Kind, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec, refusals};
+use crate::harness::place::{self, Place};
+use crate::harness::probe::{Kind, job};
+use crate::harness::stage::Stage;
 
 /// A name in the server's certificate, beside its address.
 const NAME: &str = "db.test";
@@ -300,7 +301,7 @@ pub(crate) fn required_tls_holds_for_the_connection_that_listens(front: &dyn Fro
         let database = database.expect("a proper DSN");
         let queue = front.connect(&database).expect("connecting");
         let worker = front.start(&WorkerSpec::default(), database, Arc::default()).expect("its settings are fine");
-        assert_eq!(worker.end_within(super::PATIENCE).expect_err("it can't listen").kind(), ErrorKind::Tls);
+        assert_eq!(worker.end_within(PATIENCE).expect_err("it can't listen").kind(), ErrorKind::Tls);
         let (_, evidence) = found_by(&*queue, "listener_unreachable").expect("plain text is refused");
         assert!(evidence.contains("does not support TLS"), "{evidence}");
     }

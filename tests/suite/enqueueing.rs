@@ -5,12 +5,12 @@ use std::thread;
 use std::time::{Duration, SystemTime};
 
 use postgres::fallible_iterator::FallibleIterator;
+use test_support::wait::eventually;
 use venturi::{Effect, ErrorKind, JobId, OnDuplicate, RawJob};
 
-use super::front::{Front, QueueSpec, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Kind, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, QueueSpec, WorkerSpec};
+use crate::harness::probe::{Kind, job};
+use crate::harness::stage::Stage;
 
 /// The most tasks in one batch.
 const BATCH: usize = 10_000;

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_lite::future;
+use test_support::wait::{PATIENCE, eventually};
 use venturi::r#async::{BoxFuture, Queue, Worker, WorkerBuilder, migrate};
 use venturi::{CancellationToken, Database, ErrorKind, LeftReason};
 
-use super::front::{Front, Running, WorkerSpec};
-use super::lab::Lab;
-use super::place::eventually;
-use super::probe::{Kind, Other, Plain, Probe, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, Running, WorkerSpec};
+use crate::harness::lab::Lab;
+use crate::harness::probe::{Kind, Other, Plain, Probe, Step, job};
+use crate::harness::stage::Stage;
 
 const MS: Duration = Duration::from_millis(1);
 
@@ -112,7 +112,7 @@ pub(crate) fn one_worker_runs_futures_and_threads_each_by_its_own_rules(front: &
     stage.place.wait_status(future, "pending");
     assert_eq!((stage.place.job(thread).status.as_str(), running.has_ended()), ("claimed", false));
     stage.open("end");
-    let report = running.end_within(super::PATIENCE).expect("a report");
+    let report = running.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.released, report.left_claimed.len()), (1, 1, 0), "{report:?}");
     assert_eq!(stage.place.job(thread).status, "completed");
     assert_eq!((stage.place.events(future), stage.starts("future")), (vec!["released".to_owned()], 1));

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow::{Break, Continue};
 use std::time::{Duration, SystemTime};
 
+use test_support::wait::eventually;
 use venturi::{Cleaned, Cleanup, Cursor, ErrorKind, JobFilter, JobStatus, JournalEvent, Priority};
 
-use super::front::{Front, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 pub(crate) fn a_job_can_be_looked_at_in_every_state(front: &dyn Front) {
     let stage = Stage::new(front);

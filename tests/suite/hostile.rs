@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use test_support::wait::eventually;
 use venturi::{CancelOutcome, Cleanup, JobFilter, JobStatus, RequeueOutcome};
 
-use super::front::{Front, WorkerSpec};
-use super::place::{eventually, fresh_name};
-use super::probe::{Kind, Manner, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::place::fresh_name;
+use crate::harness::probe::{Kind, Manner, Step, job};
+use crate::harness::stage::Stage;
 
 /// Removes the constraints that would stop these mistakes.
 const NO_RULES: &str = "\
@@ -165,11 +166,11 @@ fn asked_about(stage: &Stage<'_>) {
 /// the journal. The finished row stays as it is. Workers and queues that have noticed it refuse to work, so these connect before.
 pub(crate) fn an_id_in_both_tables_is_one_job_and_its_run_can_end(front: &dyn Front) {
     let stage = Stage::new(front);
-    stage.place.run(super::effects::TABLE);
+    stage.place.run(crate::harness::effects::TABLE);
     let ends = [
         vec![Step::Note("twice".to_owned())],
         vec![Step::Permanent("twice".to_owned())],
-        vec![Step::CompleteIn(super::probe::Finish::Commit)],
+        vec![Step::CompleteIn(crate::harness::probe::Finish::Commit)],
         vec![],
     ];
     stage.queue().pause_kind("plain").expect("an answer");
@@ -205,7 +206,7 @@ pub(crate) fn an_id_in_both_tables_is_one_job_and_its_run_can_end(front: &dyn Fr
 const NAME: &str = r#"'; DROP SCHEMA "{schema}" CASCADE; -- $1 \ % "#;
 
 pub(crate) fn names_full_of_metacharacters_are_only_names(front: &dyn Front) {
-    let mut stage = Stage::bare(front, super::place::url());
+    let mut stage = Stage::bare(front, crate::harness::place::url());
     // Keep the start of the name, and add a unique end.
     stage.place.schema = format!("{}{}", &NAME[..20], fresh_name("x"));
     let quoted = stage.place.schema.replace('"', "\"\"");
@@ -317,7 +318,7 @@ pub(crate) fn row_level_security_is_refused_with_its_name_and_its_remedy(front: 
     stage.place.wait_status(waiting, "completed");
     working.stop();
     stage.place.run("ALTER TABLE migration ENABLE ROW LEVEL SECURITY");
-    for error in super::front::refusals(front, &worker) {
+    for error in crate::harness::front::refusals(front, &worker) {
         assert!(error.kind() == venturi::ErrorKind::Permission && names_it(&error.to_string()), "{error}");
     }
     drop((producer, reader));

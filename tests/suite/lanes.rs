@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use test_support::wait::{eventually, for_a_while};
 use venturi::{Limits, WaitsFor};
 
-use super::child::{Mood, Worker};
-use super::front::{Front, WorkerSpec};
-use super::place::{eventually, for_a_while};
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::child::{Mood, Worker};
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 /// The most jobs of one lane that run at this moment.
 const MOST: &str = "SELECT coalesce(max(n), 0) FROM (SELECT count(*) AS n FROM live WHERE state = 2 GROUP BY lane) l";

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::os::unix::process::ExitStatusExt;
 use std::time::{Duration, SystemTime};
 
+use test_support::interest::in_kind;
+use test_support::wait::eventually;
 use venturi::{CancelReason, Event};
 
-use super::child::{self, Mood};
-use super::front::{Front, WorkerSpec};
-use super::interest::in_kind;
-use super::place::eventually;
-use super::probe::{Blast, Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::child::{self, Mood};
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::probe::{Blast, Kind, Step, job};
+use crate::harness::stage::Stage;
 
 /// The signal that ends an aborting process.
 const SIGABRT: i32 = 6;
@@ -25,7 +25,7 @@ fn short_lease() -> WorkerSpec {
 }
 
 /// A claimed job whose worker is gone. Its lease ended a second ago.
-fn orphan(stage: &Stage<'_>, script: super::front::Job, failures: i32) -> i64 {
+fn orphan(stage: &Stage<'_>, script: crate::harness::front::Job, failures: i32) -> i64 {
     let id = stage.enqueue(script);
     stage.place.run(&format!(
         "UPDATE live SET state = 2, run_count = {failures} + 1, failure_count = {failures}, carry = '7', \

@@ -2,20 +2,21 @@
 
 use std::time::Duration;
 
-use super::front::{Front, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Step, job};
-use super::proxy::Proxy;
-use super::stage::Stage;
+use test_support::proxy::Proxy;
+use test_support::wait::eventually;
+
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::probe::{Step, job};
+use crate::harness::stage::Stage;
 
 /// The position of the connection for statements. A worker opens it first.
 const WORK: usize = 0;
 const WATCH: usize = 1;
 
 /// Starts an idle worker that connects through a proxy.
-fn behind_proxy(stage: &Stage<'_>, spec: &WorkerSpec) -> (Proxy, std::rc::Rc<super::front::Running>) {
-    let proxy = Proxy::start(&stage.place);
-    let running = stage.work_on(spec, proxy.database(&stage.place));
+fn behind_proxy(stage: &Stage<'_>, spec: &WorkerSpec) -> (Proxy, std::rc::Rc<crate::harness::front::Running>) {
+    let proxy = stage.place.proxy();
+    let running = stage.work_on(spec, stage.place.database_through(&proxy));
     eventually("the worker listens", || (!stage.listeners().is_empty()).then_some(()));
     stage.assert_works("warm-up");
     (proxy, running)

@@ -4,12 +4,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use postgres::fallible_iterator::FallibleIterator;
+use test_support::wait::{PATIENCE, eventually};
 use venturi::{Effect, Enqueued, ErrorKind, Priority};
 
-use super::front::{Front, Job, Producer, WorkerSpec};
-use super::place::{eventually, fresh_name};
-use super::probe::{Kind, Manner, Step, job, meeting};
-use super::stage::Stage;
+use crate::harness::front::{Front, Job, Producer, WorkerSpec};
+use crate::harness::place::fresh_name;
+use crate::harness::probe::{Kind, Manner, Step, job, meeting};
+use crate::harness::stage::Stage;
 
 /// A call gives up only after another one has stored its job, or after a timeout.
 const MOST_GIVE_UPS: usize = 300;
@@ -309,7 +310,7 @@ pub(crate) fn a_merge_while_the_job_runs_and_pauses_loses_nothing(front: &dyn Fr
     thread::scope(|scope| {
         let queue = stage.queue();
         let merge = scope.spawn(move || queue.enqueue(job("add").keyed("k", Manner::Meet(name))).expect("stored"));
-        assert!(meet.begun.wait_timeout(super::PATIENCE), "the merge has begun");
+        assert!(meet.begun.wait_timeout(PATIENCE), "the merge has begun");
         let worker = stage.work(&WorkerSpec::default());
         stage.place.wait_job(id, "paused", |job| job.run_count == 1 && job.status == "pending");
         worker.stop();

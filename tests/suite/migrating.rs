@@ -4,12 +4,13 @@ use std::fs::OpenOptions;
 use std::os::unix::fs::OpenOptionsExt;
 use std::thread;
 
+use test_support::cluster::Cluster;
+use test_support::wait::{PATIENCE, eventually, for_a_while};
 use venturi::{Database, Error, ErrorKind, JobFilter, Severity};
 
-use super::cluster::Cluster;
-use super::front::{Front, WorkerSpec};
-use super::place::{self, Place, eventually, for_a_while, fresh_name};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::place::{self, Place, fresh_name};
+use crate::harness::stage::Stage;
 
 /// The versions that the steps from an empty schema lead to.
 fn versions() -> Vec<i32> {
@@ -27,7 +28,7 @@ fn refusals(front: &dyn Front, database: &Database) -> [Option<ErrorKind>; 3] {
     let running = front
         .start(&WorkerSpec::default(), database.clone(), Default::default())
         .expect("building connects to nothing");
-    let worker = running.end_within(super::PATIENCE).err();
+    let worker = running.end_within(PATIENCE).err();
     let queue = front.connect(database).err();
     let migration = front.migrate(database).err();
     [worker, queue, migration].map(|error| error.map(|error| error.kind()))
@@ -40,7 +41,7 @@ fn said(error: &Error, words: &[&str]) {
 
 pub(crate) fn migrating_again_changes_nothing(front: &dyn Front) {
     let stage = Stage::new(front);
-    let id = stage.enqueue(super::probe::job("kept"));
+    let id = stage.enqueue(crate::harness::probe::job("kept"));
     for _ in 0..2 {
         front.migrate(&stage.place.database()).expect("migrating again");
     }
@@ -132,7 +133,7 @@ pub(crate) fn a_schema_that_was_never_migrated_is_refused(front: &dyn Front) {
     let stage = Stage::bare(front, place::url());
     let database = stage.place.database();
     let running = front.start(&WorkerSpec::default(), database.clone(), stage.lab.clone()).expect("a worker");
-    let error = running.end_within(super::PATIENCE).expect_err("there is nothing to work on");
+    let error = running.end_within(PATIENCE).expect_err("there is nothing to work on");
     assert_eq!(error.kind(), ErrorKind::SchemaMissing);
     said(&error, &["migrate"]);
     let error = front.connect(&database).err().expect("there is nothing to enqueue to");
@@ -148,7 +149,7 @@ pub(crate) fn a_schema_of_a_version_that_was_never_released_is_refused(front: &d
     let stage = Stage::new(front);
     stage.place.run("DELETE FROM migration WHERE version > 5; UPDATE migration SET version = 3, compatible_from = 1");
     let database = stage.place.database();
-    for error in super::front::refusals(front, &database) {
+    for error in crate::harness::front::refusals(front, &database) {
         assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::SchemaTooOld, false), "{error}");
         said(&error, &["version 3", "never released", "3e9f81d", "run `migrate`"]);
     }
@@ -169,7 +170,7 @@ pub(crate) fn a_schema_that_lacks_recorded_parts_is_refused(front: &dyn Front) {
     };
     said(&damaged(), &["column attachment of finished", "function enqueue(text", "view jobs", "backup", "doctor"]);
     stage.place.run("DROP TABLE live CASCADE");
-    let refused = stage.queue().enqueue(super::probe::job("lost")).expect_err("there is no such table");
+    let refused = stage.queue().enqueue(crate::harness::probe::job("lost")).expect_err("there is no such table");
     assert_eq!(refused.kind(), ErrorKind::SchemaMissing);
     said(&refused, &["`migrate`"]);
     said(&damaged(), &["table live", "backup", "doctor"]);
@@ -193,7 +194,7 @@ pub(crate) fn a_schema_whose_tables_were_all_truncated_is_adopted(front: &dyn Fr
     truncate_all_tables(&stage.place);
 
     let running = front.start(&WorkerSpec::default(), database.clone(), stage.lab.clone()).expect("a worker");
-    for error in [running.end_within(super::PATIENCE).err(), front.connect(&database).err()] {
+    for error in [running.end_within(PATIENCE).err(), front.connect(&database).err()] {
         let error = error.expect("no version is recorded");
         assert_eq!(error.kind(), ErrorKind::SchemaMissing);
         said(&error, &["`migration` is empty", "run `migrate`"]);
@@ -249,7 +250,7 @@ pub(crate) fn a_table_called_migration_of_another_program_is_reported_at_once(fr
     let stage = Stage::bare(front, place::url());
     stage.place.run(&format!("CREATE SCHEMA \"{0}\"; CREATE TABLE \"{0}\".migration (x int)", stage.place.schema));
     let database = stage.place.database();
-    for error in super::front::refusals(front, &database) {
+    for error in crate::harness::front::refusals(front, &database) {
         assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::SchemaDamaged, false), "{error}");
         said(&error, &["`migration` of another program", "another schema"]);
     }
@@ -335,7 +336,7 @@ pub(crate) fn a_role_that_may_not_use_the_tables_gets_a_clear_error(front: &dyn 
     ));
     // This role may not create anything. That is enough if nothing has to be made.
     front.migrate(&role.database()).expect("there is nothing to do");
-    let id = stage.enqueue(super::probe::job("granted"));
+    let id = stage.enqueue(crate::harness::probe::job("granted"));
     let worker = stage.work_on(&WorkerSpec::default(), role.database());
     stage.place.wait_status(id, "completed");
     worker.stop();
@@ -366,7 +367,7 @@ pub(crate) fn a_role_with_strange_defaults_is_served_all_the_same(front: &dyn Fr
     let queue = front.connect(&role.database()).expect("a queue");
     assert_eq!(super::diagnosis::found_by(&*queue, "schema_changed"), None);
     let worker = stage.work_on(&WorkerSpec::default(), role.database());
-    let id = queue.enqueue(super::probe::job("strange").failing(1)).expect("enqueueing").id.get();
+    let id = queue.enqueue(crate::harness::probe::job("strange").failing(1)).expect("enqueueing").id.get();
     assert_eq!(stage.place.wait_status(id, "completed").run_count, 2);
     // The role owns the tables, so they go with it.
     worker.stop();
@@ -376,7 +377,7 @@ pub(crate) fn a_role_with_strange_defaults_is_served_all_the_same(front: &dyn Fr
 pub(crate) fn a_server_that_takes_no_writes_is_refused_and_waited_for(front: &dyn Front) {
     let cluster = Cluster::start().expect("a server of its own");
     let stage = Stage::at(front, cluster.url());
-    let id = stage.enqueue(super::probe::job("patient"));
+    let id = stage.enqueue(crate::harness::probe::job("patient"));
     cluster.stop_fast().expect("stopping the server");
     let signal = cluster.folder().join("data/standby.signal");
     OpenOptions::new().create(true).write(true).truncate(false).mode(0o666).open(signal).expect("a signal file");
@@ -391,7 +392,7 @@ pub(crate) fn a_server_that_takes_no_writes_is_refused_and_waited_for(front: &dy
         let error = front.migrate(&database).expect_err("a standby takes no writes");
         assert_eq!((error.kind(), error.is_retryable(), standby.as_str()), (ErrorKind::ReadOnly, true, "t"), "{error}");
         let queue = front.connect(&database).expect("it can be read from");
-        let enqueue = || queue.enqueue(super::probe::job("later"));
+        let enqueue = || queue.enqueue(crate::harness::probe::job("later"));
         assert_eq!(enqueue().expect_err("it takes no writes").kind(), ErrorKind::ReadOnly);
         let worker = stage.work_on(&WorkerSpec::default(), database);
         for_a_while(std::time::Duration::from_millis(300), "it has found that no server takes writes");
@@ -413,8 +414,11 @@ pub(crate) fn a_queue_reads_from_a_standby_where_there_is_no_primary(front: &dyn
     let mut config: tokio_postgres::Config = standby.url().parse().expect("a proper DSN");
     config.host("127.0.0.1").port(cluster.port());
     let both = Database::from_config(config).and_then(|it| it.schema(&stage.place.schema)).expect("a database");
-    let id =
-        front.connect(&both).and_then(|queue| queue.enqueue(super::probe::job("a"))).expect("the primary is used").id;
+    let id = front
+        .connect(&both)
+        .and_then(|queue| queue.enqueue(crate::harness::probe::job("a")))
+        .expect("the primary is used")
+        .id;
     cluster.stop_fast().expect("stopping the primary");
     for database in [both.clone(), both.pooled(true)] {
         let queue = front.connect(&database).expect("a standby will do");
@@ -425,9 +429,9 @@ pub(crate) fn a_queue_reads_from_a_standby_where_there_is_no_primary(front: &dyn
         assert_eq!((queue.workers().expect("an answer").len(), queue.paused_kinds().expect("an answer").len()), (0, 0));
         assert!(super::diagnosis::found_by(&*queue, "schema_missing").is_none());
         assert_eq!(front.pending_migrations(&database).expect("an answer").steps, []);
-        let keyed = super::probe::job("b").keyed("k", super::probe::Manner::Sum);
+        let keyed = crate::harness::probe::job("b").keyed("k", crate::harness::probe::Manner::Sum);
         let writes = [
-            queue.enqueue(super::probe::job("b")).err(),
+            queue.enqueue(crate::harness::probe::job("b")).err(),
             queue.enqueue(keyed).err(),
             queue.cancel(id.get()).err(),
             queue.pause_kind("plain").err(),

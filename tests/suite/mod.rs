@@ -1,6 +1,6 @@
 //! The tests that both front-ends share, on threads and on every executor.
 //!
-//! Each test is a plain function that calls a [`front::Front`]. `tests/blocking.rs` and `tests/async.rs` mount all of
+//! Each test is a plain function that calls a `Front` of `tests/harness/`. `tests/fronts/blocking.rs` and `tests/fronts/async.rs` mount all of
 //! them. Each test has its own schema on one shared server. Tests that stop the server have their own. Tests wait for a
 //! signal or a state, with a deadline.
 //!
@@ -247,8 +247,9 @@
 //! | Old jobs can be deleted. | `old_jobs_are_deleted_by_status_and_age`, `old_jobs_of_one_kind_are_deleted`, `a_worker_may_delete_old_jobs_by_itself`, `a_worker_may_keep_no_completed_jobs`, `deleting_old_jobs_delays_no_claim` |
 //! | A million finished jobs slow nothing down. | `history_costs_what_it_returns_beside_a_million_finished_jobs` |
 
-#![allow(dead_code, unused_imports, reason = "each mount uses a part of this module")]
 #![allow(
+use test_support::cluster;
+
     clippy::disallowed_methods,
     clippy::unwrap_used,
     clippy::expect_used,
@@ -260,23 +261,6 @@
 use std::collections::HashSet;
 use std::path::Path;
 use std::time::Duration;
-
-use crate::cluster;
-
-pub(crate) mod async_front;
-pub(crate) mod blocking_front;
-pub(crate) mod front;
-pub(crate) mod lab;
-pub(crate) mod probe;
-pub(crate) mod spare;
-
-mod child;
-pub(crate) mod effects;
-mod interest;
-pub(crate) mod place;
-mod proxy;
-mod purse;
-mod stage;
 
 pub(crate) mod bad_input;
 pub(crate) mod calling;
@@ -312,12 +296,6 @@ pub(crate) mod standby;
 pub(crate) mod surrounding;
 pub(crate) mod transactions;
 pub(crate) mod waiting;
-
-pub(crate) use child::serve;
-
-/// The longest wait for something that must happen. It is long because the machine may be busy. No test passes because
-/// of it.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Mounts tests in a module that has a function `front`.
 ///
@@ -648,7 +626,7 @@ macro_rules! bodies {
         /// Not a test. The child processes of the tests beside it run this.
         #[test]
         fn child_process() {
-            $crate::suite::serve(&front());
+            $crate::harness::child::serve(&front());
         }
     };
     (calls) => {
@@ -792,7 +770,7 @@ macro_rules! bodies {
 
         #[test]
         fn child_process() {
-            $crate::suite::serve(&front());
+            $crate::harness::child::serve(&front());
         }
     };
     (large) => {

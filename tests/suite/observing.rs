@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use test_support::wait::eventually;
 use venturi::Event;
 
-use super::front::{Front, QueueSpec, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, QueueSpec, WorkerSpec};
+use crate::harness::probe::{Step, job};
+use crate::harness::stage::Stage;
 
 pub(crate) fn an_observer_hears_what_became_of_each_run(front: &dyn Front) {
     let stage = Stage::new(front);

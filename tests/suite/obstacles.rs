@@ -3,16 +3,16 @@
 
 use std::time::Duration;
 
+use test_support::cluster::Cluster;
+use test_support::proxy::Proxy;
+use test_support::wait::eventually;
 use venturi::Event;
 
-use super::child::{self, Mood};
-use super::cluster::Cluster;
 use super::diagnosis::found_by;
-use super::front::{Front, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Kind, Step, job};
-use super::proxy::Proxy;
-use super::stage::Stage;
+use crate::harness::child::{self, Mood};
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 pub(crate) fn rows_that_a_transaction_holds_hide_no_later_job(front: &dyn Front) {
     let stage = Stage::new(front);
@@ -64,9 +64,9 @@ pub(crate) fn jobs_that_are_too_large_for_a_slow_line_start_in_parts(front: &dyn
     let stage = Stage::new(front);
     // Together they take longer than a statement may.
     stage.enqueue_many(Kind::Plain, (0..16).map(|nth| job(format!("{nth}")).with_filler(900_000)));
-    let proxy = Proxy::start(&stage.place);
+    let proxy = stage.place.proxy();
     proxy.slow_down(1_000_000);
-    stage.work_on(&WorkerSpec { concurrency: Some(16), ..WorkerSpec::default() }, proxy.database(&stage.place));
+    stage.work_on(&WorkerSpec { concurrency: Some(16), ..WorkerSpec::default() }, stage.place.database_through(&proxy));
     stage.wait_starts(8);
     proxy.slow_down(0);
     stage.place.wait_all_finished();

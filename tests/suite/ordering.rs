@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use venturi::{Effect, Enqueued, ErrorKind};
 
-use super::front::{Front, Inside, Job, QueueSpec};
-use super::probe::{Kind, Manner, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, Inside, Job, QueueSpec};
+use crate::harness::probe::{Kind, Manner, job};
+use crate::harness::stage::Stage;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 

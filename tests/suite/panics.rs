@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use venturi::{Error, ErrorKind};
 
-use super::front::{Front, Handlers, Job, WorkerSpec};
-use super::probe::{Blast, Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, Handlers, Job, WorkerSpec};
+use crate::harness::probe::{Blast, Kind, Step, job};
+use crate::harness::stage::Stage;
 
 /// The first run fails. The second one starts half a second later at most, and succeeds.
 fn survives(front: &dyn Front, script: Job, note: &str) {

@@ -9,68 +9,32 @@ use std::sync::Once;
 use std::time::Duration;
 
 use postgres::{Client, NoTls};
+use test_support::pooler::PgBouncer;
+use test_support::proxy::Proxy;
+use test_support::wait::{eventually, for_a_while};
 use tokio_postgres::config::Host;
 use venturi::{CancelOutcome, Cleanup, Database, ErrorKind, JobFilter, JobStatus, Limits, RequeueOutcome, Severity};
 
-use super::front::{Front, WorkerSpec, refusals};
-use super::place::{self, Place, eventually, for_a_while, fresh_name};
-use super::probe::{Kind, Manner, Step, job};
-use super::proxy::Proxy;
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec, refusals};
+use crate::harness::place::{self, Place, fresh_name};
+use crate::harness::probe::{Kind, Manner, Step, job};
+use crate::harness::stage::Stage;
 
 /// The pooler's connections to the server. There are fewer than a test has clients, so that they must share.
 const SERVERS: usize = 3;
 
 /// PgBouncer before the shared server, by default in transaction mode. It ends when this is dropped or the process ends.
-pub(crate) struct Pooler {
-    port: u16,
-    folder: PathBuf,
-    guard: Child,
-}
+pub(crate) struct Pooler(PgBouncer);
 
 impl Pooler {
     /// Returns `None` if PgBouncer is not installed. The test is skipped then, except in CI.
     pub(crate) fn start(extra: &str) -> Option<Self> {
-        let Some(program) = installed() else {
-            static SAID: Once = Once::new();
-            let why = "the tests behind a pooler need pgbouncer (Debian: apt-get install pgbouncer)";
-            assert!(std::env::var_os("CI").is_none(), "{why}");
-            // The harness would hide what `println!` writes, and may have begun a line.
-            SAID.call_once(|| writeln!(std::io::stdout(), "\nskipped: {why}").expect("an output"));
-            return None;
-        };
-        // Another process may take a free port first, so try again.
-        let pooler = (0..10).find_map(|_| Self::started(&program, extra));
-        Some(pooler.expect("a port that stays free"))
-    }
-
-    /// Returns `None` if the port was taken.
-    fn started(program: &Path, extra: &str) -> Option<Self> {
-        let folder = std::env::temp_dir().join(fresh_name("pooler"));
-        fs::create_dir(&folder).expect("a folder");
-        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|it| it.local_addr()).expect("a port").port();
-        let file = folder.join("pgbouncer.ini");
-        let users = folder.join("users.txt");
-        fs::write(&users, "\"anybody\" \"\"\n\"ada\" \"secret\"\n").expect("a file");
-        fs::write(&file, settings(port, &format!("auth_file = {}\n{extra}", users.display()))).expect("a file");
-        // PgBouncer refuses to run as root, and does not end with its parent.
-        let guard = r#"if [ "$(id -u)" = 0 ]; then set -- "$1" -u nobody "$2"; fi; "$@" & pid=$!; read -r _; kill -INT $pid; wait $pid"#;
-        let log = || fs::File::options().append(true).create(true).open(folder.join("log")).expect("a log");
-        let mut command = Command::new("sh");
-        command.args(["-c", guard, "sh"]).arg(program).arg(&file);
-        command.stdin(Stdio::piped()).stdout(log()).stderr(log());
-        let guard = command.spawn().expect("a shell");
-        let pooler = Self { port, folder, guard };
-        let listens = eventually("the pooler listens, or says why not", || {
-            let log = pooler.log();
-            [("process up", true), ("FATAL", false)].into_iter().find_map(|(word, it)| log.contains(word).then_some(it))
-        });
-        listens.then_some(pooler)
+        PgBouncer::start(&shared_server(), &format!("default_pool_size = {SERVERS}\n{extra}")).map(Self)
     }
 
     fn config(&self, name: &str) -> tokio_postgres::Config {
         let mut config = tokio_postgres::Config::new();
-        config.host("127.0.0.1").port(self.port).user("anybody").dbname("jobs").application_name(name);
+        config.host("127.0.0.1").port(self.0.port()).user("anybody").dbname("jobs").application_name(name);
         config
     }
 
@@ -79,15 +43,11 @@ impl Pooler {
     }
 
     pub(crate) fn url(&self) -> String {
-        format!("postgres://anybody@127.0.0.1:{}/jobs", self.port)
+        self.0.url()
     }
 
     fn client(&self) -> Client {
         postgres::Config::from(self.config("observer")).connect(NoTls).expect("the pooler lets everybody in")
-    }
-
-    fn log(&self) -> String {
-        fs::read_to_string(self.folder.join("log")).unwrap_or_default()
     }
 
     /// Checks that no settings, prepared statements, channels or locks are left in the server's idle sessions.
@@ -110,24 +70,7 @@ impl Pooler {
     }
 }
 
-impl Drop for Pooler {
-    fn drop(&mut self) {
-        drop(self.guard.stdin.take());
-        let _ = self.guard.wait();
-        if std::thread::panicking() {
-            eprintln!("the pooler said:\n{}", self.log());
-        }
-        let _ = fs::remove_dir_all(&self.folder);
-    }
-}
-
-fn installed() -> Option<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/local/sbin".into()]);
-    folders.map(|folder| folder.join("pgbouncer")).find(|program| program.is_file())
-}
-
-fn settings(port: u16, extra: &str) -> String {
+fn shared_server() -> String {
     let server: tokio_postgres::Config = place::url().parse().expect("a proper DSN");
     let host = match server.get_hosts() {
         [Host::Tcp(name), ..] => name.clone(),
@@ -137,11 +80,7 @@ fn settings(port: u16, extra: &str) -> String {
     };
     let text = |bytes: Option<&[u8]>| String::from_utf8(bytes.unwrap_or_default().to_vec()).expect("text");
     format!(
-        "[databases]\n\
-         jobs = host={host} port={} dbname={} user={} password={}\n\
-         [pgbouncer]\n\
-         listen_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n\
-         auth_type = trust\npool_mode = transaction\ndefault_pool_size = {SERVERS}\nmax_client_conn = 100\n{extra}\n",
+        "host={host} port={} dbname={} user={} password={}",
         server.get_ports().first().copied().unwrap_or(5432),
         server.get_dbname().unwrap_or("venturi"),
         server.get_user().unwrap_or("venturi"),
@@ -281,7 +220,7 @@ pub(crate) fn over_a_pooler_abandoned_statements_run_into_their_time_out(front: 
     let report = worker.stop();
     assert_eq!(report.left_claimed.len(), 1, "its result waits for the table: {report:?}");
     for_a_while(Duration::from_millis(300), "a worker that gives a connection up would ask at once");
-    assert!(!pooler.log().contains("cancel request"));
+    assert!(!pooler.0.log().contains("cancel request"));
     holder.commit().expect("no lock any more");
     queue.enqueue(job("b")).expect("stored");
 }
@@ -352,8 +291,8 @@ pub(crate) fn listen_on_has_to_lead_past_the_pooler(front: &dyn Front) {
 
 pub(crate) fn a_plain_proxy_is_no_pooler(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = Proxy::start(&stage.place);
-    assert_eq!(diagnosis(front, &proxy.database(&stage.place)), None);
+    let proxy = stage.place.proxy();
+    assert_eq!(diagnosis(front, &stage.place.database_through(&proxy)), None);
     assert_eq!(proxy.connections(), 2, "the queue's, and the one that listens");
 }
 
@@ -363,7 +302,7 @@ pub(crate) fn poolers_behind_a_load_balancer_keep_nothing_either(front: &dyn Fro
     let Some(second) = Pooler::start("") else { return };
     let balancer = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port");
     let url = format!("postgres://anybody@{}/jobs", balancer.local_addr().expect("an address"));
-    let ports = [first.port].into_iter().chain(std::iter::repeat(second.port));
+    let ports = [first.0.port()].into_iter().chain(std::iter::repeat(second.0.port()));
     std::thread::spawn(move || {
         for (client, port) in balancer.incoming().flatten().zip(ports) {
             let pooler = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("a pooler");

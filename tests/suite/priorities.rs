@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use venturi::{Limits, Priority};
 
-use super::front::{Front, WorkerSpec};
-use super::lab::Book;
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::lab::Book;
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 const TIERS: [Priority; 3] = [Priority::High, Priority::Normal, Priority::Low];
 

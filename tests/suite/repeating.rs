@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::thread;
 use std::time::Duration;
 
+use test_support::proxy::Proxy;
+use test_support::wait::eventually;
 use venturi::{Effect, ErrorKind, RawJob};
 
-use super::front::{Front, Inside, Job, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Kind, Manner, job};
-use super::proxy::Proxy;
-use super::stage::Stage;
+use crate::harness::front::{Front, Inside, Job, WorkerSpec};
+use crate::harness::probe::{Kind, Manner, job};
+use crate::harness::stage::Stage;
 
 const DAY: Duration = Duration::from_secs(86_400);
 
@@ -34,8 +34,8 @@ pub(crate) fn a_repeated_call_returns_the_first_job_even_if_that_has_ended(front
 
 pub(crate) fn a_call_that_was_left_in_doubt_can_be_repeated(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = Proxy::start(&stage.place);
-    let queue = front.connect(&proxy.database(&stage.place)).expect("a queue");
+    let proxy = stage.place.proxy();
+    let queue = front.connect(&stage.place.database_through(&proxy)).expect("a queue");
     // The first call also prepares the statement, which needs an answer.
     queue.enqueue(call("another")).expect("stored");
     proxy.wire(0).mute();

@@ -3,11 +3,12 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use super::cluster::Cluster;
-use super::front::{Front, WorkerSpec};
-use super::place::{eventually, for_a_while};
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use test_support::cluster::Cluster;
+use test_support::wait::{eventually, for_a_while};
+
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 /// Checks that each job has run once and has exactly one result.
 fn assert_one_result_each(stage: &Stage<'_>, jobs: &[i64]) {

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use super::cluster::Cluster;
-use super::front::{Front, WorkerSpec};
-use super::lab::End;
-use super::place::eventually;
-use super::probe::{Kind, Step, job};
-use super::stage::{Stage, gaps};
+use test_support::cluster::Cluster;
+use test_support::wait::eventually;
+
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::lab::End;
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::{Stage, gaps};
 
 const MS: Duration = Duration::from_millis(1);
 

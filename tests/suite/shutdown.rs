@@ -2,13 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use test_support::wait::{PATIENCE, for_a_while};
 use venturi::CancelReason;
 
-use super::front::{Front, WorkerSpec};
-use super::lab::End;
-use super::place::for_a_while;
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::lab::End;
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 const MS: Duration = Duration::from_millis(1);
 
@@ -75,7 +75,7 @@ pub(crate) fn a_stopping_worker_lets_its_handlers_end_and_claims_nothing_more(fr
     assert_eq!(stage.starts("waiting"), 0);
     assert!(!worker.has_ended());
     stage.open("end");
-    let report = worker.end_within(super::PATIENCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     // A claim that was on its way may have brought the other job. Then that job went back.
     assert!(report.settled == 1 && report.released <= 1, "{report:?}");
     assert_eq!(stage.place.job(going).status, "completed");
@@ -98,12 +98,12 @@ pub(crate) fn a_handler_that_does_not_end_in_time_loses_its_job_only_if_it_can_b
         assert!(!first.has_ended());
         assert_eq!(stage.place.job(id).status, "claimed");
         stage.open("end");
-        let report = first.end_within(super::PATIENCE).expect("a report");
+        let report = first.end_within(PATIENCE).expect("a report");
         assert_eq!((report.settled, report.released), (1, 0), "{report:?}");
         assert_eq!((stage.place.events(id), stage.starts("deaf")), (vec!["completed".to_owned()], 1));
         return;
     }
-    let report = first.end_within(super::PATIENCE).expect("a report");
+    let report = first.end_within(PATIENCE).expect("a report");
     assert!(before.elapsed() >= 150 * MS, "it had its time");
     assert_eq!((report.settled, report.released), (0, 1), "{report:?}");
     // The other worker takes it at once, and starts with the earlier carry.
@@ -141,7 +141,7 @@ pub(crate) fn a_stopping_worker_whose_connections_are_cut_still_stores_its_resul
     worker.tell_to_stop();
     stage.place.terminate(&stage.place.backends("true"));
     stage.open("end");
-    let report = worker.end_within(super::PATIENCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.left_claimed.len()), (1, 0), "{report:?}");
     assert_eq!(stage.place.job(id).status, "completed");
 }

@@ -1,12 +1,12 @@
 //! Tests a connection that is too slow to carry a whole call in the time of one statement.
 
+use test_support::proxy::Proxy;
 use venturi::JobFilter;
 
-use super::front::Front;
-use super::place::Place;
-use super::probe::{Kind, job};
-use super::proxy::Proxy;
-use super::stage::Stage;
+use crate::harness::front::Front;
+use crate::harness::place::Place;
+use crate::harness::probe::{Kind, job};
+use crate::harness::stage::Stage;
 
 /// In bytes a second. All jobs together take longer than a statement may.
 const SPEED: u64 = 500_000;
@@ -15,9 +15,9 @@ const JOBS: usize = 8;
 pub(crate) fn many_large_jobs_get_through_a_slow_line_and_back(front: &dyn Front) {
     let stage = Stage::new(front);
     let place: &Place = &stage.place;
-    let proxy = Proxy::start(place);
+    let proxy = place.proxy();
     proxy.slow_down(SPEED);
-    let queue = front.connect(&proxy.database(place)).expect("connecting");
+    let queue = front.connect(&place.database_through(&proxy)).expect("connecting");
     let jobs = (0..JOBS).map(|nth| job(nth.to_string()).with_filler(900_000)).collect();
     let stored = queue.enqueue_many(Kind::Plain, jobs).expect("enqueueing");
     assert_eq!((stored.len(), place.number("SELECT count(*) FROM live")), (JOBS, JOBS as i64));

@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
+use test_support::cluster::Cluster;
+use test_support::wait::eventually;
 use venturi::{Database, ErrorKind};
 
-use super::cluster::Cluster;
-use super::front::{Front, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Kind, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::probe::{Kind, job};
+use crate::harness::stage::Stage;
 
 const COMMITS_THAT_WAIT: &str = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
 

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
+use test_support::wait::eventually;
 #[cfg(not(feature = "blocking"))]
 use venturi::r#async::{BlockingMiddleware, BlockingNext};
 #[cfg(feature = "blocking")]
 use venturi::blocking::{Middleware as BlockingMiddleware, Next as BlockingNext};
 use venturi::{Outcome, RunInfo, TaskError};
 
-use super::front::{Front, Handlers, WorkerSpec};
-use super::lab::{Charge, Lab};
-use super::place::eventually;
-use super::probe::{Blast, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, Handlers, WorkerSpec};
+use crate::harness::lab::{Charge, Lab};
+use crate::harness::probe::{Blast, Step, job};
+use crate::harness::stage::Stage;
 
 /// A layer that records what it sees, and does what the payload says.
 pub(crate) struct Layer {

@@ -3,16 +3,16 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
+use test_support::cluster::Cluster;
+use test_support::proxy::Proxy;
+use test_support::wait::eventually;
 use venturi::{Effect, Enqueued, Error, ErrorKind};
 
-use super::child::{self, Mood};
-use super::cluster::Cluster;
-use super::effects;
-use super::front::{Front, Inside, Job, QueueSpec, WorkerSpec};
-use super::place::eventually;
-use super::probe::{Blast, Finish, Kind, Manner, Step, job};
-use super::proxy::Proxy;
-use super::stage::Stage;
+use crate::harness::child::{self, Mood};
+use crate::harness::effects;
+use crate::harness::front::{Front, Inside, Job, QueueSpec, WorkerSpec};
+use crate::harness::probe::{Blast, Finish, Kind, Manner, Step, job};
+use crate::harness::stage::Stage;
 
 const MS: Duration = Duration::from_millis(1);
 
@@ -56,7 +56,7 @@ impl Stage<'_> {
     /// The round trips of these steps, which a client takes through the proxy. Connecting is not counted.
     fn round_trips(&self, proxy: &Proxy, steps: Vec<Inside>) -> usize {
         let count = |steps| {
-            let said = self.queue().visit(&proxy.url(&self.place), &self.place.schema, &self.lab, steps);
+            let said = self.queue().visit(&self.place.url_through(proxy), &self.place.schema, &self.lab, steps);
             assert!(kinds(&said).iter().all(Option::is_none), "{said:?}");
             proxy.wire(proxy.connections() - 1).round_trips()
         };
@@ -318,7 +318,7 @@ pub(crate) fn a_job_with_a_key_merges_inside_the_transaction(front: &dyn Front) 
 
 pub(crate) fn a_job_in_a_transaction_takes_one_round_trip_and_a_merged_one_two(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = Proxy::start(&stage.place);
+    let proxy = stage.place.proxy();
     let many =
         || Inside::EnqueueMany(Kind::Plain, (0..50).map(|nth| job("k").keyed(format!("{nth}"), Manner::Sum)).collect());
     for (enqueue, new, merged) in [
@@ -338,8 +338,8 @@ pub(crate) fn a_job_in_a_transaction_takes_one_round_trip_and_a_merged_one_two(f
 
 pub(crate) fn a_queue_that_enqueues_only_in_transactions_never_connects(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = Proxy::start(&stage.place);
-    let queue = front.lazy(&proxy.database(&stage.place));
+    let proxy = stage.place.proxy();
+    let queue = front.lazy(&stage.place.database_through(&proxy));
     let many = Inside::EnqueueMany(Kind::Plain, vec![job("a"), job("b").keyed("b", Manner::Sum)]);
     let steps = vec![BEGIN, Inside::Enqueue(job("plain")), keyed("k"), many, COMMIT];
     let said = queue.visit(&stage.place.url, &stage.place.schema, &stage.lab, steps);

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use postgres::fallible_iterator::FallibleIterator;
+use test_support::wait::{eventually, for_a_while};
 
-use super::front::{Front, WorkerSpec};
-use super::place::{eventually, for_a_while};
-use super::probe::{Kind, Step, job};
-use super::stage::Stage;
+use crate::harness::front::{Front, WorkerSpec};
+use crate::harness::probe::{Kind, Step, job};
+use crate::harness::stage::Stage;
 
 const MS: Duration = Duration::from_millis(1);
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use super::cluster::{Cluster, find_server_binaries, psql_at};
+use test_support::cluster::{Cluster, find_server_binaries, psql_at};
 
 const PAGE: &str = include_str!("../../../docs/backups.md");
 

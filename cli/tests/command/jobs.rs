@@ -1,6 +1,7 @@
 //! Shows and changes jobs.
 
-use super::cluster::Cluster;
+use test_support::cluster::Cluster;
+
 use super::place::Place;
 
 #[test]

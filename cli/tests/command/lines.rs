@@ -5,7 +5,9 @@ use std::io::Write;
 use std::os::unix::process::ExitStatusExt;
 use std::process::{Child, Stdio};
 
-use crate::cluster::signal;
+use test_support::cluster::signal;
+use test_support::wait::until;
+
 use crate::input::encodings;
 use crate::place::Place;
 
@@ -66,11 +68,7 @@ fn a_failure_says_exactly_what_is_stored() {
 
 #[expect(clippy::disallowed_methods, reason = "it waits for another process")]
 fn wait_until(place: &Place, condition: &str) {
-    let holds = |_| {
-        std::thread::sleep(std::time::Duration::from_millis(20));
-        place.value::<bool>(&format!("SELECT {condition}"))
-    };
-    assert!((0..1_500).any(holds), "{condition}");
+    until(condition, || place.value::<bool>(&format!("SELECT {condition}")));
 }
 
 /// The command after it has stored line 1. It waits for the end of line 2.

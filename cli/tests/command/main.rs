@@ -1,9 +1,6 @@
 //! Runs the real command on the server in `DATABASE_URL`, which `scripts/test` starts.
 #![expect(clippy::expect_used, reason = "what cannot be prepared fails the test")]
 
-#[path = "../../../tests/cluster/mod.rs"]
-mod cluster;
-
 mod backups;
 mod enqueueing;
 mod input;

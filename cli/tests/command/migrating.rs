@@ -2,8 +2,8 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use serde_json::json;
+use test_support::cluster::{find_server_binaries, psql_at};
 
-use super::cluster::{find_server_binaries, psql_at};
 use super::place::Place;
 
 fn psql(place: &Place, sql: &str) -> Result<String, String> {

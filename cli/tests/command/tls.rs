@@ -4,8 +4,8 @@ use std::fs;
 use std::path::PathBuf;
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+use test_support::cluster::{Cluster, DATABASE, PASSWORD, USER};
 
-use super::cluster::{Cluster, DATABASE, PASSWORD, USER};
 use super::place::Place;
 
 fn encrypted() -> (Cluster, PathBuf) {

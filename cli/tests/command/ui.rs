@@ -5,7 +5,8 @@ use std::net::TcpStream;
 use std::process::{Child, Stdio};
 use std::time::Duration;
 
-use super::cluster::Cluster;
+use test_support::cluster::Cluster;
+
 use super::place::Place;
 
 /// A running dashboard that ends with the test.

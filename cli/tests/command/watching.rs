@@ -9,7 +9,8 @@ use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
-use super::cluster::Cluster;
+use test_support::cluster::Cluster;
+
 use super::place::Place;
 
 /// A call waits ten seconds for a server that is away.

@@ -9,7 +9,6 @@ mod contract;
 mod contract_threads;
 mod contract_trouble;
 mod control;
-pub(crate) mod dice;
 #[cfg(feature = "schedules")]
 mod duties;
 mod expiring;

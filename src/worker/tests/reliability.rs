@@ -1,6 +1,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use test_support::dice::Dice;
+
 use crate::events::observer::Event;
 use crate::features::retention::queries::CleanupBatch;
 use crate::job::id::RunId;
@@ -16,7 +18,6 @@ use crate::worker::settings::Config;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::Mishap;
 
-use super::dice::Dice;
 use super::server::{Entry, State};
 use super::world::{World, config, kind, ms};
 
@@ -554,17 +555,17 @@ fn a_busy_worker_soon_recovers_the_jobs_of_a_dead_one() {
 fn only_a_worker_without_a_free_slot_takes_more_than_two_seconds_to_recover() {
     let mut late = 0;
     for seed in 0..40 {
-        let (mut world, mut dice) = (World::new(seed), Dice::new(seed));
+        let (mut world, mut dice) = (World::new(seed), Dice::scrambled(seed));
         world.behave(move |_, id| {
-            let mut dice = Dice::new(seed << 32 | id.job.unsigned_abs());
+            let mut dice = Dice::scrambled(seed << 32 | id.job.unsigned_abs());
             let longest = dice.pick(&[40, 40, 1_000, 1_000, 9_000]);
-            Behaviour::takes(ms(dice.below(longest)))
+            Behaviour::takes(ms(dice.roll(longest)))
         });
         let [dead, other] = [(); 2].map(|()| world.add(config(4), vec![leased("a", 3)]));
-        for _ in 0..40 + dice.below(160) {
-            world.at(ms(8_000 + dice.below(22_000)), |world| _ = world.enqueue("a", Priority::Normal, Duration::ZERO));
+        for _ in 0..40 + dice.roll(160) {
+            world.at(ms(8_000 + dice.roll(22_000)), |world| _ = world.enqueue("a", Priority::Normal, Duration::ZERO));
         }
-        world.run_until(ms(14_000 + dice.below(3_000)));
+        world.run_until(ms(14_000 + dice.roll(3_000)));
         world.kill(dead);
         // For each lost claim: since when the other worker could have noticed it.
         let (mut chances, mut overdue) = (BTreeMap::new(), false);

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::dice::Dice;
+use test_support::dice::Dice;
+
 use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::events::observer::Event;
@@ -307,11 +308,11 @@ fn a_slice_that_fails_is_replaced_by_a_full_search() {
 fn no_job_is_left_behind_whatever_the_kinds_and_workers_are() {
     let mut sent = BTreeMap::new();
     for seed in 0..12 {
-        let (mut world, mut dice) = (held(seed), Dice::new(seed));
+        let (mut world, mut dice) = (held(seed), Dice::scrambled(seed));
         let takes = ms(dice.pick(&[1, 10, 40]));
         world.behave(move |_, _| Behaviour::takes(takes));
-        for _ in 0..=dice.below(3) {
-            let special = match dice.below(5) {
+        for _ in 0..=dice.roll(3) {
+            let special = match dice.roll(5) {
                 0 => KindRule { cap: Some(1), ..kind("b") },
                 1 => KindRule { reserved: 1, ..kind("b") },
                 2 => KindRule { batch: Some(Batch::up_to(5).linger(ms(30))), ..kind("b") },
@@ -322,7 +323,7 @@ fn no_job_is_left_behind_whatever_the_kinds_and_workers_are() {
             world.add(Config { poll_max: S(1_000), ..config(dice.pick(&[2, 4, 16])) }, vec![kind("a"), special]);
         }
         for _ in 0..300 {
-            let (at, name) = (ms(dice.below(30_000)), dice.pick(&["a", "a", "b"]));
+            let (at, name) = (ms(dice.roll(30_000)), dice.pick(&["a", "a", "b"]));
             let priority = dice.pick(&[Priority::High, Priority::Normal, Priority::Normal, Priority::Low]);
             let age = if dice.one_in(4) { ms(dice.pick(&[300, 1_100, 9_000, 900_000])) } else { Duration::ZERO };
             let (jobs, is_locked) = (if dice.one_in(100) { 80 } else { 1 }, dice.one_in(100));

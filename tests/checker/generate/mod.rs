@@ -7,7 +7,8 @@ mod scenes;
 mod variations;
 mod workflows;
 
-use super::dice::Dice;
+use test_support::dice::Dice;
+
 use super::features::{Feature as F, Features, switch_on};
 use super::workload::{
     Action, Batch, Caps, KINDS, Kind, NEVER, Op, Rate, ScheduleCall, Setup, Share, Status, Verb, Via, WorkerSpec,

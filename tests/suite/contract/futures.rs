@@ -6,15 +6,14 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures_lite::future;
+use test_support::wait::{PATIENCE, for_a_while};
 use venturi::CancellationToken;
 use venturi::r#async::{BoxFuture, Worker, WorkerBuilder};
 
-use crate::suite::PATIENCE;
-use crate::suite::front::{Front, Running};
-use crate::suite::lab::{End, Lab};
-use crate::suite::place::for_a_while;
-use crate::suite::probe::{Brisk, Kind, Other, Plain, Probe, Step, job};
-use crate::suite::stage::Stage;
+use crate::harness::front::{Front, Running};
+use crate::harness::lab::{End, Lab};
+use crate::harness::probe::{Brisk, Kind, Other, Plain, Probe, Step, job};
+use crate::harness::stage::Stage;
 
 const MS: Duration = Duration::from_millis(1);
 

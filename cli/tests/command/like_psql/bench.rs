@@ -5,8 +5,9 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
+use test_support::cluster::{Cluster, find_server_binaries};
+
 use super::certificates::{Authority, Identity, named};
-use crate::cluster::{Cluster, find_server_binaries};
 
 /// The result of a client that could not connect.
 pub(super) const REFUSED: &str = "refused";

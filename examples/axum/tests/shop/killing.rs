@@ -3,13 +3,14 @@
 use std::time::Duration;
 use std::{env, thread};
 
+use test_support::wait::{until};
+use test_support::cluster::Cluster;
 use fastrand::Rng;
 use venturi::blocking::Queue;
 use venturi::blocking::postgres::{Client, NoTls};
 use venturi::{Database, JobFilter};
 
-use crate::cluster::Cluster;
-use crate::process::{Shop, eventually, request};
+use crate::process::{Shop, request};
 
 const KILLS: u32 = 60;
 /// Each of these runs for a third of the kills.
@@ -40,7 +41,7 @@ fn each_effect_happens_once_although_the_shop_is_killed_again_and_again() {
             for customer in &mut customers {
                 scope.spawn(move || (0..ORDERS_PER_LIFE).all(|_| customer.buy(address)));
             }
-            eventually("the shop is at work", || books.number("SELECT count(*) FROM reservations") >= goal);
+            until("the shop is at work", || books.number("SELECT count(*) FROM reservations") >= goal);
             thread::sleep(Duration::from_micros(random.u64(..10_000)));
             drop(shop);
         });
@@ -51,7 +52,7 @@ fn each_effect_happens_once_although_the_shop_is_killed_again_and_again() {
 
     let shop = Shop::start(&server, 1);
     assert!(customers.iter_mut().all(|customer| customer.buy(&shop.address)));
-    eventually("all jobs have ended", || {
+    until("all jobs have ended", || {
         books.queue.run_now_all(JobFilter::new()).unwrap();
         books.number("SELECT count(*) FROM venturi.jobs WHERE finished_at IS NULL") == 0
     });
@@ -102,19 +103,19 @@ impl Books {
         if phase > 0 {
             assert_eq!(request(address, "POST /payments", &format!("order={}&is_paid=true", order - 1)), Some(200));
             let parcels = format!("SELECT count(*) FROM parcels WHERE order_id = {}", order - 1);
-            eventually("the late order is sent", || self.number(&parcels) > 0);
+            until("the late order is sent", || self.number(&parcels) > 0);
         }
         if phase < 2 {
             assert_eq!(request(address, "POST /orders", &format!("id={order}&pieces=1")), Some(201));
             let waits = format!("SELECT count(waits) FROM venturi.jobs WHERE payload ->> 'id' = '{order}'");
-            eventually("the late order waits", || self.number(&waits) > 0);
+            until("the late order waits", || self.number(&waits) > 0);
         }
     }
 
     /// Ends the leases of the killed processes, so that the test need not wait for them.
     fn take_jobs_back(&mut self) {
         let theirs = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend' AND application_name <> 'books'";
-        eventually("their sessions have ended", || self.number(theirs) == 0);
+        until("their sessions have ended", || self.number(theirs) == 0);
         let expire = "UPDATE venturi.live SET claim_expires_at = now() - interval '1 hour' WHERE state = 2";
         self.client.batch_execute(expire).unwrap();
         self.queue.recover_stale().unwrap();

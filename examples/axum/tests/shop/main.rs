@@ -1,13 +1,12 @@
 //! Tests the shop from outside, as its customers and its bank.
 #![expect(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 
-#[path = "../../../../tests/cluster/mod.rs"]
-mod cluster;
 mod killing;
 mod process;
 
-use cluster::Cluster;
-use process::{Shop, eventually, request};
+use test_support::wait::{until};
+use test_support::cluster::Cluster;
+use process::{Shop, request};
 
 #[test]
 fn an_order_that_is_repeated_and_paid_twice_is_sent_once() {
@@ -17,12 +16,12 @@ fn an_order_that_is_repeated_and_paid_twice_is_sent_once() {
     assert_eq!(post("/payments", "order=7&is_paid=true"), 404);
     assert_eq!(post("/orders", "id=7&pieces=0"), 422);
     assert_eq!([post("/orders", "id=7&pieces=2"), post("/orders", "id=7&pieces=2")], [201, 200]);
-    eventually("the job waits", || server.psql("SELECT waits_for FROM venturi.jobs").unwrap() == "signal");
+    until("the job waits", || server.psql("SELECT waits_for FROM venturi.jobs").unwrap() == "signal");
     assert_eq!(
         ["true", "true", "false"].map(|it| post("/payments", &format!("order=7&is_paid={it}"))),
         [200, 200, 409]
     );
-    eventually("the job is completed", || server.psql("SELECT status FROM venturi.jobs").unwrap() == "completed");
+    until("the job is completed", || server.psql("SELECT status FROM venturi.jobs").unwrap() == "completed");
     assert_eq!(server.psql("SELECT order_id, pieces FROM parcels, stock").unwrap(), "7|999998");
 
     let pages = ["GET /queue", "GET /queue/", "GET /queue/overview"].map(|page| request(&shop.address, page, ""));

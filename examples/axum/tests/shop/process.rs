@@ -6,7 +6,9 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use crate::cluster::Cluster;
+use test_support::cluster::Cluster;
+use test_support::wait::until;
+
 
 /// Long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -37,7 +39,7 @@ impl Shop {
     pub fn stop(mut self) {
         let pid = self.child.id().to_string();
         assert!(Command::new("sh").args(["-c", "kill -s TERM \"$1\"", "sh", &pid]).status().unwrap().success());
-        eventually("the shop has ended", || self.child.try_wait().unwrap().is_some());
+        until("the shop has ended", || self.child.try_wait().unwrap().is_some());
         assert!(self.said.next().unwrap().unwrap().starts_with("stopped after"));
         assert!(self.child.wait().unwrap().success());
     }
@@ -63,10 +65,3 @@ pub fn request(address: &str, method_and_path: &str, form: &str) -> Option<u16> 
     io::read_to_string(connection).ok()?.strip_prefix("HTTP/1.1 ")?.get(..3)?.parse().ok()
 }
 
-pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !is_true() {
-        assert!(Instant::now() < deadline, "it never became true that {what}");
-        thread::sleep(Duration::from_millis(5));
-    }
-}

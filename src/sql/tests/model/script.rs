@@ -2,8 +2,7 @@
 //! and what is not there does not matter. Written as a line of JSON each.
 
 use serde::{Deserialize, Serialize};
-
-use crate::worker::tests::dice::Dice;
+use test_support::dice::Dice;
 
 /// How much of the time that passes is one unit. Whatever is to happen in the future happens half a unit or so beside
 /// any whole number of them, so that it makes no difference how fast a server is.
@@ -245,7 +244,7 @@ const ALWAYS: u64 = 1_000_000;
 
 /// The script of a seed.
 pub(super) fn script(seed: u64) -> Vec<Step> {
-    let mut author = Author { dice: Dice::new(seed), delays: 0 };
+    let mut author = Author { dice: Dice::scrambled(seed), delays: 0 };
     (0..STEPS).map(|_| author.step()).collect()
 }
 
@@ -258,7 +257,7 @@ struct Author {
 impl Author {
     fn step(&mut self) -> Step {
         let worker = self.dice.small(WORKERS);
-        match self.dice.below(55) {
+        match self.dice.roll(55) {
             0..=5 => Step::Enqueue { jobs: self.some(4, |it| it.job(4)), copied: self.dice.one_in(4) },
             6..=10 => Step::Merge(self.some(3, Self::merge)),
             11..=22 => Step::Exchange(self.exchange(worker)),
@@ -278,11 +277,11 @@ impl Author {
             41..=42 => self.requeue(),
             43 => Step::PauseKind { kind: self.dice.small(2) },
             44 => Step::ResumeKind { kind: self.dice.small(2) },
-            45 => Step::Cleanup { status: 3 + self.dice.small(3), age: self.dice.below(3) * UNIT + UNIT / 2 },
+            45 => Step::Cleanup { status: 3 + self.dice.small(3), age: self.dice.roll(3) * UNIT + UNIT / 2 },
             46..=49 => Step::Hold { job: (!self.dice.one_in(4)).then(|| self.dice.small(ANY)) },
             50 => self.kind_needs(),
             51 => Step::CleanupOnce,
-            _ => Step::Pass { time: UNIT * (1 + self.dice.below(3)) },
+            _ => Step::Pass { time: UNIT * (1 + self.dice.roll(3)) },
         }
     }
 
@@ -293,7 +292,7 @@ impl Author {
 
     /// One to `most` of them.
     fn some<T>(&mut self, most: u64, mut one: impl FnMut(&mut Self) -> T) -> Vec<T> {
-        (0..=self.dice.below(most)).map(|_| one(self)).collect()
+        (0..=self.dice.roll(most)).map(|_| one(self)).collect()
     }
 
     /// Sometimes none at all.
@@ -311,7 +310,7 @@ impl Author {
             large: self.dice.one_in(5),
             key,
             traced: self.dice.one_in(2),
-            start_within: self.dice.one_in(3).then(|| self.dice.below(3) * UNIT + UNIT / 5),
+            start_within: self.dice.one_in(3).then(|| self.dice.roll(3) * UNIT + UNIT / 5),
             once: None,
         }
     }
@@ -321,7 +320,7 @@ impl Author {
             return 0;
         }
         self.delays += 1;
-        UNIT * self.dice.below(3) + UNIT / 2 + self.delays
+        UNIT * self.dice.roll(3) + UNIT / 2 + self.delays
     }
 
     fn merge(&mut self) -> Merge {
@@ -334,7 +333,7 @@ impl Author {
         }
         let mut job = self.job(0);
         if self.dice.one_in(3) {
-            job.once = Some((self.dice.small(KEYS), self.dice.below(3) * UNIT + UNIT * 3 / 10));
+            job.once = Some((self.dice.small(KEYS), self.dice.roll(3) * UNIT + UNIT * 3 / 10));
             job.key = job.key.filter(|_| self.dice.one_in(2));
         }
         Merge { job, decision, about, skip: if self.dice.one_in(6) { self.few() } else { Vec::new() } }
@@ -377,7 +376,7 @@ impl Author {
             passes_busy: false,
         };
         let claim = Claim { passes_busy: (claim.want + claim.spare) % 2 == 1, ..claim };
-        match self.dice.below(4) {
+        match self.dice.roll(4) {
             0 => Claim { from: Some(self.places()), ..claim },
             1 => Claim { past_locked: true, ..claim },
             2 => Claim { past: 2, ..claim },
@@ -391,7 +390,7 @@ impl Author {
 
     fn run(&mut self) -> Run {
         let nth = self.dice.small(ANY);
-        match self.dice.below(12) {
+        match self.dice.roll(12) {
             0 => Run::Others(nth),
             1..=2 => Run::Ended(nth),
             3 => Run::Beside(nth),
@@ -402,11 +401,11 @@ impl Author {
 
     /// At another distance from whole units than delays.
     fn lease(&mut self) -> u64 {
-        UNIT * self.dice.below(3) + UNIT * 2 / 5
+        UNIT * self.dice.roll(3) + UNIT * 2 / 5
     }
 
     fn look_back(&mut self) -> u64 {
-        if self.dice.one_in(4) { UNIT * self.dice.below(4) } else { ALWAYS }
+        if self.dice.one_in(4) { UNIT * self.dice.roll(4) } else { ALWAYS }
     }
 
     /// One of them or both, as bits.
@@ -417,7 +416,7 @@ impl Author {
     fn survey(&mut self, worker: u8) -> Step {
         let kinds = self.kinds();
         let open = kinds & self.dice.pick(&[0, 1, 3, 3]);
-        let horizon = if self.dice.one_in(3) { UNIT * self.dice.below(3) } else { ALWAYS };
+        let horizon = if self.dice.one_in(3) { UNIT * self.dice.roll(3) } else { ALWAYS };
         Step::NextWork { worker, kinds, open, look_back: self.look_back(), horizon, skip: self.few() }
     }
 

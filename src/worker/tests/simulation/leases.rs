@@ -1,8 +1,9 @@
 //! Steps that test leases: outages for all workers, workers that start during or after an outage, changes of the
 //! server's clock, and a worker that sleeps while its job runs.
 
+use test_support::dice::Dice;
+
 use super::script::{Action, End, Job, Step, new_worker};
-use crate::worker::tests::dice::Dice;
 
 /// All of these must happen in some story.
 pub(super) const SEEN: [&str; 5] =
@@ -15,23 +16,23 @@ const FIRST: u8 = 100;
 pub(super) fn trials(dice: &mut Dice) -> Vec<Step> {
     let mut steps = Vec::new();
     for nth in 0..dice.small(3) {
-        let (at, time) = (5_000 + dice.below(17_000), 1_000 + dice.below(9_000));
+        let (at, time) = (5_000 + dice.roll(17_000), 1_000 + dice.roll(9_000));
         steps.push(Step { at, action: outage(dice, time) });
         if dice.one_in(2) {
-            let at = at + dice.below(2 * time);
+            let at = at + dice.roll(2 * time);
             steps.push(Step { at, action: Action::Start(new_worker(dice, (FIRST + nth).into())) });
         }
     }
     if dice.one_in(4) {
         steps.push(Step { at: 9_000, action: Action::Enqueue(long_job()) });
-        let (worker, time) = (dice.small(3), 8_000 + dice.below(12_000));
+        let (worker, time) = (dice.small(3), 8_000 + dice.roll(12_000));
         steps.push(Step { at: 12_000, action: Action::Freeze { worker, time } });
     }
     steps
 }
 
 fn outage(dice: &mut Dice, time: u64) -> Action {
-    match dice.below(5) {
+    match dice.roll(5) {
         0 => Action::ServerDown { time },
         1 => Action::NetworkDown { time },
         // This is longer than a lease, so a worker that watches other leases notices.

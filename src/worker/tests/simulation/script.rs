@@ -4,11 +4,11 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use test_support::dice::Dice;
 
 use super::leases::trials;
 use crate::job::task::Priority;
 use crate::worker::Link;
-use crate::worker::tests::dice::Dice;
 
 /// The time of the last step. After that, nothing goes wrong.
 pub(super) const CALM: u64 = 30_000;
@@ -259,19 +259,19 @@ const WORKERS: u64 = 3;
 
 /// Makes the script of a seed.
 pub(super) fn script(seed: u64) -> Vec<Step> {
-    let mut dice = Dice::new(seed);
+    let mut dice = Dice::scrambled(seed);
     let mut steps = Vec::new();
     for worker in 0..WORKERS {
         // A late worker replaces one that was killed or has stopped.
-        let at = if worker == 0 || !dice.one_in(4) { 0 } else { dice.below(20_000) };
+        let at = if worker == 0 || !dice.one_in(4) { 0 } else { dice.roll(20_000) };
         steps.push(Step { at, action: Action::Start(new_worker(&mut dice, worker)) });
     }
     for job in 0..JOBS {
-        let at = if dice.one_in(3) { 0 } else { dice.below(15_000) };
+        let at = if dice.one_in(3) { 0 } else { dice.roll(15_000) };
         let job = new_job(&mut dice, job);
         let action = if dice.one_in(4) {
             let decision = dice.pick(&[Choice::Keep, Choice::Replace, Choice::With, Choice::With, Choice::Independent]);
-            let after = dice.below(3) * dice.below(2_000);
+            let after = dice.roll(3) * dice.roll(2_000);
             Action::Merge { job, key: dice.small(3), decision, after }
         } else {
             Action::Enqueue(job)
@@ -279,17 +279,17 @@ pub(super) fn script(seed: u64) -> Vec<Step> {
         steps.push(Step { at, action });
     }
     let most = dice.pick(&[10, 30, 80]);
-    let faults = dice.below(most);
+    let faults = dice.roll(most);
     for _ in 0..faults {
-        steps.push(Step { at: dice.below(22_000), action: trouble(&mut dice) });
+        steps.push(Step { at: dice.roll(22_000), action: trouble(&mut dice) });
     }
-    set_deadlines(&mut Dice::new(seed.rotate_left(32)), &mut steps);
-    steps.extend(trials(&mut Dice::new(!seed)));
-    let mut dice = Dice::new(seed.rotate_left(16));
+    set_deadlines(&mut Dice::scrambled(seed.rotate_left(32)), &mut steps);
+    steps.extend(trials(&mut Dice::scrambled(!seed)));
+    let mut dice = Dice::scrambled(seed.rotate_left(16));
     if dice.one_in(4) {
-        steps.push(Step { at: dice.below(3_000), action: Action::OldSnapshot(dice.pick(&[1, 10, 80, 300])) });
+        steps.push(Step { at: dice.roll(3_000), action: Action::OldSnapshot(dice.pick(&[1, 10, 80, 300])) });
     }
-    steps.extend(lost_commits(&mut Dice::new(seed.rotate_left(48))));
+    steps.extend(lost_commits(&mut Dice::scrambled(seed.rotate_left(48))));
     steps.sort_by_key(|step| step.at);
     steps
 }
@@ -301,8 +301,8 @@ fn lost_commits(dice: &mut Dice) -> Vec<Step> {
     for part in 0..3 {
         if dice.one_in(4) {
             let longest = dice.pick(&[50, 600, 3_000]);
-            let action = Action::LoseCommits { lost: dice.below(longest), time: dice.below(3_000) };
-            steps.push(Step { at: part * PART + dice.below(4_000), action });
+            let action = Action::LoseCommits { lost: dice.roll(longest), time: dice.roll(3_000) };
+            steps.push(Step { at: part * PART + dice.roll(4_000), action });
         }
     }
     steps
@@ -311,22 +311,22 @@ fn lost_commits(dice: &mut Dice) -> Vec<Step> {
 pub(super) fn new_worker(dice: &mut Dice, worker: u64) -> Worker {
     Worker {
         worker: u8::try_from(worker).unwrap(),
-        slots: usize::try_from(1 + dice.below(6)).unwrap(),
-        connections: usize::try_from(1 + dice.below(2)).unwrap(),
-        cap: dice.one_in(2).then(|| usize::try_from(1 + dice.below(2)).unwrap()),
+        slots: usize::try_from(1 + dice.roll(6)).unwrap(),
+        connections: usize::try_from(1 + dice.roll(2)).unwrap(),
+        cap: dice.one_in(2).then(|| usize::try_from(1 + dice.roll(2)).unwrap()),
         batch: dice.one_in(3).then(|| (dice.pick(&[1, 2, 5, 30]), dice.pick(&[0, 0, 30, 2_000]))),
         threads: dice.one_in(2),
-        timeout: dice.one_in(3).then(|| 500 + dice.below(3_000)),
-        shutdown_timeout: dice.below(3_000),
-        handler_grace: dice.below(3_000),
-        ahead: dice.below(2) * dice.below(100_000_000),
-        drift: i32::try_from(dice.below(40_000)).unwrap() - 20_000,
+        timeout: dice.one_in(3).then(|| 500 + dice.roll(3_000)),
+        shutdown_timeout: dice.roll(3_000),
+        handler_grace: dice.roll(3_000),
+        ahead: dice.roll(2) * dice.roll(100_000_000),
+        drift: i32::try_from(dice.roll(40_000)).unwrap() - 20_000,
     }
 }
 
 fn new_job(dice: &mut Dice, job: u64) -> Job {
     let slow = dice.one_in(3);
-    let takes = if slow { dice.below(5_000) } else { 20 + dice.below(200) };
+    let takes = if slow { dice.roll(5_000) } else { 20 + dice.roll(200) };
     let ends = [
         End::Completes,
         End::Completes,
@@ -342,14 +342,14 @@ fn new_job(dice: &mut Dice, job: u64) -> Job {
         job: u8::try_from(job).unwrap(),
         slow,
         priority: dice.small(3),
-        delay: dice.below(2) * dice.below(3_000),
+        delay: dice.roll(2) * dice.roll(3_000),
         runs: 1 + i32::from(dice.small(3)),
         end,
-        waits: if dice.one_in(5) { dice.below(4_000) } else { 0 },
+        waits: if dice.one_in(5) { dice.roll(4_000) } else { 0 },
         takes,
         obeys: dice.one_in(3),
-        stops_in: (!dice.one_in(8)).then(|| dice.below(1_500)),
-        commits_at: dice.one_in(6).then(|| dice.below(1 + takes)),
+        stops_in: (!dice.one_in(8)).then(|| dice.roll(1_500)),
+        commits_at: dice.one_in(6).then(|| dice.roll(1 + takes)),
         start_within: None,
     }
 }
@@ -357,7 +357,7 @@ fn new_job(dice: &mut Dice, job: u64) -> Job {
 fn set_deadlines(dice: &mut Dice, steps: &mut [Step]) {
     for step in steps {
         if let Action::Enqueue(job) = &mut step.action {
-            job.start_within = dice.one_in(4).then(|| dice.below(3_000));
+            job.start_within = dice.one_in(4).then(|| dice.roll(3_000));
         }
     }
 }
@@ -365,33 +365,33 @@ fn set_deadlines(dice: &mut Dice, steps: &mut [Step]) {
 fn trouble(dice: &mut Dice) -> Action {
     let (worker, link) = (dice.small(WORKERS), dice.pick(&[Line::Work, Line::Work, Line::Watch, Line::Second]));
     let job = dice.small(JOBS);
-    match dice.below(44) {
+    match dice.roll(44) {
         0..=3 => Action::LoseBefore { worker, link },
         4..=8 => Action::LoseAfter { worker, link },
-        9..=10 => Action::LoseMeanwhile { worker, link, executed_after: dice.below(9_900) },
+        9..=10 => Action::LoseMeanwhile { worker, link, executed_after: dice.roll(9_900) },
         11..=13 => Action::Refuse { worker, link },
-        14..=16 => Action::Slow { worker, link, time: dice.below(9_900) },
+        14..=16 => Action::Slow { worker, link, time: dice.roll(9_900) },
         17..=18 => Action::LoseNotification { worker },
-        19 => Action::DelayNotification { worker, time: dice.below(5_000) },
+        19 => Action::DelayNotification { worker, time: dice.roll(5_000) },
         20..=21 => Action::Cut { worker, link },
         22 => Action::Mute { worker, link },
         23 => Action::Kill { worker },
-        24..=25 => Action::Freeze { worker, time: dice.below(9_000) },
+        24..=25 => Action::Freeze { worker, time: dice.roll(9_000) },
         26 => Action::Stop { worker },
         27 => Action::Abandon { worker },
-        28 => Action::Unreachable { worker, time: dice.below(6_000) },
-        29 => Action::ServerDown { time: dice.below(6_000) },
-        30 => Action::ServerHangs { time: dice.below(6_000) },
-        31 => Action::TableLocked { time: dice.below(6_000) },
-        32 => Action::RowLocked { job, time: dice.below(6_000) },
+        28 => Action::Unreachable { worker, time: dice.roll(6_000) },
+        29 => Action::ServerDown { time: dice.roll(6_000) },
+        30 => Action::ServerHangs { time: dice.roll(6_000) },
+        31 => Action::TableLocked { time: dice.roll(6_000) },
+        32 => Action::RowLocked { job, time: dice.roll(6_000) },
         33..=35 => Action::Cancel { job },
         36..=38 => Action::Requeue { job },
-        39..=40 => Action::Unreadable { job, time: dice.below(20_000) },
-        41 => Action::SlowLine { worker, each: dice.below(5_000), time: dice.below(10_000) },
+        39..=40 => Action::Unreadable { job, time: dice.roll(20_000) },
+        41 => Action::SlowLine { worker, each: dice.roll(5_000), time: dice.roll(10_000) },
         // This is rare, because each of these jobs needs a run.
         42 if dice.one_in(20) => {
-            Action::Crowd { jobs: 600, delay: dice.below(2) * dice.below(2_000), time: dice.below(9_000) }
+            Action::Crowd { jobs: 600, delay: dice.roll(2) * dice.roll(2_000), time: dice.roll(9_000) }
         }
-        _ => Action::PauseKind { slow: dice.one_in(2), time: dice.below(5_000) },
+        _ => Action::PauseKind { slow: dice.one_in(2), time: dice.roll(5_000) },
     }
 }

@@ -2,10 +2,11 @@
 
 mod walks;
 
+use test_support::dice::Dice;
+
 use super::*;
 use crate::features::cooldown::queries::{CoolDown, LiftCooldown, NewCooldown};
 use crate::sql::tests::{Question, ask, session};
-use crate::worker::tests::dice::Dice;
 
 const SET: &str = "
     INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ($1, '', 0), ($1, 'x', 0)
@@ -191,7 +192,7 @@ fn limits_that_were_edited_by_hand_are_no_longer_a_copy() {
 fn no_deployment_that_keeps_a_name_changes_the_rules() {
     let versions = ["a", "b", "c", "d", "ba", "ab", "cb", "ca", "dc", "da", "cba", "dcba"];
     for seed in 0..10 {
-        let (mut dice, mut deployments, mut names, mut rules) = (Dice::new(seed), Deployments::new(), "a", 0);
+        let (mut dice, mut deployments, mut names, mut rules) = (Dice::scrambled(seed), Deployments::new(), "a", 0);
         deployments.step(names);
         for _ in 0..120 {
             let step = if dice.one_in(2) {

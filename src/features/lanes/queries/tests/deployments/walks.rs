@@ -236,7 +236,7 @@ fn a_walk_that_meets_a_lock_fails_no_heartbeat_and_no_declaration() {
 fn no_deployment_during_a_walk_changes_the_rules() {
     let steps = ["a", "b", "c", "ba", "ab", "cb", "ca", "cba", "+a", "+b", "+c", "/a", "/b", "/c", "=", "=", ">", ">"];
     for (seed, prefix) in (0..).zip([BEFORE, BEHIND].repeat(3)) {
-        let (mut dice, mut it, mut names, mut rules) = (Dice::new(seed), Deployments::large(prefix), "a", 0);
+        let (mut dice, mut it, mut names, mut rules) = (Dice::scrambled(seed), Deployments::large(prefix), "a", 0);
         for _ in 0..70 {
             let step = dice.pick(&steps);
             match &step[..1] {

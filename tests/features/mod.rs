@@ -1,0 +1,16 @@
+//! Each feature as an application uses it, on both front-ends.
+
+mod batches;
+mod cooldowns;
+mod derive;
+mod doctor;
+mod inspection;
+mod keys;
+mod outages;
+mod retries;
+mod schedules;
+mod sessions;
+mod shared_slots;
+mod steps;
+mod testing;
+mod tracing;

@@ -1,0 +1,41 @@
+//! Runs the shared suite on the blocking front-end.
+
+use crate::harness::blocking_front;
+use crate::suite;
+
+use blocking_front::Blocking;
+
+/// Checks the table at the head of the suite.
+#[test]
+fn the_tables_of_rules_name_tests_that_exist() {
+    assert_eq!(suite::missing_tests(), Vec::<String>::new());
+}
+
+/// Calls from plain threads.
+mod threads {
+    fn front() -> crate::Blocking {
+        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    }
+
+    crate::suite::bodies!(all);
+    crate::suite::bodies!(core);
+}
+
+mod slow {
+    fn front() -> crate::Blocking {
+        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    }
+
+    crate::suite::bodies!(slow);
+    crate::suite::bodies!(large);
+}
+
+/// Calls inside tokio tasks, where the `postgres` client itself would panic.
+mod inside_tokio {
+    fn front() -> crate::Blocking {
+        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: true }
+    }
+
+    crate::suite::bodies!(calls);
+    crate::suite::bodies!(transactions);
+}

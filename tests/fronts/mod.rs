@@ -1,0 +1,4 @@
+//! Mounts the tests of `tests/suite/` on each front-end.
+
+mod r#async;
+mod blocking;

@@ -1,0 +1,6 @@
+//! Checks of the repository: its layers, documents and examples.
+
+mod boundaries;
+mod documents;
+mod examples;
+mod excerpts;

@@ -1,0 +1,4 @@
+//! The promises of `docs/shutdown.md`.
+
+mod contract;
+mod processes;

@@ -1,0 +1,39 @@
+//! Changes the settings and files of a running server.
+
+use std::time::{Duration, Instant};
+
+use super::{Cluster, ClusterError, RESTART_WITHIN};
+
+impl Cluster {
+    /// Changes a setting. Returns when new sessions have it, and the server has read all its files again.
+    pub fn set(&self, name: &str, value: &str) -> Result<(), ClusterError> {
+        self.psql(&format!("ALTER SYSTEM SET {name} = '{value}'; SELECT pg_reload_conf()"))?;
+        let deadline = Instant::now() + RESTART_WITHIN;
+        while self.psql(&format!("SHOW {name}"))? != value {
+            if Instant::now() >= deadline {
+                return Err(ClusterError::new(format!("{name} does not become {value}: {}", self.log()?)));
+            }
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        Ok(())
+    }
+
+    /// Writes a file into the data folder. The server does it, because it must own its keys.
+    pub fn write(&self, file: &str, text: &str) -> Result<(), ClusterError> {
+        let lines = format!("regexp_split_to_table('{}', '\\r?\\n')", text.trim_end());
+        self.psql(&format!("COPY (SELECT {lines}) TO PROGRAM 'umask 077; cat > {file}'")).map(drop)
+    }
+
+    /// Switches TLS on with this certificate and its key, in PEM. Each call needs another `name`.
+    pub fn present(&self, name: &str, certificate: &str, key: &str) -> Result<(), ClusterError> {
+        let file = format!("{name}.pem");
+        self.write(&file, &format!("{certificate}{key}"))?;
+        self.psql(&format!("ALTER SYSTEM SET ssl_key_file = '{file}'; ALTER SYSTEM SET ssl = on"))?;
+        self.set("ssl_cert_file", &file)
+    }
+
+    /// Puts these lines before the usual ones of `pg_hba.conf`. They count after the next [`set`](Self::set).
+    pub fn admit(&self, lines: &str) -> Result<(), ClusterError> {
+        self.write("pg_hba.conf", &format!("{lines}\nlocal all all trust\nhost all all 127.0.0.1/32 scram-sha-256"))
+    }
+}
