@@ -1,7 +1,7 @@
 //! Are the shares of priorities, the leases and the run counts as documented?
 //!
 //! ```sh
-//! scripts/figures
+//! scripts/bench figures
 //! ```
 //!
 //! It measures both front-ends on a private server with `fsync = on`, unless `DATABASE_URL` names another one. It

@@ -1,5 +1,5 @@
 //! Runs threads around our own locks, atomics and signals in many different orders. The scheduler decides before each
-//! access to one of these. See `scripts/check-interleavings`.
+//! access to one of these. See `scripts/tools/check-interleavings`.
 //!
 //! This is part of the library's tests with `--cfg shuttle`, so that it can reach private code. If a thread panics, or
 //! all threads wait, the test fails and prints the schedule.

@@ -1,4 +1,4 @@
-//! The records of `scripts/freeze-release`, and their databases on a server.
+//! The records of `scripts/release/freeze-release`, and their databases on a server.
 
 use std::collections::BTreeSet;
 use std::fs;

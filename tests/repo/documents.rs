@@ -23,7 +23,7 @@ fn text(path: impl AsRef<Path>) -> String {
 /// The path of each document in this package.
 fn documents() -> Vec<PathBuf> {
     let mut found = Vec::new();
-    for folder in ["", "docs", "benches", "examples"] {
+    for folder in ["", "docs", "docs/internals", "benches", "examples"] {
         let entries = fs::read_dir(root().join(folder)).expect("the folder is there");
         let paths = entries.map(|entry| entry.expect("its entries can be read").path());
         found.extend(paths.filter(|path| path.extension().is_some_and(|it| it == "md")));
@@ -86,13 +86,13 @@ fn every_command_names_a_script_or_a_program_that_is_there() {
 }
 
 #[test]
-fn every_script_is_described_and_run_by_name() {
-    let described: String = documents().iter().map(text).collect();
-    let ran = format!("{}{}", text(".ci/run"), text("CONTRIBUTING.md"));
-    for entry in fs::read_dir(root().join("scripts")).expect("scripts are there") {
-        let name = format!("scripts/{}", entry.expect("an entry").file_name().to_string_lossy());
-        assert!(described.contains(&name), "no document tells of {name}");
-        assert!(ran.contains(&name), "{name} is run neither by .ci/run nor by what CONTRIBUTING.md tells");
+fn every_script_is_described() {
+    let described = text("CONTRIBUTING.md");
+    for folder in ["scripts", "scripts/release", "scripts/tools"] {
+        for entry in fs::read_dir(root().join(folder)).expect("scripts are there") {
+            let name = format!("{folder}/{}", entry.expect("an entry").file_name().to_string_lossy());
+            assert!(described.contains(&name), "CONTRIBUTING.md does not tell of {name}");
+        }
     }
 }
 
@@ -206,7 +206,7 @@ fn manifests(document: &Path) -> Vec<String> {
 
 /// Lets cargo read the manifest as a reader's own package. This fails if our package or one of the features does not exist.
 fn resolve(folder: &Path, manifest: &str) -> Result<(), String> {
-    // A git dependency would lack the changes that are not committed. scripts/check-packages tries it.
+    // A git dependency would lack the changes that are not committed. scripts/release/check-packages tries it.
     let by_path = |line: &str| {
         let folder = if line.starts_with("venturi-web") { root().join("web") } else { root().to_owned() };
         line.replace("git = \"REPOSITORY\"", &format!("path = '{}'", folder.display())) + "\n"

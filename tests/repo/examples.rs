@@ -1,7 +1,7 @@
 //! Runs the examples like their users, each with its own database.
 //!
 //! `cargo test` builds the examples first, but `cargo test --test it` does not. `tests/shutdown/processes.rs` runs
-//! `serve_threads`, `serve_tokio` and `serve_smol`. `scripts/examples` runs those that are
+//! `serve_threads`, `serve_tokio` and `serve_smol`. `scripts/release/examples` runs those that are
 //! packages of their own.
 
 #![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]

@@ -1,4 +1,4 @@
-//! Tests the program like Prometheus does. It needs a server in `DATABASE_URL`, which `scripts/examples` starts.
+//! Tests the program like Prometheus does. It needs a server in `DATABASE_URL`, which `scripts/release/examples` starts.
 
 use std::error::Error;
 use std::io::{BufRead, BufReader, Read, Write};

@@ -1,4 +1,4 @@
-"""Turns rustdoc's JSON into Rust that uses each public item, one to a line. `scripts/freeze-release` runs it.
+"""Turns rustdoc's JSON into Rust that uses each public item, one to a line. `scripts/release/freeze-release` runs it.
 
 Arguments: the JSON, the commit, and the release's folder. Lines of earlier releases are left out.
 """
@@ -245,5 +245,5 @@ out = Path(sys.argv[3])
 earlier = [file for file in out.parent.glob("schema_*/api.rs") if version(file.parent) < version(out)]
 known = {line for file in earlier for line in file.read_text().splitlines()}
 lines = dict.fromkeys(f"const _: () = {{ {line} }};" for name, id in public for line in uses(name, id))
-head = f"//! Written by `scripts/freeze-release {sys.argv[2]}`. Never edit it.\n\n"
+head = f"//! Written by `scripts/release/freeze-release {sys.argv[2]}`. Never edit it.\n\n"
 (out / "api.rs").write_text(head + "".join(line + "\n" for line in lines if line not in known))

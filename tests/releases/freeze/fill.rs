@@ -1,4 +1,4 @@
-//! Fills a database. `scripts/freeze-release` builds it as an example of the release.
+//! Fills a database. `scripts/release/freeze-release` builds it as an example of the release.
 
 mod cooling;
 mod policies;

@@ -1,8 +1,8 @@
 //! The model of the database that the engine is simulated with (`src/worker/tests/server.rs`), against the server: the
 //! same statements to both, and after each one the same answer and the same tables.
 //!
-//! A seed that shows a difference prints the shortest script that still does, which `scripts/check-model --replay FILE`
-//! performs again. More seeds: `scripts/check-model --seeds N --from S`.
+//! A seed that shows a difference prints the shortest script that still does, which `scripts/tools/check-model --replay FILE`
+//! performs again. More seeds: `scripts/tools/check-model --seeds N --from S`.
 
 mod found;
 mod lighter;
@@ -129,13 +129,13 @@ fn jobs_that_are_copied_long_after_their_numbers_were_given_out_count_from_then(
 }
 
 #[test]
-#[ignore = "as many seeds as wanted: `scripts/check-model`"]
+#[ignore = "as many seeds as wanted: `scripts/tools/check-model`"]
 fn compare() {
     seeds::try_many("the model did as the server in the scripts", |first, seeds| try_seeds(first, seeds, true));
 }
 
 #[test]
-#[ignore = "a script from a file: `scripts/check-model --replay FILE`"]
+#[ignore = "a script from a file: `scripts/tools/check-model --replay FILE`"]
 fn replay() {
     let script = script_of_file();
     let figures = perform(&mut Real::new(), &script, None).unwrap_or_else(|why| panic!("{why}"));
