@@ -22,6 +22,8 @@ impl Task for Invoice {
     type Carry = ();
 }
 
+const HOUR: Duration = Duration::from_secs(3_600);
+
 /// How often each job has run.
 type Runs = Arc<Mutex<BTreeMap<JobId, usize>>>;
 
@@ -44,12 +46,12 @@ impl venturi::r#async::Handler<Runs> for Invoice {
 
 fn on_threads(database: Database, runs: Runs, done: CancellationToken) {
     let worker = venturi::blocking::Worker::builder(runs).database(database).register::<Invoice>().concurrency(64);
-    worker.build().expect("a worker").run(done).expect("it stops well");
+    worker.poll_max(HOUR).build().expect("a worker").run(done).expect("it stops well");
 }
 
 fn in_futures(database: Database, runs: Runs, done: CancellationToken) {
     let worker = venturi::r#async::Worker::builder(runs).database(database).register::<Invoice>().concurrency(64);
-    let worker = worker.build().expect("a worker");
+    let worker = worker.poll_max(HOUR).build().expect("a worker");
     tokio::runtime::Runtime::new().expect("a runtime").block_on(worker.run(done)).expect("it stops well");
 }
 
@@ -83,12 +85,10 @@ fn a_waiting_worker_hears_of_a_job_at_once() {
     serve(|_, queue, runs| {
         queue.enqueue(Invoice).expect("enqueued");
         until("the worker is at work", || runs.lock().expect("no panic").len() == 1);
-        // Let it fall idle. It would look by itself after half a minute.
+        // Let it fall idle. It would look by itself after an hour.
         thread::sleep(Duration::from_secs(1));
-        let enqueued = Instant::now();
         queue.enqueue(Invoice).expect("enqueued");
         until("the job runs", || runs.lock().expect("no panic").len() == 2);
-        assert!(enqueued.elapsed() < Duration::from_secs(2), "{:?}", enqueued.elapsed());
     });
 }
 

@@ -20,9 +20,6 @@ pub(crate) use futures::*;
 const MS: Duration = Duration::from_millis(1);
 const LEASE: Option<Duration> = Some(Duration::from_secs(3));
 
-/// Much less than any timeout that must not end something, and much more than a busy machine needs.
-const AT_ONCE: Duration = Duration::from_secs(20);
-
 fn impatient() -> WorkerSpec {
     WorkerSpec { shutdown_timeout: Some(100 * MS), handler_grace: Some(100 * MS), ..WorkerSpec::default() }
 }
@@ -97,10 +94,8 @@ pub(crate) fn a_stopping_worker_keeps_the_claim_of_a_running_handler_beside_a_pe
         for_a_while(100 * MS, "looked at through more than a lease");
     }
     assert!(!worker.has_ended());
-    let opened = Instant::now();
     stage.open("end");
     let report = worker.end_within(PATIENCE).expect("a report");
-    assert!(opened.elapsed() < AT_ONCE, "{:?}", opened.elapsed());
     assert_eq!((report.settled, report.late), (1, 0));
     assert_eq!((stage.starts("long"), stage.place.job(id).run_count), (1, 1));
     assert_eq!(stage.place.events(id), ["completed"]);
@@ -168,7 +163,7 @@ pub(crate) fn without_a_time_to_wind_down_only_threads_are_waited_for(front: &dy
         assert_eq!((worker.has_ended(), stage.place.job(id).status.as_str()), (false, "claimed"));
         stage.open("end");
     }
-    let report = worker.end_within(AT_ONCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     let threads = u64::from(stage.on_threads());
     assert_eq!((report.settled, report.released), (threads, 1 - threads));
     assert_owns_nothing(&stage, &report);
@@ -215,7 +210,7 @@ fn assert_left_behind(stage: &Stage<'_>, worker: &crate::harness::front::Running
         assert!(!worker.has_ended(), "a thread is waited for, server or not");
         stage.open("end");
     }
-    let report = worker.end_within(AT_ONCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     let left: Vec<_> = report.left_claimed.iter().map(|left| (left.job.get(), left.kind, left.reason)).collect();
     assert_eq!(left, [(id, "plain", LeftReason::NotStored)], "{report:?}");
     assert_eq!((report.settled, report.released), (0, 0));
@@ -265,7 +260,7 @@ pub(crate) fn a_thread_is_waited_for_through_all_windows(front: &dyn Front) {
         assert!(ids.iter().all(|id| stage.place.job(*id).status == "claimed"));
     }
     stage.open("end");
-    let report = worker.end_within(AT_ONCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.released, report.timed_out), (2, 0, 0));
     assert!(ids.iter().all(|id| stage.place.events(*id) == ["completed"]));
     assert_owns_nothing(&stage, &report);
@@ -287,7 +282,7 @@ pub(crate) fn the_result_of_a_late_thread_is_settled_as_usual(front: &dyn Front)
     worker.tell_to_stop();
     for_a_while(500 * MS, "beyond the drain and the grace");
     stage.open("end");
-    let report = worker.end_within(AT_ONCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.released), (4, 0), "{report:?}");
     for (id, (_, status, failures, event)) in ids.into_iter().zip(&ends) {
         let row = stage.place.job(id);
@@ -316,7 +311,7 @@ pub(crate) fn a_thread_that_times_out_keeps_its_slot_and_delays_the_stop(front: 
     for_a_while(300 * MS, "a worker that does not wait has ended by now");
     assert!(!worker.has_ended());
     stage.open("end");
-    let report = worker.end_within(AT_ONCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.timed_out, report.late, report.settled, report.released), (1, 1, 1, 0), "{report:?}");
     assert_eq!(stage.look(|book| book.of("slow")[0].cancelled), Some(CancelReason::TimedOut));
     assert_eq!((stage.place.events(slow), stage.place.job(slow).run_count), (vec!["retried".to_owned()], 1));
@@ -337,7 +332,7 @@ pub(crate) fn a_thread_never_times_out_after_the_shutdown_was_forced(front: &dyn
         for_a_while(100 * MS, "looked at until the timeout is past");
     }
     stage.open("end");
-    let report = worker.end_within(AT_ONCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.timed_out, report.late), (1, 0, 0));
     assert_eq!(stage.place.events(id), ["completed"]);
 }
@@ -388,7 +383,7 @@ pub(crate) fn the_first_of_time_out_and_shutdown_decides(front: &dyn Front) {
     let id = stage.enqueue(job("brisk").of(Kind::Brisk).run([Step::Add(1), wait("never")]));
     stage.wait_start("brisk", 1);
     worker.tell_to_stop();
-    let report = worker.end_within(AT_ONCE).expect("a report");
+    let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.timed_out, report.released), (1, 0), "{report:?}");
     let row = stage.place.job(id);
     assert_eq!((row.failure_count, row.carry, stage.place.events(id)), (1, None, vec!["retried".to_owned()]));

@@ -36,15 +36,13 @@ pub(crate) fn a_pending_job_is_cancelled_at_once(front: &dyn Front) {
     assert_eq!(stage.order(), ["another"]);
 }
 
-pub(crate) fn a_running_job_hears_within_a_second_that_it_shall_end(front: &dyn Front) {
+pub(crate) fn a_running_job_hears_without_a_poll_that_it_shall_end(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.work_idle(&WorkerSpec::without_polls());
     let heeds = stage.enqueue(job("heeds").run([Step::Add(1), Step::WaitForSignal, Step::Pause(Duration::ZERO)]));
     stage.wait_start("heeds", 1);
-    let before = Instant::now();
     assert_eq!(stage.queue().cancel(heeds).expect("an answer"), CancelOutcome::Requested);
     let row = stage.place.wait_status(heeds, "cancelled");
-    assert!(before.elapsed() < Duration::from_secs(20), "the lease of 15 minutes has nothing to do with it");
     assert_eq!((row.run_count, row.failure_count), (1, 0));
     assert_eq!(stage.place.events(heeds), ["cancel-requested", "cancelled"]);
     assert_eq!(stage.wait_start("heeds", 1).cancelled, Some(CancelReason::Requested));

@@ -136,14 +136,15 @@ pub(crate) fn every_connection_is_encrypted(front: &dyn Front) {
     let one = queue.enqueue(job("a").with_filler(300_000)).expect("enqueueing").id.get();
     place.wait_status(one, "completed");
     assert_all_are_encrypted(place);
-    queue.enqueue_many(Kind::Plain, (0..2_000).map(|nth| job(nth.to_string())).collect()).expect("enqueueing");
-    place.wait_all_finished();
     // After a cut, the new connections must be encrypted, too.
     place.terminate(&place.backends("true"));
     let one = eventually("the queue works again", || queue.enqueue(job("b")).ok()).id.get();
     place.wait_status(one, "completed");
     assert_all_are_encrypted(place);
     worker.stop();
+    // So many jobs are stored by COPY.
+    queue.enqueue_many(Kind::Plain, (0..2_000).map(|nth| job(nth.to_string())).collect()).expect("enqueueing");
+    assert_eq!(place.number(&format!("SELECT count(*) FROM live WHERE id > {one}")), 2_000);
 }
 
 pub(crate) fn what_is_given_up_is_cancelled(front: &dyn Front) {

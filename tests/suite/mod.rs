@@ -225,7 +225,7 @@
 //! | rule | tests |
 //! |---|---|
 //! | A pending job is cancelled at once. | `a_pending_job_is_cancelled_at_once`, `a_job_whose_row_is_held_is_cancelled_when_it_is_free` |
-//! | A running job hears of it within a second, and at the next renewal at the latest. | `a_running_job_hears_within_a_second_that_it_shall_end`, `a_cancellation_whose_notification_was_lost_is_found_by_the_next_renewal` |
+//! | A running job hears of it within a second, and at the next renewal at the latest. | `a_running_job_hears_without_a_poll_that_it_shall_end`, `a_cancellation_whose_notification_was_lost_is_found_by_the_next_renewal` |
 //! | This costs other workers nothing. | `cancellations_of_other_workers_cost_a_worker_nothing` |
 //! | The job is completed if it completes, and cancelled otherwise. | `a_job_that_completes_although_it_is_cancelled_is_completed` |
 //! | Reports match the row. | `the_report_of_a_cancelled_job_matches_its_row`, `the_report_of_a_recovered_job_matches_its_row`, `a_run_of_a_cancelled_job_is_reported_as_cancelled_whatever_its_result` |
@@ -650,7 +650,7 @@ macro_rules! bodies {
             ]
             control: [
                 a_pending_job_is_cancelled_at_once,
-                a_running_job_hears_within_a_second_that_it_shall_end,
+                a_running_job_hears_without_a_poll_that_it_shall_end,
                 a_job_that_completes_although_it_is_cancelled_is_completed,
                 a_dead_job_that_is_requeued_runs_at_once_with_a_fresh_budget,
                 a_job_that_waits_for_its_next_try_or_its_due_time_runs_now,

@@ -4,10 +4,12 @@
 mod shared;
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use http_body_util::BodyExt;
+use test_support::wait::PATIENCE;
 use tower::ServiceExt;
 use venturi::{Database, JobFilter, Limits, Priority, RawJob};
 
@@ -338,7 +340,7 @@ async fn a_page_without_tables_or_rights_says_what_to_do_and_recovers() {
     assert_eq!(place.get("ada", "overview").await.status, StatusCode::OK);
 
     place.execute("CREATE ROLE {schema}_guest");
-    let guest = place.over(&place.database(&format!("-c role={}_guest", place.schema)));
+    let guest = place.over(&place.database(&format!("-c role={}_guest", place.schema)), PATIENCE);
     let refused = guest.get("ada", "jobs").await;
     assert!(refused.status == 503 && refused.text.contains("lacks a privilege"), "{}", refused.text);
     place.execute(
@@ -355,7 +357,7 @@ async fn a_page_without_tables_or_rights_says_what_to_do_and_recovers() {
 async fn a_server_that_is_away_is_named() {
     let place = Place::new("away").await;
     let nowhere = Database::new("postgres://127.0.0.1:1/nowhere?connect_timeout=1").expect("settings");
-    let away = place.over(&nowhere);
+    let away = place.over(&nowhere, Duration::from_secs(1));
     let answer = away.get("ada", "overview").await;
     assert!(answer.status == 503 && answer.text.contains("The database does not respond"), "{}", answer.text);
     assert!(answer.text.contains("tries again by itself"), "{}", answer.text);

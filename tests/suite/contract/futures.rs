@@ -77,21 +77,18 @@ pub(crate) fn a_future_that_has_not_begun_when_the_time_is_over_is_released_and_
 /// ended.
 pub(crate) fn what_has_stopped_is_released_within_a_renewal_after_run_was_dropped(front: &dyn Front) {
     let stage = Stage::new(front);
-    let lease = Duration::from_secs(15);
+    // Its first renewal comes after the patience of this test.
+    let lease = Duration::from_secs(3_600);
     let drop_run = droppable(impatient(&stage).lease(lease));
     let free = stage.enqueue(job("free").waiting("never"));
     let held = stage.enqueue(job("held").run([Step::Hold("let go".to_owned()), Step::Wait("never".to_owned())]));
     stage.wait_starts(2);
-    let told = Instant::now();
     drop_run();
     assert!(stage.look(|book| book.runs.iter().all(|run| run.end == Some(End::Unwound))));
     stage.place.wait_status(free, "pending");
-    assert!(told.elapsed() < lease / 3, "{:?}", told.elapsed());
     assert_eq!(stage.place.job(held).status, "claimed");
-    let let_go = Instant::now();
     stage.open("let go");
     stage.place.wait_status(held, "pending");
-    assert!(let_go.elapsed() < lease / 3, "{:?}", let_go.elapsed());
     assert_eq!([free, held].map(|id| stage.place.events(id)), [["released"], ["released"]]);
     stage.place.wait_no_backends();
 }

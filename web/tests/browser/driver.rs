@@ -8,6 +8,7 @@ use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use test_support::wait::PATIENCE;
 
 /// One browser for all tests, because its start takes a second.
 static BROWSER: LazyLock<Option<Mutex<Browser>>> = LazyLock::new(|| {
@@ -21,9 +22,6 @@ static BROWSER: LazyLock<Option<Mutex<Browser>>> = LazyLock::new(|| {
     }
     browser.map(Mutex::new)
 });
-
-/// The browser waits this long for an element that the test looks for.
-const PATIENCE: Duration = Duration::from_secs(10);
 
 /// One script follows all links of the site, which takes minutes on a busy machine.
 const SCRIPT_PATIENCE: Duration = Duration::from_secs(600);

@@ -1,9 +1,12 @@
 //! A queue of its own for each test, and the dashboard of it.
 #![allow(dead_code, reason = "each test program uses a part of it")]
 
+use std::time::Duration;
+
 use axum::Router;
 use axum::http::request::Parts;
 use postgres::{Client, NoTls};
+use test_support::wait::PATIENCE;
 use venturi::Database;
 use venturi::r#async::{Queue, migrate};
 use venturi_web::Access;
@@ -27,12 +30,16 @@ impl Place {
         let url = std::env::var("DATABASE_URL").expect("run it with scripts/with-server");
         let schema = format!("web_{name}_{}", std::process::id());
         let database = Database::new(&url).expect("a server").schema(&schema).expect("a name");
-        Self { url, schema, queue: patient(&database) }
+        Self { url, schema, queue: Queue::builder(&database).timeout(PATIENCE).lazy() }
     }
 
-    /// The same place with a queue on this database.
-    pub(crate) fn over(&self, database: &Database) -> Self {
-        Self { url: self.url.clone(), schema: self.schema.clone(), queue: patient(database) }
+    /// The same place with a queue on this database, whose calls fail after `timeout`.
+    pub(crate) fn over(&self, database: &Database, timeout: Duration) -> Self {
+        Self {
+            url: self.url.clone(),
+            schema: self.schema.clone(),
+            queue: Queue::builder(database).timeout(timeout).lazy(),
+        }
     }
 
     /// The same schema over sessions with these settings, such as `-c role=ada`.
@@ -72,9 +79,4 @@ impl Drop for Place {
     fn drop(&mut self) {
         self.execute("DROP SCHEMA IF EXISTS {schema} CASCADE");
     }
-}
-
-/// A queue that waits for a server only for a moment.
-fn patient(database: &Database) -> Queue {
-    Queue::builder(database).timeout(std::time::Duration::from_secs(1)).lazy()
 }

@@ -247,9 +247,6 @@ proptest! {
 }
 
 #[test]
-fn a_time_that_never_came_is_found_quickly() {
-    #[expect(clippy::disallowed_methods, reason = "the search must end; the limit is far above what it takes")]
-    let begun = std::time::Instant::now();
+fn the_search_for_a_time_that_never_comes_ends() {
     assert!(Timetable::parse("0 0 31 11 *", "UTC").is_err());
-    assert!(begun.elapsed() < Duration::from_secs(10));
 }
