@@ -38,7 +38,7 @@ pub(crate) use crate::features::lanes::queries::*;
 pub(crate) use crate::features::retention::queries::*;
 pub(crate) use crate::features::schedule::queries::*;
 pub(crate) use crate::features::throughput::queries::*;
-pub(crate) use crate::features::workflow::queries::{children::*, claims::*, signals::*, steps::*, wake::*};
+pub(crate) use crate::handler::queries::{children::*, claims::*, signals::*, steps::*, wake::*};
 pub(crate) use crate::handler::queries::*;
 pub(crate) use crate::queue::queries::ends::*;
 pub(crate) use crate::queue::queries::keyed::*;
