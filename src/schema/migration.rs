@@ -8,6 +8,7 @@
 pub(crate) mod adoption;
 pub(crate) mod attempts;
 pub(crate) mod commands;
+pub(crate) mod functions;
 pub(crate) mod locks;
 
 use log::Level;
@@ -256,44 +257,8 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
     },
 ];
 
-/// All functions of the schema, as this code needs them.
-const FUNCTIONS: &[&str] = &[
-    include_str!("../../migrations/functions.sql"),
-    include_str!("../../migrations/setup_functions.sql"),
-    include_str!("../../migrations/key_functions.sql"),
-    include_str!("../../migrations/worker_functions.sql"),
-    include_str!("../../migrations/policy_functions.sql"),
-    include_str!("../../migrations/lanes/rates.sql"),
-    include_str!("../../migrations/lanes/cooldowns.sql"),
-    include_str!("../../migrations/lanes/limits.sql"),
-    include_str!("../../migrations/lanes/names.sql"),
-    include_str!("../../migrations/lanes/name_locks.sql"),
-    include_str!("../../migrations/lanes/copies.sql"),
-    include_str!("../../migrations/lanes/walks.sql"),
-    include_str!("../../migrations/lanes/shared_rules.sql"),
-    include_str!("../../migrations/lanes/undo.sql"),
-    include_str!("../../migrations/lanes/changes.sql"),
-    include_str!("../../migrations/lanes/floods.sql"),
-    include_str!("../../migrations/lanes/turns.sql"),
-    include_str!("../../migrations/lanes/misses.sql"),
-    include_str!("../../migrations/lanes/queues.sql"),
-    include_str!("../../migrations/lanes/choice.sql"),
-    include_str!("../../migrations/lanes/backlog.sql"),
-    include_str!("../../migrations/lanes/claim.sql"),
-    include_str!("../../migrations/lanes/unserved.sql"),
-    include_str!("../../migrations/lanes/waits_for.sql"),
-    include_str!("../../migrations/lanes/lingering.sql"),
-    include_str!("../../migrations/lanes/deprecated.sql"),
-    include_str!("../../migrations/workflows/wakes.sql"),
-    include_str!("../../migrations/workflows/cancel.sql"),
-    include_str!("../../migrations/workflows/signal_rows.sql"),
-    include_str!("../../migrations/workflows/signals.sql"),
-    include_str!("../../migrations/citus.sql"),
-    include_str!("../../migrations/grants.sql"),
-];
-
 fn all_functions(schema: &SchemaName) -> String {
-    with_signatures(&FUNCTIONS.join("\n"), schema)
+    with_signatures(&functions::script(), schema)
 }
 
 /// Renders a script that has to tell our functions from those of others.
@@ -652,19 +617,7 @@ mod tests {
             std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
         files.sort();
         let steps = MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name));
-        let others = [
-            "citus.sql",
-            "from_4",
-            "functions.sql",
-            "grants.sql",
-            "key_functions.sql",
-            "lanes",
-            "policy_functions.sql",
-            "setup_functions.sql",
-            "worker_functions.sql",
-            "workflows",
-        ]
-        .map(str::to_owned);
+        let others = ["from_4", "functions"].map(str::to_owned);
         let listed: Vec<String> = steps.chain(others).collect();
         assert_eq!(files, listed);
         for (migration, version) in MIGRATIONS.iter().zip(first()..) {

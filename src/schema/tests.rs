@@ -28,7 +28,8 @@ fn the_functions_can_be_applied_again_beside_others_of_the_same_names() {
     let mut db = Db::new();
     db.run("CREATE FUNCTION {schema}.enqueue(int) RETURNS int LANGUAGE sql RETURN $1");
     db.run("CREATE FUNCTION {schema}.enqueue_keyed(int) RETURNS int LANGUAGE sql RETURN $1");
-    db.run(include_str!("../../migrations/functions.sql"));
+    db.run(include_str!("../../migrations/functions/enqueue/keyed.sql"));
+    db.run(include_str!("../../migrations/functions/enqueue/enqueue.sql"));
     assert_eq!(db.value::<i64>("SELECT {schema}.enqueue('a')"), 1);
 }
 

@@ -34,7 +34,7 @@ const AT: &str = "at=";
 /// Begins the part that names the only new job.
 const JOB: &str = "job=";
 
-/// Says that someone has changed a schedule. `schedule_changed` in `migrations/functions.sql` sends it.
+/// Says that someone has changed a schedule. `schedule_changed` in `migrations/functions/schedules.sql` sends it.
 const SCHEDULES: &str = "schedules";
 
 /// Begins the part that names a job whose wait may be over. The SQL function `announce_wake` sends it.

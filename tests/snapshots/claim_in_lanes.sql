@@ -1,4 +1,4 @@
--- claim_in_lanes: take up to `want` ready jobs, where some kinds have lanes or limits. migrations/lanes/claim.sql does it.
+-- claim_in_lanes: take up to `want` ready jobs, where some kinds have lanes or limits. migrations/functions/lanes/claim.sql does it.
 --   $7 spare int  $11 start text  $12 bounded bool  $13 survey_lasts float8   as in claim_request and claim_by_turns
 --   $14 floor int  $15 passed_at timestamptz   as in claim_favour
 --   $16 lingers text   as rate_in_claim reads it. The claim takes its worker from `s`, so the setting is made first

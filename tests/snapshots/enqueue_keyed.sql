@@ -1,4 +1,4 @@
--- enqueue_keyed: one round of an enqueue for each of several jobs with dedup keys or once keys. migrations/functions.sql says
+-- enqueue_keyed: one round of an enqueue for each of several jobs with dedup keys or once keys. migrations/functions/enqueue/keyed.sql says
 -- what a round is.
 --   $1 decisions text[] (NULL: none yet)  $2 expected text[] (NULL: no pending job)  $3 carries json[]
 --   $4 skips text[]        each the text of a bigint[]

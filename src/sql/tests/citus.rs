@@ -74,7 +74,7 @@ fn each_function_that_reads_tables_has_a_copy_for_the_node() {
          AND p.prosrc ~ E'\\\\m(FROM|JOIN|INTO|UPDATE)\\\\s+({TABLES})\\\\M'"
     );
     let readers: String = db.value(&readers);
-    let copied = include_str!("../../../migrations/citus.sql");
+    let copied = include_str!("../../../migrations/functions/citus.sql");
     let left_out = copied.split_once("<> ALL ('{").unwrap().1.split_once('}').unwrap().0;
     assert!(readers.split('|').all(|reader| left_out.split(',').all(|name| name != reader)), "{readers}");
 }

@@ -45,7 +45,7 @@ pub(crate) enum Part {
 }
 
 impl Part {
-    /// The note of its entry. `migrations/workflows/signal_rows.sql` looks for some of these.
+    /// The note of its entry. `migrations/functions/workflows/signal_rows.sql` looks for some of these.
     pub(super) fn note(&self, of: &str, run: i32) -> String {
         match self {
             Self::Ends { nth, of: pages, .. } => format!("{of} (ends {nth} of {pages}, run {run})"),

@@ -1,4 +1,4 @@
-//! The signals of a job, and which of them its waits have taken. `migrations/workflows/signal_rows.sql` describes their rows.
+//! The signals of a job, and which of them its waits have taken. `migrations/functions/workflows/signal_rows.sql` describes their rows.
 //!
 //! The signals of a name are numbered, and waits take them in that order. So the number of the last taken one says which are left.
 

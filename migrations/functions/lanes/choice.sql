@@ -103,6 +103,7 @@ BEGIN
 END
 $venturi_accept_offers$;
 
+-- True if `key` occurs fewer than `room` times in `used`. A room of NULL means no limit.
 CREATE OR REPLACE FUNCTION {schema}.fits(room int, used bigint[], key bigint) RETURNS boolean
 LANGUAGE sql IMMUTABLE
 AS $venturi_fits$

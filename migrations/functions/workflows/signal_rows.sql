@@ -10,7 +10,7 @@
 --   NOTE (unreadable)   a run has failed because it could not decode this value
 --   NAME (id "ID")      a sender has pushed a signal with this ID
 
--- The first signal has the plain name, where workers of schema 31 look for it.
+-- The note of the nth signal of a name. The first signal has the plain name, where workers of schema 31 look for it.
 CREATE OR REPLACE FUNCTION {schema}.signal_note(name text, nth int) RETURNS text
 LANGUAGE sql IMMUTABLE
 AS $venturi_signal_note$

@@ -1,5 +1,4 @@
--- What a restore, a move or a bulk load may leave behind, and its repair. `migrate` runs this file after functions.sql, under the
--- same rules.
+-- What a restore, a move or a bulk load may leave behind, and its repair.
 
 -- True for the time of a row that an earlier transaction wrote. venturi inserts no such row, so it comes from a restore. It has had
 -- its effects, and a trigger must neither change it nor repeat them.
@@ -137,6 +136,7 @@ BEGIN
 END
 $venturi_recheck_all$;
 
+-- Repairs the sequences, the IDs, and what triggers have missed.
 -- For the owner of the tables. It reads all of `journal` and `once` first. Then it locks out enqueues and claims, so that no job with
 -- a used id is on its way, and reads all of `live`.
 CREATE OR REPLACE FUNCTION {schema}.repair() RETURNS TABLE (old_id bigint, new_id bigint)

@@ -40,6 +40,7 @@ BEGIN
 END
 $venturi_mark_undone$;
 
+-- A trigger: a rule was removed.
 CREATE OR REPLACE FUNCTION {schema}.rule_undone() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp

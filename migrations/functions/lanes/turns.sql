@@ -5,6 +5,7 @@
 -- counts in a later statement. That sees what the last holder of the lock has committed, and each write whose change is taken.
 -- A claim never waits for a lane, but takes another one.
 
+-- The advisory lock of a lane. A shared lane has the same key for all kinds.
 CREATE OR REPLACE FUNCTION {schema}.lane_key(kind text, lane text) RETURNS bigint
 LANGUAGE sql STABLE
 AS $venturi_lane_key$
@@ -12,6 +13,7 @@ AS $venturi_lane_key$
     CASE WHEN lane >= '/' COLLATE "C" AND lane < '0' COLLATE "C" THEN '' ELSE kind END, 'turn'::regclass::oid::bigint))
 $venturi_lane_key$;
 
+-- Tries to lock a lane under each name of its kind. Inside lock_lane, the subquery would keep the server from inlining that function.
 CREATE OR REPLACE FUNCTION {schema}.lock_under_names(names text[], lane text) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 AS $venturi_lock_under_names$
@@ -20,12 +22,14 @@ BEGIN
 END
 $venturi_lock_under_names$;
 
+-- Tries to lock a lane, and never waits. `names` is NULL for a kind that has only one.
 CREATE OR REPLACE FUNCTION {schema}.lock_lane(kind text, names text[], lane text) RETURNS boolean
 LANGUAGE sql VOLATILE
 AS $venturi_lock_lane$
   SELECT CASE WHEN names IS NULL THEN pg_try_advisory_xact_lock(lane_key(kind, lane)) ELSE lock_under_names(names, lane) END
 $venturi_lock_lane$;
 
+-- The turn of a lane for one priority, if it has one.
 CREATE OR REPLACE FUNCTION {schema}.turn_of(of_kind text, of_lane text, of_priority smallint)
 RETURNS TABLE (tid tid, due timestamptz, since timestamptz, next_by timestamptz, misses smallint)
 LANGUAGE sql STABLE

@@ -1,13 +1,9 @@
--- Rates. `migrate` runs the files of this folder after functions.sql, under the same rules.
+-- Rate limits of lanes and kinds.
 --
--- Only functions that are called from outside set a search_path. A path of their own would cost the others more than their work, and
--- would keep the server from inlining those in SQL. So their bodies can't be checked here.
-SET LOCAL check_function_bodies = off;
-
 -- Two things decide about a start. The pace spreads the starts evenly, apart from a burst. The count of the starts in the last period
 -- keeps the limit. Neither stores a value that comes from the rate, so a new rate holds at once.
 
--- The table `limits` takes periods that no time can hold. They count as a microsecond or a century.
+-- Makes a rate of its columns. The table `limits` takes periods that no time can hold. They count as a microsecond or a century.
 CREATE OR REPLACE FUNCTION {schema}.rate_of(starts int, period double precision, burst int, windows double precision[])
 RETURNS {schema}.rate
 LANGUAGE sql IMMUTABLE

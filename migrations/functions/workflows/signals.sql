@@ -88,7 +88,7 @@ BEGIN
 END
 $venturi_store_signal$;
 
--- Queues of schema 31 call it.
+-- Stores a signal that is not pushed, for queues of schema 31.
 CREATE OR REPLACE FUNCTION {schema}.store_signal(
   id bigint, kinds text[], key text, name text, value json, OUT answer text, OUT job bigint, OUT kind text)
 LANGUAGE sql VOLATILE
@@ -129,12 +129,13 @@ BEGIN
 END
 $venturi_send_signal$;
 
--- For a signal that is not pushed. Queues of schema 31 call it, too.
+-- Sends a signal that is not pushed. Queues of schema 31 call it, too.
 CREATE OR REPLACE FUNCTION {schema}.send_signal(id bigint, kinds text[], key text, name text, value json, notify boolean) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_send_first_signal$ SELECT send_signal(id, kinds, key, name, value, false, NULL, notify) $venturi_send_first_signal$;
 
+-- Sends a signal to the job with this ID. Only the first signal of a name is delivered.
 CREATE OR REPLACE FUNCTION {schema}.signal(job bigint, name text, value json, notify boolean DEFAULT true) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -143,6 +144,7 @@ AS $venturi_signal$ SELECT send_signal(job, NULL, NULL, name, value, notify) $ve
 COMMENT ON FUNCTION {schema}.signal(bigint, text, json, boolean) IS
   'Sends a signal to a job. Returns sent, not needed, already finished or not found. notify: false for a transaction that is to be prepared.';
 
+-- Sends a signal to the job with this once key.
 CREATE OR REPLACE FUNCTION {schema}.signal_key(kind text, once_key text, name text, value json, notify boolean DEFAULT true) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -150,6 +152,7 @@ AS $venturi_signal_key$ SELECT send_signal(NULL, ARRAY[kind], once_key, name, va
 
 COMMENT ON FUNCTION {schema}.signal_key(text, text, text, json, boolean) IS 'As signal, for the job of this kind with this once key.';
 
+-- Adds a signal to a series, for the job with this ID. Each pushed signal is delivered, in order.
 CREATE OR REPLACE FUNCTION {schema}.push_signal(job bigint, name text, value json, id text DEFAULT NULL, notify boolean DEFAULT true)
 RETURNS text
 LANGUAGE sql VOLATILE
@@ -159,6 +162,7 @@ AS $venturi_push_signal$ SELECT send_signal(job, NULL, NULL, name, value, true, 
 COMMENT ON FUNCTION {schema}.push_signal(bigint, text, json, text, boolean) IS
   'As signal, but the job gets each one, in order. A second one with the same name and id is not needed.';
 
+-- Adds a signal to a series, for the job with this once key.
 CREATE OR REPLACE FUNCTION {schema}.push_signal_key(
   kind text, once_key text, name text, value json, id text DEFAULT NULL, notify boolean DEFAULT true) RETURNS text
 LANGUAGE sql VOLATILE

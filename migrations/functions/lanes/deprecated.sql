@@ -57,7 +57,7 @@ BEGIN
 END
 $venturi_choose_jobs$;
 
--- The stored limits of `rule.kind` count.
+-- How many jobs may start in each of these lanes, under the stored limits of `rule.kind`.
 CREATE OR REPLACE FUNCTION {schema}.room_in_lanes(
   rule {schema}.limits, has_own boolean, lanes text[], at timestamptz, OUT rooms int[], OUT reasons text[], OUT free_at timestamptz)
 LANGUAGE plpgsql VOLATILE
@@ -69,6 +69,7 @@ BEGIN
 END
 $venturi_room_in_lanes$;
 
+-- The seconds between two starts under a rate, as version 10 computes them.
 CREATE OR REPLACE FUNCTION {schema}.gap_of_starts(starts int, period double precision, burst int) RETURNS double precision
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
 RETURN ceil(1000000 * period / (starts - burst + 1)) / 1000000;

@@ -1,5 +1,4 @@
--- The policy of a kind holds in each program that ends its jobs, also one without its code. `migrate` runs this file after functions.sql, under the
--- same rules.
+-- The policy of a kind holds in each program that ends its jobs, also one without its code.
 
 -- The kinds of the worker whose declaration or heartbeat this transaction is.
 CREATE OR REPLACE FUNCTION {schema}.kinds_of_caller() RETURNS text[]

@@ -2,6 +2,7 @@
 -- The function `wake_jobs` deletes such a row before it checks the job. So the check for the last of these writes sees all of them.
 -- The triggers run with the rights of their owner, so writers need none on `wake`.
 
+-- Records that `wake_jobs` has to check a job, or to cancel it.
 CREATE OR REPLACE FUNCTION {schema}.note_wake(job bigint, cancels boolean DEFAULT false, cancelled_by text DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_note_wake$
@@ -20,6 +21,7 @@ AS $venturi_announce_wake$
     format('v1;%s;3153600000000;wake=%s', CASE WHEN kind COLLATE "C" ~ '[,;]' THEN '*' ELSE kind END, job))
 $venturi_announce_wake$;
 
+-- A trigger: a child has ended, so the wait of its parent may be over.
 CREATE OR REPLACE FUNCTION {schema}.child_ended() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -83,6 +85,7 @@ BEGIN
 END
 $venturi_entry_added$;
 
+-- True if the signal that a job waits for has come, or if its children have ended.
 CREATE OR REPLACE FUNCTION {schema}.wait_is_over(job bigint, wait jsonb) RETURNS boolean
 LANGUAGE plpgsql STABLE
 AS $venturi_wait_is_over$

@@ -59,7 +59,7 @@ AS $venturi_runs_in_own_lane$
     ORDER BY j.claimed_at)
 $venturi_runs_in_own_lane$;
 
--- The same for all kinds in a shared lane.
+-- When the running jobs of all kinds in a shared lane were claimed.
 CREATE OR REPLACE FUNCTION {schema}.runs_in_shared_lane(lane text, since timestamptz) RETURNS timestamptz[]
 LANGUAGE plpgsql STABLE
 AS $venturi_runs_in_shared_lane$
@@ -72,7 +72,7 @@ BEGIN
 END
 $venturi_runs_in_shared_lane$;
 
--- The same under several names.
+-- When the running jobs of a lane were claimed, under all names of its kind.
 CREATE OR REPLACE FUNCTION {schema}.runs_under_names(names text[], lane text, since timestamptz) RETURNS timestamptz[]
 LANGUAGE plpgsql STABLE
 AS $venturi_runs_under_names$
@@ -82,7 +82,7 @@ BEGIN
 END
 $venturi_runs_under_names$;
 
--- The same for any lane.
+-- When the running jobs of any lane were claimed. The server inlines the usual case, and plans the others only if they occur.
 CREATE OR REPLACE FUNCTION {schema}.runs_in_lane(names text[], of_lane text, since timestamptz) RETURNS TABLE (claims timestamptz[])
 LANGUAGE sql STABLE
 AS $venturi_runs_in_lane$
@@ -138,7 +138,7 @@ BEGIN
 END
 $venturi_last_death$;
 
--- The same two times, for statements.
+-- last_death and resumed_at of a lane, for statements.
 CREATE OR REPLACE FUNCTION {schema}.deaths_in_lane(kind text, lane text, OUT last timestamptz, OUT resumed timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -267,6 +267,7 @@ AS $venturi_wake_workers$
   SELECT pg_notify((current_schemas(false))[2], format('v1;%s;0', CASE WHEN kind COLLATE "C" ~ '[,;]' THEN '*' ELSE kind END))
 $venturi_wake_workers$;
 
+-- A trigger: limits or the cooldown of a kind have changed, so the kind may need the mark of mark_limited, or lose it.
 CREATE OR REPLACE FUNCTION {schema}.limits_changed() RETURNS trigger
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp

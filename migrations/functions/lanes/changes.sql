@@ -1,7 +1,7 @@
 -- Each write that may unblock a lane stores a change in its own transaction. Triggers do it, so that it also holds for older code and
 -- for rows that are written by hand. They run with the rights of their owner, so writers need none on `lane_change`.
 
--- One transaction has one change for each lane and priority, however many jobs it writes.
+-- Stores a change. One transaction has one change for each lane and priority, however many jobs it writes.
 CREATE OR REPLACE FUNCTION {schema}.note_change(
   kind text, priority int, lane text, since timestamptz, at timestamptz DEFAULT clock_timestamp(), sweeps boolean DEFAULT false)
 RETURNS void
@@ -25,6 +25,7 @@ BEGIN
 END
 $venturi_note_room$;
 
+-- A trigger: a job has entered or left a lane, or has stopped running in it.
 CREATE OR REPLACE FUNCTION {schema}.job_changed() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -103,6 +104,7 @@ BEGIN
 END
 $venturi_note_rules$;
 
+-- Lets workers check all lanes of a kind again, after jobs were changed without triggers.
 CREATE OR REPLACE FUNCTION {schema}.recheck_lanes(kind text) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT
 SET search_path = pg_catalog, {schema}, pg_temp

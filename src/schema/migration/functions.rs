@@ -1,0 +1,75 @@
+//! The SQL functions of the schema, which `migrate` installs after its last step.
+
+const FILES: &[&str] = &[
+    include_str!("../../../migrations/functions/enqueue/keyed.sql"),
+    include_str!("../../../migrations/functions/enqueue/enqueue.sql"),
+    include_str!("../../../migrations/functions/enqueue/duplicates.sql"),
+    include_str!("../../../migrations/functions/completion.sql"),
+    include_str!("../../../migrations/functions/schedules.sql"),
+    include_str!("../../../migrations/functions/repair.sql"),
+    include_str!("../../../migrations/functions/fleet/workers.sql"),
+    include_str!("../../../migrations/functions/fleet/older_workers.sql"),
+    include_str!("../../../migrations/functions/fleet/policies.sql"),
+    include_str!("../../../migrations/functions/lanes/rates.sql"),
+    include_str!("../../../migrations/functions/lanes/cooldowns.sql"),
+    include_str!("../../../migrations/functions/lanes/limits.sql"),
+    include_str!("../../../migrations/functions/lanes/names.sql"),
+    include_str!("../../../migrations/functions/lanes/name_locks.sql"),
+    include_str!("../../../migrations/functions/lanes/copies.sql"),
+    include_str!("../../../migrations/functions/lanes/walks.sql"),
+    include_str!("../../../migrations/functions/lanes/shared_rules.sql"),
+    include_str!("../../../migrations/functions/lanes/undo.sql"),
+    include_str!("../../../migrations/functions/lanes/changes.sql"),
+    include_str!("../../../migrations/functions/lanes/floods.sql"),
+    include_str!("../../../migrations/functions/lanes/turns.sql"),
+    include_str!("../../../migrations/functions/lanes/misses.sql"),
+    include_str!("../../../migrations/functions/lanes/queues.sql"),
+    include_str!("../../../migrations/functions/lanes/choice.sql"),
+    include_str!("../../../migrations/functions/lanes/backlog.sql"),
+    include_str!("../../../migrations/functions/lanes/claim.sql"),
+    include_str!("../../../migrations/functions/lanes/unserved.sql"),
+    include_str!("../../../migrations/functions/lanes/waits_for.sql"),
+    include_str!("../../../migrations/functions/lanes/lingering.sql"),
+    include_str!("../../../migrations/functions/lanes/deprecated.sql"),
+    include_str!("../../../migrations/functions/workflows/wakes.sql"),
+    include_str!("../../../migrations/functions/workflows/cancel.sql"),
+    include_str!("../../../migrations/functions/workflows/signal_rows.sql"),
+    include_str!("../../../migrations/functions/workflows/signals.sql"),
+    include_str!("../../../migrations/functions/citus.sql"),
+    include_str!("../../../migrations/functions/grants.sql"),
+];
+
+/// The template of the script that installs all functions.
+pub(crate) fn script() -> String {
+    // Most functions rely on the `search_path` of their caller, so the server can't check their bodies here.
+    format!("SET LOCAL check_function_bodies = off;\n\n{}", FILES.join("\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::path::Path;
+
+    use super::*;
+
+    #[test]
+    fn each_file_of_the_folder_is_installed() {
+        let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations/functions")];
+        while let Some(path) = paths.pop() {
+            if path.is_dir() {
+                paths.extend(fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
+            } else if path.extension().is_some_and(|it| it == "sql") {
+                assert!(FILES.contains(&fs::read_to_string(&path).unwrap().as_str()), "{}", path.display());
+            }
+        }
+    }
+
+    #[test]
+    fn each_function_has_a_line_of_purpose() {
+        let script = script();
+        for (above, line) in script.lines().zip(script.lines().skip(1)) {
+            let defines = line.starts_with("CREATE ") && line.contains(" FUNCTION ");
+            assert!(!defines || above.starts_with("-- "), "say in a comment what this is for: {line}");
+        }
+    }
+}
