@@ -70,7 +70,7 @@ pub enum JournalEvent {
 }
 
 impl JournalEvent {
-    const ALL: [Self; 13] = [
+    pub(crate) const ALL: [Self; 13] = [
         Self::Completed,
         Self::Dead,
         Self::Cancelled,

@@ -6,6 +6,7 @@
 
 pub(crate) mod citus;
 pub(crate) mod client;
+pub(crate) mod code;
 pub(crate) mod interest;
 pub(crate) mod news;
 pub(crate) mod notification;

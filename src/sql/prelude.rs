@@ -7,4 +7,4 @@ pub(crate) use crate::sql::rows::{
     Row, count, each, get, json, only, payload, priority, run_id, status, unsigned, wait,
 };
 pub(crate) use crate::sql::text::{Text, sql};
-pub(crate) use crate::sql::{Command, Operation};
+pub(crate) use crate::sql::{Command, Operation, code};

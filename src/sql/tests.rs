@@ -12,6 +12,7 @@ mod assembled;
 mod citus;
 #[path = "../../tests/cluster/mod.rs"]
 pub(crate) mod cluster;
+mod codes;
 mod deadlines;
 mod model;
 mod nonsense;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use super::text_form;
+use super::{code, text_form};
 use crate::connection::database::SchemaName;
 
 /// Says how much this code knows about kinds. It leaves the jobs of a kind alone whose `kind_state.needs` is greater.
@@ -149,7 +149,7 @@ pub(crate) fn with_part(sql: &str, place: &str, part: &str) -> String {
     whole + rest
 }
 
-/// Puts the schema into a template.
+/// Puts the schema and the numbers of [`code`] into a template.
 ///
 /// `{schema}` and `{channel}` (which has the schema's name) become a quoted identifier, `{schema_in_text}` the same inside an
 /// `E'…'` literal. All in one pass, so that a name that looks like a place stays a name.
@@ -162,12 +162,17 @@ pub(crate) fn render(template: &str, schema: &SchemaName) -> String {
         in_text = in_text.replace('$', r"\x24");
     }
     let needs = KNOWN_NEEDS.to_string();
-    let places = [("schema}", &quoted), ("channel}", &quoted), ("schema_in_text}", &in_text), ("known_needs}", &needs)];
+    let value_of = |place: &str| match place {
+        "schema" | "channel" => Some(quoted.as_str()),
+        "schema_in_text" => Some(in_text.as_str()),
+        "known_needs" => Some(needs.as_str()),
+        _ => code::literal(place),
+    };
     let mut sql = String::with_capacity(template.len() + 256);
     let mut rest = template;
     while let Some((before, after)) = rest.split_once('{') {
         sql.push_str(before);
-        let found = places.iter().find_map(|(place, value)| Some((value.as_str(), after.strip_prefix(place)?)));
+        let found = after.split_once('}').and_then(|(place, remaining)| Some((value_of(place)?, remaining)));
         let (value, remaining) = found.unwrap_or(("{", after));
         sql.push_str(value);
         rest = remaining;

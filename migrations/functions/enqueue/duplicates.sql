@@ -11,8 +11,8 @@ BEGIN
     SELECT c.id FROM (
       SELECT j.id, u.is_taken, row_number() OVER (PARTITION BY u.is_taken ORDER BY j.id DESC) AS nth
       FROM live j, LATERAL (SELECT until_ended IS TRUE AND j.unique_key IS NOT NULL) u (is_taken)
-      WHERE j.kind = (kind COLLATE "C") AND j.dedup_key = (dedup_key COLLATE "C") AND j.state < 2 AND j.id <> ALL (coalesce(skip, '{}'))
-        AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > 12 OFFSET 0)) c
+      WHERE j.kind = (kind COLLATE "C") AND j.dedup_key = (dedup_key COLLATE "C") AND j.state < {state.claimed} AND j.id <> ALL (coalesce(skip, '{}'))
+        AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > {event.before_steps} OFFSET 0)) c
     WHERE c.is_taken OR debounces AND c.nth > 1);
 END
 $venturi_passed_over$;
@@ -37,7 +37,7 @@ BEGIN
     first := pending.created_at;
   ELSIF pending.run_count > 0 THEN
     SELECT e.at INTO first FROM journal e
-    WHERE e.job_id = job AND e.event = 10
+    WHERE e.job_id = job AND e.event = {event.merged}
       AND e.id > coalesce((SELECT r.id FROM journal r WHERE r.job_id = job AND r.claimed_by IS NOT NULL ORDER BY r.run_no DESC LIMIT 1), 0)
     ORDER BY e.id LIMIT 1;
   END IF;
@@ -75,7 +75,7 @@ LANGUAGE plpgsql STABLE
 AS $venturi_last_run_has_failed$
 BEGIN
   RETURN (
-    SELECT e.event IN (6, 9) FROM journal e, generate_series(1, (SELECT 1)) in_order
+    SELECT e.event IN ({event.retried}, {event.stale_recovered}) FROM journal e, generate_series(1, (SELECT 1)) in_order
     WHERE e.job_id = job AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1);
 END
 $venturi_last_run_has_failed$;

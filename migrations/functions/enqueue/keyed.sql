@@ -210,9 +210,9 @@ BEGIN
         INTO pending
         FROM live j
         WHERE j.kind = (enqueue_keyed.kind COLLATE "C") AND j.dedup_key = (enqueue_keyed.dedup_key COLLATE "C")
-          AND j.state < 2 AND j.id <> ALL (coalesce(passed, enqueue_keyed.skip, '{}'))
+          AND j.state < {state.claimed} AND j.id <> ALL (coalesce(passed, enqueue_keyed.skip, '{}'))
           -- A job with steps or signals can't take another payload, because they are not about that one.
-          AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > 12 OFFSET 0)
+          AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > {event.before_steps} OFFSET 0)
         ORDER BY j.created_at, j.id
         LIMIT 1;
       EXIT WHEN pending.id IS NULL AND (enqueue_keyed.expected IS NULL OR enqueue_keyed.expected = '*');
@@ -235,9 +235,9 @@ BEGIN
       EXIT WHEN pending.id = held;
       -- Then look once more, because it may have changed before we had the lock. FOR UPDATE also waits for a signal that is on its way.
       IF enqueue_keyed.wait THEN
-        SELECT j.id INTO held FROM live j WHERE j.id = pending.id AND j.state + 0 < 2 FOR UPDATE;
+        SELECT j.id INTO held FROM live j WHERE j.id = pending.id AND j.state + 0 < {state.claimed} FOR UPDATE;
       ELSE
-        SELECT j.id INTO held FROM live j WHERE j.id = pending.id AND j.state + 0 < 2 FOR UPDATE SKIP LOCKED;
+        SELECT j.id INTO held FROM live j WHERE j.id = pending.id AND j.state + 0 < {state.claimed} FOR UPDATE SKIP LOCKED;
         IF held IS NULL THEN
           answer := 'busy';
           RETURN;
@@ -280,7 +280,7 @@ BEGIN
 
   IF held IS NULL OR enqueue_keyed.decision = 'independent' THEN
     INSERT INTO live AS j (created_at, visible_at, state, lane, kind, priority, dedup_key, payload, trace, start_by, unique_key)
-      VALUES (at, due, CASE WHEN due > at THEN 1 WHEN enqueue_keyed.lane > '' THEN -1 ELSE 0 END,
+      VALUES (at, due, CASE WHEN due > at THEN {state.scheduled} WHEN enqueue_keyed.lane > '' THEN {state.ready_in_lane} ELSE {state.ready} END,
               nullif(enqueue_keyed.lane, ''), enqueue_keyed.kind, enqueue_keyed.priority,
               enqueue_keyed.dedup_key, CASE WHEN NOT large THEN enqueue_keyed.payload END,
               nullif(enqueue_keyed.trace, ''), deadline, CASE WHEN enqueue_keyed.until_ended THEN enqueue_keyed.once_key END)
@@ -301,8 +301,8 @@ BEGIN
       END IF;
       answer := 'kept';
       IF enqueue_keyed.debounce_at_most IS NOT NULL AND due > greatest(pending.visible_at, at) THEN
-        UPDATE live j SET visible_at = due, state = 1 WHERE j.id = held;
-        wakes := pending.state <> 1;
+        UPDATE live j SET visible_at = due, state = {state.scheduled} WHERE j.id = held;
+        wakes := pending.state <> {state.scheduled};
       ELSE
         due   := pending.visible_at;
         wakes := false;
@@ -311,11 +311,11 @@ BEGIN
       due    := least(due, CASE WHEN enqueue_keyed.debounce_at_most IS NULL THEN pending.visible_at END);
       -- Workers claim only after their own promotion, so they must hear of another change of the state.
       wakes  := due < pending.visible_at OR enqueue_keyed.priority < pending.priority
-                OR coalesce(enqueue_keyed.lane, '') <> coalesce(pending.lane, '') OR (pending.state = 1) <> (due > at);
+                OR coalesce(enqueue_keyed.lane, '') <> coalesce(pending.lane, '') OR (pending.state = {state.scheduled}) <> (due > at);
       answer := CASE enqueue_keyed.decision WHEN 'replace' THEN 'replaced' ELSE 'merged' END;
       UPDATE live j SET
           visible_at    = due,
-          state         = CASE WHEN due > at THEN 1 WHEN enqueue_keyed.lane > '' THEN -1 ELSE 0 END,
+          state         = CASE WHEN due > at THEN {state.scheduled} WHEN enqueue_keyed.lane > '' THEN {state.ready_in_lane} ELSE {state.ready} END,
           lane          = nullif(enqueue_keyed.lane, ''),
           payload       = CASE WHEN NOT large THEN enqueue_keyed.payload END,
           priority      = CASE answer WHEN 'replaced' THEN enqueue_keyed.priority
@@ -332,7 +332,7 @@ BEGIN
         DELETE FROM payload p WHERE p.job_id = held;
       END IF;
     END IF;
-    INSERT INTO journal (job_id, run_no, event, at, note) VALUES (held, pending.run_count, 10, it.at, answer);
+    INSERT INTO journal (job_id, run_no, event, at, note) VALUES (held, pending.run_count, {event.merged}, it.at, answer);
   END IF;
 
   IF enqueue_keyed.once_key IS NOT NULL THEN

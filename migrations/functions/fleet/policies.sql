@@ -70,12 +70,12 @@ SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_job_given_up$
 DECLARE
-  next_kind CONSTANT text := (SELECT p.follow_up FROM policy p WHERE p.kind = NEW.kind AND (NEW.status = 4 OR p.on_cancel));
+  next_kind CONSTANT text := (SELECT p.follow_up FROM policy p WHERE p.kind = NEW.kind AND (NEW.status = {status.dead} OR p.on_cancel));
 BEGIN
   IF next_kind IS NOT NULL AND NOT is_restored(NEW.finished_at) THEN
     PERFORM enqueue_keyed(
       next_kind,
-      json_build_object('job', NEW.id, 'cancelled', NEW.status = 5, 'error', NEW.note,
+      json_build_object('job', NEW.id, 'cancelled', NEW.status = {status.cancelled}, 'error', NEW.note,
                         'task', coalesce(NEW.payload, (SELECT p.body FROM payload p WHERE p.job_id = NEW.id))),
       NEW.priority, 0, NULL, NULL, 'independent', '*', NULL, NULL, false, false, NEW.trace);
     PERFORM wake_workers(next_kind);

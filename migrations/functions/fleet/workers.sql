@@ -105,7 +105,7 @@ BEGIN
       WITH removed AS (DELETE FROM declaration d WHERE d.kind = ANY (gone.kinds) AND d.worker = gone.name RETURNING d.kind, d.names)
       SELECT used || array_agg(r.kind), starts || array_agg(gone.started_at) INTO used, starts FROM removed r WHERE r.kind = r.names[1];
     -- A worker of version 10 makes no claims while its slots are taken.
-    ELSIF EXISTS (SELECT FROM live j WHERE j.state = 2 AND j.claim_expires_at > now() AND j.kind = ANY (gone.kinds)
+    ELSIF EXISTS (SELECT FROM live j WHERE j.state = {state.claimed} AND j.claim_expires_at > now() AND j.kind = ANY (gone.kinds)
                     AND NOT EXISTS (SELECT FROM worker w WHERE w.name = j.claimed_by COLLATE "C" OFFSET 0)) THEN
       PERFORM renew_older_worker(gone.name, gone.kinds[1], NULL);
       CONTINUE;

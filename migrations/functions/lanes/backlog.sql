@@ -73,7 +73,7 @@ LANGUAGE sql STABLE
 AS $venturi_jobs_of_turn$
   SELECT coalesce(array_agg(j.id), job_ids), coalesce(array_agg(j.created_at), job_ages) FROM (
     SELECT j.id, j.created_at FROM live j
-    WHERE job_ids[2] IS NULL AND j.state = -1 AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
+    WHERE job_ids[2] IS NULL AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
       AND (j.created_at, j.id) >= (since, job_ids[1])
     ORDER BY j.created_at, j.id LIMIT CASE WHEN job_ages IS NULL THEN 2 ELSE 12 END) j
 $venturi_jobs_of_turn$;
@@ -109,7 +109,7 @@ BEGIN
       WHERE lock_lane(of_kind, NULL, t.lane) LIMIT jobs) t
     CROSS JOIN LATERAL (
       SELECT j.ctid FROM live j
-      WHERE j.id = t.id AND ((j.state, j.kind, j.priority, j.lane, j.created_at) = (-1, of_kind, of_priority, t.lane, t.since)) IS TRUE
+      WHERE j.id = t.id AND ((j.state, j.kind, j.priority, j.lane, j.created_at) = ({state.ready_in_lane}, of_kind, of_priority, t.lane, t.since)) IS TRUE
         AND j.id <> ALL (claim.skip) AND j.losses < 2
       FOR NO KEY UPDATE SKIP LOCKED) j
     WHERE l.ordered IS NOT TRUE AND coalesce(l.in_all, l.lane_starts, l.kind_starts) IS NULL
@@ -159,7 +159,7 @@ BEGIN
   RETURN (
     SELECT array_agg(j.ctid) FROM (
       SELECT j.ctid, j.losses FROM live j
-      WHERE j.state = 0 AND j.kind = queue.kind AND j.priority = queue.priority AND j.created_at >= queue.first_job
+      WHERE j.state = {state.ready} AND j.kind = queue.kind AND j.priority = queue.priority AND j.created_at >= queue.first_job
         AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip)
       ORDER BY j.created_at, j.id LIMIT claim.want FOR NO KEY UPDATE SKIP LOCKED) j
     HAVING count(*) = claim.want AND max(j.losses) < 2);

@@ -34,10 +34,10 @@ DECLARE
   -- An assignment costs much less than PERFORM.
   ignored text;
 BEGIN
-  IF NEW.state = -1 THEN
+  IF NEW.state = {state.ready_in_lane} THEN
     ignored := note_change(NEW.kind, NEW.priority, NEW.lane, NEW.created_at);
   END IF;
-  IF OLD.state = -1 THEN
+  IF OLD.state = {state.ready_in_lane} THEN
     ignored := note_change(OLD.kind, OLD.priority, OLD.lane, OLD.created_at);
     -- It may have held up a job under another name, whose workers don't read that change.
     IF (names_of(OLD.kind))[2] IS NOT NULL THEN
@@ -129,7 +129,7 @@ AS $venturi_sweep_lanes$
 BEGIN
   FOR nth IN 1 .. most LOOP
     SELECT j.lane INTO sweep.lane FROM live j
-    WHERE j.state = -1 AND j.kind = sweep.kind AND j.priority = sweep.priority AND j.lane > sweep.lane
+    WHERE j.state = {state.ready_in_lane} AND j.kind = sweep.kind AND j.priority = sweep.priority AND j.lane > sweep.lane
     ORDER BY j.lane, j.created_at, j.id LIMIT 1;
     IF NOT FOUND THEN
       RETURN;

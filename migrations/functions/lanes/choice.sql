@@ -39,14 +39,14 @@ BEGIN
       SELECT j.*, row_number() OVER (ROWS CURRENT ROW) AS round FROM (
         SELECT * FROM (
           SELECT j.ctid, j.id, j.created_at, j.losses, j.start_by FROM live j
-          WHERE v.lane > '' AND j.state = -1 AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane
+          WHERE v.lane > '' AND j.state = {state.ready_in_lane} AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane
             AND j.created_at BETWEEN v.since AND coalesce(v.first_at, 'infinity') AND j.id = coalesce(v.first_id, j.id)
             AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
           ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_lane
         UNION ALL
         SELECT * FROM (
           SELECT j.ctid, j.id, j.created_at, j.losses, j.start_by FROM live j
-          WHERE v.lane = '' AND j.state = 0 AND j.kind = v.kind AND j.priority = v.priority AND j.created_at >= v.since
+          WHERE v.lane = '' AND j.state = {state.ready} AND j.kind = v.kind AND j.priority = v.priority AND j.created_at >= v.since
             AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
           ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_none
         LIMIT least(v.depth, v.places, v.starts::bigint + claim.spare)) j) j ON true

@@ -329,7 +329,7 @@ BEGIN
   RETURN NEXT seen;
   IF tids <> '{}' THEN
     RETURN QUERY
-    UPDATE live j SET state = 2, claimed_by = worker, claimed_at = at, lane = coalesce(j.lane, ''),
+    UPDATE live j SET state = {state.claimed}, claimed_by = worker, claimed_at = at, lane = coalesce(j.lane, ''),
       claim_expires_at = at + make_interval(secs => leases[array_position(claim.kinds, j.kind)]),
       run_count = least(j.run_count, 2147483646) + 1
     WHERE j.ctid = ANY (tids)

@@ -55,7 +55,7 @@ LANGUAGE sql STABLE
 AS $venturi_runs_in_own_lane$
   SELECT ARRAY(
     SELECT j.claimed_at FROM live j
-    WHERE j.kind = of_kind AND j.state > 0 AND j.state = (SELECT 2::smallint) AND j.lane = of_lane AND j.run_count > 0 AND j.claimed_at >= since
+    WHERE j.kind = of_kind AND j.state > {state.ready} AND j.state = (SELECT {state.claimed}::smallint) AND j.lane = of_lane AND j.run_count > 0 AND j.claimed_at >= since
     ORDER BY j.claimed_at)
 $venturi_runs_in_own_lane$;
 
@@ -67,7 +67,7 @@ AS $venturi_runs_in_shared_lane$
 BEGIN
   RETURN ARRAY(
     SELECT j.claimed_at FROM live j, generate_series(1, (SELECT 1)) in_order
-    WHERE j.lane = lane AND j.state = 2 AND j.lane >= '/' AND j.lane < '0' AND j.claimed_at >= since
+    WHERE j.lane = lane AND j.state = {state.claimed} AND j.lane >= '/' AND j.lane < '0' AND j.claimed_at >= since
     ORDER BY j.claimed_at LIMIT (SELECT NULL::int));
 END
 $venturi_runs_in_shared_lane$;
@@ -102,7 +102,7 @@ BEGIN
   IF rule.in_all IS NOT NULL THEN
     places := rule.in_all - (
       SELECT count(*) FROM live j
-      WHERE j.kind = ANY (names) AND j.state > 0 AND j.state = (SELECT 2) AND j.lane IS NOT NULL AND j.run_count > 0);
+      WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.claimed}) AND j.lane IS NOT NULL AND j.run_count > 0);
   END IF;
   IF rule.kind_starts IS NOT NULL AND coalesce(places > 0, true) THEN
     SELECT * INTO starts, free_at
@@ -133,7 +133,7 @@ BEGIN
     SELECT max(f.finished_at) FROM unnest(names) n (kind)
     CROSS JOIN LATERAL (
       SELECT f.finished_at FROM finished f, generate_series(1, (SELECT 1)) in_order
-      WHERE f.kind = n.kind AND f.lane BETWEEN lane AND lane AND f.status = 4 AND f.lane > ''
+      WHERE f.kind = n.kind AND f.lane BETWEEN lane AND lane AND f.status = {status.dead} AND f.lane > ''
       ORDER BY f.lane DESC, f.finished_at DESC LIMIT 1) f);
 END
 $venturi_last_death$;
@@ -181,12 +181,12 @@ BEGIN
   FROM (SELECT unnest(names)) n (kind), (VALUES (0::smallint), (1::smallint), (2::smallint)) p (priority)
   CROSS JOIN LATERAL (
     SELECT j.kind, j.priority, j.created_at, j.id FROM live j
-    WHERE j.state = -1 AND j.kind = n.kind AND j.priority = p.priority AND j.lane = lane AND j.created_at >= since
+    WHERE j.state = {state.ready_in_lane} AND j.kind = n.kind AND j.priority = p.priority AND j.lane = lane AND j.created_at >= since
     ORDER BY j.created_at, j.id LIMIT 1) j
   ORDER BY j.created_at, j.id LIMIT 1;
   -- A retry holds up only later jobs. An earlier one may have been delayed or requeued.
   FOREACH name IN ARRAY names LOOP
-    PERFORM FROM live j WHERE j.kind = name AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = lane AND j.run_count > 0
+    PERFORM FROM live j WHERE j.kind = name AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled}) AND j.lane = lane AND j.run_count > 0
       AND ((j.created_at, j.id) < (next.created_at, next.id)) IS NOT FALSE;
     IF FOUND THEN
       reason := 'earlier job';
@@ -213,7 +213,7 @@ BEGIN
   SELECT j.created_at, j.id, min(j.visible_at) OVER (), count(*) OVER () >= most INTO created_at, id, first_due, is_cut
   FROM unnest(names) n (kind), LATERAL (
     SELECT j.created_at, j.id, j.visible_at FROM live j
-    WHERE j.kind = n.kind AND j.lane = lane AND j.visible_at BETWEEN since AND at AND j.state > 0 AND j.run_count = 0 AND j.lane > ''
+    WHERE j.kind = n.kind AND j.lane = lane AND j.visible_at BETWEEN since AND at AND j.state > {state.ready} AND j.run_count = 0 AND j.lane > ''
     ORDER BY j.visible_at, j.id LIMIT most) j
   ORDER BY j.created_at, j.id LIMIT 1;
 END
@@ -224,7 +224,7 @@ CREATE OR REPLACE FUNCTION {schema}.mark_runs(names text[]) RETURNS int
 LANGUAGE plpgsql VOLATILE
 AS $venturi_mark_runs$
 DECLARE
-  runs   CONSTANT bigint[] := ARRAY(SELECT r.id FROM live r WHERE r.state = 2 AND r.kind = ANY (names) AND r.lane IS NULL);
+  runs   CONSTANT bigint[] := ARRAY(SELECT r.id FROM live r WHERE r.state = {state.claimed} AND r.kind = ANY (names) AND r.lane IS NULL);
   marked int;
 BEGIN
   UPDATE live j SET lane = '' WHERE j.id = ANY (ARRAY(

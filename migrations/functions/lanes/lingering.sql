@@ -12,13 +12,13 @@ AS $venturi_lingering_jobs$
     min(j.visible_at + (j.start_by - j.visible_at) / 2) FILTER (WHERE isfinite(j.visible_at) AND isfinite(j.start_by))
   FROM (
     (SELECT j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
-     WHERE of_lane = '' AND j.state = 0 AND j.kind = of_kind AND j.priority = of_priority ORDER BY j.created_at, j.id LIMIT size)
+     WHERE of_lane = '' AND j.state = {state.ready} AND j.kind = of_kind AND j.priority = of_priority ORDER BY j.created_at, j.id LIMIT size)
     UNION ALL
     (SELECT j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
-     WHERE of_lane IS NULL AND j.state = -1 AND j.kind = of_kind AND j.priority = of_priority ORDER BY j.lane, j.created_at, j.id LIMIT size)
+     WHERE of_lane IS NULL AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority ORDER BY j.lane, j.created_at, j.id LIMIT size)
     UNION ALL
     (SELECT j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
-     WHERE of_lane > '' AND j.state = -1 AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
+     WHERE of_lane > '' AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
      ORDER BY j.created_at, j.id LIMIT size)) j
 $venturi_lingering_jobs$;
 

@@ -44,7 +44,7 @@ BEGIN
       ORDER BY t.due LIMIT 1) t ON true
     LEFT JOIN LATERAL (
       SELECT j.created_at FROM live j
-      WHERE q.kind > '' AND j.state = 0 AND j.kind = q.kind AND j.priority = q.priority
+      WHERE q.kind > '' AND j.state = {state.ready} AND j.kind = q.kind AND j.priority = q.priority
         AND j.created_at >= coalesce(to_timestamp(start.jobs[q.place]), '-infinity')
         AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
       ORDER BY j.created_at, j.id LIMIT 1) j ON true

@@ -22,7 +22,7 @@ BEGIN
     SELECT o.created_at, o.id, true FROM next_in_order(names, lane, false, '-infinity') o
     UNION ALL
     SELECT j.created_at, j.id, j.visible_at <= at FROM live j
-    WHERE j.kind = ANY (names) AND j.state > 0 AND j.state = (SELECT 1) AND j.lane = lane AND j.run_count > 0
+    WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled}) AND j.lane = lane AND j.run_count > 0
     UNION ALL
     SELECT d.created_at, d.id, true FROM overdue_in_lane(names, lane, '-infinity', at) d) j
   ORDER BY 1, 2 LIMIT 1;
@@ -83,9 +83,9 @@ DECLARE
   free  record;
 BEGIN
   SELECT * INTO job FROM live l WHERE l.id = job_id;
-  IF coalesce(job.state, 2) = 2 THEN
+  IF coalesce(job.state, {state.claimed}) = {state.claimed} THEN
     RETURN;
-  ELSIF job.state = 1 AND job.visible_at > at THEN
+  ELSIF job.state = {state.scheduled} AND job.visible_at > at THEN
     reason := 'due time';
     until  := job.visible_at;
     RETURN;
@@ -95,7 +95,7 @@ BEGIN
   SELECT * INTO rule FROM limits_of(names, '');
   -- As in hold_kind.
   IF rule.in_all IS NOT NULL AND EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.unmarked) THEN
-    rule.in_all := rule.in_all - (SELECT count(*) FROM live r WHERE r.state = 2 AND r.kind = ANY (names) AND r.lane IS NULL);
+    rule.in_all := rule.in_all - (SELECT count(*) FROM live r WHERE r.state = {state.claimed} AND r.kind = ANY (names) AND r.lane IS NULL);
   END IF;
   kind := room_under_names(names, rule, at, at);
   IF state.paused_at IS NOT NULL THEN

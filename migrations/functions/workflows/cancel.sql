@@ -20,39 +20,39 @@ BEGIN
   gone AS (
     DELETE FROM live j WHERE j.id = ANY (ARRAY(
       SELECT l.id FROM asked a
-      CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND pending AND l.state + 0 < 2 FOR UPDATE SKIP LOCKED) l))
+      CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND pending AND l.state + 0 < {state.claimed} FOR UPDATE SKIP LOCKED) l))
     RETURNING j.*),
   stored AS (
     INSERT INTO finished (id, created_at, visible_at, finished_at, run_count, failure_count, priority, status, outcome, claimed_by, carry,
                           note, kind, dedup_key, payload, trace, lane, parent, unique_key)
     SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, 0),
-      greatest(least(failure_count, run_count), 0), greatest(least(priority, 2), 0), 5, 5, claimed_by, carry,
+      greatest(least(failure_count, run_count), 0), greatest(least(priority, 2), 0), {status.cancelled}, {event.cancelled}, claimed_by, carry,
       'by ' || by_user, kind, dedup_key, payload, trace, lane, parent, unique_key
     FROM gone
     ON CONFLICT DO NOTHING
     RETURNING id),
   running AS MATERIALIZED (
     SELECT l.id FROM asked a
-    CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND claimed AND l.state + 0 = 2 FOR NO KEY UPDATE SKIP LOCKED) l),
+    CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND claimed AND l.state + 0 = {state.claimed} FOR NO KEY UPDATE SKIP LOCKED) l),
   noted AS (
-    UPDATE live j SET cancel_requested_at = CASE j.state WHEN 2 THEN clock_timestamp() END
+    UPDATE live j SET cancel_requested_at = CASE j.state WHEN {state.claimed} THEN clock_timestamp() END
     WHERE j.id = ANY (ARRAY(SELECT r.id FROM running r)) AND j.cancel_requested_at IS NULL
     RETURNING j.id, j.run_count),
   entered AS (
     INSERT INTO journal (job_id, run_no, event, note)
-    SELECT g.id, greatest(g.run_count, 0), 5, NULL FROM gone g WHERE g.id NOT IN (SELECT s.id FROM stored s)
+    SELECT g.id, greatest(g.run_count, 0), {event.cancelled}, NULL FROM gone g WHERE g.id NOT IN (SELECT s.id FROM stored s)
     UNION ALL
-    SELECT n.id, n.run_count, 12, 'by ' || by_user FROM noted n)
-  SELECT g.id, 0,
+    SELECT n.id, n.run_count, {event.cancel_requested}, 'by ' || by_user FROM noted n)
+  SELECT g.id, {cancel.cancelled},
     CASE WHEN g.lane > '' AND (names_of(g.kind))[2] IS NOT NULL THEN '*'
-         WHEN g.lane > '' AND g.state = 1 AND g.run_count > 0 THEN g.kind END COLLATE "default", g.parent
+         WHEN g.lane > '' AND g.state = {state.scheduled} AND g.run_count > 0 THEN g.kind END COLLATE "default", g.parent
   FROM gone g
   UNION ALL
-  SELECT r.id, 1, NULL, NULL FROM running r
+  SELECT r.id, {cancel.requested}, NULL, NULL FROM running r
   UNION ALL
   SELECT a.id, coalesce(
-    (SELECT CASE WHEN CASE l.state WHEN 2 THEN claimed ELSE pending END THEN 4 ELSE 5 END FROM live l WHERE l.id = a.id),
-    (SELECT 2 FROM finished f WHERE f.id = a.id), 3), NULL, NULL
+    (SELECT CASE WHEN CASE l.state WHEN {state.claimed} THEN claimed ELSE pending END THEN {cancel.busy} ELSE {cancel.other_status} END FROM live l WHERE l.id = a.id),
+    (SELECT {cancel.already_finished} FROM finished f WHERE f.id = a.id), {cancel.not_found}), NULL, NULL
   FROM (SELECT a.id FROM asked a EXCEPT SELECT g.id FROM gone g EXCEPT SELECT r.id FROM running r) a;
 END
 $venturi_cancel_rows$;
@@ -96,15 +96,15 @@ BEGIN
       END IF;
       size := CASE generation WHEN 0 THEN cardinality(ids) ELSE part END;
       FOR job, answer, held_up, parent IN SELECT * FROM cancel_rows(ids[:size], pending OR is_due, claimed OR is_due, by_user) LOOP
-        IF answer = 4 AND is_due THEN
-          answer := 7;
+        IF answer = {cancel.busy} AND is_due THEN
+          answer := {cancel.busy_descendant};
           PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
         END IF;
-        IF answer < 2 OR is_due THEN
+        IF answer < {cancel.already_finished} OR is_due THEN
           parents := parents || job;
         END IF;
         -- Running and busy jobs don't count, because the next call meets them again.
-        has_cancelled := has_cancelled OR generation > 0 AND answer = 0;
+        has_cancelled := has_cancelled OR generation > 0 AND answer = {cancel.cancelled};
         RETURN NEXT;
       END LOOP;
       ids := ids[size + 1:];
@@ -135,8 +135,8 @@ BEGIN
     is_due     := true;
   END LOOP;
   FOR job, answer, held_up, parent IN
-    SELECT p.id, 8, NULL, NULL FROM unnest(parents) p (id)
-    WHERE EXISTS (SELECT FROM journal e WHERE e.job_id = p.id AND e.event = 15 OFFSET 0)
+    SELECT p.id, {cancel.has_descendants_left}, NULL, NULL FROM unnest(parents) p (id)
+    WHERE EXISTS (SELECT FROM journal e WHERE e.job_id = p.id AND e.event = {event.children} OFFSET 0)
   LOOP
     PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
     RETURN NEXT;

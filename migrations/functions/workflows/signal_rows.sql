@@ -25,7 +25,7 @@ AS $venturi_named_entry$
 BEGIN
   SELECT e.id, e.attachment, e.at, e.part_of IS NOT NULL INTO id, value, at, is_pushed
     FROM journal e, generate_series(1, (SELECT 1)) in_order
-    WHERE e.job_id = job AND e.note BETWEEN wanted AND wanted AND e.event > 12 AND (e.event = 14) = is_signal
+    WHERE e.job_id = job AND e.note BETWEEN wanted AND wanted AND e.event > {event.before_steps} AND (e.event = {event.signal}) = is_signal
     ORDER BY e.note LIMIT 1;
 END
 $venturi_named_entry$;
@@ -67,7 +67,7 @@ BEGIN
       FROM (SELECT e.run_no, e.event, e.at, e.waits FROM journal e, generate_series(1, (SELECT 1)) in_order
             WHERE e.job_id = job AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT most_runs) r
       -- A completed job that was requeued has begun again.
-      WHERE r.waits <> '[]' OR r.event = 3 ORDER BY r.run_no DESC LIMIT 1) p
+      WHERE r.waits <> '[]' OR r.event = {event.completed} ORDER BY r.run_no DESC LIMIT 1) p
     CROSS JOIN LATERAL jsonb_array_elements(p.waits) w (wait)
     WHERE w.wait ->> 'for' = 'signal' AND w.wait ->> 'name' = name);
 END
@@ -111,10 +111,10 @@ BEGIN
     END IF;
     EXIT WHEN next.value::text <> refused::text AND NOT EXISTS (
       SELECT FROM journal e
-      WHERE e.job_id = job AND e.event + 0 = 14 AND e.note ^@ (name || ' (refused, entry ') AND e.attachment::text = next.value::text);
+      WHERE e.job_id = job AND e.event + 0 = {event.signal} AND e.note ^@ (name || ' (refused, entry ') AND e.attachment::text = next.value::text);
     nth := nth + 1;
   END LOOP;
-  INSERT INTO journal (job_id, run_no, event, at, note, attachment) VALUES (job, run, 14, next.at, name, next.value)
+  INSERT INTO journal (job_id, run_no, event, at, note, attachment) VALUES (job, run, {event.signal}, next.at, name, next.value)
     ON CONFLICT DO NOTHING;
 END
 $venturi_replace_refused_signal$;

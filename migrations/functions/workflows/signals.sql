@@ -10,7 +10,7 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_hold_dead_job$
 BEGIN
-  RETURN (SELECT f.run_count FROM finished f WHERE f.id = job AND f.status + 0 = 4 FOR KEY SHARE);
+  RETURN (SELECT f.run_count FROM finished f WHERE f.id = job AND f.status + 0 = {status.dead} FOR KEY SHARE);
 END
 $venturi_hold_dead_job$;
 
@@ -26,8 +26,8 @@ DECLARE
 BEGIN
   IF signal_id IS NOT NULL THEN
     INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of)
-      VALUES (job, run, 13, clock_timestamp(), format('%s (id %s)', name, to_json(signal_id)), '{"sent":true}', name)
-      ON CONFLICT (job_id, note, (event = 14)) WHERE event > 12 DO NOTHING;
+      VALUES (job, run, {event.step}, clock_timestamp(), format('%s (id %s)', name, to_json(signal_id)), '{"sent":true}', name)
+      ON CONFLICT (job_id, note, (event = {event.signal})) WHERE event > {event.before_steps} DO NOTHING;
     IF NOT FOUND THEN
       RETURN 'not needed';
     END IF;
@@ -40,8 +40,8 @@ BEGIN
     END IF;
     -- The trigger entry_added stores a timeout in place of a late value.
     INSERT INTO journal AS e (job_id, run_no, event, at, note, attachment, part_of, waits)
-      VALUES (job, run, 14, clock_timestamp(), signal_note(name, stored + 1), value, CASE WHEN is_pushed THEN name END, '[]')
-      ON CONFLICT (job_id, note, (event = 14)) WHERE event > 12 DO NOTHING RETURNING e.attachment IS NOT NULL INTO is_value;
+      VALUES (job, run, {event.signal}, clock_timestamp(), signal_note(name, stored + 1), value, CASE WHEN is_pushed THEN name END, '[]')
+      ON CONFLICT (job_id, note, (event = {event.signal})) WHERE event > {event.before_steps} DO NOTHING RETURNING e.attachment IS NOT NULL INTO is_value;
     IF FOUND THEN
       RETURN CASE WHEN is_value THEN answer ELSE 'not needed' END;
     END IF;

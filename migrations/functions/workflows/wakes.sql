@@ -46,7 +46,7 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_entry_added$
 DECLARE
-  refused CONSTANT text := CASE WHEN NEW.event = 14 THEN substring(NEW.note COLLATE "C" FROM '^(.*) [(]refused, entry [0-9]+[)]$') END;
+  refused CONSTANT text := CASE WHEN NEW.event = {event.signal} THEN substring(NEW.note COLLATE "C" FROM '^(.*) [(]refused, entry [0-9]+[)]$') END;
 BEGIN
   IF is_restored(NEW.at) THEN
     -- A refused signal keeps its time, too.
@@ -54,7 +54,7 @@ BEGIN
       PERFORM replace_refused_signal(NEW.job_id, NEW.run_no, refused COLLATE "default", NEW.attachment);
     END IF;
     RETURN NEW;
-  ELSIF NEW.event = 7 THEN
+  ELSIF NEW.event = {event.paused} THEN
     IF NEW.waits IS NULL THEN
       NEW.waits := waits_in_note(NEW.note,
         (SELECT extract(epoch FROM l.visible_at) - extract(epoch FROM NEW.at) FROM live l WHERE l.id = NEW.job_id));
@@ -68,7 +68,7 @@ BEGIN
     IF NEW.waits @> '[{"for": "signal"}]' OR NEW.waits @> '[{"for": "children"}]' THEN
       PERFORM note_wake(NEW.job_id);
     END IF;
-  ELSIF NEW.event = 15 THEN
+  ELSIF NEW.event = {event.children} THEN
     -- A cancel that comes later finds the job locked, or sees the children.
     IF (SELECT l.cancel_requested_at FROM live l WHERE l.id = NEW.job_id FOR SHARE) IS NOT NULL THEN
       RETURN NULL;
@@ -98,10 +98,10 @@ BEGIN
   IF wait ->> 'for' NOT IN ('signal', 'children') THEN
     RETURN false;
   END IF;
-  SELECT CASE e.event WHEN 15 THEN (e.attachment ->> 0)::bigint END AS first, CASE e.event WHEN 15 THEN (e.attachment ->> 1)::bigint END AS last
+  SELECT CASE e.event WHEN {event.children} THEN (e.attachment ->> 0)::bigint END AS first, CASE e.event WHEN {event.children} THEN (e.attachment ->> 1)::bigint END AS last
     INTO entry
     FROM journal e, generate_series(1, (SELECT 1)) in_order
-    WHERE e.job_id = job AND e.note BETWEEN name AND name AND e.event > 12 AND (e.event = 14) = is_signal
+    WHERE e.job_id = job AND e.note BETWEEN name AND name AND e.event > {event.before_steps} AND (e.event = {event.signal}) = is_signal
     ORDER BY e.note LIMIT 1;
   IF is_signal THEN
     RETURN FOUND;
@@ -115,7 +115,7 @@ BEGIN
     RETURN NOT FOUND;
   END IF;
   PERFORM FROM finished d, generate_series(1, (SELECT 1)) in_order
-    WHERE d.parent + 0 BETWEEN job AND job AND d.id BETWEEN entry.first AND entry.last AND d.status + 0 = 4 AND d.parent + 0 IS NOT NULL
+    WHERE d.parent + 0 BETWEEN job AND job AND d.id BETWEEN entry.first AND entry.last AND d.status + 0 = {status.dead} AND d.parent + 0 IS NOT NULL
     ORDER BY d.parent + 0, d.id LIMIT 1;
   RETURN FOUND;
 END
@@ -132,24 +132,24 @@ BEGIN
   WITH due AS MATERIALIZED (
     SELECT l.id, l.run_count
     FROM (SELECT DISTINCT i.id FROM unnest(ids) i (id)) a
-    CROSS JOIN LATERAL (SELECT l.* FROM live l WHERE l.id = a.id AND l.state + 0 = 1 OFFSET 0) l
+    CROSS JOIN LATERAL (SELECT l.* FROM live l WHERE l.id = a.id AND l.state + 0 = {state.scheduled} OFFSET 0) l
     CROSS JOIN LATERAL (
       SELECT p.waits FROM journal p, generate_series(1, (SELECT 1)) in_order
       WHERE p.job_id = l.id AND p.run_no BETWEEN l.run_count AND l.run_count AND p.claimed_by IS NOT NULL ORDER BY p.run_no LIMIT 1) p
     WHERE EXISTS (SELECT FROM jsonb_array_elements(p.waits) w (wait) WHERE wait_is_over(l.id, w.wait))
     ORDER BY l.id),
   woken AS (
-    UPDATE live j SET state = CASE WHEN j.lane > '' THEN -1 ELSE 0 END, visible_at = now()
+    UPDATE live j SET state = CASE WHEN j.lane > '' THEN {state.ready_in_lane} ELSE {state.ready} END, visible_at = now()
     WHERE j.id = ANY (ARRAY(
       SELECT CASE WHEN is_patient
-        THEN (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = 1 FOR NO KEY UPDATE)
-        ELSE (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = 1
+        THEN (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = {state.scheduled} FOR NO KEY UPDATE)
+        ELSE (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = {state.scheduled}
               FOR NO KEY UPDATE SKIP LOCKED) END
       FROM due d))
     RETURNING j.id, j.kind)
-  SELECT w.id, 0, w.kind::text COLLATE "default" FROM woken w
+  SELECT w.id, {wake.may_start}, w.kind::text COLLATE "default" FROM woken w
   UNION ALL
-  SELECT s.id, 1, NULL FROM (SELECT d.id FROM due d EXCEPT SELECT w.id FROM woken w) s, note_wake(s.id);
+  SELECT s.id, {wake.ask_again}, NULL FROM (SELECT d.id FROM due d EXCEPT SELECT w.id FROM woken w) s, note_wake(s.id);
 END
 $venturi_resume_jobs$;
 
@@ -172,7 +172,7 @@ DECLARE
 BEGIN
   IF after IS NOT NULL THEN
     swept := ARRAY(SELECT w.job_id FROM wake w, generate_series(1, (SELECT 1)) in_order WHERE w.job_id > after ORDER BY w.job_id LIMIT page);
-    RETURN QUERY SELECT swept[page], 3, NULL::text WHERE cardinality(swept) = page;
+    RETURN QUERY SELECT swept[page], {wake.next_page}, NULL::text WHERE cardinality(swept) = page;
     ids := ARRAY(SELECT DISTINCT unnest(ids || swept));
   END IF;
   FOR wanted IN
@@ -183,15 +183,15 @@ BEGIN
     SELECT g.cancelled_by, array_agg(g.job_id) AS ids
     FROM gone g
     -- A requeue undoes the cancel.
-    WHERE g.cancels AND NOT EXISTS (SELECT FROM journal e WHERE e.job_id = g.job_id AND e.event = 11 AND e.at > g.at OFFSET 0)
+    WHERE g.cancels AND NOT EXISTS (SELECT FROM journal e WHERE e.job_id = g.job_id AND e.event = {event.requeued} AND e.at > g.at OFFSET 0)
     GROUP BY g.cancelled_by
   LOOP
     RETURN QUERY
     SELECT r.* FROM cancel_jobs(wanted.ids, true, true, wanted.cancelled_by, true) c
     CROSS JOIN LATERAL (
-      SELECT c.job, 0, c.held_up WHERE c.answer = 0 AND c.held_up IS NOT NULL
-      UNION ALL SELECT c.parent, 1, '' WHERE c.parent IS NOT NULL
-      UNION ALL SELECT c.job, CASE c.answer WHEN 1 THEN 2 ELSE 1 END, NULL WHERE c.answer IN (1, 7, 8)) r;
+      SELECT c.job, {wake.may_start}, c.held_up WHERE c.answer = {cancel.cancelled} AND c.held_up IS NOT NULL
+      UNION ALL SELECT c.parent, {wake.ask_again}, '' WHERE c.parent IS NOT NULL
+      UNION ALL SELECT c.job, CASE c.answer WHEN {cancel.requested} THEN {wake.cancel_requested} ELSE {wake.ask_again} END, NULL WHERE c.answer IN ({cancel.requested}, {cancel.busy_descendant}, {cancel.has_descendants_left})) r;
   END LOOP;
   RETURN QUERY SELECT * FROM resume_jobs(ids, is_patient);
 END

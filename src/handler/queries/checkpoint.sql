@@ -3,5 +3,5 @@
 -- Rows: the id, if the claim is still this run's; none if it is lost.
 -- Locks: the row; waits for a renewal of it.  Index: live_pkey.
 UPDATE {schema}.live j SET carry = $4::json
-WHERE j.id = $2::bigint AND j.run_count = $3::int AND j.claimed_by = $1::text AND j.state + 0 = 2
+WHERE j.id = $2::bigint AND j.run_count = $3::int AND j.claimed_by = $1::text AND j.state + 0 = {state.claimed}
 RETURNING j.id

@@ -9,10 +9,10 @@
 -- Trap: under SERIALIZABLE, a scan of all of live would conflict with each other completion.
 WITH held AS MATERIALIZED (
   SELECT l.id FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
-  WHERE l.id BETWEEN $2::bigint AND $2::bigint AND l.run_count = $3::int AND l.claimed_by = $1::text AND l.state + 0 = 2
+  WHERE l.id BETWEEN $2::bigint AND $2::bigint AND l.run_count = $3::int AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
   ORDER BY l.id LIMIT 1 FOR UPDATE OF l),
 gone AS MATERIALIZED (
-  SELECT j.*, 3 AS status, 3 AS outcome, 0 AS failed, NULL::json AS new_carry, $4::text AS note, $5::json AS attachment
+  SELECT j.*, {status.completed} AS status, {event.completed} AS outcome, 0 AS failed, NULL::json AS new_carry, $4::text AS note, $5::json AS attachment
   FROM {schema}.delete_locked((SELECT array_agg(h.id) FROM held h)) j),
 stored AS (
   {finish}
@@ -20,16 +20,16 @@ stored AS (
   RETURNING id),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment)
-  SELECT id, greatest(run_count, 0), 3, $1::text, claimed_at, note, attachment FROM gone WHERE id NOT IN (SELECT id FROM stored)
+  SELECT id, greatest(run_count, 0), {event.completed}, $1::text, claimed_at, note, attachment FROM gone WHERE id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT CASE
-  WHEN EXISTS (SELECT 1 FROM gone) THEN 0
+  WHEN EXISTS (SELECT 1 FROM gone) THEN {settle.accepted}
   WHEN (
     SELECT true FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
-    WHERE f.id BETWEEN $2::bigint AND $2::bigint AND f.run_count = $3::int AND f.claimed_by = $1::text AND f.outcome = 3
-    ORDER BY f.id LIMIT 1) THEN 4
+    WHERE f.id BETWEEN $2::bigint AND $2::bigint AND f.run_count = $3::int AND f.claimed_by = $1::text AND f.outcome = {event.completed}
+    ORDER BY f.id LIMIT 1) THEN {settle.completed}
   WHEN (
     SELECT true FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
-    WHERE e.job_id = $2::bigint AND e.run_no BETWEEN $3::int AND $3::int AND e.claimed_by = $1::text AND e.event = 3
-    ORDER BY e.run_no LIMIT 1) THEN 4
-  ELSE 1 END::smallint AS answer
+    WHERE e.job_id = $2::bigint AND e.run_no BETWEEN $3::int AND $3::int AND e.claimed_by = $1::text AND e.event = {event.completed}
+    ORDER BY e.run_no LIMIT 1) THEN {settle.completed}
+  ELSE {settle.refused} END::smallint AS answer

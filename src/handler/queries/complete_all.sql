@@ -6,10 +6,10 @@ WITH held AS MATERIALIZED (
   SELECT l.id FROM unnest($2::bigint[], $3::int[]) r (id, run_count)
   CROSS JOIN LATERAL (
     SELECT l.id FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
-    WHERE l.id BETWEEN r.id AND r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+    WHERE l.id BETWEEN r.id AND r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
     ORDER BY l.id LIMIT 1 FOR UPDATE OF l) l),
 gone AS MATERIALIZED (
-  SELECT j.*, 3 AS status, 3 AS outcome, 0 AS failed, NULL::json AS new_carry, $4::text AS note,
+  SELECT j.*, {status.completed} AS status, {event.completed} AS outcome, 0 AS failed, NULL::json AS new_carry, $4::text AS note,
     ($5::json[])[width_bucket(j.id, $2::bigint[])] AS attachment
   FROM {schema}.delete_locked((SELECT array_agg(h.id) FROM held h HAVING count(*) = cardinality($2::bigint[]))) j),
 stored AS (
@@ -18,6 +18,6 @@ stored AS (
   RETURNING id),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment)
-  SELECT id, greatest(run_count, 0), 3, $1::text, claimed_at, note, attachment FROM gone WHERE id NOT IN (SELECT id FROM stored)
+  SELECT id, greatest(run_count, 0), {event.completed}, $1::text, claimed_at, note, attachment FROM gone WHERE id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT min(m.id) AS missed FROM (SELECT unnest($2::bigint[]) EXCEPT SELECT id FROM held) m (id)

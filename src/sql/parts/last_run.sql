@@ -10,7 +10,7 @@ LEFT JOIN LATERAL (
   FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
   WHERE j.run_count > 0 AND e.job_id = j.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1) e ON true
 CROSS JOIN LATERAL (
-  SELECT CASE WHEN e.event IN (6, 9) AND j.failure_count > 0 OR e.step IS NOT NULL THEN 'retrying'
+  SELECT CASE WHEN e.event IN ({event.retried}, {event.stale_recovered}) AND j.failure_count > 0 OR e.step IS NOT NULL THEN 'retrying'
               WHEN j.visible_at <= clock_timestamp() THEN 'ready'
               WHEN e.waits @> '[{"for": "signal"}]' OR e.waits @> '[{"for": "children"}]' THEN 'waiting'
               WHEN e.waits <> '[]' THEN 'sleeping'

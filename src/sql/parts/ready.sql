@@ -1,1 +1,1 @@
-CASE WHEN lane > '' THEN -1 ELSE 0 END
+CASE WHEN lane > '' THEN {state.ready_in_lane} ELSE {state.ready} END

@@ -14,19 +14,19 @@ SELECT EXISTS (
          SELECT c.lane FROM {schema}.lane_change c WHERE c.kind IN (k.kind, '')) l
        CROSS JOIN LATERAL (
          SELECT j.id FROM {schema}.live j
-         WHERE j.state = -1 AND j.kind = k.kind AND j.priority = p.priority AND j.lane = l.lane AND j.id <> ALL ($2::bigint[])
+         WHERE j.state = {state.ready_in_lane} AND j.kind = k.kind AND j.priority = p.priority AND j.lane = l.lane AND j.id <> ALL ($2::bigint[])
          ORDER BY j.created_at, j.id LIMIT 1) j)
       UNION ALL
-      (SELECT j.id FROM {schema}.live j WHERE j.state = 0 AND j.kind = k.kind AND j.id <> ALL ($2::bigint[])
+      (SELECT j.id FROM {schema}.live j WHERE j.state = {state.ready} AND j.kind = k.kind AND j.id <> ALL ($2::bigint[])
        ORDER BY j.kind, j.priority, j.created_at, j.id LIMIT 1)
       UNION ALL
       (SELECT DISTINCT ON (j.lane) j.id FROM {schema}.live j
-       WHERE j.state = 1 AND j.kind = k.kind AND j.visible_at <= now() AND j.id <> ALL ($2::bigint[])
+       WHERE j.state = {state.scheduled} AND j.kind = k.kind AND j.visible_at <= now() AND j.id <> ALL ($2::bigint[])
        ORDER BY j.lane, j.created_at, j.id)) j
     CROSS JOIN LATERAL {schema}.waits_for(j.id) w
     WHERE w.reason NOT IN ('cooldown of lane', 'full lane', 'rate of lane', 'earlier job', 'dead job') LIMIT 1))
 OR EXISTS (
   -- A job whose wait may be over.
   SELECT FROM {schema}.wake w
-  CROSS JOIN LATERAL (SELECT j.kind FROM {schema}.live j WHERE j.id = w.job_id AND j.state + 0 = 1 AND j.visible_at > now() OFFSET 0) j
+  CROSS JOIN LATERAL (SELECT j.kind FROM {schema}.live j WHERE j.id = w.job_id AND j.state + 0 = {state.scheduled} AND j.visible_at > now() OFFSET 0) j
   WHERE NOT w.cancels AND j.kind = ANY ($1::text[]) AND w.job_id <> ALL ($2::bigint[])) AS found

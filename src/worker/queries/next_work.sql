@@ -25,33 +25,33 @@ SELECT EXISTS (
          SELECT 1 FROM unnest($5::text[]) k (kind)
          CROSS JOIN LATERAL (
            SELECT 1 FROM {schema}.live r
-           WHERE r.state = 0 AND r.kind = k.kind AND r.priority >= 0 AND r.id <> ALL ($6::bigint[])
+           WHERE r.state = {state.ready} AND r.kind = k.kind AND r.priority >= 0 AND r.id <> ALL ($6::bigint[])
              AND ($7::bool OR r.losses < 2)
            ORDER BY r.kind, r.priority, r.created_at, r.id LIMIT 1) r
          WHERE k.kind <> ALL (
            {closed_kinds})) AS ready,
        $8::bool AND EXISTS (
          SELECT 1 FROM unnest($1::text[]) k (kind)
-         WHERE EXISTS (SELECT 1 FROM {schema}.live w WHERE w.state = -1 AND w.kind = k.kind OFFSET 0)
+         WHERE EXISTS (SELECT 1 FROM {schema}.live w WHERE w.state = {state.ready_in_lane} AND w.kind = k.kind OFFSET 0)
            OR EXISTS (SELECT 1 FROM {schema}.kind_state p WHERE p.kind = k.kind AND p.needs = 1 OFFSET 0)) AS lanes,
        $9::bool AND (SELECT w.job_id FROM {schema}.wake w ORDER BY w.job_id LIMIT 1) IS NOT NULL AS wakes,
        EXISTS (
          SELECT 1 FROM unnest($1::text[]) k (kind)
          CROSS JOIN LATERAL (
            SELECT 1 FROM {schema}.live s
-           WHERE s.state = 1 AND s.kind = k.kind
+           WHERE s.state = {state.scheduled} AND s.kind = k.kind
              AND s.visible_at >= coalesce(now() - make_interval(secs => $3::float8), '-infinity') AND s.visible_at <= now()
            ORDER BY s.kind, s.visible_at LIMIT 1) s) AS due,
        EXISTS (
          SELECT 1 FROM {schema}.live s
-         WHERE s.state = 2 AND s.claim_expires_at < now()
+         WHERE s.state = {state.claimed} AND s.claim_expires_at < now()
            AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $3::float8), '-infinity') AND s.claimed_by <> $2::text) AS stale,
        (SELECT min(extract(epoch FROM n.visible_at) - extract(epoch FROM now()))::float8 FROM unnest($1::text[]) k (kind)
         CROSS JOIN LATERAL (
-          SELECT s.visible_at FROM {schema}.live s WHERE s.state = 1 AND s.kind = k.kind AND s.visible_at > now()
+          SELECT s.visible_at FROM {schema}.live s WHERE s.state = {state.scheduled} AND s.kind = k.kind AND s.visible_at > now()
           ORDER BY s.kind, s.visible_at LIMIT 1) n) AS next_due,
        (SELECT (extract(epoch FROM s.claim_expires_at) - extract(epoch FROM now()))::float8 FROM {schema}.live s
-        WHERE s.state = 2 AND s.claim_expires_at >= now()
+        WHERE s.state = {state.claimed} AND s.claim_expires_at >= now()
           AND s.claim_expires_at <= now() + make_interval(secs => $4::float8) AND s.claimed_by <> $2::text
         ORDER BY s.claim_expires_at LIMIT 1) AS next_expiry,
        now() AS at

@@ -4,12 +4,12 @@
 -- Rows: id, run_count, completed.  Locks: none.
 -- Index: live_lease, all of it, so the cost grows with the claims of all workers; finished_pkey, journal_run.
 WITH known AS MATERIALIZED (SELECT * FROM unnest($2::bigint[], $3::int[]) r (id, run_count))
-SELECT l.id, l.run_count, false AS completed FROM {schema}.live l WHERE l.state = 2 AND l.claimed_by = $1::text
+SELECT l.id, l.run_count, false AS completed FROM {schema}.live l WHERE l.state = {state.claimed} AND l.claimed_by = $1::text
 UNION ALL
 SELECT r.id, r.run_count, true FROM known r
 WHERE EXISTS (
-  SELECT FROM {schema}.finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text AND f.outcome = 3 OFFSET 0)
+  SELECT FROM {schema}.finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text AND f.outcome = {event.completed} OFFSET 0)
 UNION ALL
 SELECT r.id, r.run_count, true FROM known r
 WHERE EXISTS (
-  SELECT FROM {schema}.journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text AND e.event = 3 OFFSET 0)
+  SELECT FROM {schema}.journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text AND e.event = {event.completed} OFFSET 0)

@@ -15,7 +15,7 @@ CROSS JOIN generate_series(0, 2) p (priority)
 CROSS JOIN LATERAL (
   SELECT count(*)::int AS jobs FROM (
     SELECT FROM {schema}.live r
-    WHERE r.state = 0 AND r.kind = k.kind AND r.priority = p.priority
+    WHERE r.state = {state.ready} AND r.kind = k.kind AND r.priority = p.priority
       AND r.created_at >= coalesce(coalesce($4::timestamptz, now()) - make_interval(secs => $5::float8), '-infinity')
       AND r.created_at <= coalesce($4::timestamptz - interval '1 microsecond', 'infinity')
       AND r.id <> ALL ($2::bigint[]) AND ($3::bool OR r.losses < 2)

@@ -166,12 +166,12 @@ pub(super) fn settled(row: &Row) -> Result<(RunId, Settled), ReadError> {
 
 pub(crate) fn answer(row: &Row) -> Result<Settled, ReadError> {
     match get::<i16>(row, "answer")? {
-        0 => Ok(Settled::Accepted),
-        1 => Ok(Settled::Refused),
-        2 => Ok(Settled::Busy),
-        3 => Ok(Settled::Landed),
-        4 => Ok(Settled::Completed),
-        5 => Ok(Settled::Cancelled),
+        code::settle::ACCEPTED => Ok(Settled::Accepted),
+        code::settle::REFUSED => Ok(Settled::Refused),
+        code::settle::BUSY => Ok(Settled::Busy),
+        code::settle::LANDED => Ok(Settled::Landed),
+        code::settle::COMPLETED => Ok(Settled::Completed),
+        code::settle::CANCELLED => Ok(Settled::Cancelled),
         other => Err(ReadError::new(format!("answer {other} of a settlement"))),
     }
 }

@@ -33,61 +33,61 @@ WITH result AS MATERIALIZED (
     r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared)),
 held AS MATERIALIZED (
   SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted, r.waits, r.suspect, r.deferred, r.batch_limit,
-         (r.outcome = 6 AND NOT r.spared)::int AS failed,
-         CASE WHEN r.outcome > 3 AND l.cancel_requested_at IS NOT NULL THEN 5 ELSE r.outcome END AS event
+         (r.outcome = {event.retried} AND NOT r.spared)::int AS failed,
+         CASE WHEN r.outcome > {event.completed} AND l.cancel_requested_at IS NOT NULL THEN {event.cancelled} ELSE r.outcome END AS event
   FROM result r
   CROSS JOIN LATERAL (
     SELECT l.ctid, l.* FROM {schema}.live l
-    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
     FOR UPDATE SKIP LOCKED) l),
 gone AS (
-  DELETE FROM {schema}.live j USING held h WHERE h.event <= 5 AND j.ctid = h.tid
-  RETURNING j.*, h.event AS status, h.event AS outcome, (h.event = 4)::int AS failed,
-    CASE h.event WHEN 4 THEN h.carry END AS new_carry, h.note, h.attachment),
+  DELETE FROM {schema}.live j USING held h WHERE h.event <= {event.cancelled} AND j.ctid = h.tid
+  RETURNING j.*, h.event AS status, h.event AS outcome, (h.event = {event.dead})::int AS failed,
+    CASE h.event WHEN {event.dead} THEN h.carry END AS new_carry, h.note, h.attachment),
 stored AS (
   {finish}
-  WHERE status > 3 OR NOT $9::bool
+  WHERE status > {status.completed} OR NOT $9::bool
   ON CONFLICT DO NOTHING
   RETURNING id),
 bodies AS (
-  DELETE FROM {schema}.payload p WHERE $9::bool AND p.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3))),
+  DELETE FROM {schema}.payload p WHERE $9::bool AND p.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed}))),
 entries AS (
-  DELETE FROM {schema}.journal e WHERE $9::bool AND e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3))),
+  DELETE FROM {schema}.journal e WHERE $9::bool AND e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed}))),
 back AS (
   UPDATE {schema}.live j SET
-    state            = CASE WHEN h.event < 8 AND h.delay > 0 THEN 1 ELSE {ready} END,
-    visible_at       = clock_timestamp() + make_interval(secs => CASE WHEN h.event < 8 THEN h.delay ELSE 0 END),
+    state            = CASE WHEN h.event < {event.released} AND h.delay > 0 THEN {state.scheduled} ELSE {ready} END,
+    visible_at       = clock_timestamp() + make_interval(secs => CASE WHEN h.event < {event.released} THEN h.delay ELSE 0 END),
     failure_count    = greatest(least(j.failure_count, j.run_count - h.failed), 0) + h.failed,
-    carry            = CASE WHEN h.event < 8 THEN coalesce(h.carry, j.carry) ELSE j.carry END,
-    losses           = CASE WHEN h.suspect THEN greatest(j.losses, 2) WHEN h.event < 8 THEN 0 ELSE j.losses END,
+    carry            = CASE WHEN h.event < {event.released} THEN coalesce(h.carry, j.carry) ELSE j.carry END,
+    losses           = CASE WHEN h.suspect THEN greatest(j.losses, 2) WHEN h.event < {event.released} THEN 0 ELSE j.losses END,
     deferred_run     = CASE WHEN h.deferred THEN j.run_count END,
-    batch_limit      = CASE WHEN h.event < 8 THEN h.batch_limit ELSE j.batch_limit END,
+    batch_limit      = CASE WHEN h.event < {event.released} THEN h.batch_limit ELSE j.batch_limit END,
     start_by         = CASE WHEN h.unstarted THEN j.start_by END,
     claimed_by       = NULL,
     claim_expires_at = NULL
   FROM held h
-  WHERE h.event >= 6 AND j.ctid = h.tid
+  WHERE h.event >= {event.retried} AND j.ctid = h.tid
   RETURNING j.id, j.run_count, j.claimed_at, h.event, h.note, h.attachment, h.waits),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment, waits)
   SELECT id, greatest(run_count, 0), event, $1::text, claimed_at, note, attachment, waits::jsonb FROM back
   UNION ALL
   SELECT id, greatest(run_count, 0), status, $1::text, claimed_at, note, attachment, NULL FROM gone
-  WHERE (status > 3 OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
+  WHERE (status > {status.completed} OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT r.id AS job, r.run_count AS run, coalesce(
-  CASE WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone WHERE status = 5) THEN 5
-       WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN 0
+  CASE WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone WHERE status = {status.cancelled}) THEN {settle.cancelled}
+       WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN {settle.accepted}
        WHEN EXISTS (
          SELECT 1 FROM {schema}.live l
-         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2 OFFSET 0) THEN 2
+         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed} OFFSET 0) THEN {settle.busy}
   END,
-  (SELECT CASE WHEN f.outcome = 5 AND r.outcome > 3 THEN 5 WHEN f.outcome = r.outcome THEN 3 WHEN f.outcome = 3 THEN 4 END
+  (SELECT CASE WHEN f.outcome = {event.cancelled} AND r.outcome > {event.completed} THEN {settle.cancelled} WHEN f.outcome = r.outcome THEN {settle.landed} WHEN f.outcome = {event.completed} THEN {settle.completed} END
    FROM {schema}.finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text),
-  (SELECT CASE WHEN e.event = 5 AND r.outcome > 3 THEN 5 WHEN e.event = r.outcome THEN 3 WHEN e.event = 3 THEN 4 END
+  (SELECT CASE WHEN e.event = {event.cancelled} AND r.outcome > {event.completed} THEN {settle.cancelled} WHEN e.event = r.outcome THEN {settle.landed} WHEN e.event = {event.completed} THEN {settle.completed} END
    FROM {schema}.journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text),
   -- Nothing is left of a job that was discarded.
-  CASE WHEN $9::bool AND r.outcome = 3 AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = r.id OFFSET 0)
-         AND NOT EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = r.id OFFSET 0) THEN 3 END,
-  1)::smallint AS answer
+  CASE WHEN $9::bool AND r.outcome = {event.completed} AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = r.id OFFSET 0)
+         AND NOT EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = r.id OFFSET 0) THEN {settle.landed} END,
+  {settle.refused})::smallint AS answer
 FROM result r

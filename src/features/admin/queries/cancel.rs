@@ -22,13 +22,15 @@ impl Operation for Cancel {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| {
             let answer = match get::<i16>(row, "answer")? {
-                0 => Touched::Outcome(CancelOutcome::Cancelled, get(row, "held_up")?),
-                1 | 7 => Touched::Outcome(CancelOutcome::Requested, None),
-                2 => Touched::Outcome(CancelOutcome::AlreadyFinished, None),
-                3 => Touched::Outcome(CancelOutcome::NotFound, None),
-                4 => Touched::Busy,
-                5 => Touched::OtherStatus,
-                6 => Touched::MayGoOn,
+                code::cancel::CANCELLED => Touched::Outcome(CancelOutcome::Cancelled, get(row, "held_up")?),
+                code::cancel::REQUESTED | code::cancel::BUSY_DESCENDANT => {
+                    Touched::Outcome(CancelOutcome::Requested, None)
+                }
+                code::cancel::ALREADY_FINISHED => Touched::Outcome(CancelOutcome::AlreadyFinished, None),
+                code::cancel::NOT_FOUND => Touched::Outcome(CancelOutcome::NotFound, None),
+                code::cancel::BUSY => Touched::Busy,
+                code::cancel::OTHER_STATUS => Touched::OtherStatus,
+                code::cancel::PARENT_MAY_GO_ON => Touched::MayGoOn,
                 other => return Err(ReadError::new(format!("answer {other} of cancelling"))),
             };
             Ok((get(row, "job")?, answer))

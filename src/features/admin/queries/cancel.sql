@@ -12,8 +12,8 @@
 -- Locks: SKIP LOCKED; never waits.  Index: live_pkey, finished_pkey, live_children, finished_children.
 WITH done AS MATERIALIZED (
   SELECT DISTINCT ON (c.job) c.* FROM {schema}.cancel_jobs($1::bigint[], $2::bool, $3::bool, $4::text, false) c
-  WHERE c.answer < 8
+  WHERE c.answer < {cancel.has_descendants_left}
   ORDER BY c.job, c.generation DESC)
 SELECT d.job, d.answer::smallint AS answer, d.held_up FROM done d
 UNION ALL
-SELECT p.job, 6::smallint, NULL FROM (SELECT d.parent FROM done d WHERE d.parent IS NOT NULL EXCEPT SELECT d.job FROM done d) p (job)
+SELECT p.job, {cancel.parent_may_go_on}::smallint, NULL FROM (SELECT d.parent FROM done d WHERE d.parent IS NOT NULL EXCEPT SELECT d.job FROM done d) p (job)

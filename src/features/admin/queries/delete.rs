@@ -20,11 +20,11 @@ impl Operation for Delete {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| {
             let answer = match get::<i16>(row, "answer")? {
-                0 => Touched::Outcome(DeleteOutcome::Deleted, get(row, "held_up")?),
-                1 => Touched::Outcome(DeleteOutcome::NotFinished, None),
-                2 => Touched::Outcome(DeleteOutcome::NotFound, None),
-                3 => Touched::Busy,
-                4 => Touched::OtherStatus,
+                code::delete::DELETED => Touched::Outcome(DeleteOutcome::Deleted, get(row, "held_up")?),
+                code::delete::NOT_FINISHED => Touched::Outcome(DeleteOutcome::NotFinished, None),
+                code::delete::NOT_FOUND => Touched::Outcome(DeleteOutcome::NotFound, None),
+                code::delete::BUSY => Touched::Busy,
+                code::delete::OTHER_STATUS => Touched::OtherStatus,
                 other => return Err(ReadError::new(format!("answer {other} of deleting"))),
             };
             Ok((get(row, "job")?, answer))

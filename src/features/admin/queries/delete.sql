@@ -17,12 +17,12 @@ old AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED) f),
 {deleted}
 SELECT a.id AS job,
-  CASE WHEN g.id IS NOT NULL THEN 0
-       WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id OFFSET 0) THEN 1
-       WHEN f.id IS NULL THEN 2
-       WHEN f.status = ANY ($2::smallint[]) THEN 3
-       ELSE 4 END::smallint AS answer,
-  CASE WHEN g.status = 4 AND f.lane > '' THEN f.kind END AS held_up
+  CASE WHEN g.id IS NOT NULL THEN {delete.deleted}
+       WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id OFFSET 0) THEN {delete.not_finished}
+       WHEN f.id IS NULL THEN {delete.not_found}
+       WHEN f.status = ANY ($2::smallint[]) THEN {delete.busy}
+       ELSE {delete.other_status} END::smallint AS answer,
+  CASE WHEN g.status = {status.dead} AND f.lane > '' THEN f.kind END AS held_up
 FROM asked a
 LEFT JOIN gone g ON g.id = a.id
 LEFT JOIN LATERAL (SELECT f.* FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) f ON true

@@ -39,17 +39,17 @@ look AS MATERIALIZED (
           {last_run}
           OFFSET 0) r) END AS fits
   FROM (
-    SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN 2 THEN 2 ELSE 0 END AS status, l.kind, l.dedup_key, l.lane, l.created_at,
+    SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN {state.claimed} THEN {status.claimed} ELSE {status.pending} END AS status, l.kind, l.dedup_key, l.lane, l.created_at,
       NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count, l.visible_at
     FROM (
       (SELECT l.*, 0 AS scan FROM {schema}.live l
-       WHERE $1::smallint[] && '{0,2}' AND $15::bigint IS NULL AND NOT $18::bool AND l.id < $2::bigint
+       WHERE $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL AND NOT $18::bool AND l.id < $2::bigint
        ORDER BY l.id DESC LIMIT $9::int)
       UNION ALL
       SELECT l.*, p.has_failed::int FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
         SELECT l.*
         {again}
-          AND $1::smallint[] && '{0,2}' AND $15::bigint IS NULL AND $18::bool AND l.id < $2::bigint
+          AND $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL AND $18::bool AND l.id < $2::bigint
         ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT $9::int) l
       UNION ALL
       (SELECT l.*, 0 FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
@@ -59,11 +59,11 @@ look AS MATERIALIZED (
     SELECT f.id, 2, 2, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note, NULL, NULL, NULL
     FROM (
       (SELECT f.* FROM {schema}.finished f
-       WHERE $1::smallint[] && '{3}' AND $15::bigint IS NULL AND f.id < $2::bigint
+       WHERE $1::smallint[] && '{{status.completed}}' AND $15::bigint IS NULL AND f.id < $2::bigint
        ORDER BY f.id DESC LIMIT $9::int)
       UNION ALL
       (SELECT f.* FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
-       WHERE $1::smallint[] && '{4,5}' AND NOT $1::smallint[] && '{3}' AND $15::bigint IS NULL AND f.status > 3 AND f.id < $2::bigint
+       WHERE $1::smallint[] && '{{status.dead},{status.cancelled}}' AND NOT $1::smallint[] && '{{status.completed}}' AND $15::bigint IS NULL AND f.status > {status.completed} AND f.id < $2::bigint
        ORDER BY f.id DESC LIMIT $9::int)
       UNION ALL
       (SELECT f.* FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order

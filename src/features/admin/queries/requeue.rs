@@ -48,12 +48,12 @@ fn commands<'a>(touch: &'a Touch, runs: Option<u32>, forgotten: &'a [Forgotten])
 fn answers(rows: &[Row]) -> Result<Answers, ReadError> {
     each(rows, |row| {
         let answer = match get::<i16>(row, "answer")? {
-            0 => Touched::Outcome(RequeueOutcome::Requeued, Some(get(row, "kind")?)),
-            1 => Touched::Outcome(RequeueOutcome::NotFinished, None),
-            2 => Touched::Outcome(RequeueOutcome::NotFound, None),
-            3 => Touched::Outcome(RequeueOutcome::Conflict(JobId(get(row, "other")?)), None),
-            4 => Touched::Busy,
-            5 => Touched::OtherStatus,
+            code::requeue::REQUEUED => Touched::Outcome(RequeueOutcome::Requeued, Some(get(row, "kind")?)),
+            code::requeue::NOT_FINISHED => Touched::Outcome(RequeueOutcome::NotFinished, None),
+            code::requeue::NOT_FOUND => Touched::Outcome(RequeueOutcome::NotFound, None),
+            code::requeue::CONFLICT => Touched::Outcome(RequeueOutcome::Conflict(JobId(get(row, "other")?)), None),
+            code::requeue::BUSY => Touched::Busy,
+            code::requeue::OTHER_STATUS => Touched::OtherStatus,
             other => return Err(ReadError::new(format!("answer {other} of requeueing"))),
         };
         Ok((get(row, "job")?, answer))

@@ -19,7 +19,7 @@ WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id
 held AS MATERIALIZED (
   SELECT f.id, f.kind, f.dedup_key, f.unique_key, interval '17520 hours' + greatest(f.created_at, (
     SELECT max(e.at) FROM {schema}.journal e
-    WHERE f.dedup_key IS NOT NULL AND e.job_id = f.id AND e.event = 10 AND e.note <> 'kept')) AS remembered_until
+    WHERE f.dedup_key IS NOT NULL AND e.job_id = f.id AND e.event = {event.merged} AND e.note <> 'kept')) AS remembered_until
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM {schema}.finished f
@@ -33,9 +33,9 @@ rivals AS MATERIALIZED (
      WHERE o.kind = h.kind AND o.key = h.unique_key AND o.job_id <> h.id
        AND (o.expires_at > clock_timestamp() AND o.is_over IS NULL OR EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = o.job_id OFFSET 0))),
     (SELECT l.id FROM {schema}.live l
-     WHERE l.kind = h.kind AND l.dedup_key = h.dedup_key AND l.state < 2
+     WHERE l.kind = h.kind AND l.dedup_key = h.dedup_key AND l.state < {state.claimed}
        -- As in enqueue_keyed, the key doesn't find a job that has steps or signals.
-       AND NOT EXISTS (SELECT 1 FROM {schema}.journal s WHERE s.job_id = l.id AND s.event > 12 OFFSET 0)
+       AND NOT EXISTS (SELECT 1 FROM {schema}.journal s WHERE s.job_id = l.id AND s.event > {event.before_steps} OFFSET 0)
      ORDER BY l.created_at, l.id LIMIT 1),
     (SELECT o.job_id FROM {schema}.once o
      WHERE $7::bool AND o.kind = h.kind AND o.key = chr(1) || h.dedup_key AND o.job_id <> h.id
@@ -54,7 +54,7 @@ gone AS (
   DELETE FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id)) RETURNING f.*),
 back AS (
   INSERT INTO {schema}.live (id, created_at, visible_at, state, run_count, priority, carry, {kept_columns})
-  SELECT id, created_at, clock_timestamp(), {ready}, run_count, priority, CASE WHEN status > 3 THEN carry END, {kept_columns}
+  SELECT id, created_at, clock_timestamp(), {ready}, run_count, priority, CASE WHEN status > {status.completed} THEN carry END, {kept_columns}
   FROM gone),
 keyed AS (
   INSERT INTO {schema}.once (kind, key, job_id, expires_at)
@@ -66,7 +66,7 @@ remembered AS (
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, expires_at = excluded.expires_at, is_over = NULL),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
-  DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3)) AND e.event > 12),
+  DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed})) AND e.event > {event.before_steps}),
 -- The documented roles may not update the journal. So an entry is deleted, and stored again in its place.
 cut AS (
   DELETE FROM {schema}.journal e
@@ -77,28 +77,28 @@ set_aside AS (
   INSERT INTO {schema}.journal (id, job_id, run_no, event, at, claimed_by, claimed_at, note, attachment, waits, part_of)
   OVERRIDING SYSTEM VALUE
   SELECT c.id, c.job_id, c.run_no, c.event, c.at, c.claimed_by, c.claimed_at, c.note, c.attachment, '[]'::jsonb, NULL
-  FROM cut c WHERE c.event = 7
+  FROM cut c WHERE c.event = {event.paused}
   UNION ALL
-  SELECT c.id, c.job_id, c.run_no, 13, c.at, NULL, c.claimed_at, format('%s (forgotten, entry %s)', c.note, c.id),
+  SELECT c.id, c.job_id, c.run_no, {event.step}, c.at, NULL, c.claimed_at, format('%s (forgotten, entry %s)', c.note, c.id),
     json_build_object('forgotten', ($6::json[])[array_position($5::bigint[], c.id)] -> 'forgotten', 'was', c.attachment), NULL, c.note
-  FROM cut c WHERE c.event <> 7),
+  FROM cut c WHERE c.event <> {event.paused}),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, claimed_at, note, attachment)
   SELECT g.id, g.run_count, e.event, e.at, e.claimed_by, e.claimed_at, e.note, e.attachment
   FROM gone g
   CROSS JOIN LATERAL (VALUES
     (1, g.outcome, g.finished_at, g.claimed_by, g.claimed_at, g.note, g.attachment),
-    (2, 11, clock_timestamp(), NULL, NULL, 'by ' || $3::text, NULL)) e (nth, event, at, claimed_by, claimed_at, note, attachment)
+    (2, {event.requeued}, clock_timestamp(), NULL, NULL, 'by ' || $3::text, NULL)) e (nth, event, at, claimed_by, claimed_at, note, attachment)
   ORDER BY g.id, e.nth
   -- Rows that were written by hand may have an entry for the run already. It stays.
   ON CONFLICT DO NOTHING)
 SELECT a.id AS job, f.kind,
-  CASE WHEN h.heir = h.id THEN 0
-       WHEN h.heir IS NOT NULL THEN 3
-       WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce($4::int, f.run_count) THEN 4
-       WHEN f.id IS NOT NULL THEN 5
-       WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id OFFSET 0) THEN 1
-       ELSE 2 END::smallint AS answer,
+  CASE WHEN h.heir = h.id THEN {requeue.requeued}
+       WHEN h.heir IS NOT NULL THEN {requeue.conflict}
+       WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce($4::int, f.run_count) THEN {requeue.busy}
+       WHEN f.id IS NOT NULL THEN {requeue.other_status}
+       WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id OFFSET 0) THEN {requeue.not_finished}
+       ELSE {requeue.not_found} END::smallint AS answer,
   h.heir AS other
 FROM asked a
 LEFT JOIN fit h ON h.id = a.id

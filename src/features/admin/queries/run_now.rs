@@ -16,13 +16,13 @@ type Answers = Vec<(i64, Touched<RunNowOutcome>)>;
 fn answers(rows: &[Row]) -> Result<Answers, ReadError> {
     each(rows, |row| {
         let answer = match get::<i16>(row, "answer")? {
-            0 => Touched::Outcome(RunNowOutcome::Ready, Some(get(row, "kind")?)),
-            1 => Touched::Outcome(RunNowOutcome::AlreadyReady, None),
-            2 => Touched::Outcome(RunNowOutcome::Running, None),
-            3 => Touched::Outcome(RunNowOutcome::AlreadyFinished, None),
-            4 => Touched::Outcome(RunNowOutcome::NotFound, None),
-            5 => Touched::Busy,
-            6 => Touched::OtherStatus,
+            code::run_now::READY => Touched::Outcome(RunNowOutcome::Ready, Some(get(row, "kind")?)),
+            code::run_now::ALREADY_READY => Touched::Outcome(RunNowOutcome::AlreadyReady, None),
+            code::run_now::RUNNING => Touched::Outcome(RunNowOutcome::Running, None),
+            code::run_now::ALREADY_FINISHED => Touched::Outcome(RunNowOutcome::AlreadyFinished, None),
+            code::run_now::NOT_FOUND => Touched::Outcome(RunNowOutcome::NotFound, None),
+            code::run_now::BUSY => Touched::Busy,
+            code::run_now::OTHER_STATUS => Touched::OtherStatus,
             other => return Err(ReadError::new(format!("answer {other} of making jobs ready"))),
         };
         Ok((get(row, "job")?, answer))

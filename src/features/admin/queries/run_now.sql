@@ -25,28 +25,28 @@ held AS MATERIALIZED (
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT l.* FROM {schema}.live l
-    WHERE l.id = a.id AND a.is_meant AND l.run_count = a.run_count AND l.state + 0 = 1
+    WHERE l.id = a.id AND a.is_meant AND l.run_count = a.run_count AND l.state + 0 = {state.scheduled}
     FOR NO KEY UPDATE SKIP LOCKED) l),
 waits AS MATERIALIZED (
   SELECT h.id, h.run_count, w.wait ->> 'for' AS cause, w.wait ->> 'name' AS name
   FROM held h, jsonb_array_elements(h.waits) w (wait) WHERE NOT $3::bool),
 ended AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment, part_of)
-  SELECT w.id, w.run_count, 13, w.name, 'null'::json, NULL FROM waits w WHERE $2::bool AND w.cause = 'sleep'
+  SELECT w.id, w.run_count, {event.step}, w.name, 'null'::json, NULL FROM waits w WHERE $2::bool AND w.cause = 'sleep'
   UNION ALL
-  SELECT w.id, w.run_count, 13, format('%s (due, run %s)', w.name, w.run_count), json_build_object('due', true), w.name
+  SELECT w.id, w.run_count, {event.step}, format('%s (due, run %s)', w.name, w.run_count), json_build_object('due', true), w.name
   FROM waits w WHERE w.cause = 'attempt'
   ON CONFLICT DO NOTHING),
 woken AS (
   UPDATE {schema}.live j SET state = {ready}, visible_at = least(j.visible_at, now())
   WHERE j.id = ANY (ARRAY(SELECT h.id FROM held h)))
 SELECT a.id AS job, l.kind,
-  CASE WHEN h.id IS NOT NULL THEN 0
-       WHEN l.state < 1 THEN 1
-       WHEN l.state = 2 THEN 2
-       WHEN l.state = 1 THEN CASE WHEN a.is_meant THEN 5 ELSE 6 END
-       WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) THEN 3
-       ELSE 4 END::smallint AS answer
+  CASE WHEN h.id IS NOT NULL THEN {run_now.ready}
+       WHEN l.state < {state.scheduled} THEN {run_now.already_ready}
+       WHEN l.state = {state.claimed} THEN {run_now.running}
+       WHEN l.state = {state.scheduled} THEN CASE WHEN a.is_meant THEN {run_now.busy} ELSE {run_now.other_status} END
+       WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) THEN {run_now.already_finished}
+       ELSE {run_now.not_found} END::smallint AS answer
 FROM asked a
 LEFT JOIN held h ON h.id = a.id
 LEFT JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = a.id OFFSET 0) l ON true

@@ -16,21 +16,21 @@ SELECT s.kind, sum(s.ready)::bigint AS ready, sum(s.scheduled)::bigint AS schedu
 FROM (
   SELECT r.kind, count(*) AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished,
     min(r.visible_at) AS ready_since, false AS paused
-  FROM {schema}.live r WHERE r.state = 0 GROUP BY r.kind
+  FROM {schema}.live r WHERE r.state = {state.ready} GROUP BY r.kind
   UNION ALL
-  SELECT w.kind, count(*), 0, 0, 0, 0, min(w.visible_at), false FROM {schema}.live w WHERE w.state = -1 GROUP BY w.kind
+  SELECT w.kind, count(*), 0, 0, 0, 0, min(w.visible_at), false FROM {schema}.live w WHERE w.state = {state.ready_in_lane} GROUP BY w.kind
   UNION ALL
   SELECT l.kind, count(*) FILTER (WHERE l.visible_at <= now()), count(*) FILTER (WHERE l.visible_at > now()), 0, 0, 0,
     min(l.visible_at) FILTER (WHERE l.visible_at <= now()), false
-  FROM {schema}.live l WHERE l.state = 1 GROUP BY l.kind
+  FROM {schema}.live l WHERE l.state = {state.scheduled} GROUP BY l.kind
   UNION ALL
-  SELECT c.kind, 0, 0, count(*), 0, 0, NULL, false FROM {schema}.live c WHERE c.state = 2 GROUP BY c.kind
+  SELECT c.kind, 0, 0, count(*), 0, 0, NULL, false FROM {schema}.live c WHERE c.state = {state.claimed} GROUP BY c.kind
   UNION ALL
-  SELECT d.kind, 0, 0, 0, count(*) FILTER (WHERE d.status = 4), 0, NULL, false
-  FROM {schema}.finished d WHERE d.status > 3 GROUP BY d.kind
+  SELECT d.kind, 0, 0, 0, count(*) FILTER (WHERE d.status = {status.dead}), 0, NULL, false
+  FROM {schema}.finished d WHERE d.status > {status.completed} GROUP BY d.kind
   UNION ALL
   SELECT f.kind, 0, 0, 0, 0, count(*), NULL, false
-  FROM unnest('{3,4,5}'::smallint[]) e (status)
+  FROM unnest('{{status.completed},{status.dead},{status.cancelled}}'::smallint[]) e (status)
   CROSS JOIN LATERAL (
     SELECT f.kind FROM {schema}.finished f WHERE f.status = e.status AND f.finished_at > now() - interval '1 minute' OFFSET 0) f
   GROUP BY f.kind

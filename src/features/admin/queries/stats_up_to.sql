@@ -8,8 +8,8 @@
 WITH RECURSIVE
 {pending_kinds},
 recent AS MATERIALIZED (
-  SELECT f.kind, count(*) FILTER (WHERE f.finished_at > now() - interval '1 minute') AS jobs, count(*) FILTER (WHERE e.status = 3) AS kept
-  FROM unnest('{3,4,5}'::smallint[]) e (status)
+  SELECT f.kind, count(*) FILTER (WHERE f.finished_at > now() - interval '1 minute') AS jobs, count(*) FILTER (WHERE e.status = {status.completed}) AS kept
+  FROM unnest('{{status.completed},{status.dead},{status.cancelled}}'::smallint[]) e (status)
   CROSS JOIN LATERAL (
     SELECT f.kind, f.finished_at FROM {schema}.finished f WHERE f.status = e.status AND f.finished_at > now() - interval '2 minutes'
     ORDER BY f.finished_at DESC LIMIT 10000) f
@@ -26,13 +26,13 @@ FROM (
   SELECT k.kind, c.jobs AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished, c.since AS ready_since, false AS paused
   FROM ready k CROSS JOIN LATERAL (
     SELECT count(*) AS jobs, min(f.visible_at) AS since FROM (
-      SELECT l.visible_at FROM {schema}.live l WHERE l.state = 0 AND l.kind = k.kind
+      SELECT l.visible_at FROM {schema}.live l WHERE l.state = {state.ready} AND l.kind = k.kind
       ORDER BY l.kind, l.priority, l.created_at LIMIT $1::int) f) c
   UNION ALL
   SELECT k.kind, c.jobs, 0, 0, 0, 0, c.since, false
   FROM in_lanes k CROSS JOIN LATERAL (
     SELECT count(*) AS jobs, min(f.visible_at) AS since FROM (
-      SELECT l.visible_at FROM {schema}.live l WHERE l.state = -1 AND l.kind = k.kind
+      SELECT l.visible_at FROM {schema}.live l WHERE l.state = {state.ready_in_lane} AND l.kind = k.kind
       ORDER BY l.kind, l.priority, l.lane LIMIT $1::int) f) c
   UNION ALL
   SELECT k.kind, c.due, c.later, 0, 0, 0, c.since, false
@@ -40,20 +40,20 @@ FROM (
     SELECT count(*) FILTER (WHERE f.is_due) AS due, count(*) FILTER (WHERE NOT f.is_due) AS later,
       min(f.visible_at) FILTER (WHERE f.is_due) AS since
     FROM (
-      (SELECT l.visible_at, true AS is_due FROM {schema}.live l WHERE l.state = 1 AND l.kind = k.kind AND l.visible_at <= now()
+      (SELECT l.visible_at, true AS is_due FROM {schema}.live l WHERE l.state = {state.scheduled} AND l.kind = k.kind AND l.visible_at <= now()
        ORDER BY l.kind, l.visible_at LIMIT $1::int)
       UNION ALL
-      (SELECT l.visible_at, false FROM {schema}.live l WHERE l.state = 1 AND l.kind = k.kind AND l.visible_at > now()
+      (SELECT l.visible_at, false FROM {schema}.live l WHERE l.state = {state.scheduled} AND l.kind = k.kind AND l.visible_at > now()
        ORDER BY l.kind, l.visible_at LIMIT $1::int)) f) c
   UNION ALL
   SELECT o.kind, 0, 0, 0, 0, 0, min(o.visible_at), false
   FROM (SELECT l.kind, l.state, l.visible_at FROM {schema}.live l ORDER BY l.id LIMIT 10000) o
-  WHERE o.state < 2 AND o.visible_at <= now() GROUP BY o.kind
+  WHERE o.state < {state.claimed} AND o.visible_at <= now() GROUP BY o.kind
   UNION ALL
-  SELECT c.kind, 0, 0, count(*), 0, 0, NULL, false FROM {schema}.live c WHERE c.state = 2 GROUP BY c.kind
+  SELECT c.kind, 0, 0, count(*), 0, 0, NULL, false FROM {schema}.live c WHERE c.state = {state.claimed} GROUP BY c.kind
   UNION ALL
-  SELECT d.kind, 0, 0, 0, count(*) FILTER (WHERE d.status = 4), 0, NULL, false
-  FROM {schema}.finished d WHERE d.status > 3 GROUP BY d.kind
+  SELECT d.kind, 0, 0, 0, count(*) FILTER (WHERE d.status = {status.dead}), 0, NULL, false
+  FROM {schema}.finished d WHERE d.status > {status.completed} GROUP BY d.kind
   UNION ALL
   SELECT coalesce(r.kind, t.kind), 0, 0, 0, 0,
     CASE WHEN r.kept > 0 AND sum(r.kept) OVER () < 10000 THEN r.jobs ELSE greatest(r.jobs, t.jobs) END, NULL, false

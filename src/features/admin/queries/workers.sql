@@ -9,5 +9,5 @@ SELECT l.claimed_by AS worker, count(*) AS claims, count(*) FILTER (WHERE l.clai
   (array_agg(l.id ORDER BY l.claimed_at, l.id))[1] AS oldest_job,
   (array_agg(l.kind ORDER BY l.claimed_at, l.id))[1] AS oldest_kind,
   (extract(epoch FROM now()) - extract(epoch FROM min(l.claimed_at)))::float8 AS oldest_ran
-FROM {schema}.live l WHERE l.state = 2
+FROM {schema}.live l WHERE l.state = {state.claimed}
 GROUP BY l.claimed_by ORDER BY l.claimed_by

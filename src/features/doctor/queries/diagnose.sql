@@ -8,8 +8,8 @@ WITH RECURSIVE
 {pending_kinds},
 served_lanes AS MATERIALIZED (
   SELECT f.kind, f.lane FROM {schema}.finished f
-  WHERE f.status = ANY ('{3,4,5}'::smallint[]) AND f.finished_at > now() - interval '10 minutes' AND f.lane > ''
-    AND (f.status < 5 OR f.claimed_at > now() - interval '10 minutes')
+  WHERE f.status = ANY ('{{status.completed},{status.dead},{status.cancelled}}'::smallint[]) AND f.finished_at > now() - interval '10 minutes' AND f.lane > ''
+    AND (f.status < {status.cancelled} OR f.claimed_at > now() - interval '10 minutes')
   GROUP BY f.kind, f.lane)
 SELECT now() AS at,
   (SELECT max(m.version) FROM {schema}.migration m) AS version,
@@ -32,27 +32,27 @@ SELECT now() AS at,
   coalesce(c.reloptions, '{}') AS options,
   coalesce((SELECT o.option_value::bool FROM pg_catalog.pg_options_to_table(c.reloptions) o
             WHERE o.option_name = 'autovacuum_enabled'), true) AS autovacuum_live,
-  (SELECT count(*) FROM {schema}.live l WHERE l.state = 2 AND l.claim_expires_at < now()) AS expired,
+  (SELECT count(*) FROM {schema}.live l WHERE l.state = {state.claimed} AND l.claim_expires_at < now()) AS expired,
   ARRAY(SELECT k.kind FROM (SELECT kind FROM ready UNION SELECT kind FROM in_lanes UNION SELECT kind FROM scheduled) k
     WHERE (
-        EXISTS (SELECT FROM {schema}.live r WHERE r.state = 0 AND r.kind = k.kind AND r.visible_at < now() - interval '1 minute' OFFSET 0)
-        OR EXISTS (SELECT FROM {schema}.live w WHERE w.state = -1 AND w.kind = k.kind AND w.visible_at < now() - interval '1 minute'
+        EXISTS (SELECT FROM {schema}.live r WHERE r.state = {state.ready} AND r.kind = k.kind AND r.visible_at < now() - interval '1 minute' OFFSET 0)
+        OR EXISTS (SELECT FROM {schema}.live w WHERE w.state = {state.ready_in_lane} AND w.kind = k.kind AND w.visible_at < now() - interval '1 minute'
           AND NOT EXISTS (SELECT FROM {schema}.lane c WHERE c.kind IN (k.kind, '') AND c.lane = w.lane AND c.cools_until > now() OFFSET 0) OFFSET 0)
-        OR EXISTS (SELECT FROM {schema}.live d WHERE d.state = 1 AND d.kind = k.kind AND d.visible_at < now() - interval '1 minute'
+        OR EXISTS (SELECT FROM {schema}.live d WHERE d.state = {state.scheduled} AND d.kind = k.kind AND d.visible_at < now() - interval '1 minute'
           AND NOT EXISTS (SELECT FROM {schema}.lane c WHERE c.kind IN (k.kind, '') AND c.lane = d.lane AND c.cools_until > now() OFFSET 0) OFFSET 0))
       AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = k.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now()))
-      AND NOT EXISTS (SELECT FROM {schema}.live h WHERE h.state = 2 AND h.kind = k.kind AND h.claim_expires_at >= now())
+      AND NOT EXISTS (SELECT FROM {schema}.live h WHERE h.state = {state.claimed} AND h.kind = k.kind AND h.claim_expires_at >= now())
       AND NOT EXISTS (SELECT FROM {schema}.live b
-        WHERE b.state = 1 AND b.kind = k.kind AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
+        WHERE b.state = {state.scheduled} AND b.kind = k.kind AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
       AND NOT EXISTS (SELECT FROM {schema}.throughput t WHERE t.minute > now() - interval '10 minutes' AND t.kind = k.kind)
       -- A live worker is not to blame if limits hold back the first jobs.
       AND CASE WHEN EXISTS (SELECT FROM {schema}.worker w WHERE w.expires_at > now() AND k.kind = ANY (w.kinds)) THEN EXISTS (
         SELECT FROM (
-          (SELECT r.id FROM {schema}.live r WHERE r.state = 0 AND r.kind = k.kind LIMIT 1)
+          (SELECT r.id FROM {schema}.live r WHERE r.state = {state.ready} AND r.kind = k.kind LIMIT 1)
           UNION ALL
-          (SELECT w.id FROM {schema}.live w WHERE w.state = -1 AND w.kind = k.kind LIMIT 100)
+          (SELECT w.id FROM {schema}.live w WHERE w.state = {state.ready_in_lane} AND w.kind = k.kind LIMIT 100)
           UNION ALL
-          (SELECT d.id FROM {schema}.live d WHERE d.state = 1 AND d.kind = k.kind AND d.visible_at < now() LIMIT 1)) j
+          (SELECT d.id FROM {schema}.live d WHERE d.state = {state.scheduled} AND d.kind = k.kind AND d.visible_at < now() LIMIT 1)) j
         WHERE ({schema}.waits_for(j.id)).reason IN ('free worker', 'newer worker')) ELSE true END
     ORDER BY k.kind) AS unserved,
   ARRAY(SELECT s.kind || s.remark FROM (
@@ -67,21 +67,21 @@ SELECT now() AS at,
         ORDER BY l.declared, CASE WHEN NOT l.declared THEN l.changed_at END DESC, array_position(n.names, l.kind) LIMIT 1) c
       WHERE c.in_all = 0 OR c.per_lane = 0 AND EXISTS (
         SELECT FROM (
-          SELECT w.lane FROM {schema}.live w WHERE w.state = -1 AND w.kind = k.kind
+          SELECT w.lane FROM {schema}.live w WHERE w.state = {state.ready_in_lane} AND w.kind = k.kind
           UNION ALL
-          SELECT d.lane FROM {schema}.live d WHERE d.state = 1 AND d.kind = k.kind AND d.visible_at < now()) j
+          SELECT d.lane FROM {schema}.live d WHERE d.state = {state.scheduled} AND d.kind = k.kind AND d.visible_at < now()) j
         WHERE j.lane > '' AND NOT EXISTS (SELECT FROM {schema}.limits o WHERE o.kind = ANY (n.names) AND o.lane = j.lane OFFSET 0))) s
     WHERE s.kind IN (SELECT kind FROM ready UNION ALL SELECT kind FROM in_lanes)
-      OR EXISTS (SELECT FROM {schema}.live l WHERE l.state = 1 AND l.kind = s.kind AND l.visible_at < now() OFFSET 0)
+      OR EXISTS (SELECT FROM {schema}.live l WHERE l.state = {state.scheduled} AND l.kind = s.kind AND l.visible_at < now() OFFSET 0)
     ORDER BY s.kind) AS paused,
   o.seconds AS run_seconds, o.who AS run_who,
   -- Workers that seem to have no free slot: it would have taken the job that waits.
   ARRAY(SELECT format('%s (%s jobs)', w.worker, w.jobs) FROM (
       SELECT l.claimed_by AS worker, count(*) AS jobs, max(l.claimed_at) AS latest
-      FROM {schema}.live l WHERE l.state = 2 AND l.claim_expires_at >= now() GROUP BY l.claimed_by) w
+      FROM {schema}.live l WHERE l.state = {state.claimed} AND l.claim_expires_at >= now() GROUP BY l.claimed_by) w
     LEFT JOIN {schema}.worker d ON d.name = w.worker
     WHERE w.latest < now() - interval '1 minute' AND w.jobs >= coalesce(d.slots, 0)
-      AND EXISTS (SELECT FROM {schema}.live r WHERE r.state = 0 AND r.visible_at < now() - interval '1 minute'
+      AND EXISTS (SELECT FROM {schema}.live r WHERE r.state = {state.ready} AND r.visible_at < now() - interval '1 minute'
         AND (d.name IS NULL OR r.kind = ANY (d.kinds))
         AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = r.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now())))
     ORDER BY w.worker LIMIT 20) AS full_workers,
@@ -97,7 +97,7 @@ SELECT now() AS at,
       CROSS JOIN LATERAL (
         {last_run}
         OFFSET 0) r
-      WHERE j.state < 2 AND greatest(j.run_count, j.failure_count) >= 5 AND r.error IS NOT NULL
+      WHERE j.state < {state.claimed} AND greatest(j.run_count, j.failure_count) >= 5 AND r.error IS NOT NULL
         AND (j.failure_count >= 5 OR 5 <= (
           SELECT (a.attachment -> 'failed' ->> 0)::bigint FROM {schema}.journal a, generate_series(1, (SELECT 1)) in_order
           WHERE r.step IS NOT NULL AND a.job_id = j.id AND CASE WHEN a.part_of = r.step THEN a.attachment::text ^@ '{"failed"' END
@@ -128,11 +128,11 @@ SELECT now() AS at,
       SELECT r.kind, r.lane, count(*) AS jobs, min(r.visible_at) AS since, max(r.claimed_at) AS claimed_at,
         (array_agg(r.id ORDER BY r.created_at, r.id))[1] AS oldest
       FROM (SELECT l.* FROM {schema}.live l ORDER BY l.id LIMIT 25000) r
-      WHERE r.state = -1 AND r.lane IS NOT NULL GROUP BY r.kind, r.lane) w
+      WHERE r.state = {state.ready_in_lane} AND r.lane IS NOT NULL GROUP BY r.kind, r.lane) w
     WHERE greatest(w.since, w.claimed_at) < now() - interval '10 minutes'
       AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = w.kind AND s.paused_at IS NOT NULL)
       AND NOT EXISTS (SELECT FROM {schema}.live b
-        WHERE b.state > 0 AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
+        WHERE b.state > {state.ready} AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
       AND NOT EXISTS (SELECT FROM served_lanes s WHERE s.kind = w.kind AND s.lane = w.lane)
     ORDER BY w.since LIMIT 20) AS waiting_lanes,
   -- Limits of operators that lack something which the code has declared since.
@@ -174,7 +174,7 @@ LEFT JOIN LATERAL (
 LEFT JOIN LATERAL (
   SELECT extract(epoch FROM now() - l.claimed_at)::float8 AS seconds,
     format('job %s (%s) on worker %s', l.id, l.kind, l.claimed_by) AS who
-  FROM {schema}.live l WHERE l.state = 2 AND l.claim_expires_at >= now() AND l.claimed_at IS NOT NULL
+  FROM {schema}.live l WHERE l.state = {state.claimed} AND l.claim_expires_at >= now() AND l.claimed_at IS NOT NULL
   ORDER BY l.claimed_at LIMIT 1) o ON true
 -- The server hides the type of a session if it hides everything else of it.
 CROSS JOIN LATERAL (

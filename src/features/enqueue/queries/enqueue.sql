@@ -21,7 +21,7 @@ WITH given AS MATERIALIZED (
 apart AS (
   INSERT INTO {schema}.payload (job_id, body) SELECT id, payload FROM given WHERE large)
 INSERT INTO {schema}.live (id, created_at, visible_at, state, lane, kind, priority, dedup_key, payload, trace, start_by)
-SELECT id, at, visible_at, CASE WHEN coalesce(due > at, delay > 0) THEN 1 ELSE {ready} END, lane,
+SELECT id, at, visible_at, CASE WHEN coalesce(due > at, delay > 0) THEN {state.scheduled} ELSE {ready} END, lane,
        kind, priority, dedup_key, CASE WHEN NOT large THEN payload END,
        coalesce(trace, (SELECT {schema}.current_trace())), visible_at + make_interval(secs => start_within)
 FROM given

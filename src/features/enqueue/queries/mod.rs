@@ -187,9 +187,9 @@ impl CopyJobs {
         for (id, job) in self.rows() {
             let visible_at = self.visible_at(job) - EPOCH;
             let state = match job.lane {
-                _ if visible_at > created_at => 1_i16,
-                Some(_) => -1,
-                None => 0,
+                _ if visible_at > created_at => code::state::SCHEDULED,
+                Some(_) => code::state::READY_IN_LANE,
+                None => code::state::READY,
             };
             data.row(11);
             data.field(&id.to_be_bytes());

@@ -5,7 +5,7 @@ WITH RECURSIVE
 {pending_kinds}
 SELECT k.kind FROM (
   SELECT kind FROM ready UNION SELECT kind FROM in_lanes UNION SELECT kind FROM scheduled
-  UNION SELECT l.kind FROM {schema}.live l WHERE l.state = 2) k
+  UNION SELECT l.kind FROM {schema}.live l WHERE l.state = {state.claimed}) k
 WHERE k.kind IS NOT NULL
 EXCEPT
 SELECT unnest(w.kinds) COLLATE "C" FROM {schema}.worker w WHERE w.expires_at > now()

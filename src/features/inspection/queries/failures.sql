@@ -14,11 +14,11 @@ failed AS MATERIALIZED (
   FROM again j CROSS JOIN LATERAL (
     {last_run}
     OFFSET 0) r
-  WHERE j.state < 2 AND r.error IS NOT NULL
+  WHERE j.state < {state.claimed} AND r.error IS NOT NULL
   UNION ALL
   (SELECT true, f.id, f.kind, left(coalesce(f.note, ''), $2::int), f.finished_at
    FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
-   WHERE f.status BETWEEN (SELECT 4::smallint) AND (SELECT 4::smallint) ORDER BY f.status DESC, f.finished_at DESC LIMIT $1::int)),
+   WHERE f.status BETWEEN (SELECT {status.dead}::smallint) AND (SELECT {status.dead}::smallint) ORDER BY f.status DESC, f.finished_at DESC LIMIT $1::int)),
 part (is_dead, is_exact) AS MATERIALIZED (
   SELECT false, greatest(count(*) FILTER (WHERE a.has_failed), count(*) FILTER (WHERE NOT a.has_failed)) < $1::int FROM again a
   UNION ALL

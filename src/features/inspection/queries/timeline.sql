@@ -5,7 +5,7 @@
 -- Locks: none.  Index: journal_pkey, journal_run, live_pkey, finished_pkey.
 WITH job AS MATERIALIZED (
   SELECT l.run_count, NULL::smallint AS outcome, clock_timestamp() AS at, l.claimed_at, l.claimed_by, NULL::text AS note,
-    NULL::json AS attachment, l.state < 2 AS is_pending, NULL::smallint AS status
+    NULL::json AS attachment, l.state < {state.claimed} AS is_pending, NULL::smallint AS status
   FROM {schema}.live l WHERE l.id = $1::bigint
   UNION ALL
   SELECT f.run_count, f.outcome, f.finished_at, f.claimed_at, f.claimed_by, f.note, f.attachment, false, f.status
@@ -28,7 +28,7 @@ run AS MATERIALIZED (
     (SELECT j.claimed_at FROM job j WHERE j.run_count = r.run_no)) AS claimed_at
   FROM (SELECT e.run_no::bigint FROM entry e UNION SELECT e.run_no::bigint + 1 FROM entry e) r)
 SELECT e.entry, e.run_no, e.event, e.at, e.claimed_by, left(e.note, 2000) AS note, e.waits, e.part_of,
-  CASE WHEN e.part_of IS NULL OR e.event = 14 OR e.attachment::text ^@ '{"forgotten"' THEN left(e.attachment::text, 2000) END AS result,
+  CASE WHEN e.part_of IS NULL OR e.event = {event.signal} OR e.attachment::text ^@ '{"forgotten"' THEN left(e.attachment::text, 2000) END AS result,
   CASE WHEN e.part_of IS NOT NULL AND e.attachment::text ^@ '{"failed"' THEN left(e.attachment -> 'failed' ->> 2, 2000) END AS error,
   e.claimed_at AS step_began, CASE WHEN e.entry IS NULL THEN nullif(j.status, j.outcome) END AS ended_as,
   own.claimed_at AS run_began, CASE WHEN e.run_no < j.run_count THEN next.claimed_at ELSE j.at END AS wait_ended,

@@ -10,10 +10,10 @@ SELECT s.kind, s.lane, round(sum(s.ready) / (SELECT part FROM sample))::bigint A
 FROM (
   SELECT w.kind, w.lane, count(*) AS ready, 0 AS claimed, min(w.visible_at) AS ready_since
   FROM {schema}.live w TABLESAMPLE system ((SELECT 100 * part FROM sample))
-  WHERE (w.state = -1 OR w.state = 1 AND w.visible_at <= now()) AND w.lane > '' GROUP BY w.kind, w.lane
+  WHERE (w.state = {state.ready_in_lane} OR w.state = {state.scheduled} AND w.visible_at <= now()) AND w.lane > '' GROUP BY w.kind, w.lane
   UNION ALL
   SELECT c.kind, c.lane, 0, count(*), NULL
-  FROM {schema}.live c WHERE c.state = 2 AND c.run_count > 0 AND c.lane IS NOT NULL AND c.lane > '' GROUP BY c.kind, c.lane) s
+  FROM {schema}.live c WHERE c.state = {state.claimed} AND c.run_count > 0 AND c.lane IS NOT NULL AND c.lane > '' GROUP BY c.kind, c.lane) s
 GROUP BY s.kind, s.lane
 ORDER BY sum(s.ready) DESC, sum(s.claimed) DESC, s.kind, s.lane
 LIMIT 100

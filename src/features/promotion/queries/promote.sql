@@ -11,31 +11,31 @@ WITH due AS MATERIALIZED (
   FROM unnest($1::text[]) k (kind)
   CROSS JOIN LATERAL (
     SELECT s.id FROM {schema}.live s
-    WHERE s.state = 1 AND s.kind = k.kind
+    WHERE s.state = {state.scheduled} AND s.kind = k.kind
       AND s.visible_at >= coalesce(now() - make_interval(secs => $2::float8), '-infinity') AND s.visible_at <= now()
     ORDER BY s.kind, s.visible_at
     LIMIT $3::int
     FOR NO KEY UPDATE OF s SKIP LOCKED) d),
 promoted AS (
   UPDATE {schema}.live j SET state = {ready}
-  WHERE j.id = ANY (ARRAY(SELECT d.id FROM due d)) AND j.state + 0 = 1
+  WHERE j.id = ANY (ARRAY(SELECT d.id FROM due d)) AND j.state + 0 = {state.scheduled}
   RETURNING j.id),
 -- Workers of version 7 make jobs ready without regard to their lanes.
 astray AS (
-  UPDATE {schema}.live j SET state = -1
+  UPDATE {schema}.live j SET state = {state.ready_in_lane}
   WHERE j.id = ANY (ARRAY(
     SELECT s.id FROM {schema}.live s, generate_series(1, (SELECT 1)) in_order
-    WHERE s.state = 0 AND s.lane > '' ORDER BY s.id LIMIT $3::int FOR NO KEY UPDATE OF s SKIP LOCKED)))
+    WHERE s.state = {state.ready} AND s.lane > '' ORDER BY s.id LIMIT $3::int FOR NO KEY UPDATE OF s SKIP LOCKED)))
 SELECT (SELECT count(*) FROM promoted) AS promoted,
        EXISTS (
          SELECT 1 FROM unnest($1::text[]) k (kind)
          CROSS JOIN LATERAL (
            SELECT 1 FROM {schema}.live m
-           WHERE m.state = 1 AND m.kind = k.kind
+           WHERE m.state = {state.scheduled} AND m.kind = k.kind
              AND m.visible_at >= coalesce(now() - make_interval(secs => $2::float8), '-infinity') AND m.visible_at <= now()
              AND m.id NOT IN (SELECT p.id FROM promoted p)
            ORDER BY m.kind, m.visible_at LIMIT 1) m) AS more_due,
        (SELECT min(extract(epoch FROM n.visible_at) - extract(epoch FROM now()))::float8 FROM unnest($1::text[]) k (kind)
         CROSS JOIN LATERAL (
-          SELECT s.visible_at FROM {schema}.live s WHERE s.state = 1 AND s.kind = k.kind AND s.visible_at > now()
+          SELECT s.visible_at FROM {schema}.live s WHERE s.state = {state.scheduled} AND s.kind = k.kind AND s.visible_at > now()
           ORDER BY s.kind, s.visible_at LIMIT 1) n) AS next_due

@@ -14,25 +14,25 @@
 -- least(), greatest() and ON CONFLICT are for rows that were written by hand, as in settle.
 WITH held AS MATERIALIZED (
   SELECT l.id, l.claimed_by, v.delay, v.suspect,
-         CASE WHEN l.cancel_requested_at IS NOT NULL THEN 5 WHEN v.dead THEN 4 END AS status,
+         CASE WHEN l.cancel_requested_at IS NOT NULL THEN {status.cancelled} WHEN v.dead THEN {status.dead} END AS status,
          format('lease expired at %s, held by %s',
                 to_char(l.claim_expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'), l.claimed_by) AS note
   FROM unnest($1::bigint[], $2::int[], $3::text[], $4::bool[], $5::float8[], $6::bool[]) v (id, run_count, claimed_by, dead, delay, suspect)
   CROSS JOIN LATERAL (
     SELECT l.* FROM {schema}.live l
     WHERE l.id = v.id AND l.run_count = v.run_count AND l.claimed_by = v.claimed_by
-      AND l.state + 0 = 2 AND l.claim_expires_at < now()
+      AND l.state + 0 = {state.claimed} AND l.claim_expires_at < now()
     FOR UPDATE SKIP LOCKED) l),
 gone AS (
   DELETE FROM {schema}.live j USING held h WHERE h.status IS NOT NULL AND j.id = ANY (ARRAY[h.id])
-  RETURNING j.*, h.status, 9 AS outcome, 1 AS failed, NULL::json AS new_carry, h.note, NULL::json AS attachment, h.delay),
+  RETURNING j.*, h.status, {event.stale_recovered} AS outcome, 1 AS failed, NULL::json AS new_carry, h.note, NULL::json AS attachment, h.delay),
 stored AS (
   {finish}
   ON CONFLICT DO NOTHING
   RETURNING id),
 back AS (
   UPDATE {schema}.live j SET
-    state            = CASE WHEN h.delay > 0 THEN 1 ELSE {ready} END,
+    state            = CASE WHEN h.delay > 0 THEN {state.scheduled} ELSE {ready} END,
     visible_at       = clock_timestamp() + make_interval(secs => h.delay),
     failure_count    = greatest(least(j.failure_count, greatest(j.run_count, 1) - 1), 0) + 1,
     losses           = greatest(least(j.losses, 32766), h.suspect::int) + 1,
@@ -44,11 +44,11 @@ back AS (
   RETURNING j.id, j.kind, j.run_count, j.lane, j.claimed_at, h.claimed_by, h.delay, h.note),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note)
-  SELECT id, greatest(run_count, 0), 9, claimed_by, claimed_at, note FROM back
+  SELECT id, greatest(run_count, 0), {event.stale_recovered}, claimed_by, claimed_at, note FROM back
   UNION ALL
-  SELECT id, greatest(run_count, 0), 9, claimed_by, claimed_at, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
+  SELECT id, greatest(run_count, 0), {event.stale_recovered}, claimed_by, claimed_at, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING)
 SELECT id, run_count, kind, status::smallint AS status, delay,
   CASE WHEN lane IS NULL THEN NULL
        WHEN lane ^@ '/' OR (SELECT s.names IS NOT NULL FROM {schema}.kind_state s WHERE s.kind = r.kind) THEN '*' ELSE kind END AS vacated, parent
-FROM (SELECT id, run_count, kind, status, delay, lane, parent FROM gone UNION ALL SELECT id, run_count, kind, 0, delay, lane, NULL FROM back) r
+FROM (SELECT id, run_count, kind, status, delay, lane, parent FROM gone UNION ALL SELECT id, run_count, kind, {status.pending}, delay, lane, NULL FROM back) r

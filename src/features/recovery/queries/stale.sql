@@ -11,7 +11,7 @@ SELECT s.*, now() AS at, p.attempts, p.delays[least(greatest(s.failure_count, 0)
 FROM (
   SELECT s.id, s.run_count, s.kind, s.failure_count, s.claimed_by
   FROM {schema}.live s
-  WHERE s.state = 2 AND s.claim_expires_at < now()
+  WHERE s.state = {state.claimed} AND s.claim_expires_at < now()
     AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $1::float8), '-infinity') AND s.claimed_by <> $3::text
   ORDER BY s.claim_expires_at
   LIMIT $2::int

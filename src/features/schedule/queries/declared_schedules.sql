@@ -26,7 +26,7 @@ SELECT s.name, s.kind, a.answer::smallint
 FROM given g
 CROSS JOIN LATERAL (SELECT s.* FROM {schema}.schedule s WHERE s.name = g.name OFFSET 0) s
 CROSS JOIN LATERAL (
-  SELECT CASE WHEN s.conflict_at = now() THEN 1
-              WHEN s.kind <> g.kind AND coalesce(s.revision, 1) <= g.revision THEN 2
-              WHEN s.revision > g.revision AND s.declared <> g.declared THEN 3 END AS answer) a
+  SELECT CASE WHEN s.conflict_at = now() THEN {schedule.replaced}
+              WHEN s.kind <> g.kind AND coalesce(s.revision, 1) <= g.revision THEN {schedule.other_kind}
+              WHEN s.revision > g.revision AND s.declared <> g.declared THEN {schedule.older} END AS answer) a
 WHERE a.answer IS NOT NULL

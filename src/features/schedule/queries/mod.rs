@@ -290,9 +290,9 @@ impl Operation for DeclareSchedules {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| {
             let answer = match get::<i16>(row, "answer")? {
-                1 => ScheduleAnswer::Replaced,
-                2 => ScheduleAnswer::OtherKind(get(row, "kind")?),
-                3 => ScheduleAnswer::Older,
+                code::schedule::REPLACED => ScheduleAnswer::Replaced,
+                code::schedule::OTHER_KIND => ScheduleAnswer::OtherKind(get(row, "kind")?),
+                code::schedule::OLDER => ScheduleAnswer::Older,
                 other => return Err(ReadError::new(format!("answer {other} to a schedule"))),
             };
             Ok(Declared { schedule: get(row, "name")?, answer })

@@ -13,12 +13,12 @@ SELECT l.cancel_requested_at IS NOT NULL OR (
   statement_timestamp() AS at,
   CASE WHEN r.last_step IS NULL THEN false ELSE (
     SELECT true FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
-    WHERE e.job_id = r.id AND e.note BETWEEN r.last_step AND r.last_step AND e.event > 12 AND (e.event = 14) = false
+    WHERE e.job_id = r.id AND e.note BETWEEN r.last_step AND r.last_step AND e.event > {event.before_steps} AND (e.event = {event.signal}) = false
     ORDER BY e.note LIMIT 1) IS NULL END AS has_lost_step
 FROM unnest($2::bigint[], $3::int[], $4::text[]) WITH ORDINALITY r (id, run_count, last_step, nth)
 LEFT JOIN LATERAL (
   SELECT l.cancel_requested_at, l.claim_expires_at
   FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
-  WHERE l.id BETWEEN r.id AND r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
+  WHERE l.id BETWEEN r.id AND r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
   ORDER BY l.id LIMIT 1) l ON true
 ORDER BY r.nth

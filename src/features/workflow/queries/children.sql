@@ -17,7 +17,7 @@ WITH open AS MATERIALIZED (
 family AS MATERIALIZED (
   SELECT o.is_open, o.is_open AND (
     SELECT f.id FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
-    WHERE f.status > 3 AND f.id BETWEEN $2::bigint AND $3::bigint AND f.status + 0 = 4 AND f.parent + 0 = $1::bigint
+    WHERE f.status > {status.completed} AND f.id BETWEEN $2::bigint AND $3::bigint AND f.status + 0 = {status.dead} AND f.parent + 0 = $1::bigint
     ORDER BY f.id LIMIT 1) IS NOT NULL AS dead
   FROM open o),
 ended AS MATERIALIZED (

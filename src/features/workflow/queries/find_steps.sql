@@ -8,7 +8,7 @@ SELECT s.name,
   CASE WHEN s.xid = txid_current_if_assigned() THEN txid_status(s.row_xid) = 'in progress'
        WHEN NOT $5::bool THEN txid_status(s.row_xid) = 'committed'
        ELSE (SELECT true FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
-             WHERE e.job_id = $1::bigint AND e.note BETWEEN s.name AND s.name AND e.event > 12 AND (e.event = 14) = false
+             WHERE e.job_id = $1::bigint AND e.note BETWEEN s.name AND s.name AND e.event > {event.before_steps} AND (e.event = {event.signal}) = false
              ORDER BY e.note LIMIT 1) END IS TRUE AS is_there,
   -- A snapshot may count its own transaction as ended.
   CASE WHEN s.xid IS DISTINCT FROM txid_current_if_assigned() AND txid_visible_in_snapshot(s.xid, txid_current_snapshot()) THEN false

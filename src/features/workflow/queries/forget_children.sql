@@ -7,7 +7,7 @@ WITH RECURSIVE family (id) AS (
   SELECT c.id FROM family p
   CROSS JOIN LATERAL (
     SELECT c.id FROM {schema}.finished c, generate_series(1, (SELECT 1)) in_order
-    WHERE c.parent BETWEEN p.id AND p.id AND c.status + 0 = 3
+    WHERE c.parent BETWEEN p.id AND p.id AND c.status + 0 = {status.completed}
     ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c),
 old AS MATERIALIZED (SELECT f.id FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT m.id FROM family m)) FOR UPDATE SKIP LOCKED),
 {deleted}

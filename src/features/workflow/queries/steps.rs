@@ -143,10 +143,10 @@ impl Operation for StoreSteps {
 
 pub(super) fn step_answer(row: &Row) -> Result<StepAnswer, ReadError> {
     match get::<i16>(row, "answer")? {
-        0 => Ok(StepAnswer::Stored(Writer { xid: get(row, "xid")?, row_xid: get(row, "row_xid")? })),
-        1 => Ok(StepAnswer::Earlier(json(row, "result")?)),
-        2 => Ok(StepAnswer::Lost),
-        3 => Ok(StepAnswer::Again),
+        code::step::STORED => Ok(StepAnswer::Stored(Writer { xid: get(row, "xid")?, row_xid: get(row, "row_xid")? })),
+        code::step::EARLIER => Ok(StepAnswer::Earlier(json(row, "result")?)),
+        code::step::LOST => Ok(StepAnswer::Lost),
+        code::step::AGAIN => Ok(StepAnswer::Again),
         other => Err(ReadError::new(format!("answer {other} of a step"))),
     }
 }

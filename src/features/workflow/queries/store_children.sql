@@ -9,7 +9,7 @@
 WITH held AS MATERIALIZED (
   SELECT l.id, l.run_count
   FROM {schema}.live l
-  WHERE l.id = $2::bigint AND l.run_count = $3::int AND l.claimed_by = $1::text AND l.state + 0 = 2
+  WHERE l.id = $2::bigint AND l.run_count = $3::int AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
     -- The trigger entry_added checks this again, under a stronger lock.
     AND l.cancel_requested_at IS NULL
   FOR KEY SHARE OF l),
@@ -20,7 +20,7 @@ given AS MATERIALIZED (
     t (kind, priority, payload, dedup_key, delay, due, trace, start_within, lane)),
 stored AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, note, claimed_at, attachment)
-  SELECT h.id, h.run_count, 15, $4::text, $14::timestamptz,
+  SELECT h.id, h.run_count, {event.children}, $4::text, $14::timestamptz,
     (SELECT json_build_array(coalesce(min(g.id), 0), coalesce(max(g.id), 0), count(*)) FROM given g)
   FROM held h
   ON CONFLICT DO NOTHING
@@ -29,14 +29,14 @@ apart AS (
   INSERT INTO {schema}.payload (job_id, body) SELECT g.id, g.payload FROM given g, stored WHERE g.large),
 born AS (
   INSERT INTO {schema}.live (id, created_at, visible_at, state, lane, kind, priority, payload, trace, start_by, parent)
-  SELECT id, at, visible_at, CASE WHEN coalesce(due > at, delay > 0) THEN 1 ELSE {ready} END, lane,
+  SELECT id, at, visible_at, CASE WHEN coalesce(due > at, delay > 0) THEN {state.scheduled} ELSE {ready} END, lane,
          kind, priority, CASE WHEN NOT large THEN payload END, trace, visible_at + make_interval(secs => start_within), job_id
   FROM given
   CROSS JOIN stored
   CROSS JOIN LATERAL (
     SELECT CASE WHEN due IS NULL THEN at + make_interval(secs => greatest(delay, 0)) ELSE greatest(due, at) END AS visible_at) v
   RETURNING kind)
-SELECT CASE WHEN s.job_id IS NOT NULL THEN 0 WHEN h.id IS NULL THEN 2 WHEN e.id IS NOT NULL THEN 1 ELSE 3 END::smallint AS answer,
+SELECT CASE WHEN s.job_id IS NOT NULL THEN {step.stored} WHEN h.id IS NULL THEN {step.lost} WHEN e.id IS NOT NULL THEN {step.earlier} ELSE {step.again} END::smallint AS answer,
   coalesce(s.attachment, e.attachment) AS result, txid_current() AS xid, txid_current() AS row_xid,
   ARRAY(SELECT DISTINCT b.kind FROM born b) AS kinds
 FROM (SELECT 1) one
@@ -44,5 +44,5 @@ LEFT JOIN held h ON true
 LEFT JOIN stored s ON true
 LEFT JOIN LATERAL (
   SELECT e.* FROM {schema}.journal e
-  WHERE s.job_id IS NULL AND e.job_id = $2::bigint AND e.note = $4::text AND e.event > 12 AND (e.event = 14) = false
+  WHERE s.job_id IS NULL AND e.job_id = $2::bigint AND e.note = $4::text AND e.event > {event.before_steps} AND (e.event = {event.signal}) = false
   OFFSET 0) e ON true

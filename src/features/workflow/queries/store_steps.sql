@@ -18,22 +18,22 @@ held AS MATERIALIZED (
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT l.id FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
-    WHERE l.id BETWEEN a.id AND a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = 2
+    WHERE l.id BETWEEN a.id AND a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
     ORDER BY l.id LIMIT 1 FOR KEY SHARE OF l) l
   WHERE CASE WHEN a.last_step IS NULL THEN true ELSE (
     SELECT true FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
-    WHERE e.job_id = a.id AND e.note BETWEEN a.last_step AND a.last_step AND e.event > 12 AND (e.event = 14) = false
+    WHERE e.job_id = a.id AND e.note BETWEEN a.last_step AND a.last_step AND e.event > {event.before_steps} AND (e.event = {event.signal}) = false
     ORDER BY e.note LIMIT 1) END),
 stored AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, at, note, attachment, part_of, claimed_at)
-  SELECT h.id, h.run, CASE WHEN h.result IS NULL THEN 14 ELSE 13 END, statement_timestamp(), h.name, h.result, h.part_of, h.began
+  SELECT h.id, h.run, CASE WHEN h.result IS NULL THEN {event.signal} ELSE {event.step} END, statement_timestamp(), h.name, h.result, h.part_of, h.began
   FROM held h ORDER BY h.id, h.name
   ON CONFLICT DO NOTHING
-  RETURNING job_id, note, event = 14 AS is_signal, xmin::text::bigint AS writer)
-SELECT CASE WHEN s.writer IS NOT NULL THEN 0
-            WHEN NOT EXISTS (SELECT 1 FROM held h WHERE h.nth = a.nth) THEN 2
-            WHEN e.id IS NOT NULL THEN 1
-            ELSE 3 END::smallint AS answer, e.attachment AS result, txid_current() AS xid,
+  RETURNING job_id, note, event = {event.signal} AS is_signal, xmin::text::bigint AS writer)
+SELECT CASE WHEN s.writer IS NOT NULL THEN {step.stored}
+            WHEN NOT EXISTS (SELECT 1 FROM held h WHERE h.nth = a.nth) THEN {step.lost}
+            WHEN e.id IS NOT NULL THEN {step.earlier}
+            ELSE {step.again} END::smallint AS answer, e.attachment AS result, txid_current() AS xid,
   -- xmin has only the lower 32 bits.
   txid_current() + ((s.writer - txid_current()) & 4294967295) AS row_xid
 FROM asked a
@@ -41,6 +41,6 @@ LEFT JOIN LATERAL (
   SELECT s.writer FROM stored s WHERE s.job_id = a.id AND s.note = a.name AND s.is_signal = (a.result IS NULL) LIMIT 1) s ON true
 LEFT JOIN LATERAL (
   SELECT e.* FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
-  WHERE s.writer IS NULL AND e.job_id = a.id AND e.note BETWEEN a.name AND a.name AND e.event > 12 AND (e.event = 14) = (a.result IS NULL)
+  WHERE s.writer IS NULL AND e.job_id = a.id AND e.note BETWEEN a.name AND a.name AND e.event > {event.before_steps} AND (e.event = {event.signal}) = (a.result IS NULL)
   ORDER BY e.note LIMIT 1) e ON true
 ORDER BY a.nth

@@ -63,13 +63,13 @@ fn woken(rows: &[Row]) -> Result<Woken, ReadError> {
     let mut woken = Woken::default();
     for row in rows {
         match get::<i32>(row, "answer")? {
-            0 => woken.kinds.push(get(row, "kind")?),
-            1 => {
+            code::wake::MAY_START => woken.kinds.push(get(row, "kind")?),
+            code::wake::ASK_AGAIN => {
                 woken.again.push(get(row, "job")?);
                 woken.has_progressed |= get::<Option<&str>>(row, "kind")?.is_some();
             }
-            2 => woken.cancelled.push(get(row, "job")?),
-            3 => woken.next = get(row, "job")?,
+            code::wake::CANCEL_REQUESTED => woken.cancelled.push(get(row, "job")?),
+            code::wake::NEXT_PAGE => woken.next = get(row, "job")?,
             other => return Err(ReadError::new(format!("answer {other} of a wake"))),
         }
     }

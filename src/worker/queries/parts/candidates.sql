@@ -1,7 +1,7 @@
 -- Jobs in lanes or with limits may be more urgent. So a claim takes nothing when it finds the first ones.
 --   $12 finds_lanes bool
 lanes AS MATERIALIZED (
-  SELECT $12::bool AND (EXISTS (SELECT FROM {schema}.live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
+  SELECT $12::bool AND (EXISTS (SELECT FROM {schema}.live w WHERE w.state = {state.ready_in_lane} AND w.kind = ANY ($3::text[]))
                         OR EXISTS (SELECT FROM {schema}.kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS found),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap

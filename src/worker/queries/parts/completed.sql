@@ -11,7 +11,7 @@ gone AS (
 done AS (
   INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome,
     claimed_by, claimed_at, carry, note, attachment, {kept_columns})
-  SELECT id, created_at, visible_at, run_count, failure_count, priority, 3, 3,
+  SELECT id, created_at, visible_at, run_count, failure_count, priority, {status.completed}, {event.completed},
     claimed_by, claimed_at, carry, ($5::text[])[noted], ($6::json[])[noted], {kept_columns}
   FROM gone
   RETURNING id, run_count, kind, lane)

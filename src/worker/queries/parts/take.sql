@@ -8,7 +8,7 @@
 --   The start is clock_timestamp(), because a lease must not begin before a wait for a table lock has ended.
 --   It takes least(), because a count that was written by hand must not fail the whole claim.
 UPDATE {schema}.live j SET
-  state            = 2,
+  state            = {state.claimed},
   claimed_by       = $1::text,
   claimed_at       = clock_timestamp(),
   claim_expires_at = clock_timestamp() + make_interval(secs => ($2::float8[])[array_position($3::text[], j.kind)]),
