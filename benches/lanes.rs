@@ -9,7 +9,7 @@
 //! | `blocked/REASON` | the wait and the buffers of a job in a free lane, and the statements of an idle worker | the first number of `BLOCKED` lanes; an empty queue |
 //! | `kinds` | the time of an exchange for each job, with limits on all kinds | the first number of `KINDS` |
 //! | `rates` | the starts under a backlog, and the most in any period | the limit |
-//! | `renames` | the time to withdraw a name and to declare it again, if each lane has a limit | the first number of `BLOCKED` lanes |
+//! | `renames` | the time to withdraw a name, if each lane has a limit | the first number of `BLOCKED` lanes |
 //!
 //! Settings: `BLOCKED`, `KINDS`, `SAMPLES`, `SECONDS`, `WARM_UP`. The server is private, with `fsync = on`, unless `DATABASE_URL` names another
 //! one. The last line is JSON. Without `--bench`, which cargo adds, it is a short trial.

@@ -1,4 +1,4 @@
-//! A former name is withdrawn, all limits are reset, and the name is declared again. Heartbeats follow each other without a rest.
+//! A former name is withdrawn, so the limits of its lanes move. Heartbeats follow each other without a rest.
 
 use std::time::Instant;
 
@@ -11,7 +11,7 @@ use crate::support::server::Server;
 use crate::support::{Result, session};
 
 pub(crate) fn measure(server: &Server, settings: &Settings) -> Result<Vec<Value>> {
-    let (mut cases, mut references) = (Vec::new(), [None; 2]);
+    let (mut cases, mut reference) = (Vec::new(), None);
     for lanes in &settings.blocked {
         server.queue("renames")?;
         let (mut operator, mut worker) = (server.connect()?, session::open(server)?);
@@ -20,21 +20,17 @@ pub(crate) fn measure(server: &Server, settings: &Settings) -> Result<Vec<Value>
              INSERT INTO renames.worker (name, version, kinds, expires_at) VALUES ('w', '1', '{{new}}', now() + interval '1 day')"
         ))?;
         deploy(&mut worker, "{new,old}")?;
-        for ((change, names), reference) in [("part", "{new}"), ("join", "{new,old}")].into_iter().zip(&mut references)
-        {
-            operator.batch_execute("DELETE FROM renames.limits WHERE kind = 'new'")?;
-            let times = deploy(&mut worker, names)?;
-            let (case, statements) = (format!("renames/{change}/{lanes}"), times.len());
-            let longest = times.iter().copied().fold(0.0, f64::max);
-            let time = times.iter().sum::<f64>() * 1_000.0 / *lanes as f64;
-            let ratio = time / *reference.get_or_insert(time);
-            println!(
-                "{case}: {time:.0} µs a lane, {ratio:.2} of the first; {statements} statements, {longest:.0} ms at most"
-            );
-            cases.push(json!({ "case": case, "microseconds": rounded(time), "ratio": rounded(ratio), "longest_ms": rounded(longest) }));
-        }
-        if !operator.query("SELECT FROM renames.limits LIMIT 1", &[])?.is_empty() {
-            return Err("limits that were reset have come back".into());
+        let times = deploy(&mut worker, "{new}")?;
+        let (case, statements) = (format!("renames/part/{lanes}"), times.len());
+        let longest = times.iter().copied().fold(0.0, f64::max);
+        let time = times.iter().sum::<f64>() * 1_000.0 / *lanes as f64;
+        let ratio = time / *reference.get_or_insert(time);
+        println!(
+            "{case}: {time:.0} µs a lane, {ratio:.2} of the first; {statements} statements, {longest:.0} ms at most"
+        );
+        cases.push(json!({ "case": case, "microseconds": rounded(time), "ratio": rounded(ratio), "longest_ms": rounded(longest) }));
+        if !operator.query("SELECT FROM renames.limits WHERE kind = 'old' LIMIT 1", &[])?.is_empty() {
+            return Err("limits are left under the withdrawn name".into());
         }
         server.drop_schema("renames")?;
     }
@@ -55,7 +51,7 @@ fn deploy(worker: &mut Client, names: &str) -> Result<Vec<f64>> {
         let began = Instant::now();
         worker.batch_execute(if times.is_empty() { &declare } else { heartbeat })?;
         times.push(milliseconds(began.elapsed()));
-        if worker.execute("UPDATE renames.kind_state SET walked_at = NULL WHERE next_lane IS NOT NULL", &[])? == 0 {
+        if worker.execute("SELECT FROM renames.kind_state WHERE is_parting", &[])? == 0 {
             return Ok(times);
         }
     }

@@ -255,6 +255,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0034_spare_innocent_jobs.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 35,
+        name: "move_rules",
+        sql: include_str!("../../migrations/0035_move_rules.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Each table with its times. They have to move together, because claims compare them with each other.
 ///
 /// `lane_change` comes first, because triggers of the others write to it.
-const TIMES: [(&str, &[&str]); 12] = [
+const TIMES: [(&str, &[&str]); 11] = [
     ("lane_change", &["at", "since"]),
     ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
     ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
@@ -13,9 +13,8 @@ const TIMES: [(&str, &[&str]); 12] = [
     ("journal", &["at", "claimed_at"]),
     ("wake", &["at"]),
     ("once", &["expires_at"]),
-    ("kind_state", &["paused_at", "cools_until", "used_at", "walked_at"]),
+    ("kind_state", &["paused_at", "cools_until"]),
     ("lane", &["next_start", "released_at", "cools_until", "times"]),
-    ("shared_rule", &["cools_until"]),
     ("worker", &["started_at", "seen_at", "expires_at", "remove_at"]),
     ("schedule", &["counts_from", "next_at", "last_at", "declared_at", "conflict_at", "resume_at"]),
 ];
@@ -57,12 +56,15 @@ mod tests {
         let expected = [
             "kind_state.parted_at",
             "kind_state.shared_cooldown",
+            "kind_state.used_at",
+            "kind_state.walked_at",
             "lane.shared_cooldown",
             "limits.changed_at",
             "limits.held_until",
             "migration.applied_at",
             "schedule.paused_at",
             "shared_rule.changed_at",
+            "shared_rule.cools_until",
             "throughput.minute",
         ];
         assert_eq!(stays.collect::<Vec<_>>(), expected);

@@ -152,11 +152,11 @@ impl Crew {
             after = listed(stage)?;
             Ok((0..).zip(&workers).all(|(number, (gone, kinds))| *gone || after.contains(&(number, kinds.len()))))
         })?;
-        until("the names have parted", || stage.views.part_names())?;
+        let served = served_under_current_name(&stage.history());
+        until("the names have parted", || stage.views.part_names(&served))?;
         (0..KINDS.len()).try_for_each(|kind| {
             let of_kind = after.iter().map(|(number, _)| *number).filter(|number| workers[*number].1.contains(&kind));
             let (gone, running): (Vec<_>, Vec<_>) = of_kind.partition(|number| workers[*number].0);
-            gone.iter().for_each(|number| stage.history().workers[*number].lingered = true);
             let names = names_that_count(&stage.history(), kind, &running, &gone);
             let caps = |number: usize| self.codes[number][kind];
             let running: Vec<_> = running.into_iter().map(caps).collect();
@@ -167,7 +167,13 @@ impl Crew {
     }
 }
 
-/// Only workers of the current name withdraw a former one. A rollback to the former name leaves them together.
+/// The current names that running workers have.
+fn served_under_current_name(history: &History) -> Vec<&'static str> {
+    let running = history.workers.iter().filter(|it| !it.gone && it.names.has(Names::Current));
+    running.flat_map(|it| &it.spec.kinds).map(|kind| KINDS[*kind]).collect()
+}
+
+/// Only running workers of the current name withdraw a former one. A rollback to the former name leaves them together.
 fn names_that_count(history: &History, kind: Kind, running: &[usize], gone: &[usize]) -> BTreeSet<Names> {
     let has = |workers: &[usize], names| workers.iter().any(|it| history.workers[*it].names == names);
     let had = |names| history.workers.iter().any(|it| it.names == names && it.spec.kinds.contains(&kind));
@@ -176,10 +182,7 @@ fn names_that_count(history: &History, kind: Kind, running: &[usize], gone: &[us
     } else if has(running, Names::Current) {
         (Some(Names::Current), has(gone, Names::Both).then_some(Names::Both))
     } else if had(Names::Both) {
-        (
-            Some(Names::Both),
-            history.workers.iter().any(|it| it.lingered && it.names == Names::Current).then_some(Names::Former),
-        )
+        (Some(Names::Both), None)
     } else {
         (had(Names::Former).then_some(Names::Former), None)
     };

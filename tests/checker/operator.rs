@@ -109,7 +109,7 @@ pub(super) fn pause(stage: &Stage<'_>, kind: Kind, paused: bool) -> Outcomes {
     )
 }
 
-/// Skips withdrawn names. The server has to lift their cooldowns when a worker declares them again.
+/// Skips withdrawn names, because the server has to move their cooldowns to the current name.
 pub(super) fn lift(stage: &Stage<'_>) -> Outcomes {
     let began = now();
     for cooldown in ask!(stage.queue, cooldowns())? {

@@ -238,10 +238,9 @@ impl Views {
         self.query(sql, &[&kind.to_string(), &i32::try_from(lanes)?]).map(drop)
     }
 
-    /// Does what the next heartbeat would do for names that part. Returns true if there are none.
-    pub(super) fn part_names(&self) -> Outcomes<bool> {
-        let sql = "SELECT FROM venturi.kind_state WHERE is_parting AND venturi.continue_walks(ARRAY[kind])";
-        Ok(self.query(sql, &[])?.is_empty())
+    /// Does what the next heartbeat of a worker with these current names would do. Returns true if no name is left to part.
+    pub(super) fn part_names(&self, kinds: &[&str]) -> Outcomes<bool> {
+        Ok(self.query("SELECT WHERE venturi.continue_moves($1)", &[&kinds])?.is_empty())
     }
 
     fn query(&self, sql: &str, params: &[&(dyn ToSql + Sync)]) -> Outcomes<Vec<Row>> {

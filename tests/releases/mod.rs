@@ -11,5 +11,6 @@ mod frozen;
 mod history;
 mod locks;
 mod policies;
+mod renames;
 mod tasks;
 mod workflows;

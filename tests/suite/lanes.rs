@@ -243,7 +243,7 @@ pub(crate) fn a_renamed_kind_starts_no_job_before_its_names_have_joined(front: &
     // `other` has to part from `plain` first, which takes a heartbeat.
     stage.place.run(
         "INSERT INTO kind_state (kind, names) VALUES ('plain', '{plain,other}'), ('other', '{plain,other}');
-         INSERT INTO limits (kind, lane, per_lane) SELECT 'plain', generate_series(1, 300), 0;
+         INSERT INTO limits (kind, lane, per_lane) SELECT 'plain', generate_series(1, 600), 0;
          INSERT INTO limits (kind, lane, per_lane) VALUES ('renamed', 'free', 1)",
     );
     let [held, free] = ["99", "free"].map(|lane| stage.enqueue(job(lane).of(Kind::Renamed).in_lane(lane)));
@@ -251,5 +251,5 @@ pub(crate) fn a_renamed_kind_starts_no_job_before_its_names_have_joined(front: &
     stage.place.wait_status(free, "completed");
     drop(worker.stop());
     assert_eq!(stage.place.job(held).status, "pending");
-    assert_eq!(stage.place.number("SELECT count(*) FROM limits WHERE kind = 'plain'"), 300);
+    assert_eq!(stage.place.number("SELECT count(*) FROM limits WHERE kind = 'other' AND lane > ''"), 600);
 }

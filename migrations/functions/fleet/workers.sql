@@ -3,7 +3,7 @@
 -- A transaction locks the row of a worker before it changes its declarations. Then it calls apply_declarations.
 --
 -- The setting `venturi.declaring` tells the triggers whose write it is: 'derived' in store_strictest_limits, 'inherited' in
--- lanes/copies.sql, 'older' in the statement of a worker of version 10 or 11.
+-- move_rules, 'older' in the statement of a worker of version 10 or 11.
 
 -- The strictest of all declarations for these names, field by field.
 CREATE OR REPLACE FUNCTION {schema}.strictest_limits(all_names text[]) RETURNS record
@@ -97,13 +97,10 @@ AS $venturi_remove_workers$
 DECLARE
   gone    record;
   changed text[];
-  used    text[];
-  starts  timestamptz[];
 BEGIN
-  FOR gone IN SELECT w.name, w.version, w.kinds, w.started_at FROM worker w WHERE w.remove_at <= now() ORDER BY w.name FOR UPDATE SKIP LOCKED LOOP
+  FOR gone IN SELECT w.name, w.version, w.kinds FROM worker w WHERE w.remove_at <= now() ORDER BY w.name FOR UPDATE SKIP LOCKED LOOP
     IF gone.version <> 'schema 10' THEN
-      WITH removed AS (DELETE FROM declaration d WHERE d.kind = ANY (gone.kinds) AND d.worker = gone.name RETURNING d.kind, d.names)
-      SELECT used || array_agg(r.kind), starts || array_agg(gone.started_at) INTO used, starts FROM removed r WHERE r.kind = r.names[1];
+      DELETE FROM declaration d WHERE d.kind = ANY (gone.kinds) AND d.worker = gone.name;
     -- A worker of version 10 makes no claims while its slots are taken.
     ELSIF EXISTS (SELECT FROM live j WHERE j.state = {state.claimed} AND j.claim_expires_at > now() AND j.kind = ANY (gone.kinds)
                     AND NOT EXISTS (SELECT FROM worker w WHERE w.name = j.claimed_by COLLATE "C" OFFSET 0)) THEN
@@ -114,8 +111,6 @@ BEGIN
     changed := changed || gone.kinds;
   END LOOP;
   PERFORM apply_declarations(changed);
-  UPDATE kind_state s SET used_at = greatest(s.used_at, (SELECT max(u.at) FROM unnest(used, starts) u (kind, at) WHERE u.kind = s.kind))
-  WHERE s.kind = ANY (used) AND num_nonnulls(s.names, s.used_at) > 0;
 EXCEPTION WHEN lock_not_available THEN
   RETURN;
 END
@@ -124,7 +119,7 @@ $venturi_remove_workers$;
 -- The work of each heartbeat: removes workers that have stopped or stay silent, confirms policies and continues renames.
 -- After an outage or a jump of the clock, the rows of live workers have expired, too. So an expired row first gets a grace period.
 -- It is long enough to connect again, or to hear of the jump. A caller that comes `after_outage` starts all of them again.
--- Returns the seconds until the next grace period ends, or 0 during a walk. NULL: there is neither.
+-- Returns the seconds until the next grace period ends, or 0 while names part. NULL: there is neither.
 CREATE OR REPLACE FUNCTION {schema}.expire_workers(after_outage boolean) RETURNS double precision
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -143,7 +138,7 @@ BEGIN
       FOR UPDATE SKIP LOCKED));
     PERFORM remove_workers();
   END IF;
-  IF continue_walks(kinds_of_caller()) THEN
+  IF continue_moves(kinds_of_caller()) THEN
     RETURN 0;
   END IF;
   RETURN (SELECT min(extract(epoch FROM greatest(w.remove_at, now()) - now())) FROM worker w WHERE w.name = ANY (expired));

@@ -80,7 +80,7 @@ BEGIN
       PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))), note_rules(coalesce(NEW.kind, OLD.kind), '');
     END IF;
   ELSIF NOT NEW.declared AND (OLD.kind, OLD.lane) = (NEW.kind, NEW.lane)
-      AND EXISTS (SELECT FROM kind_state s WHERE s.kind = NEW.kind AND num_nonnulls(s.names, s.used_at) > 0) THEN
+      AND EXISTS (SELECT FROM kind_state s WHERE s.kind = NEW.kind AND s.names IS NOT NULL) THEN
     -- They now count instead of those of another name, even if the change was made by hand.
     UPDATE limits l SET changed_at = now()
     WHERE l.kind = NEW.kind AND l.lane = NEW.lane AND NOT l.declared AND l.changed_at = OLD.changed_at AND l.changed_at < now();

@@ -275,7 +275,6 @@ $venturi_serve_lanes$;
 -- Claims jobs for a worker. The first row has what choose_by_turns returns, and each other one has a job.
 --   leases     seconds, one for each kind
 --   start      `reached` of the last claim: its cursor, and after two slashes perhaps its backlog.
---              A backlog after one slash is from schema 24, and is ignored
 --   bounded    begin to read there
 --   vacated_*  the kinds and lanes of jobs that this statement has ended without a change
 --   survey_lasts  seconds after a survey in which it may go on with the backlog.

@@ -10,7 +10,7 @@ BEGIN
   RETURN (
     SELECT max(s.cools_until) FROM unnest(CASE WHEN lane ^@ '/' THEN '{""}' ELSE names END) n (kind)
     CROSS JOIN LATERAL (SELECT s.cools_until FROM lane s WHERE s.kind = n.kind AND s.lane = lane OFFSET 0) s
-    WHERE s.cools_until > at AND (names[2] IS NULL OR NOT is_undone_copy(n.kind, lane, '-infinity', s.cools_until)));
+    WHERE s.cools_until > at);
 END
 $venturi_cooldown_of$;
 

@@ -1,36 +1,5 @@
 -- The functions of earlier versions. Their workers claim through the same turns, so limits hold among old and new ones.
 
--- The claim of version 25.
-CREATE OR REPLACE FUNCTION {schema}.claim_by_turns(
-  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[],
-  survey_lasts double precision)
-RETURNS SETOF {schema}.claim_row
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_claim_by_turns$
-BEGIN
-  RETURN QUERY SELECT * FROM claim_by_turns(worker, leases, claim, start, bounded, vacated_kinds, vacated_lanes, survey_lasts, NULL);
-END
-$venturi_claim_by_turns$;
-
--- The claim of versions 14 to 24.
-CREATE OR REPLACE FUNCTION {schema}.claim_jobs(
-  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[])
-RETURNS TABLE (more boolean, busy boolean, free_in double precision, limited boolean, served boolean, wakes text[], took double precision,
-               reached text, id bigint, run_count int, kind text, priority smallint, created_at timestamptz, visible_at timestamptz,
-               claimed_at timestamptz, too_late boolean, failure_count int, carry json, trace text, lane text, parent bigint,
-               suspect boolean, payload json)
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_claim_jobs$
-BEGIN
-  RETURN QUERY
-  SELECT c.more, c.busy, c.free_in, c.limited, c.served, c.wakes, c.took, c.reached, c.id, c.run_count, c.kind, c.priority, c.created_at,
-    c.visible_at, c.claimed_at, c.too_late, c.failure_count, c.carry, c.trace, c.lane, c.parent, c.suspect, c.payload
-  FROM claim_by_turns(worker, leases, claim, start, bounded, vacated_kinds, vacated_lanes, 0.02, NULL) c;
-END
-$venturi_claim_jobs$;
-
 -- The choice of versions 10 and 11.
 -- Returns a row without a tid, and then one for each job that is chosen and locked. `after` and `hints` have no effect.
 CREATE OR REPLACE FUNCTION {schema}.choose_jobs(
@@ -73,3 +42,27 @@ $venturi_room_in_lanes$;
 CREATE OR REPLACE FUNCTION {schema}.gap_of_starts(starts int, period double precision, burst int) RETURNS double precision
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
 RETURN ceil(1000000 * period / (starts - burst + 1)) / 1000000;
+
+-- How many more jobs of a kind may start now, as version 10 asks. `free_at` says when its rate allows the next one.
+CREATE OR REPLACE FUNCTION {schema}.room_in_kind(rule {schema}.limits, at timestamptz, OUT room int, OUT free_at timestamptz)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_room_in_kind$
+BEGIN
+  SELECT least(r.places, r.starts, 2147483647), r.free_at INTO room, free_at FROM room_under_names(names_of(rule.kind), rule, at, at) r;
+END
+$venturi_room_in_kind$;
+
+-- Tells the statement `limits_for` of version 31 that each stored rule applies.
+CREATE OR REPLACE FUNCTION {schema}.is_undone_copy(kind text, lane text, changed_at timestamptz, cools_until timestamptz) RETURNS boolean
+LANGUAGE sql STABLE
+AS $venturi_is_undone_copy$ SELECT false $venturi_is_undone_copy$;
+
+-- Does nothing. A reset or a lift that waits for the upgrade from version 31 goes on with its old body, which calls this.
+CREATE OR REPLACE FUNCTION {schema}.mark_undone(of_kind text, of_lane text, is_limit boolean) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_mark_undone$ BEGIN END $venturi_mark_undone$;
+
+-- Does nothing, and exists for the same reason as mark_undone.
+CREATE OR REPLACE FUNCTION {schema}.lock_cooldowns(all_names text[]) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_lock_cooldowns$ BEGIN END $venturi_lock_cooldowns$;

@@ -20,7 +20,6 @@ BEGIN
   RETURN (
     SELECT n.kind FROM unnest(names) WITH ORDINALITY n (kind, nth)
     CROSS JOIN LATERAL (SELECT l.declared, l.changed_at FROM limits l WHERE l.kind = n.kind AND l.lane = lane OFFSET 0) l
-    WHERE lane = '' OR names[2] IS NULL OR NOT is_undone_copy(n.kind, lane, l.changed_at, '-infinity')
     ORDER BY l.declared, CASE WHEN NOT l.declared THEN l.changed_at END DESC, n.nth LIMIT 1);
 END
 $venturi_ruling_name$;

@@ -40,15 +40,6 @@ BEGIN
 END
 $venturi_hold_joined_names$;
 
--- While names part, a cooldown locks its own row and then the copies. So those of one kind, and their lifts, take turns.
-CREATE OR REPLACE FUNCTION {schema}.lock_cooldowns(all_names text[]) RETURNS void
-LANGUAGE plpgsql
-AS $venturi_lock_cooldowns$
-BEGIN
-  PERFORM pg_advisory_xact_lock(~ name_key(s.kind)) FROM kind_state s WHERE s.kind = all_names[1] AND s.is_parting;
-END
-$venturi_lock_cooldowns$;
-
 -- Waits for all that change the limits or the cooldown of these names, and keeps them out.
 CREATE OR REPLACE FUNCTION {schema}.lock_names(all_names text[]) RETURNS void
 LANGUAGE plpgsql

@@ -1,14 +1,5 @@
 -- Why a job waits. These functions only read, and need no rights on the turns.
 
--- How many more jobs of a kind may start now, whatever their lanes are. `free_at` says when its rate allows the next one.
-CREATE OR REPLACE FUNCTION {schema}.room_in_kind(rule {schema}.limits, at timestamptz, OUT room int, OUT free_at timestamptz)
-LANGUAGE plpgsql VOLATILE
-AS $venturi_room_in_kind$
-BEGIN
-  SELECT least(r.places, r.starts, 2147483647), r.free_at INTO room, free_at FROM room_under_names(names_of(rule.kind), rule, at, at) r;
-END
-$venturi_room_in_kind$;
-
 -- Like next_in_order, but jobs that are due count as ready.
 CREATE OR REPLACE FUNCTION {schema}.next_after_promotion(
   names text[], lane text, stops boolean, at timestamptz, OUT reason text, OUT created_at timestamptz, OUT id bigint)

@@ -30,8 +30,10 @@ mod tests {
 
     #[test]
     fn each_command_of_the_migrations_is_found() {
-        const BEGINNINGS: [&str; 9] =
-            ["ALTER ", "COMMENT ", "CREATE ", "DO ", "DROP ", "INSERT ", "SET ", "SELECT ", "UPDATE "];
+        const BEGINNINGS: [&str; 11] = [
+            "ALTER ", "COMMENT ", "CREATE ", "DO ", "DROP ", "DELETE ", "INSERT ", "LOCK ", "SET ", "SELECT ",
+            "UPDATE ",
+        ];
         let database = crate::connection::database::Database::new("host=localhost").unwrap();
         let script = database.migration_script(0).unwrap();
         let script = script.strip_prefix("BEGIN;\n").and_then(|it| it.strip_suffix("COMMIT;\n")).unwrap();

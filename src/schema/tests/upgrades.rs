@@ -114,7 +114,7 @@ fn a_name_that_schema_27_has_withdrawn_brings_back_nothing_that_was_undone() {
         }
         store_without_triggers(&mut db, &format!("{RENAMED_ONCE}; {further_rows}"));
         migrate(&mut db.client, &db.schema).unwrap();
-        db.run("SET search_path = pg_catalog, {schema}; SELECT store_kind_names('{old,new}')");
+        db.run("SET search_path = pg_catalog, {schema}; SELECT join_names('{old,new}')");
         assert_eq!(texts_of(&mut db, RULES_OF_OLD), expected, "{further_rows}");
     }
 }

@@ -98,7 +98,7 @@ impl Presence {
                 if reply.unjoined.iter().any(|it| it == name) {
                     it.unjoined.push(kind);
                     it.due = it.due.min(Some(cx.after(SHORTEST_INTERVAL)));
-                    let error = format!("the kind {name:?} waits until the limits of a withdrawn name are copied");
+                    let error = format!("the kind {name:?} waits until the limits of a withdrawn name have moved");
                     cx.out.observe(Event::StatementFailed { statement: "declare", error, retry_in: SHORTEST_INTERVAL });
                 } else {
                     it.declared.insert(kind);

@@ -6,7 +6,7 @@
 --   $14 kind_starts int[]  $15 kind_period float8[]  $16 kind_burst int[]  $17 ordered bool[]  $18 stops bool[]
 --   $19 attempts int[]  $20 delays text[] (each the text of a float8[]; NULL: the default policy)  $21 least_delay float8[]
 --   $22 jitter float8[]  $23 follow_up text[]  $24 on_cancel bool[]
--- Rows: one: again_in float8, as in heartbeat.sql; unjoined text[] (the kinds whose names can't join before a walk ends).
+-- Rows: one: again_in float8, as in heartbeat.sql; unjoined text[] (the kinds whose names can't join before others have parted).
 -- Index: worker_pkey, all of it; declaration_pkey.
 -- Locks: the worker's rows, then those of apply_declarations. It waits for them.
 WITH joined AS (

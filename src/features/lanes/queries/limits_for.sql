@@ -8,5 +8,4 @@ SELECT DISTINCT ON (l.lane) $1::text AS kind, l.lane, l.per_lane, l.in_all, l.la
 FROM unnest(coalesce((SELECT s.names FROM {schema}.kind_state s WHERE s.kind = $1::text), ARRAY[$1::text])) WITH ORDINALITY n (kind, nth),
   unnest(ARRAY['', $2::text]) g (lane),
   LATERAL (SELECT * FROM {schema}.limits l WHERE l.kind = n.kind AND l.lane = g.lane OFFSET 0) l
-WHERE NOT {schema}.is_undone_copy(l.kind, l.lane, l.changed_at, '-infinity')
 ORDER BY l.lane, l.declared, CASE WHEN NOT l.declared THEN l.changed_at END DESC, n.nth

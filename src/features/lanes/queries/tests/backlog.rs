@@ -213,16 +213,10 @@ fn a_lane_that_a_lowered_limit_fills_keeps_its_job_and_the_others_of_its_claim_s
 }
 
 #[test]
-fn an_older_worker_claims_again_with_its_cursor_and_the_turns_from_before_the_migration() {
+fn turns_without_a_list_of_jobs_are_served() {
     let (mut db, all) = with_list();
     db.run("UPDATE {schema}.turn SET job_ids = NULL, job_ages = NULL");
-    let mut cursor = r#"({},,,,,,,)/(2,t,1,1,"{""(0,1)""}")"#.to_owned();
     for job in all {
-        let rows = db.rows(&format!(
-            "SELECT reached, id FROM {{schema}}.claim_jobs(
-               'old', '{{9}}', ('{{a}}', '{{1}}', 0, 1, 0, '{{}}', true), '{cursor}', true, NULL, NULL)"
-        ));
-        cursor = rows[0].get(0);
-        assert_eq!(rows[1].get::<_, i64>(1), job);
+        assert_eq!(ids(&db.claim(from(None, 1))), [job]);
     }
 }

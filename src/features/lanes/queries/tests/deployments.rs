@@ -1,6 +1,6 @@
 //! Limits and cooldowns, while deployments rename a kind and roll back.
 
-mod walks;
+mod moves;
 
 use super::*;
 use crate::features::cooldown::queries::{CoolDown, LiftCooldown, NewCooldown};
@@ -19,7 +19,6 @@ const UNDO: &str = "
     DELETE FROM {schema}.limits WHERE kind = ANY ($2);
     UPDATE {schema}.lane SET cools_until = NULL WHERE kind = ANY ($2);
     UPDATE {schema}.kind_state SET cools_until = NULL WHERE kind = ANY ($2)";
-const EDIT: &str = "UPDATE {schema}.limits SET per_lane = 1 WHERE kind = $1";
 const COUNT: &str = "SELECT (SELECT count(DISTINCT lane) FROM {schema}.limits WHERE kind = ANY ($2))
     + (SELECT count(DISTINCT lane) FROM {schema}.lane WHERE kind = ANY ($2) AND cools_until IS NOT NULL)
     + (SELECT count(cools_until) FROM {schema}.kind_state WHERE kind = $1)";
@@ -33,7 +32,8 @@ const COUNT: &str = "SELECT (SELECT count(DISTINCT lane) FROM {schema}.limits WH
 /// * `+a`: two limits and two cooldowns are set.
 /// * `-a`: they are reset and lifted.
 /// * `/a`: the same through the calls, instead of by hand.
-/// * `~a`: the limits are edited by hand.
+/// * `^`: the newest worker is killed, and stays listed.
+/// * `>`: each worker sends a heartbeat. A rolling deployment ends with this step.
 struct Deployments {
     db: Db,
     workers: Vec<String>,
@@ -62,13 +62,15 @@ impl Deployments {
                     self.db.ask(LiftCooldown::new(name, cooling).unwrap());
                 }
             }
-            ("~", name) => self.change(EDIT, name),
+            ("^", _) => _ = self.workers.remove(0),
+            (">", _) => _ = self.beat(),
             ("&", names) => self.start(names),
             ("!", _) => self.db.run("UPDATE {schema}.worker SET expires_at = now()"),
             (".", _) => self.stop_all_but(0),
             _ => {
                 self.start(step);
                 self.stop_all_but(1);
+                self.beat();
             }
         }
     }
@@ -77,6 +79,14 @@ impl Deployments {
         let worker = self.steps.len().to_string();
         self.db.ask(declaration(&worker, &names.matches(char::is_alphabetic).collect::<Vec<_>>(), Limits::none()));
         self.workers.insert(0, worker);
+    }
+
+    /// Returns true if names have yet to part.
+    fn beat(&mut self) -> bool {
+        for worker in &self.workers {
+            self.db.ask(heartbeat(worker));
+        }
+        self.db.value("SELECT EXISTS (SELECT FROM {schema}.kind_state WHERE is_parting)")
     }
 
     fn stop_all_but(&mut self, newest: usize) {
@@ -113,43 +123,47 @@ fn assert_rules_after(histories: &[&'static str], expected: i64) {
 }
 
 #[test]
-fn rules_that_were_undone_under_the_name_in_use_stay_undone() {
-    let histories = [
-        "ba +b b cb c -c cba",
-        "ba +b b cb c -c ca",
-        "a +a ba b a -a ba",
-        "a +a ba b a . -a ba",
-        "cba +c c ba -b cba",
-        "cba cb +c c -c a cba",
-        "ba +b b +b cb c -c ca",
-        "ba +b b ! a -a ba",
-        "ba +b b &ba . -b ba",
-        "ba +b b &a -b b /b ba",
-        "ba b +b cb c &a -c cb",
-    ];
-    assert_rules_after(&histories, 0);
+fn a_name_that_is_declared_again_brings_back_no_rule_that_was_removed() {
+    assert_rules_after(&["a +a ba b /b ba", "ba +b b cb c -c cba", "ba +b b cb c -c ca", "ba +b b &a -b ba"], 0);
 }
 
 #[test]
-fn rules_stay_that_were_undone_only_under_another_name() {
-    let histories = [
-        "a +a +b -a ba",
-        "ba +b b -a ab",
-        "ba +b b a b -a ba",
-        "ba +b b a b . -a ba",
-        "ba +b b &a -a . ba",
-        "ba +b b &a -b ba",
-        "ba +b b a -b ! ba",
-        "ba +b b a ! -b ba",
-        "ba +b b -a a ba",
-        "ba +b b +a -a ba",
-        "ba +b b -b +a ba",
-        "ba b +b cb c a ca",
-        "ba b +b cb c a -c cba",
-        "ba b +b cb c a . -c cba",
-        "ba +b b -a /a ba",
-    ];
-    assert_rules_after(&histories, 4);
+fn rules_follow_a_rename_and_its_rollback() {
+    assert_rules_after(&["a +a ba b", "a ba +b a", "a +a ba b ba a", "a +a . ba . b . ba . a", "a +a ba b cb c"], 4);
+}
+
+#[test]
+fn a_rollback_that_skips_the_version_with_both_names_leaves_the_rules_under_the_newer_one() {
+    assert_rules_after(&["a +a ba b a"], 0);
+    assert_rules_after(&["a +a ba b a b", "a +a ba b a /a ba"], 4);
+}
+
+#[test]
+fn a_killed_worker_of_the_newer_name_takes_no_rule_away_from_a_rollback() {
+    for history in ["a +a ba b ^ ba a", "a +a ba b ^ ba . a"] {
+        let mut deployments = Deployments::after(history);
+        deployments.assert_rules("a", 4);
+        deployments.db.run("UPDATE {schema}.worker SET expires_at = now(), remove_at = now() WHERE kinds = '{b}'");
+        assert!(!deployments.beat(), "{history}");
+        deployments.assert_rules("a", 4);
+    }
+}
+
+#[test]
+fn names_that_leave_a_kind_together_stay_joined() {
+    let mut deployments = Deployments::after("cba +c &ba &c");
+    deployments.stop_all_but(2);
+    deployments.beat();
+    assert_eq!([deployments.names("a"), deployments.names("b"), deployments.names("c")], ["ba", "ba", "c"]);
+    deployments.assert_rules("c", 4);
+}
+
+#[test]
+fn another_kind_can_take_a_name_from_one_that_was_rolled_back() {
+    let mut deployments = Deployments::after("cba +c b &da >");
+    assert_eq!([deployments.names("a"), deployments.names("b")], ["da", "cb"]);
+    deployments.assert_rules("b", 4);
+    deployments.assert_rules("d", 0);
 }
 
 #[test]
@@ -171,20 +185,12 @@ fn a_rollback_withdraws_no_name() {
 }
 
 #[test]
-fn jobs_start_that_only_the_copies_have_held_back() {
-    let mut deployments = Deployments::after("ba +b b -b");
-    deployments
-        .db
-        .run("UPDATE {schema}.kind_state SET cools_until = NULL; DELETE FROM {schema}.limits WHERE lane = ''");
+fn jobs_of_a_withdrawn_name_start_when_its_rules_have_moved() {
+    let mut deployments = Deployments::after("a +a ba");
     deployments.db.enqueue(vec![in_lane("x"), in_lane("y")]);
     assert!((0..3).all(|_| deployments.db.start().is_empty()));
-    deployments.step("ba");
+    deployments.step("b");
     assert_eq!((0..3).flat_map(|_| deployments.db.start()).count(), 2);
-}
-
-#[test]
-fn limits_that_were_edited_by_hand_are_no_longer_a_copy() {
-    assert_rules_after(&["ba +b b -b ~a ba"], 2);
 }
 
 #[test]
@@ -233,7 +239,6 @@ fn the_reset_of_many_limits_reads_few_rows_for_each() {
     let before: i64 = db.value(read);
     db.run("DELETE FROM limits WHERE kind = 'b' AND lane <> '999'; DELETE FROM limits WHERE kind = 'b'");
     assert!(db.value::<bool>("SELECT needs = 0 FROM kind_state WHERE kind = 'b'"));
-    db.run("SELECT store_kind_names('{b,a}'); SELECT walk_one_step('{b,a}') FROM generate_series(1, 10)");
     let rows = db.value::<i64>(read) - before;
     db.run("COMMIT");
     assert!(rows < 100_000, "{rows} rows");
@@ -258,7 +263,7 @@ fn during(deployments: &mut Deployments, names: &[&'static str], call: impl Ques
 }
 
 #[test]
-fn a_call_during_a_deployment_undoes_the_copies_too() {
+fn a_call_during_a_deployment_removes_the_rule_under_all_names() {
     for (history, names) in [("ba +b b", &["b", "a"][..]), ("ba +a .", &["b"])] {
         for call in 0..4 {
             let mut deployments = Deployments::after(history);

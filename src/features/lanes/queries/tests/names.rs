@@ -102,7 +102,7 @@ fn limits_that_are_changed_by_hand_count_as_the_latest() {
 }
 
 #[test]
-fn a_name_keeps_the_decisions_of_an_operator_when_it_is_withdrawn() {
+fn the_decisions_of_an_operator_are_stored_under_each_name() {
     let mut db = Db::new();
     db.run(JOIN);
     db.limit("b", "", Limits::none().in_all(0));
@@ -165,6 +165,7 @@ fn a_kind_keeps_the_limits_and_cooldowns_of_a_name_that_is_withdrawn() {
         db.ask(declaration(OTHER, &["a", "b"], Limits::none()));
         db.ask(declaration(ME, &["a"], Limits::none()));
         db.ask(Leave(OTHER.into()));
+        db.ask(heartbeat(ME));
         assert_eq!(db.value::<i64>("SELECT count(names) FROM {schema}.kind_state"), 0);
         assert_eq!(db.starts_after("a", 4), starts, "{held_by}");
     }
@@ -208,6 +209,7 @@ fn a_name_that_is_declared_again_brings_back_nothing_that_was_undone_meanwhile()
             db.run(first);
             db.ask(declaration(ME, &["a"], Limits::none()));
             db.ask(Leave(OTHER.into()));
+            db.ask(heartbeat(ME));
             db.run(second);
             db.ask(declaration(OTHER, &["a", "b"], Limits::none()));
             assert_eq!(db.starts_after("a", 1), starts, "{first}; {second}");
@@ -222,6 +224,7 @@ fn the_rollback_of_a_second_rename_brings_back_no_limit() {
     db.limit("a", "x", Limits::none().per_lane(0));
     db.ask(declaration(ME, &["c", "a"], Limits::none()));
     db.ask(Leave(OTHER.into()));
+    db.ask(heartbeat(ME));
     db.run("DELETE FROM {schema}.limits WHERE kind <> 'b'");
     db.ask(Leave(ME.into()));
     db.ask(declaration(OTHER, &["a", "b"], Limits::none()));

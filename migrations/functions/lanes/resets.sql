@@ -1,7 +1,6 @@
 -- Resets and lifts under all names of a kind. They are functions because they need a snapshot from after hold_joined_names.
--- Where they find no row, no trigger marks the copies under other names.
 
--- Returns true if there were limits. An empty lane means the kind.
+-- Removes an operator's limits. Returns true if there were some. An empty lane means the kind.
 CREATE OR REPLACE FUNCTION {schema}.reset_limits(of_kind text, of_lane text) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -11,15 +10,11 @@ DECLARE
   own CONSTANT text[] := hold_joined_names(of_kind);
 BEGIN
   DELETE FROM limits l WHERE l.kind = ANY (own) AND l.lane = of_lane AND NOT l.declared;
-  IF FOUND THEN
-    RETURN true;
-  END IF;
-  PERFORM mark_undone(of_kind, of_lane, true);
-  RETURN false;
+  RETURN FOUND;
 END
 $venturi_reset_limits$;
 
--- Returns true if there was a cooldown. NULL as the lane means the kind.
+-- Ends a cooldown. Returns true if there was one. NULL as the lane means the kind.
 CREATE OR REPLACE FUNCTION {schema}.lift_cooldown(of_kind text, of_lane text) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -31,15 +26,10 @@ BEGIN
   IF of_lane IS NULL THEN
     UPDATE kind_state s SET cools_until = NULL WHERE s.kind = ANY (own) AND s.cools_until > now();
   ELSE
-    PERFORM lock_cooldowns(own);
     -- Only a rate may still need the row.
     UPDATE lane s SET cools_until = NULL, next_start = s.times[1] + make_interval(secs => s.memory)
     WHERE s.kind = ANY (own) AND s.lane = of_lane AND coalesce(s.cools_until, '-infinity') > now();
   END IF;
-  IF FOUND THEN
-    RETURN true;
-  END IF;
-  PERFORM mark_undone(of_kind, coalesce(of_lane, ''), false);
-  RETURN false;
+  RETURN FOUND;
 END
 $venturi_lift_cooldown$;

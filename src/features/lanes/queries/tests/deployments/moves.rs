@@ -4,47 +4,40 @@ use super::*;
 use crate::features::cooldown::queries::ListCooldowns;
 use crate::sql::tests::{heartbeat, try_ask};
 
-/// Prefixes for the many lanes. They decide if the first step of a walk reaches the lanes `x` and `y`.
+/// Prefixes for the many lanes. They decide if the first heartbeat moves the limit of the lane `x`.
 const BEFORE: &str = "a";
 const BEHIND: &str = "z";
 
-const ONE_STEP: &str = "BEGIN; SET LOCAL search_path = pg_catalog, {schema};
-    SELECT walk_one_step(s.names) FROM kind_state s WHERE s.kind = s.names[1] AND s.next_lane = ''; COMMIT";
+/// The rules of a large kind. A heartbeat moves 500, so they need three.
+const MANY: i64 = 1_100;
+
+fn cool_down(kind: &'static str, lane: &str) -> CoolDown {
+    CoolDown(vec![NewCooldown { kind, lane: Some(lane.into()), time: 3_600 * SECOND }])
+}
 
 impl Deployments {
-    /// Only `a` has run. It has a limit or a cooldown in each of 220 lanes.
+    /// Only `a` has run. Half of its many lanes have a limit, and the others a cooldown.
     fn large(prefix: &str) -> Self {
         let mut it = Self::after("a");
-        let rows = |first, value| {
-            Vec::from_iter((first..220).step_by(2).map(|nth| format!("('a', '{prefix}{nth}', {value})"))).join(", ")
-        };
-        it.db.run(&format!("INSERT INTO {{schema}}.limits (kind, lane, per_lane) VALUES {}", rows(0, "1")));
         it.db.run(&format!(
-            "INSERT INTO {{schema}}.lane (kind, lane, cools_until) VALUES {}",
-            rows(1, "now() + '30 min'")
+            "INSERT INTO {{schema}}.limits (kind, lane, per_lane)
+             SELECT 'a', '{prefix}' || n, 1 FROM generate_series(1, {MANY}, 2) n;
+             INSERT INTO {{schema}}.lane (kind, lane, cools_until)
+             SELECT 'a', '{prefix}' || n, now() + '30 min' FROM generate_series(2, {MANY}, 2) n"
         ));
         it
     }
 
-    /// Walks rest until the step `=`, which ends them. `>` lets them make one step.
+    /// The further step `=` sends heartbeats until all withdrawn names have parted.
     pub(super) fn play(&mut self, history: &'static str) {
         for step in history.split(' ') {
-            self.db.run("UPDATE {schema}.kind_state SET walked_at = now()");
             if step == "=" {
                 self.steps.push(step);
-                assert!((0..50).any(|_| !self.walks_on()));
-            } else if step == ">" {
-                self.steps.push(step);
-                self.db.run(ONE_STEP);
+                assert!((0..50).any(|_| !self.beat()), "{}", self.steps.join(" "));
             } else {
                 self.step(step);
             }
         }
-    }
-
-    fn walks_on(&mut self) -> bool {
-        self.db.run("UPDATE {schema}.kind_state SET walked_at = NULL WHERE walked_at IS NOT NULL");
-        self.db.ask(heartbeat(&self.workers[0])).again_in.is_some()
     }
 
     /// Counts the four rules of the step `+`, as an operator sees them.
@@ -62,57 +55,50 @@ impl Deployments {
 }
 
 #[test]
-fn names_part_only_when_heartbeats_have_copied_all_rules() {
+fn names_part_only_when_heartbeats_have_moved_all_rules() {
     for prefix in [BEFORE, BEHIND] {
         let mut it = Deployments::large(prefix);
-        it.play("ba b > +a");
+        it.play("ba b +a");
+        assert_eq!(it.db.ask(heartbeat(&it.workers[0])).again_in, Some(Duration::ZERO));
         assert_eq!(it.names("b"), "ba");
         it.play("=");
         assert_eq!(it.names("b"), "b");
-        it.assert_rules("a", 224);
-        it.assert_rules("b", 224);
+        it.assert_rules("a", 0);
+        it.assert_rules("b", MANY + 4);
         it.play("/b ba =");
-        it.assert_rules("b", 220);
+        it.assert_rules("b", MANY);
     }
 }
 
 #[test]
-fn a_name_joins_at_once_while_another_parts() {
+fn a_new_name_joins_when_a_withdrawn_one_has_parted() {
     let mut it = Deployments::large(BEFORE);
     it.play("ba . cb");
-    assert_eq!(it.names("c"), "cba");
-    it.play("&a cba =");
-    assert_eq!(it.names("c"), "cba");
-    it.play("cb =");
-    assert_eq!((it.names("c"), it.names("a")), ("cb".into(), "a".into()));
-    it.assert_rules("c", 220);
+    assert_eq!(it.names("c"), "c");
+    it.play("=");
+    assert_eq!([it.names("c"), it.names("a")], ["cb", "a"]);
+    it.assert_rules("c", MANY);
 }
 
 #[test]
-fn a_rollback_during_a_walk_undoes_no_withdrawal() {
-    for (history, names) in [
-        ("ba b a =", ["a", "b"]),
-        ("cba cb a =", ["a", "cb"]),
-        ("cba cb b =", ["a", "cb"]),
-        ("ba b ba a =", ["ba", "ba"]),
-    ] {
+fn a_rollback_during_a_move_keeps_all_rules() {
+    for history in ["ba b a =", "ba b ba a =", "ba b . a ="] {
         let mut it = Deployments::large(BEFORE);
         it.play(history);
-        assert_eq!([it.names("a"), it.names("b")], names, "{history}");
+        assert_eq!(it.names("a"), "ba", "{history}");
+        it.assert_rules("a", MANY);
     }
 }
 
 #[test]
 fn another_kind_gets_a_name_only_after_it_has_parted() {
-    for history in ["ba b &ca +c", "ba b +c . ca", "ba +c . ca &b"] {
-        let mut it = Deployments::large(BEFORE);
-        it.play(history);
-        assert_eq!(it.names("c"), "c", "{history}");
-        it.play("=");
-        assert_eq!(it.names("c"), "ca");
-        it.assert_rules("b", 220);
-        it.assert_rules("c", 224);
-    }
+    let mut it = Deployments::large(BEFORE);
+    it.play("ba b &ca +c");
+    assert_eq!(it.names("c"), "c");
+    it.play("=");
+    assert_eq!(it.names("c"), "ca");
+    it.assert_rules("b", MANY);
+    it.assert_rules("c", 4);
 }
 
 #[test]
@@ -128,16 +114,7 @@ fn calls_under_a_name_that_waits_for_its_join_name_the_former_one() {
 }
 
 #[test]
-fn a_worker_that_waits_for_its_join_keeps_no_copy_in_use() {
-    for (history, name) in [("+a ba b = cb c ba /b =", "b"), ("+a cba c = ba . b cb /b =", "c")] {
-        let mut it = Deployments::large(BEFORE);
-        it.play(history);
-        it.assert_rules(name, 220);
-    }
-}
-
-#[test]
-fn a_worker_that_leaves_has_no_walk_to_begin() {
+fn a_worker_that_leaves_moves_no_rule() {
     let mut it = Deployments::large(BEFORE);
     it.play("ba &b");
     it.stop_all_but(1);
@@ -146,7 +123,7 @@ fn a_worker_that_leaves_has_no_walk_to_begin() {
 }
 
 #[test]
-fn cooldowns_and_lifts_behind_a_walk_never_deadlock() {
+fn cooldowns_and_lifts_during_a_move_never_deadlock() {
     let mut it = Deployments::large(BEHIND);
     it.play("ba b >");
     thread::scope(|scope| {
@@ -155,87 +132,79 @@ fn cooldowns_and_lifts_behind_a_walk_never_deadlock() {
             client.batch_execute("SET lock_timeout = 0").unwrap();
             scope.spawn(move || {
                 for _ in 0..100 {
-                    ask(
-                        &mut client,
-                        texts,
-                        &CoolDown(vec![NewCooldown { kind, lane: Some("y".into()), time: 600 * SECOND }]),
-                    );
+                    ask(&mut client, texts, &cool_down(kind, "y"));
                     ask(&mut client, texts, &LiftCooldown::new(kind, Some("y")).unwrap());
                 }
             });
+        }
+        for _ in 0..10 {
+            ask(&mut it.db.client, &it.db.texts, &heartbeat(&it.workers[0]));
         }
     });
     it.assert_listed("b", 0);
 }
 
 #[test]
-fn rules_that_are_stored_behind_a_walk_are_copied_at_once() {
-    let mut it = Deployments::large(BEHIND);
-    it.play("ba b > +b");
-    let copies =
-        "SELECT (SELECT count(*) FROM {schema}.limits WHERE lane = 'x') + count(*) FROM {schema}.lane WHERE lane = 'y'";
-    assert_eq!(it.db.value::<i64>(copies), 4);
-}
-
-#[test]
-fn a_call_during_a_deployment_is_not_missed_by_the_walk() {
+fn a_call_during_a_deployment_is_not_missed_by_the_move() {
     let mut it = Deployments::large(BEHIND);
     it.play("ba .");
-    during(&mut it, &["b"], CoolDown(vec![NewCooldown { kind: "a", lane: Some("y".into()), time: 3_600 * SECOND }]));
+    during(&mut it, &["b"], cool_down("a", "y"));
     it.play("b =");
-    it.assert_rules("b", 221);
+    it.assert_rules("b", MANY + 1);
 }
 
 #[test]
-fn a_cooldown_during_a_walk_neither_waits_for_a_reset_nor_undoes_it() {
+fn a_cooldown_during_a_move_neither_waits_for_a_reset_nor_undoes_it() {
     let (mut it, mut other) = (Deployments::large(BEHIND), session());
     it.play("+a ba b >");
     other.batch_execute("BEGIN").unwrap();
     ask_inside(&mut other, &it.db.texts, &ResetLimits { kind: "b".into(), lane: "x".into() }).unwrap();
-    it.db.ask(CoolDown(vec![NewCooldown { kind: "b", lane: Some("x".into()), time: 3_600 * SECOND }]));
+    it.db.ask(cool_down("b", "x"));
     other.batch_execute("COMMIT").unwrap();
     it.play("=");
-    it.assert_rules("a", 224);
-    it.assert_rules("b", 224);
+    it.assert_rules("a", 0);
+    it.assert_rules("b", MANY + 4);
 }
 
 #[test]
-fn a_copy_that_has_yet_to_be_dropped_holds_no_job_back() {
-    let mut it = Deployments::large(BEFORE);
-    it.play("+a ba b = /b ba");
-    it.assert_rules("a", 222);
-    it.assert_listed("a", 0);
-    it.db.enqueue(vec![in_lane("x"), in_lane("y")]);
-    assert_eq!((0..30).flat_map(|_| it.db.start()).count(), 2);
-
-    it.db.ask(CoolDown(vec![NewCooldown { kind: "a", lane: Some("y".into()), time: 600 * SECOND }]));
-    it.play("=");
-    assert!(
-        it.db.value::<bool>("SELECT max(cools_until) < now() + interval '11 min' FROM {schema}.lane WHERE lane = 'y'")
-    );
+fn a_cooldown_that_is_extended_during_its_move_keeps_its_later_end() {
+    let (mut it, mut other) = (Deployments::after("ba"), session());
+    it.db.run("INSERT INTO {schema}.lane (kind, lane, cools_until) VALUES ('a', 'y', now() + '10 min')");
+    let pid: i32 = it.db.value("SELECT pg_backend_pid()");
+    other.batch_execute("BEGIN").unwrap();
+    ask_inside(&mut other, &it.db.texts, &cool_down("a", "y")).unwrap();
+    // A heartbeat would wait too briefly for a test.
+    let sql = "SET LOCAL lock_timeout = 0; SET LOCAL search_path = pg_catalog, {schema}; SELECT move_rules('a', 'b')";
+    thread::scope(|scope| {
+        let mover = scope.spawn(|| it.db.run(sql));
+        while !mover.is_finished() && other.query("SELECT unnest(pg_blocking_pids($1))", &[&pid]).unwrap().is_empty() {
+            thread::sleep(SECOND / 200);
+        }
+        other.batch_execute("COMMIT").unwrap();
+    });
+    assert_eq!(it.db.value::<String>("SELECT kind FROM {schema}.lane WHERE cools_until > now() + '30 min'"), "b");
 }
 
 #[test]
-fn a_walk_that_meets_a_lock_fails_no_heartbeat_and_no_declaration() {
+fn a_move_that_meets_a_lock_fails_no_heartbeat_and_no_declaration() {
     let (mut it, mut other) = (Deployments::large(BEFORE), session());
     it.play("ba b");
-    it.db.run("UPDATE {schema}.kind_state SET walked_at = NULL");
     let schema: String = it.db.value("SELECT E'{schema_in_text}'");
     other
         .batch_execute(&format!("BEGIN; INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ('a', '0', 1)"))
         .unwrap();
-    assert!(it.walks_on());
+    assert!(it.beat());
     it.step("&b");
     assert_eq!(it.names("b"), "ba");
     other.batch_execute("COMMIT").unwrap();
     it.play("=");
-    it.assert_rules("b", 221);
+    it.assert_rules("b", MANY + 1);
 }
 
 #[test]
-fn no_deployment_during_a_walk_changes_the_rules() {
+fn no_deployment_during_a_move_changes_the_rules() {
     let steps = ["a", "b", "c", "ba", "ab", "cb", "ca", "cba", "+a", "+b", "+c", "/a", "/b", "/c", "=", "=", ">", ">"];
-    for (seed, prefix) in (0..).zip([BEFORE, BEHIND].repeat(3)) {
+    for (seed, prefix) in (0..).zip([BEFORE, BEHIND]) {
         let (mut dice, mut it, mut names, mut rules) = (Dice::new(seed), Deployments::large(prefix), "a", 0);
         for _ in 0..70 {
             let step = dice.pick(&steps);
@@ -254,6 +223,6 @@ fn no_deployment_during_a_walk_changes_the_rules() {
             it.assert_listed(&names[..1], rules);
         }
         it.play("= +a +b +c");
-        it.assert_rules(&names[..1], 224);
+        it.assert_rules(&names[..1], MANY + 4);
     }
 }
