@@ -112,3 +112,21 @@ DROP FUNCTION IF EXISTS {schema}.claim_jobs(text, double precision[], {schema}.c
 DROP FUNCTION IF EXISTS {schema}.claim_jobs_on_node(text, double precision[], {schema}.claim_request, text, boolean, text[], text[]);
 DROP FUNCTION IF EXISTS {schema}.claim_by_turns(text, double precision[], {schema}.claim_request, text, boolean, text[], text[], double precision);
 DROP FUNCTION IF EXISTS {schema}.claim_by_turns_on_node(text, double precision[], {schema}.claim_request, text, boolean, text[], text[], double precision);
+
+-- Waiting for bursts of changes. take_changes comes back with other results.
+DROP FUNCTION IF EXISTS {schema}.drop_repeated_changes({schema}.claim_queue, {schema}.held_lane[], bigint);
+DROP FUNCTION IF EXISTS {schema}.drop_repeated_changes_on_node({schema}.claim_queue, {schema}.held_lane[], bigint);
+DROP FUNCTION IF EXISTS {schema}.take_repeated_changes({schema}.claim_queue, {schema}.held_lane[], int);
+DROP FUNCTION IF EXISTS {schema}.take_repeated_changes_on_node({schema}.claim_queue, {schema}.held_lane[], int);
+DROP FUNCTION IF EXISTS {schema}.flood_key({schema}.claim_queue, timestamptz);
+DROP FUNCTION IF EXISTS {schema}.flood_key_on_node({schema}.claim_queue, timestamptz);
+DROP FUNCTION IF EXISTS {schema}.meets_flood({schema}.claim_queue, timestamptz);
+DROP FUNCTION IF EXISTS {schema}.meets_flood_on_node({schema}.claim_queue, timestamptz);
+DROP FUNCTION IF EXISTS {schema}.may_hide_turn({schema}.claim_queue, {schema}.held_lane[]);
+DROP FUNCTION IF EXISTS {schema}.may_hide_turn_on_node({schema}.claim_queue, {schema}.held_lane[]);
+DROP FUNCTION IF EXISTS {schema}.waits_for_flood({schema}.claim_queue, boolean, int, int);
+DROP FUNCTION IF EXISTS {schema}.waits_for_flood_on_node({schema}.claim_queue, boolean, int, int);
+DROP FUNCTION IF EXISTS {schema}.reach_into_floods({schema}.held_lane[], {schema}.claim_queue[]);
+DROP FUNCTION IF EXISTS {schema}.reach_into_floods_on_node({schema}.held_lane[], {schema}.claim_queue[]);
+DROP FUNCTION IF EXISTS {schema}.take_changes({schema}.claim_queue, int);
+DROP FUNCTION IF EXISTS {schema}.take_changes_on_node({schema}.claim_queue, int);

@@ -64,11 +64,7 @@ impl Duty for Exchanger {
         // A busy worker always has results, and new jobs arrive during each slow search. So the poll can't wait for a pause.
         let polls_first = (!self.settler.is_empty() || self.claimer.searches_slowly()) && self.claimer.poll_is_due(cx);
         let exchange = if polls_first { None } else { self.exchange(cx, link) };
-        exchange
-            .or_else(|| self.poll(cx))
-            .or_else(|| self.check(cx))
-            .or_else(|| self.find_leftovers(cx))
-            .or_else(|| self.ask_for_batch(cx))
+        exchange.or_else(|| self.poll(cx)).or_else(|| self.find_leftovers(cx)).or_else(|| self.ask_for_batch(cx))
     }
 
     fn deadline(&self, cx: &Context) -> Option<Instant> {
@@ -163,11 +159,6 @@ impl Exchanger {
         Some(Call::new(question, move |it: &mut Self, cx, _, reply| {
             it.claimer.heard_of_batch(cx, kind, sent_at, reply)
         }))
-    }
-
-    fn check(&mut self, cx: &Context) -> Option<Call<Self>> {
-        let check = SettleAndClaim { settle: None, claim: Some(self.claimer.check(cx)?) };
-        Some(Call::new(check, |it: &mut Self, cx, _, reply| it.claimer.checked(cx, reply)).named("exchange"))
     }
 
     fn find_leftovers(&self, cx: &Context) -> Option<Call<Self>> {

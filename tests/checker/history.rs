@@ -72,8 +72,6 @@ pub(super) struct WorkerLog {
     pub(super) joined: BTreeSet<Kind>,
     pub(super) started: bool,
     pub(super) gone: bool,
-    /// The server still listed it after it was gone.
-    pub(super) lingered: bool,
     pub(super) lost_links: BTreeSet<&'static str>,
 }
 

@@ -28,11 +28,8 @@ fn names_for_limits(stage: &Stage<'_>, kind: Kind) -> Vec<&'static str> {
     if history.policies[kind].current().covers(Names::Both) { vec![names[history.actions.len() % 2]] } else { names }
 }
 
-/// The server may still list a worker of the former name that did not stop in order.
 fn uses_only_current_name(stage: &Stage<'_>, kind: Kind) -> bool {
-    let history = stage.history();
-    history.policies[kind].current().has_only_current_name()
-        && !history.workers.iter().any(|it| it.lingered && it.names == Names::Former)
+    stage.history().policies[kind].current().has_only_current_name()
 }
 
 pub(super) fn resume_lane(stage: &Stage<'_>, kind: Kind, lane: &str) -> Outcomes {

@@ -18,7 +18,7 @@ pub(super) struct Policy {
     pub(super) paused: bool,
     /// The names for which the limits count. There are several if that is not certain, and none before the first worker.
     pub(super) names: BTreeSet<Names>,
-    /// The keys of `set` whose limits were set by a call for each name. A withdrawn name keeps those as its own.
+    /// The keys of `set` whose limits were set by a call for each name. A name that was not joined has those as its own.
     pub(super) set_twice: BTreeSet<Option<String>>,
 }
 

@@ -209,7 +209,7 @@ pub(crate) fn a_deployment_adds_a_limit_while_old_workers_run_and_restart(front:
     assert_eq!(limits.into_iter().map(|it| it.limits).collect::<Vec<_>>(), [Limits::none().ordered()]);
 }
 
-pub(crate) fn a_flood_in_blocked_lanes_is_checked_while_all_slots_are_taken(front: &dyn Front) {
+pub(crate) fn a_free_lane_among_thousands_of_blocked_ones_is_found(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.queue().set_limits("plain", None, Limits::none().per_lane(0)).expect("it makes sense");
     for lane in ["busy", "hidden"] {
@@ -221,21 +221,8 @@ pub(crate) fn a_flood_in_blocked_lanes_is_checked_while_all_slots_are_taken(fron
     stage.enqueue_many(Kind::Plain, (0..20).map(|_| job("busy").in_lane("busy").waiting("end")));
     stage.work(&WorkerSpec { concurrency: Some(1), ..WorkerSpec::without_polls() });
     stage.wait_starts(1);
-    eventually("all lanes are checked", || (stage.place.number("SELECT count(*) FROM lane_change") == 0).then_some(()));
     stage.open("end");
     stage.place.wait_status(hidden, "completed");
-    assert_eq!(stage.order()[..2], ["busy", "hidden"]);
-}
-
-pub(crate) fn a_flood_that_comes_while_all_slots_are_taken_is_checked(front: &dyn Front) {
-    let stage = Stage::new(front);
-    stage.enqueue(job("busy").in_lane("busy").waiting("end"));
-    stage.work(&WorkerSpec { concurrency: Some(1), ..WorkerSpec::without_polls() });
-    stage.wait_starts(1);
-    stage.queue().set_limits("plain", None, Limits::none().per_lane(0)).expect("it makes sense");
-    stage.enqueue_many(Kind::Plain, (0..1_000).map(|nth| job("blocked").in_lane(&nth.to_string())));
-    eventually("all lanes are checked", || (stage.place.number("SELECT count(*) FROM lane_change") == 0).then_some(()));
-    stage.open("end");
 }
 
 pub(crate) fn a_renamed_kind_starts_no_job_before_its_names_have_joined(front: &dyn Front) {

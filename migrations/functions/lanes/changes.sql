@@ -140,65 +140,35 @@ BEGIN
 END
 $venturi_sweep_lanes$;
 
--- Locks the lanes of some changes, and deletes those. The newest come first, so that a flood of changes hides no new job. The oldest
--- follow, so that lanes join the round in order.
---   repeats   it has got few lanes, although a flood is left: these repeat, or another claim has the others
-CREATE OR REPLACE FUNCTION {schema}.take_changes(queue {schema}.claim_queue, most int, OUT lanes {schema}.held_lane[], OUT repeats boolean)
+-- Locks up to `2 * most` lanes, and deletes their changes among the oldest `50 * most` of a queue. So no lane starves.
+-- After a burst of enqueues it also takes the newest changes, so that a new job need not wait until the burst is read.
+CREATE OR REPLACE FUNCTION {schema}.take_changes(
+  queue {schema}.claim_queue, most int, OUT lanes {schema}.held_lane[], OUT sweeps {schema}.held_lane[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_take_changes$
-DECLARE
-  whole  CONSTANT claim_queue := queue;
-  batch  record;
-  swept  boolean := false;
 BEGIN
-  FOR pass IN 1 .. 5 LOOP
-    WITH locked AS MATERIALIZED (
-      SELECT c.ctid AS tid FROM (
-        (SELECT c.ctid, c.lane, c.sweeps FROM lane_change c
-         WHERE pass = 1 AND c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
-         ORDER BY c.xid DESC OFFSET 0)
-        UNION ALL
-        (SELECT c.ctid, c.lane, c.sweeps FROM lane_change c
-         WHERE pass > 1 AND c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
-         ORDER BY c.xid OFFSET 0)
-        -- The changes of a locked lane may be many.
-        LIMIT 10000) c
-      WHERE NOT (swept AND c.sweeps) AND lock_lane(queue.kind, queue.names, c.lane) LIMIT most),
-    taken AS (
-      DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(SELECT l.tid FROM locked l))
-      RETURNING c.xid, c.sweeps, (c.kind, queue.names, c.lane, c.priority, c.since, c.at)::held_lane AS held)
-    SELECT b.*, (SELECT count(*) FROM locked) - b.size AS gone,
-      b.size < most AND (pass > 1 OR b.first IS DISTINCT FROM whole.first_change) AND EXISTS (
-        SELECT FROM lane_change c WHERE c.kind = whole.kind AND c.priority = whole.priority AND c.xid >= whole.first_change
-        ORDER BY c.xid OFFSET b.size + 99) AS has_passed_flood
-    INTO batch FROM (
-      SELECT count(*) AS size, min(t.xid) AS first, max(t.xid) AS last,
-        array_agg(t.held) FILTER (WHERE NOT t.sweeps) AS lanes, array_agg(t.held) FILTER (WHERE t.sweeps) AS sweeps
-      FROM taken t) b;
-    lanes := lanes || batch.lanes;
-    IF batch.size + batch.gone = most AND batch.sweeps IS NULL THEN
-      PERFORM pg_try_advisory_xact_lock_shared(flood_key(queue, clock_timestamp()));
-    END IF;
-    IF batch.size < most AND batch.sweeps IS NULL THEN
-      CONTINUE WHEN pass = 1 AND batch.has_passed_flood AND batch.gone = 0;
-      -- If changes are gone, the other claim has just committed. So the survey of this one lacks its turns.
-      repeats := batch.has_passed_flood AND (batch.gone > 0 OR meets_flood(whole, clock_timestamp()));
-      RETURN;
-    END IF;
-    queue.first_change := least(CASE WHEN pass > 1 THEN batch.last ELSE queue.first_change END, txid_current());
-    lanes := ARRAY(
-      SELECT (queue.kind, queue.names, l.lane, queue.priority, min(l.since), min(l.at))::held_lane FROM unnest(lanes) l GROUP BY l.lane);
-    IF batch.sweeps IS NOT NULL THEN
-      PERFORM sweep_lanes(unnest(batch.sweeps), most / cardinality(batch.sweeps));
-      swept := true;
-    ELSIF pass > 1 AND batch.first = batch.last THEN
-      PERFORM drop_repeated_changes(queue, batch.lanes, batch.last);
-    ELSIF pass > 1 THEN
-      lanes := take_repeated_changes(queue, lanes, most);
-    END IF;
-    repeats := cardinality(lanes) < 2 * most;
-    EXIT WHEN NOT repeats;
-  END LOOP;
+  WITH oldest AS MATERIALIZED (
+    SELECT c.ctid AS tid, c.lane, c.xid AS place, c.since, c.at FROM lane_change c
+    WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change
+    ORDER BY c.xid LIMIT 50 * most),
+  newest AS (
+    SELECT c.ctid AS tid, c.lane, -1 AS place, c.since, c.at FROM lane_change c
+    WHERE c.kind = queue.kind AND c.priority = queue.priority AND c.xid >= queue.first_change AND EXISTS (TABLE oldest OFFSET 2 * most)
+    ORDER BY c.xid DESC LIMIT most / 2),
+  locked AS (
+    SELECT l.tids FROM (
+      SELECT c.lane, array_agg(c.tid) AS tids FROM (TABLE oldest UNION ALL TABLE newest) c
+      GROUP BY c.lane ORDER BY min(c.place), c.lane OFFSET 0) l
+    WHERE lock_lane(queue.kind, queue.names, l.lane) LIMIT 2 * most),
+  taken AS (DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(SELECT unnest(l.tids) FROM locked l)) RETURNING c.*),
+  -- A lane may have older jobs whose changes were not read, so its search begins where the reading has stopped.
+  -- A job is as old as its transaction, and that begins before its change.
+  unread AS (SELECT least(o.since, o.at - interval '1 s') FROM oldest o OFFSET 50 * most - 1)
+  SELECT array_agg(t.held) FILTER (WHERE NOT t.sweeps), array_agg(t.held) FILTER (WHERE t.sweeps) INTO lanes, sweeps
+  FROM (
+    SELECT t.sweeps, (queue.kind, queue.names, t.lane, queue.priority,
+      min(least(t.since, (TABLE unread))) FILTER (WHERE t.since IS NOT NULL), min(t.at))::held_lane AS held
+    FROM taken t GROUP BY t.lane, t.sweeps) t;
 END
 $venturi_take_changes$;
 

@@ -26,8 +26,8 @@ BEGIN
 END
 $venturi_advance_cursor$;
 
--- Locks the lanes that have changed, in all queues. A queue whose flood may hide a lane gets no quota.
--- The queues behind it wait, too, or they would get all its slots.
+-- Locks the lanes that have changed, in all queues. Each queue gets a few, so the locks and the time stay limited.
+--   quotas   returned as given. A claim that waits for the upgrade from version 31 goes on with its old body, which reads them
 CREATE OR REPLACE FUNCTION {schema}.take_all_changes(
   queues {schema}.claim_queue[], INOUT quotas int[], INOUT lanes {schema}.held_lane[], OUT has_taken boolean, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE
@@ -36,43 +36,26 @@ DECLARE
   queue   claim_queue;
   changes record;
   most    int;
-  spent   int := cardinality(lanes);
-  waits   boolean := false;
-  flooded claim_queue[];
 BEGIN
   has_taken := false;
   FOREACH queue IN ARRAY queues LOOP
-    IF waits THEN
-      quotas[queue.place] := 0;
-    END IF;
     CONTINUE WHEN queue.first_change IS NULL;
-    -- Each queue gets a few, so the locks and the time stay limited.
-    most      := greatest(100 - spent / 3, 2);
-    changes   := take_changes(queue, most);
-    spent     := spent + CASE WHEN changes.repeats THEN 2 * most ELSE coalesce(cardinality(changes.lanes), 0) END;
-    lanes     := lanes || changes.lanes;
-    has_taken := has_taken OR changes.lanes IS NOT NULL;
-    IF changes.repeats OR cardinality(changes.lanes) >= 2 * most THEN
-      flooded := flooded || queue;
-    END IF;
+    -- The second pass takes what a sweep has stored.
+    FOR pass IN 1 .. 2 LOOP
+      most      := greatest(100 - cardinality(lanes) / 3, 2);
+      changes   := take_changes(queue, most);
+      lanes     := lanes || changes.lanes;
+      has_taken := has_taken OR coalesce(changes.lanes, changes.sweeps) IS NOT NULL;
+      EXIT WHEN changes.sweeps IS NULL;
+      PERFORM sweep_lanes(unnest(changes.sweeps), greatest(most / cardinality(changes.sweeps), 1));
+    END LOOP;
     IF queue.kind = '' THEN
       -- Any kind may wait in a shared lane that this claim did not get.
       wakes := ARRAY(SELECT '*' FROM changes_behind('', queue.priority, queue.first_change, NULL) LIMIT 1);
-    ELSIF quotas[queue.place] > 0 AND ((flooded[cardinality(flooded)]).place = queue.place) IS TRUE
-        AND waits_for_flood(queue, changes.repeats, least(quotas[queue.place], most), most) THEN
-      quotas[queue.place] := 0;
-      waits := true;
-      IF most < 50 THEN
-        -- The floods before it must not make the wait long.
-        lanes := lanes || (take_changes(queue, 100)).lanes;
-      END IF;
     END IF;
   END LOOP;
   IF lanes <> '{}' THEN
     lanes := changes_that_matter(lanes);
-  END IF;
-  IF lanes <> '{}' AND flooded <> '{}' THEN
-    lanes := reach_into_floods(lanes, flooded);
   END IF;
 END
 $venturi_take_all_changes$;
@@ -114,7 +97,7 @@ $venturi_look_ahead$;
 --   vacated   the lanes of take_vacated
 -- Returns
 --   at        when the jobs start
---   more      another claim should follow at once. After a full claim: changes are left, so one without room is of use
+--   more      another claim should follow at once
 --   busy      other transactions hold what this claim has left
 --   free_in   seconds until a claim may find more
 --   limited   some of the kinds have limits
@@ -158,30 +141,27 @@ BEGIN
   served  := survey.in_lanes;
   busy    := false;
   more    := false;
-  IF changed.has_taken THEN
-    more := has_changes(survey.queues, before);
-  END IF;
   -- Even after a full claim, because the next ones may not go through lanes.
   IF survey.opens_at IS NOT NULL THEN
     free_in := date_part('epoch', survey.opens_at) - date_part('epoch', began);
   END IF;
 
   queue := CASE WHEN changed.lanes = '{}' THEN only_queue(survey.queues) END;
-  IF queue.first_job IS NULL AND changed.quotas[queue.place] > 0 THEN
+  IF queue.first_job IS NULL AND survey.room[queue.place] > 0 THEN
     at      := clock_timestamp();
     backlog := (queue.place, limited, date_part('epoch', began), date_part('epoch', queue.first_turn), NULL);
-    round   := serve_round(claim, backlog, '{}', least(changed.quotas[queue.place], 100), at);
+    round   := serve_round(claim, backlog, '{}', least(survey.room[queue.place], 100), at);
     tids    := round.tids;
     backlog := CASE WHEN cardinality(tids) = claim.want AND cardinality(survey.queues) = 1 AND queue.first_change IS NULL
                       AND survey.has_kin IS NOT TRUE THEN round.backlog END;
     -- Only a worker that has got this time lets its next claims begin at the cursor.
     took    := coalesce(took, CASE WHEN backlog.place > 0 THEN 0 END);
-  ELSIF changed.quotas[queue.place] = claim.want THEN
+  ELSIF survey.room[queue.place] = claim.want THEN
     tids := serve_laneless(claim, queue);
     at   := clock_timestamp();
   END IF;
   IF tids IS NOT NULL THEN
-    more := more OR cardinality(tids) < claim.want;
+    more := cardinality(tids) < claim.want;
     RETURN;
   END IF;
 
@@ -191,7 +171,7 @@ BEGIN
   IF claim.floor > 0 THEN
     changed.lanes := changed.lanes || take_lanes_with_kept_places(claim, survey.queues, began);
   END IF;
-  opened  := open_queues(claim, favour, survey.queues, reached, began, changed.quotas, changed.lanes);
+  opened  := open_queues(claim, favour, survey.queues, reached, began, survey.room, changed.lanes);
   visits  := CASE WHEN opened.lanes <> '{}' THEN visit_lanes(opened.lanes, claim.kinds, reached, clock_timestamp()) END || opened.visits;
   result  := serve_lanes(claim, favour, visits, opened.quotas, opened.crowded, opened.holds_kind, opened.kinds, reached);
 

@@ -152,7 +152,7 @@ RETURNS TABLE (kind text, names text[], lane text, priority smallint, tid tid, w
 LANGUAGE sql STABLE
 AS $venturi_turns_of_lanes$
   SELECT l.kind, CASE WHEN l.lane ^@ '/' OR l.is_renamed THEN names_of(l.kind) ELSE ARRAY[l.kind] END, l.lane, p.priority, t.tid, t.due,
-    -- A flood or a long transaction delivers old changes. But the lane has not waited since before its last check.
+    -- A burst of enqueues or a long transaction delivers old changes. But the lane has not waited since before its last check.
     CASE WHEN l.at < t.checked_at THEN t.checked_at ELSE l.at END,
     CASE WHEN t.tid IS NULL THEN '-infinity' ELSE least(t.since, p.since) END, coalesce(t.running_since, '-infinity'),
     CASE WHEN p.since IS NULL THEN t.misses ELSE 0::smallint END, t.rules_hash, coalesce(t.passed_at, t.kept_at)

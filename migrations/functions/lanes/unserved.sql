@@ -1,5 +1,5 @@
 -- No claim takes the changes of a kind that has no worker. They would stay forever, and under a name that was rolled back, each job
--- of the kind would add one. So retention checks these lanes, as a claim without room does.
+-- of the kind would add one. So retention checks these lanes, as a claim does.
 
 -- The first kinds that have changes, but no worker. It reads only between the others, whose changes begin with many deleted rows.
 CREATE OR REPLACE FUNCTION {schema}.unserved_with_changes(most int) RETURNS text[]
@@ -26,7 +26,21 @@ BEGIN
 END
 $venturi_unserved_with_changes$;
 
--- Turns some of their changes into turns. Returns true if a flood may be left.
+-- True if this transaction has left changes in these queues. Those that came after its snapshot don't count, because a busy queue always has some.
+CREATE OR REPLACE FUNCTION {schema}.has_changes(queues {schema}.claim_queue[], before txid_snapshot) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_has_changes$
+BEGIN
+  RETURN EXISTS (
+    SELECT FROM unnest(queues) q, LATERAL (
+      SELECT c.xid FROM lane_change c WHERE c.kind = q.kind AND c.priority = q.priority AND c.xid >= q.first_change
+      ORDER BY c.xid LIMIT 1) c
+    -- The rest of a sweep is a change of this transaction.
+    WHERE txid_visible_in_snapshot(c.xid, before) OR c.xid = txid_current_if_assigned());
+END
+$venturi_has_changes$;
+
+-- Turns some changes of the kinds without workers into turns. Returns true if more may be left.
 -- Locks: advisory, on the lanes that it checks, to the end of the transaction.
 CREATE OR REPLACE FUNCTION {schema}.check_unserved_lanes() RETURNS boolean
 LANGUAGE plpgsql VOLATILE

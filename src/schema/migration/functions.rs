@@ -18,7 +18,6 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/moves.sql"),
     include_str!("../../../migrations/functions/lanes/resets.sql"),
     include_str!("../../../migrations/functions/lanes/changes.sql"),
-    include_str!("../../../migrations/functions/lanes/floods.sql"),
     include_str!("../../../migrations/functions/lanes/turns.sql"),
     include_str!("../../../migrations/functions/lanes/misses.sql"),
     include_str!("../../../migrations/functions/lanes/queues.sql"),

@@ -3,8 +3,6 @@
 //! Such a claim also obeys the limits of kinds. It costs the server more than others, so a worker only makes one if there may be
 //! something to take. That is after a notification, when a rate allows the next start, and when a job has ended that counted for a
 //! limit. It makes more as long as they meet work in lanes, and one in each `poll_max`.
-//!
-//! A claim checks only some of the lanes that have changed. While slow jobs hold all slots, claims without room check the others.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -31,12 +29,6 @@ const SURVEY_LASTS: Duration = Duration::from_millis(100);
 /// The same for a worker that hears no notifications.
 const SURVEY_LASTS_UNNOTIFIED: Duration = Duration::from_millis(20);
 
-/// How long a flood of changes is left to the next claim for jobs. Short jobs end sooner, so no check delays their results.
-const CHECK_AFTER: Duration = Duration::from_millis(10);
-
-/// The time until a worker that makes no claims looks for changes again. New ones may have come, or another worker may have left some.
-const CHECK_EVERY: Duration = Duration::from_secs(1);
-
 /// The least and the most by which a search is widened.
 const SPARE: (i32, i32) = (4, 4_096);
 
@@ -61,15 +53,11 @@ pub(super) struct Lanes {
     backoff: Duration,
     /// A rate allows the next start, or locks may be gone.
     retry: Timer,
-    /// When to check changes without a free slot, unless a claim comes first.
-    check: Timer,
-    /// The last claim or check has taken no job and left no change, and nothing has happened since.
-    is_idle: bool,
 }
 
 impl Lanes {
     pub(super) fn new() -> Self {
-        let (vacancies, cursor, bounded, backlog, may_have_missed, spare, retry, check) = Default::default();
+        let (vacancies, cursor, bounded, backlog, may_have_missed, spare, retry) = Default::default();
         Self {
             demand: Demand::Wanted,
             vacancies,
@@ -82,8 +70,6 @@ impl Lanes {
             spare,
             backoff: RETRY,
             retry,
-            check,
-            is_idle: false,
         }
     }
 
@@ -96,7 +82,6 @@ impl Lanes {
         self.demand.raise();
         self.backlog.stop();
         self.needs_survey = true;
-        self.is_idle = false;
     }
 
     pub(super) fn on_notice(&mut self, cx: &Context, notice: &Notice) {
@@ -121,8 +106,7 @@ impl Lanes {
         let timers =
             [self.retry].into_iter().chain([self.bounded, self.backlog].into_iter().filter(|_| self.may_have_missed));
         let for_jobs = cx.soonest(timers).filter(|_| cx.can_start_jobs());
-        let for_check = self.check.after(cx.now).filter(|_| self.needs_checks(cx));
-        sooner(self.vacancies.deadline(cx), sooner(for_jobs, for_check))
+        sooner(self.vacancies.deadline(cx), for_jobs)
     }
 
     /// Returns the kinds that have capacity again.
@@ -137,34 +121,7 @@ impl Lanes {
     /// Lets this claim go through lanes.
     pub(super) fn send(&mut self, cx: &Context, claim: &mut Claim) {
         self.demand = Demand::InFlight;
-        self.aim(cx, claim, self.is_bounded(cx));
-    }
-
-    pub(super) fn check_is_due(&self, cx: &Context) -> bool {
-        self.check.has_expired(cx.now) && self.needs_checks(cx)
-    }
-
-    /// False if a claim for jobs would follow each notification. Also in a drain, for the same reason as in `is_bounded`.
-    fn needs_checks(&self, cx: &Context) -> bool {
-        let waits_for_room = self.demand.is_wanted() && !self.is_idle;
-        cx.is_running() && !cx.shutdown.stops_by_itself() && (waits_for_room || !cx.can_start_jobs())
-    }
-
-    /// Turns a claim without room into a check. It begins at the cursor, because no change can hide behind that.
-    pub(super) fn send_check(&mut self, cx: &Context, claim: &mut Claim) {
-        self.check.set(cx.after(CHECK_EVERY));
-        claim.want = 1;
-        self.aim(cx, claim, true);
-    }
-
-    pub(super) fn checked(&mut self, cx: &Context, seen: LanesReply) {
-        self.check.set(if seen.more { cx.now } else { cx.after(CHECK_EVERY) });
-        self.is_idle = !(seen.more || self.needs_survey);
-        self.vacancies.announce(&seen.wakes);
-        self.cursor = seen.cursor;
-    }
-
-    fn aim(&mut self, cx: &Context, claim: &mut Claim, bounded: bool) {
+        let bounded = self.is_bounded(cx);
         // The cursor has a place for each name, so each claim has all of them.
         let mut asked = std::mem::take(&mut claim.kinds).into_iter().zip(std::mem::take(&mut claim.room)).peekable();
         claim.leases.clear();
@@ -193,7 +150,6 @@ impl Lanes {
 
     pub(super) fn claimed(&mut self, cx: &Context, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
         self.demand.ended(seen.served || seen.more);
-        self.is_idle = reply.size() == 0 && !(seen.more || seen.busy || self.needs_survey);
         self.vacancies.claimed(cx, &reply.jobs, &seen);
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
@@ -214,7 +170,6 @@ impl Lanes {
         } else {
             self.backoff = RETRY;
         }
-        self.check.set(cx.after(if seen.more { CHECK_AFTER } else { CHECK_EVERY }));
         self.cursor = seen.cursor;
     }
 }

@@ -346,14 +346,6 @@ impl Claimer {
         claim
     }
 
-    /// The claim without room to send now. It takes no job, but checks lanes that have changed.
-    pub(super) fn check(&mut self, cx: &Context) -> Option<Claim> {
-        self.lanes.as_ref().filter(|lanes| lanes.check_is_due(cx))?;
-        let mut claim = Claim { bounds: None, passes_busy: false, ..self.plain_claim(cx, &self.capacity(cx, &[], 0)) };
-        self.lanes.as_mut()?.send_check(cx, &mut claim);
-        Some(claim)
-    }
-
     /// The slice of a full search to send now.
     pub(super) fn slice(&mut self, cx: &Context) -> Option<ReadyInSlice> {
         if !cx.is_running() || !self.start.slice_is_due(cx.now) {

@@ -11,7 +11,6 @@ use crate::worker::capacity::Class;
 use crate::worker::notice::Effect;
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Claim, ClaimReply};
-use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::queries::ready_in_slice::ReadyInSlice;
 use crate::worker::runs::result::RunResult;
@@ -159,17 +158,6 @@ impl Claimer {
             self.poll.want();
         }
         false
-    }
-
-    pub(in crate::worker) fn checked(&mut self, cx: &Context, reply: Replied<'_, SettleAndClaim>) -> Handled {
-        let seen = reply?.claim.and_then(|claim| claim.lanes).unwrap_or_default();
-        if !seen.wakes.is_empty() {
-            self.wake();
-        }
-        if let Some(lanes) = &mut self.lanes {
-            lanes.checked(cx, seen);
-        }
-        Ok(())
     }
 
     pub(in crate::worker) fn counted(

@@ -267,7 +267,7 @@ pub(crate) struct ClaimReply {
 pub(crate) struct LanesReply {
     /// Seconds until a claim may find more.
     pub(crate) free_in: Option<f64>,
-    /// It is short, and another one should follow at once. Or it has left changes of lanes unchecked.
+    /// It is short, and another one should follow at once.
     pub(crate) more: bool,
     /// It is short, because other transactions hold lanes or jobs.
     pub(crate) busy: bool,

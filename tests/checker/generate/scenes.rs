@@ -164,7 +164,7 @@ impl Generator {
         Action::Repeat(1, actions)
     }
 
-    /// More changes than a claim takes one by one, with a new lane in their middle.
+    /// More changes than a claim locks lanes, with a new lane in their middle.
     fn flood_of_single_enqueues(&mut self) -> Action {
         let half = Batch { count: 130, lanes: self.pick(&[2, 40, 130]), via: Some(Via::Sql), ..self.placed() };
         let hidden = Batch { count: 1, lanes: 1, first_lane: 500, ..half.clone() };

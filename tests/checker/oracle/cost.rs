@@ -108,11 +108,16 @@ fn lane_checks(history: &History) -> f64 {
     if matches!(history.actions[..], [.., (_, Action::Idle), _]) {
         return 0.0;
     }
+    claims_for_changes(history) as f64
+}
+
+/// How many claims it may take to check all lanes that have changed.
+pub(super) fn claims_for_changes(history: &History) -> usize {
     let batches = history.tasks.iter().filter(|task| task.nth == 0).map(|task| &*task.batch);
     let stops = history.runs.values().filter_map(Run::stopped_at);
     let children = stops.filter_map(Op::children);
     let lanes: usize = batches.chain(children).map(|batch| batch.count.min(batch.lanes)).sum();
-    ((lanes + checks_for_limits(history)) / LANES_OF_A_CLAIM) as f64
+    (lanes + checks_for_limits(history)) / LANES_OF_A_CLAIM
 }
 
 /// Polls, and once a second the other duties of each worker.

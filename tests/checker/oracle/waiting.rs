@@ -5,7 +5,7 @@ use super::obstacles::{Holds, Obstacles};
 use super::task::Origin;
 use super::views::{JobRow, Said, Snapshot};
 use super::workload::{Action, Caps, Status};
-use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE, cooldowns, waits};
+use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE, cooldowns, cost, waits};
 
 pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[Said], debts: &mut Vec<Debt>) {
     let obstacles = Obstacles::new(history, snapshot);
@@ -67,6 +67,7 @@ fn fires(history: &History, snapshot: &Snapshot) -> Option<Debt> {
 }
 
 /// While a lane without limits waits, a lone worker takes only a few claims' worth from another lane of that priority.
+/// The claims that read the changes before its own come on top.
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     // A claim passes over the rows that others have locked.
     if history.has_outages()
@@ -79,7 +80,7 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     for ((kind, _), runs) in group(in_lanes, |run| Some((run.kind, run.priority.as_str()))) {
         let Some(worker) = history.lone_worker(kind) else { continue };
         let lanes = group(runs, |run| run.claim.lane.clone());
-        let most = 3 * worker.slots * worker.batch_size() + 3;
+        let most = (3 + cost::claims_for_changes(history)) * worker.slots * worker.batch_size() + 3;
         let rivals: Vec<_> = lanes.values().filter(|runs| runs.len() > most).collect();
         for lane in lanes.values() {
             let has_cooled =

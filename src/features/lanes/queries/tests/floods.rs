@@ -54,23 +54,18 @@ fn a_flood_of_changes_hides_no_lane() {
 }
 
 #[test]
-fn no_lane_and_no_less_urgent_job_overtakes_a_lane_in_the_middle_of_a_flood() {
-    let mut db = Db::with_wide_lanes();
-    for nth in 0..1_750 {
-        db.enqueue(vec![in_lane(&if nth == 875 { "hidden".to_owned() } else { (nth % 250).to_string() })]);
-    }
-    db.enqueue(vec![NewJob { priority: Priority::Low, ..job("a") }]);
-    let mut before = std::collections::BTreeSet::new();
-    for _ in 0..100 {
-        let lanes = db.lanes(90);
-        if lanes.iter().any(|lane| lane == "hidden") {
-            return;
-        }
-        for lane in lanes {
-            assert!(!lane.is_empty() && before.insert(lane.clone()), "{lane:?} starts after {} others", before.len());
-        }
-    }
-    panic!("the hidden lane gets no turn");
+fn a_lane_starts_although_changes_come_faster_than_claims_take_them() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().per_lane(0));
+    db.limit("a", "hidden", Limits::none());
+    db.start();
+    let bulk = |round| (0..400).map(|nth| in_lane(&format!("{round} {nth}"))).collect();
+    db.enqueue(bulk(0));
+    db.enqueue(vec![in_lane("hidden")]);
+    assert!((1..10).any(|round| {
+        db.enqueue(bulk(round));
+        db.lanes(1) == ["hidden"]
+    }));
 }
 
 #[test]
@@ -104,37 +99,6 @@ fn a_later_bulk_keeps_its_changes_for_other_lanes_and_for_older_jobs() {
 }
 
 #[test]
-fn a_flood_in_a_few_lanes_is_overtaken_only_by_lanes_that_have_waited_longer() {
-    let mut db = Db::with_wide_lanes();
-    db.enqueue_rivals();
-    assert_eq!(db.lanes(1), ["x"]);
-    db.flood(10, 9_000);
-    assert_eq!(db.lanes(1), ["x"]);
-    assert!(db.value::<bool>("SELECT EXISTS (TABLE {schema}.lane_change)"));
-    let mut lanes = (0..20).map(|_| db.lanes(10)).find(|lanes| !lanes.is_empty()).unwrap();
-    lanes.sort_unstable();
-    assert_eq!(lanes.concat(), "0123456789");
-}
-
-#[test]
-fn no_job_overtakes_the_lanes_of_a_flood_that_another_claim_takes() {
-    for (lanes, rounds) in [(10, 50), (100, 20), (200, 1)] {
-        let mut db = Db::with_wide_lanes();
-        // The mark of a claim would expire on a slow machine.
-        db.run(
-            "ALTER FUNCTION {schema}.flood_key RENAME TO key_at;
-             CREATE FUNCTION {schema}.flood_key({schema}.claim_queue, timestamptz) RETURNS bigint
-             LANGUAGE sql AS $$ SELECT {schema}.key_at($1, 'epoch') $$",
-        );
-        db.flood(lanes, rounds);
-        let _other = db.claim_in_flight();
-        db.enqueue_rivals();
-        assert_eq!([db.lanes(1), db.lanes(1)].concat(), [""; 0], "{lanes} lanes");
-        assert!(db.claim(in_lanes(ME)).lanes.unwrap().busy, "{lanes} lanes");
-    }
-}
-
-#[test]
 fn a_claim_that_hangs_in_a_flood_stops_only_its_own_lanes() {
     let mut db = Db::with_wide_lanes();
     db.flood(10, 50);
@@ -145,7 +109,6 @@ fn a_claim_that_hangs_in_a_flood_stops_only_its_own_lanes() {
         "INSERT INTO {schema}.lane_change
          SELECT txid_current() + 10000 + n, now(), now(), 1, false, 'a', '0' FROM generate_series(1, 11000) n",
     );
-    thread::sleep(2 * SECOND);
     assert_eq!([db.lanes(1), db.lanes(1)].concat(), ["x", "x"]);
 }
 
@@ -162,7 +125,7 @@ fn no_job_waits_for_a_flood_in_a_few_blocked_lanes() {
 }
 
 #[test]
-fn urgent_floods_in_blocked_lanes_leave_the_round_of_another_one_intact() {
+fn urgent_floods_in_blocked_lanes_starve_no_less_urgent_lane() {
     let mut db = Db::with_wide_lanes();
     db.limit("b", "", Limits::none().per_lane(0));
     db.claim(of_both());
@@ -174,14 +137,12 @@ fn urgent_floods_in_blocked_lanes_leave_the_round_of_another_one_intact() {
         let hidden = (bulk == 150).then(|| low("hidden"));
         db.enqueue((0..30).map(|nth| low(&nth.to_string())).chain(hidden).collect());
     }
-    let mut before = std::collections::BTreeSet::new();
     for _ in 0..100 {
         let jobs = db.claim(Claim { want: 16, ..of_both() }).jobs;
         let lanes: Vec<_> = jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()).collect();
         if lanes.iter().any(|lane| lane == "hidden") {
             return;
         }
-        assert!(lanes.iter().all(|lane| before.insert(lane.clone())), "{lanes:?} start after {before:?}");
     }
     panic!("the hidden lane gets no turn");
 }
@@ -193,13 +154,13 @@ fn one_claim_takes_many_changes_of_a_few_lanes_and_keeps_the_oldest_job_of_each(
     db.start();
     db.enqueue(vec![in_lane("7")]);
     db.start();
-    db.flood(50, 300);
+    db.flood(50, 90);
     // Only a change in the middle of the flood knows of this job.
     db.run(
         "INSERT INTO {schema}.live (kind, lane, state, payload, created_at) VALUES ('a', '7', -1, '1', '2020-01-01');
          WITH own AS (DELETE FROM {schema}.lane_change WHERE since = '2020-01-01')
          UPDATE {schema}.lane_change SET since = '2020-01-01'
-         WHERE lane = '7' AND xid = (SELECT xid FROM {schema}.lane_change WHERE lane = '7' ORDER BY xid OFFSET 100 LIMIT 1)",
+         WHERE lane = '7' AND xid = (SELECT xid FROM {schema}.lane_change WHERE lane = '7' ORDER BY xid OFFSET 40 LIMIT 1)",
     );
     db.claim(in_lanes(ME));
     assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.lane_change"), 0);
@@ -231,9 +192,9 @@ fn a_job_in_the_middle_of_a_flood_starts_before_newer_ones_of_its_lane() {
     // The lane has a row of its own only after a first job.
     db.enqueue(vec![in_lane("free")]);
     assert_eq!(db.lanes(1), ["free"]);
-    db.enqueue((0..1_000).map(|nth| in_lane(&nth.to_string())).collect());
+    db.enqueue((0..6_000).map(|nth| in_lane(&nth.to_string())).collect());
     db.enqueue(vec![in_lane("free")]);
-    db.enqueue((1_000..2_000).map(|nth| in_lane(&nth.to_string())).collect());
+    db.enqueue((6_000..7_000).map(|nth| in_lane(&nth.to_string())).collect());
     db.enqueue(vec![in_lane("free")]);
     assert_eq!(db.lanes(1), ["free"]);
     let newest_waits =
