@@ -13,6 +13,7 @@ use test_support::spare_schemas;
 
 mod assembled;
 mod citus;
+mod codes;
 mod deadlines;
 mod model;
 mod nonsense;

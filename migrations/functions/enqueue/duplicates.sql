@@ -1,0 +1,81 @@
+-- The parts of enqueue_keyed that only debounced, unique and failed jobs need.
+
+-- The pending jobs with this dedup key that the call must not meet, with those of `skip`.
+-- A job has only one unique key. A burst of debounced calls belongs to the newest job, because an older one may wait for its retry.
+CREATE OR REPLACE FUNCTION {schema}.passed_over(kind text, dedup_key text, skip bigint[], debounces boolean, until_ended boolean) RETURNS bigint[]
+LANGUAGE plpgsql STABLE
+AS $venturi_passed_over$
+#variable_conflict use_variable
+BEGIN
+  RETURN skip || ARRAY(
+    SELECT c.id FROM (
+      SELECT j.id, u.is_taken, row_number() OVER (PARTITION BY u.is_taken ORDER BY j.id DESC) AS nth
+      FROM live j, LATERAL (SELECT until_ended IS TRUE AND j.unique_key IS NOT NULL) u (is_taken)
+      WHERE j.kind = (kind COLLATE "C") AND j.dedup_key = (dedup_key COLLATE "C") AND j.state < {state.claimed} AND j.id <> ALL (coalesce(skip, '{}'))
+        AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > {event.before_steps} OFFSET 0)) c
+    WHERE c.is_taken OR debounces AND c.nth > 1);
+END
+$venturi_passed_over$;
+
+-- The due time of a debounced job.
+--   job      the pending job that takes the call, which the caller has locked. NULL: the call stores a new one
+--   keeps    that job keeps its task, so it must not run earlier than before
+--   quiet    seconds from `at`, if no other call comes
+--   at_most  seconds from the first call that the job has not run for
+CREATE OR REPLACE FUNCTION {schema}.debounced_due(job bigint, keeps boolean, quiet double precision, at_most double precision, at timestamptz)
+RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+AS $venturi_debounced_due$
+#variable_conflict use_variable
+DECLARE
+  century CONSTANT double precision := 3153600000;
+  pending record;
+  first   timestamptz;
+BEGIN
+  SELECT j.created_at, j.visible_at, j.run_count INTO pending FROM live j WHERE j.id = job;
+  IF pending.run_count = 0 THEN
+    first := pending.created_at;
+  ELSIF pending.run_count > 0 THEN
+    SELECT e.at INTO first FROM journal e
+    WHERE e.job_id = job AND e.event = {event.merged}
+      AND e.id > coalesce((SELECT r.id FROM journal r WHERE r.job_id = job AND r.claimed_by IS NOT NULL ORDER BY r.run_no DESC LIMIT 1), 0)
+    ORDER BY e.id LIMIT 1;
+  END IF;
+  RETURN greatest(
+    least(at + make_interval(secs => least(quiet, century)), coalesce(first, at) + make_interval(secs => least(at_most, century))),
+    CASE WHEN keeps OR pending.visible_at <= at THEN pending.visible_at ELSE at END);
+END
+$venturi_debounced_due$;
+
+-- True if a job still stands for the calls with its once key, although the period of the key is over.
+-- `until_ended` is that of the new call. It is enough if either call has it.
+CREATE OR REPLACE FUNCTION {schema}.holds_key(job bigint, once_key text, until_ended boolean) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_holds_key$
+BEGIN
+  RETURN EXISTS (SELECT FROM live j WHERE j.id = job AND (until_ended OR j.unique_key = once_key COLLATE "C"));
+END
+$venturi_holds_key$;
+
+-- True if two payloads differ at most in their spaces and in the order of their keys.
+CREATE OR REPLACE FUNCTION {schema}.is_same_json(one json, other json) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_is_same_json$
+BEGIN
+  RETURN one::text = other::text OR one::jsonb = other::jsonb;
+EXCEPTION WHEN data_exception OR feature_not_supported THEN
+  -- The type jsonb takes no NUL, no huge number, and no character that the encoding of the database lacks.
+  RETURN false;
+END
+$venturi_is_same_json$;
+
+-- True if a pending job waits for its backoff, and not for the end of a pause.
+CREATE OR REPLACE FUNCTION {schema}.last_run_has_failed(job bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_last_run_has_failed$
+BEGIN
+  RETURN (
+    SELECT e.event IN ({event.retried}, {event.stale_recovered}) FROM journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = job AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1);
+END
+$venturi_last_run_has_failed$;

@@ -1,0 +1,106 @@
+-- Which names belong to one kind. apply_declarations joins names under its lock, and marks those that moves.sql has to part.
+
+-- All names that declarations connect with this one, the current name first. NULL: no worker declares it.
+CREATE OR REPLACE FUNCTION {schema}.declared_names(kind text) RETURNS text[]
+LANGUAGE plpgsql
+AS $venturi_declared_names$
+#variable_conflict use_variable
+BEGIN
+  RETURN (
+    WITH RECURSIVE reached (name, nth) AS (
+      SELECT kind COLLATE "C", 0::bigint
+      UNION
+      SELECT n.name, n.nth FROM reached r
+      CROSS JOIN LATERAL (
+        SELECT DISTINCT d.names FROM declaration d
+        WHERE d.kind = r.name AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0)) d
+      CROSS JOIN unnest(d.names) WITH ORDINALITY n (name, nth))
+    SELECT array_agg(n.name ORDER BY n.nth, n.name)
+    FROM (SELECT r.name, max(r.nth) AS nth FROM reached r WHERE r.nth > 0 GROUP BY r.name) n);
+END
+$venturi_declared_names$;
+
+-- The names that should belong together. While no worker has the current name, as in a restart or a rollback, its jobs and starts still count.
+-- The workers that run meanwhile can withdraw only the names that they have declared.
+CREATE OR REPLACE FUNCTION {schema}.wanted_names(kind text) RETURNS text[]
+LANGUAGE plpgsql
+AS $venturi_wanted_names$
+#variable_conflict use_variable
+DECLARE
+  declared CONSTANT text[] := declared_names(kind);
+  stored   CONSTANT text[] := (SELECT s.names FROM kind_state s WHERE s.kind = kind);
+  gone     text[];
+BEGIN
+  IF (stored @> declared AND declared_names(stored[1]) IS NULL) IS NOT TRUE THEN
+    RETURN declared;
+  END IF;
+  gone := ARRAY(
+    SELECT unnest(s.kind || declared_names(s.kind)) FROM kind_state s
+    WHERE s.kind = ANY (stored[2:]) AND s.declared_by = ANY (stored) AND s.kind <> ALL (declared_names(s.declared_by)));
+  RETURN CASE WHEN declared && gone THEN declared ELSE ARRAY(SELECT n.name FROM unnest(stored) n (name) WHERE n.name <> ALL (gone)) END;
+END
+$venturi_wanted_names$;
+
+-- Those of the current names that a declared name has not joined yet. The arrays form pairs.
+CREATE OR REPLACE FUNCTION {schema}.unjoined_kinds(declared text[], current_names text[]) RETURNS text[]
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_unjoined_kinds$
+BEGIN
+  RETURN ARRAY(SELECT DISTINCT n.kind FROM unnest(declared, current_names) n (name, kind) WHERE n.name <> n.kind AND n.name <> ALL (names_of(n.kind)));
+END
+$venturi_unjoined_kinds$;
+
+-- Those of the joined names that stay with the kind: the newest name that has workers, and the names that belong with it.
+-- The others are withdrawn. While none of the names has a worker, all stay.
+CREATE OR REPLACE FUNCTION {schema}.kept_names(joined text[]) RETURNS text[]
+LANGUAGE plpgsql
+AS $venturi_kept_names$
+DECLARE
+  newest CONSTANT text   := (SELECT n.name FROM unnest(joined) n (name) WHERE declared_names(n.name) IS NOT NULL LIMIT 1);
+  wanted CONSTANT text[] := coalesce(wanted_names(newest), joined);
+BEGIN
+  -- The second condition leaves out a name that another kind declares.
+  RETURN ARRAY(SELECT n.name FROM unnest(joined) n (name) WHERE n.name = ANY (wanted) AND (newest = ANY (wanted_names(n.name))) IS NOT FALSE);
+END
+$venturi_kept_names$;
+
+-- Stores that these are all names of one kind, and gives them one cooldown. It does nothing while one of them has to part
+-- from other names, because the rules of two kinds would mix.
+CREATE OR REPLACE FUNCTION {schema}.join_names(all_names text[]) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_join_names$
+BEGIN
+  IF names_of(all_names[1]) = all_names OR EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (all_names) AND s.is_parting) THEN
+    RETURN;
+  END IF;
+  PERFORM lock_names(all_names);
+  INSERT INTO kind_state (kind, names) SELECT unnest(all_names), all_names ON CONFLICT (kind) DO UPDATE SET names = all_names;
+  UPDATE kind_state s SET cools_until = c.until
+  FROM (SELECT max(k.cools_until) FROM kind_state k WHERE k.kind = ANY (all_names)) c (until)
+  WHERE s.kind = ANY (all_names) AND c.until > coalesce(s.cools_until, now());
+END
+$venturi_join_names$;
+
+-- Derives from their declarations which names of these kinds have to part, and joins those that belong together.
+CREATE OR REPLACE FUNCTION {schema}.derive_names(kinds text[]) RETURNS void
+LANGUAGE plpgsql
+AS $venturi_derive_names$
+DECLARE
+  joined text[];
+  parts  boolean;
+BEGIN
+  FOR joined IN SELECT DISTINCT names_of(n.kind) FROM unnest(kinds) k (kind), unnest(declared_names(k.kind)) n (kind) ORDER BY 1 LOOP
+    CONTINUE WHEN cardinality(joined) = 1;
+    parts := kept_names(joined) <> joined;
+    CONTINUE WHEN NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (joined) AND s.is_parting <> parts);
+    PERFORM lock_names(joined);
+    UPDATE kind_state s SET is_parting = parts WHERE s.kind = ANY (joined);
+  END LOOP;
+  PERFORM join_names(w.names) FROM unnest(kinds) k (kind), wanted_names(k.kind) w (names) WHERE cardinality(w.names) > 1;
+  UPDATE kind_state s SET declared_by = d.name
+  FROM unnest(kinds) k (kind), unnest(declared_names(k.kind)) n (kind),
+    LATERAL (SELECT min(d.names[1]) FROM declaration d WHERE d.kind = n.kind AND d.names[1] <> d.kind) d (name)
+  WHERE s.kind = ANY (ARRAY[n.kind]) AND coalesce(s.declared_by, '') <> d.name;
+END
+$venturi_derive_names$;

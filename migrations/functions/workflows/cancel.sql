@@ -1,0 +1,145 @@
+-- Cancelling jobs with their descendants. No function here waits for a lock.
+
+-- Ends pending jobs, and asks the runs of claimed ones to end. The flags `pending` and `claimed` say which it may touch.
+-- A cancelled job comes with its `parent`. If it may have held up its lane, `held_up` is its kind, or '*' if that has several names.
+-- The answers are:
+--   0 cancelled  1 requested  2 finished already  3 not there  4 busy  5 not touched, because of its state.
+-- A claimed row gets the weaker lock, so the open transaction of a step is not in the way.
+-- Trap: a job may move to finished between snapshot and lock. Its old row still shows in live, hence busy.
+-- Trap: a job may be claimed between snapshot and lock. The UPDATE checks live_valid on the version in the snapshot first, so what it
+--   sets has to be valid for both.
+-- Rows that were written by hand fail no others, as in src/sql/parts/finish.sql.
+CREATE OR REPLACE FUNCTION {schema}.cancel_rows(ids bigint[], pending boolean, claimed boolean, by_user text)
+RETURNS TABLE (job bigint, answer int, held_up text, parent bigint)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_cancel_rows$
+#variable_conflict use_column
+BEGIN
+  RETURN QUERY
+  WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest(ids) i (id) ORDER BY i.id),
+  gone AS (
+    DELETE FROM live j WHERE j.id = ANY (ARRAY(
+      SELECT l.id FROM asked a
+      CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND pending AND l.state + 0 < {state.claimed} FOR UPDATE SKIP LOCKED) l))
+    RETURNING j.*),
+  stored AS (
+    INSERT INTO finished (id, created_at, visible_at, finished_at, run_count, failure_count, priority, status, outcome, claimed_by, carry,
+                          note, kind, dedup_key, payload, trace, lane, parent, unique_key)
+    SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, 0),
+      greatest(least(failure_count, run_count), 0), greatest(least(priority, 2), 0), {status.cancelled}, {event.cancelled}, claimed_by, carry,
+      'by ' || by_user, kind, dedup_key, payload, trace, lane, parent, unique_key
+    FROM gone
+    ON CONFLICT DO NOTHING
+    RETURNING id),
+  running AS MATERIALIZED (
+    SELECT l.id FROM asked a
+    CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND claimed AND l.state + 0 = {state.claimed} FOR NO KEY UPDATE SKIP LOCKED) l),
+  noted AS (
+    UPDATE live j SET cancel_requested_at = CASE j.state WHEN {state.claimed} THEN clock_timestamp() END
+    WHERE j.id = ANY (ARRAY(SELECT r.id FROM running r)) AND j.cancel_requested_at IS NULL
+    RETURNING j.id, j.run_count),
+  entered AS (
+    INSERT INTO journal (job_id, run_no, event, note)
+    SELECT g.id, greatest(g.run_count, 0), {event.cancelled}, NULL FROM gone g WHERE g.id NOT IN (SELECT s.id FROM stored s)
+    UNION ALL
+    SELECT n.id, n.run_count, {event.cancel_requested}, 'by ' || by_user FROM noted n)
+  SELECT g.id, {cancel.cancelled},
+    CASE WHEN g.lane > '' AND (names_of(g.kind))[2] IS NOT NULL THEN '*'
+         WHEN g.lane > '' AND g.state = {state.scheduled} AND g.run_count > 0 THEN g.kind END COLLATE "default", g.parent
+  FROM gone g
+  UNION ALL
+  SELECT r.id, {cancel.requested}, NULL, NULL FROM running r
+  UNION ALL
+  SELECT a.id, coalesce(
+    (SELECT CASE WHEN CASE l.state WHEN {state.claimed} THEN claimed ELSE pending END THEN {cancel.busy} ELSE {cancel.other_status} END FROM live l WHERE l.id = a.id),
+    (SELECT {cancel.already_finished} FROM finished f WHERE f.id = a.id), {cancel.not_found}), NULL, NULL
+  FROM (SELECT a.id FROM asked a EXCEPT SELECT g.id FROM gone g EXCEPT SELECT r.id FROM running r) a;
+END
+$venturi_cancel_rows$;
+
+-- Cancels these jobs as `cancel_rows` does, and then each generation of their descendants, whatever its state. A generation is read
+-- after its parents are locked, so no child is missed. A busy descendant gets a row in `wake`, and the answer 7.
+-- If room or time runs out, so do the parents of those that are left, with the answer 8.
+-- `are_descendants` treats the given jobs in the same way. Its caller then asks for those two again, so no worker is notified.
+-- A given job that was not cancelled may come again as a descendant, with a higher `generation`.
+CREATE OR REPLACE FUNCTION {schema}.cancel_jobs(ids bigint[], pending boolean, claimed boolean, by_user text, are_descendants boolean)
+RETURNS TABLE (job bigint, answer int, held_up text, parent bigint, generation int)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_cancel_jobs$
+#variable_conflict use_column
+DECLARE
+  -- Each job has one parent, so a circle that was written by hand leads back to one of these.
+  roots   bigint[];
+  parents bigint[] := '{}';
+  -- The parents of `ids`.
+  elders  bigint[];
+  is_due  boolean := are_descendants;
+  -- How many more descendants this call takes. So many take about a second.
+  room    int := 20000;
+  -- A slow server takes fewer, but at least one part. After the statement's timeout, it would have cancelled none.
+  part    CONSTANT int := 100;
+  size    int;
+  began   timestamptz;
+  has_cancelled boolean := false;
+BEGIN
+  generation := 0;
+  <<generations>>
+  LOOP
+    WHILE ids <> '{}' LOOP
+      IF has_cancelled AND clock_timestamp() > began + interval '3 s' THEN
+        parents := ARRAY(SELECT DISTINCT unnest(parents || elders));
+        EXIT generations;
+      END IF;
+      size := CASE generation WHEN 0 THEN cardinality(ids) ELSE part END;
+      FOR job, answer, held_up, parent IN SELECT * FROM cancel_rows(ids[:size], pending OR is_due, claimed OR is_due, by_user) LOOP
+        IF answer = {cancel.busy} AND is_due THEN
+          answer := {cancel.busy_descendant};
+          PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
+        END IF;
+        IF answer < {cancel.already_finished} OR is_due THEN
+          parents := parents || job;
+        END IF;
+        -- Running and busy jobs don't count, because the next call meets them again.
+        has_cancelled := has_cancelled OR generation > 0 AND answer = {cancel.cancelled};
+        RETURN NEXT;
+      END LOOP;
+      ids := ids[size + 1:];
+    END LOOP;
+    -- The wait for a table's lock does not count.
+    began  := coalesce(began, clock_timestamp());
+    roots  := coalesce(roots, parents);
+    elders := parents;
+    EXIT WHEN room < 0;
+    ids := ARRAY(
+      SELECT c.id FROM unnest(parents) p (id)
+      CROSS JOIN LATERAL (
+        SELECT c.id FROM live c, generate_series(1, (SELECT 1)) in_order
+        WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c
+      WHERE c.id NOT IN (SELECT unnest(roots)) LIMIT room + 1);
+    room := room - cardinality(ids);
+    IF room >= 0 THEN
+      -- A child that has ended may have left children.
+      parents := ARRAY(
+        SELECT c.id FROM unnest(parents) p (id)
+        CROSS JOIN LATERAL (
+          SELECT c.id FROM finished c, generate_series(1, (SELECT 1)) in_order
+          WHERE c.parent BETWEEN p.id AND p.id AND c.run_count > 0 ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c
+        WHERE c.id NOT IN (SELECT unnest(roots)));
+    END IF;
+    EXIT WHEN ids = '{}' AND parents = '{}';
+    generation := generation + 1;
+    is_due     := true;
+  END LOOP;
+  FOR job, answer, held_up, parent IN
+    SELECT p.id, {cancel.has_descendants_left}, NULL, NULL FROM unnest(parents) p (id)
+    WHERE EXISTS (SELECT FROM journal e WHERE e.job_id = p.id AND e.event = {event.children} OFFSET 0)
+  LOOP
+    PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
+    RETURN NEXT;
+  END LOOP;
+END
+$venturi_cancel_jobs$;

@@ -1,0 +1,198 @@
+-- Each write that may end a wait stores a row in `wake`, in its own transaction. These are signals, ends of children and pauses.
+-- The function `wake_jobs` deletes such a row before it checks the job. So the check for the last of these writes sees all of them.
+-- The triggers run with the rights of their owner, so writers need none on `wake`.
+
+-- Records that `wake_jobs` has to check a job, or to cancel it.
+CREATE OR REPLACE FUNCTION {schema}.note_wake(job bigint, cancels boolean DEFAULT false, cancelled_by text DEFAULT NULL) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_note_wake$
+#variable_conflict use_variable
+BEGIN
+  INSERT INTO wake (job_id, xid, at, cancels, cancelled_by) VALUES (job, txid_current(), clock_timestamp(), cancels, cancelled_by)
+    ON CONFLICT DO NOTHING;
+END
+$venturi_note_wake$;
+
+-- Asks the workers of a kind to call `wake_jobs` after the commit, in the format that they parse.
+CREATE OR REPLACE FUNCTION {schema}.announce_wake(kind text, job bigint) RETURNS void
+LANGUAGE sql VOLATILE
+AS $venturi_announce_wake$
+  SELECT pg_notify((current_schemas(false))[2],
+    format('v1;%s;3153600000000;wake=%s', CASE WHEN kind COLLATE "C" ~ '[,;]' THEN '*' ELSE kind END, job))
+$venturi_announce_wake$;
+
+-- A trigger: a child has ended, so the wait of its parent may be over.
+CREATE OR REPLACE FUNCTION {schema}.child_ended() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_child_ended$
+DECLARE
+  -- An assignment costs much less than PERFORM.
+  ignored text;
+BEGIN
+  IF NOT is_restored(NEW.finished_at) THEN
+    ignored := note_wake(NEW.parent);
+  END IF;
+  RETURN NULL;
+END
+$venturi_child_ended$;
+
+-- A pause, a signal or children are about to be stored.
+CREATE OR REPLACE FUNCTION {schema}.entry_added() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_entry_added$
+DECLARE
+  refused CONSTANT text := CASE WHEN NEW.event = {event.signal} THEN substring(NEW.note COLLATE "C" FROM '^(.*) [(]refused, entry [0-9]+[)]$') END;
+BEGIN
+  IF is_restored(NEW.at) THEN
+    -- A refused signal keeps its time, too.
+    IF refused IS NOT NULL AND NOT is_loading_dump() THEN
+      PERFORM replace_refused_signal(NEW.job_id, NEW.run_no, refused COLLATE "default", NEW.attachment);
+    END IF;
+    RETURN NEW;
+  ELSIF NEW.event = {event.paused} THEN
+    IF NEW.waits IS NULL THEN
+      NEW.waits := waits_in_note(NEW.note,
+        (SELECT extract(epoch FROM l.visible_at) - extract(epoch FROM NEW.at) FROM live l WHERE l.id = NEW.job_id));
+    ELSIF NEW.waits @? '$[*].until' THEN
+      -- The pause may have been on its way for long. That must not move a known end.
+      NEW.waits := (
+        SELECT jsonb_agg(CASE WHEN w.wait ? 'until' THEN w.wait - 'until' || jsonb_build_object('seconds',
+          least((w.wait ->> 'until')::numeric - extract(epoch FROM NEW.at), 3153600000)) ELSE w.wait END ORDER BY w.nth)
+        FROM jsonb_array_elements(NEW.waits) WITH ORDINALITY w (wait, nth));
+    END IF;
+    IF NEW.waits @> '[{"for": "signal"}]' OR NEW.waits @> '[{"for": "children"}]' THEN
+      PERFORM note_wake(NEW.job_id);
+    END IF;
+  ELSIF NEW.event = {event.children} THEN
+    -- A cancel that comes later finds the job locked, or sees the children.
+    IF (SELECT l.cancel_requested_at FROM live l WHERE l.id = NEW.job_id FOR SHARE) IS NOT NULL THEN
+      RETURN NULL;
+    END IF;
+  ELSIF NEW.attachment IS NOT NULL THEN
+    -- The end of the wait is stored in place of a late signal, although no worker has noticed it yet. A pushed one stays
+    -- for the next wait.
+    IF NEW.part_of IS NULL AND signal_timeout(NEW.job_id, NEW.note) < NEW.at THEN
+      NEW.attachment := NULL;
+    END IF;
+    PERFORM note_wake(NEW.job_id);
+  END IF;
+  RETURN NEW;
+END
+$venturi_entry_added$;
+
+-- True if the signal that a job waits for has come, or if its children have ended.
+CREATE OR REPLACE FUNCTION {schema}.wait_is_over(job bigint, wait jsonb) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_wait_is_over$
+#variable_conflict use_variable
+DECLARE
+  is_signal CONSTANT boolean := wait ->> 'for' = 'signal';
+  name      CONSTANT text := signal_note(wait ->> 'name', coalesce((wait ->> 'nth')::int, 1));
+  entry     record;
+BEGIN
+  IF wait ->> 'for' NOT IN ('signal', 'children') THEN
+    RETURN false;
+  END IF;
+  SELECT CASE e.event WHEN {event.children} THEN (e.attachment ->> 0)::bigint END AS first, CASE e.event WHEN {event.children} THEN (e.attachment ->> 1)::bigint END AS last
+    INTO entry
+    FROM journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = job AND e.note BETWEEN name AND name AND e.event > {event.before_steps} AND (e.event = {event.signal}) = is_signal
+    ORDER BY e.note LIMIT 1;
+  IF is_signal THEN
+    RETURN FOUND;
+  ELSIF NOT FOUND THEN
+    -- The server has lost the children in a failover, but not the pause after them. The next run enqueues them again.
+    RETURN true;
+  END IF;
+  PERFORM FROM live c, generate_series(1, (SELECT 1)) in_order
+    WHERE c.parent BETWEEN job AND job AND c.id BETWEEN entry.first AND entry.last ORDER BY c.parent, c.id LIMIT 1;
+  IF NOT FOUND OR NOT wait ? 'or_dead' THEN
+    RETURN NOT FOUND;
+  END IF;
+  PERFORM FROM finished d, generate_series(1, (SELECT 1)) in_order
+    WHERE d.parent + 0 BETWEEN job AND job AND d.id BETWEEN entry.first AND entry.last AND d.status + 0 = {status.dead} AND d.parent + 0 IS NOT NULL
+    ORDER BY d.parent + 0, d.id LIMIT 1;
+  RETURN FOUND;
+END
+$venturi_wait_is_over$;
+
+-- Makes those of these jobs ready whose wait is over. Rows: as `wake_jobs`.
+CREATE OR REPLACE FUNCTION {schema}.resume_jobs(ids bigint[], is_patient boolean)
+RETURNS TABLE (job bigint, answer int, kind text)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_resume_jobs$
+#variable_conflict use_column
+BEGIN
+  RETURN QUERY
+  WITH due AS MATERIALIZED (
+    SELECT l.id, l.run_count
+    FROM (SELECT DISTINCT i.id FROM unnest(ids) i (id)) a
+    CROSS JOIN LATERAL (SELECT l.* FROM live l WHERE l.id = a.id AND l.state + 0 = {state.scheduled} OFFSET 0) l
+    CROSS JOIN LATERAL (
+      SELECT p.waits FROM journal p, generate_series(1, (SELECT 1)) in_order
+      WHERE p.job_id = l.id AND p.run_no BETWEEN l.run_count AND l.run_count AND p.claimed_by IS NOT NULL ORDER BY p.run_no LIMIT 1) p
+    WHERE EXISTS (SELECT FROM jsonb_array_elements(p.waits) w (wait) WHERE wait_is_over(l.id, w.wait))
+    ORDER BY l.id),
+  woken AS (
+    UPDATE live j SET state = CASE WHEN j.lane > '' THEN {state.ready_in_lane} ELSE {state.ready} END, visible_at = now()
+    WHERE j.id = ANY (ARRAY(
+      SELECT CASE WHEN is_patient
+        THEN (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = {state.scheduled} FOR NO KEY UPDATE)
+        ELSE (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = {state.scheduled}
+              FOR NO KEY UPDATE SKIP LOCKED) END
+      FROM due d))
+    RETURNING j.id, j.kind)
+  SELECT w.id, {wake.may_start}, w.kind::text COLLATE "default" FROM woken w
+  UNION ALL
+  SELECT s.id, {wake.ask_again}, NULL FROM (SELECT d.id FROM due d EXCEPT SELECT w.id FROM woken w) s, note_wake(s.id);
+END
+$venturi_resume_jobs$;
+
+-- Does what the rows of `wake` ask for: those of these jobs, and with `after` those of the next jobs behind that id.
+-- Rows, by answer: 0 jobs of `kind` may start  1 ask for the job again  2 its run was asked to end  3 the next `after`
+-- The answer 1 has an empty `kind` if a child of the job was cancelled. Older workers would reject another answer.
+CREATE OR REPLACE FUNCTION {schema}.wake_jobs(ids bigint[], after bigint, is_patient boolean)
+RETURNS TABLE (job bigint, answer int, kind text)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_wake_jobs$
+#variable_conflict use_column
+DECLARE
+  page   CONSTANT int := 1000;
+  swept  bigint[];
+  wanted record;
+BEGIN
+  IF after IS NOT NULL THEN
+    swept := ARRAY(SELECT w.job_id FROM wake w, generate_series(1, (SELECT 1)) in_order WHERE w.job_id > after ORDER BY w.job_id LIMIT page);
+    RETURN QUERY SELECT swept[page], {wake.next_page}, NULL::text WHERE cardinality(swept) = page;
+    ids := ARRAY(SELECT DISTINCT unnest(ids || swept));
+  END IF;
+  FOR wanted IN
+    WITH gone AS (
+      DELETE FROM wake w WHERE w.ctid = ANY (ARRAY(
+        SELECT h.ctid FROM unnest(ids) i (id) CROSS JOIN LATERAL (SELECT h.ctid FROM wake h WHERE h.job_id = i.id FOR UPDATE SKIP LOCKED) h))
+      RETURNING w.*)
+    SELECT g.cancelled_by, array_agg(g.job_id) AS ids
+    FROM gone g
+    -- A requeue undoes the cancel.
+    WHERE g.cancels AND NOT EXISTS (SELECT FROM journal e WHERE e.job_id = g.job_id AND e.event = {event.requeued} AND e.at > g.at OFFSET 0)
+    GROUP BY g.cancelled_by
+  LOOP
+    RETURN QUERY
+    SELECT r.* FROM cancel_jobs(wanted.ids, true, true, wanted.cancelled_by, true) c
+    CROSS JOIN LATERAL (
+      SELECT c.job, {wake.may_start}, c.held_up WHERE c.answer = {cancel.cancelled} AND c.held_up IS NOT NULL
+      UNION ALL SELECT c.parent, {wake.ask_again}, '' WHERE c.parent IS NOT NULL
+      UNION ALL SELECT c.job, CASE c.answer WHEN {cancel.requested} THEN {wake.cancel_requested} ELSE {wake.ask_again} END, NULL WHERE c.answer IN ({cancel.requested}, {cancel.busy_descendant}, {cancel.has_descendants_left})) r;
+  END LOOP;
+  RETURN QUERY SELECT * FROM resume_jobs(ids, is_patient);
+END
+$venturi_wake_jobs$;
