@@ -4,6 +4,7 @@ use super::context::WorkerContext;
 use super::kinds::KindRule;
 
 /// The kinds that may get some of the free slots.
+#[derive(Clone)]
 pub(crate) struct Capacity<'a> {
     pub(crate) kinds: Vec<OpenKind<'a>>,
     free: usize,
@@ -20,6 +21,7 @@ pub(super) enum Class {
     Batch(usize),
 }
 
+#[derive(Clone)]
 pub(crate) struct OpenKind<'a> {
     pub(super) index: usize,
     pub(super) rule: &'a KindRule,

@@ -64,13 +64,17 @@ impl WorkerContext {
         self.runs.free_slots().min(shared.map_or(usize::MAX, |slots| slots.occupancy().free))
     }
 
+    pub(crate) fn hears_notifications(&self) -> bool {
+        self.connections.listens() && self.connections.is_up(Link::Watch)
+    }
+
     /// Tells all workers, this one too, that a job of this kind is due after `delay` seconds.
     pub(crate) fn announce(&self, kind: &str, delay: f64) {
         let (ours, theirs) = if delay > 0.0 {
             let at = self.after(seconds(delay));
             (Notice::DueAt(at), Announcement::Due(kind.to_owned(), at))
         } else {
-            (Notice::Claimable, Announcement::Ready(kind.to_owned()))
+            (self.rules.kind_index(kind).map_or(Notice::Claimable, Notice::Ready), Announcement::Ready(kind.to_owned()))
         };
         self.out.notice(Notice::Announce(theirs));
         if kind == ALL || self.rules.kind_index(kind).is_some() {

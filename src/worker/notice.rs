@@ -36,8 +36,10 @@ pub(crate) enum Notice {
     /// Other workers should hear of this.
     Announce(Announcement),
 
-    /// There may be a job for this worker now.
+    /// There may be a job of any kind for this worker now.
     Claimable,
+    /// The same for the kind with this index.
+    Ready(usize),
     /// A job for this worker will be due at this time.
     DueAt(Instant),
     /// The wait of this job may be over.
@@ -50,7 +52,6 @@ pub(crate) enum Notice {
     Declared(usize),
     /// The kinds with cooldowns that the server does not know yet. They must not be claimed.
     Cooling(BTreeSet<usize>),
-    ClaimSent,
     Claimed {
         jobs: usize,
         may_be_more: bool,

@@ -1,7 +1,7 @@
 //! Decides when claims go through lanes.
 //!
 //! Such a claim also obeys the limits of kinds. It costs the server more than others, so a worker only makes one if there may be
-//! something to take. That is after a notification, when a rate allows the next start, and when a job has ended that counted for a
+//! something to take. That is after news of such a kind, when a rate allows the next start, and when a job has ended that counted for a
 //! limit. It makes more as long as they meet work in lanes, and one in each `poll_max`.
 
 use std::collections::BTreeSet;
@@ -77,9 +77,14 @@ impl Lanes {
         self.bounded.stop();
     }
 
-    /// There may be a new job.
+    /// There may be a new job in a lane.
     pub(super) fn wake(&mut self) {
         self.demand.raise();
+        self.note_news();
+    }
+
+    /// There may be a new job that competes with those in lanes.
+    pub(super) fn note_news(&mut self) {
         self.backlog.stop();
         self.needs_survey = true;
     }
@@ -133,7 +138,7 @@ impl Lanes {
         claim.spare = self.spare;
         let survey_lasts = if std::mem::take(&mut self.needs_survey) {
             Duration::ZERO
-        } else if cx.connections.listens() && cx.connections.is_up(Link::Watch) {
+        } else if cx.hears_notifications() {
             SURVEY_LASTS
         } else {
             SURVEY_LASTS_UNNOTIFIED
@@ -149,7 +154,7 @@ impl Lanes {
     }
 
     pub(super) fn claimed(&mut self, cx: &WorkerContext, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
-        self.demand.ended(seen.served || seen.more);
+        self.demand.ended(seen.served && reply.size() >= sent.size() || seen.more);
         self.vacancies.claimed(cx, &reply.jobs, &seen);
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {

@@ -79,6 +79,17 @@ impl Lingering {
         }
     }
 
+    pub(super) fn note_news_of(&mut self, kind: usize) {
+        if let Some(linger) = self.0.get_mut(&kind) {
+            linger.has_news = true;
+        }
+    }
+
+    /// True if this kind is left out of the claims.
+    pub(super) fn holds(&self, kind: usize) -> bool {
+        self.0.get(&kind).is_some_and(|linger| linger.state == State::NotDue)
+    }
+
     /// A backlog behind the limit of a lane goes on at once. A job of another kind can only have been in a shared lane.
     pub(super) fn job_ended(&mut self, cx: &WorkerContext, kind: Option<usize>) {
         self.note_news();
@@ -168,7 +179,7 @@ impl Claimer {
             linger.question.set(cx.after(if reply.is_ok() { poll_max } else { RETRY }));
             if linger.state == State::NotDue {
                 linger.state = State::Due;
-                self.expect_jobs();
+                self.expect_jobs_of(kind);
             }
         } else {
             linger.state = State::NotDue;

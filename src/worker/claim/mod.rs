@@ -1,6 +1,7 @@
 //! Decides when to claim jobs, and which. A claim takes one job for each free slot, or the jobs that open batches
 //! have room for.
 
+mod building;
 pub(crate) mod contention;
 mod demand;
 mod favours;
@@ -10,6 +11,7 @@ mod leftovers;
 mod lingering;
 mod poll;
 mod priority_turns;
+mod prospects;
 mod replies;
 mod sharing;
 mod slices;
@@ -41,6 +43,7 @@ use leftovers::Leftovers;
 use lingering::Lingering;
 use poll::Poll;
 use priority_turns::{Floor, PriorityTurns};
+use prospects::Prospects;
 use sharing::Sharing;
 use start::ClaimStart;
 use throttle::Throttle;
@@ -49,6 +52,7 @@ use yielding::Yielding;
 pub(super) struct Claimer {
     plain: Demand,
     reserved: Demand,
+    prospects: Prospects,
     filling: Filling,
     lingering: Lingering,
     lanes: Option<Lanes>,
@@ -109,6 +113,7 @@ impl Claimer {
         let mut claimer = Self {
             plain: Demand::Wanted,
             reserved: Demand::Wanted,
+            prospects: Prospects::new(rules.kinds.len()),
             filling: Filling::new(rules),
             lingering: Lingering::new(rules),
             lanes: None,
@@ -176,7 +181,11 @@ impl Claimer {
         }
         // The reply to a poll raises the other demands. But it can't tell if a job in a lane may start, and it makes no slow search.
         let needs_claim = self.lanes.is_some() || self.start.replaces_poll();
-        if (self.poll.tick(cx) && needs_claim) | self.quarantine.release(cx) {
+        let poll_is_due = self.poll.tick(cx);
+        if poll_is_due {
+            self.prospects.forget_lanes();
+        }
+        if (poll_is_due && needs_claim) | self.quarantine.release(cx) {
             self.wake();
         }
         for kind in self.lanes.as_mut().map(|lanes| lanes.tick(cx)).unwrap_or_default() {
@@ -191,7 +200,13 @@ impl Claimer {
         self.leftovers.on_notice(cx, notice);
         self.lanes.iter_mut().for_each(|lanes| lanes.on_notice(cx, notice));
         match notice {
-            Notice::Claimable => self.wake(),
+            Notice::Ready(kind) if cx.hears_notifications() => {
+                self.lingering.note_news_of(*kind);
+                if !self.lingering.holds(*kind) {
+                    self.expect_jobs_of(*kind);
+                }
+            }
+            Notice::Ready(_) | Notice::Claimable => self.wake(),
             Notice::Rescan => {
                 self.start.search_fully();
                 self.lanes.iter_mut().for_each(Lanes::search_fully);
@@ -219,7 +234,9 @@ impl Claimer {
                     .for_each(|name| cx.announce(name, 0.0));
             }
             // The job may have kept its lane full.
-            Notice::Stored(result) if self.lanes.is_some() => self.lingering.job_ended(cx, result.kind),
+            Notice::Stored(result) if result.kind.is_some_and(|kind| self.counts_for_limit(kind)) => {
+                self.lingering.job_ended(cx, result.kind)
+            }
             Notice::HandlerStopped(run) => {
                 // The exchange that stores its result claims the next job.
                 self.vacate(cx, run.kind);
@@ -233,117 +250,6 @@ impl Claimer {
 
     pub(super) fn run_ended(&mut self, result: &Settlement) {
         self.yielding.run_ended(result);
-    }
-
-    /// The claim to send now. `settling` are the results that the same exchange carries.
-    pub(super) fn claim(&mut self, cx: &WorkerContext, link: Link, settling: &[Settlement]) -> Option<Claim> {
-        // Without a backlog, one claim finds all jobs, also those for batches.
-        let claim = if matches!(self.last, Last::Full) || self.lingering.has_open_batch(cx) {
-            self.fill_batch(cx).or_else(|| self.fill_slots(cx, link, settling))
-        } else {
-            self.fill_slots(cx, link, settling).or_else(|| self.fill_batch(cx))
-        };
-        if let Some(scope) = self.in_flight.as_mut().filter(|_| link == Link::Work) {
-            scope.settles = !settling.is_empty();
-        }
-        claim
-    }
-
-    fn fill_slots(&mut self, cx: &WorkerContext, link: Link, settling: &[Settlement]) -> Option<Claim> {
-        if !self.wants_jobs(cx) {
-            return None;
-        }
-        let ending = cx.runs.slots_freed_by(settling.iter().map(|it| it.id));
-        let free = if link == Link::Work { cx.runs.free_slots_after(ending.len()) } else { ending.len() };
-        let mut capacity = self.capacity(cx, &ending, free.min(cx.shutdown.claims_left()));
-        if let Some(shared) = self.sharing.as_mut().map(|sharing| sharing.take(cx, capacity.slots())) {
-            capacity = self.capacity(cx, &ending, shared);
-        }
-        if capacity.slots() == 0 || capacity.class == Class::Reserved && !self.reserved.is_wanted() {
-            return None;
-        }
-        if link != Link::Work && capacity.shares_room(capacity.slots()) {
-            return None;
-        }
-        cx.out.notice(Notice::ClaimSent);
-        let mut claim = self.plain_claim(cx, &capacity);
-        if link != Link::Work {
-            return Some(claim);
-        }
-        claim.suspect = !cx.runs.have_suspect();
-        if capacity.class == Class::Reserved {
-            self.reserved = Demand::InFlight;
-            return Some(self.narrow(cx, claim, &capacity, Floor::None));
-        }
-        let turn = self.priorities.turn(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
-        claim.want = claim.want.min(i32::try_from(turn.slots).unwrap_or(i32::MAX));
-        (self.plain, self.filling.floor) = (Demand::InFlight, turn.floor);
-        self.filling.sent(None);
-        Some(self.narrow(cx, claim, &capacity, turn.floor))
-    }
-
-    /// The turns of priorities count slots, so they don't count these jobs.
-    fn fill_batch(&mut self, cx: &WorkerContext) -> Option<Claim> {
-        let (kind, room) = self.filling.next(cx, self.lanes.is_some(), |kind| self.may_claim(kind))?;
-        let jobs = Some(room.min(cx.shutdown.claims_left())).filter(|jobs| *jobs > 0)?;
-        self.filling.sent(Some(kind));
-        let capacity = Capacity::of_batch(cx, kind, jobs);
-        let claim = self.plain_claim(cx, &capacity);
-        let floor = if self.favours.fills_batches(kind) { Floor::None } else { self.filling.floor };
-        Some(self.narrow(cx, claim, &capacity, floor))
-    }
-
-    fn plain_claim(&self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
-        let named = || capacity.kinds.iter().flat_map(|kind| kind.rule.names().map(move |name| (name, kind)));
-        Claim {
-            worker: cx.rules.worker.clone(),
-            kinds: named().map(|(name, _)| name).collect(),
-            leases: named().map(|(_, kind)| kind.rule.lease.as_secs_f64()).collect(),
-            room: named().map(|(_, kind)| kind.rows(capacity.class)).collect(),
-            floor: Floor::None.code(),
-            want: i32::try_from(capacity.slots().min(self.size.get())).unwrap_or(i32::MAX),
-            spare: self.contention.extra_rows(),
-            // The work connection may not have locked these yet.
-            past: i32::try_from(self.claiming()).unwrap_or(i32::MAX),
-            look_back: self.poll.look_back_of_claim(cx),
-            skip: self.skipped(cx).chain(self.yielding.0.iter().copied()).collect(),
-            suspect: false,
-            bounds: self.start.bounds(cx.now, named().map(|(_, kind)| kind.index)),
-            past_locked: false,
-            passes_busy: self.contention.passes_busy_rows(),
-            reads_locking: false,
-            round: None,
-            finds_lanes: self.lanes.is_none(),
-        }
-    }
-
-    /// Adds what only the work connection cares for: priorities, lanes and locked rows.
-    fn narrow(&mut self, cx: &WorkerContext, mut claim: Claim, capacity: &Capacity<'_>, floor: Floor) -> Claim {
-        if let Some(lanes) =
-            self.lanes.as_mut().filter(|it| it.demand.is_wanted() || capacity.shares_room(claim.size()))
-        {
-            lanes.send(cx, &mut claim);
-        }
-        let drawn = match &mut claim.round {
-            _ if !floor.is_none() => None,
-            Some(round) => {
-                round.favour = self.favours.in_lanes(capacity.class);
-                round.favour.and(Some(Floor::None))
-            }
-            None => self.favours.floor(capacity),
-        };
-        let (class, floor, is_drawn) = (capacity.class, drawn.unwrap_or(floor), drawn.is_some());
-        claim.floor = floor.code();
-        let is_last_search = self.start.is_very_slow() && !claim.passes_busy;
-        claim.past_locked = claim.round.is_none()
-            && if is_last_search { claim.bounds.is_none() } else { self.contention.steps_over_locks() };
-        claim.passes_busy &= claim.round.is_none();
-        claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
-        claim.reads_locking = self.contention.needs_locking_read(cx, &claim);
-        self.start.aim(&mut claim);
-        let yielded = !self.yielding.0.is_empty();
-        self.in_flight = Some(Scope { want: claim.size(), floor, is_drawn, yielded, class, settles: false });
-        claim
     }
 
     /// The slice of a full search to send now.
@@ -460,6 +366,10 @@ impl Claimer {
         if cx.rules.kind(kind).is_some_and(|rule| rule.reserved > 0) { self.claim_again() } else { self.plain.raise() }
     }
 
+    fn counts_for_limit(&self, kind: usize) -> bool {
+        self.lanes.as_ref().is_some_and(|lanes| lanes.vacancies.counts(kind))
+    }
+
     fn use_lanes(&mut self) {
         self.lanes.get_or_insert_with(Lanes::new);
         self.start.use_lanes();
@@ -470,15 +380,26 @@ impl Claimer {
     /// There may be a job of any class.
     fn wake(&mut self) {
         self.lingering.note_news();
-        self.expect_jobs();
-    }
-
-    fn expect_jobs(&mut self) {
         self.claim_again();
         self.lanes.iter_mut().for_each(Lanes::wake);
     }
 
+    fn expect_jobs_of(&mut self, kind: usize) {
+        self.prospects.note_news(kind);
+        self.raise_classes();
+        match &mut self.lanes {
+            Some(lanes) if self.prospects.has_lanes(kind) => lanes.wake(),
+            Some(lanes) => lanes.note_news(),
+            None => {}
+        }
+    }
+
     fn claim_again(&mut self) {
+        self.prospects.raise_all();
+        self.raise_classes();
+    }
+
+    fn raise_classes(&mut self) {
         self.plain.raise();
         self.reserved.raise();
         self.filling.raise();

@@ -27,6 +27,7 @@ impl Claimer {
         let got = reply.size();
         self.size.answered(got, cx.since(sent_at));
         self.lingering.claimed(cx, sent, &reply);
+        self.prospects.learn_lanes(&cx.rules, sent, &reply);
         let scope = self.in_flight.take_if(|_| link == Link::Work);
         let (class, floor) = scope.as_ref().map_or((Class::FreeSlots, Floor::None), |it| (it.class, it.floor));
         let is_drawn = scope.as_ref().is_some_and(|it| it.is_drawn);
@@ -76,15 +77,20 @@ impl Claimer {
         if let Class::Batch(kind) = scope.class {
             let may_be_more = is_full || self.widen(scope, sent) || reply.saw_more();
             self.filling.claimed(cx, Some(kind), may_be_more);
+            // Such a claim takes no suspect.
+            self.prospects.ended(true);
         } else if scope.class == Class::Reserved {
             let may_be_more = is_full || self.widen(scope, sent);
             self.reserved.ended(may_be_more);
+            self.prospects.ended(true);
             if !self.reserved.is_wanted() {
                 // There may be locked jobs or jobs in lanes, which such a claim doesn't see.
                 self.poll.want();
             }
         } else if is_full {
             (self.last, self.plain) = (Last::Full, Demand::Wanted);
+            self.prospects.ended(true);
+            self.prospects.raise_plain_kinds();
             self.filling.claimed(cx, None, true);
             self.contention.full(cx, sent.past_locked);
         } else {
@@ -92,8 +98,9 @@ impl Claimer {
                 self.contention.ran_out();
             }
             left_some_out = self.widen(scope, sent);
-            let may_be_more = left_some_out || self.explain_short(cx, sent, reply);
+            let may_be_more = left_some_out || self.explain_short(cx, scope, sent, reply);
             self.plain.ended(may_be_more);
+            self.prospects.ended(may_be_more);
             self.filling.claimed(cx, None, may_be_more || reply.saw_more());
             self.last = Last::Short;
         }
@@ -134,11 +141,12 @@ impl Claimer {
     }
 
     /// Finds out why a claim for all jobs came back short. Returns `true` if another one should follow at once.
-    fn explain_short(&mut self, cx: &WorkerContext, sent: &Claim, reply: &ClaimReply) -> bool {
+    fn explain_short(&mut self, cx: &WorkerContext, scope: &Scope, sent: &Claim, reply: &ClaimReply) -> bool {
         let (got, saw_more) = (reply.size(), reply.saw_more());
         if let Some(lanes) = &reply.lanes {
-            if got == 0 && !lanes.busy {
+            if got == 0 && !lanes.busy && !scope.settles {
                 // The poll tells if jobs are locked. If the claim has met a lock itself, it is repeated anyway.
+                // A claim beside results is usually empty, because it only checks their lanes.
                 self.poll.want();
             } else if got > 0 {
                 // Limits may hold back the rest, and then there is nothing to try again.

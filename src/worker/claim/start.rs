@@ -169,6 +169,11 @@ impl ClaimStart {
         (self.may_slice, self.is_too_slow) = (false, false);
     }
 
+    /// True if the claim is one of the few that find the jobs which bounds have hidden.
+    pub(super) fn needs_all_kinds(&self, claim: &Claim) -> bool {
+        self.has_found() || self.is_very_slow() && claim.bounds.is_none()
+    }
+
     pub(super) fn is_very_slow(&self) -> bool {
         self.full_took.min(self.earlier_took) > VERY_SLOW
     }

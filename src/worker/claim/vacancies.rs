@@ -19,8 +19,8 @@ const ANNOUNCE_EVERY: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
 pub(super) struct Vacancies {
-    /// The last claim has met limits.
-    limited: bool,
+    /// The kinds that had limits at the last claim.
+    limited: BTreeSet<usize>,
     /// Kinds that have had jobs in shared lanes, where other kinds may have limits.
     sharing: BTreeSet<usize>,
     /// Kinds of which jobs have ended that counted for a limit.
@@ -41,11 +41,11 @@ enum Left {
 impl Vacancies {
     /// True if the end of a job of this kind may let another one start.
     pub(super) fn counts(&self, kind: usize) -> bool {
-        self.limited || self.sharing.contains(&kind)
+        self.limited.contains(&kind) || self.sharing.contains(&kind)
     }
 
     pub(super) fn claimed(&mut self, cx: &WorkerContext, jobs: &[ClaimedJob], seen: &LanesReply) {
-        self.limited = seen.limited;
+        self.limited = seen.limited.iter().filter_map(|name| cx.rules.kind_index(name)).collect();
         self.sharing
             .extend(jobs.iter().filter(|job| job.shares_lane()).filter_map(|job| cx.rules.kind_index(&job.kind)));
         self.announce(&seen.wakes);

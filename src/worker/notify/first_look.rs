@@ -8,7 +8,7 @@
 //! the first from then on. If there is no first worker, or it has no more room, all workers look at once. They also do so
 //! for several jobs that were enqueued together.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use crate::job::backoff::mix;
@@ -33,8 +33,9 @@ pub(super) struct FirstLook {
     /// The kinds for which another worker looks first.
     others: BTreeSet<usize>,
     /// Jobs that this worker leaves to others for a moment.
-    left: BTreeSet<i64>,
-    take_over: Timer,
+    left: BTreeMap<i64, Left>,
+    /// The latest jobs that have started here. A job may end before its notification comes.
+    started: VecDeque<i64>,
     /// The latest jobs that this worker looks for.
     sought: VecDeque<i64>,
     /// Jobs that this worker has taken, and that others may look for.
@@ -45,30 +46,38 @@ pub(super) struct FirstLook {
     waits: u64,
 }
 
+#[derive(Debug)]
+struct Left {
+    kind: usize,
+    take_over: Timer,
+}
+
 impl FirstLook {
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        cx.soonest([self.take_over]).filter(|_| cx.can_start_jobs())
+        cx.soonest(self.left.values().map(|left| left.take_over)).filter(|_| cx.can_start_jobs())
     }
 
     pub(super) fn tick(&mut self, cx: &WorkerContext) {
-        if self.take_over.take(cx.now) {
-            cx.out.notice(Notice::Claimable);
+        if self.left.values().any(|left| left.take_over.has_expired(cx.now)) {
+            for (job, left) in std::mem::take(&mut self.left) {
+                remember(&mut self.sought, job);
+                cx.out.notice(Notice::Ready(left.kind));
+            }
         }
     }
 
     pub(super) fn on_notice(&mut self, notice: &Notice) {
         match notice {
-            // Some messages may be missing, so this worker does not wait for others.
-            Notice::Connected(Link::Watch) => self.others.clear(),
-            // A claim finds all jobs that are there.
-            Notice::ClaimSent => {
-                std::mem::take(&mut self.left).into_iter().for_each(|job| self.seek(job));
-                self.take_over.stop();
+            // Some messages may be missing, so this worker does not wait for others. The server may also use IDs again.
+            Notice::Connected(Link::Watch) => {
+                self.others.clear();
+                self.started.clear();
             }
             Notice::RunStarted(id, _) => {
-                if let Some(at) = self.sought.iter().position(|sought| *sought == id.job) {
-                    self.sought.remove(at);
+                if forget(&mut self.sought, id.job) || self.left.remove(&id.job).is_some() {
                     self.tell_taken(id.job);
+                } else {
+                    remember(&mut self.started, id.job);
                 }
             }
             _ => {}
@@ -86,30 +95,26 @@ impl FirstLook {
         for kind in kinds.iter().filter_map(|kind| cx.rules.kind_index(kind)) {
             _ = if is_ours || *room == Room::Full { self.others.remove(&kind) } else { self.others.insert(kind) };
         }
-        self.left.retain(|job| !news.taken.contains(job));
-        if self.left.is_empty() {
-            self.take_over.stop();
-        }
+        self.left.retain(|job, _| !news.taken.contains(job));
     }
 
     /// Returns true if another worker looks for this new job first.
     pub(super) fn leaves_to_others(&mut self, cx: &WorkerContext, job: i64, kinds: &[String]) -> bool {
-        if cx.runs.has_claim(job) {
+        if forget(&mut self.started, job) || cx.runs.has_claim(job) {
             self.tell_taken(job);
             return true;
         }
         // No worker takes a job that lingers, so each has to learn when its batch is due.
-        let is_left = |kind: usize| self.others.contains(&kind) && !cx.rules.lingers(kind);
-        let mut own = kinds.iter().filter_map(|kind| cx.rules.kind_index(kind));
-        if !own.all(is_left) || self.left.len() >= MOST {
-            self.seek(job);
+        let is_left = |kind: &usize| self.others.contains(kind) && !cx.rules.lingers(*kind) && self.left.len() < MOST;
+        let [name] = kinds else { return false };
+        let Some(kind) = cx.rules.kind_index(name).filter(is_left) else {
+            remember(&mut self.sought, job);
             return false;
-        }
+        };
         self.waits += 1;
         let spread = u64::try_from((LONGEST_WAIT - SHORTEST_WAIT).as_micros()).unwrap_or(1);
         let more = Duration::from_micros(mix(cx.rules.seed ^ self.waits) % spread);
-        self.left.insert(job);
-        self.take_over.set_sooner(cx.after(SHORTEST_WAIT + more));
+        self.left.insert(job, Left { kind, take_over: Timer::at(cx.after(SHORTEST_WAIT + more)) });
         true
     }
 
@@ -125,14 +130,21 @@ impl FirstLook {
         Some(Notify { payload, ..Notify::new(&cx.rules.channel, &kinds, Duration::ZERO, &[]) })
     }
 
-    fn seek(&mut self, job: i64) {
-        self.sought.push_back(job);
-        self.sought.drain(..self.sought.len().saturating_sub(MOST));
-    }
-
     fn tell_taken(&mut self, job: i64) {
         if self.taken.len() < MOST {
             self.taken.push(job);
         }
     }
+}
+
+fn remember(latest: &mut VecDeque<i64>, job: i64) {
+    if latest.len() >= MOST {
+        latest.pop_front();
+    }
+    latest.push_back(job);
+}
+
+/// Returns false if the job was not in the list.
+fn forget(latest: &mut VecDeque<i64>, job: i64) -> bool {
+    latest.iter().position(|it| *it == job).and_then(|at| latest.remove(at)).is_some()
 }

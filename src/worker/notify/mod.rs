@@ -89,7 +89,12 @@ impl Notifier {
             _ if !news.is_about_jobs() => news.wake.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job))),
             _ if !news.due_in.is_zero() => cx.out.notice(Notice::DueAt(cx.connections.clock().due_here(cx.now, &news))),
             (Kinds::Some(kinds), Some(job)) if self.first_look.leaves_to_others(cx, job, kinds) => {}
-            _ => cx.out.notice(Notice::Claimable),
+            (Kinds::Some(kinds), _) => {
+                for kind in kinds.iter().filter_map(|name| cx.rules.kind_index(name)) {
+                    cx.out.notice(Notice::Ready(kind));
+                }
+            }
+            (Kinds::All, _) => cx.out.notice(Notice::Claimable),
         }
         cx.out.notice(Notice::CancelRequested(news.cancelled));
     }

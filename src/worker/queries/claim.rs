@@ -68,6 +68,7 @@ impl Look {
             ("{locked}", &locked),
             ("{is_free}", include_str!("parts/is_free.sql")),
             ("{batch_limit}", include_str!("parts/batch_limit.sql")),
+            ("{limited_kinds}", include_str!("parts/limited_kinds.sql")),
             ("{stale}", include_str!("parts/stale.sql")),
         ];
         parts.iter().fold(template.to_owned(), |sql, (place, part)| with_part(&sql, place, part))
@@ -271,8 +272,8 @@ pub(crate) struct LanesReply {
     pub(crate) more: bool,
     /// It is short, because other transactions hold lanes or jobs.
     pub(crate) busy: bool,
-    /// Some of the kinds have limits.
-    pub(crate) limited: bool,
+    /// The kinds that have limits.
+    pub(crate) limited: Vec<String>,
     /// It has met work in kinds with lanes or limits.
     pub(crate) served: bool,
     /// Kinds whose workers should hear of new turns.
@@ -330,7 +331,7 @@ fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
     Ok(LanesReply {
         free_in: wait(row, "free_in")?,
         more: get(row, "more")?,
-        limited: get(row, "limited")?,
+        limited: get(row, "limited_kinds")?,
         served: get(row, "served")?,
         busy: get(row, "busy")?,
         wakes: get::<Option<_>>(row, "wakes")?.unwrap_or_default(),

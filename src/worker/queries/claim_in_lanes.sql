@@ -9,6 +9,7 @@
 -- Index: turn_due, turn_pkey, lane_change_pkey, live_pkey, live_lanes, live_ready, live_begun, live_shared, finished_stops, and the keys of limits.
 SELECT c.*,
   {batch_limit},
+  {limited_kinds},
   {stale}
 FROM (SELECT $1::text AS worker, set_config('venturi.lingers', $16::text, true)) s,
   {schema}.claim_by_turns(s.worker, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),

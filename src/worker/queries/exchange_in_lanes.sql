@@ -8,6 +8,7 @@ WITH
 {settled}
 SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
   {batch_limit},
+  {limited_kinds},
   {stale}
 FROM (
   SELECT set_config('venturi.lingers', $16::text, true), array_agg(id) AS ids, array_agg(run_count) AS runs,

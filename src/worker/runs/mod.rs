@@ -311,8 +311,10 @@ impl Runs {
             self.per_kind.get_mut(run.kind).into_iter().for_each(|count| *count -= 1);
             self.slots -= 1;
         }
-        if run.superseded || run.suspect || self.has_job(id.job) || self.may_have_lacked_room(run.kind) {
+        if run.superseded || run.suspect || self.has_job(id.job) {
             self.out.notice(Notice::Claimable);
+        } else if self.may_have_lacked_room(run.kind) {
+            self.out.notice(Notice::Ready(run.kind));
         }
     }
 

@@ -164,7 +164,7 @@ impl Server {
         in_lanes.for_each(|(_, _, (nth, lane, _))| _ = reached.insert(*nth, lane.clone()));
         let free_in = free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64());
         let cursor = serde_json::to_string(&reached).ok();
-        let limited = claim.kinds.iter().any(|kind| self.has_limits(kind));
+        let limited = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(ToString::to_string).collect();
         let jobs = found.into_iter().map(|(_, _, (_, _, id))| id).collect();
         let took = Some(self.full_look).filter(|took| *took > 0.001 && !round.bounded);
         (jobs, LanesReply { free_in, busy, limited, served, cursor, took, ..LanesReply::default() })

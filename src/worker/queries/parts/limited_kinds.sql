@@ -1,0 +1,2 @@
+-- The kinds that have limits, in the first row only.
+CASE WHEN c.id IS NULL THEN ARRAY(SELECT p.kind FROM {schema}.kind_state p WHERE p.needs = 1 ORDER BY p.kind) END AS limited_kinds
