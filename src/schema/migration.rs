@@ -261,6 +261,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0035_move_rules.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 36,
+        name: "add_relay",
+        sql: include_str!("../../migrations/0036_add_relay.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

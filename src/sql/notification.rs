@@ -18,6 +18,9 @@
 //!
 //! `;job=17` names the only new job. Then one worker looks for it first (`src/worker/notify/first_look.rs`). It tells the others
 //! `v1;*;3153600000000;first=resize,send_email;taken=17`, or `full=` instead of `first=` if it has no more room.
+//!
+//! `;commits=1` counts transactions that have enqueued jobs. If they are frequent, one worker sends their notifications for them, and
+//! says so with `;relay=` and its number (`src/worker/notify/relay.rs`).
 
 use std::time::{Duration, SystemTime};
 
@@ -51,6 +54,12 @@ const FIRST: &str = "first=";
 
 /// The same, if the worker has no more room.
 const FULL: &str = "full=";
+
+/// Begins the number of transactions that the notification stands for.
+const COMMITS: &str = "commits=";
+
+/// Begins the number of the worker that relays.
+const RELAY: &str = "relay=";
 
 /// Instead of kinds that are too many or cannot be written.
 pub(crate) const ALL: &str = "*";
@@ -105,6 +114,10 @@ pub(crate) struct Notification {
     pub(crate) taken: Vec<i64>,
     /// The kinds for which that worker looks first, if it has room.
     pub(crate) looks: Option<(Room, Vec<String>)>,
+    /// How many transactions of applications have enqueued jobs.
+    pub(crate) commits: usize,
+    /// The worker that has sent their notifications.
+    pub(crate) relay: Option<i64>,
 }
 
 impl Notification {
@@ -124,6 +137,8 @@ impl Notification {
             job: None,
             taken: Vec::new(),
             looks: None,
+            commits: 0,
+            relay: None,
         }
     }
 
@@ -222,6 +237,8 @@ fn parts(text: &str) -> Option<Notification> {
         job: part(JOB).and_then(|job| job.parse().ok()),
         taken: part(TAKEN).and_then(ids).unwrap_or_default(),
         looks: looks(FIRST, Room::Some).or_else(|| looks(FULL, Room::Full)),
+        commits: part(COMMITS).and_then(|count| count.parse().ok()).unwrap_or(0),
+        relay: part(RELAY).and_then(|sender| sender.parse().ok()),
         ..Notification::about(kinds, due_in)
     })
 }

@@ -19,6 +19,7 @@ mod model;
 mod nonsense;
 mod notifying;
 mod overtaken;
+mod relaying;
 mod rights;
 mod statistics;
 mod storm;

@@ -62,6 +62,7 @@ mod tests {
             "limits.changed_at",
             "limits.held_until",
             "migration.applied_at",
+            "relay.open_until",
             "schedule.paused_at",
             "shared_rule.changed_at",
             "shared_rule.cools_until",

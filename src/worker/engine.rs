@@ -10,6 +10,7 @@ use super::exchange::Exchanger;
 use super::health::{Ping, SchemaCheck};
 use super::lease::{reconcile::Reconciler, renew::Renewer};
 use super::notice::{Admission, Directive, Notice};
+use super::notify::relay::Relay;
 use super::notify::{Notifier, subscription::Subscription};
 use super::runs::{cancellations::Cancelling, stall::StallDetector};
 use super::status::HealthStatus;
@@ -70,6 +71,7 @@ impl Engine {
             Scheduled::new(Subscription::default()),
             Scheduled::new(Cancelling::default()),
             Scheduled::new(Notifier::default()),
+            Scheduled::new(Relay::default()),
             Scheduled::new(StallDetector::default()),
         ];
         others.extend(features(&cx));

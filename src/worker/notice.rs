@@ -33,6 +33,8 @@ pub(crate) enum Notice {
     /// These running jobs may have been cancelled.
     CancelRequested(CancelledJobs),
     SchedulesChanged,
+    /// Transactions have enqueued jobs. With the worker that has sent their notifications, unless they did it themselves.
+    Commits(usize, Option<i64>),
     /// Other workers should hear of this.
     Announce(Announcement),
 

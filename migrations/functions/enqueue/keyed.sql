@@ -348,9 +348,10 @@ BEGIN
   due_in := greatest(extract(epoch FROM due) - extract(epoch FROM at), 0);
   IF enqueue_keyed.notify AND wakes THEN
     -- In the format that workers parse.
-    PERFORM pg_notify(schema_name, format('v1;%s;%s%s',
+    PERFORM announce_jobs(format('v1;%s;%s%s',
       CASE WHEN enqueue_keyed.kind COLLATE "C" ~ '[,;]' THEN '*' ELSE enqueue_keyed.kind END, ceil(due_in * 1000)::bigint,
-      CASE WHEN due_in > 0 THEN format(';at=%s', ceil(extract(epoch FROM due) * 1000)::bigint) END));
+      CASE WHEN due_in > 0 THEN format(';at=%s', ceil(extract(epoch FROM due) * 1000)::bigint) END),
+      CASE WHEN answer = 'inserted' AND due_in = 0 THEN enqueue_keyed.id END);
   END IF;
 END
 $venturi_enqueue_keyed$;

@@ -8,7 +8,8 @@ use crate::schema::migration::MIGRATIONS;
 const FOR_COORDINATOR: [&str; 7] = ["check", "interest", "inventory", "listen", "notify", "reserve", "signal_inside"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 14] = [
+const WRITES: [&str; 15] = [
+    "relay_news(",
     "delete_locked(",
     "cancel_jobs(",
     "store_signal(",
@@ -25,7 +26,7 @@ const WRITES: [&str; 14] = [
     "pg_try_advisory_xact_lock(",
 ];
 
-const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|shared_rule|wake";
+const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|shared_rule|wake|outbox|relay";
 
 #[test]
 fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {

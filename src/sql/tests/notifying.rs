@@ -10,7 +10,7 @@ use crate::sql::interest;
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// One who listens and is interested in nothing, and so hears what is told for others.
-fn listener(db: &Db) -> Client {
+pub(super) fn listener(db: &Db) -> Client {
     let mut listener = session();
     ask(&mut listener, &db.texts, &Listen);
     listener
@@ -40,7 +40,7 @@ fn news(db: &Db, kinds: &[&str]) -> Notify {
 }
 
 /// Everything that was sent until now.
-fn heard(db: &mut Db, listener: &mut Client) -> Vec<String> {
+pub(super) fn heard(db: &mut Db, listener: &mut Client) -> Vec<String> {
     let (channel, payload) = (db.schema.as_str().to_owned(), "the end".to_owned());
     assert!(db.ask(Notify { channel: channel.clone(), payload, keys: Vec::new(), names_job: false }));
     let mut heard = Vec::new();

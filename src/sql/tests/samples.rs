@@ -58,6 +58,7 @@ pub(crate) use crate::worker::queries::next_ready::*;
 pub(crate) use crate::worker::queries::next_work::*;
 pub(crate) use crate::worker::queries::own_claims::*;
 pub(crate) use crate::worker::queries::ready_in_slice::*;
+pub(crate) use crate::worker::queries::relay::*;
 pub(crate) use crate::worker::queries::renew::*;
 pub(crate) use crate::worker::queries::settle::*;
 pub(crate) use crate::worker::recovery::queries::*;
@@ -271,6 +272,7 @@ fn workflows() -> Vec<AnyStatement> {
         }
         .into(),
         Replay(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
+        RelayNews { sender: 1, extends: false }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
         StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into(), began_at: None }.into(),
         ReadChildren { parent: 1, first: 1, last: 2, after: 0, rest: true }.into(),

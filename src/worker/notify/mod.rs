@@ -3,6 +3,7 @@
 //! A worker that makes jobs claimable tells the others. It sends one notification for everything since the last one.
 
 pub(super) mod first_look;
+pub(super) mod relay;
 pub(super) mod subscription;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -77,6 +78,9 @@ impl Notifier {
         self.first_look.heard(cx, &news, is_ours);
         if is_ours {
             return;
+        }
+        if news.commits > 0 || news.relay.is_some() {
+            cx.out.notice(Notice::Commits(news.commits, news.relay));
         }
         if news.schedules {
             cx.out.notice(Notice::SchedulesChanged);

@@ -9,6 +9,7 @@ pub(crate) mod next_ready;
 pub(crate) mod next_work;
 pub(crate) mod own_claims;
 pub(crate) mod ready_in_slice;
+pub(crate) mod relay;
 pub(crate) mod renew;
 pub(crate) mod settle;
 

@@ -34,6 +34,7 @@ use crate::worker::queries::claim::Round;
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::own_claims::OwnClaims;
+use crate::worker::queries::relay::{OutboxState, RelayNews};
 use crate::worker::queries::renew::Renew;
 use crate::worker::recovery::queries::{Recover, Stale};
 
@@ -307,6 +308,8 @@ impl Server {
             Reply::new::<Notify>(true)
         } else if statement.is::<ShowInterest>() {
             Reply::new::<ShowInterest>(Vec::new())
+        } else if statement.is::<RelayNews>() {
+            Reply::new::<RelayNews>(OutboxState::Over)
         } else if statement.is::<Listen>() {
             Reply::new::<Listen>(())
         } else if let Some(ReserveIds(count)) = statement.get() {

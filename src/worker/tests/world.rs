@@ -197,7 +197,7 @@ impl Node {
 
     /// How many statements it has sent, without those that come once in a while, whatever happens.
     pub(super) fn sent_for_jobs(&self) -> usize {
-        let others = ["cleanup_once", "add_throughput", "wake", "check_setup"];
+        let others = ["cleanup_once", "add_throughput", "wake", "check_setup", "relay"];
         self.statements.len() - others.into_iter().map(|name| self.sent(name)).sum::<usize>()
     }
 }
@@ -209,6 +209,7 @@ pub(super) struct World {
     pub(super) time: Duration,
     pub(super) server: Server,
     pub(super) server_up: bool,
+    outbox: notifications::Outbox,
     /// By how much the server's clock is ahead of the time here.
     pub(super) server_ahead: Duration,
     /// The server accepts statements and connections but never replies, like a stopped process.
@@ -274,6 +275,7 @@ impl World {
             time: Duration::ZERO,
             server: Server::default(),
             server_up: true,
+            outbox: notifications::Outbox::default(),
             server_ahead: Duration::ZERO,
             hung: false,
             locked: false,

@@ -6,6 +6,8 @@ use std::time::Duration;
 use crate::sql::notification;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{AnyStatement, Reply};
+use crate::worker::queries::relay::{OutboxState, RelayNews};
+use crate::worker::tests::server::new_job;
 use crate::worker::{Input, Link};
 
 use super::{Happening, TRIP, World};
@@ -21,6 +23,13 @@ pub(super) struct Session {
     interest: BTreeSet<i64>,
 }
 
+/// The tables `outbox` and `relay`, for transactions that take no time.
+#[derive(Debug, Default)]
+pub(super) struct Outbox {
+    open_until: Duration,
+    news: Vec<String>,
+}
+
 impl World {
     /// Executes a statement about notifications.
     pub(super) fn execute_in_session(&mut self, node: usize, epoch: u64, statement: &AnyStatement) -> Option<Reply> {
@@ -30,6 +39,8 @@ impl World {
             let (refused, taken): (Vec<i64>, Vec<i64>) = keys.iter().partition(|key| self.contested.contains(key));
             self.in_session(node, epoch, |session| session.interest.extend(taken));
             Some(Reply::new::<ShowInterest>(refused))
+        } else if let Some(round) = statement.get() {
+            Some(Reply::new::<RelayNews>(self.relay(round)))
         } else if statement.is::<Listen>() {
             self.in_session(node, epoch, |session| session.listening = true);
             Some(Reply::new::<Listen>(()))
@@ -66,6 +77,36 @@ impl World {
         let notify = Notify::new(CHANNEL, &[kind], Duration::ZERO, &[]);
         let payload = notification::with_job(&notify.payload, job);
         self.notify(&Notify { payload, ..notify }, None);
+    }
+
+    /// A transaction enqueues a job. Returns true if it has sent the notification itself.
+    pub(in crate::worker::tests) fn commit_job(&mut self, kind: &'static str) -> bool {
+        let job = self.server.enqueue_new(&new_job(kind)).id;
+        let news = notification::with_job(&notification::encode(&[kind], Duration::ZERO), job);
+        let notifies = self.time >= self.outbox.open_until;
+        if notifies {
+            self.broadcast(&format!("{news};commits=1"))
+        } else {
+            self.outbox.news.push(news)
+        }
+        notifies
+    }
+
+    /// Works like `relay_news`.
+    fn relay(&mut self, round: &RelayNews) -> OutboxState {
+        let renews = round.extends && self.outbox.open_until < self.time + Duration::from_millis(750);
+        if renews {
+            self.outbox.open_until = self.time + Duration::from_secs(1);
+        }
+        let taken = std::mem::take(&mut self.outbox.news);
+        for news in &taken {
+            self.broadcast(news);
+        }
+        if renews || !taken.is_empty() {
+            let no_jobs = notification::encode(&[], notification::NEVER);
+            self.broadcast(&format!("{no_jobs};relay={};commits={}", round.sender, taken.len()));
+        }
+        if self.time < self.outbox.open_until { OutboxState::Open } else { OutboxState::Over }
     }
 
     /// Works like `notify.sql`. Returns false if the notification was not sent.

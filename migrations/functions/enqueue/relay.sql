@@ -1,0 +1,102 @@
+-- Notifications for jobs that are enqueued in a transaction of the application.
+--
+-- NOTIFY holds one lock of the whole server until its commit is on disk, so such commits share no flush. While they are frequent, a
+-- worker opens the outbox for a second at a time. Transactions then store their notifications, and the worker sends them.
+-- No transaction relies on another one, so a rollback or a long transaction delays no other job.
+
+-- The key of an advisory lock of this schema's outbox.
+CREATE OR REPLACE FUNCTION {schema}.outbox_key(purpose text) RETURNS bigint
+LANGUAGE sql STABLE
+AS $venturi_outbox_key$
+  SELECT hashtextextended(format('venturi outbox %s %s', purpose, (current_schemas(false))[2]), 0)
+$venturi_outbox_key$;
+
+-- Sends `news` with the commit, or stores it in the outbox. `job` is the only new job, or NULL.
+CREATE OR REPLACE FUNCTION {schema}.announce_jobs(news text, job bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+AS $venturi_announce_jobs$
+DECLARE
+  channel CONSTANT text := (current_schemas(false))[2];
+  calls   CONSTANT bigint := coalesce(nullif(current_setting('venturi.announced', true), '')::bigint, 0) + 1;
+  counted CONSTANT text := set_config('venturi.announced', calls::text, true);
+  began   CONSTANT timestamptz := clock_timestamp();
+  closes  timestamptz;
+BEGIN
+  -- The server merges the equal notifications of an import. A text that may be too long must fail here, and not in the relay.
+  IF calls > 16 OR octet_length(news) > 7000 THEN
+    PERFORM pg_notify(channel, news);
+    RETURN;
+  END IF;
+  -- A later time is from a clock that was set back.
+  SELECT r.open_until INTO closes FROM relay r
+  WHERE r.open_until BETWEEN began AND began + interval '2 s' AND NOT r.is_over ORDER BY r.open_until DESC LIMIT 1;
+  -- The lock comes before the look at the clock. So a relay that gets the lock after `closes` knows that no row will follow.
+  IF FOUND AND pg_try_advisory_xact_lock_shared(outbox_key('write')) THEN
+    INSERT INTO outbox SELECT txid_current(), calls, announce_jobs.job, announce_jobs.news WHERE clock_timestamp() < closes
+      ON CONFLICT DO NOTHING;
+    IF FOUND THEN
+      RETURN;
+    END IF;
+  END IF;
+  PERFORM pg_notify(channel, concat(news, ';job=' || job, CASE WHEN calls = 1 THEN ';commits=1' END));
+END
+$venturi_announce_jobs$;
+
+-- Sends the notifications in the outbox, and tells the other workers that `sender` relays.
+--   extends   keep the outbox open for another second
+-- Returns 'open', 'closing' while transactions that have used the outbox have not ended, or 'over'.
+-- It does not wait for the disk, because after a crash each worker looks for jobs anyway.
+CREATE OR REPLACE FUNCTION {schema}.relay_news(sender bigint, extends boolean) RETURNS text
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET lock_timeout = '1s'
+AS $venturi_relay_news$
+DECLARE
+  channel CONSTANT text := (current_schemas(false))[2];
+  latest  record;
+  remains interval;
+  is_open boolean;
+  renews  boolean;
+  ends    boolean := false;
+  seen    txid_snapshot;
+  sent    record;
+BEGIN
+  IF NOT pg_try_advisory_xact_lock(outbox_key('relay')) THEN
+    RETURN 'closing';
+  END IF;
+  SELECT r.* INTO latest FROM relay r ORDER BY r.open_until DESC LIMIT 1;
+  IF NOT extends AND latest.is_over IS NOT FALSE THEN
+    RETURN 'over';
+  END IF;
+  PERFORM set_config('synchronous_commit', 'off', true);
+  remains := latest.open_until - clock_timestamp();
+  is_open := latest.is_over IS FALSE AND remains BETWEEN '0' AND '2 s';
+  renews  := extends AND (NOT is_open OR remains < '0.75 s');
+  IF NOT extends AND NOT is_open THEN
+    ends := pg_try_advisory_xact_lock(outbox_key('write'));
+  END IF;
+
+  -- The bounds step over deleted rows that an old snapshot keeps. Many jobs are for all workers at once, so they are not named.
+  seen := txid_current_snapshot();
+  WITH taken AS (
+    DELETE FROM outbox o WHERE o.ctid = ANY (ARRAY(
+      SELECT n.ctid FROM outbox n WHERE n.xid >= coalesce(latest.next_xid, 0)
+      UNION ALL SELECT n.ctid FROM outbox n WHERE n.xid = ANY (latest.open_xids)))
+    RETURNING o.*)
+  SELECT count(DISTINCT t.xid) AS commits,
+    count(pg_notify(channel, concat(t.news, CASE WHEN (SELECT count(*) FROM taken) <= 16 THEN ';job=' || t.job END)))
+  INTO sent FROM taken t;
+
+  IF renews OR ends THEN
+    DELETE FROM relay r WHERE r.open_until = latest.open_until;
+    INSERT INTO relay VALUES (clock_timestamp() + interval '1 s', txid_snapshot_xmax(seen), ends, ARRAY(SELECT txid_snapshot_xip(seen)));
+  END IF;
+  IF renews OR sent.commits > 0 THEN
+    PERFORM pg_notify(channel, format('v1;*;3153600000000;relay=%s;commits=%s', coalesce(sender, 0), sent.commits));
+  END IF;
+  RETURN CASE WHEN ends THEN 'over' WHEN extends OR is_open THEN 'open' ELSE 'closing' END;
+END
+$venturi_relay_news$;
