@@ -24,7 +24,8 @@ features! {
     Carries 40, Merges 50, MixedDelays 40, SharedSlots 25, DeclaredSchedules 50, HeldSnapshots 10, MixedKeys 50,
     FormerNames 20, Workflows 45, FirstOf 55, Attempts 45, Dates 40, SignalRoutes 55, SideBySide 25;
     KindAttempts 20, RetryAfter 20, FollowUps 30, Cooldowns 25, Debounce 50, UniqueKeys 50, BatchHandlers 20;
-    Series 25, RepeatedTransactions 40, Versions 20, Repairs 25, FailedCalls 60, Throttling 20, StepTimeouts 40;
+    Series 25, RepeatedTransactions 40, Versions 20, Repairs 25, FailedCalls 60, Throttling 20, StepTimeouts 40,
+    FrequentCommits 15;
 }
 
 pub(super) type Features = BTreeSet<Feature>;

@@ -1,6 +1,6 @@
 //! Adds loops over signals, repeated transactions, repairs, and a second version of the handler with its rollback.
 
-use super::super::workload::{Action, Batch, NEVER, Op, Race, Route, SeriesCall, Status, Workload};
+use super::super::workload::{Action, Batch, NEVER, Op, Race, Route, SeriesCall, Status, Via, Workload};
 use super::{EVENTS, F, Generator};
 
 impl Generator {
@@ -25,6 +25,17 @@ impl Generator {
             workload.actions.insert(repair, story);
         }
         self.add_outages(workload);
+        self.add_frequent_commits(workload);
+    }
+
+    /// So many transactions open the outbox. The actions behind them then meet the relay.
+    fn add_frequent_commits(&mut self, workload: &mut Workload) {
+        if self.uses(F::FrequentCommits, 100) {
+            let commits = Batch { count: 60, via: Some(Via::Sql), ..self.placed() };
+            let is_enqueue = |action: &Action| matches!(action, Action::Enqueue(_));
+            let place = workload.actions.iter().rposition(is_enqueue).unwrap_or(workload.actions.len() - 1);
+            workload.actions.insert(place, Action::Enqueue(commits));
+        }
     }
 
     fn repeat_transactions(&mut self, action: &mut Action) {

@@ -1,5 +1,6 @@
 //! Nothing costs more than its work, and idle workers rest. Costs are counts. A slow play only gets a larger budget.
 
+use std::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -46,7 +47,7 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
         + (lanes_without_runs(history) + requeued(history)) / 2.0
         + checks_for_other_kinds(history, since);
     let counts = [
-        (Check::Statements, cost.statements, EACH.statements * units),
+        (Check::Statements, cost.statements, EACH.statements * units + relay_rounds(history, since)),
         (Check::Rows, cost.rows, EACH.rows * reads),
         (Check::Buffers, cost.buffers, buffers * reads),
     ];
@@ -65,9 +66,16 @@ pub(in super::super) fn judge_idle(
     // Workers end late jobs without a run. Behind a slow rate, `rest` does not wait for that.
     let late = ended.iter().filter(|job| history.runs_of(**job).next().is_none()).count() as f64;
     let units = looks(history, since) + work(history, since) + lane_checks(history);
-    let most = STATEMENTS_OF_AN_IDLE_LOOK * units + EACH.statements * late;
+    let most = STATEMENTS_OF_AN_IDLE_LOOK * units + EACH.statements * late + relay_rounds(history, since);
     (statements > most)
         .then(|| Check::Idle.broken(format!("{statements} statements, with a budget of {most:.0}: {calls:?}")))
+}
+
+/// The relay goes on for two seconds after frequent commits. Without news from it, each worker makes 50 rounds a second.
+fn relay_rounds(history: &History, since: Time) -> f64 {
+    let commits = history.tasks.iter().filter(|task| matches!(task.batch.via, Some(Via::Sql | Via::Commit)));
+    let recent = commits.filter(|task| task.ended + Duration::from_secs(5) >= since).count();
+    if recent > 0 { 100.0 * history.workers.len() as f64 } else { 0.0 }
 }
 
 /// Runs, their lines, their children, and the pages of large results.

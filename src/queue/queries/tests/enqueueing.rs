@@ -208,7 +208,7 @@ fn heard(db: &mut Db, rows: Vec<NewJob>) -> Vec<String> {
     let mut notifications = db.client.notifications();
     let mut arriving = notifications.timeout_iter(Duration::from_millis(100));
     while let Some(notification) = postgres::fallible_iterator::FallibleIterator::next(&mut arriving).unwrap() {
-        heard.push(notification.payload().to_owned());
+        heard.push(notification.payload().replace(";commits=1", ""));
     }
     heard
 }
@@ -217,7 +217,7 @@ fn heard(db: &mut Db, rows: Vec<NewJob>) -> Vec<String> {
 fn workers_hear_of_a_callers_jobs_with_the_commit_and_when_the_first_is_due() {
     let mut db = Db::new();
     let later = |kind: &str, delay| NewJob { delay, ..job(kind) };
-    assert_eq!(heard(&mut db, vec![job("a")]), ["v1;a;0"]);
+    assert_eq!(heard(&mut db, vec![job("a")]), ["v1;a;0;job=1"]);
     let told = heard(&mut db, vec![later("b", 9.0), later("a", 1.5), later("b", 7.0)]);
     let at = told[0].strip_prefix("v1;a,b;1500;at=").unwrap();
     let first = "SELECT extract(epoch FROM min(visible_at))::float8 * 1000 FROM {schema}.live WHERE state = 1";
@@ -227,7 +227,7 @@ fn workers_hear_of_a_callers_jobs_with_the_commit_and_when_the_first_is_due() {
     assert!(told.len() == 2 && told[0] == "v1;a,b;0" && told[1].starts_with("v1;a,b;60000;at="), "{told:?}");
     assert!(heard(&mut db, vec![later("a;b", 1e12)])[0].starts_with("v1;*;3153600000000;at="));
     let past = UNIX_EPOCH;
-    assert_eq!(heard(&mut db, vec![NewJob { due_at: Some(past), ..job("a") }]), ["v1;a;0"]);
+    assert!(heard(&mut db, vec![NewJob { due_at: Some(past), ..job("a") }])[0].starts_with("v1;a;0;job="));
     let soon = UNIX_EPOCH + Duration::from_secs(4_102_444_800);
     let told = heard(&mut db, vec![NewJob { due_at: Some(soon), ..job("a") }]);
     assert!(told[0].ends_with(";at=4102444800000"), "{told:?}");
