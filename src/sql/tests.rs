@@ -1,8 +1,5 @@
 //! The statements against a server: that they fit their parameters, use their indexes, and do what their heads say.
 #![allow(
-pub(crate) use test_support::cluster;
-use test_support::spare_schemas;
-
     clippy::disallowed_methods,
     clippy::unwrap_used,
     clippy::expect_used,
@@ -34,6 +31,8 @@ use std::path::PathBuf;
 pub(crate) use std::sync::Arc;
 pub(crate) use std::time::SystemTime;
 
+pub(crate) use test_support::cluster;
+use test_support::spare_schemas;
 pub(crate) use postgres::types::FromSql;
 pub(crate) use postgres::{Client, GenericClient, NoTls, Row};
 

@@ -54,7 +54,6 @@ use self::generate::generate;
 use self::play::play;
 use self::server::Server;
 use self::workload::Workload;
-use test_support::cluster;
 
 type Outcomes<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 

@@ -16,8 +16,8 @@ macro_rules! connecting {
 }
 
 mod threads {
-    fn front() -> crate::blocking_front::Blocking {
-        crate::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::blocking_front::Blocking {
+        super::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     connecting!();

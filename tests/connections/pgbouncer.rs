@@ -27,8 +27,8 @@ macro_rules! pooling {
 }
 
 mod threads {
-    fn front() -> crate::Blocking {
-        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     pooling!();

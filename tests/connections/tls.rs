@@ -22,8 +22,8 @@ macro_rules! encryption {
 }
 
 mod threads {
-    fn front() -> crate::blocking_front::Blocking {
-        crate::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::blocking_front::Blocking {
+        super::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     encryption!();
@@ -31,9 +31,9 @@ mod threads {
 
 /// Only futures can be dropped.
 mod futures_only {
-    fn front() -> crate::async_front::Async {
-        let (executor, hands) = (crate::async_front::Executor::Bare, crate::async_front::Hands::Inside);
-        crate::async_front::Async { mount: crate::suite::mount!(), executor, hands }
+    fn front() -> super::async_front::Async {
+        let (executor, hands) = (super::async_front::Executor::Bare, super::async_front::Hands::Inside);
+        super::async_front::Async { mount: crate::suite::mount!(), executor, hands }
     }
 
     crate::suite::bodies! { tests: encryption: [what_is_given_up_is_cancelled,] }

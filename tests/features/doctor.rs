@@ -10,8 +10,8 @@ macro_rules! planted {
 }
 
 mod threads {
-    fn front() -> crate::blocking_front::Blocking {
-        crate::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::blocking_front::Blocking {
+        super::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     planted!(

@@ -5,7 +5,7 @@
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::{Duration, };
 
 use futures_lite::future::block_on;
 use postgres::{Client, NoTls};
@@ -22,7 +22,6 @@ use venturi::{
 use crate::harness::spare::SpareSchema;
 
 const HOUR: Duration = Duration::from_secs(3_600);
-const PATIENCE: Duration = Duration::from_secs(120);
 /// The work of the step "charge".
 const WORK: Duration = Duration::from_millis(30);
 

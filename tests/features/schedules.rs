@@ -115,7 +115,7 @@ macro_rules! front {
         mod $front {
             use venturi::$front::{Queue, Worker};
 
-            use crate::*;
+            use super::*;
 
             fn worker(schema: &TestSchema, ran: Sender<Ran>, schedule: Schedule) -> Worker<Sender<Ran>> {
                 let worker = Worker::builder(ran).database(schema.database()).register::<Report>().schedule(schedule);

@@ -6,8 +6,8 @@ use async_front::{Async, Executor, Hands};
 
 /// Tests that make no sense with threads.
 mod futures_only {
-    fn front() -> crate::Async {
-        crate::Async { mount: crate::suite::mount!(), executor: crate::Executor::Bare, hands: crate::Hands::Spawned }
+    fn front() -> super::Async {
+        super::Async { mount: crate::suite::mount!(), executor: super::Executor::Bare, hands: super::Hands::Spawned }
     }
 
     crate::suite::bodies! { tests:
@@ -26,8 +26,8 @@ mod futures_only {
 
 /// The blocking handlers of an async worker. Its calls are those of `bare`.
 mod bare_blocking {
-    fn front() -> crate::Async {
-        crate::Async { mount: crate::suite::mount!(), executor: crate::Executor::Bare, hands: crate::Hands::Threads }
+    fn front() -> super::Async {
+        super::Async { mount: crate::suite::mount!(), executor: super::Executor::Bare, hands: super::Hands::Threads }
     }
 
     crate::suite::bodies!(runs);
@@ -42,9 +42,9 @@ mod bare_blocking {
 }
 
 mod slow {
-    fn front() -> crate::Async {
+    fn front() -> super::Async {
         let mount = crate::suite::mount!();
-        crate::Async { mount, executor: crate::Executor::TokioThreads, hands: crate::Hands::Spawned }
+        super::Async { mount, executor: super::Executor::TokioThreads, hands: super::Hands::Spawned }
     }
 
     crate::suite::bodies!(slow);

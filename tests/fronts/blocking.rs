@@ -13,8 +13,8 @@ fn the_tables_of_rules_name_tests_that_exist() {
 
 /// Calls from plain threads.
 mod threads {
-    fn front() -> crate::Blocking {
-        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     crate::suite::bodies!(all);
@@ -22,8 +22,8 @@ mod threads {
 }
 
 mod slow {
-    fn front() -> crate::Blocking {
-        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     crate::suite::bodies!(slow);
@@ -32,8 +32,8 @@ mod slow {
 
 /// Calls inside tokio tasks, where the `postgres` client itself would panic.
 mod inside_tokio {
-    fn front() -> crate::Blocking {
-        crate::Blocking { mount: crate::suite::mount!(), inside_tokio: true }
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: true }
     }
 
     crate::suite::bodies!(calls);

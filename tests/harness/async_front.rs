@@ -95,7 +95,7 @@ pub(crate) struct Async {
 impl Async {
     fn built(self, spec: &WorkerSpec, database: Database, lab: Arc<Lab>) -> Result<Worker<Estate>, Error> {
         let observer = lab.observer(Charge(spec.charged));
-        let layer = |name| Layer { name, lab: Arc::clone(&lab), charge: Charge(spec.charged) };
+        let layer = |name| Layer { name, lab: Arc::clone(&lab), _charge: Charge(spec.charged) };
         let layers = [layer("outer"), layer("inner")];
         let on_threads = self.hands == Hands::Threads;
         let mut builder =

@@ -76,7 +76,7 @@ impl Front for Blocking {
 
 fn built(spec: &WorkerSpec, database: Database, lab: Arc<Lab>) -> Result<Worker<Estate>, Error> {
     let observer = lab.observer(Charge(spec.charged));
-    let layer = |name| Layer { name, lab: Arc::clone(&lab), charge: Charge(spec.charged) };
+    let layer = |name| Layer { name, lab: Arc::clone(&lab), _charge: Charge(spec.charged) };
     let layers = [layer("outer"), layer("inner")];
     let mut builder =
         configured!(Worker::builder(Estate::new(&lab, spec.charged)).database(database).observer(observer), spec);

@@ -120,8 +120,6 @@ pub(crate) trait Producer: Send + Sync {
 
     fn limits(&self) -> Result<Vec<LimitsInfo>, Error>;
 
-    fn resume_lane(&self, kind: &str, lane: &str) -> Result<bool, Error>;
-
     fn workers(&self) -> Result<Vec<venturi::WorkerClaims>, Error>;
 
     fn live_workers(&self) -> Result<Vec<venturi::LiveWorker>, Error>;
@@ -235,10 +233,6 @@ macro_rules! controlled {
 
         fn limits(&self) -> Result<Vec<venturi::LimitsInfo>, Error> {
             $call!(self, limits())
-        }
-
-        fn resume_lane(&self, kind: &str, lane: &str) -> Result<bool, Error> {
-            $call!(self, resume_lane(kind, lane))
         }
 
         fn workers(&self) -> Result<Vec<venturi::WorkerClaims>, Error> {

@@ -1,7 +1,5 @@
 //! Lets one test drive either front-end: a schema, workers, and tasks whose payload is a script.
 #![allow(
-use test_support::cluster;
-
     clippy::disallowed_methods,
     clippy::unwrap_used,
     clippy::expect_used,

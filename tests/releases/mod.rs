@@ -2,7 +2,6 @@
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "a test has threads, and waits")]
 
-use test_support::cluster;
 
 mod api;
 mod cooling;

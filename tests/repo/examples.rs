@@ -18,7 +18,6 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use postgres::{Client, NoTls};
-use test_support::cluster;
 use test_support::cluster::Cluster;
 
 type Outcome<T = ()> = Result<T, Box<dyn Error>>;

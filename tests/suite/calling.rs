@@ -3,7 +3,6 @@
 use std::thread;
 use std::time::Duration;
 
-use test_support::proxy::Proxy;
 use test_support::wait::{PATIENCE, eventually};
 use venturi::{Ended, ErrorKind};
 

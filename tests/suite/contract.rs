@@ -3,7 +3,6 @@
 
 use std::time::{Duration, Instant};
 
-use test_support::proxy::Proxy;
 use test_support::wait::{PATIENCE, eventually, for_a_while};
 use venturi::{CancelReason, LeftReason, ShutdownReport};
 

@@ -248,8 +248,6 @@
 //! | A million finished jobs slow nothing down. | `history_costs_what_it_returns_beside_a_million_finished_jobs` |
 
 #![allow(
-use test_support::cluster;
-
     clippy::disallowed_methods,
     clippy::unwrap_used,
     clippy::expect_used,
@@ -260,7 +258,6 @@ use test_support::cluster;
 
 use std::collections::HashSet;
 use std::path::Path;
-use std::time::Duration;
 
 pub(crate) mod bad_input;
 pub(crate) mod calling;

@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use test_support::cluster::Cluster;
-use test_support::proxy::Proxy;
 use test_support::wait::eventually;
 use venturi::Event;
 

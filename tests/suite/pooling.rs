@@ -1,22 +1,16 @@
 //! Tests behind a pooler that lends connections for one transaction, or for a session.
 
-use std::fs;
-use std::io::Write;
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::sync::Once;
 use std::time::Duration;
 
 use postgres::{Client, NoTls};
 use test_support::pooler::PgBouncer;
-use test_support::proxy::Proxy;
 use test_support::wait::{eventually, for_a_while};
 use tokio_postgres::config::Host;
 use venturi::{CancelOutcome, Cleanup, Database, ErrorKind, JobFilter, JobStatus, Limits, RequeueOutcome, Severity};
 
 use crate::harness::front::{Front, WorkerSpec, refusals};
-use crate::harness::place::{self, Place, fresh_name};
+use crate::harness::place::{self, Place, };
 use crate::harness::probe::{Kind, Manner, Step, job};
 use crate::harness::stage::Stage;
 

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::thread;
 use std::time::Duration;
 
-use test_support::proxy::Proxy;
 use test_support::wait::eventually;
 use venturi::{Effect, ErrorKind, RawJob};
 

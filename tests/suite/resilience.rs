@@ -1,6 +1,5 @@
 //! Lost connections, refused statements and missing servers must not end a worker or lose a result.
 
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use test_support::cluster::Cluster;

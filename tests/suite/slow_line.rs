@@ -1,6 +1,5 @@
 //! Tests a connection that is too slow to carry a whole call in the time of one statement.
 
-use test_support::proxy::Proxy;
 use venturi::JobFilter;
 
 use crate::harness::front::Front;

@@ -18,7 +18,7 @@ use crate::harness::stage::Stage;
 pub(crate) struct Layer {
     pub(crate) name: &'static str,
     pub(crate) lab: Arc<Lab>,
-    pub(crate) charge: Charge,
+    pub(crate) _charge: Charge,
 }
 
 /// Records the end of a dropped run.

@@ -66,7 +66,6 @@ fn a_failure_says_exactly_what_is_stored() {
     assert!(stored == 10_499 && failed.err.contains("line 10500: "), "{stored}: {}", failed.err);
 }
 
-#[expect(clippy::disallowed_methods, reason = "it waits for another process")]
 fn wait_until(place: &Place, condition: &str) {
     until(condition, || place.value::<bool>(&format!("SELECT {condition}")));
 }

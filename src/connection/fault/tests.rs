@@ -74,7 +74,7 @@ fn fatal(code: &str) -> (FaultKind, OutcomeKnown) {
     (fault.kind, fault.outcome)
 }
 
-use FaultKind::{AnyStatement, Fatal, Link, Transient};
+use FaultKind::{Statement, Fatal, Link, Transient};
 use OutcomeKnown::{NotDone, Unknown};
 
 #[test]
@@ -89,7 +89,7 @@ fn what_the_statement_contains_is_the_statements_fault() {
     for code in
         ["22021", "22P02", "23505", "23514", "42601", "42883", "42703", "P0001", "54000", "XX000", "0A000", "ZZZZZ"]
     {
-        assert_eq!(error(code), (AnyStatement, NotDone), "{code}");
+        assert_eq!(error(code), (Statement, NotDone), "{code}");
     }
 }
 
@@ -149,7 +149,7 @@ fn what_a_pooler_refuses_at_the_log_in_is_fatal_whatever_its_code() {
         assert_eq!(refusal("FATAL", "08P01", said).kind, Fatal(ErrorKind::Authentication), "{said}");
     }
     assert_eq!(refusal("FATAL", "XX000", "Tenant or user not found").kind, Fatal(ErrorKind::Authentication));
-    assert_eq!(refusal("ERROR", "XX000", "a trigger says: authentication failed").kind, AnyStatement);
+    assert_eq!(refusal("ERROR", "XX000", "a trigger says: authentication failed").kind, Statement);
     assert_eq!(refusal("FATAL", "08P01", "query_wait_timeout").kind, Link);
 }
 
@@ -196,8 +196,8 @@ fn a_client_that_cannot_log_in_is_told_at_once() {
 
 #[test]
 fn the_clients_own_errors_are_told_apart() {
-    assert_eq!(broken("error serializing parameter 3"), (AnyStatement, NotDone));
-    assert_eq!(broken("expected 2 parameters but got 1"), (AnyStatement, NotDone));
+    assert_eq!(broken("error serializing parameter 3"), (Statement, NotDone));
+    assert_eq!(broken("expected 2 parameters but got 1"), (Statement, NotDone));
     assert_eq!(broken("error deserializing column 1"), (Link, Unknown));
     assert_eq!(broken("error connecting to server"), (Link, NotDone));
     assert_eq!(broken("connection closed"), (Link, Unknown));

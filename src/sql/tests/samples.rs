@@ -11,6 +11,7 @@ use serde_json::value::RawValue;
 use crate::features::fleet::info::DeclaredKind;
 use crate::features::schedule::{Missed, Overlap, Rule};
 use crate::job::filter::JobFilter;
+pub(crate) use crate::job::cooldown::NewCooldown;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;

@@ -75,7 +75,7 @@ enum How {
 mod threads {
     use venturi::blocking::{Context, Handler, Queue, Worker};
 
-    use crate::*;
+    use super::*;
 
     pub(super) struct Blocking(pub(super) Database);
 
@@ -122,7 +122,7 @@ mod futures {
     use futures_lite::future::block_on;
     use venturi::r#async::{Context, Handler, Queue, Worker};
 
-    use crate::*;
+    use super::*;
 
     pub(super) struct Async(pub(super) Database);
 

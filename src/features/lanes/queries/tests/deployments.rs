@@ -5,7 +5,7 @@ mod moves;
 use test_support::dice::Dice;
 
 use super::*;
-use crate::features::cooldown::queries::{CoolDown, LiftCooldown, NewCooldown};
+use crate::features::cooldown::queries::{CoolDown, LiftCooldown};
 use crate::sql::tests::{Question, ask, session};
 
 const SET: &str = "
