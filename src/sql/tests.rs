@@ -31,10 +31,10 @@ use std::path::PathBuf;
 pub(crate) use std::sync::Arc;
 pub(crate) use std::time::SystemTime;
 
-pub(crate) use test_support::cluster;
-use test_support::spare_schemas;
 pub(crate) use postgres::types::FromSql;
 pub(crate) use postgres::{Client, GenericClient, NoTls, Row};
+pub(crate) use test_support::cluster;
+use test_support::spare_schemas;
 
 pub(crate) use crate::connection::database::SchemaName;
 pub(crate) use crate::features::admin::outcomes::{CancelOutcome, DeleteOutcome, RequeueOutcome, RunNowOutcome};

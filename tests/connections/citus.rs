@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::thread;
-use std::time::{Duration, };
+use std::time::Duration;
 
 use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};

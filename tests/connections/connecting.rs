@@ -23,6 +23,8 @@ mod threads {
     connecting!();
 }
 
-async_front::executors! {
-    tokio: TokioThreads, Spawned, connecting!();
+mod repeats {
+    super::async_front::executors! {
+        tokio: TokioThreads, Spawned, connecting!();
+    }
 }

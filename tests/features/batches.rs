@@ -340,7 +340,9 @@ fn limits_count_jobs_and_ordered_lanes_keep_their_order() {
 fn batches_share_a_limit_among_priorities() {
     // The limit cuts each batch short, or lets it fill while a slot stays free.
     for (size, limit, slots) in [(50, 20, 2), (10, 10, 2)] {
-        on_both(|site| {
+        // The core decides the shares.
+        for front in test_support::size(&[Front::Futures][..], &[Front::Threads, Front::Futures]) {
+            let site = &mut Site::new(*front);
             site.queue.set_limits("item", None, Limits::none().in_all(limit)).unwrap();
             let tiers = [Priority::High, Priority::Normal, Priority::Low].into_iter().cycle();
             let jobs = tiers.take(6_000).map(|tier| Submit::new(Item::Lasts).priority(tier));
@@ -354,7 +356,7 @@ fn batches_share_a_limit_among_priorities() {
             // Chance decides which priority gets the larger claims.
             let are_kept = shares.iter().zip([1_000, 500, 500]).all(|(found, wanted)| *found >= wanted * 2 / 5);
             assert!(are_kept, "batches of {size}, a limit of {limit}, {slots} slots: {shares:?}");
-        });
+        }
     }
 }
 

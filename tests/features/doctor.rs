@@ -24,9 +24,14 @@ mod threads {
 }
 
 async_front::executors! {
-    tokio: TokioThreads, Spawned,
-        planted!(the_doctor_finds_settings_that_are_off_and_the_bloat_that_follows);
-    smol: Smol, Inside, planted!(the_doctor_finds_forgotten_transactions);
-    bare: Bare, Inside, planted!(the_doctor_finds_a_slot_that_its_standby_has_left);
     tokio_current: TokioCurrent, Inside, planted!(the_doctor_finds_an_encoding_that_takes_bytes_that_are_no_text);
+}
+
+mod repeats {
+    super::async_front::executors! {
+        tokio: TokioThreads, Spawned,
+            planted!(the_doctor_finds_settings_that_are_off_and_the_bloat_that_follows);
+        smol: Smol, Inside, planted!(the_doctor_finds_forgotten_transactions);
+        bare: Bare, Inside, planted!(the_doctor_finds_a_slot_that_its_standby_has_left);
+    }
 }

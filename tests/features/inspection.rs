@@ -5,7 +5,7 @@
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::thread;
-use std::time::{Duration, };
+use std::time::Duration;
 
 use futures_lite::future::block_on;
 use postgres::{Client, NoTls};

@@ -41,19 +41,20 @@ mod bare_blocking {
     }
 }
 
-mod slow {
-    fn front() -> super::Async {
-        let mount = crate::suite::mount!();
-        super::Async { mount, executor: super::Executor::TokioThreads, hands: super::Hands::Spawned }
-    }
-
-    crate::suite::bodies!(slow);
-}
-
-// Each executor and each way to run handlers once. All tests run without an executor, which shows that no call needs one.
+// The calls run without an executor, which shows that none needs one.
 async_front::executors! {
     tokio_threads_spawning: TokioThreads, Spawned, crate::suite::bodies!(handlers);
-    tokio_current: TokioCurrent, Inside, crate::suite::bodies!(brief);
-    smol_spawning: Smol, Spawned, crate::suite::bodies!(brief);
-    bare: Bare, Inside, crate::suite::bodies!(all);
+    bare: Bare, Inside, crate::suite::bodies!(brief);
+    bare_queue: Bare, Inside, crate::suite::bodies!(queue);
+}
+
+/// Further executors, and the tests of the core that `blocking.rs` mounts, too.
+mod repeats {
+    super::async_front::executors! {
+        tokio_current: TokioCurrent, Inside, crate::suite::bodies!(brief);
+        smol_spawning: Smol, Spawned, crate::suite::bodies!(brief);
+        bare: Bare, Inside, crate::suite::bodies!(handlers);
+        bare_engine: Bare, Inside, crate::suite::bodies!(engine);
+        slow: TokioThreads, Spawned, crate::suite::bodies!(slow);
+    }
 }

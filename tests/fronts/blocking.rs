@@ -17,7 +17,9 @@ mod threads {
         super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
-    crate::suite::bodies!(all);
+    crate::suite::bodies!(handlers);
+    crate::suite::bodies!(queue);
+    crate::suite::bodies!(engine);
     crate::suite::bodies!(core);
 }
 

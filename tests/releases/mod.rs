@@ -2,7 +2,6 @@
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "a test has threads, and waits")]
 
-
 mod api;
 mod cooling;
 mod databases;

@@ -1,7 +1,7 @@
 //! Cancels, requeues and pauses through the queue.
 
 use std::thread;
-use std::time::{Duration, };
+use std::time::Duration;
 
 use test_support::wait::{eventually, for_a_while};
 use venturi::{

@@ -110,13 +110,14 @@ pub(crate) fn reserved_slots_are_free_for_their_kind(front: &dyn Front) {
 }
 
 pub(crate) fn many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_starts(front: &dyn Front) {
+    let jobs = test_support::size(1_000, 3_000);
     let stage = Stage::new(front);
     stage.queue().set_limits("other", None, Limits::none().in_all(30)).expect("it makes sense");
-    stage.enqueue_many(Kind::Plain, (0..3_000).map(|nth| job("lane").in_lane(&(nth % 1_000).to_string())));
-    stage.enqueue_many(Kind::Other, (0..3_000).map(|_| job("kind").of(Kind::Other)));
+    stage.enqueue_many(Kind::Plain, (0..jobs).map(|nth| job("lane").in_lane(&(nth % 1_000).to_string())));
+    stage.enqueue_many(Kind::Other, (0..jobs).map(|_| job("kind").of(Kind::Other)));
     stage.work(&WorkerSpec { concurrency: Some(16), ..WorkerSpec::of(&[Kind::Plain, Kind::Other]) });
     stage.place.wait_all_finished();
-    assert_eq!((stage.starts("lane"), stage.starts("kind")), (3_000, 3_000));
+    assert_eq!((stage.starts("lane"), stage.starts("kind")), (jobs, jobs));
 }
 
 fn await_rest(stage: &Stage<'_>) {

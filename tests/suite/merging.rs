@@ -1,7 +1,7 @@
 //! Tests dedup keys and merging.
 
 use std::thread;
-use std::time::{Duration, };
+use std::time::Duration;
 
 use postgres::fallible_iterator::FallibleIterator;
 use test_support::wait::{PATIENCE, eventually};

@@ -298,13 +298,13 @@ pub(crate) mod waiting;
 ///
 /// * `brief` is for each executor. It has the ways in which `runs` end, `calls` wait, and `transactions` do both.
 /// * `handlers` is for each place where handlers run. It adds the other tests of runs.
-/// * `all` is for each front-end. It adds what only depends on the core and the server.
-/// * `slow` is for each front-end, too. It has the tests that take long.
+/// * `queue` is for each front-end. It has the other methods of a queue.
+/// * `engine` has what only depends on the core and the server. The second front-end is a repeat.
+/// * `slow` is the same for the tests that take long.
 /// * `core` is mounted once. Its tests are about the core and the server, which both front-ends share.
 /// * `large` is the same for tests that cost much.
 macro_rules! bodies {
-    (all) => {
-        $crate::suite::bodies!(handlers);
+    (engine) => {
         $crate::suite::bodies! { tests:
             waiting: [
                 jobs_for_later_keep_nobody_waiting_and_come_in_their_time,
@@ -355,6 +355,28 @@ macro_rules! bodies {
                 a_result_whose_reply_was_lost_is_stored_once,
                 a_renewal_whose_reply_was_lost_costs_nothing,
             ]
+            merging: [
+                a_task_without_its_own_merge_replaces_the_pending_one,
+                jobs_that_are_stored_together_merge_in_their_order,
+                running_and_finished_jobs_are_never_merged_into,
+                the_oldest_pending_job_is_the_one_that_is_merged_into,
+                a_payload_that_merging_makes_large_comes_back_whole,
+                only_a_merge_that_can_wake_a_worker_notifies,
+                a_key_that_makes_no_sense_is_refused,
+                a_key_that_another_transaction_has_keeps_only_its_own_callers_waiting,
+                jobs_from_sql_are_merged_like_all_others,
+                merging_keeps_the_failures_of_a_job_and_replacing_forgives_them,
+                an_unreadable_pending_job_is_left_alone_and_blocks_no_caller,
+                an_immediate_job_that_is_merged_into_a_later_one_starts_at_once,
+                many_keys_in_opposite_orders_end_in_one_job_for_each,
+                sixteen_producers_and_four_workers_count_exactly,
+                each_way_of_merging_leaves_what_it_says,
+                a_merge_while_the_job_runs_and_pauses_loses_nothing,
+            ]
+        }
+    };
+    (queue) => {
+        $crate::suite::bodies! { tests:
             migrating: [
                 callers_who_migrate_at_once_take_turns,
                 a_migration_that_is_cut_half_way_leaves_nothing_behind,
@@ -397,24 +419,6 @@ macro_rules! bodies {
             deadlines: [
                 a_job_that_was_not_started_in_time_never_runs,
                 a_job_that_has_started_in_time_is_retried_after_its_deadline,
-            ]
-            merging: [
-                a_task_without_its_own_merge_replaces_the_pending_one,
-                jobs_that_are_stored_together_merge_in_their_order,
-                running_and_finished_jobs_are_never_merged_into,
-                the_oldest_pending_job_is_the_one_that_is_merged_into,
-                a_payload_that_merging_makes_large_comes_back_whole,
-                only_a_merge_that_can_wake_a_worker_notifies,
-                a_key_that_makes_no_sense_is_refused,
-                a_key_that_another_transaction_has_keeps_only_its_own_callers_waiting,
-                jobs_from_sql_are_merged_like_all_others,
-                merging_keeps_the_failures_of_a_job_and_replacing_forgives_them,
-                an_unreadable_pending_job_is_left_alone_and_blocks_no_caller,
-                an_immediate_job_that_is_merged_into_a_later_one_starts_at_once,
-                many_keys_in_opposite_orders_end_in_one_job_for_each,
-                sixteen_producers_and_four_workers_count_exactly,
-                each_way_of_merging_leaves_what_it_says,
-                a_merge_while_the_job_runs_and_pauses_loses_nothing,
             ]
             control: [
                 a_job_whose_row_is_held_is_cancelled_when_it_is_free,

@@ -10,7 +10,7 @@ use tokio_postgres::config::Host;
 use venturi::{CancelOutcome, Cleanup, Database, ErrorKind, JobFilter, JobStatus, Limits, RequeueOutcome, Severity};
 
 use crate::harness::front::{Front, WorkerSpec, refusals};
-use crate::harness::place::{self, Place, };
+use crate::harness::place::{self, Place};
 use crate::harness::probe::{Kind, Manner, Step, job};
 use crate::harness::stage::Stage;
 

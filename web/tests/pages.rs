@@ -524,8 +524,7 @@ async fn a_change_of_many_children_keeps_their_parent() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_signal_is_sent_by_kind_and_once_key() {
     let place = Place::new("signal_key").await;
-    let job =
-        RawJob::new("order", "1").expect("a job").once(EVIL, Duration::from_secs(3_600)).expect("a key");
+    let job = RawJob::new("order", "1").expect("a job").once(EVIL, Duration::from_secs(3_600)).expect("a key");
     place.queue.enqueue_raw(job).await.expect("it is stored");
     let send = async |user: &str, kind: &str, value: &str| {
         place.post(user, "signal_key", &[("kind", kind), ("key", EVIL), ("name", "paid"), ("value", value)]).await

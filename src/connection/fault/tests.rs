@@ -74,7 +74,7 @@ fn fatal(code: &str) -> (FaultKind, OutcomeKnown) {
     (fault.kind, fault.outcome)
 }
 
-use FaultKind::{Statement, Fatal, Link, Transient};
+use FaultKind::{Fatal, Link, Statement, Transient};
 use OutcomeKnown::{NotDone, Unknown};
 
 #[test]

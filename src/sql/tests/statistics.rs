@@ -61,11 +61,6 @@ fn statements_are_cheap_on_tables_that_were_never_analysed() {
 }
 
 #[test]
-fn statements_are_cheap_after_a_vacuum_has_seen_no_rows_in_many_pages() {
-    check(|db| drain(db, 0), true);
-}
-
-#[test]
 fn statements_are_cheap_after_a_vacuum_has_seen_four_rows_in_many_pages() {
     check(|db| drain(db, 4), true);
 }
@@ -73,23 +68,6 @@ fn statements_are_cheap_after_a_vacuum_has_seen_four_rows_in_many_pages() {
 #[test]
 fn statements_are_cheap_on_large_tables_that_were_analysed() {
     check(|db| drain(db, i32::MAX), false);
-}
-
-#[test]
-fn statements_are_cheap_after_a_vacuum_has_seen_only_plain_jobs() {
-    let plain = "INSERT INTO {schema}.live (id, kind) SELECT -n, 'a' FROM generate_series(1, 5000) n; \
-         INSERT INTO {schema}.finished (id, kind, created_at, visible_at, finished_at, run_count, failure_count, priority, \
-           status, outcome, claimed_by) \
-         SELECT -n, 'a', now(), now(), '2020-01-01', 1, 0, 1, 3, 3, 'w' FROM generate_series(5001, 10000) n";
-    check(|db| [plain, "VACUUM ANALYZE"].into_iter().for_each(|sql| db.run(sql)), true);
-}
-
-/// The planner then rates an index that begins with the kind as cheaper than one that begins with the id.
-#[test]
-fn statements_are_cheap_after_a_vacuum_has_seen_only_jobs_in_a_lane_in_no_order() {
-    let shuffled = "INSERT INTO {schema}.live (id, kind, state, lane) \
-         SELECT -n, 'Y', -1, 'y' FROM generate_series(1, 200) n ORDER BY md5(n::text)";
-    check(|db| [shuffled, "VACUUM ANALYZE"].into_iter().for_each(|sql| db.run(sql)), true);
 }
 
 /// Fills the tables, and lets a vacuum find this many rows in each.
@@ -243,4 +221,31 @@ fn a_wait_for_a_dead_child_reads_neither_cancelled_children_nor_those_of_others(
     db.run("UPDATE finished SET parent = 9000 WHERE id = 7001");
     assert!(db.value::<bool>(is_over));
     db.run("ROLLBACK");
+}
+
+/// The same with further statistics.
+mod repeats {
+    use super::*;
+
+    #[test]
+    fn statements_are_cheap_after_a_vacuum_has_seen_no_rows_in_many_pages() {
+        check(|db| drain(db, 0), true);
+    }
+
+    #[test]
+    fn statements_are_cheap_after_a_vacuum_has_seen_only_plain_jobs() {
+        let plain = "INSERT INTO {schema}.live (id, kind) SELECT -n, 'a' FROM generate_series(1, 5000) n; \
+         INSERT INTO {schema}.finished (id, kind, created_at, visible_at, finished_at, run_count, failure_count, priority, \
+           status, outcome, claimed_by) \
+         SELECT -n, 'a', now(), now(), '2020-01-01', 1, 0, 1, 3, 3, 'w' FROM generate_series(5001, 10000) n";
+        check(|db| [plain, "VACUUM ANALYZE"].into_iter().for_each(|sql| db.run(sql)), true);
+    }
+
+    /// The planner then rates an index that begins with the kind as cheaper than one that begins with the id.
+    #[test]
+    fn statements_are_cheap_after_a_vacuum_has_seen_only_jobs_in_a_lane_in_no_order() {
+        let shuffled = "INSERT INTO {schema}.live (id, kind, state, lane) \
+         SELECT -n, 'Y', -1, 'y' FROM generate_series(1, 200) n ORDER BY md5(n::text)";
+        check(|db| [shuffled, "VACUUM ANALYZE"].into_iter().for_each(|sql| db.run(sql)), true);
+    }
 }

@@ -1,7 +1,6 @@
 //! No step begins in a run that has to end.
 #![expect(clippy::disallowed_methods, reason = "the tests run workers on threads, and poll with a deadline")]
 
-
 use futures_lite::future::{or, try_zip, zip};
 use test_support::wait::until;
 use tokio::task::{block_in_place, spawn_blocking};

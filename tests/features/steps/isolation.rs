@@ -119,7 +119,11 @@ impl venturi::blocking::Handler<&'static Notes> for Slow {
         let mut client = Client::connect(&notes.url, NoTls)?;
         let mut transaction = client.build_transaction().isolation_level(IsolationLevel::RepeatableRead).start()?;
         if !self.0 {
-            outlast_a_renewal(&mut transaction, notes)?;
+            let lease =
+                format!("SELECT claim_expires_at::text FROM {}.live WHERE id = {}", notes.schema, context.job_id());
+            let in_snapshot: String = transaction.query_one(&lease, &[])?.get(0);
+            let mut observer = Client::connect(&notes.url, NoTls)?;
+            until("a new lease", || observer.query_one(&lease, &[]).expect("a row").get::<_, &str>(0) != in_snapshot);
         }
         if let Err(error) = context.complete_in(&mut transaction) {
             assert_eq!(error.kind(), ErrorKind::Conflict);

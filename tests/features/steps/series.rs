@@ -193,8 +193,12 @@ fn rows_read(messages: i32) -> [f64; 2] {
 
 #[test]
 fn the_rows_that_a_run_reads_grow_at_most_linearly_with_its_signals() {
-    for (few, many) in rows_read(100).into_iter().zip(rows_read(1_000)) {
-        println!("{few} rows for 100 signals, {many} for 1,000");
-        assert!(few >= 100.0 && many <= 11.0 * few, "{few} rows for 100 signals, {many} for 1,000");
+    let signals = test_support::size(20, 100);
+    for (few, many) in rows_read(signals).into_iter().zip(rows_read(10 * signals)) {
+        println!("{few} rows for {signals} signals, {many} for ten times as many");
+        assert!(
+            few >= f64::from(signals) && many <= 11.0 * few,
+            "{few} rows for {signals} signals, {many} for ten times as many"
+        );
     }
 }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::sync::mpsc::channel;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, };
+use std::time::Duration;
 
 use futures_lite::future;
 use test_support::wait::{PATIENCE, for_a_while};

@@ -9,3 +9,8 @@ pub mod proxy;
 #[cfg(feature = "spare-schemas")]
 pub mod spare_schemas;
 pub mod wait;
+
+/// The size of a long test: `usual` in CI, and `full` under `scripts/test --full`.
+pub fn size<T>(usual: T, full: T) -> T {
+    if std::env::var_os("VENTURI_FULL").is_some() { full } else { usual }
+}

@@ -28,11 +28,16 @@ fn a_model_that_ignores_the_fence_differs() {
 }
 
 #[test]
-fn a_model_that_loses_a_retried_job_differs() {
-    is_found(Flaw::LosesRetried);
-}
-
-#[test]
 fn a_model_that_claims_beyond_a_cap_differs() {
     is_found(Flaw::NoRoom);
+}
+
+/// The same with another flaw.
+mod repeats {
+    use super::*;
+
+    #[test]
+    fn a_model_that_loses_a_retried_job_differs() {
+        is_found(Flaw::LosesRetried);
+    }
 }

@@ -197,7 +197,7 @@ fn jobs_of_a_withdrawn_name_start_when_its_rules_have_moved() {
 #[test]
 fn no_deployment_that_keeps_a_name_changes_the_rules() {
     let versions = ["a", "b", "c", "d", "ba", "ab", "cb", "ca", "dc", "da", "cba", "dcba"];
-    for seed in 0..10 {
+    for seed in 0..test_support::size(2, 10) {
         let (mut dice, mut deployments, mut names, mut rules) = (Dice::scrambled(seed), Deployments::new(), "a", 0);
         deployments.step(names);
         for _ in 0..120 {
