@@ -16,13 +16,15 @@ macro_rules! connecting {
 }
 
 mod threads {
-    fn front() -> crate::blocking_front::Blocking {
-        crate::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    fn front() -> super::blocking_front::Blocking {
+        super::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }
 
     connecting!();
 }
 
-async_front::executors! {
-    tokio: TokioThreads, Spawned, connecting!();
+mod repeats {
+    super::async_front::executors! {
+        tokio: TokioThreads, Spawned, connecting!();
+    }
 }

@@ -6,8 +6,8 @@ use async_front::{Async, Executor, Hands};
 
 /// Tests that make no sense with threads.
 mod futures_only {
-    fn front() -> crate::Async {
-        crate::Async { mount: crate::suite::mount!(), executor: crate::Executor::Bare, hands: crate::Hands::Spawned }
+    fn front() -> super::Async {
+        super::Async { mount: crate::suite::mount!(), executor: super::Executor::Bare, hands: super::Hands::Spawned }
     }
 
     crate::suite::bodies! { tests:
@@ -26,8 +26,8 @@ mod futures_only {
 
 /// The blocking handlers of an async worker. Its calls are those of `bare`.
 mod bare_blocking {
-    fn front() -> crate::Async {
-        crate::Async { mount: crate::suite::mount!(), executor: crate::Executor::Bare, hands: crate::Hands::Threads }
+    fn front() -> super::Async {
+        super::Async { mount: crate::suite::mount!(), executor: super::Executor::Bare, hands: super::Hands::Threads }
     }
 
     crate::suite::bodies!(runs);
@@ -41,19 +41,20 @@ mod bare_blocking {
     }
 }
 
-mod slow {
-    fn front() -> crate::Async {
-        let mount = crate::suite::mount!();
-        crate::Async { mount, executor: crate::Executor::TokioThreads, hands: crate::Hands::Spawned }
-    }
-
-    crate::suite::bodies!(slow);
-}
-
-// Each executor and each way to run handlers once. All tests run without an executor, which shows that no call needs one.
+// The calls run without an executor, which shows that none needs one.
 async_front::executors! {
     tokio_threads_spawning: TokioThreads, Spawned, crate::suite::bodies!(handlers);
-    tokio_current: TokioCurrent, Inside, crate::suite::bodies!(brief);
-    smol_spawning: Smol, Spawned, crate::suite::bodies!(brief);
-    bare: Bare, Inside, crate::suite::bodies!(all);
+    bare: Bare, Inside, crate::suite::bodies!(brief);
+    bare_queue: Bare, Inside, crate::suite::bodies!(queue);
+}
+
+/// Further executors, and the tests of the core that `blocking.rs` mounts, too.
+mod repeats {
+    super::async_front::executors! {
+        tokio_current: TokioCurrent, Inside, crate::suite::bodies!(brief);
+        smol_spawning: Smol, Spawned, crate::suite::bodies!(brief);
+        bare: Bare, Inside, crate::suite::bodies!(handlers);
+        bare_engine: Bare, Inside, crate::suite::bodies!(engine);
+        slow: TokioThreads, Spawned, crate::suite::bodies!(slow);
+    }
 }

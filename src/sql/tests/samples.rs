@@ -10,6 +10,7 @@ use serde_json::value::RawValue;
 
 use crate::features::fleet::info::DeclaredKind;
 use crate::features::schedule::{Missed, Overlap, Rule};
+pub(crate) use crate::job::cooldown::NewCooldown;
 use crate::job::filter::JobFilter;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
