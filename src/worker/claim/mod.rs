@@ -26,7 +26,6 @@ use std::time::Instant;
 use super::capacity::{Capacity, Class};
 use super::kinds::KindRule;
 use super::quarantine::Quarantine;
-use super::queries::claim::Claim;
 use super::queries::next_ready::NextReady;
 use super::queries::next_work::NextWork;
 use super::queries::ready_in_slice::ReadyInSlice;
