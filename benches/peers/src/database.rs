@@ -22,6 +22,10 @@ pub(crate) struct Database<'a> {
 impl Server {
     pub(crate) async fn from_env() -> Result<Self> {
         let url = env::var("DATABASE_URL").map_err(|_| "no DATABASE_URL: run this through scripts/with-server")?;
+        Self::at(url).await
+    }
+
+    pub(crate) async fn at(url: String) -> Result<Self> {
         let admin = connect(&url).await?;
         let fsync: String = admin.query_one("SHOW fsync", &[]).await?.try_get(0)?;
         if fsync != "on" {

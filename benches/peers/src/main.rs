@@ -5,6 +5,9 @@
 //! ../../scripts/with-server cargo run --release            # all queues
 //! ../../scripts/with-server cargo run --release -- pgmq    # those with this text in their names
 //! ../../scripts/with-server cargo run --release -- soak    # a steady rate beside an open transaction; a name may follow
+//! ../../scripts/with-server cargo run --release -- connections   # one connection for claims against two
+//! cargo run --release -- service    # the cost of single jobs, on a server of its own; a name may follow
+//! cargo run --release -- commits    # the commits of 32 clients that enqueue
 //! ```
 //!
 //! | variable | default | meaning |
@@ -15,7 +18,9 @@
 //! | `SAMPLES` | 70 | jobs that an idle worker gets in each round |
 //! | `ROUNDS` | 3 | the table has the medians of all rounds |
 //! | `CHART` | none | the file for a chart |
-//! | `RATE` | 1,000 | jobs a second in a soak |
+//! | `RATE` | 1,000 or 125 | jobs a second in a soak or in the service |
+//! | `NO_TRANSACTION` | unset | the service enqueues over each queue's own connection |
+//! | `RIVER_COOLDOWN_MS` | 20 | the least time between two fetches of riverqueue in the service |
 //! | `HELD`, `RECOVERY` | 1,800, 120 | the seconds of a soak with the transaction, and after it |
 
 mod chart;
@@ -24,6 +29,7 @@ mod delay;
 mod measure;
 mod queues;
 mod report;
+mod service;
 mod soak;
 
 use std::env;
@@ -41,9 +47,30 @@ type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    let server = Server::from_env().await?;
     let argument = |nth| env::args().nth(nth).unwrap_or_default();
-    if argument(1) == "soak" { soak::run(&server, &argument(2)).await } else { compare(&server, &argument(1)).await }
+    match argument(1).as_str() {
+        "service" => service::compare(&argument(2)).await,
+        "commits" => service::commits::compare().await,
+        "soak" => soak::run(&Server::from_env().await?, &argument(2)).await,
+        "connections" => compare_connections(&Server::from_env().await?).await,
+        filter => compare(&Server::from_env().await?, filter).await,
+    }
+}
+
+async fn compare_connections(server: &Server) -> Result<()> {
+    let jobs = count("JOBS", 100_000)?;
+    let limit = Duration::from_secs(count("SECONDS", 10)? as u64);
+    println!("| slots | jobs/s with two connections, against one |\n|--:|--:|");
+    for slots in [128, 256, 1_000] {
+        let [one, two] = queues::contenders_by_connections(slots);
+        let mut ratios = Vec::new();
+        for _ in 0..count("ROUNDS", 3)? {
+            let reference = measure::drain(server, &one, jobs, Some(Duration::ZERO), limit).await?;
+            ratios.push(measure::drain(server, &two, jobs, Some(Duration::ZERO), limit).await? / reference);
+        }
+        println!("| {slots} | {} |", report::with_spread(ratios));
+    }
+    Ok(())
 }
 
 async fn compare(server: &Server, filter: &str) -> Result<()> {
@@ -55,14 +82,14 @@ async fn compare(server: &Server, filter: &str) -> Result<()> {
     for round in 1..=rounds {
         eprintln!("round {round} of {rounds}");
         for (row, contender) in report.rows.iter_mut().zip(&contenders) {
-            let drained = measure::drain(server, contender, jobs, Duration::ZERO, limit).await?;
+            let drained = measure::drain(server, contender, jobs, None, limit).await?;
             let enqueued = measure::enqueue(server, contender, calls).await?;
             eprintln!("{}, {}: {drained:.0} jobs/s, {enqueued:.0} enqueued/s", row.name, row.settings);
             row.jobs_per_second.push(drained);
             row.calls_per_second.push(enqueued);
         }
         for (row, contender) in delayed.rows.iter_mut().zip(&with_slots) {
-            row.jobs_per_second.push(measure::drain(server, contender, jobs.div_ceil(5), HANDLER, limit).await?);
+            row.jobs_per_second.push(measure::drain(server, contender, jobs.div_ceil(5), Some(HANDLER), limit).await?);
         }
         // The loops written by hand don't wait for jobs.
         let first = contenders.iter().filter(|it| it.name == BY_HAND).count();

@@ -17,23 +17,23 @@ const WARM_UPS: usize = 10;
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Jobs per second, from the start of the first worker until no unfinished job is left in the tables.
-/// If the handlers take time, the network has a delay, too.
+/// If the time of the handlers is given, the network has a delay, too.
 pub(crate) async fn drain(
     server: &Server,
     contender: &Contender,
     jobs: usize,
-    takes: Duration,
+    takes: Option<Duration>,
     limit: Duration,
 ) -> Result<f64> {
     let database = server.new_database("drain").await?;
-    let url = if takes.is_zero() { database.url.clone() } else { delayed(&database.url)? };
+    let url = if takes.is_none() { database.url.clone() } else { delayed(&database.url)? };
     let queue = contender.open(&url).await?;
     queue.fill(jobs).await?;
     database.tidy_up().await?;
 
     let (waits, started) = unbounded_channel();
     let begun = Instant::now();
-    let stop = queue.work(Handlers { waits, takes }).await?;
+    let stop = queue.work(Handlers { waits, takes: takes.unwrap_or_default() }).await?;
     while started.len() < jobs && begun.elapsed() < limit {
         sleep(LOOK_EVERY).await;
     }

@@ -90,3 +90,16 @@ pub(crate) fn grouped(figure: f64) -> String {
     let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
     groups.join(",")
 }
+
+/// The value at this part of the sorted ones.
+pub(crate) fn quantile(values: impl IntoIterator<Item = f64>, part: f64) -> f64 {
+    let mut values = Vec::from_iter(values);
+    values.sort_by(f64::total_cmp);
+    values.get((values.len() as f64 * part) as usize).or(values.last()).copied().unwrap_or(f64::NAN)
+}
+
+/// The median, the least and the most.
+pub(crate) fn with_spread(values: impl IntoIterator<Item = f64> + Clone) -> String {
+    let [median, least, most] = [0.5, 0.0, 1.0].map(|part| quantile(values.clone(), part));
+    format!("{median:.2} ({least:.2} to {most:.2})")
+}

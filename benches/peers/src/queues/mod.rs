@@ -49,7 +49,7 @@ pub(crate) struct Handlers {
 
 impl Handlers {
     /// Runs jobs side by side.
-    async fn run(&self, jobs: Vec<Born>) -> Result<()> {
+    pub(crate) async fn run(&self, jobs: Vec<Born>) -> Result<()> {
         jobs.into_iter().try_for_each(|born| self.waits.send(START.elapsed() - Duration::from_micros(born)))?;
         if !self.takes.is_zero() {
             tokio::time::sleep(self.takes).await;
@@ -69,13 +69,13 @@ type Born = u64;
 
 /// A job that does nothing. Its JSON text has about 100 bytes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Nothing {
-    born: Born,
+pub(crate) struct Nothing {
+    pub(crate) born: Born,
     text: String,
 }
 
 impl Nothing {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let text = "x".repeat(100 - r#"{"born":123456789,"text":""}"#.len());
         Self { born: START.elapsed().as_micros() as Born, text }
     }
@@ -127,6 +127,12 @@ pub(crate) fn contenders_with_slots(filter: &str) -> Vec<Contender> {
         Contender::new("riverqueue", "100 slots", "kept", |url| River::open(url, SLOTS)),
     ];
     named(all, filter)
+}
+
+/// A worker that claims over one connection, and one that may use two.
+pub(crate) fn contenders_by_connections(slots: usize) -> [Contender; 2] {
+    [venturi::Mode::OneConnection(slots), venturi::Mode::Slots(slots)]
+        .map(|mode| Contender::new("venturi", "", "kept", move |url| Venturi::open(url, mode, true)))
 }
 
 /// For a steady rate.

@@ -13,6 +13,7 @@ use crate::Result;
 #[derive(Clone, Copy)]
 pub(super) enum Mode {
     Slots(usize),
+    OneConnection(usize),
     /// A worker with batches has one connection for claims, so there is a worker for each of two cores.
     Batches,
     /// Two small workers that delete jobs after a minute. Each lane runs 3 jobs at a time.
@@ -83,6 +84,8 @@ impl Queue for Venturi {
         let worker = || Worker::builder(handlers.clone()).database(self.database.clone()).spawner(tokio::spawn);
         let workers = match self.mode {
             Mode::Slots(slots) => vec![worker().register::<Nothing>().concurrency(slots)],
+            #[expect(deprecated, reason = "it is the only way to switch the second connection off")]
+            Mode::OneConnection(slots) => vec![worker().register::<Nothing>().concurrency(slots).connections(1)],
             Mode::Soak { .. } => {
                 let small = || worker().register::<Nothing>().concurrency(16).retain_completed(Duration::from_secs(60));
                 vec![small(), small()]

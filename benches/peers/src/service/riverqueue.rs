@@ -1,0 +1,63 @@
+//! The service on riverqueue. It fetches every 20 ms at most instead of every 100 ms, so that its jobs wait about as long as venturi's.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use riverqueue::migrate::PostgresMigrator;
+use riverqueue::{BoxError, Client, ClientBuilder, JobArgs, QUEUE_DEFAULT, QueueConfig, WorkOutcome, Workers};
+use sqlx::PgTransaction;
+
+use super::kinds::{Job, NAMES, with_kind};
+use super::{SLOTS, Service, pool};
+use crate::Result;
+use crate::queues::{Handlers, Nothing, Stop};
+
+pub(super) struct River {
+    url: String,
+    producer: Client,
+}
+
+impl<const K: usize> JobArgs for Job<K> {
+    const KIND: &'static str = NAMES[K];
+}
+
+impl River {
+    pub(super) async fn open(url: &str) -> Result<Self> {
+        PostgresMigrator::new(pool(url, 2).await?).migrate_up().await?;
+        Ok(Self { url: url.to_owned(), producer: client(url).await?.build()? })
+    }
+}
+
+async fn client(url: &str) -> Result<ClientBuilder> {
+    let cooldown = Duration::from_millis(crate::count("RIVER_COOLDOWN_MS", 20)? as u64);
+    Ok(Client::builder(pool(url, 10).await?).fetch_cooldown(cooldown))
+}
+
+#[async_trait]
+impl Service for River {
+    async fn start_worker(&self, kinds: usize, handlers: Handlers) -> Result<Stop> {
+        let mut workers = Workers::new();
+        for kind in 0..kinds {
+            let handlers = handlers.clone();
+            let run = move |payload: Nothing| {
+                let handlers = handlers.clone();
+                async move { Ok::<_, BoxError>(handlers.run(vec![payload.born]).await.map(|()| WorkOutcome::Complete)?) }
+            };
+            with_kind!(K = kind, workers.add_fn(move |_, job: riverqueue::Job<Job<K>>| run(job.args.0))?);
+        }
+        let client = client(&self.url).await?.workers(workers).queue(QUEUE_DEFAULT, QueueConfig::new(SLOTS));
+        let mut running = client.build()?.start()?;
+        Ok(Box::pin(async move { Ok(running.stop().await?) }))
+    }
+
+    async fn enqueue(&self, kind: usize, transaction: Option<&mut PgTransaction<'static>>) -> Result<()> {
+        with_kind!(K = kind, {
+            let insert = self.producer.insert(Job::<K>(Nothing::new()));
+            match transaction {
+                Some(transaction) => insert.tx(transaction).await?,
+                None => insert.await?,
+            };
+        });
+        Ok(())
+    }
+}
