@@ -57,7 +57,10 @@ CREATE OR REPLACE FUNCTION {schema}.kept_names(joined text[]) RETURNS text[]
 LANGUAGE plpgsql
 AS $venturi_kept_names$
 DECLARE
-  newest CONSTANT text   := (SELECT n.name FROM unnest(joined) n (name) WHERE declared_names(n.name) IS NOT NULL LIMIT 1);
+  -- Only the first name is certainly newer than the others. Among these, a name is older than the one that has declared it.
+  newest CONSTANT text := (
+    SELECT n.name FROM unnest(joined) WITH ORDINALITY n (name, nth) WHERE declared_names(n.name) IS NOT NULL
+    ORDER BY n.nth > 1 AND declared_names((SELECT s.declared_by FROM kind_state s WHERE s.kind = n.name)) IS NOT NULL, n.nth LIMIT 1);
   wanted CONSTANT text[] := coalesce(wanted_names(newest), joined);
 BEGIN
   -- The second condition leaves out a name that another kind declares.

@@ -145,6 +145,7 @@ fn all_names_of_a_kind_share_their_limits_while_declarations_connect_them() {
     assert_eq!(limits(&mut db), [1, 1, 1].map(per_lane));
     for worker in ["second", "first", "third"] {
         db.ask(Leave(worker.into()));
+        db.ask(heartbeat("third"));
         assert_eq!(names(&mut db), ["b{c,b}", "c{c,b}"], "{worker}");
         assert_eq!(limits(&mut db), [1, 3, 3].map(per_lane), "{worker}");
     }

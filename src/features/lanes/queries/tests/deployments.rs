@@ -159,6 +159,17 @@ fn names_that_leave_a_kind_together_stay_joined() {
 }
 
 #[test]
+fn rules_stay_with_the_newer_name_while_a_withdrawn_one_has_workers() {
+    for history in ["ba +b &a &b", "ba +b cba &cb &ba ba &a &b", "ba +b &cb ba &a &b"] {
+        let mut deployments = Deployments::after(history);
+        deployments.stop_all_but(2);
+        deployments.beat();
+        deployments.assert_rules("b", 4);
+        deployments.assert_rules("a", 0);
+    }
+}
+
+#[test]
 fn another_kind_can_take_a_name_from_one_that_was_rolled_back() {
     let mut deployments = Deployments::after("cba +c b &da >");
     assert_eq!([deployments.names("a"), deployments.names("b")], ["da", "cb"]);
