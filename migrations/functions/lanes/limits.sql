@@ -54,7 +54,8 @@ LANGUAGE sql STABLE
 AS $venturi_runs_in_own_lane$
   SELECT ARRAY(
     SELECT j.claimed_at FROM live j
-    WHERE j.kind = of_kind AND j.state > {state.ready} AND j.state = (SELECT {state.claimed}::smallint) AND j.lane = of_lane AND j.run_count > 0 AND j.claimed_at >= since
+    WHERE j.kind = of_kind AND j.state > {state.ready} AND j.state = (SELECT {state.claimed}::smallint)
+      AND j.lane = of_lane AND j.run_count > 0 AND j.claimed_at >= since
     ORDER BY j.claimed_at)
 $venturi_runs_in_own_lane$;
 

@@ -237,7 +237,8 @@ BEGIN
     FROM unnest(visits) WITH ORDINALITY v
     LEFT JOIN LATERAL (
       SELECT j.id, j.created_at FROM live j
-      WHERE j.state = {state.ready_in_lane} AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane AND j.created_at >= v.since AND j.id <> ALL (ids)
+      WHERE j.state = {state.ready_in_lane} AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane
+        AND j.created_at >= v.since AND j.id <> ALL (ids)
       ORDER BY j.created_at, j.id LIMIT 1) j ON true
     WHERE v.scope IS NOT NULL),
   removed AS (DELETE FROM turn t WHERE t.ctid = ANY (ARRAY(SELECT n.tid FROM next n))),

@@ -2,8 +2,7 @@
 
 -- Ends pending jobs, and asks the runs of claimed ones to end. The flags `pending` and `claimed` say which it may touch.
 -- A cancelled job comes with its `parent`. If it may have held up its lane, `held_up` is its kind, or '*' if that has several names.
--- The answers are:
---   0 cancelled  1 requested  2 finished already  3 not there  4 busy  5 not touched, because of its state.
+-- src/features/admin/queries/cancel.sql explains the answers.
 -- A claimed row gets the weaker lock, so the open transaction of a step is not in the way.
 -- Trap: a job may move to finished between snapshot and lock. Its old row still shows in live, hence busy.
 -- Trap: a job may be claimed between snapshot and lock. The UPDATE checks live_valid on the version in the snapshot first, so what it
@@ -51,15 +50,16 @@ BEGIN
   SELECT r.id, {cancel.requested}, NULL, NULL FROM running r
   UNION ALL
   SELECT a.id, coalesce(
-    (SELECT CASE WHEN CASE l.state WHEN {state.claimed} THEN claimed ELSE pending END THEN {cancel.busy} ELSE {cancel.other_status} END FROM live l WHERE l.id = a.id),
+    (SELECT CASE WHEN CASE l.state WHEN {state.claimed} THEN claimed ELSE pending END THEN {cancel.busy} ELSE {cancel.other_status} END
+     FROM live l WHERE l.id = a.id),
     (SELECT {cancel.already_finished} FROM finished f WHERE f.id = a.id), {cancel.not_found}), NULL, NULL
   FROM (SELECT a.id FROM asked a EXCEPT SELECT g.id FROM gone g EXCEPT SELECT r.id FROM running r) a;
 END
 $venturi_cancel_rows$;
 
 -- Cancels these jobs as `cancel_rows` does, and then each generation of their descendants, whatever its state. A generation is read
--- after its parents are locked, so no child is missed. A busy descendant gets a row in `wake`, and the answer 7.
--- If room or time runs out, so do the parents of those that are left, with the answer 8.
+-- after its parents are locked, so no child is missed. A busy descendant gets a row in `wake`, and the answer `busy_descendant`.
+-- If room or time runs out, so do the parents of those that are left, with the answer `has_descendants_left`.
 -- `are_descendants` treats the given jobs in the same way. Its caller then asks for those two again, so no worker is notified.
 -- A given job that was not cancelled may come again as a descendant, with a higher `generation`.
 CREATE OR REPLACE FUNCTION {schema}.cancel_jobs(ids bigint[], pending boolean, claimed boolean, by_user text, are_descendants boolean)

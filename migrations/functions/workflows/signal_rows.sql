@@ -1,11 +1,11 @@
 -- The signals of a job, as its journal has them. `src/features/workflow/steps/signals.rs` reads the same rows.
 --
--- The signals of one name are numbered from 1 without a gap, and none is ever changed. Each is an entry with event 14:
+-- The signals of one name are numbered from 1 without a gap, and none is ever changed. Each is an entry with the event `signal`:
 --   note         `signal_note` of its name and number. The unique index journal_step makes concurrent senders take turns.
 --   attachment   its value. NULL means that a wait has timed out before this number was sent.
 --   part_of      the name, if it was pushed. Each pushed signal is delivered. Of the others, only the first readable one is.
 --   waits        '[]' since schema 33. Older workers did not record which signals they read.
--- These entries with event 13 belong to them:
+-- These entries with the event `step` belong to them:
 --   NAME (taken)        the wait `signal` is over
 --   NOTE (unreadable)   a run has failed because it could not decode this value
 --   NAME (id "ID")      a sender has pushed a signal with this ID

@@ -98,7 +98,8 @@ BEGIN
   IF wait ->> 'for' NOT IN ('signal', 'children') THEN
     RETURN false;
   END IF;
-  SELECT CASE e.event WHEN {event.children} THEN (e.attachment ->> 0)::bigint END AS first, CASE e.event WHEN {event.children} THEN (e.attachment ->> 1)::bigint END AS last
+  SELECT CASE e.event WHEN {event.children} THEN (e.attachment ->> 0)::bigint END AS first,
+         CASE e.event WHEN {event.children} THEN (e.attachment ->> 1)::bigint END AS last
     INTO entry
     FROM journal e, generate_series(1, (SELECT 1)) in_order
     WHERE e.job_id = job AND e.note BETWEEN name AND name AND e.event > {event.before_steps} AND (e.event = {event.signal}) = is_signal
@@ -154,8 +155,11 @@ END
 $venturi_resume_jobs$;
 
 -- Does what the rows of `wake` ask for: those of these jobs, and with `after` those of the next jobs behind that id.
--- Rows, by answer: 0 jobs of `kind` may start  1 ask for the job again  2 its run was asked to end  3 the next `after`
--- The answer 1 has an empty `kind` if a child of the job was cancelled. Older workers would reject another answer.
+-- Rows, by answer:
+--   may_start         jobs of `kind` may start
+--   ask_again         ask for the job again. `kind` is empty if a child of it was cancelled, because older workers would reject a new answer
+--   cancel_requested  the job's run was asked to end
+--   next_page         `job` is the next `after`
 CREATE OR REPLACE FUNCTION {schema}.wake_jobs(ids bigint[], after bigint, is_patient boolean)
 RETURNS TABLE (job bigint, answer int, kind text)
 LANGUAGE plpgsql VOLATILE
@@ -191,7 +195,8 @@ BEGIN
     CROSS JOIN LATERAL (
       SELECT c.job, {wake.may_start}, c.held_up WHERE c.answer = {cancel.cancelled} AND c.held_up IS NOT NULL
       UNION ALL SELECT c.parent, {wake.ask_again}, '' WHERE c.parent IS NOT NULL
-      UNION ALL SELECT c.job, CASE c.answer WHEN {cancel.requested} THEN {wake.cancel_requested} ELSE {wake.ask_again} END, NULL WHERE c.answer IN ({cancel.requested}, {cancel.busy_descendant}, {cancel.has_descendants_left})) r;
+      UNION ALL SELECT c.job, CASE c.answer WHEN {cancel.requested} THEN {wake.cancel_requested} ELSE {wake.ask_again} END, NULL
+        WHERE c.answer IN ({cancel.requested}, {cancel.busy_descendant}, {cancel.has_descendants_left})) r;
   END LOOP;
   RETURN QUERY SELECT * FROM resume_jobs(ids, is_patient);
 END

@@ -82,9 +82,13 @@ SELECT r.id AS job, r.run_count AS run, coalesce(
          SELECT 1 FROM {schema}.live l
          WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed} OFFSET 0) THEN {settle.busy}
   END,
-  (SELECT CASE WHEN f.outcome = {event.cancelled} AND r.outcome > {event.completed} THEN {settle.cancelled} WHEN f.outcome = r.outcome THEN {settle.landed} WHEN f.outcome = {event.completed} THEN {settle.completed} END
+  (SELECT CASE WHEN f.outcome = {event.cancelled} AND r.outcome > {event.completed} THEN {settle.cancelled}
+               WHEN f.outcome = r.outcome THEN {settle.landed}
+               WHEN f.outcome = {event.completed} THEN {settle.completed} END
    FROM {schema}.finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text),
-  (SELECT CASE WHEN e.event = {event.cancelled} AND r.outcome > {event.completed} THEN {settle.cancelled} WHEN e.event = r.outcome THEN {settle.landed} WHEN e.event = {event.completed} THEN {settle.completed} END
+  (SELECT CASE WHEN e.event = {event.cancelled} AND r.outcome > {event.completed} THEN {settle.cancelled}
+               WHEN e.event = r.outcome THEN {settle.landed}
+               WHEN e.event = {event.completed} THEN {settle.completed} END
    FROM {schema}.journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text),
   -- Nothing is left of a job that was discarded.
   CASE WHEN $9::bool AND r.outcome = {event.completed} AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = r.id OFFSET 0)

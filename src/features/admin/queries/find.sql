@@ -39,7 +39,8 @@ look AS MATERIALIZED (
           {last_run}
           OFFSET 0) r) END AS fits
   FROM (
-    SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN {state.claimed} THEN {status.claimed} ELSE {status.pending} END AS status, l.kind, l.dedup_key, l.lane, l.created_at,
+    SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN {state.claimed} THEN {status.claimed} ELSE {status.pending} END AS status,
+      l.kind, l.dedup_key, l.lane, l.created_at,
       NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count, l.visible_at
     FROM (
       (SELECT l.*, 0 AS scan FROM {schema}.live l
@@ -63,7 +64,8 @@ look AS MATERIALIZED (
        ORDER BY f.id DESC LIMIT $9::int)
       UNION ALL
       (SELECT f.* FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
-       WHERE $1::smallint[] && '{{status.dead},{status.cancelled}}' AND NOT $1::smallint[] && '{{status.completed}}' AND $15::bigint IS NULL AND f.status > {status.completed} AND f.id < $2::bigint
+       WHERE $1::smallint[] && '{{status.dead},{status.cancelled}}' AND NOT $1::smallint[] && '{{status.completed}}'
+         AND $15::bigint IS NULL AND f.status > {status.completed} AND f.id < $2::bigint
        ORDER BY f.id DESC LIMIT $9::int)
       UNION ALL
       (SELECT f.* FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order

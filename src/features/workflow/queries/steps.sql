@@ -14,7 +14,8 @@ WITH RECURSIVE page (entry, event, name, result, at, part_of, waits, bytes) AS (
   CROSS JOIN LATERAL (
     SELECT e.id, e.event, e.note, CASE WHEN e.event > {event.before_steps} THEN e.attachment END AS result, e.at, e.part_of, e.waits
     FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
-    WHERE e.job_id = $1::bigint AND e.id > p.entry AND (e.event + 0 IN ({event.completed}, {event.requeued}, {event.step}, {event.signal}, {event.children}) OR e.waits <> '[]')
+    WHERE e.job_id = $1::bigint AND e.id > p.entry
+      AND (e.event + 0 IN ({event.completed}, {event.requeued}, {event.step}, {event.signal}, {event.children}) OR e.waits <> '[]')
     ORDER BY e.id LIMIT 1) e
   WHERE p.bytes < $3::bigint)
 SELECT p.entry, p.event, p.name, p.result, p.at, p.part_of, p.waits, p.bytes >= $3::bigint AS more

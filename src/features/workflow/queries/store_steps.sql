@@ -41,6 +41,7 @@ LEFT JOIN LATERAL (
   SELECT s.writer FROM stored s WHERE s.job_id = a.id AND s.note = a.name AND s.is_signal = (a.result IS NULL) LIMIT 1) s ON true
 LEFT JOIN LATERAL (
   SELECT e.* FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
-  WHERE s.writer IS NULL AND e.job_id = a.id AND e.note BETWEEN a.name AND a.name AND e.event > {event.before_steps} AND (e.event = {event.signal}) = (a.result IS NULL)
+  WHERE s.writer IS NULL AND e.job_id = a.id AND e.note BETWEEN a.name AND a.name
+    AND e.event > {event.before_steps} AND (e.event = {event.signal}) = (a.result IS NULL)
   ORDER BY e.note LIMIT 1) e ON true
 ORDER BY a.nth
