@@ -55,7 +55,8 @@ look AS MATERIALIZED (
                         ELSE 'delayed' END AS pending_state) s
           OFFSET 0) r) END AS fits
   FROM (
-    SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN 2 THEN 2 ELSE 0 END AS status, l.kind, l.dedup_key, l.lane, l.created_at,
+    SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN 2 THEN 2 ELSE 0 END AS status,
+      l.kind, l.dedup_key, l.lane, l.created_at,
       NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count, l.visible_at
     FROM (
       (SELECT l.*, 0 AS scan FROM "venturi".live l
@@ -82,7 +83,8 @@ look AS MATERIALIZED (
        ORDER BY f.id DESC LIMIT $9::int)
       UNION ALL
       (SELECT f.* FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order
-       WHERE $1::smallint[] && '{4,5}' AND NOT $1::smallint[] && '{3}' AND $15::bigint IS NULL AND f.status > 3 AND f.id < $2::bigint
+       WHERE $1::smallint[] && '{4,5}' AND NOT $1::smallint[] && '{3}'
+         AND $15::bigint IS NULL AND f.status > 3 AND f.id < $2::bigint
        ORDER BY f.id DESC LIMIT $9::int)
       UNION ALL
       (SELECT f.* FROM "venturi".finished f, generate_series(1, (SELECT 1)) in_order

@@ -96,9 +96,13 @@ SELECT r.id AS job, r.run_count AS run, coalesce(
          SELECT 1 FROM "venturi".live l
          WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2 OFFSET 0) THEN 2
   END,
-  (SELECT CASE WHEN f.outcome = 5 AND r.outcome > 3 THEN 5 WHEN f.outcome = r.outcome THEN 3 WHEN f.outcome = 3 THEN 4 END
+  (SELECT CASE WHEN f.outcome = 5 AND r.outcome > 3 THEN 5
+               WHEN f.outcome = r.outcome THEN 3
+               WHEN f.outcome = 3 THEN 4 END
    FROM "venturi".finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text),
-  (SELECT CASE WHEN e.event = 5 AND r.outcome > 3 THEN 5 WHEN e.event = r.outcome THEN 3 WHEN e.event = 3 THEN 4 END
+  (SELECT CASE WHEN e.event = 5 AND r.outcome > 3 THEN 5
+               WHEN e.event = r.outcome THEN 3
+               WHEN e.event = 3 THEN 4 END
    FROM "venturi".journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text),
   -- Nothing is left of a job that was discarded.
   CASE WHEN $9::bool AND r.outcome = 3 AND NOT EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = r.id OFFSET 0)

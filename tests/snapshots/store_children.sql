@@ -36,7 +36,10 @@ born AS (
   CROSS JOIN LATERAL (
     SELECT CASE WHEN due IS NULL THEN at + make_interval(secs => greatest(delay, 0)) ELSE greatest(due, at) END AS visible_at) v
   RETURNING kind)
-SELECT CASE WHEN s.job_id IS NOT NULL THEN 0 WHEN h.id IS NULL THEN 2 WHEN e.id IS NOT NULL THEN 1 ELSE 3 END::smallint AS answer,
+SELECT CASE WHEN s.job_id IS NOT NULL THEN 0
+            WHEN h.id IS NULL THEN 2
+            WHEN e.id IS NOT NULL THEN 1
+            ELSE 3 END::smallint AS answer,
   coalesce(s.attachment, e.attachment) AS result, txid_current() AS xid, txid_current() AS row_xid,
   ARRAY(SELECT DISTINCT b.kind FROM born b) AS kinds
 FROM (SELECT 1) one
