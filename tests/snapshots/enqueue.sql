@@ -1,5 +1,5 @@
 -- enqueue: insert jobs.
---   $1 channel text        where to notify workers when the transaction commits (NULL: the caller notifies them)
+--   $1 channel text        the schema, to notify workers when the transaction commits (NULL: the caller notifies them)
 --   $2 news text           the notification, without the times
 --   $3 kinds text[]  $4 priorities smallint[] (0 high, 1 normal, 2 low)  $5 payloads json[]
 --   $6 dedup_keys text[]   (NULL: none; this statement does not look for duplicates)
@@ -29,9 +29,10 @@ CROSS JOIN LATERAL (
   SELECT CASE WHEN due IS NULL THEN at + make_interval(secs => greatest(delay, 0)) ELSE greatest(due, at) END AS visible_at) v
 RETURNING id, CASE WHEN visible_at <> created_at THEN extract(epoch FROM visible_at - created_at)::float8 END AS due_in,
   -- One notification for the ready jobs, and one for the first of the others.
-  (SELECT count(pg_notify($1::text, news))
+  (SELECT count("venturi".announce_jobs(news, job))
    FROM (SELECT format('%s;%s%s', $2::text, ceil(1000 * min(wait))::bigint,
-           CASE WHEN min(wait) > 0 THEN format(';at=%s', ceil(1000 * min(extract(epoch FROM at) + wait))::bigint) END) AS news
-         FROM (SELECT at, greatest(CASE WHEN due IS NULL THEN delay ELSE extract(epoch FROM due - at) END, 0) AS wait FROM given) g
+           CASE WHEN min(wait) > 0 THEN format(';at=%s', ceil(1000 * min(extract(epoch FROM at) + wait))::bigint) END) AS news,
+           CASE WHEN cardinality($3::text[]) = 1 AND min(wait) = 0 THEN min(id) END AS job
+         FROM (SELECT id, at, greatest(CASE WHEN due IS NULL THEN delay ELSE extract(epoch FROM due - at) END, 0) AS wait FROM given) g
          WHERE $1::text IS NOT NULL
          GROUP BY wait > 0 ORDER BY wait > 0) n)

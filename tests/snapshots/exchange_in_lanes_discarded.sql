@@ -28,6 +28,9 @@ entries AS (
 SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
   -- It is no field of claim_row, because a change of that type would fail the prepared claims of running workers.
   CASE WHEN c.failure_count > 0 THEN (SELECT l.batch_limit FROM "venturi".live l WHERE l.id = c.id) END AS batch_limit,
+  -- The kinds that have limits, in the first row only.
+  CASE WHEN c.id IS NULL THEN ARRAY(
+    SELECT p.kind FROM "venturi".kind_state p WHERE p.needs = 1 AND array_position($3::text[] || ''::text, p.kind) > 0 ORDER BY p.kind) END AS limited_kinds,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()

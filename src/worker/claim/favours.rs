@@ -83,7 +83,10 @@ impl Favours {
     pub(super) fn batch_claimed(&mut self, cx: &WorkerContext, kind: usize, sent: &Claim, reply: &ClaimReply) {
         if cx.runs.open_batches().any(|(it, open)| it == kind && open.room <= reply.size()) {
             self.short_batches.remove(&kind);
-        } else if reply.size() < sent.size() && sent.floor == 0 && reply.lanes.as_ref().is_some_and(|it| !it.limited.is_empty()) {
+        } else if reply.size() < sent.size()
+            && sent.floor == 0
+            && reply.lanes.as_ref().is_some_and(|it| !it.limited.is_empty())
+        {
             self.short_batches.insert(kind);
         }
     }

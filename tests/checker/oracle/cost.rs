@@ -1,8 +1,8 @@
 //! Nothing costs more than its work, and idle workers rest. Costs are counts. A slow play only gets a larger budget.
 
-use std::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::history::{History, Run, Time};
 use super::views::Cost;
