@@ -432,3 +432,30 @@ pub(crate) fn a_transaction_can_be_prepared_if_its_jobs_are_not_notified_of(fron
     stage.place.run("COMMIT PREPARED 'by SQL'");
     assert_eq!(stage.jobs(), 2);
 }
+
+/// The test opens the outbox itself, because a busy machine may not reach the rate at which a worker does.
+pub(crate) fn jobs_whose_notifications_are_relayed_need_no_poll(front: &dyn Front) {
+    let stage = Stage::new(front);
+    stage.work_idle(&WorkerSpec::without_polls());
+    // This transaction stays open.
+    let mut slow = stage.place.session();
+    let id = stage.enqueue(job("slow").delayed(Duration::from_secs(3_600)));
+    eventually("a transaction uses the outbox", || {
+        stage.place.run("SELECT relay_news(0, true)");
+        slow.batch_execute(&format!("ROLLBACK; BEGIN; SELECT enqueue(kind, payload) FROM live WHERE id = {id}"))
+            .unwrap();
+        slow.query_opt("SELECT FROM outbox WHERE xid = txid_current()", &[]).unwrap()
+    });
+    for (tag, task) in
+        [("plain", job("plain")), ("lane", job("lane").in_lane("x")), ("later", job("later").delayed(200 * MS))]
+    {
+        stage.place.run("SELECT relay_news(0, true)");
+        stage.visit(vec![BEGIN, Inside::Enqueue(task), COMMIT]);
+        stage.wait_start(tag, 1);
+    }
+    let relay_is = |condition: &str| stage.place.rows(&format!("SELECT FROM relay WHERE {condition}"), &[]).pop();
+    eventually("the outbox closes", || relay_is("open_until < now() AND NOT is_over"));
+    slow.batch_execute("COMMIT").unwrap();
+    stage.wait_start("slow", 1);
+    eventually("the relay ends", || relay_is("is_over"));
+}

@@ -2,7 +2,7 @@
 -- keyed.sql lists the privileges that it needs, and its errors.
 
 -- Enqueues a job, and returns the id of the job that stands for it. Workers hear of it when the transaction commits. With
--- notify => false they find it when they poll. Then many such transactions can commit at once, and PREPARE TRANSACTION works.
+-- notify => false they find it when they poll. Then PREPARE TRANSACTION works.
 --
 --   on_duplicate  what to do if a job of this kind with this dedup_key is pending: 'replace' (payload and priority; the
 --                 earlier due time stays), 'keep', or 'independent' (insert another one beside it). A task's own `merge` is

@@ -30,6 +30,7 @@ mod schedules;
 mod second_link;
 pub(crate) mod seeds;
 pub(crate) mod server;
+mod service;
 mod settle_delay;
 mod settling;
 mod shared_slots;

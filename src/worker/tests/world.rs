@@ -171,6 +171,8 @@ pub(super) struct Node {
     unsure: bool,
     wake_at: Option<Instant>,
     pub(super) statements: Vec<(Duration, &'static str)>,
+    /// For each claim: how many names it has, and whether it goes through lanes.
+    pub(super) claims: Vec<(usize, bool)>,
     pub(super) events: Vec<Event>,
     pub(super) cancels: Vec<(Duration, RunId, CancelReason)>,
     /// The states of the shutdown: when each began, and how many futures and threads were running.
@@ -347,6 +349,7 @@ impl World {
             retries_beside_threads: false,
             wake_at: None,
             statements: Vec::new(),
+            claims: Vec::new(),
             events: Vec::new(),
             cancels: Vec::new(),
             states: Vec::new(),
@@ -609,6 +612,9 @@ impl World {
 
     fn send(&mut self, node: usize, link: Link, id: StatementId, statement: AnyStatement, lock_wait: LockWait) {
         self.nodes[node].statements.push((self.time, statement.name()));
+        if let Some(SettleAndClaim { claim: Some(claim), .. }) = statement.get() {
+            self.nodes[node].claims.push((claim.kinds.len(), claim.round.is_some()));
+        }
         // Slices have their own pace, which `slices.rs` tests.
         if statement.is::<ReadyInSlice>() {
             self.count("slices of searches")
