@@ -57,6 +57,12 @@ impl<'a> Capacity<'a> {
         Self { kinds, free: jobs, class: Class::Batch(index) }
     }
 
+    /// The same slots for the kinds that fit. If none does, all stay, because a claim needs a kind.
+    pub(super) fn only(&self, fits: impl Fn(usize) -> bool) -> Self {
+        let kinds: Vec<_> = self.kinds.iter().filter(|kind| fits(kind.index)).cloned().collect();
+        if kinds.is_empty() { self.clone() } else { Self { kinds, ..*self } }
+    }
+
     /// True if a claim for so many jobs has to count the names of a kind together.
     pub(super) fn shares_room(&self, jobs: usize) -> bool {
         self.kinds.iter().any(|kind| kind.rule.shares_room() && kind.slots < jobs)

@@ -97,7 +97,7 @@ impl Claimer {
 
     /// Adds what only the work connection cares for: priorities, lanes and locked rows.
     fn narrow(&mut self, cx: &WorkerContext, mut claim: Claim, capacity: &Capacity<'_>, floor: Floor) -> Claim {
-        self.choose_kinds(cx, &mut claim, capacity);
+        let answers_news = self.choose_kinds(cx, &mut claim, capacity);
         let drawn = match &mut claim.round {
             _ if !floor.is_none() => None,
             Some(round) => {
@@ -116,34 +116,40 @@ impl Claimer {
         claim.reads_locking = self.contention.needs_locking_read(cx, &claim);
         self.start.aim(&mut claim);
         let yielded = !self.yielding.0.is_empty();
-        self.in_flight = Some(Scope { want: claim.size(), floor, is_drawn, yielded, class, settles: false });
+        self.in_flight =
+            Some(Scope { want: claim.size(), floor, is_drawn, yielded, class, settles: false, answers_news });
         claim
     }
 
-    /// Sends the claim through lanes, or leaves out the kinds that have no jobs.
-    fn choose_kinds(&mut self, cx: &WorkerContext, claim: &mut Claim, capacity: &Capacity<'_>) {
+    /// Leaves out the kinds that have no jobs, and sends the claim through lanes if one of the others needs that.
+    /// Returns true if the claim answers news of a kind.
+    fn choose_kinds(&mut self, cx: &WorkerContext, claim: &mut Claim, capacity: &Capacity<'_>) -> bool {
         if self.start.needs_all_kinds(claim) {
             self.prospects.raise_plain_kinds();
         }
-        let mut hopeful = capacity.clone();
-        if capacity.kinds.iter().any(|kind| self.prospects.may_have_jobs(kind.index)) {
-            hopeful.kinds.retain(|kind| self.prospects.may_have_jobs(kind.index));
-        }
-        let needs_check = hopeful.kinds.iter().any(|kind| self.prospects.is_unchecked(kind.index));
-        let would_find_lanes = needs_check && hopeful.kinds.iter().any(|kind| self.prospects.has_lanes(kind.index));
-        for kind in &hopeful.kinds {
+        let prospects = &self.prospects;
+        let hopeful = capacity.only(|kind| prospects.may_have_jobs(kind));
+        let has_news = hopeful.kinds.iter().any(|kind| prospects.is_unchecked(kind.index));
+        let would_find_lanes = has_news && hopeful.kinds.iter().any(|kind| prospects.has_lanes(kind.index));
+        let needs_lanes = would_find_lanes || hopeful.shares_room(claim.size());
+        let in_lanes = self.lanes.as_ref().is_some_and(|lanes| needs_lanes || lanes.demand.is_wanted());
+        // A claim through lanes checks all of them anyway, and would have to announce the jobs that it leaves there.
+        let chosen = if in_lanes {
+            capacity.only(|kind| prospects.may_have_jobs(kind) || prospects.has_lanes(kind))
+        } else {
+            hopeful
+        };
+
+        for kind in &chosen.kinds {
             self.prospects.sent(kind.index);
         }
-        match &mut self.lanes {
-            Some(lanes) if lanes.demand.is_wanted() || would_find_lanes || hopeful.shares_room(claim.size()) => {
-                lanes.send(cx, claim);
-            }
-            _ => {
-                if hopeful.kinds.len() < capacity.kinds.len() {
-                    *claim = Claim { want: claim.want, suspect: claim.suspect, ..self.plain_claim(cx, &hopeful) };
-                }
-                claim.finds_lanes |= needs_check;
-            }
+        if chosen.kinds.len() < capacity.kinds.len() {
+            *claim = Claim { want: claim.want, suspect: claim.suspect, ..self.plain_claim(cx, &chosen) };
         }
+        match &mut self.lanes {
+            Some(lanes) if in_lanes => lanes.send(cx, claim),
+            _ => claim.finds_lanes |= has_news,
+        }
+        has_news
     }
 }

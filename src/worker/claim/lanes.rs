@@ -155,7 +155,8 @@ impl Lanes {
 
     pub(super) fn claimed(&mut self, cx: &WorkerContext, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
         self.demand.ended(seen.served && reply.size() >= sent.size() || seen.more);
-        self.vacancies.claimed(cx, &reply.jobs, &seen);
+        let has_seen_all = reply.size() < sent.size() && !self.demand.is_wanted();
+        self.vacancies.claimed(cx, &reply.jobs, &seen, has_seen_all);
         self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
         if !self.may_have_missed {
             let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());

@@ -87,6 +87,8 @@ struct Scope {
     class: Class,
     /// Its exchange also stores results.
     settles: bool,
+    /// It is the first claim after news of one of its kinds.
+    answers_news: bool,
 }
 
 /// How the last claim has ended.
@@ -164,8 +166,10 @@ impl Claimer {
     }
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        let timers = [self.poll.timer(), self.contention.timer(), self.throttle.timer(), self.start.timer()];
-        let own = cx.soonest(self.quarantine.timers().chain(timers)).filter(|_| cx.can_start_jobs());
+        let timers = [self.contention.timer(), self.throttle.timer(), self.start.timer()];
+        let own = cx
+            .soonest(self.quarantine.timers().chain(self.poll.timers()).chain(timers))
+            .filter(|_| cx.can_start_jobs());
         let sharing = self.sharing.as_ref().and(Sharing::patience(cx).after(cx.now));
         let lanes = self.lanes.as_ref().and_then(|lanes| lanes.deadline(cx));
         [own, sharing, lanes, self.leftovers.retry.after(cx.now), Filling::deadline(cx), self.lingering.deadline(cx)]
@@ -362,6 +366,9 @@ impl Claimer {
     fn vacate(&mut self, cx: &WorkerContext, kind: usize) {
         let Some(lanes) = self.lanes.as_mut().filter(|lanes| lanes.vacancies.counts(kind)) else { return };
         lanes.demand.raise();
+        if lanes.vacancies.shares_lanes(kind) || !self.prospects.has_lanes(kind) {
+            self.prospects.raise_all();
+        }
         if cx.rules.kind(kind).is_some_and(|rule| rule.reserved > 0) { self.claim_again() } else { self.plain.raise() }
     }
 

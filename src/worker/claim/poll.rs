@@ -20,6 +20,9 @@ const CHECK_LEASES_EVERY: Duration = Duration::from_secs(1);
 /// The shortest time between two polls of a busy worker. Otherwise a very short `poll_max` would leave no time for jobs.
 const BUSY_INTERVAL: Duration = Duration::from_millis(50);
 
+/// The shortest time between two polls that ask why an announced job was not there.
+const REST: Duration = Duration::from_millis(500);
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
     NotDue,
@@ -33,6 +36,9 @@ pub(super) struct Poll {
     is_first: bool,
     interval: Timer,
     busy_interval: Timer,
+    rest: Timer,
+    /// The end of the rest, if a poll waits for it.
+    put_off: Timer,
     /// How far polls look back while they are slow.
     slow: Option<LookBack>,
     /// How far claims look back.
@@ -50,6 +56,8 @@ impl Poll {
             is_first: true,
             interval,
             busy_interval,
+            rest: Timer::default(),
+            put_off: Timer::default(),
             slow,
             leases,
             leases_checked,
@@ -59,6 +67,15 @@ impl Poll {
 
     pub(super) fn want(&mut self) {
         self.urgency = self.urgency.max(Urgency::WhenIdle);
+    }
+
+    pub(super) fn want_after_rest(&mut self, cx: &WorkerContext) {
+        if self.rest.is_running(cx.now) {
+            self.put_off = self.rest;
+        } else {
+            self.rest.set(cx.after(REST));
+            self.want();
+        }
     }
 
     /// The first poll no longer waits for an idle moment.
@@ -95,8 +112,8 @@ impl Poll {
         }
     }
 
-    pub(super) fn timer(&self) -> Timer {
-        self.interval
+    pub(super) fn timers(&self) -> [Timer; 2] {
+        [self.interval, self.put_off]
     }
 
     pub(super) fn restart_interval(&mut self, cx: &WorkerContext) {
@@ -105,6 +122,9 @@ impl Poll {
 
     /// Returns true if `poll_max` has passed.
     pub(super) fn tick(&mut self, cx: &WorkerContext) -> bool {
+        if self.put_off.take(cx.now) {
+            self.want_after_rest(cx);
+        }
         let has_passed = self.interval.has_expired(cx.now);
         if has_passed {
             self.urgency = Urgency::Due;

@@ -118,8 +118,10 @@ impl Claimer {
         }
         let (more, has_new_turns) = (seen.more, !seen.wakes.is_empty());
         lanes.claimed(cx, sent, reply, seen);
-        if more || has_new_turns && is_full {
+        if has_new_turns && (is_full || more) {
             self.claim_again();
+        } else if more {
+            self.raise_classes();
         }
         if more && reply.size() > 0 && scope.class == Class::FreeSlots {
             // Jobs were left waiting, so less urgent ones need their turns.
@@ -147,7 +149,7 @@ impl Claimer {
             if got == 0 && !lanes.busy && !scope.settles {
                 // The poll tells if jobs are locked. If the claim has met a lock itself, it is repeated anyway.
                 // A claim beside results is usually empty, because it only checks their lanes.
-                self.poll.want();
+                self.ask_why(cx, scope);
             } else if got > 0 {
                 // Limits may hold back the rest, and then there is nothing to try again.
                 self.note_locked(cx, false);
@@ -163,9 +165,18 @@ impl Claimer {
         } else if sent.bounds.is_none() && !(self.start.is_very_slow() && self.plain.is_wanted()) {
             // An empty reply doesn't tell whether other transactions hold all jobs.
             // A poll is as slow as a full search. So it waits for one during which no new job has come.
-            self.poll.want();
+            self.ask_why(cx, scope);
         }
         false
+    }
+
+    /// After news, another worker has usually been faster. A poll for each such job would find the next one, and start a new race.
+    fn ask_why(&mut self, cx: &WorkerContext, scope: &Scope) {
+        if scope.answers_news && self.contention.is_none() && !cx.shutdown.stops_by_itself() {
+            self.poll.want_after_rest(cx);
+        } else {
+            self.poll.want();
+        }
     }
 
     pub(in crate::worker) fn counted(

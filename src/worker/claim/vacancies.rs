@@ -34,7 +34,7 @@ pub(super) struct Vacancies {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Left {
     Nothing,
-    /// They wait for a lock or a rate. This worker may have no slot when that wait ends.
+    /// They wait for a slot, a lock or a rate. This worker may have no slot when that wait ends.
     Jobs,
 }
 
@@ -44,12 +44,18 @@ impl Vacancies {
         self.limited.contains(&kind) || self.sharing.contains(&kind)
     }
 
-    pub(super) fn claimed(&mut self, cx: &WorkerContext, jobs: &[ClaimedJob], seen: &LanesReply) {
+    pub(super) fn shares_lanes(&self, kind: usize) -> bool {
+        self.sharing.contains(&kind)
+    }
+
+    /// `has_seen_all` says that the claim has left no job that could start, and that no job in a lane has come since.
+    pub(super) fn claimed(&mut self, cx: &WorkerContext, jobs: &[ClaimedJob], seen: &LanesReply, has_seen_all: bool) {
         self.limited = seen.limited.iter().filter_map(|name| cx.rules.kind_index(name)).collect();
         self.sharing
             .extend(jobs.iter().filter(|job| job.shares_lane()).filter_map(|job| cx.rules.kind_index(&job.kind)));
         self.announce(&seen.wakes);
-        self.claim = Some(if seen.busy || seen.free_in.is_some() { Left::Jobs } else { Left::Nothing });
+        self.claim =
+            Some(if !has_seen_all || seen.busy || seen.free_in.is_some() { Left::Jobs } else { Left::Nothing });
     }
 
     pub(super) fn announce(&mut self, kinds: &[String]) {
@@ -65,8 +71,8 @@ impl Vacancies {
                 let concerns_others = self.sharing.contains(&kind) || !cx.is_running();
                 self.unsent.extend((self.claim.is_none() && concerns_others).then(|| ALL.to_owned()));
             }
-            Notice::Claimed { may_be_more, .. } => {
-                let has_taken_all = self.claim.take() == Some(Left::Nothing) && !may_be_more;
+            Notice::Claimed { .. } => {
+                let has_taken_all = self.claim.take() == Some(Left::Nothing);
                 // The claim may have left out a kind that lingers.
                 self.vacated.retain(|kind| !has_taken_all || cx.rules.lingers(*kind));
             }

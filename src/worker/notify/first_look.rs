@@ -16,11 +16,12 @@ use crate::sql::notification::{self, Notification, Room};
 use crate::sql::notify::Notify;
 use crate::worker::prelude::*;
 
-/// The shortest time that a worker leaves a job to the first one, which needs some milliseconds to take it and say so.
-const SHORTEST_WAIT: Duration = Duration::from_millis(10);
+/// The shortest time that a worker leaves a job to the first one, which may have to store results, claim and say so. Each of
+/// these waits for a commit.
+const SHORTEST_WAIT: Duration = Duration::from_millis(25);
 
 /// The longest such time.
-pub(crate) const LONGEST_WAIT: Duration = Duration::from_millis(40);
+pub(crate) const LONGEST_WAIT: Duration = Duration::from_millis(45);
 
 /// The time between two messages of a worker that has no others to tell.
 const ALONE_FOR: Duration = Duration::from_secs(1);
