@@ -18,6 +18,7 @@ use crate::sql::prelude::*;
 use crate::sql::{Encoded, notification};
 use crate::time;
 
+const ENQUEUE_ONE: Text = sql!("enqueue_one");
 const COPY_PAYLOAD: Text = sql!("copy_payload").on_coordinator();
 
 /// Larger payloads go to a table of their own, as in `enqueue.sql`.
@@ -61,10 +62,14 @@ impl Operation for Enqueue {
     const TEXT: Text = sql!("enqueue");
     const WRITES: bool = true;
 
-    fn params(&self) -> Vec<Param<'_>> {
+    fn commands(&self) -> Vec<Command<'_>> {
         let rows: Vec<&NewJob> = self.calls.iter().flat_map(NewJobs::rows).collect();
         let news = self.channel.is_some().then(|| news(&rows));
-        [param(self.channel.as_deref()), param(news)].into_iter().chain(columns(&rows)).collect()
+        if let [job] = rows[..] {
+            return vec![Command::new(ENQUEUE_ONE, [param(news)].into_iter().chain(values(job)).collect())];
+        }
+        let params = [param(self.channel.as_deref()), param(news)].into_iter().chain(columns(&rows));
+        vec![Command::new(Self::TEXT, params.collect())]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -91,6 +96,21 @@ pub(crate) fn columns<'a>(rows: &[&'a NewJob]) -> [Param<'a>; 9] {
         column(rows, |row| row.trace.as_deref()),
         column(rows, |row| row.start_within.map(seconds)),
         column(rows, |row| row.lane.as_deref()),
+    ]
+}
+
+/// The same for a single job.
+fn values(job: &NewJob) -> [Param<'_>; 9] {
+    [
+        param(&*job.kind),
+        param(job.priority.code()),
+        param(AsJson(&*job.payload)),
+        param(job.dedup_key.as_deref()),
+        param(seconds(job.delay)),
+        param(job.due_at.map(Stamp::from)),
+        param(job.trace.as_deref()),
+        param(job.start_within.map(seconds)),
+        param(job.lane.as_deref()),
     ]
 }
 

@@ -8,7 +8,8 @@ use crate::schema::migration::MIGRATIONS;
 const FOR_COORDINATOR: [&str; 7] = ["check", "interest", "inventory", "listen", "notify", "reserve", "signal_inside"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 15] = [
+const WRITES: [&str; 16] = [
+    "insert_job(",
     "relay_news(",
     "delete_locked(",
     "cancel_jobs(",

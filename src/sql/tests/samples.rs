@@ -145,6 +145,7 @@ pub(crate) fn samples_inside() -> Vec<AnyStatement> {
     vec![
         complete.clone().into(),
         CompleteAll(vec![complete]).into(),
+        enqueue(vec![job("a"), job("a")]).into(),
         Enqueue { calls: vec![NewJobs::new(vec![job("a")])], channel: Some("c".into()) }.into(),
         EnqueueKeyed {
             rows: vec![keyed("k", Some(Decision::With(Some(json("1"))))), keyed("l", None)],
