@@ -470,7 +470,7 @@ fn nothing_is_given_to_an_owner_that_lacks_a_part_of_the_schema() {
         frozen.run(&format!("ALTER {part} OWNER TO CURRENT_USER"));
         frozen.run(&frozen.database("owner").migration_script(10).expect("a script"));
         let owners = "SELECT DISTINCT proowner = current_user::regrole FROM pg_proc
-            WHERE pronamespace = 'frozen_schema'::regnamespace AND proname = 'rule_stored'";
+            WHERE pronamespace = 'frozen_schema'::regnamespace AND proname = 'rules_changed'";
         assert_eq!(Vec::from_iter(frozen.rows(owners)), ["(t)"], "{part}");
         frozen.run_as("operator", "INSERT INTO frozen_schema.limits (kind, per_lane) VALUES ('mail', 1)");
         frozen.run_as("owner", "DELETE FROM frozen_schema.turn");
