@@ -29,10 +29,9 @@ CROSS JOIN LATERAL (
   SELECT CASE WHEN due IS NULL THEN at + make_interval(secs => greatest(delay, 0)) ELSE greatest(due, at) END AS visible_at) v
 RETURNING id, CASE WHEN visible_at <> created_at THEN extract(epoch FROM visible_at - created_at)::float8 END AS due_in,
   -- One notification for the ready jobs, and one for the first of the others.
-  (SELECT count("venturi".announce_jobs(news, job))
+  (SELECT count("venturi".announce_jobs(news, NULL))
    FROM (SELECT format('%s;%s%s', $2::text, ceil(1000 * min(wait))::bigint,
-           CASE WHEN min(wait) > 0 THEN format(';at=%s', ceil(1000 * min(extract(epoch FROM at) + wait))::bigint) END) AS news,
-           CASE WHEN cardinality($3::text[]) = 1 AND min(wait) = 0 THEN min(id) END AS job
-         FROM (SELECT id, at, greatest(CASE WHEN due IS NULL THEN delay ELSE extract(epoch FROM due - at) END, 0) AS wait FROM given) g
+           CASE WHEN min(wait) > 0 THEN format(';at=%s', ceil(1000 * min(extract(epoch FROM at) + wait))::bigint) END) AS news
+         FROM (SELECT at, greatest(CASE WHEN due IS NULL THEN delay ELSE extract(epoch FROM due - at) END, 0) AS wait FROM given) g
          WHERE $1::text IS NOT NULL
          GROUP BY wait > 0 ORDER BY wait > 0) n)
