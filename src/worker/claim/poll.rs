@@ -20,7 +20,7 @@ const CHECK_LEASES_EVERY: Duration = Duration::from_secs(1);
 /// The shortest time between two polls of a busy worker. Otherwise a very short `poll_max` would leave no time for jobs.
 const BUSY_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The shortest time between two polls that ask why an announced job was not there.
+/// The shortest time between two polls that ask why a claim for new jobs was short.
 const REST: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

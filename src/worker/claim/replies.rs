@@ -149,7 +149,7 @@ impl Claimer {
             if got == 0 && !lanes.busy && !scope.settles {
                 // The poll tells if jobs are locked. If the claim has met a lock itself, it is repeated anyway.
                 // A claim beside results is usually empty, because it only checks their lanes.
-                self.ask_why(cx, scope);
+                self.ask_why(cx, scope, got);
             } else if got > 0 {
                 // Limits may hold back the rest, and then there is nothing to try again.
                 self.note_locked(cx, false);
@@ -165,14 +165,17 @@ impl Claimer {
         } else if sent.bounds.is_none() && !(self.start.is_very_slow() && self.plain.is_wanted()) {
             // An empty reply doesn't tell whether other transactions hold all jobs.
             // A poll is as slow as a full search. So it waits for one during which no new job has come.
-            self.ask_why(cx, scope);
+            self.ask_why(cx, scope, got);
         }
         false
     }
 
-    /// After news, another worker has usually been faster. A poll for each such job would find the next one, and start a new race.
-    fn ask_why(&mut self, cx: &WorkerContext, scope: &Scope) {
-        if scope.answers_news && self.contention.is_none() && !cx.shutdown.stops_by_itself() {
+    /// A claim that has got jobs, or has lost an announced one to another worker, rarely leaves any. While jobs keep coming, a poll
+    /// after each such claim would find the next job, and start a new race.
+    fn ask_why(&mut self, cx: &WorkerContext, scope: &Scope, got: usize) {
+        let is_no_stall =
+            if got > 0 { cx.hears_notifications() } else { scope.answers_news && self.contention.is_none() };
+        if is_no_stall && !cx.shutdown.stops_by_itself() {
             self.poll.want_after_rest(cx);
         } else {
             self.poll.want();
