@@ -21,15 +21,18 @@ BEGIN
        ARRAY['INSERT live', 'INSERT payload', 'INSERT,UPDATE kind_state', 'SELECT,INSERT,UPDATE schedule', 'SELECT,UPDATE,DELETE once',
              'SELECT,INSERT,UPDATE,DELETE limits', 'SELECT,INSERT,UPDATE,DELETE lane', 'SELECT,INSERT,UPDATE,DELETE throughput',
              'SELECT,INSERT,UPDATE,DELETE worker', 'SELECT,INSERT,UPDATE,DELETE declaration', 'SELECT,INSERT,UPDATE,DELETE policy',
+             'SELECT,INSERT,UPDATE,DELETE run_list', 'SELECT,INSERT,UPDATE,DELETE rate_state',
              'SELECT,INSERT,UPDATE,DELETE turn', 'SELECT,INSERT,UPDATE,DELETE lane_change', 'SELECT,INSERT,UPDATE,DELETE shared_rule']),
       -- All who read the view. Its column waits_for reads these tables with the caller's privileges.
       (ARRAY['SELECT jobs'], ARRAY['SELECT live', 'SELECT finished', 'SELECT kind_state', 'SELECT limits', 'SELECT lane']),
       (ARRAY['SELECT jobs'], ARRAY['SELECT worker', 'SELECT declaration', 'SELECT policy', 'SELECT shared_rule']),
+      (ARRAY['SELECT jobs'], ARRAY['SELECT run_list', 'SELECT rate_state']),
       -- Readers
       (ARRAY['SELECT jobs', 'SELECT kind_state'], ARRAY['SELECT schedule', 'SELECT throughput']),
       -- Operators
       (ARRAY['INSERT kind_state', 'UPDATE kind_state', 'DELETE kind_state'],
        ARRAY['INSERT,UPDATE,DELETE schedule', 'INSERT,UPDATE,DELETE limits', 'INSERT,UPDATE,DELETE lane',
+             'INSERT,UPDATE,DELETE run_list', 'INSERT,UPDATE,DELETE rate_state',
              'INSERT,UPDATE,DELETE worker', 'INSERT,UPDATE,DELETE declaration', 'INSERT,UPDATE,DELETE policy', 'INSERT,UPDATE,DELETE shared_rule'])
     ), held AS (
       SELECT a.grantee, array_agg(a.privilege_type || ' ' || c.relname) COLLATE "default" AS privileges

@@ -52,7 +52,7 @@ BEGIN
     script := regexp_replace(part.script, format(E'\\m(%s)(?=[.(])', names), E'\\1_on_node', 'g');
     FOR piece IN SELECT c.relname, s.shardid FROM pg_catalog.pg_dist_shard s JOIN pg_catalog.pg_class c ON c.oid = s.logicalrelid
                  WHERE c.relnamespace = home LOOP
-      script := regexp_replace(script, format(E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%s|%s_pkey)\\M', piece.relname, piece.relname),
+      script := regexp_replace(script, format(E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%s|%s_(?:pkey|begun))\\M', piece.relname, piece.relname),
                                E'\\1_' || piece.shardid, 'g');
     END LOOP;
     EXECUTE script;

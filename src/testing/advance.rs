@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Each table with its times. They have to move together, because claims compare them with each other.
 ///
 /// `lane_change` comes first, because triggers of the others write to it.
-const TIMES: [(&str, &[&str]); 11] = [
+const TIMES: [(&str, &[&str]); 12] = [
     ("lane_change", &["at", "since"]),
     ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
     ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
@@ -15,6 +15,7 @@ const TIMES: [(&str, &[&str]); 11] = [
     ("once", &["expires_at"]),
     ("kind_state", &["paused_at", "cools_until"]),
     ("lane", &["next_start", "released_at", "cools_until", "times"]),
+    ("rate_state", &["expires_at", "times"]),
     ("worker", &["started_at", "seen_at", "expires_at", "remove_at"]),
     ("schedule", &["counts_from", "next_at", "last_at", "declared_at", "conflict_at", "resume_at"]),
 ];

@@ -141,6 +141,7 @@ BEGIN
   IF cardinality(served) < jobs THEN
     locked := ARRAY(SELECT j.ctid FROM live j WHERE j.ctid = ANY (locked) AND j.lane = ANY (served));
   END IF;
+  PERFORM drop_run_list(of_kind);
   tids    := locked;
   backlog := (backlog.place, backlog.limited, backlog.surveyed_at, date_part('epoch', last_turn), date_part('epoch', at));
 END
@@ -152,16 +153,21 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_serve_laneless$
 DECLARE
   held CONSTANT held_kind := hold_kind(ARRAY[queue.kind], queue.limited, queue.age, true);
+  ids  bigint[];
+  tids tid[];
 BEGIN
   IF held.places < claim.want OR held.starts IS NOT NULL THEN
     RETURN NULL;
   END IF;
-  RETURN (
-    SELECT array_agg(j.ctid) FROM (
-      SELECT j.ctid, j.losses FROM live j
-      WHERE j.state = {state.ready} AND j.kind = queue.kind AND j.priority = queue.priority AND j.created_at >= queue.first_job
-        AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip)
-      ORDER BY j.created_at, j.id LIMIT claim.want FOR NO KEY UPDATE SKIP LOCKED) j
-    HAVING count(*) = claim.want AND max(j.losses) < 2);
+  SELECT array_agg(j.id), array_agg(j.ctid) INTO ids, tids FROM (
+    SELECT j.id, j.ctid, j.losses FROM live j
+    WHERE j.state = {state.ready} AND j.kind = queue.kind AND j.priority = queue.priority AND j.created_at >= queue.first_job
+      AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip)
+    ORDER BY j.created_at, j.id LIMIT claim.want FOR NO KEY UPDATE SKIP LOCKED) j
+  HAVING count(*) = claim.want AND max(j.losses) < 2;
+  IF ids IS NOT NULL THEN
+    PERFORM list_runs(queue.kind, ids);
+  END IF;
+  RETURN tids;
 END
 $venturi_serve_laneless$;

@@ -225,6 +225,11 @@ BEGIN
   accepted := accept_offers(claim, coalesce(offered.offers, '{}'), holds_kind, kinds);
   kinds    := accepted.kinds;
   taken    := coalesce(accepted.taken, '{}');
+  IF taken <> '{}' THEN
+    PERFORM list_runs(t.kind, array_agg(t.id))
+    FROM (SELECT claim.kinds[(t.place + 2) / 3] COLLATE "C", t.id FROM unnest(taken) t) t (kind, id)
+    GROUP BY t.kind ORDER BY t.kind;
+  END IF;
   -- After the last lock, so that starts are counted in the order of their times.
   at := clock_timestamp();
   FOREACH job IN ARRAY taken LOOP

@@ -94,15 +94,26 @@ AS $venturi_runs_in_lane$
 $venturi_runs_in_lane$;
 
 -- How many more jobs of a kind may run, and how many may start under its rate. NULL means any number.
+-- The setting `venturi.listed` tells list_runs which names should have a run list.
 CREATE OR REPLACE FUNCTION {schema}.room_under_names(
   names text[], rule {schema}.limits, since timestamptz, at timestamptz, OUT places int, OUT starts int, OUT free_at timestamptz)
 LANGUAGE plpgsql STABLE
 AS $venturi_room_under_names$
+DECLARE
+  name text;
+  runs record;
 BEGIN
   IF rule.in_all IS NOT NULL THEN
-    places := rule.in_all - (
-      SELECT count(*) FROM live j
-      WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.claimed}) AND j.lane IS NOT NULL AND j.run_count > 0);
+    places := rule.in_all;
+    FOREACH name IN ARRAY names LOOP
+      -- Even without an old snapshot, the index returns the ended jobs of the last few claims.
+      runs   := runs_of_kind(name, 100 + 3 * least(rule.in_all, 1000));
+      places := places - cardinality(runs.ids);
+      IF runs.wants_list THEN
+        PERFORM set_config('venturi.listed', array_append(array_remove(s.names, name), name)::text, true)
+        FROM (SELECT nullif(current_setting('venturi.listed', true), '')::text[]) s (names);
+      END IF;
+    END LOOP;
   END IF;
   IF rule.kind_starts IS NOT NULL AND coalesce(places > 0, true) THEN
     SELECT * INTO starts, free_at

@@ -134,6 +134,8 @@ BEGIN
   IF rule.in_all IS NOT NULL AND EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.unmarked) THEN
     skipped     := mark_runs(names);
     rule.in_all := rule.in_all - skipped;
+    -- Plain claims add nothing to a run list.
+    PERFORM drop_run_list(n.kind) FROM unnest(names) n (kind) ORDER BY n.kind COLLATE "C";
     UPDATE kind_state s SET unmarked = NULL
     WHERE skipped = 0 AND s.kind = ANY (ARRAY(SELECT k.kind FROM kind_state k WHERE k.kind = ANY (names) FOR UPDATE SKIP LOCKED));
   END IF;

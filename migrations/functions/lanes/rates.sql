@@ -29,20 +29,35 @@ BEGIN
 END
 $venturi_strictest_rate$;
 
+-- The starts that one name has stored for a lane. Those from before version 36 are in the table `lane`, and have no TID here.
+CREATE OR REPLACE FUNCTION {schema}.stored_starts(of_kind text, of_lane text)
+RETURNS TABLE (tid tid, debt double precision, memory double precision, times timestamptz[], starts int[])
+LANGUAGE sql STABLE
+AS $venturi_stored_starts$
+  (SELECT s.ctid, s.debt, s.memory, s.times, s.starts FROM rate_state s WHERE s.kind = of_kind AND s.lane = of_lane ORDER BY s.version DESC LIMIT 1)
+  UNION ALL
+  SELECT NULL, s.debt, s.memory, s.times, s.starts FROM lane s WHERE s.kind = of_kind AND s.lane = of_lane
+  LIMIT 1
+$venturi_stored_starts$;
+
 -- The starts of a lane, or of a whole kind if the lane is empty. Each name of the kind counts its own, because names come and go.
 -- The one that has started a job last knows the debt.
 CREATE OR REPLACE FUNCTION {schema}.starts_of(names text[], lane text, OUT state {schema}.lane)
 LANGUAGE plpgsql STABLE
 AS $venturi_starts_of$
 #variable_conflict use_variable
+DECLARE
+  name CONSTANT text := CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END;
 BEGIN
   IF names[2] IS NULL OR lane ^@ '/' THEN
-    SELECT s.* INTO state FROM lane s WHERE s.kind = CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END AND s.lane = lane;
+    SELECT s.times, s.starts, s.debt, s.memory, (SELECT c.cools_until FROM lane c WHERE c.kind = name AND c.lane = lane)
+    INTO state.times, state.starts, state.debt, state.memory, state.cools_until
+    FROM stored_starts(name, lane) s;
   ELSE
     SELECT array_agg(u.last ORDER BY u.last DESC, u.jobs), array_agg(u.jobs ORDER BY u.last DESC, u.jobs),
       (array_agg(s.debt ORDER BY u.last DESC, s.debt DESC))[1]
     INTO state.times, state.starts, state.debt
-    FROM unnest(names) n (kind) CROSS JOIN LATERAL (SELECT * FROM lane s WHERE s.kind = n.kind AND s.lane = lane OFFSET 0) s
+    FROM unnest(names) n (kind) CROSS JOIN LATERAL stored_starts(n.kind, lane) s
     CROSS JOIN LATERAL unnest(s.times, s.starts) u (last, jobs);
   END IF;
 END
@@ -131,27 +146,41 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_count_starts$
 #variable_conflict use_variable
 DECLARE
-  state  CONSTANT record := starts_of(names[:1], lane);
-  pace   CONSTANT rate := rate_in_claim(names[1], rate);
-  debt   CONSTANT double precision := debt_of(CASE WHEN names[2] IS NULL THEN state ELSE starts_of(names, lane) END, pace, since, at);
-  period CONSTANT interval := make_interval(secs => rate.period);
-  memory CONSTANT double precision := greatest(state.memory, rate.period, rate.windows[array_length(rate.windows, 1)][2]);
+  name    CONSTANT text := CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END;
+  pace    CONSTANT rate := rate_in_claim(names[1], rate);
+  period  CONSTANT interval := make_interval(secs => rate.period);
+  state   lane;
+  stored  tid;
+  expires timestamptz;
 BEGIN
-  INSERT INTO lane AS s (kind, lane, debt, memory, times, starts, next_start)
-    SELECT CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END, lane, debt + jobs, memory,
-      array_agg(c.last ORDER BY c.last DESC), array_agg(c.jobs ORDER BY c.last DESC),
-      -- Whole minutes, so that most updates touch no index.
-      date_bin('1 min', at + make_interval(secs => memory + 60), 'epoch')
-    FROM (
-      SELECT max(u.last) AS last, least(sum(u.jobs), 2147483647)::int AS jobs
-      FROM unnest(at || state.times, jobs || state.starts) u (last, jobs)
-      WHERE u.last >= at - make_interval(secs => memory)
-      GROUP BY floor(date_part('epoch', u.last) * 50 / least(
-        CASE WHEN u.last > at - period THEN rate.period ELSE memory END,
-        CASE WHEN rate.windows <> '{}' THEN (
-          SELECT min(w.period) FROM unnest(rate.windows[:][2:2]) w (period) WHERE u.last > at - make_interval(secs => w.period)) END))) c
-  ON CONFLICT ON CONSTRAINT lane_pkey DO UPDATE
-    SET debt = excluded.debt, memory = excluded.memory, times = excluded.times, starts = excluded.starts,
-      next_start = greatest(excluded.next_start, s.cools_until);
+  SELECT s.tid, s.debt, s.memory, s.times, s.starts INTO stored, state.debt, state.memory, state.times, state.starts
+  FROM stored_starts(name, lane) s;
+  IF names[2] IS NULL THEN
+    state.debt := debt_of(state, pace, since, at) + jobs;
+  ELSE
+    state.debt := debt_of(starts_of(names, lane), pace, since, at) + jobs;
+  END IF;
+  state.memory := greatest(state.memory, rate.period, rate.windows[array_length(rate.windows, 1)][2]);
+  SELECT array_agg(c.last ORDER BY c.last DESC), array_agg(c.jobs ORDER BY c.last DESC) INTO state.times, state.starts
+  FROM (
+    SELECT max(u.last) AS last, least(sum(u.jobs), 2147483647)::int AS jobs
+    FROM unnest(at || state.times, jobs || state.starts) u (last, jobs)
+    WHERE u.last >= at - make_interval(secs => state.memory)
+    GROUP BY floor(date_part('epoch', u.last) * 50 / least(
+      CASE WHEN u.last > at - period THEN rate.period ELSE state.memory END,
+      CASE WHEN rate.windows <> '{}' THEN (
+        SELECT min(w.period) FROM unnest(rate.windows[:][2:2]) w (period) WHERE u.last > at - make_interval(secs => w.period)) END))) c;
+
+  -- Whole minutes, and a new key only for each eighth update, so that most updates touch no index. A read meets eight row versions at most.
+  expires := date_bin('1 min', at + make_interval(secs => state.memory + 60), 'epoch');
+  UPDATE rate_state s SET version = s.version + (s.updates % 8 = 7)::int, updates = s.updates + 1, expires_at = expires,
+    debt = state.debt, memory = state.memory, times = state.times, starts = state.starts
+  WHERE s.ctid = stored;
+  IF NOT FOUND THEN
+    -- The first version comes from the clock, so that it follows those of a row that retention has deleted.
+    INSERT INTO rate_state (version, expires_at, debt, memory, kind, lane, times, starts)
+    VALUES (date_part('epoch', clock_timestamp()) * 1000000, expires, state.debt, state.memory, name, lane, state.times, state.starts)
+    ON CONFLICT DO NOTHING;
+  END IF;
 END
 $venturi_count_starts$;

@@ -14,6 +14,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/rates.sql"),
     include_str!("../../../migrations/functions/lanes/cooldowns.sql"),
     include_str!("../../../migrations/functions/lanes/limits.sql"),
+    include_str!("../../../migrations/functions/lanes/run_lists.sql"),
     include_str!("../../../migrations/functions/lanes/names.sql"),
     include_str!("../../../migrations/functions/lanes/name_locks.sql"),
     include_str!("../../../migrations/functions/lanes/moves.sql"),

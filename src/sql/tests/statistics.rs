@@ -12,7 +12,7 @@ const CROWD: &str = include_str!("statistics/crowd.sql");
 /// The rows for the samples, in several variants.
 const SCENES: &str = include_str!("statistics/scenes.sql");
 
-const TABLES: [&str; 14] = [
+const TABLES: [&str; 15] = [
     "wake",
     "live",
     "finished",
@@ -20,6 +20,7 @@ const TABLES: [&str; 14] = [
     "payload",
     "once",
     "lane",
+    "rate_state",
     "limits",
     "schedule",
     "throughput",

@@ -7,6 +7,7 @@ mod floods;
 mod names;
 mod order;
 mod rates;
+mod snapshots;
 mod turns;
 
 use std::thread;

@@ -186,7 +186,7 @@ fn no_period_that_the_table_takes_fails_a_claim() {
 fn a_rate_holds_while_a_slower_one_with_a_shorter_period_comes_and_goes() {
     let starts_after = |db: &mut Db, minutes: u32| {
         db.run(&format!(
-            "UPDATE {{schema}}.lane SET times = ARRAY(SELECT unnest(times) - interval '{minutes} min');
+            "UPDATE {{schema}}.rate_state SET times = ARRAY(SELECT unnest(times) - interval '{minutes} min');
              SELECT {{schema}}.recheck_lanes('a')"
         ));
         db.start().len()

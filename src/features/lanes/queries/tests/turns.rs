@@ -42,7 +42,7 @@ impl Db {
 }
 
 /// A cursor that has passed nothing.
-fn first_cursor() -> Option<String> {
+pub(super) fn first_cursor() -> Option<String> {
     Some("({},,,,,,,)".to_owned())
 }
 
@@ -332,7 +332,7 @@ fn cleanup_goes_on_while_old_lanes_are_left_and_keeps_the_turns_of_waiting_jobs(
     assert_eq!(clean(&mut db), [0, 0, 0]);
     db.run("UPDATE {schema}.turn SET checked_at = 'epoch'");
     assert_eq!(clean(&mut db), [4, 1, 0]);
-    db.run("UPDATE {schema}.lane SET next_start = 'epoch'");
+    db.run("UPDATE {schema}.rate_state SET expires_at = 'epoch'");
     assert_eq!(clean(&mut db), [4, 2, 0]);
 }
 

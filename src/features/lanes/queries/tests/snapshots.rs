@@ -1,0 +1,146 @@
+//! Limits and rates while an old snapshot, such as that of `pg_dump`, keeps each version of each row.
+
+use super::turns::first_cursor;
+use super::*;
+
+/// A server of its own, because the transactions of other tests would keep row versions, too.
+struct Dump {
+    db: Db,
+    snapshot: Client,
+    cursor: Option<String>,
+    server: cluster::Cluster,
+}
+
+impl Dump {
+    fn begin(limits: Limits) -> Self {
+        let server = cluster::Cluster::start().unwrap();
+        let schema = schema_named("dumped");
+        let mut db = Db { client: connect_to(&server), texts: Texts::new(&schema), schema };
+        migrate(&mut db.client, &db.schema).unwrap();
+        db.limit("a", "", limits);
+        let mut snapshot = Client::connect(&server.url(), NoTls).unwrap();
+        snapshot.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT txid_current()").unwrap();
+        Self { db, snapshot, cursor: first_cursor(), server }
+    }
+
+    /// Claims and completes two jobs at a time, and renews the other leases. Returns the buffers of the claims for each job.
+    fn work(&mut self, claims: i64) -> i64 {
+        let fetched = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class \
+                       WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
+        let db = &mut self.db;
+        let mut buffers = 0;
+        for nth in 0..claims {
+            let claim = Some(Claim { look_back: 0.0, leases: vec![3_600.0], ..from(self.cursor.take(), 2) });
+            db.run("BEGIN");
+            buffers -= db.value::<i64>(fetched);
+            let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
+            buffers += db.value::<i64>(fetched);
+            db.run("COMMIT");
+            let reply = reply.unwrap().claim.unwrap();
+            assert_eq!(reply.jobs.len(), 2);
+            db.ask(brief(reply.jobs.iter().map(|job| bare(job.id, JournalEvent::Completed)).collect(), false));
+            self.cursor = reply.lanes.unwrap().cursor;
+            if nth % 10 == 0 {
+                db.run("UPDATE {schema}.live SET claim_expires_at = now() + '1 h' WHERE state = 2");
+            }
+        }
+        buffers / (2 * claims)
+    }
+
+    fn has_list(&mut self) -> bool {
+        self.db.value("SELECT EXISTS (SELECT FROM {schema}.run_list WHERE job_ids IS NOT NULL)")
+    }
+}
+
+fn connect_to(server: &cluster::Cluster) -> Client {
+    let mut client = Client::connect(&server.url(), NoTls).unwrap();
+    client.batch_execute(SESSION).unwrap();
+    client
+}
+
+/// One job runs all the time.
+fn assert_flat(limits: Limits, jobs: impl Fn(usize) -> NewJob) {
+    let mut dump = Dump::begin(limits.clone());
+    // A cursor can't pass a part of the jobs of one transaction, because they have the same age.
+    for first in (0..1_100).step_by(20) {
+        dump.db.enqueue((first..first + 20).map(&jobs).collect());
+    }
+    dump.db.lanes(1);
+    let [first, _, last] = [80, 380, 40].map(|claims| dump.work(claims));
+    println!("{limits}: {first} buffers a job at first, and {last} at last");
+    assert!(2 * last <= 3 * first, "{limits}: {first} buffers a job at first, and {last} at last");
+}
+
+#[test]
+fn the_buffers_under_in_all_stay_flat_for_jobs_without_lanes() {
+    assert_flat(Limits::none().in_all(4), |_| job("a"));
+}
+
+#[test]
+fn the_buffers_under_in_all_stay_flat_for_jobs_in_lanes() {
+    assert_flat(Limits::none().in_all(4), |nth| in_lane(&(nth % 10).to_string()));
+}
+
+#[test]
+fn the_buffers_under_the_rate_of_a_kind_stay_flat() {
+    assert_flat(Limits::none().rate_in_all(100_000, SECOND).burst(100), |_| job("a"));
+}
+
+#[test]
+fn the_buffers_under_the_rate_of_a_lane_stay_flat() {
+    assert_flat(Limits::none().rate_per_lane(100_000, SECOND).burst(100), |nth| in_lane(&(nth % 2).to_string()));
+}
+
+/// Leaves a kind with `in_all(4)`, a run list, one running job and many ready ones.
+fn with_list(jobs: impl Fn(usize) -> NewJob) -> Dump {
+    let mut dump = Dump::begin(Limits::none().in_all(4));
+    dump.db.enqueue((0..200).map(jobs).collect());
+    dump.db.lanes(1);
+    dump.work(70);
+    assert!(dump.has_list());
+    dump
+}
+
+#[test]
+fn a_run_list_counts_each_running_job_once_and_ends_with_the_snapshot() {
+    let mut dump = with_list(|_| job("a"));
+    let runs = dump.db.start();
+    assert_eq!((runs.len(), dump.db.start().len()), (3, 0));
+    dump.db.ended(runs[0], JournalEvent::Retried, 0.0);
+    dump.db.run("SELECT {schema}.propose_jobs(('{a}', '{1}', 0, 1, 0, '{}', true), NULL)");
+    assert_eq!(dump.db.start().len(), 1, "a job that was only proposed takes no capacity");
+    dump.db.run("VACUUM FULL {schema}.live");
+    assert!(dump.db.start().is_empty(), "jobs count wherever their rows have moved");
+    dump.db.ended(runs[1], JournalEvent::Completed, 0.0);
+    dump.db.ended(runs[2], JournalEvent::Completed, 0.0);
+    dump.snapshot.batch_execute("COMMIT").unwrap();
+    dump.db.run("VACUUM {schema}.live");
+    dump.work(10);
+    assert!(!dump.has_list());
+    assert_eq!(dump.db.start().len(), 2);
+}
+
+#[test]
+fn jobs_that_plain_claims_start_between_two_limits_are_counted() {
+    let mut dump = with_list(|_| job("a"));
+    dump.db.ask(ResetLimits { kind: "a".into(), lane: String::new() });
+    assert_eq!(dump.db.claim(Claim { want: 2, ..claim(OTHER) }).jobs.len(), 2);
+    dump.db.limit("a", "", Limits::none().in_all(4));
+    assert_eq!(dump.db.start().len(), 1);
+}
+
+#[test]
+fn a_claim_that_commits_after_in_all_has_come_back_is_counted() {
+    let mut dump = with_list(|nth| in_lane(&(nth % 10).to_string()));
+    dump.db.limit("a", "", Limits::none().per_lane(9));
+    assert_eq!(dump.db.lanes(1).len(), 1);
+    let mut late = connect_to(&dump.server);
+    late.batch_execute("BEGIN").unwrap();
+    let claim = Some(Claim { want: 1, ..in_lanes(OTHER) });
+    ask_inside(&mut late, &dump.db.texts, &SettleAndClaim { settle: None, claim }).unwrap();
+    dump.db.limit("a", "", Limits::none().per_lane(9).in_all(5));
+    assert_eq!(dump.db.lanes(1).len(), 1);
+    late.batch_execute("COMMIT").unwrap();
+    assert_eq!((dump.db.start().len(), dump.db.start().len()), (1, 0));
+    assert!(dump.has_list());
+}
