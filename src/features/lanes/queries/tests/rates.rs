@@ -160,11 +160,14 @@ fn rates_that_were_used_up_before_the_turns_stay_so() {
          INSERT INTO {schema}.lane (kind, lane, next_start) VALUES ('a', 'used', now() + '3 h'), \
            ('', '/used/1', now() + '3 h'), ('b', '', now() + '1 h'), ('a', 'rested', now() - interval '3 h')",
     );
-    db.enqueue(vec![in_lane("used"), in_lane("/used/1"), job("b")]);
-    let free = db.enqueue(vec![in_lane("rested"), in_lane("new")]);
+    // Today's statement for an enqueue needs functions that this schema lacks.
+    db.run(
+        "INSERT INTO {schema}.live (id, kind, lane, state, payload) VALUES (1, 'a', 'used', -1, '1'), \
+           (2, 'a', '/used/1', -1, '1'), (3, 'b', NULL, 0, '1'), (4, 'a', 'rested', -1, '1'), (5, 'a', 'new', -1, '1')",
+    );
     migrate(&mut db.client, &db.schema).unwrap();
     let reply = db.claim(of_both());
-    assert_eq!(ids(&reply), free);
+    assert_eq!(ids(&reply), [4, 5]);
     assert!(reply.lanes.unwrap().free_in.is_some_and(|wait| (3_000.0..3_601.0).contains(&wait)));
 }
 
