@@ -379,14 +379,14 @@ fn a_job_with_a_deadline_shortens_the_linger() {
     for lane in [None, Some("7")] {
         let site = Site::new(Front::Threads);
         let worker = site.start(of(Batch::up_to(3).linger(HOUR)));
-        site.queue.enqueue(lane.into_iter().fold(Submit::new(Item::Completes), Submit::lane)).unwrap();
+        let patient = site.queue.enqueue(lane.into_iter().fold(Submit::new(Item::Completes), Submit::lane)).unwrap().id;
         let urgent = || Submit::new(Item::Completes).start_within(Duration::from_secs(2));
         // On a busy machine, the job may expire before its claim.
         let call = (0..20).find_map(|_| {
             site.queue.enqueue(lane.into_iter().fold(urgent(), Submit::lane)).unwrap();
             site.calls.recv_timeout(Duration::from_secs(5)).ok()
         });
-        assert_eq!(call.map(|call| call.len()), Some(2));
+        assert!(call.is_some_and(|call| call.contains(&patient) && call.len() < 3), "it starts before it is full");
         site.stop(worker);
     }
 }

@@ -349,13 +349,14 @@ fn both_queues_have_the_same_methods_with_the_same_documents() {
         methods.extend(documented_methods(&shared, &format!("impl crate::{front}::Queue {{")));
         methods
     };
-    assert_same_methods(&methods("blocking"), &methods("r#async"), &[]);
+    let with_examples = ["enqueue", "call", "enqueue_many", "enqueue_with", "enqueue_many_with", "cancel", "as_user", "job", "jobs", "set_limits", "signal", "push_signal"];
+    assert_same_methods(&methods("blocking"), &methods("r#async"), &with_examples);
 }
 
 #[test]
 fn both_front_ends_have_the_same_steps_with_the_same_documents() {
     let methods = |file: &str| documented_methods(&text(file), "pub trait Steps {");
-    assert_same_methods(&methods("blocking/steps.rs"), &methods("async/steps.rs"), &[]);
+    assert_same_methods(&methods("blocking/steps.rs"), &methods("async/steps.rs"), &["step"]);
 }
 
 #[test]

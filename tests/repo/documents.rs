@@ -23,7 +23,7 @@ fn text(path: impl AsRef<Path>) -> String {
 /// The path of each document in this package.
 fn documents() -> Vec<PathBuf> {
     let mut found = Vec::new();
-    for folder in ["", "docs", "docs/internals", "benches", "examples"] {
+    for folder in ["", "docs", "docs/internals", "migrations/functions", "benches", "examples"] {
         let entries = fs::read_dir(root().join(folder)).expect("the folder is there");
         let paths = entries.map(|entry| entry.expect("its entries can be read").path());
         found.extend(paths.filter(|path| path.extension().is_some_and(|it| it == "md")));

@@ -44,7 +44,7 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     let renames = history.actions.iter().filter(|(_, it)| matches!(it, Action::Rename(_))).count();
     let reads = units
         + (checks * (3 + renames) / 12) as f64
-        + (lanes_without_runs(history) + requeued(history)) / 2.0
+        + lanes_without_runs(history) + requeued(history) / 2.0
         + checks_for_other_kinds(history, since);
     let counts = [
         (Check::Statements, cost.statements, EACH.statements * units + relay_rounds(history, since)),
@@ -93,7 +93,7 @@ fn checks_for_other_kinds(history: &History, since: Time) -> f64 {
 }
 
 /// The lanes of each batch with a job that never ran. Claims check such a lane when the job comes and when it goes, and no run pays
-/// for that. A check reads about 12 rows.
+/// for that. A check reads about 12 rows. In a burst, a claim also reads up to 25 changes for each lane that it takes.
 fn lanes_without_runs(history: &History) -> f64 {
     let unrun = history.tasks.iter().filter(|task| task.job.is_some_and(|job| !history.runs.contains_key(&(job, 1))));
     let lanes = unrun.filter_map(|task| Some((Arc::as_ptr(&task.batch), task.batch.lane(task.nth)?)));
