@@ -349,7 +349,20 @@ fn both_queues_have_the_same_methods_with_the_same_documents() {
         methods.extend(documented_methods(&shared, &format!("impl crate::{front}::Queue {{")));
         methods
     };
-    let with_examples = ["enqueue", "call", "enqueue_many", "enqueue_with", "enqueue_many_with", "cancel", "as_user", "job", "jobs", "set_limits", "signal", "push_signal"];
+    let with_examples = [
+        "enqueue",
+        "call",
+        "enqueue_many",
+        "enqueue_with",
+        "enqueue_many_with",
+        "cancel",
+        "as_user",
+        "job",
+        "jobs",
+        "set_limits",
+        "signal",
+        "push_signal",
+    ];
     assert_same_methods(&methods("blocking"), &methods("r#async"), &with_examples);
 }
 

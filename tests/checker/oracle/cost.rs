@@ -44,7 +44,8 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     let renames = history.actions.iter().filter(|(_, it)| matches!(it, Action::Rename(_))).count();
     let reads = units
         + (checks * (3 + renames) / 12) as f64
-        + lanes_without_runs(history) + requeued(history) / 2.0
+        + lanes_without_runs(history)
+        + requeued(history) / 2.0
         + checks_for_other_kinds(history, since);
     let counts = [
         (Check::Statements, cost.statements, EACH.statements * units + relay_rounds(history, since)),

@@ -49,9 +49,9 @@ fn a_duplicate_and_a_pause_reach_a_job_that_lingers() {
         site.queue.resume_kind("row").unwrap();
         site.wait_for_completed(6);
         // After slow searches, a second claim may add the oldest job to the batch.
-let mut calls = site.api.take_calls();
-calls[1].sort_unstable();
-assert_eq!(calls, [[0, 1, 2], [4, 5, 6]]);
+        let mut calls = site.api.take_calls();
+        calls[1].sort_unstable();
+        assert_eq!(calls, [[0, 1, 2], [4, 5, 6]]);
     }
 }
 
