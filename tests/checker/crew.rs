@@ -180,7 +180,9 @@ fn names_that_count(history: &History, kind: Kind, running: &[usize], gone: &[us
     let (likely, other) = if has(running, Names::Both) {
         (Some(Names::Both), None)
     } else if has(running, Names::Current) {
-        (Some(Names::Current), has(gone, Names::Both).then_some(Names::Both))
+        // Names that are still joined stay so while a worker has only the former one.
+        let waits = had(Names::Both) && (has(running, Names::Former) || has(gone, Names::Former));
+        (Some(Names::Current), (waits || has(gone, Names::Both)).then_some(Names::Both))
     } else if had(Names::Both) {
         (Some(Names::Both), None)
     } else {

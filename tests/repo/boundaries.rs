@@ -98,7 +98,7 @@ const RULES: &[Rule] = &[
     // The test kit works with the front-end that is there, and each feature adds methods to both.
     Rule {
         folders: &["src"],
-        forbidden: &["crate::fronts::blocking", "crate::r#async"],
+        forbidden: &["crate::blocking", "crate::r#async"],
         exempt: &["src/testing/", "src/api/", "api"],
     },
     // The core decides whether to encrypt. Only those who talk to the server do it.
@@ -112,7 +112,7 @@ const RULES: &[Rule] = &[
         forbidden: &["r#async", "async_io", "async_channel", "futures_", ".await"],
         exempt: &[],
     },
-    Rule { folders: &["async"], forbidden: &["crate::fronts::blocking", "crossbeam", "parking_lot"], exempt: &[] },
+    Rule { folders: &["async"], forbidden: &["crate::blocking", "crossbeam", "parking_lot"], exempt: &[] },
     Rule {
         folders: &["src", "blocking", "async"],
         forbidden: &[
@@ -210,7 +210,7 @@ fn imports<'a>(module: &[&'a str], line: &'a str) -> Vec<Vec<&'a str>> {
         }
         names
     };
-    paths.filter(|path| path.starts_with("crate::") || path.starts_with("crate::")).map(resolve).collect()
+    paths.filter(|path| path.starts_with("crate::") || path.starts_with("super::")).map(resolve).collect()
 }
 
 /// The role of a module in its feature, such as `duty`.

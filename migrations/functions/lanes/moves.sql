@@ -38,6 +38,17 @@ BEGIN
 END
 $venturi_move_rules$;
 
+-- True while a worker of another version runs under a withdrawn name, because that worker needs the rules, too.
+-- It is another kind instead if the worker also has a name that stays. And a name that waits to join must not wait for such a worker.
+CREATE OR REPLACE FUNCTION {schema}.has_other_version(joined text[], kept text[]) RETURNS boolean
+LANGUAGE plpgsql
+AS $venturi_has_other_version$
+BEGIN
+  RETURN NOT EXISTS (SELECT FROM unnest(joined) n (name) WHERE NOT declared_names(n.name) <@ joined)
+    AND EXISTS (SELECT FROM worker w WHERE w.expires_at > now() AND w.kinds && joined AND NOT w.kinds && kept);
+END
+$venturi_has_other_version$;
+
 -- Moves the next rules of the withdrawn names among `joined`, and parts the names if no rule is left.
 -- Only a worker of a name that stays may do that, because other workers that are listed may be dead. After a rollback,
 -- a killed worker of the newer name would otherwise take the rules away from the workers that run.
@@ -49,7 +60,7 @@ DECLARE
 BEGIN
   PERFORM lock_names(joined);
   kept := kept_names(joined);
-  IF names_of(joined[1]) <> joined OR NOT kept && kinds_of_worker THEN
+  IF names_of(joined[1]) <> joined OR NOT kept && kinds_of_worker OR has_other_version(joined, kept) THEN
     RETURN;
   END IF;
   IF NOT (SELECT bool_and(move_rules(n.name, kept[1])) FROM unnest(joined) n (name) WHERE n.name <> ALL (kept)) THEN
@@ -85,6 +96,8 @@ BEGIN
     END;
     EXIT WHEN clock_timestamp() > deadline;
   END LOOP;
-  RETURN FOUND AND EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (kinds) AND s.is_parting);
+  RETURN FOUND AND EXISTS (
+    SELECT FROM (SELECT s.names FROM kind_state s WHERE s.kind = ANY (kinds) AND s.is_parting OFFSET 0) s
+    WHERE NOT has_other_version(s.names, kept_names(s.names)));
 END
 $venturi_continue_moves$;

@@ -143,14 +143,18 @@ fn all_names_of_a_kind_share_their_limits_while_declarations_connect_them() {
     db.ask(declaration("second", &["b", "a"], per_lane(2)));
     assert_eq!(names(&mut db), ["a{c,a,b}", "b{c,a,b}", "c{c,a,b}"]);
     assert_eq!(limits(&mut db), [1, 1, 1].map(per_lane));
-    for worker in ["second", "first", "third"] {
+    db.ask(Leave("second".into()));
+    db.ask(heartbeat("third"));
+    assert_eq!(limits(&mut db), [1, 1, 1].map(per_lane), "the first version still runs");
+    for worker in ["first", "third"] {
         db.ask(Leave(worker.into()));
         db.ask(heartbeat("third"));
         assert_eq!(names(&mut db), ["b{c,b}", "c{c,b}"], "{worker}");
-        assert_eq!(limits(&mut db), [1, 3, 3].map(per_lane), "{worker}");
+        assert_eq!(limits(&mut db)[1..], [3, 3].map(per_lane), "{worker}");
     }
     db.ask(declaration("rolled back", &["b"], per_lane(3)));
     assert_eq!(names(&mut db), ["b{c,b}", "c{c,b}"]);
+    db.ask(Leave("rolled back".into()));
     db.ask(declaration("fourth", &["c"], per_lane(3)));
     assert!(names(&mut db).is_empty());
 }

@@ -154,19 +154,36 @@ fn a_killed_worker_of_the_newer_name_takes_no_rule_away_from_a_rollback() {
 fn names_that_leave_a_kind_together_stay_joined() {
     let mut deployments = Deployments::after("cba +c &ba &c");
     deployments.stop_all_but(2);
+    // A new name does not wait for the workers of the withdrawn ones.
+    deployments.step("&dc");
     deployments.beat();
-    assert_eq!([deployments.names("a"), deployments.names("b"), deployments.names("c")], ["ba", "ba", "c"]);
+    assert_eq!([deployments.names("a"), deployments.names("b"), deployments.names("c")], ["ba", "ba", "dc"]);
     deployments.assert_rules("c", 4);
 }
 
 #[test]
-fn rules_stay_with_the_newer_name_while_a_withdrawn_one_has_workers() {
+fn rules_apply_to_both_versions_until_the_withdrawn_name_has_no_worker() {
     for history in ["ba +b &a &b", "ba +b cba &cb &ba ba &a &b", "ba +b &cb ba &a &b"] {
         let mut deployments = Deployments::after(history);
         deployments.stop_all_but(2);
         deployments.beat();
         deployments.assert_rules("b", 4);
+        deployments.assert_rules("a", 4);
+        deployments.stop_all_but(1);
+        deployments.beat();
+        deployments.assert_rules("b", 4);
         deployments.assert_rules("a", 0);
+    }
+}
+
+#[test]
+fn a_worker_of_the_newer_name_that_stops_slowly_takes_no_rule_away_from_a_rollback() {
+    let mut deployments = Deployments::after("a +a ba b &ba &a");
+    deployments.workers.swap(1, 2);
+    for workers in [2, 1] {
+        deployments.stop_all_but(workers);
+        deployments.beat();
+        deployments.assert_rules("a", 4);
     }
 }
 

@@ -19,11 +19,14 @@ impl Deployments {
     /// Only `a` has run. Half of its many lanes have a limit, and the others a cooldown.
     fn large(prefix: &str) -> Self {
         let mut it = Self::after("a");
+        // On Citus, an INSERT with a SELECT needs a two-phase commit, in which the triggers can't notify.
+        let rows = |first: i64, rule: &str| {
+            Vec::from_iter((first..=MANY).step_by(2).map(|nth| format!("('a', '{prefix}{nth}', {rule})"))).join(", ")
+        };
+        it.db.run(&format!("INSERT INTO {{schema}}.limits (kind, lane, per_lane) VALUES {}", rows(1, "1")));
         it.db.run(&format!(
-            "INSERT INTO {{schema}}.limits (kind, lane, per_lane)
-             SELECT 'a', '{prefix}' || n, 1 FROM generate_series(1, {MANY}, 2) n;
-             INSERT INTO {{schema}}.lane (kind, lane, cools_until)
-             SELECT 'a', '{prefix}' || n, now() + '30 min' FROM generate_series(2, {MANY}, 2) n"
+            "INSERT INTO {{schema}}.lane (kind, lane, cools_until) VALUES {}",
+            rows(2, "now() + '30 min'")
         ));
         it
     }
