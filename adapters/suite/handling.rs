@@ -1,6 +1,6 @@
 //! Steps and completions in the client's transaction.
 
-use test_support::wait::{until};
+use test_support::wait::until;
 use venturi::{ErrorKind, JobStatus};
 
 use super::stage::{Stage, query, sql_client};

@@ -3,11 +3,11 @@
 use std::process::{Command, Stdio, exit};
 use std::{env, future, io};
 
-use test_support::wait::{until};
+use test_support::wait::until;
 use venturi::{JobId, JobStatus};
 
 use super::handling::{COMPLETE, STEP};
-use super::stage::{Stage};
+use super::stage::Stage;
 use super::tasks::Order;
 use super::worker::{Handle, Returned, Worker};
 

@@ -2,8 +2,7 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, LazyLock};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use test_support::cluster::Cluster;
 use test_support::wait::until;
@@ -145,4 +144,3 @@ pub(crate) fn query(client: &mut Client, sql: &str) -> Vec<String> {
 pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
     RUNTIME.block_on(future)
 }
-

@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use test_support::wait::{until};
+use test_support::wait::until;
 use tokio::sync::Notify;
 use venturi::{Context, JobStatus, TaskError};
 

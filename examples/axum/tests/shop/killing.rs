@@ -3,9 +3,9 @@
 use std::time::Duration;
 use std::{env, thread};
 
-use test_support::wait::{until};
-use test_support::cluster::Cluster;
 use fastrand::Rng;
+use test_support::cluster::Cluster;
+use test_support::wait::until;
 use venturi::blocking::Queue;
 use venturi::blocking::postgres::{Client, NoTls};
 use venturi::{Database, JobFilter};

@@ -4,9 +4,9 @@
 mod killing;
 mod process;
 
-use test_support::wait::{until};
-use test_support::cluster::Cluster;
 use process::{Shop, request};
+use test_support::cluster::Cluster;
+use test_support::wait::until;
 
 #[test]
 fn an_order_that_is_repeated_and_paid_twice_is_sent_once() {

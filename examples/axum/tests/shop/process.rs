@@ -1,14 +1,13 @@
 //! The shop as a process, on a private server.
 
+use std::fs;
 use std::io::{self, BufRead, BufReader, Lines, Write};
 use std::net::TcpStream;
 use std::process::{Child, ChildStdout, Command, Stdio};
-use std::time::{Duration, Instant};
-use std::{fs, thread};
+use std::time::Duration;
 
 use test_support::cluster::Cluster;
 use test_support::wait::until;
-
 
 /// Long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -64,4 +63,3 @@ pub fn request(address: &str, method_and_path: &str, form: &str) -> Option<u16> 
     connection.write_all(request.as_bytes()).ok()?;
     io::read_to_string(connection).ok()?.strip_prefix("HTTP/1.1 ")?.get(..3)?.parse().ok()
 }
-
