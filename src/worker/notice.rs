@@ -42,6 +42,8 @@ pub(crate) enum Notice {
     Claimable,
     /// The same for the kind with this index.
     Ready(usize),
+    /// New jobs may fill all slots, so their claim must also see the urgent jobs that were left to others or not announced yet.
+    SeveralJobs,
     /// A job for this worker will be due at this time.
     DueAt(Instant),
     /// The wait of this job may be over.

@@ -210,6 +210,7 @@ impl Claimer {
                 }
             }
             Notice::Ready(_) | Notice::Claimable => self.wake(),
+            Notice::SeveralJobs => self.prospects.raise_plain_kinds(),
             Notice::Rescan => {
                 self.start.search_fully();
                 self.lanes.iter_mut().for_each(Lanes::search_fully);

@@ -60,10 +60,15 @@ impl FirstLook {
 
     pub(super) fn tick(&mut self, cx: &WorkerContext) {
         if self.left.values().any(|left| left.take_over.has_expired(cx.now)) {
-            for (job, left) in std::mem::take(&mut self.left) {
-                remember(&mut self.sought, job);
-                cx.out.notice(Notice::Ready(left.kind));
-            }
+            self.take_over(cx);
+        }
+    }
+
+    /// Looks for all jobs that were left to others.
+    pub(super) fn take_over(&mut self, cx: &WorkerContext) {
+        for (job, left) in std::mem::take(&mut self.left) {
+            remember(&mut self.sought, job);
+            cx.out.notice(Notice::Ready(left.kind));
         }
     }
 

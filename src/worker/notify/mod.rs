@@ -54,6 +54,7 @@ impl Duty for Notifier {
             Notice::Announce(announcement) => self.unsent.add(announcement),
             // A notification that was sent before LISTEN does not come back.
             Notice::Rescan => self.echoes.clear(),
+            Notice::SeveralJobs => self.first_look.take_over(cx),
             _ => self.first_look.on_notice(notice),
         }
     }
@@ -93,7 +94,10 @@ impl Notifier {
             _ if !news.is_about_jobs() => news.wake.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job))),
             _ if !news.due_in.is_zero() => cx.out.notice(Notice::DueAt(cx.connections.clock().due_here(cx.now, &news))),
             (Kinds::Some(kinds), Some(job)) if self.first_look.leaves_to_others(cx, job, kinds) => {}
-            (Kinds::Some(kinds), _) => {
+            (Kinds::Some(kinds), job) => {
+                if job.is_none() {
+                    cx.out.notice(Notice::SeveralJobs);
+                }
                 for kind in kinds.iter().filter_map(|name| cx.rules.kind_index(name)) {
                     cx.out.notice(Notice::Ready(kind));
                 }

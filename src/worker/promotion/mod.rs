@@ -109,7 +109,7 @@ impl Promotion {
         self.look_back.search_everything();
     }
 
-    /// We don't know the kinds of the promoted jobs.
+    /// After a lost reply, the kinds of the promoted jobs are unknown.
     fn tell_others(&mut self, cx: &WorkerContext) {
         self.has_untold = false;
         cx.rules.names().iter().for_each(|kind| cx.announce(kind, 0.0));
@@ -138,7 +138,12 @@ impl Promotion {
             self.next_due.set_sooner(if reply.promoted > 0 { cx.now } else { cx.after(RETRY_LOCKED) });
         }
         if let Ok(jobs @ 1..) = usize::try_from(reply.promoted) {
-            cx.out.notice(Notice::Claimable);
+            for kind in reply.kinds.iter().filter_map(|name| cx.rules.kind_index(name)) {
+                cx.out.notice(Notice::Ready(kind));
+            }
+            if jobs > 1 {
+                cx.out.notice(Notice::SeveralJobs);
+            }
             let open = Capacity::new(cx, &[], cx.usable_slots()).kinds;
             let may_lack_capacity = open.iter().filter(|kind| kind.slots >= jobs).count() < cx.rules.kinds.len();
             // This worker does not claim a job whose earlier run still goes on here.

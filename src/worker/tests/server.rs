@@ -378,10 +378,14 @@ impl Server {
     fn promote(&mut self, promote: &Promote) -> Reply {
         let most = usize::try_from(promote.most).unwrap();
         let mut promoted = 0;
+        let mut kinds = Vec::new();
         for kind in &promote.kinds {
             let mut due: Vec<(Duration, i64)> =
                 self.due(kind, promote.look_back).filter(|(_, id)| !self.locked.contains(id)).collect();
             due.sort_unstable();
+            if !due.is_empty() {
+                kinds.push(kind.to_string());
+            }
             for (_, id) in due.into_iter().take(most) {
                 let version = self.next_version();
                 let row = self.live.get_mut(&id).unwrap();
@@ -390,7 +394,7 @@ impl Server {
             }
         }
         let more_due = promote.kinds.iter().any(|kind| self.due(kind, promote.look_back).next().is_some());
-        Reply::new::<Promote>(Promoted { promoted, more_due, next_due: self.next_due(&promote.kinds) })
+        Reply::new::<Promote>(Promoted { promoted, kinds, more_due, next_due: self.next_due(&promote.kinds) })
     }
 
     /// The due jobs of a kind that a search finds which looks back this many seconds.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::server::new_job;
-use super::world::{World, config, kind, ms};
+use super::world::{Behaviour, World, config, kind, ms};
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
@@ -75,4 +75,31 @@ fn a_steady_stream_of_one_kind_hides_no_unannounced_job_from_the_poll() {
         world.run_until(world.time + ms(100));
     }
     assert!(world.all_finished());
+}
+
+#[test]
+fn a_bulk_overtakes_no_urgent_job_that_was_left_to_another_worker_or_not_announced_yet() {
+    for (kind, is_announced) in [("b", false), ("b", true), ("limited", true)] {
+        let mut world = service(2, 2);
+        let first = world.nodes.iter().position(|node| node.sent("settle") > 0).unwrap();
+        world.freeze(first);
+        world.behave(|_, _| Behaviour::takes(ms(10_000)));
+        let urgent = world.server.enqueue_new(&NewJob { priority: Priority::High, ..new_job(kind) }).id;
+        if is_announced {
+            world.announce_job(kind, urgent);
+        }
+        world.enqueue_many("a", 20);
+        world.run_until(ms(2_000));
+        assert!(world.server.claims.iter().any(|claim| claim.1.job == urgent), "{kind}, {is_announced}");
+    }
+}
+
+#[test]
+fn a_delayed_plain_job_needs_no_claim_through_lanes() {
+    let mut world = service(1, 16);
+    world.nodes[0].claims.clear();
+    world.enqueue("b", Priority::Normal, ms(500));
+    world.run_until(ms(3_000));
+    assert!(world.all_finished());
+    assert_eq!(world.nodes[0].claims, [(1, false)]);
 }

@@ -54,7 +54,7 @@ pub(super) fn answer(reply: &Reply) -> Vec<Line> {
         rows.iter().map(without_time).collect()
     } else if let Some(rows) = reply.get::<Recover>() {
         rows.iter().map(|row| plain(format!("{row:?}"))).collect()
-    } else if let Some(Promoted { promoted, more_due, next_due }) = reply.get::<Promote>() {
+    } else if let Some(Promoted { promoted, more_due, next_due, .. }) = reply.get::<Promote>() {
         vec![line(format!("promoted {promoted}, more due: {more_due}, next: {}", next_due.is_some()), *next_due)]
     } else if let Some(seen) = reply.get::<NextWork>() {
         vec![surveyed(*seen)]

@@ -11,9 +11,11 @@ pub(crate) struct Promote {
     pub(crate) most: i32,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Promoted {
     pub(crate) promoted: u64,
+    /// The kinds of those jobs.
+    pub(crate) kinds: Vec<String>,
     pub(crate) more_due: bool,
     /// Seconds from now.
     pub(crate) next_due: Option<f64>,
@@ -32,6 +34,7 @@ impl Operation for Promote {
         let row = only(rows)?;
         Ok(Promoted {
             promoted: count(row, "promoted")?,
+            kinds: get(row, "kinds")?,
             more_due: get(row, "more_due")?,
             next_due: wait(row, "next_due")?,
         })
