@@ -11,6 +11,10 @@ DROP TRIGGER rules_stored ON {schema}.lane;
 DROP TRIGGER cooldown_undone ON {schema}.kind_state;
 DROP TRIGGER rules_stored ON {schema}.kind_state;
 
+-- This silences the triggers. A node of Citus needs the setting, too, because it can't notify in a two-phase commit.
+SET LOCAL citus.propagate_set_commands = 'local';
+SET LOCAL venturi.declaring = 'inherited';
+
 -- Schema 31 copied limits and cooldowns to each name that parted. This removes the copies that apply to no worker, because they
 -- would bring back a rule that an operator has removed. In doubt a copy stays, because a lost limit does more harm.
 DO LANGUAGE plpgsql $venturi_copies$
@@ -21,7 +25,6 @@ DECLARE
   heirs   text[];
   copy    record;
 BEGIN
-  PERFORM pg_catalog.set_config('venturi.declaring', 'inherited', true);
   FOR own IN
     SELECT s.kind, s.names || s.kind AS names, s.relatives, s.next_lane, coalesce(max(n.used_at), '-infinity') AS used_at,
       bool_and(n.declared_by IS NOT NULL) AS is_former, bool_or(n.used_at > coalesce(n.walked_at, '-infinity')) AS was_used_since
@@ -57,9 +60,11 @@ BEGIN
         AND NOT EXISTS (SELECT FROM {schema}.limits l WHERE l.kind = ANY (own.names));
     END IF;
   END LOOP;
-  PERFORM pg_catalog.set_config('venturi.declaring', '', true);
 END
 $venturi_copies$;
+
+SET LOCAL venturi.declaring = '';
+SET LOCAL citus.propagate_set_commands = 'none';
 
 DELETE FROM {schema}.shared_rule;
 DROP INDEX {schema}.shared_rule_undone;
