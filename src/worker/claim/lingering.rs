@@ -20,6 +20,9 @@ const REST: Duration = Duration::from_millis(100);
 /// After a slow question, the rest is this many times as long as the question took.
 const REST_FACTOR: u32 = 20;
 
+/// One question that was slow by chance must not hold back a full batch for long.
+const LONGEST_REST: Duration = Duration::from_secs(5);
+
 /// The wait before a failed question is repeated.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -171,7 +174,7 @@ impl Claimer {
         let Some(linger) = self.lingering.0.get_mut(&kind) else { return Ok(()) };
         let poll_max = cx.rules.config.poll_max;
         let slow_rest = cx.on_server(Link::Work, sent_at).saturating_mul(REST_FACTOR);
-        linger.rest.set(cx.after(REST.max(slow_rest).min(linger.batch.linger)));
+        linger.rest.set(cx.after(slow_rest.clamp(REST, LONGEST_REST).min(linger.batch.linger)));
         // Without an answer the jobs start at once, so that they don't stall.
         let due_in = reply.as_ref().map_or(Some(Duration::ZERO), |next| next.due_in);
         linger.has_rate = reply.as_ref().is_ok_and(|next| next.has_rate);

@@ -238,7 +238,7 @@ impl Claimer {
                     .for_each(|name| cx.announce(name, 0.0));
             }
             // The job may have kept its lane full.
-            Notice::Stored(result) if result.kind.is_some_and(|kind| self.counts_for_limit(kind)) => {
+            Notice::Stored(result) if result.kind.is_some_and(|kind| self.may_free_a_batch(cx, kind)) => {
                 self.lingering.job_ended(cx, result.kind)
             }
             Notice::HandlerStopped(run) => {
@@ -373,8 +373,8 @@ impl Claimer {
         if cx.rules.kind(kind).is_some_and(|rule| rule.reserved > 0) { self.claim_again() } else { self.plain.raise() }
     }
 
-    fn counts_for_limit(&self, kind: usize) -> bool {
-        self.lanes.as_ref().is_some_and(|lanes| lanes.vacancies.counts(kind))
+    fn may_free_a_batch(&self, cx: &WorkerContext, kind: usize) -> bool {
+        self.lanes.as_ref().is_some_and(|lanes| cx.rules.lingers(kind) || lanes.vacancies.counts(kind))
     }
 
     fn use_lanes(&mut self) {
