@@ -1,7 +1,7 @@
 //! Remembers which kinds may have jobs, so that a claim reads only those.
 //!
 //! A kind is left out from the time when a claim has taken all its jobs until there is news of it. So a claim compares priority and
-//! age among all jobs that the worker has heard of. A poll checks all kinds, and so does a worker with a backlog.
+//! age among all jobs that the worker has heard of. A poll checks all kinds, and a worker with a backlog all plain ones.
 //!
 //! News of a kind with lanes or limits asks for a claim through lanes. News of another kind asks for a plain claim, which also checks
 //! that the kind still has neither.
@@ -46,7 +46,7 @@ impl Prospects {
         }
     }
 
-    /// A kind must not pay for good for a cooldown or a single job in a lane.
+    /// Otherwise one cooldown, or one job in a lane, would send all later claims for its kind through lanes.
     pub(super) fn forget_lanes(&mut self) {
         for prospect in &mut self.0 {
             prospect.has_lanes = false;

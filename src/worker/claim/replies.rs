@@ -77,7 +77,7 @@ impl Claimer {
         if let Class::Batch(kind) = scope.class {
             let may_be_more = is_full || self.widen(scope, sent) || reply.saw_more();
             self.filling.claimed(cx, Some(kind), may_be_more);
-            // Such a claim takes no suspect.
+            // A claim for a batch takes no suspect, so its kind may still have jobs.
             self.prospects.ended(true);
         } else if scope.class == Class::Reserved {
             let may_be_more = is_full || self.widen(scope, sent);
@@ -173,9 +173,9 @@ impl Claimer {
     /// A claim that has got jobs, or has lost an announced one to another worker, rarely leaves any. While jobs keep coming, a poll
     /// after each such claim would find the next job, and start a new race.
     fn ask_why(&mut self, cx: &WorkerContext, scope: &Scope, got: usize) {
-        let is_no_stall =
+        let poll_can_wait =
             if got > 0 { cx.hears_notifications() } else { scope.answers_news && self.contention.is_none() };
-        if is_no_stall && !cx.shutdown.stops_by_itself() {
+        if poll_can_wait && !cx.shutdown.stops_by_itself() {
             self.poll.want_after_rest(cx);
         } else {
             self.poll.want();

@@ -16,8 +16,8 @@ use crate::sql::notification::{self, Notification, Room};
 use crate::sql::notify::Notify;
 use crate::worker::prelude::*;
 
-/// The shortest time that a worker leaves a job to the first one, which may have to store results, claim and say so. Each of
-/// these waits for a commit.
+/// The shortest time that a worker leaves a job to the first one, which may have to commit its results and its claim
+/// before it can say that it has the job.
 const SHORTEST_WAIT: Duration = Duration::from_millis(25);
 
 /// The longest such time.

@@ -41,7 +41,7 @@ pub(in crate::worker) struct Relay {
 
 impl Duty for Relay {
     const LINK: Link = Link::Watch;
-    /// The function has a limit of its own, which saves a transaction block in each round.
+    /// `relay_news` sets its own `lock_timeout`, which saves a transaction block in each round.
     const LOCK_WAIT: LockWait = LockWait::Long;
 
     fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
