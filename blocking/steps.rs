@@ -66,7 +66,7 @@ use super::session::{InTransaction, Session, borrow};
 ///
 /// * **Code between steps runs each time.** It may do anything, such as read the clock. Only the names must stay the same.
 /// * **A new version of the handler** continues the old jobs. Never rename a step that has an effect, because old jobs would repeat the effect.
-///   Mark an added step or wait with [`changed`](Steps::changed). `docs/change-a-workflow.md` has the rules.
+///   Mark an added step or wait with [`changed`](Steps::changed). `docs/guides/change-a-workflow.md` has the rules.
 /// * **A dead job** that is requeued continues at the step that failed. A completed one begins again.
 /// * **A step that was running** when its worker died runs again. [`step_in`](Steps::step_in) prevents that for changes in the
 ///   database.
@@ -228,7 +228,7 @@ pub trait Steps {
     /// Marks a point at which a new version of the handler differs. It is `false` for a job that had passed this point under the old code.
     ///
     /// A job has passed it if it has stored a step, or has paused in a wait, that comes later in the handler. The answer is stored under the name,
-    /// so each replay and each further call gets the same. `docs/change-a-workflow.md` has examples.
+    /// so each replay and each further call gets the same. `docs/guides/change-a-workflow.md` has examples.
     ///
     /// Call it outside of `join!` and `select!`, because their branches have no order in the journal.
     ///

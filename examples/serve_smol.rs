@@ -50,7 +50,7 @@ async fn serve(shutdown: CancellationToken) -> Result<(), Box<dyn Error>> {
     migrate(&database).await?;
     Queue::connect(&database).await?.enqueue(&Nap { seconds: 60 }).await?;
     let worker = Worker::builder(()).database(database).register::<Nap>().spawner(smol::spawn);
-    // systemd and Kubernetes must allow more time than this before SIGKILL. See docs/shutdown.md.
+    // systemd and Kubernetes must allow more time than this before SIGKILL. See docs/operate/shutdown.md.
     let report = worker.concurrency(4).shutdown_timeout(Duration::from_secs(20)).build()?.run(shutdown).await?;
     eprintln!("{report:?}");
     Ok(())

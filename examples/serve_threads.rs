@@ -44,7 +44,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let database = Database::from_env()?;
     migrate(&database)?;
     Queue::connect(&database)?.enqueue(&Nap { seconds: 60 })?;
-    // systemd and Kubernetes must allow more time than this before SIGKILL. See docs/shutdown.md.
+    // systemd and Kubernetes must allow more time than this before SIGKILL. See docs/operate/shutdown.md.
     let worker = Worker::builder(()).database(database).register::<Nap>().shutdown_timeout(Duration::from_secs(20));
     let report = worker.concurrency(4).build()?.run(shutdown)?;
     eprintln!("{report:?}");

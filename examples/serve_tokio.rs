@@ -54,7 +54,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     migrate(&database).await?;
     Queue::connect(&database).await?.enqueue(&Nap { seconds: 60 }).await?;
     let worker = Worker::builder(()).database(database).register::<Nap>().spawner(tokio::spawn);
-    // systemd and Kubernetes must allow more time than this before SIGKILL. See docs/shutdown.md.
+    // systemd and Kubernetes must allow more time than this before SIGKILL. See docs/operate/shutdown.md.
     let report = worker.concurrency(4).shutdown_timeout(Duration::from_secs(20)).build()?.run(shutdown).await?;
     eprintln!("{report:?}");
     Ok(())

@@ -305,76 +305,7 @@ pub use venturi_queue_derive::Task;
 #[path = "../tests/interleavings/mod.rs"]
 mod interleavings;
 
-/// Compiles the programs of the README.
-#[cfg(all(doctest, feature = "blocking", feature = "async"))]
-#[doc = include_str!("../README.md")]
-struct Readme;
-
-/// The guide of the repository, `docs/guide.md`. Links to its neighbours lead to the published package. The first
-/// definition of a link counts, so these replace the ones of the file.
 #[cfg(all(doc, feature = "blocking", feature = "async"))]
-macro_rules! guide {
-    ($($label:literal: $file:literal,)*) => {
-        $(#[doc = concat!("[", $label, "]: https://docs.rs/crate/venturi-queue/latest/source/", $file)])*
-        #[doc = ""]
-        #[doc = include_str!("../docs/guide.md")]
-        pub mod guide {}
-    };
-}
-
+mod manual;
 #[cfg(all(doc, feature = "blocking", feature = "async"))]
-guide! {
-    "first-job": "README.md",
-    "production.md": "docs/production.md",
-    "enqueueing.md": "docs/enqueueing.md",
-    "transactions": "docs/transactions.md",
-    "results": "docs/enqueueing.md",
-    "tls": "docs/connecting.md",
-    "schedules": "docs/schedules.md",
-    "lanes": "docs/lanes.md",
-    "metrics": "docs/observability.md",
-    "traces": "docs/observability.md",
-    "testing": "docs/testing.md",
-    "payloads": "docs/security.md",
-    "retries": "docs/retries.md",
-    "bookmarks": "examples/bookmarks/main.rs",
-    "progress": "examples/progress.rs",
-    "workflows": "docs/workflows.md",
-    "capped": "examples/capped.rs",
-    "open-transaction": "docs/transactions.md",
-    "once": "docs/enqueueing.md",
-    "debounce": "docs/enqueueing.md",
-    "unique": "docs/enqueueing.md",
-}
-
-#[cfg(all(doctest, feature = "blocking", feature = "async", feature = "testing"))]
-#[doc = include_str!("../docs/testing.md")]
-struct Testing;
-
-#[cfg(all(doctest, feature = "blocking", feature = "derive"))]
-#[doc = include_str!("../docs/workflows.md")]
-struct Workflows;
-
-#[cfg(all(doctest, feature = "blocking", feature = "derive", feature = "testing"))]
-#[doc = include_str!("../docs/change-a-workflow.md")]
-struct ChangeAWorkflow;
-
-#[cfg(all(doctest, feature = "blocking", feature = "derive", feature = "schedules"))]
-#[doc = include_str!("../docs/schedules.md")]
-struct Schedules;
-
-#[cfg(all(doctest, feature = "blocking", feature = "derive"))]
-#[doc = include_str!("../docs/lanes.md")]
-struct Lanes;
-
-#[cfg(all(doctest, feature = "blocking", feature = "async", feature = "derive"))]
-#[doc = include_str!("../docs/retries.md")]
-struct Retries;
-
-#[cfg(all(doctest, feature = "blocking", feature = "async", feature = "derive"))]
-#[doc = include_str!("../docs/batches.md")]
-struct Batches;
-
-#[cfg(all(doctest, feature = "tls"))]
-#[doc = include_str!("../docs/connecting.md")]
-struct Connecting;
+pub use manual::guide;

@@ -17,7 +17,7 @@ use crate::pool::{FIRST_STATEMENT, UsualPool};
 /// On a busy machine, other runs than the hanging one may exceed it, too. They only add retries.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The advice of docs/transactions.md, with shorter times.
+/// The advice of docs/guides/transactions.md, with shorter times.
 pub(crate) const SERVER_TIMEOUTS: &str =
     "SET LOCAL statement_timeout = '3s'; SET LOCAL idle_in_transaction_session_timeout = '3s'";
 

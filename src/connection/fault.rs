@@ -236,7 +236,7 @@ fn advice(kind: ErrorKind) -> &'static str {
     match kind {
         ErrorKind::Authentication => "; check user, password and the server's pg_hba.conf",
         ErrorKind::Config => "; check the database settings",
-        ErrorKind::Permission => "; grant the user the privileges that docs/security.md lists",
+        ErrorKind::Permission => "; grant the user the privileges that docs/operate/security.md lists",
         ErrorKind::ReadOnly => "; connect to the primary",
         ErrorKind::SchemaMissing => "; run `migrate` to create it, and check the name of the schema",
         ErrorKind::SchemaDamaged => "; the schema has a table `migration` of another program; choose another schema",

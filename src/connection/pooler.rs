@@ -17,7 +17,7 @@ use std::time::Duration;
 pub(crate) const CANNOT_LISTEN: &str =
     "workers can't listen through a pooler that seems to be in transaction mode, so a job starts at their next poll";
 pub(crate) const LISTEN_ELSEWHERE: &str = "Set Database::listen_on to an address past the pooler. Or set \
-                                           Database::pooled(true) and poll more often (poll_max). See docs/connecting.md.";
+                                           Database::pooled(true) and poll more often (poll_max). See docs/operate/connecting.md.";
 
 /// The time before each look at the visitor.
 pub(crate) const PAUSE: Duration = Duration::from_millis(20);

@@ -33,7 +33,7 @@ macro_rules! migrate_functions {
         /// failure changes nothing. You may run it again, and several programs may run it at the same time: they take
         /// turns, and the later ones find nothing left to do.
         ///
-        /// Run it as the role that shall own the tables. `docs/security.md` lists the privileges other roles need then.
+        /// Run it as the role that shall own the tables. `docs/operate/security.md` lists the privileges other roles need then.
         ///
         /// If a dump or a report uses the tables, it tries ten times in one to two minutes, and lets enqueues and
         /// claims through in between. Then it fails with [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable), and

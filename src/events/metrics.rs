@@ -31,7 +31,7 @@ const REFUSED: &str = "venturi_statements_failed_total";
 const LOST_LINKS: &str = "venturi_connections_lost_total";
 const MISSED: &str = "venturi_events_missed_total";
 
-/// The descriptions for the recorder. docs/observability.md lists the metrics with their labels.
+/// The descriptions for the recorder. docs/operate/monitoring.md lists the metrics with their labels.
 const COUNTERS: &[(&str, &str)] = &[
     (ENQUEUED, "Jobs that queues of this process have stored."),
     (MERGED, "Tasks that were merged into another job."),
@@ -67,7 +67,7 @@ const OTHER_KINDS: &str = "";
 
 /// Turns events into metrics of the `metrics` crate. They go to the recorder that your application has installed.
 ///
-/// Give one to [`observer`](Observer) when you build a worker or a queue. `docs/observability.md` lists the names,
+/// Give one to [`observer`](Observer) when you build a worker or a queue. `docs/operate/monitoring.md` lists the names,
 /// types and labels. A label has few different values, such as a kind or an outcome. Job IDs and worker names are
 /// never labels.
 ///

@@ -102,7 +102,7 @@ pub trait BlockingBatchHandler<S>: Task {
     ///
     /// Give each job its outcome with [`BatchJob::end`](crate::BatchJob::end), or complete them with `complete_in`. A job without an
     /// outcome has failed. After a panic, such jobs run again one by one, and only the job that panics alone counts a failure.
-    /// `docs/batches.md` has the details.
+    /// `docs/guides/batches.md` has the details.
     ///
     /// # Errors
     /// The error is the result of each job that has no outcome. So a permanent one makes all of these dead. After a retryable one they
@@ -140,7 +140,7 @@ pub trait AsyncBatchHandler<S>: Task {
     ///
     /// Give each job its outcome with [`BatchJob::end`](crate::BatchJob::end), or complete them with `complete_in`. A job without an
     /// outcome has failed. After a panic, such jobs run again one by one, and only the job that panics alone counts a failure.
-    /// `docs/batches.md` has the details.
+    /// `docs/guides/batches.md` has the details.
     ///
     /// # Errors
     /// The error is the result of each job that has no outcome. So a permanent one makes all of these dead. After a retryable one they

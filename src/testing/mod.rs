@@ -24,7 +24,7 @@
 //! * [`CrashTest`] interrupts jobs at each step and commit, and checks that no effect is repeated or lost.
 //!   [`CrashTest::across`] also deploys a new version of the handlers at each of these points.
 //!
-//! `docs/testing.md` has examples.
+//! `docs/guides/testing.md` has examples.
 //!
 //! These helpers need a PostgreSQL server. They block the calling thread, also in async tests. A call takes
 //! some milliseconds, and a new schema some tens.

@@ -131,9 +131,9 @@ fn assert_a_reader_finds_no_damage(frozen: &Frozen, version: i32) {
     }
 }
 
-/// The privileges that `docs/security.md` names today.
+/// The privileges that `docs/operate/security.md` names today.
 fn privileges_of_the_manual(fresh: &mut Frozen) -> BTreeSet<String> {
-    let page = file("docs/security.md");
+    let page = file("docs/operate/security.md");
     for grants in page.split("```").filter_map(|block| block.strip_prefix("sql\n")) {
         for grant in grants.split(';').filter(|it| it.trim_start().starts_with("GRANT") && it.contains(" ON ")) {
             fresh.run(&grant.replace("venturi", "frozen_schema").replace(" TO ", " TO frozen_schema_"));

@@ -10,7 +10,7 @@ use test_support::cluster::shared_url;
 use venturi::Database;
 use venturi::testing::TestSchema;
 
-/// The roles of `docs/security.md`, the one that migrates, and one without privileges.
+/// The roles of `docs/operate/security.md`, the one that migrates, and one without privileges.
 const ROLES: [&str; 7] = ["caller", "producer", "worker", "reader", "operator", "owner", "guest"];
 
 /// Moves all times, as if the release had just stopped.

@@ -177,11 +177,11 @@ fn the_statements_of_the_documents_do_what_they_say() -> Outcome {
          CREATE TABLE account AS SELECT 7 AS id",
     )?;
     let pages = [
-        include_str!("../../docs/enqueueing.md"),
-        include_str!("../../docs/admin.md"),
-        include_str!("../../docs/switching.md"),
-        include_str!("../../docs/scaling.md"),
-        include_str!("../../docs/observability.md"),
+        include_str!("../../docs/guides/enqueueing.md"),
+        include_str!("../../docs/operate/admin.md"),
+        include_str!("../../docs/start/switching.md"),
+        include_str!("../../docs/operate/scaling.md"),
+        include_str!("../../docs/operate/monitoring.md"),
     ];
     for block in pages.iter().flat_map(|page| page.split("```sql\n").skip(1)).filter_map(|it| it.split("```").next()) {
         client.batch_execute(block)?;

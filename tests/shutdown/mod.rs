@@ -1,4 +1,4 @@
-//! The promises of `docs/shutdown.md`.
+//! The promises of `docs/operate/shutdown.md`.
 
 mod contract;
 mod processes;

@@ -1,4 +1,4 @@
-//! Tests the shutdown contract with real rows and threads. `docs/shutdown.md` describes the contract. `contract.rs` in
+//! Tests the shutdown contract with real rows and threads. `docs/operate/shutdown.md` describes the contract. `contract.rs` in
 //! the worker's own tests has its rules with their numbers.
 
 use std::time::{Duration, Instant};

@@ -234,7 +234,7 @@ pub(crate) fn names_full_of_metacharacters_are_only_names(front: &dyn Front) {
     stage.place.run(&format!("DROP SCHEMA \"{quoted}\" CASCADE"));
 }
 
-const RIGHTS: &str = include_str!("../../docs/security.md");
+const RIGHTS: &str = include_str!("../../docs/operate/security.md");
 
 /// Makes a role that can log in, with the rights from the page.
 fn role(stage: &Stage<'_>, part: &str) -> String {
@@ -254,7 +254,7 @@ fn database(stage: &Stage<'_>, role: &str) -> venturi::Database {
     venturi::Database::from_config(config).and_then(|it| it.schema(&stage.place.schema)).expect("a database")
 }
 
-/// Tests the roles of `docs/security.md` with the front-ends. Another test checks each statement.
+/// Tests the roles of `docs/operate/security.md` with the front-ends. Another test checks each statement.
 pub(crate) fn workers_and_queues_need_no_more_than_the_documented_rights(front: &dyn Front) {
     let stage = Stage::new(front);
     let parts = ["producer", "worker", "reader"];

@@ -103,7 +103,7 @@ fn explained(kind: ErrorKind) -> Option<(&'static str, &'static str)> {
         ErrorKind::Permission => (
             "The database user lacks a privilege",
             "Give the dashboard's database user the privileges of a reader, or those of an operator to change something. The page \
-             docs/security.md of venturi lists them.",
+             docs/operate/security.md of venturi lists them.",
         ),
         ErrorKind::Authentication | ErrorKind::Tls => (
             "The database rejects the connection",

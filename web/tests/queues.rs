@@ -139,7 +139,7 @@ async fn a_single_queue_looks_as_if_it_had_no_name() {
     }
 }
 
-/// Compiles the excerpts of `docs/dashboard.md`.
+/// Compiles the excerpts of `docs/operate/dashboard.md`.
 #[expect(unused, reason = "an excerpt is compiled as it stands, and never run")]
 fn excerpts(queue: Queue, north: Queue, south: Queue) {
     use venturi_web::Access;

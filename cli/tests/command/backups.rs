@@ -1,4 +1,4 @@
-//! Runs each command of `docs/backups.md`, from one private server to another.
+//! Runs each command of `docs/operate/backups.md`, from one private server to another.
 #![expect(clippy::disallowed_methods, reason = "real servers are waited for by the real clock")]
 
 use std::path::Path;
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use test_support::cluster::{Cluster, find_server_binaries, psql_at};
 
-const PAGE: &str = include_str!("../../../docs/backups.md");
+const PAGE: &str = include_str!("../../../docs/operate/backups.md");
 
 /// Rows in most tables: a dead job with a large payload, a waiting one with a signal, limits and a schedule.
 const SHOP: &str = "

@@ -1,10 +1,10 @@
-//! Runs each command of `docs/cli.md`.
+//! Runs each command of `docs/reference/cli.md`.
 
 use std::process::Command;
 
 use super::place::Place;
 
-const PAGE: &str = include_str!("../../../docs/cli.md");
+const PAGE: &str = include_str!("../../../docs/reference/cli.md");
 
 #[test]
 fn the_page_names_every_command_of_the_help() {

@@ -70,7 +70,7 @@ fn a_scrape_shows_what_became_of_the_jobs_under_the_documented_names() -> Result
         assert!(Instant::now() < deadline, "{missing:#?} is not in\n{scraped}");
         thread::sleep(Duration::from_millis(20));
     };
-    let page = include_str!("../../../docs/observability.md");
+    let page = include_str!("../../../docs/operate/monitoring.md");
     for (name, shape) in names(&scraped) {
         assert!(page.contains(&format!("| `{name}` | {shape} |")), "the page does not list {name}, a {shape}");
     }

@@ -5,7 +5,7 @@
 --
 -- The functions run with the caller's rights: SELECT, INSERT and UPDATE on live, these and DELETE on payload, SELECT and INSERT on
 -- journal.
--- A once key also needs SELECT, INSERT and UPDATE on once (docs/security.md). They find these tables whatever the caller's
+-- A once key also needs SELECT, INSERT and UPDATE on once (docs/operate/security.md). They find these tables whatever the caller's
 -- search_path is.
 --
 -- SQLSTATEs of our own: 22023 means that an argument makes no sense, and the message says which and why. VT001 means that a

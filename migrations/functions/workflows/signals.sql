@@ -1,4 +1,4 @@
--- Sending signals. signal_rows.sql describes their rows. The functions run with the caller's rights (docs/security.md).
+-- Sending signals. signal_rows.sql describes their rows. The functions run with the caller's rights (docs/operate/security.md).
 
 -- The runs of a dead job, which stays dead and is not deleted until the commit. NULL means that it is not dead. It has the rights
 -- of its owner, because a sender may read only the IDs of finished jobs.

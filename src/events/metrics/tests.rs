@@ -117,7 +117,7 @@ fn told(events: &[Event]) -> KeptMetrics {
 
 /// The rows of the table of metrics in the document.
 fn documented() -> BTreeSet<Row> {
-    let page = include_str!("../../../docs/observability.md");
+    let page = include_str!("../../../docs/operate/monitoring.md");
     let row = |line: &str| {
         let cells: Vec<&str> = line.split('|').map(str::trim).collect();
         let [_, name, shape, labels, _meaning, _] = cells[..] else { panic!("{line}") };

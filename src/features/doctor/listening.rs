@@ -90,7 +90,7 @@ fn ended(heard: bool, pooled: bool) -> Vec<Finding> {
     let pooler = (pooled && heard).then(|| {
         let evidence = "workers listen through a pooler in session mode, where each statement is planned again".to_owned();
         let remedy = "Nothing is needed. If all connections stay in session mode, Database::session_mode(true) is faster: \
-                      see docs/connecting.md.";
+                      see docs/operate/connecting.md.";
         found(Severity::Note, "pooler", evidence, remedy)
     });
     silent.into_iter().chain(pooler).collect()

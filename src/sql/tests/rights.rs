@@ -1,11 +1,11 @@
-//! The roles of `docs/security.md`, made from that page: each can do its work with the rights it names.
+//! The roles of `docs/operate/security.md`, made from that page: each can do its work with the rights it names.
 
 use super::*;
 use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::ClaimRecovery;
 use crate::job::submit::{NewJob, NewJobs, Once};
 
-const PAGE: &str = include_str!("../../../docs/security.md");
+const PAGE: &str = include_str!("../../../docs/operate/security.md");
 
 /// Goes on as a role that has been granted what the page says; it is the role of these names.
 fn become_role(db: &mut Db, role: &str, parts: &[&str]) {

@@ -1,7 +1,7 @@
 //! Gives psql and venturi the same strings, variables and files, and compares server, user, database and encryption.
 //!
 //! The server `a` has TLS, and `b` has none. Each call of `differs` is an intended difference, which
-//! `docs/connecting.md` lists.
+//! `docs/operate/connecting.md` lists.
 
 mod bench;
 mod certificates;
