@@ -5,6 +5,7 @@
 //! ../../scripts/with-server cargo run --release            # all queues
 //! ../../scripts/with-server cargo run --release -- pgmq    # those with this text in their names
 //! ../../scripts/with-server cargo run --release -- soak    # a steady rate beside an open transaction; a name may follow
+//! ../../scripts/with-server cargo run --release -- dump    # the buffers for a job under limits, beside such a transaction
 //! ../../scripts/with-server cargo run --release -- connections   # one connection for claims against two
 //! cargo run --release -- service    # the cost of single jobs, on a server of its own; a name may follow
 //! cargo run --release -- commits    # the commits of 32 clients that enqueue
@@ -18,7 +19,7 @@
 //! | `SAMPLES` | 70 | jobs that an idle worker gets in each round |
 //! | `ROUNDS` | 3 | the table has the medians of all rounds |
 //! | `CHART` | none | the file for a chart |
-//! | `RATE` | 1,000 or 125 | jobs a second in a soak or in the service |
+//! | `RATE` | 1,000, 125 or 20 | jobs a second in a soak, in the service or during a dump |
 //! | `NO_TRANSACTION` | unset | the service enqueues over each queue's own connection |
 //! | `RIVER_COOLDOWN_MS` | 20 | the least time between two fetches of riverqueue in the service |
 //! | `HELD`, `RECOVERY` | 1,800, 120 | the seconds of a soak with the transaction, and after it |
@@ -52,6 +53,7 @@ async fn main() -> Result<()> {
         "service" => service::compare(&argument(2)).await,
         "commits" => service::commits::compare().await,
         "soak" => soak::run(&Server::from_env().await?, &argument(2)).await,
+        "dump" => soak::limits::compare(&Server::from_env().await?).await,
         "connections" => compare_connections(&Server::from_env().await?).await,
         filter => compare(&Server::from_env().await?, filter).await,
     }

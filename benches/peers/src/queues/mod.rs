@@ -147,6 +147,19 @@ pub(crate) fn contenders_for_soak() -> Vec<Contender> {
     ]
 }
 
+/// No limit is ever reached, so all of them run the same jobs.
+pub(crate) fn contenders_under_limits() -> [Contender; 3] {
+    use ::venturi::Limits;
+    let limited = |settings, limits: fn() -> Limits| {
+        Contender::new("venturi", settings, "kept", move |url| Venturi::open(url, venturi::Mode::Limited(limits), true))
+    };
+    [
+        limited("none", Limits::none),
+        limited("`in_all(40)`", || Limits::none().in_all(40)),
+        limited("`rate_in_all`", || Limits::none().rate_in_all(10_000, Duration::from_secs(1)).burst(100)),
+    ]
+}
+
 pub(crate) const BY_HAND: &str = "by hand";
 
 fn named(all: Vec<Contender>, filter: &str) -> Vec<Contender> {

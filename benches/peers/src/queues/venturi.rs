@@ -14,6 +14,8 @@ use crate::Result;
 pub(super) enum Mode {
     Slots(usize),
     OneConnection(usize),
+    /// One worker with 16 slots.
+    Limited(fn() -> Limits),
     /// A worker with batches has one connection for claims, so there is a worker for each of two cores.
     Batches,
     /// Two small workers that delete jobs after a minute. Each lane runs 3 jobs at a time.
@@ -58,6 +60,11 @@ impl Venturi {
         if let Mode::Soak { lanes: 1.. } = mode {
             producer.set_limits(Nothing::KIND, None, Limits::none().per_lane(3)).await?;
         }
+        if let Mode::Limited(limits) = mode
+            && limits() != Limits::none()
+        {
+            producer.set_limits(Nothing::KIND, None, limits()).await?;
+        }
         Ok(Self { producer, database, mode, keeps_completed, enqueued: AtomicUsize::new(0) })
     }
 
@@ -86,6 +93,7 @@ impl Queue for Venturi {
             Mode::Slots(slots) => vec![worker().register::<Nothing>().concurrency(slots)],
             #[expect(deprecated, reason = "it is the only way to switch the second connection off")]
             Mode::OneConnection(slots) => vec![worker().register::<Nothing>().concurrency(slots).connections(1)],
+            Mode::Limited(_) => vec![worker().register::<Nothing>().concurrency(16)],
             Mode::Soak { .. } => {
                 let small = || worker().register::<Nothing>().concurrency(16).retain_completed(Duration::from_secs(60));
                 vec![small(), small()]

@@ -3,6 +3,7 @@
 //! The first minute has no such transaction, and is the reference. The last minutes show the recovery after it.
 
 mod chart;
+pub(crate) mod limits;
 mod sample;
 
 use std::time::{Duration, Instant};

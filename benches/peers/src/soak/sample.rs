@@ -55,7 +55,7 @@ impl Display for Sample {
     }
 }
 
-fn resident_kilobytes() -> Option<u64> {
+pub(super) fn resident_kilobytes() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?.split_whitespace().next()?.parse().ok()
 }
