@@ -32,7 +32,8 @@ use result::RunResult;
 use run::{Abort, AbortReason, HandlerState, RowState, Run};
 
 pub(crate) struct Runs {
-    runs: BTreeMap<RunId, Run>,
+    /// Boxed, because each change of the map moves the neighbours of its entry.
+    runs: BTreeMap<RunId, Box<Run>>,
     batches: Batches,
     /// The slots that are taken.
     slots: usize,
@@ -73,7 +74,7 @@ impl Runs {
     }
 
     pub(crate) fn get(&self, id: RunId) -> Option<&Run> {
-        self.runs.get(&id)
+        self.runs.get(&id).map(Box::as_ref)
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -102,7 +103,7 @@ impl Runs {
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (RunId, &Run)> {
-        self.runs.iter().map(|(id, run)| (*id, run))
+        self.runs.iter().map(|(id, run)| (*id, run.as_ref()))
     }
 
     /// The runs whose handlers have not stopped.
@@ -134,7 +135,9 @@ impl Runs {
     }
 
     fn of_job(&self, job: i64) -> impl Iterator<Item = (RunId, &Run)> {
-        self.runs.range(RunId { job, run: i32::MIN }..=RunId { job, run: i32::MAX }).map(|(id, run)| (*id, run))
+        self.runs
+            .range(RunId { job, run: i32::MIN }..=RunId { job, run: i32::MAX })
+            .map(|(id, run)| (*id, run.as_ref()))
     }
 
     pub(super) fn of_kind(&self, kind: usize) -> usize {
@@ -155,7 +158,7 @@ impl Runs {
     }
 
     pub(super) fn timers(&self) -> impl Iterator<Item = Timer> {
-        self.runs.values().flat_map(Run::timers)
+        self.runs.values().flat_map(|run| run.timers())
     }
 
     /// Starts jobs that were claimed for free slots.
@@ -204,7 +207,7 @@ impl Runs {
 
     fn insert(&mut self, now: Instant, kind: usize, job: &ClaimedJob, batch: Option<RunId>) {
         let blocking = self.rules.kind(kind).is_some_and(|rule| rule.blocking);
-        let twin = self.runs.insert(job.id, Run::new(now, kind, blocking, job, batch));
+        let twin = self.runs.insert(job.id, Box::new(Run::new(now, kind, blocking, job, batch)));
         debug_assert!(twin.is_none(), "a run is claimed once");
         self.suspects += usize::from(job.suspect);
         if batch.is_none_or(|batch| self.batches.join(batch, job.id)) {
@@ -240,7 +243,7 @@ impl Runs {
     }
 
     pub(super) fn handler_stopped(&mut self, now: Instant, id: RunId, report: RunReport) {
-        match self.runs.get(&id).map(Run::is_running) {
+        match self.get(id).map(Run::is_running) {
             Some(true) => self.stop(id),
             Some(false) => return,
             None => return self.out.notice(Notice::LateResult(id, None)),
