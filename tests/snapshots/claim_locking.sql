@@ -71,9 +71,10 @@ candidates AS MATERIALIZED (
   LIMIT CASE WHEN (TABLE lanes) THEN 0 ELSE $6::int + $7::int END OFFSET $11::int),
 taken AS (
   -- Claims as many candidates as the worker wants, and of the suspects one at most.
+  --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
+  -- Claims the locked rows, and returns their jobs.
   --   $1 worker text          unique for each start of a worker
   --   $2 leases float8[]      seconds, one per kind
-  --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
   -- Traps:
   --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
   --   A ctid is only used inside the statement that read it.

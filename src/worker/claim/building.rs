@@ -17,13 +17,19 @@ impl Claimer {
         settling: &[Settlement],
     ) -> Option<Claim> {
         // Without a backlog, one claim finds all jobs, also those for batches.
-        let claim = if matches!(self.last, Last::Full) || self.lingering.has_open_batch(cx) {
+        let mut claim = if matches!(self.last, Last::Full) || self.lingering.has_open_batch(cx) {
             self.fill_batch(cx).or_else(|| self.fill_slots(cx, link, settling))
         } else {
             self.fill_slots(cx, link, settling).or_else(|| self.fill_batch(cx))
         };
-        if let Some(scope) = self.in_flight.as_mut().filter(|_| link == Link::Work) {
+        if let (Some(scope), Some(claim), Link::Work) = (&mut self.in_flight, &mut claim, link) {
             scope.settles = !settling.is_empty();
+            let expects_few = !std::mem::take(&mut self.must_choose) && matches!(self.last, Last::Short);
+            claim.is_short = expects_few
+                && scope.answers_news
+                && scope.class == Class::FreeSlots
+                && !scope.settles
+                && claim.may_be_short();
         }
         claim
     }
@@ -92,6 +98,7 @@ impl Claimer {
             reads_locking: false,
             round: None,
             finds_lanes: self.lanes.is_none(),
+            is_short: false,
         }
     }
 

@@ -60,6 +60,8 @@ pub(super) struct Claimer {
     /// The claim of the work connection.
     in_flight: Option<Scope>,
     last: Last,
+    /// A short statement would probably decline the next claim.
+    must_choose: bool,
     /// Kinds whose limits are not stored yet. They are not claimed.
     undeclared: BTreeSet<usize>,
     /// The kinds with cooldowns that the server does not know yet. They are not claimed.
@@ -122,6 +124,7 @@ impl Claimer {
             poll: Poll::new(cx),
             in_flight: None,
             last: Last::Short,
+            must_choose: false,
             undeclared: (0..)
                 .zip(&rules.kinds)
                 .filter(|(_, kind)| kind.needs_declaration())
@@ -210,7 +213,10 @@ impl Claimer {
                 }
             }
             Notice::Ready(_) | Notice::Claimable => self.wake(),
-            Notice::SeveralJobs => self.prospects.raise_plain_kinds(),
+            Notice::SeveralJobs => {
+                self.must_choose = true;
+                self.prospects.raise_plain_kinds();
+            }
             Notice::Rescan => {
                 self.start.search_fully();
                 self.lanes.iter_mut().for_each(Lanes::search_fully);

@@ -24,6 +24,9 @@ impl Claimer {
         sent: &Claim,
         mut reply: ClaimReply,
     ) {
+        if reply.is_declined {
+            return self.declined(cx, sent);
+        }
         let got = reply.size();
         self.size.answered(got, cx.since(sent_at));
         self.lingering.claimed(cx, sent, &reply);
@@ -69,6 +72,15 @@ impl Claimer {
         reply.malformed.iter().for_each(|row| cx.out.direct(Directive::Settle(RunResult::unreadable(&cx.rules, row))));
         cx.out.direct(if class.batch().is_some() { Directive::Fill(reply.jobs) } else { Directive::Start(reply.jobs) });
         cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
+    }
+
+    /// Asks for the same claim again, with the statement that can choose among the jobs.
+    fn declined(&mut self, cx: &WorkerContext, sent: &Claim) {
+        self.in_flight = None;
+        self.must_choose = true;
+        for kind in sent.kinds.iter().filter_map(|name| cx.rules.kind_index(name)) {
+            self.expect_jobs_of(kind);
+        }
     }
 
     fn learn(&mut self, cx: &WorkerContext, scope: &Scope, sent_at: Instant, sent: &Claim, reply: &mut ClaimReply) {

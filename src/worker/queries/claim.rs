@@ -18,6 +18,10 @@ pub(super) const CLAIM: Text = Text::new("claim", || claim(Look::Plain));
 pub(super) const CLAIM_LOCKING: Text = Text::new("claim_locking", || claim(Look::Locking));
 pub(super) const CLAIM_IN_LANES: Text =
     Text::new("claim_in_lanes", || Look::InLanes.fill(include_str!("claim_in_lanes.sql")));
+const CLAIM_SHORT: Text = Text::new("claim_short", || {
+    let sql = with_part(include_str!("claim_short.sql"), "{mark_claimed}", include_str!("parts/mark_claimed.sql"));
+    with_part(&sql, "{locked}", include_str!("parts/lock_seen.sql"))
+});
 
 fn claim(look: Look) -> String {
     look.fill(include_str!("claim.sql"))
@@ -65,6 +69,7 @@ impl Look {
             ("{kinds}", &kinds),
             ("{head}", &head(ROWS, lock)),
             ("{take}", include_str!("parts/take.sql")),
+            ("{mark_claimed}", include_str!("parts/mark_claimed.sql")),
             ("{locked}", &locked),
             ("{is_free}", include_str!("parts/is_free.sql")),
             ("{batch_limit}", include_str!("parts/batch_limit.sql")),
@@ -109,6 +114,8 @@ pub(crate) struct Claim {
     pub(crate) round: Option<Round>,
     /// Find out if claims have to go through lanes. If so, take nothing.
     pub(crate) finds_lanes: bool,
+    /// Take all ready jobs, or decline. Only for a claim that [may be short](Self::may_be_short).
+    pub(crate) is_short: bool,
 }
 
 /// Where a round through the lanes begins.
@@ -174,6 +181,17 @@ impl Claim {
         self.past_locked || self.reads_locking || self.passes_busy && self.kinds.len() == 1
     }
 
+    /// True if it asks for nothing that `claim_short.sql` leaves out.
+    pub(crate) fn may_be_short(&self) -> bool {
+        let reads_all = self.floor == 0 && self.past == 0 && self.bounds.is_none() && !self.passes_busy;
+        reads_all && self.look() == Look::Plain && self.look_back <= 0.0
+    }
+
+    /// How many jobs the worker can take, whichever of the kinds they have.
+    pub(crate) fn room_for_any_kind(&self) -> i32 {
+        self.room.iter().copied().fold(self.want, i32::min)
+    }
+
     pub(super) fn look(&self) -> Look {
         match self.round {
             Some(_) => Look::InLanes,
@@ -184,6 +202,7 @@ impl Claim {
 
     pub(super) fn text(&self) -> Text {
         match self.look() {
+            Look::Plain if self.is_short => CLAIM_SHORT,
             Look::Plain => CLAIM,
             Look::Locking => CLAIM_LOCKING,
             Look::InLanes => CLAIM_IN_LANES,
@@ -213,6 +232,12 @@ impl Claim {
             param(&*self.worker),
             param(self.leases.iter().copied().map(seconds).collect::<Vec<_>>()),
             param(&self.kinds),
+        ];
+        if self.is_short {
+            params.extend([param(self.room_for_any_kind()), param(&self.skip)]);
+            return params;
+        }
+        params.extend([
             param(self.rooms()),
             param(self.floor),
             param(self.want),
@@ -220,7 +245,7 @@ impl Claim {
             param(look_back(self.look_back)),
             param(&self.skip),
             param(self.suspect),
-        ];
+        ]);
         if let Some(round) = &self.round {
             params.extend([
                 param(round.cursor.as_deref()),
@@ -259,6 +284,8 @@ pub(crate) struct ClaimReply {
     pub(crate) looked_for: Option<f64>,
     /// The answer to `finds_lanes`.
     pub(crate) has_lanes: bool,
+    /// A short claim has left the choice to a full one.
+    pub(crate) is_declined: bool,
     /// Only a claim through lanes has this.
     pub(crate) lanes: Option<LanesReply>,
 }
@@ -300,6 +327,9 @@ impl ClaimReply {
         let mut reply = Self::default();
         // It has what the claim has seen. In a claim through lanes, it has no job.
         let Some(first) = rows.first() else { return reply };
+        if claim.is_short && matches!(get::<Option<i64>>(first, "id"), Ok(None)) {
+            return Self { is_declined: get(first, "declined").unwrap_or(true), ..reply };
+        }
         reply.stale = get(first, "stale").unwrap_or(false);
         if claim.round.is_some() {
             reply.lanes = lanes(first).ok();

@@ -9,7 +9,6 @@ use crate::worker::queries::claim::{CLAIM, Claim, ClaimReply, Look};
 use crate::worker::queries::settle::{COMPLETED, DISCARDED, Settle, Settled, accepted, brief, settled};
 
 const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Look::Plain));
-const EXCHANGE_DISCARDED: Text = Text::new("exchange_discarded", || exchange(DISCARDED, Look::Plain));
 const EXCHANGE_LOCKING: Text = Text::new("exchange_locking", || exchange(COMPLETED, Look::Locking));
 const EXCHANGE_LOCKING_DISCARDED: Text = Text::new("exchange_locking_discarded", || exchange(DISCARDED, Look::Locking));
 const EXCHANGE_IN_LANES: Text = Text::new("exchange_in_lanes", || exchange(COMPLETED, Look::InLanes));
@@ -49,15 +48,17 @@ pub(crate) struct Exchanged {
 }
 
 /// One statement for both. A brief settlement makes no job ready, so the claim misses nothing.
+/// Rarer pairs are two statements in one round trip.
 fn in_one(settle: &Settle, claim: &Claim) -> Option<Text> {
-    settle.brief.then(|| match (claim.look(), settle.discard) {
-        (Look::Plain, false) => EXCHANGE_COMPLETED,
-        (Look::Plain, true) => EXCHANGE_DISCARDED,
-        (Look::Locking, false) => EXCHANGE_LOCKING,
-        (Look::Locking, true) => EXCHANGE_LOCKING_DISCARDED,
-        (Look::InLanes, false) => EXCHANGE_IN_LANES,
-        (Look::InLanes, true) => EXCHANGE_IN_LANES_DISCARDED,
-    })
+    match (claim.look(), settle.discard) {
+        _ if !settle.brief || claim.is_short => None,
+        (Look::Plain, false) => Some(EXCHANGE_COMPLETED),
+        (Look::Plain, true) => None,
+        (Look::Locking, false) => Some(EXCHANGE_LOCKING),
+        (Look::Locking, true) => Some(EXCHANGE_LOCKING_DISCARDED),
+        (Look::InLanes, false) => Some(EXCHANGE_IN_LANES),
+        (Look::InLanes, true) => Some(EXCHANGE_IN_LANES_DISCARDED),
+    }
 }
 
 impl Operation for SettleAndClaim {

@@ -189,6 +189,7 @@ impl Server {
             malformed: Vec::new(),
             stale: false,
             looked_for: Some(0.0005),
+            is_declined: false,
             has_lanes: false,
             lanes: None,
         }

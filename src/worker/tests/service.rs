@@ -50,7 +50,8 @@ fn a_plain_job_costs_one_claim_for_its_kind_and_a_job_in_a_lane_no_more_statemen
 #[test]
 fn the_first_job_of_a_kind_in_a_lane_needs_no_poll_and_the_kind_is_plain_again_after_one() {
     let mut world = service(1, 16);
-    assert_eq!(cost(&mut world, "b", Some("x")).0, [(1, false), (4, true)]);
+    // The short statement declines, and the next claim finds the lane.
+    assert_eq!(cost(&mut world, "b", Some("x")).0, [(1, false), (1, false), (4, true)]);
     assert_eq!(cost(&mut world, "b", Some("x")).0, [(4, true)]);
     world.run_until(ms(31_000));
     assert_eq!(cost(&mut world, "b", None).0, [(1, false)]);

@@ -98,7 +98,13 @@ fn claimed(reply: &ClaimReply) -> Vec<Line> {
     };
     let ClaimReply { malformed, looked, stale, looked_for, .. } = reply;
     let rest = format!("looked at {looked}, stale: {stale}, timed: {}, malformed: {malformed:?}", looked_for.is_some());
-    reply.jobs.iter().enumerate().map(one).chain([plain(rest)]).collect()
+    reply
+        .jobs
+        .iter()
+        .enumerate()
+        .map(one)
+        .chain([plain(rest), plain(format!("declined: {}", reply.is_declined))])
+        .collect()
 }
 
 fn surveyed(seen: WorkAhead) -> Line {

@@ -319,7 +319,7 @@ impl Stage<'_> {
             let (created_at, ids) = from.iter().take(3 * kinds.len()).map(place).unzip();
             Bounds { created_at, ids }
         });
-        Claim {
+        let claim = Claim {
             worker: worker(number),
             leases: kinds.iter().map(|_| seconds(it.lease)).collect(),
             room: kinds.iter().zip(it.room).map(|(_, room)| room.into()).collect(),
@@ -335,9 +335,12 @@ impl Stage<'_> {
             passes_busy: it.passes_busy,
             reads_locking: false,
             suspect: true,
+            is_short: false,
             bounds,
             kinds,
-        }
+        };
+        let short = Claim { is_short: true, look_back: 0.0, ..claim.clone() };
+        if short.may_be_short() && it.want >= 3 { short } else { claim }
     }
 
     fn complete(&mut self, number: u8, run: Run) -> Outcome {

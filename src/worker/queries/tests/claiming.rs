@@ -371,3 +371,66 @@ fn drain(texts: &Texts, worker: usize) -> Vec<i64> {
         }
     }
 }
+
+fn short(want: i32) -> Claim {
+    Claim { want, is_short: true, ..claim(ME) }
+}
+
+#[test]
+fn a_short_claim_takes_all_jobs_that_are_not_skipped_or_locked() {
+    let mut db = Db::new();
+    let empty = db.claim(short(3));
+    assert!(!empty.is_declined && empty.size() == 0);
+    let [first, second, skipped, locked, _] = ["b", "a", "a", "a", "c"].map(|kind| db.enqueue_one(kind));
+    let mut other = session();
+    other
+        .batch_execute(&format!("BEGIN; SELECT FROM {}.live WHERE id = {locked} FOR UPDATE", db.schema.quoted()))
+        .unwrap();
+    let reply = db.claim(Claim { skip: vec![skipped], ..short(3) });
+    assert_eq!(ids(&reply), [first, second]);
+    assert!(reply.saw_more() && reply.looked_for.is_some() && !reply.is_declined);
+}
+
+#[test]
+fn a_short_claim_takes_nothing_if_it_would_have_to_choose() {
+    let cases = [
+        ("SELECT", short(1)),
+        ("SELECT", Claim { room: vec![1, 9], ..short(9) }),
+        ("UPDATE {schema}.live SET losses = 2", short(9)),
+        ("INSERT INTO {schema}.kind_state (kind, paused_at) VALUES ('a', now())", short(9)),
+        ("INSERT INTO {schema}.limits (kind, in_all) VALUES ('a', 1)", short(9)),
+        ("SELECT {schema}.enqueue('b', '1', lane => 'x')", short(9)),
+    ];
+    for (cause, claim) in cases {
+        let mut db = Db::new();
+        db.enqueue(vec![job("a"), job("a")]);
+        db.run(cause);
+        assert!(db.claim(claim).is_declined, "{cause}");
+        assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.live WHERE state = 2"), 0, "{cause}");
+    }
+}
+
+#[test]
+fn the_buffers_of_a_plain_claim_do_not_depend_on_the_jobs_and_limits_of_other_kinds() {
+    let mut db = Db::new();
+    let buffers = |db: &mut Db| {
+        let fetched = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class \
+                       WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
+        db.enqueue_one("a");
+        db.run("BEGIN");
+        let before = db.value::<i64>(fetched);
+        let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim: Some(short(16)) });
+        assert_eq!(reply.unwrap().claim.unwrap().jobs.len(), 1);
+        let after = db.value::<i64>(fetched);
+        db.run("COMMIT");
+        after - before
+    };
+    let alone = buffers(&mut db);
+    db.run("INSERT INTO {schema}.limits (kind, per_lane) VALUES ('k0', 3)");
+    db.run(
+        "INSERT INTO {schema}.live (kind, payload, lane, state) \
+         SELECT 'k' || n % 20, '1', CASE WHEN n % 2 = 0 THEN n END, n % 2 - 1 FROM generate_series(1, 4000) n",
+    );
+    let among_others = buffers(&mut db);
+    assert!(among_others <= alone + 15, "only the indexes are deeper: {alone} and {among_others} buffers");
+}

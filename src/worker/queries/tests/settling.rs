@@ -354,7 +354,7 @@ fn a_brief_settlement_and_a_claim_are_one_statement_that_tells_them_apart() {
                     ..claim(ME)
                 }),
             };
-            assert_eq!(exchange.commands().len(), 1);
+            assert_eq!(exchange.commands().len(), if discard { 2 } else { 1 });
             let Exchanged { settled, claim: Some(claimed) } = db.ask(exchange) else { panic!() };
             assert_eq!(settled, [(ours, Settled::Accepted)]);
             assert_eq!((ids(&claimed), claimed.malformed.len()), (next[..2].to_vec(), 0));

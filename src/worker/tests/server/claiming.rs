@@ -37,6 +37,9 @@ impl Server {
     pub(super) fn claim(&mut self, claim: &Claim) -> ClaimReply {
         self.rounds.extend(claim.round.clone());
         self.live.queue_ready();
+        if self.declines(claim) {
+            return ClaimReply { is_declined: true, ..ClaimReply::default() };
+        }
         if claim.round.is_none() && claim.finds_lanes && self.has_lanes(&claim.kinds) {
             return ClaimReply { has_lanes: true, ..ClaimReply::default() };
         }
@@ -56,7 +59,27 @@ impl Server {
             let used_up = jobs.iter().filter_map(|job| self.free_in(&job.kind, job.lane.as_deref()?));
             LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), ..lanes }
         });
-        ClaimReply { jobs, malformed: Vec::new(), looked, stale, looked_for, has_lanes: false, lanes }
+        ClaimReply {
+            jobs,
+            malformed: Vec::new(),
+            looked,
+            stale,
+            looked_for,
+            has_lanes: false,
+            is_declined: false,
+            lanes,
+        }
+    }
+
+    fn declines(&self, claim: &Claim) -> bool {
+        if !claim.is_short {
+            return false;
+        }
+        let ready: Vec<_> = claim.kinds.iter().flat_map(|kind| self.ready(kind, 0, &claim.skip)).collect();
+        ready.len() > usize::try_from(claim.room_for_any_kind()).unwrap()
+            || ready.iter().any(|(_, row)| row.losses > 1)
+            || self.has_lanes(&claim.kinds)
+            || !claim.kinds.iter().all(|kind| self.is_open(kind))
     }
 
     /// The server refuses this statement if it cannot return one of the rows.
@@ -82,6 +105,9 @@ impl Server {
     }
 
     fn choose(&self, claim: &Claim) -> Chosen {
+        if self.declines(claim) {
+            return Chosen { looked: 0, jobs: Vec::new(), lanes: None };
+        }
         if let Some(round) = &claim.round {
             let (jobs, lanes) = self.choose_in_lanes(claim, round);
             return Chosen { looked: u64::try_from(jobs.len()).unwrap(), jobs, lanes: Some(lanes) };
