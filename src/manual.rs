@@ -1,10 +1,5 @@
 //! The pages of the manual as rustdoc, so that their examples are compiled.
 
-/// Compiles the programs of the README.
-#[cfg(all(doctest, feature = "blocking", feature = "async"))]
-#[doc = include_str!("../README.md")]
-struct Readme;
-
 /// The guide of the repository, `docs/guides/handlers.md`. Links to its neighbours lead to the published package. The first
 /// definition of a link counts, so these replace the ones of the file.
 macro_rules! guide {
@@ -17,57 +12,76 @@ macro_rules! guide {
 }
 
 guide! {
-    "first-job": "README.md",
-    "production.md": "docs/operate/production.md",
-    "enqueueing.md": "docs/guides/enqueueing.md",
-    "transactions": "docs/guides/transactions.md",
-    "results": "docs/guides/enqueueing.md",
-    "tls": "docs/operate/connecting.md",
-    "schedules": "docs/guides/schedules.md",
-    "lanes": "docs/guides/lanes.md",
-    "metrics": "docs/operate/monitoring.md",
-    "traces": "docs/operate/monitoring.md",
-    "testing": "docs/guides/testing.md",
+    "tutorial": "docs/start/tutorial.md",
+    "enqueueing": "docs/guides/enqueueing.md",
     "payloads": "docs/operate/security.md",
+    "renaming": "docs/guides/rename-a-kind.md",
+    "settings": "docs/reference/settings.md",
+    "results": "docs/guides/results.md",
     "retries": "docs/guides/retries.md",
-    "bookmarks": "examples/bookmarks/main.rs",
-    "progress": "examples/progress.rs",
+    "exactly-once": "docs/guides/transactions.md",
     "workflows": "docs/guides/workflows.md",
-    "capped": "examples/capped.rs",
+    "unique": "docs/guides/unique-jobs.md",
+    "progress": "docs/guides/progress.md",
+    "shutdown": "docs/operate/shutdown.md",
+    "details": "docs/reference/jobs.md",
     "open-transaction": "docs/guides/transactions.md",
-    "once": "docs/guides/enqueueing.md",
-    "debounce": "docs/guides/enqueueing.md",
-    "unique": "docs/guides/enqueueing.md",
 }
 
-#[cfg(all(doctest, feature = "blocking", feature = "async", feature = "testing"))]
-#[doc = include_str!("../docs/guides/testing.md")]
-struct Testing;
+/// The other pages with programs. `scripts/release/check-manual` builds the blocks that need sqlx or a test harness.
+#[cfg(all(doctest, feature = "derive", feature = "schedules", feature = "testing"))]
+mod pages {
+    #[doc = include_str!("../README.md")]
+    struct Readme;
 
-#[cfg(all(doctest, feature = "blocking", feature = "derive"))]
-#[doc = include_str!("../docs/guides/workflows.md")]
-struct Workflows;
+    #[doc = include_str!("../docs/guides/batches.md")]
+    struct Batches;
 
-#[cfg(all(doctest, feature = "blocking", feature = "derive", feature = "testing"))]
-#[doc = include_str!("../docs/guides/change-a-workflow.md")]
-struct ChangeAWorkflow;
+    #[doc = include_str!("../docs/guides/change-a-workflow.md")]
+    struct ChangeAWorkflow;
 
-#[cfg(all(doctest, feature = "blocking", feature = "derive", feature = "schedules"))]
-#[doc = include_str!("../docs/guides/schedules.md")]
-struct Schedules;
+    #[doc = include_str!("../docs/guides/enqueueing.md")]
+    struct Enqueueing;
 
-#[cfg(all(doctest, feature = "blocking", feature = "derive"))]
-#[doc = include_str!("../docs/guides/lanes.md")]
-struct Lanes;
+    #[doc = include_str!("../docs/guides/lanes.md")]
+    struct Lanes;
 
-#[cfg(all(doctest, feature = "blocking", feature = "async", feature = "derive"))]
-#[doc = include_str!("../docs/guides/retries.md")]
-struct Retries;
+    #[doc = include_str!("../docs/guides/other-languages.md")]
+    struct OtherLanguages;
 
-#[cfg(all(doctest, feature = "blocking", feature = "async", feature = "derive"))]
-#[doc = include_str!("../docs/guides/batches.md")]
-struct Batches;
+    #[doc = include_str!("../docs/guides/rename-a-kind.md")]
+    struct RenameAKind;
 
-#[cfg(all(doctest, feature = "tls"))]
-#[doc = include_str!("../docs/operate/connecting.md")]
-struct Connecting;
+    #[doc = include_str!("../docs/guides/retries.md")]
+    struct Retries;
+
+    #[doc = include_str!("../docs/guides/schedules.md")]
+    struct Schedules;
+
+    #[doc = include_str!("../docs/guides/signals.md")]
+    struct Signals;
+
+    #[doc = include_str!("../docs/guides/transactions.md")]
+    struct Transactions;
+
+    #[doc = include_str!("../docs/guides/unique-jobs.md")]
+    struct UniqueJobs;
+
+    #[doc = include_str!("../docs/guides/workflows.md")]
+    struct Workflows;
+
+    #[doc = include_str!("../docs/operate/admin.md")]
+    struct Admin;
+
+    #[doc = include_str!("../docs/operate/connecting.md")]
+    struct Connecting;
+
+    #[doc = include_str!("../docs/operate/production.md")]
+    struct Production;
+
+    #[doc = include_str!("../docs/operate/sharding.md")]
+    struct Sharding;
+
+    #[doc = include_str!("../docs/operate/shutdown.md")]
+    struct Shutdown;
+}

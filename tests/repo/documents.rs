@@ -12,6 +12,9 @@ const OTHERS: &[&str] = &["cargo run", "cargo new", "DATABASE_URL="];
 /// The path of this repository in commands of a reader's own package.
 const CLONE: &str = "../venturi";
 
+/// `scripts/release/check-manual` builds this page, because the workspace does not depend on sqlx.
+const TUTORIAL: &str = "docs/start/tutorial.md";
+
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
@@ -23,7 +26,8 @@ fn text(path: impl AsRef<Path>) -> String {
 /// The path of each document in this package.
 fn documents() -> Vec<PathBuf> {
     let mut found = Vec::new();
-    for folder in ["", "docs", "docs/internals", "migrations/functions", "benches", "examples"] {
+    let manual = ["docs", "docs/start", "docs/guides", "docs/operate", "docs/reference", "docs/internals"];
+    for folder in ["", "migrations/functions", "benches", "examples"].into_iter().chain(manual) {
         let entries = fs::read_dir(root().join(folder)).expect("the folder is there");
         let paths = entries.map(|entry| entry.expect("its entries can be read").path());
         found.extend(paths.filter(|path| path.extension().is_some_and(|it| it == "md")));
@@ -115,7 +119,9 @@ fn every_link_leads_somewhere() {
     let mut wrong = Vec::new();
     for document in documents() {
         let page = text(&document);
-        for link in page.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
+        let inline = page.split("](").skip(1).filter_map(|rest| rest.split(')').next());
+        let defined = page.lines().filter_map(|line| Some(line.strip_prefix('[')?.split_once("]: ")?.1));
+        for link in inline.chain(defined) {
             // This is code, or a link to another site.
             if link.contains("://") || link.contains(' ') || link.is_empty() {
                 continue;
@@ -171,14 +177,41 @@ fn every_file_that_a_document_or_comment_names_is_there() {
 /// A doctest includes the document. Blocks with `ignore` are excerpts.
 #[test]
 fn every_program_in_a_document_is_compiled() {
-    let library = text("src/lib.rs");
+    let library = text("src/manual.rs");
     for document in documents() {
         let page = text(&document);
         let mut opened = page.lines().filter(|line| line.trim_start().starts_with("```rust"));
         let has_programs = opened.any(|line| !line.ends_with(",ignore"));
         let included = library.contains(&format!("include_str!(\"../{}\")", document.display()));
-        assert!(included || !has_programs, "src/lib.rs does not compile what {} shows", document.display());
+        assert!(included || !has_programs, "src/manual.rs does not compile what {} shows", document.display());
     }
+}
+
+/// rustdoc hides these lines, but a git host shows them.
+#[test]
+fn no_program_in_a_document_has_hidden_lines() {
+    for document in documents() {
+        let lines = blocks(&text(&document), &["rust", "rust,no_run", "rust,ignore"]);
+        let hidden = lines.iter().find(|line| line.split_whitespace().next() == Some("#"));
+        assert_eq!(hidden, None, "in {}", document.display());
+    }
+}
+
+#[test]
+fn every_page_of_the_manual_is_in_its_index() {
+    let index = text("docs/README.md");
+    for document in documents() {
+        let Ok(page) = document.strip_prefix("docs") else { continue };
+        let is_listed = index.contains(&format!("]({})", page.display()));
+        let needs_no_entry = page.starts_with("internals") || page == Path::new("README.md");
+        assert!(is_listed || needs_no_entry, "docs/README.md lacks {}", page.display());
+    }
+}
+
+/// Whether `scripts/release/check-manual` builds the block. A doctest has no sqlx, and would leave out a test function.
+fn is_built_for_a_release(document: &Path, block: &str) -> bool {
+    let needs_a_package = block.contains("sqlx") || block.contains("#[tokio::test]");
+    document == Path::new(TUTORIAL) || document.starts_with("docs/guides") && needs_a_package
 }
 
 #[test]
@@ -190,7 +223,7 @@ fn every_excerpt_in_a_document_is_compiled() {
     for document in documents() {
         for excerpt in text(&document).split("```rust,ignore").skip(1).filter_map(|rest| rest.split("```").next()) {
             assert!(
-                compiled.contains(&squeezed(excerpt)),
+                compiled.contains(&squeezed(excerpt)) || is_built_for_a_release(&document, excerpt),
                 "tests/repo/excerpts.rs lacks, of {}:{excerpt}",
                 document.display()
             );
@@ -232,7 +265,7 @@ fn every_manifest_in_a_document_can_be_used() {
     let folder = std::env::temp_dir().join(format!("venturi-documents-{}", std::process::id()));
     let mut wrong = Vec::new();
     let mut read = 0;
-    for document in documents() {
+    for document in documents().into_iter().filter(|document| document != Path::new(TUTORIAL)) {
         for manifest in manifests(&document) {
             read += 1;
             if let Err(error) = resolve(&folder, &manifest) {

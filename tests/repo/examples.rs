@@ -45,7 +45,7 @@ fn the_bookmark_service_stores_each_title_once_and_mails_each_once() -> Outcome 
 
 #[test]
 fn the_first_programs_run_their_job_and_stop_gracefully() -> Outcome {
-    let (_, copied) = include_str!("../../examples/first.rs").split_once("\n\n").ok_or("no head")?;
+    let (_, copied) = include_str!("../../examples/first_async.rs").split_once("\n\n").ok_or("no head")?;
     assert!(
         include_str!("../../README.md").contains(&format!("```rust,no_run\n{copied}```")),
         "README has another program"
@@ -178,6 +178,10 @@ fn the_statements_of_the_documents_do_what_they_say() -> Outcome {
     )?;
     let pages = [
         include_str!("../../docs/guides/enqueueing.md"),
+        include_str!("../../docs/guides/schedules.md"),
+        include_str!("../../docs/guides/signals.md"),
+        include_str!("../../docs/reference/sql.md"),
+        include_str!("../../docs/operate/troubleshooting.md"),
         include_str!("../../docs/operate/admin.md"),
         include_str!("../../docs/start/switching.md"),
         include_str!("../../docs/operate/scaling.md"),
@@ -295,7 +299,7 @@ impl Drop for Example {
 }
 
 /// One server for all tests.
-fn cluster() -> Outcome<&'static Cluster> {
+pub(super) fn cluster() -> Outcome<&'static Cluster> {
     static SHARED: OnceLock<Result<Cluster, String>> = OnceLock::new();
     let started = SHARED.get_or_init(|| Cluster::start().map_err(|error| error.to_string()));
     Ok(started.as_ref().map_err(String::as_str)?)

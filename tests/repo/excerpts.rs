@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use venturi::r#async::{BatchNext, Next};
 use venturi::blocking::{Handler, Queue, Worker};
 use venturi::{
-    BatchInfo, Context, Database, Error, Event, JobId, Metrics, Observed, Outcome, RunInfo, Shards, SharedSlots,
-    Submit, Task, TaskError, Tracing,
+    BatchInfo, Context, Database, Error, Event, JobId, Metrics, Observed, Outcome, RunInfo, Submit, Task, TaskError,
+    Tracing,
 };
 
 #[derive(Serialize, Deserialize, Task)]
@@ -21,10 +21,7 @@ impl Handler<()> for Any {
     }
 }
 
-type Charge = Any;
 type SendEmail = Any;
-type SendInvoice = Any;
-type SendReceipt = Any;
 type Thumbnail = Any;
 type Size = u32;
 
@@ -35,27 +32,6 @@ struct Reporter;
 
 impl Reporter {
     fn report(&self, kind: &str, job: JobId, error: &TaskError, is_panic: bool) {}
-}
-
-fn options(queue: Queue, ship_order: Any, event_id: &str, login_code: Any) -> Result<(), Error> {
-    let day = Duration::from_secs(86_400);
-    let stored = queue.enqueue(Submit::new(&ship_order).once(event_id, day))?;
-    queue.enqueue(Submit::new(&login_code).start_within(Duration::from_secs(600)))?;
-    Ok(())
-}
-
-fn keys(queue: Queue, export: Any, customer: u64, index_page: Any, page: u64) -> Result<(), Error> {
-    let stored = queue.enqueue(Submit::new(&export).once_until_ended(customer))?;
-    let (quiet, at_most) = (Duration::from_secs(2), Duration::from_secs(60));
-    queue.enqueue(Submit::new(&index_page).dedup_key(page).debounce(quiet, at_most))?;
-    Ok(())
-}
-
-fn prepared(task: Any, database: Database, mut client: postgres::Client) -> Result<(), TaskError> {
-    use venturi::Prepared;
-    let job = Submit::new(&task).prepare()?;
-    client.query_one(&Prepared::statement(&database), &[&job.argument()?])?;
-    Ok(())
 }
 
 fn call(queue: Queue, thumbnail: Any) -> Result<(), Error> {
@@ -73,12 +49,6 @@ fn call(queue: Queue, thumbnail: Any) -> Result<(), Error> {
         Ended::Gone => show_error(None),
         Ended::Late(job) => ask_later(job),
     }
-    Ok(())
-}
-
-fn reserved_slots() -> Result<(), Error> {
-    let worker =
-        Worker::builder(()).concurrency(16).register::<Charge>().register_reserved::<SendReceipt>(4).build()?;
     Ok(())
 }
 
@@ -133,17 +103,4 @@ impl venturi::r#async::Middleware for Reporting {
         }
         result
     }
-}
-
-fn shards(north: Database, south: Database, task: Any) -> Result<(), Error> {
-    let databases = Shards::new([("north", north), ("south", south)])?;
-    Queue::connect(databases.of("customer 7"))?.enqueue(task)?;
-    Ok(())
-}
-
-fn shared_slots(north: Database, south: Database) -> Result<(), Error> {
-    let slots = SharedSlots::new(64);
-    let north = Worker::builder(()).database(north).register::<SendInvoice>().shared_slots(&slots).build()?;
-    let south = Worker::builder(()).database(south).register::<SendInvoice>().shared_slots(&slots).build()?;
-    Ok(())
 }

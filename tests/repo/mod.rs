@@ -4,3 +4,4 @@ mod boundaries;
 mod documents;
 mod examples;
 mod excerpts;
+mod reference;
