@@ -10,6 +10,7 @@
 --   enqueue_from_coordinator  what the function `enqueue` does on the coordinator
 --   recheck_from_coordinator  the same for `recheck_lanes`
 --   signal_from_coordinator   the same for `signal`
+--   demand_from_coordinator   the same for `demand`
 --   number_row      a trigger, because a node does not number the rows by itself
 --   ..._on_node     the functions of the schema, for the tables on the node
 DO LANGUAGE plpgsql $venturi_citus$
@@ -18,7 +19,7 @@ DECLARE
   -- The others read no table.
   names  CONSTANT text := (
     SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
-    WHERE split_part(f, '(', 1) <> ALL ('{announce_wake,current_trace,enqueue,gap_of_starts,is_loading_dump,is_restored,next_id,push_signal,push_signal_key,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
+    WHERE split_part(f, '(', 1) <> ALL ('{announce_wake,current_trace,demand,enqueue,gap_of_starts,is_loading_dump,is_restored,next_id,push_signal,push_signal_key,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
   part   record;
   piece  record;
   script text;
@@ -145,6 +146,13 @@ BEGIN
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
     SELECT s.answer, s.job, s.kind INTO answer, job, kind
     FROM (SELECT count(*) FROM a) a, store_signal_on_node(job_id, kinds, once_key, name, value, is_pushed, signal_id) s;
+  END
+  $node$;
+  CREATE OR REPLACE FUNCTION {schema}.demand_from_coordinator(kinds text[], up_to int, horizon timestamptz, OUT jobs int) LANGUAGE plpgsql
+  AS $node$
+  BEGIN
+    WITH a AS (SELECT FROM live l WHERE l.id = -1)
+    SELECT d.estimate INTO jobs FROM (SELECT count(*) FROM a) a, estimate_demand_on_node(kinds, up_to, horizon) d (estimate);
   END
   $node$;
   -- As a session has them.

@@ -267,6 +267,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0036_add_relay.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 37,
+        name: "add_output",
+        sql: include_str!("../../migrations/0037_add_output.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

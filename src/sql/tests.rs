@@ -12,6 +12,7 @@ mod assembled;
 mod citus;
 mod codes;
 mod deadlines;
+mod demand;
 mod model;
 mod nonsense;
 mod notifying;

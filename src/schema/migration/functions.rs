@@ -35,6 +35,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/workflows/cancel.sql"),
     include_str!("../../../migrations/functions/workflows/signal_rows.sql"),
     include_str!("../../../migrations/functions/workflows/signals.sql"),
+    include_str!("../../../migrations/functions/demand.sql"),
     include_str!("../../../migrations/functions/citus.sql"),
     include_str!("../../../migrations/functions/grants.sql"),
 ];

@@ -101,6 +101,7 @@ fn read(db: &mut Db, id: i64) {
     db.ask(EstimateHistory);
     db.ask(CleanupCount(vec![(JobStatus::Dead, 1.0)]));
     db.ask(CleanupKindCount(old_of("a")));
+    db.rows("SELECT {schema}.demand(), {schema}.demand('{idle}')");
     db.rows("SELECT * FROM {schema}.jobs");
     db.rows("SELECT * FROM {schema}.journal_entries");
 }

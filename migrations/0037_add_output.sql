@@ -1,0 +1,1 @@
+-- Safe before the new code. Older workers use nothing of it.

@@ -1,0 +1,226 @@
+-- One number for autoscalers: SELECT venturi.demand();
+--
+-- These functions only read, and rely on nothing that a worker maintains, such as turns or promotion. Each scan has a bound. If a scan
+-- reaches its bound, the estimate is too high, because a low one could leave jobs without a worker. `horizon` is the time up to which
+-- they look ahead.
+
+-- The kinds that have pending jobs. Each row finds the next one, so this reads one index entry per kind and state.
+CREATE OR REPLACE FUNCTION {schema}.kinds_with_pending_jobs(most int) RETURNS text[]
+LANGUAGE plpgsql STABLE
+AS $venturi_kinds_with_pending_jobs$
+BEGIN
+  RETURN ARRAY(
+    WITH RECURSIVE walk (kind) AS (
+      SELECT '' COLLATE "C"
+      UNION ALL
+      SELECT least(
+        (SELECT j.kind FROM live j WHERE j.state = {state.ready} AND j.kind > w.kind ORDER BY j.kind, j.priority LIMIT 1),
+        (SELECT j.kind FROM live j WHERE j.state = {state.ready_in_lane} AND j.kind > w.kind ORDER BY j.kind, j.priority LIMIT 1),
+        (SELECT j.kind FROM live j WHERE j.state = {state.scheduled} AND j.kind > w.kind ORDER BY j.kind, j.visible_at LIMIT 1))
+      FROM walk w WHERE w.kind IS NOT NULL)
+    SELECT w.kind FROM walk w WHERE w.kind > '' LIMIT most);
+END
+$venturi_kinds_with_pending_jobs$;
+
+-- The lanes in which a kind has ready jobs, once for each priority. It reads one index entry per row, however long the lanes are.
+CREATE OR REPLACE FUNCTION {schema}.lanes_with_ready_jobs(of_kind text) RETURNS TABLE (lane text)
+LANGUAGE sql STABLE
+AS $venturi_lanes_with_ready_jobs$
+  WITH RECURSIVE walk (priority, lane) AS (
+    SELECT p.priority, (
+      SELECT j.lane FROM live j WHERE j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = p.priority
+      ORDER BY j.lane, j.created_at LIMIT 1)
+    FROM unnest('{0,1,2}'::smallint[]) p (priority)
+    UNION ALL
+    SELECT w.priority, (
+      SELECT j.lane FROM live j WHERE j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = w.priority AND j.lane > w.lane
+      ORDER BY j.lane, j.created_at LIMIT 1)
+    FROM walk w WHERE w.lane IS NOT NULL)
+  SELECT w.lane FROM walk w WHERE w.lane IS NOT NULL
+$venturi_lanes_with_ready_jobs$;
+
+-- How many jobs of a lane may run at once by the horizon. NULL means any number. Cheap tests guard the calls that few lanes need.
+CREATE OR REPLACE FUNCTION {schema}.capacity_of_lane(names text[], of_lane text, horizon timestamptz) RETURNS TABLE (most int)
+LANGUAGE sql STABLE
+AS $venturi_capacity_of_lane$
+  SELECT CASE
+    WHEN of_lane = '' THEN NULL
+    WHEN EXISTS (SELECT FROM cooling_lanes(names || ''::text, horizon)) AND cooldown_of(names, of_lane, horizon) IS NOT NULL THEN 0
+    WHEN r.ordered IS NOT TRUE THEN r.most
+    WHEN (r.stops AND EXISTS (
+            SELECT FROM finished f WHERE f.kind = ANY (names) AND f.lane = of_lane AND f.status = {status.dead} AND f.lane > ''
+            ORDER BY f.kind OFFSET 0)
+          OR EXISTS (
+            SELECT FROM live j
+            WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled}) AND j.lane = of_lane AND j.run_count > 0
+            ORDER BY j.kind OFFSET 0))
+      AND (next_after_promotion(names, of_lane, r.stops, horizon)).reason IS NOT NULL THEN 0
+    ELSE r.most END
+  FROM rules_of_lane(names, of_lane) r
+  OFFSET 0
+$venturi_capacity_of_lane$;
+
+-- How many more jobs of a kind could start by the horizon, up to `most`. `claimed` has the lane of each of its claimed jobs.
+-- The claims of other kinds in a shared lane don't count, because this kind needs a worker to get its turn there.
+CREATE OR REPLACE FUNCTION {schema}.startable_jobs(names text[], claimed text[], most int, horizon timestamptz) RETURNS int
+LANGUAGE plpgsql STABLE
+AS $venturi_startable_jobs$
+#variable_conflict use_variable
+DECLARE
+  -- No index has all scheduled jobs by lane, so they are read one by one.
+  most_due   CONSTANT bigint := most + 10000::bigint;
+  -- A lane without a claim adds at least one job unless it is blocked. This allows for 200 blocked lanes.
+  most_lanes CONSTANT bigint := most + 200::bigint + cardinality(claimed);
+  open_names CONSTANT text[] := ARRAY(
+    SELECT n.kind FROM unnest(names) n (kind)
+    WHERE NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = n.kind AND (s.paused_at IS NOT NULL OR s.cools_until > horizon) OFFSET 0));
+  plain      int;
+  ready      text[];
+  due        text[];
+BEGIN
+  SELECT count(*) INTO plain FROM unnest(open_names) n (kind) CROSS JOIN LATERAL (
+    SELECT FROM live j WHERE j.state = {state.ready} AND j.kind = n.kind ORDER BY j.priority, j.created_at LIMIT most) j;
+  IF plain >= most THEN
+    RETURN most;
+  END IF;
+  ready := ARRAY(SELECT l.lane FROM unnest(open_names) n (kind), lanes_with_ready_jobs(n.kind) l LIMIT most_lanes);
+  due   := ARRAY(
+    SELECT coalesce(j.lane, '') FROM unnest(open_names) n (kind) CROSS JOIN LATERAL (
+      SELECT j.lane FROM live j WHERE j.state = {state.scheduled} AND j.kind = n.kind AND j.visible_at <= horizon
+      ORDER BY j.visible_at LIMIT most_due) j);
+  IF cardinality(ready) + cardinality(due) = 0 THEN
+    RETURN plain;
+  ELSIF cardinality(ready) >= most_lanes OR cardinality(due) >= most_due THEN
+    RETURN most;
+  END IF;
+  -- One row for each job that could start, so that the last LIMIT ends all scans.
+  RETURN plain + (SELECT count(*) FROM (
+    SELECT FROM (
+      SELECT e.lane, sum(e.ready) AS ready, sum(e.due) AS due, sum(e.claims) AS claims
+      FROM (SELECT unnest(ready), 1, 0, 0 UNION ALL SELECT unnest(due), 0, 1, 0 UNION ALL SELECT unnest(claimed), 0, 0, 1)
+        e (lane, ready, due, claims)
+      GROUP BY e.lane) l
+    CROSS JOIN capacity_of_lane(names, l.lane, horizon) c
+    CROSS JOIN LATERAL (
+      -- The jobs that were seen above often fill the lane, and then it is not read again.
+      SELECT FROM generate_series(1, l.ready + l.due)
+      UNION ALL (
+        SELECT FROM live j
+        WHERE l.ready > 0 AND j.state = {state.ready_in_lane} AND j.kind = ANY (open_names) AND j.priority = ANY ('{0,1,2}') AND j.lane = l.lane
+        OFFSET l.ready)
+      LIMIT greatest(coalesce(c.most - l.claims, most), 0)) j
+    LIMIT most - plain) s);
+END
+$venturi_startable_jobs$;
+
+-- True if a worker has to check a waiting job of these kinds. NULL means all kinds.
+-- It has the privileges of its owner, because readers have none on `wake`.
+CREATE OR REPLACE FUNCTION {schema}.has_wakes(kinds text[]) RETURNS boolean
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_has_wakes$
+DECLARE
+  most_rows CONSTANT int := 1000;
+BEGIN
+  RETURN EXISTS (
+    SELECT FROM (SELECT w.job_id, row_number() OVER () AS nth FROM wake w) w
+    WHERE kinds IS NULL OR w.nth > most_rows OR (SELECT j.kind FROM live j WHERE j.id = w.job_id) = ANY (kinds));
+END
+$venturi_has_wakes$;
+
+-- True if these kinds need a worker although none of their jobs can start. NULL means all kinds.
+-- Recent runs count, because short jobs come and go between two polls of an autoscaler.
+CREATE OR REPLACE FUNCTION {schema}.needs_a_worker(kinds text[], horizon timestamptz) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_needs_a_worker$
+DECLARE
+  most_rows CONSTANT int := 1000;
+  recently  CONSTANT timestamptz := statement_timestamp() - interval '1 minute';
+BEGIN
+  RETURN has_wakes(kinds)
+    OR EXISTS (
+      SELECT FROM (
+        SELECT s.kind, row_number() OVER () AS nth FROM schedule s
+        WHERE num_nonnulls(s.paused_at) = 0 AND coalesce(s.resume_at, s.next_at, '-infinity') <= horizon) s
+      WHERE kinds IS NULL OR s.nth > most_rows OR s.kind = ANY (kinds))
+    OR EXISTS (SELECT FROM throughput t WHERE t.minute >= date_trunc('minute', recently) AND (kinds IS NULL OR t.kind = ANY (kinds)))
+    -- Workers report their throughput some seconds late.
+    OR EXISTS (
+      SELECT FROM (
+        SELECT f.kind FROM finished f WHERE f.status = {status.completed} AND f.finished_at > recently
+        ORDER BY f.finished_at DESC LIMIT most_rows) f
+      WHERE kinds IS NULL OR f.kind = ANY (kinds));
+END
+$venturi_needs_a_worker$;
+
+-- The work of `demand`. It is STABLE, so all its statements share a snapshot, and miss no job that is claimed meanwhile.
+-- Without sorts, each ORDER BY leaves the planner one index.
+CREATE OR REPLACE FUNCTION {schema}.estimate_demand(kinds text[], up_to int, horizon timestamptz) RETURNS int
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET plan_cache_mode = force_generic_plan
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET enable_sort = off
+SET enable_memoize = off
+SET jit = off
+AS $venturi_estimate_demand$
+#variable_conflict use_variable
+DECLARE
+  -- An application has some dozens, but any producer can invent kinds.
+  most_kinds    CONSTANT int := 1000;
+  pending       CONSTANT text[] := coalesce(kinds, kinds_with_pending_jobs(most_kinds));
+  all_names     CONSTANT text[] := CASE WHEN kinds IS NOT NULL THEN ARRAY(SELECT unnest(names_of(k.kind)) FROM unnest(kinds) k (kind)) END;
+  claimed_kinds text[];
+  claimed_lanes text[];
+  names         text[];
+  claimed       text[];
+  capacity      int;
+  total         int;
+BEGIN
+  IF kinds IS NULL AND cardinality(pending) >= most_kinds THEN
+    RETURN up_to;
+  END IF;
+  SELECT count(*), array_agg(j.kind), array_agg(coalesce(j.lane, '')) INTO total, claimed_kinds, claimed_lanes FROM (
+    SELECT j.kind, j.lane FROM live j WHERE j.state = {state.claimed} AND (all_names IS NULL OR j.kind = ANY (all_names))
+    ORDER BY j.claim_expires_at LIMIT up_to) j;
+  FOR names IN SELECT DISTINCT names_of(k.kind) FROM unnest(pending) k (kind) LOOP
+    EXIT WHEN total >= up_to;
+    claimed  := ARRAY(SELECT c.lane FROM unnest(claimed_kinds, claimed_lanes) c (kind, lane) WHERE c.kind = ANY (names));
+    capacity := least(up_to - total, (SELECT l.in_all FROM limits_of(names, '') l) - cardinality(claimed));
+    IF capacity > 0 THEN
+      total := total + startable_jobs(names, claimed, capacity, horizon);
+    END IF;
+  END LOOP;
+  RETURN CASE WHEN total = 0 AND needs_a_worker(all_names, horizon) THEN 1 ELSE total END;
+END
+$venturi_estimate_demand$;
+
+-- Estimates how many jobs could run at once. An argument that is NULL has its default.
+CREATE OR REPLACE FUNCTION {schema}.demand(kinds text[] DEFAULT NULL, up_to int DEFAULT 1000, ahead double precision DEFAULT 60) RETURNS int
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_demand$
+DECLARE
+  -- A hundred years, as for a job.
+  longest_delay CONSTANT double precision := 3153600000;
+  horizon       timestamptz;
+BEGIN
+  up_to := coalesce(up_to, 1000);
+  ahead := coalesce(ahead, 60);
+  IF up_to < 1 THEN
+    RAISE EXCEPTION 'venturi: up_to is %, but it has to be at least 1', up_to USING ERRCODE = '22023';
+  ELSIF ahead < 0 OR ahead = 'NaN' THEN
+    RAISE EXCEPTION 'venturi: ahead is %, but it has to be at least 0 seconds', ahead USING ERRCODE = '22023';
+  END IF;
+  horizon := statement_timestamp() + make_interval(secs => least(ahead, longest_delay));
+  IF to_regproc('demand_from_coordinator') IS NOT NULL THEN
+    -- citus.sql makes it, because on Citus the tables are on another server.
+    RETURN demand_from_coordinator(kinds, up_to, horizon);
+  END IF;
+  RETURN estimate_demand(kinds, up_to, horizon);
+END
+$venturi_demand$;
+
+COMMENT ON FUNCTION {schema}.demand(text[], int, double precision) IS
+  'Estimates how many jobs could run at once, for autoscalers. kinds: NULL means all. up_to: the highest result. ahead: jobs and schedules count if they are due within so many seconds.';
