@@ -7,6 +7,7 @@ use crate::driver::queue::QueueHandle;
 use crate::error::Error;
 use crate::events::observer::Observers;
 use crate::queue::settings::{QueueSettings, queue_knobs};
+use crate::queue::trace_hook::TraceHook;
 
 /// Enqueues and manages jobs. A clone is another handle to the same connection.
 ///
@@ -70,7 +71,12 @@ impl Queue {
     /// Sets up a queue whose settings differ from the defaults.
     #[must_use]
     pub fn builder(database: &Database) -> QueueBuilder {
-        QueueBuilder { database: database.clone(), settings: Default::default(), observers: Default::default() }
+        QueueBuilder {
+            database: database.clone(),
+            settings: Default::default(),
+            observers: Default::default(),
+            trace_hook: Default::default(),
+        }
     }
 }
 
@@ -80,6 +86,7 @@ pub struct QueueBuilder {
     database: Database,
     settings: QueueSettings,
     observers: Observers,
+    trace_hook: TraceHook,
 }
 
 impl QueueBuilder {
@@ -93,15 +100,15 @@ impl QueueBuilder {
     /// # Cancellation
     /// If you drop the future, the connection is closed.
     pub async fn connect(self) -> Result<Queue, Error> {
-        let Self { database, settings, observers } = self;
-        QueueHandle::connect(database, settings, observers).await.map(|handle| Queue { handle })
+        let Self { database, settings, observers, trace_hook } = self;
+        QueueHandle::connect(database, settings, observers, trace_hook).await.map(|handle| Queue { handle })
     }
 
     /// Returns at once. The first call that needs a connection opens it: see [`Queue::lazy`].
     #[must_use]
     pub fn lazy(self) -> Queue {
-        let Self { database, settings, observers } = self;
-        Queue { handle: QueueHandle::lazy(database, settings, observers) }
+        let Self { database, settings, observers, trace_hook } = self;
+        Queue { handle: QueueHandle::lazy(database, settings, observers, trace_hook) }
     }
 }
 

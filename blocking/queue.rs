@@ -8,6 +8,7 @@ use crate::driver::queue::QueueHandle;
 use crate::error::Error;
 use crate::events::observer::Observers;
 use crate::queue::settings::{QueueSettings, queue_knobs};
+use crate::queue::trace_hook::TraceHook;
 
 /// Enqueues and manages jobs. A clone is another handle to the same connection.
 ///
@@ -63,7 +64,12 @@ impl Queue {
     /// Sets up a queue whose settings differ from the defaults.
     #[must_use]
     pub fn builder(database: &Database) -> QueueBuilder {
-        QueueBuilder { database: database.clone(), settings: Default::default(), observers: Default::default() }
+        QueueBuilder {
+            database: database.clone(),
+            settings: Default::default(),
+            observers: Default::default(),
+            trace_hook: Default::default(),
+        }
     }
 }
 
@@ -73,6 +79,7 @@ pub struct QueueBuilder {
     database: Database,
     settings: QueueSettings,
     observers: Observers,
+    trace_hook: TraceHook,
 }
 
 impl QueueBuilder {
@@ -83,14 +90,14 @@ impl QueueBuilder {
     /// # Errors
     /// As [`Queue::connect`].
     pub fn connect(self) -> Result<Queue, Error> {
-        let Self { database, settings, observers } = self;
-        block_on(QueueHandle::connect(database, settings, observers)).map(|handle| Queue { handle })
+        let Self { database, settings, observers, trace_hook } = self;
+        block_on(QueueHandle::connect(database, settings, observers, trace_hook)).map(|handle| Queue { handle })
     }
 
     /// Returns at once. The first call that needs a connection opens it: see [`Queue::lazy`].
     #[must_use]
     pub fn lazy(self) -> Queue {
-        let Self { database, settings, observers } = self;
-        Queue { handle: QueueHandle::lazy(database, settings, observers) }
+        let Self { database, settings, observers, trace_hook } = self;
+        Queue { handle: QueueHandle::lazy(database, settings, observers, trace_hook) }
     }
 }

@@ -189,7 +189,7 @@ pub use error::{Error, ErrorKind, Partial};
 #[cfg(feature = "metrics")]
 #[cfg_attr(docsrs, doc(cfg(feature = "metrics")))]
 pub use events::metrics::Metrics;
-pub use events::observer::{Event, Observed, Observer};
+pub use events::observer::{Event, EventSource, Observed, Observer};
 #[cfg(feature = "tracing")]
 #[cfg_attr(docsrs, doc(cfg(feature = "tracing")))]
 pub use events::traces::Tracing;

@@ -19,7 +19,7 @@ use super::server::{NO_HOST, Server};
 
 pub(super) mod tls_options;
 
-const DEFAULT_SCHEMA: &str = "venturi";
+pub(crate) const DEFAULT_SCHEMA: &str = "venturi";
 
 const MIN_CONNECT_TIMEOUT: Duration = Duration::from_millis(10);
 const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(3_600);

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use crate::connection::batch_size::BatchSize;
 use crate::connection::database::Database;
 use crate::error::Error;
-use crate::events::observer::Observers;
+use crate::events::observer::{EventSource, Observers};
 use crate::job::ended::{Attaches, Ended};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
@@ -23,6 +23,7 @@ use crate::queue::in_transaction::EnqueueInTransaction;
 use crate::queue::raw_job::RawJob;
 use crate::queue::runner::Runner;
 use crate::queue::settings::QueueSettings;
+use crate::queue::trace_hook::TraceHook;
 use crate::queue::watching::Watcher;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
 use crate::sql::session::LockWait;
@@ -45,6 +46,7 @@ pub(crate) struct QueueHandle {
     /// The channel to the thread, which the first call starts.
     calls: Arc<Mutex<Option<Sender<Message>>>>,
     observers: Observers,
+    trace_hook: TraceHook,
     pub(crate) database: Arc<Database>,
     /// For calls over a client of the application's.
     pub(crate) texts: Texts,
@@ -65,17 +67,33 @@ impl QueueHandle {
         database: Database,
         settings: QueueSettings,
         observers: Observers,
+        trace_hook: TraceHook,
     ) -> Result<Self, Error> {
-        let handle = Self::lazy(database, settings, observers);
+        let handle = Self::lazy(database, settings, observers, trace_hook);
         handle.call(Request::Probe).await?;
         Ok(handle)
     }
 
     /// Starts nothing before the first call, unless the queue is watched.
-    pub(crate) fn lazy(database: Database, settings: QueueSettings, observers: Observers) -> Self {
+    pub(crate) fn lazy(
+        database: Database,
+        settings: QueueSettings,
+        observers: Observers,
+        trace_hook: TraceHook,
+    ) -> Self {
+        observers.attach(&EventSource { schema: database.schema_name().as_str(), kinds: &[] });
         let texts = Texts::new(database.schema_name());
         let (calls, batch_size) = (Arc::default(), BatchSize::default());
-        let handle = Self { calls, observers, database: Arc::new(database), texts, settings, batch_size, user: None };
+        let handle = Self {
+            calls,
+            observers,
+            trace_hook,
+            database: Arc::new(database),
+            texts,
+            settings,
+            batch_size,
+            user: None,
+        };
         if settings.watch.is_some() {
             // It counts jobs without being called. If no thread can be started, the first call says so.
             drop(handle.calls());
@@ -123,6 +141,7 @@ impl QueueHandle {
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
         let mut enqueue = EnqueueTasks::new(tasks, self.settings.max_payload, self.batch_size.clone());
+        enqueue.default_trace = self.trace_hook.current();
         let mut next = enqueue.next_requests();
         while let Some(requests) = next {
             let asked: Vec<_> = requests.into_iter().map(|request| self.ask(request)).collect();
@@ -141,12 +160,17 @@ impl QueueHandle {
         enqueue
     }
 
-    pub(crate) async fn enqueue_raw(&self, job: RawJob) -> Result<Enqueued, Error> {
+    pub(crate) async fn enqueue_raw(&self, mut job: RawJob) -> Result<Enqueued, Error> {
+        job.set_default_trace(self.trace_hook.current().as_deref());
         let stored = RawJob::stored(self.call(job.request(self.settings.max_payload)?).await?, 1)?;
         stored.first().copied().ok_or_else(|| Error::defect("enqueueing: there was no job"))
     }
 
-    pub(crate) async fn enqueue_raw_many(&self, jobs: Vec<RawJob>) -> Result<Vec<Enqueued>, Error> {
+    pub(crate) async fn enqueue_raw_many(&self, mut jobs: Vec<RawJob>) -> Result<Vec<Enqueued>, Error> {
+        let trace = self.trace_hook.current();
+        for job in &mut jobs {
+            job.set_default_trace(trace.as_deref());
+        }
         let mut enqueued = Vec::with_capacity(jobs.len());
         for (request, size) in RawJob::requests(jobs, self.settings.max_payload, self.batch_size.get())? {
             match self.call(request).await.and_then(|response| RawJob::stored(response, size)) {
@@ -200,6 +224,7 @@ impl QueueHandle {
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
         EnqueueInTransaction::new(tasks, self.settings.max_payload, self.channel())
+            .with_default_trace(self.trace_hook.current())
     }
 
     /// Where a transaction of the caller notifies workers, if it does.
@@ -346,7 +371,7 @@ mod tests {
     #[test]
     fn a_lazy_queue_starts_its_thread_at_the_first_call_for_all_clones() {
         let database = Database::new("host=/nowhere user=nobody").unwrap();
-        let queue = QueueHandle::lazy(database, QueueSettings::default(), Observers::default());
+        let queue = QueueHandle::lazy(database, QueueSettings::default(), Observers::default(), TraceHook::default());
         let has_thread = || queue.calls.lock().is_some();
         let clone = queue.clone();
         assert!(!has_thread());

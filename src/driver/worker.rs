@@ -10,6 +10,7 @@ use log::Level;
 use crate::connection::database::Database;
 use crate::connection::pooler::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::error::Error;
+use crate::events::observer::EventSource;
 use crate::features::registry;
 use crate::handler::cancellation::{CancelHook, CancellationToken};
 use crate::handler::context::{Policies, WorkerInfo};
@@ -106,7 +107,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
         let driver = WorkerDriver {
             pool: Pool::new(handlers.runners, handlers.state, own_inbox.clone(), rules.config.concurrency),
             runs: RunHandles::new(own_inbox, shutdown.clone()),
-            events: EventSink::new(rules.config.observers.clone(), Some(Arc::clone(&rules.worker))),
+            events: event_sink(&rules),
             engine: Engine::new(rules, registry::duties, now(), move || woken.send(Input::SlotsLeft)),
             links: [
                 LinkDriver::new(database.clone()),
@@ -130,6 +131,12 @@ pub(crate) fn start<S: Send + Sync + 'static>(
     };
     thread::start("venturi-worker", make, end)?;
     Ok(Channels { inbox, messages })
+}
+
+fn event_sink(rules: &Rules) -> EventSink {
+    let kinds: Vec<_> = rules.kinds.iter().map(|rule| rule.kind).collect();
+    rules.config.observers.attach(&EventSource { schema: &rules.channel, kinds: &kinds });
+    EventSink::new(rules.config.observers.clone(), Some(Arc::clone(&rules.worker)))
 }
 
 fn warn_of_immediate_retries(policies: &Policies) {

@@ -206,6 +206,36 @@ pub enum Event {
         /// The name of the step.
         step: String,
     },
+    /// An attempt of `step_with` has failed, and the failure is stored. It is not a failure of the run.
+    #[non_exhaustive]
+    AttemptFailed {
+        /// The job.
+        job: JobId,
+        /// The number of its run.
+        run: u32,
+        /// The kind of the job.
+        kind: &'static str,
+        /// The name of the step.
+        step: String,
+        /// The number of the attempt. The first attempt has 1.
+        attempt: u32,
+        /// The error of the attempt.
+        error: String,
+    },
+    /// A handler has stored children. A step may have thousands, so they have no [`Enqueued`](Self::Enqueued) each.
+    #[non_exhaustive]
+    ChildrenEnqueued {
+        /// The parent.
+        job: JobId,
+        /// The number of its run.
+        run: u32,
+        /// The kind of the parent.
+        kind: &'static str,
+        /// The kind of the children.
+        child_kind: String,
+        /// The number of children.
+        count: usize,
+    },
     /// A schedule has no jobs, or not those that this worker expects.
     #[non_exhaustive]
     ScheduleProblem {
@@ -336,6 +366,8 @@ impl Event {
             | Self::Unclaimable { job, .. }
             | Self::ScheduleFired { job, .. }
             | Self::StepStored { job, .. }
+            | Self::AttemptFailed { job, .. }
+            | Self::ChildrenEnqueued { job, .. }
             | Self::SpawnerLost { job, .. }
             | Self::SlotsTaken { job, .. }
             | Self::Orphan { job, .. }
@@ -350,6 +382,8 @@ impl Event {
         match self {
             Self::Started { run, .. }
             | Self::StepStored { run, .. }
+            | Self::AttemptFailed { run, .. }
+            | Self::ChildrenEnqueued { run, .. }
             | Self::Settled { run, .. }
             | Self::Expired { run, .. }
             | Self::ClaimLost { run, .. }
@@ -374,6 +408,8 @@ impl Event {
             Self::ScheduleFired { kind, .. } => Some(kind),
             Self::Started { kind, .. }
             | Self::StepStored { kind, .. }
+            | Self::AttemptFailed { kind, .. }
+            | Self::ChildrenEnqueued { kind, .. }
             | Self::Settled { kind, .. }
             | Self::Expired { kind, .. }
             | Self::ClaimLost { kind, .. }
@@ -396,6 +432,8 @@ impl Event {
             Self::Unclaimable { .. } => "unclaimable",
             Self::ScheduleFired { .. } => "schedule_fired",
             Self::StepStored { .. } => "step_stored",
+            Self::AttemptFailed { .. } => "attempt_failed",
+            Self::ChildrenEnqueued { .. } => "children_enqueued",
             Self::ScheduleProblem { .. } => "schedule_problem",
             Self::Enqueued { .. } => "enqueued",
             Self::Merged { .. } => "merged",

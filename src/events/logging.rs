@@ -48,9 +48,11 @@ impl Event {
             | Self::Merged { .. }
             | Self::ScheduleFired { .. }
             | Self::StepStored { .. }
+            | Self::ChildrenEnqueued { .. }
             | Self::Started { .. }
             | Self::Settled { .. } => Level::Debug,
             Self::WorkerStarted { .. }
+            | Self::AttemptFailed { .. }
             | Self::Cooldown { .. }
             | Self::Expired { .. }
             | Self::LinkUp { .. }
@@ -151,6 +153,17 @@ impl fmt::Display for Event {
             }
             Self::StepStored { job, run, kind, step } => {
                 write!(f, "job {job} ({kind}), run {run}: the step {} is done", OneLine(step))
+            }
+            Self::AttemptFailed { job, run, kind, step, attempt, error } => {
+                let step = OneLine(step);
+                write!(
+                    f,
+                    "job {job} ({kind}), run {run}: attempt {attempt} of the step {step} failed: {}",
+                    OneLine(error)
+                )
+            }
+            Self::ChildrenEnqueued { job, run, kind, child_kind, count } => {
+                write!(f, "job {job} ({kind}), run {run}: {count} children ({}) enqueued", OneLine(child_kind))
             }
             Self::ScheduleProblem { schedule, problem } => {
                 write!(f, "schedule {}: {}", OneLine(schedule), OneLine(problem))
@@ -265,6 +278,15 @@ impl Source for EventFields<'_> {
             }
             Event::ScheduleFired { schedule, .. } => pair("schedule", Some(schedule.as_str().into())),
             Event::StepStored { step, .. } => pair("step", Some(step.as_str().into())),
+            Event::AttemptFailed { step, attempt, error, .. } => {
+                pair("step", Some(step.as_str().into()))?;
+                pair("attempt", Some((*attempt).into()))?;
+                pair("error", Some(error.as_str().into()))
+            }
+            Event::ChildrenEnqueued { child_kind, count, .. } => {
+                pair("child_kind", Some(child_kind.as_str().into()))?;
+                pair("count", Some((*count).into()))
+            }
             Event::ScheduleProblem { schedule, problem } => {
                 pair("schedule", Some(schedule.as_str().into()))?;
                 pair("problem", Some(problem.as_str().into()))
@@ -356,6 +378,8 @@ pub(crate) mod tests {
             Event::ShutdownState { state: "draining", asynchronous: 1, blocking: 2 },
             Event::LeftClaimed { job, run, kind, reason: "not stopped" },
             Event::StepStored { job, run, kind, step: "charge".to_owned() },
+            Event::AttemptFailed { job, run, kind, step: "charge".to_owned(), attempt: 1, error: "a\nb".to_owned() },
+            Event::ChildrenEnqueued { job, run, kind, child_kind: "page".to_owned(), count: 2 },
         ]
     }
 
@@ -400,7 +424,7 @@ pub(crate) mod tests {
     fn what_each_job_does_is_debug_and_what_needs_a_look_is_a_warning() {
         let levels: Vec<Level> = one_of_each().iter().map(Event::level).collect();
         let count = |level| levels.iter().filter(|it| **it == level).count();
-        assert_eq!((count(Level::Debug), count(Level::Info), count(Level::Warn)), (7, 6, 12));
+        assert_eq!((count(Level::Debug), count(Level::Info), count(Level::Warn)), (8, 7, 12));
     }
 
     #[test]

@@ -1,64 +1,24 @@
 //! Turns events into metrics of the `metrics` crate.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+mod names;
+mod series;
+mod zeros;
 
-use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, UNIX_EPOCH};
+
+use metrics::Label;
 use parking_lot::Mutex;
 
-use crate::events::observer::{Event, Observed, Observer};
+use crate::events::observer::{Event, EventSource, Observed, Observer};
 use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
 use crate::job::stats::{KindStats, Stats};
 
-const ENQUEUED: &str = "venturi_jobs_enqueued_total";
-const MERGED: &str = "venturi_jobs_merged_total";
-const CLAIMED: &str = "venturi_jobs_claimed_total";
-const RECOVERED: &str = "venturi_jobs_recovered_total";
-const STARTED: &str = "venturi_runs_started_total";
-const SETTLED: &str = "venturi_runs_settled_total";
-const STEPS: &str = "venturi_steps_total";
-const EXPIRED: &str = "venturi_jobs_expired_total";
-const RELEASED: &str = "venturi_runs_released_total";
-const WAIT: &str = "venturi_wait_seconds";
-const RUN: &str = "venturi_run_seconds";
-const RUNS: &str = "venturi_runs";
-const WORKERS: &str = "venturi_workers";
-const JOBS: &str = "venturi_jobs";
-const OLDEST: &str = "venturi_oldest_ready_seconds";
-const INCIDENTS: &str = "venturi_incidents_total";
-const REFUSED: &str = "venturi_statements_failed_total";
-const LOST_LINKS: &str = "venturi_connections_lost_total";
-const MISSED: &str = "venturi_events_missed_total";
+use names::*;
+use series::Series;
 
-/// The descriptions for the recorder. docs/operate/monitoring.md lists the metrics with their labels.
-const COUNTERS: &[(&str, &str)] = &[
-    (ENQUEUED, "Jobs that queues of this process have stored."),
-    (MERGED, "Tasks that were merged into another job."),
-    (CLAIMED, "Jobs that workers have claimed."),
-    (RECOVERED, "Jobs whose lease had run out."),
-    (EXPIRED, "Jobs that were cancelled, because they should have started earlier."),
-    (STARTED, "Runs that were handed to their handlers."),
-    (STEPS, "Steps whose result was stored."),
-    (SETTLED, "Runs whose result was stored."),
-    (RELEASED, "Jobs that were given back without a failure."),
-    (INCIDENTS, "Events that should not happen, by name."),
-    (REFUSED, "Statements that the server refused."),
-    (LOST_LINKS, "Connections that were lost or could not be made."),
-    (MISSED, "Events that were dropped because observers were too slow."),
-];
-const HISTOGRAMS: &[(&str, &str)] = &[
-    (WAIT, "Time from the due time of a job to its claim, by the database's clock."),
-    (RUN, "Time from the start of a handler to its end."),
-];
-const GAUGES: &[(&str, Unit, &str)] = &[
-    (RUNS, Unit::Count, "Runs that have started and are not settled."),
-    (WORKERS, Unit::Count, "Workers that have started and not stopped."),
-    (JOBS, Unit::Count, "Jobs in the database that are not completed or cancelled."),
-    (OLDEST, Unit::Seconds, "Time for which the oldest ready job has been due."),
-];
-
-/// The most kinds with gauges of their own for the jobs in the database. Any producer can invent kinds, and each takes five
+/// The most kinds with gauges of their own for the jobs in the database. Any producer can invent kinds, and each takes six
 /// series. An application has some dozens.
 const MOST_KINDS: usize = 200;
 
@@ -70,6 +30,9 @@ const OTHER_KINDS: &str = "";
 /// Give one to [`observer`](Observer) when you build a worker or a queue. `docs/operate/monitoring.md` lists the names,
 /// types and labels. A label has few different values, such as a kind or an outcome. Job IDs and worker names are
 /// never labels.
+///
+/// All series have the label `schema`, unless the schema is the default `venturi`. A worker starts the counters of its
+/// kinds at zero, so that an alarm sees the first event.
 ///
 /// The gauges of the jobs in the database need a queue that is built with `watch`.
 ///
@@ -87,6 +50,7 @@ const OTHER_KINDS: &str = "";
 /// ```
 #[derive(Debug, Default)]
 pub struct Metrics {
+    series: Series,
     /// The runs that the gauges count. Each must be subtracted only once.
     runs: Mutex<RunsByWorker>,
     /// The kinds that have gauges of their own for the jobs in the database.
@@ -103,35 +67,42 @@ impl Metrics {
     /// Creates an observer, and describes each metric to the recorder. So install the recorder first.
     #[must_use]
     pub fn new() -> Self {
-        COUNTERS.iter().for_each(|(name, help)| describe_counter!(*name, Unit::Count, *help));
-        HISTOGRAMS.iter().for_each(|(name, help)| describe_histogram!(*name, Unit::Seconds, *help));
-        GAUGES.iter().for_each(|(name, unit, help)| describe_gauge!(*name, *unit, *help));
+        describe_all();
         Self::default()
+    }
+
+    /// Adds a label to all series of this observer, for example to tell apart two databases whose schemas have the same name.
+    ///
+    /// A label named `schema` replaces the automatic one. A metric's own labels, such as `kind`, can't be replaced.
+    #[must_use]
+    pub fn label(mut self, name: &'static str, value: impl AsRef<str>) -> Self {
+        self.series.set_label(name, value.as_ref());
+        self
     }
 
     fn worker_started(&self, worker: &str) {
         if self.runs.lock().insert(worker.to_owned(), BTreeMap::new()).is_none() {
-            gauge!(WORKERS).increment(1.0);
+            self.series.gauge(WORKERS, &[]).increment(1.0);
         }
     }
 
     fn worker_stopped(&self, worker: &str) {
         self.forget_runs(worker);
         if self.runs.lock().remove(worker).is_some() {
-            gauge!(WORKERS).decrement(1.0);
+            self.series.gauge(WORKERS, &[]).decrement(1.0);
         }
     }
 
     fn run_started(&self, worker: &str, run: (JobId, u32), kind: &'static str) {
-        counter!(STARTED, "kind" => kind).increment(1);
+        self.series.counter(STARTED, &[Label::new("kind", kind)]).increment(1);
         if self.runs.lock().get_mut(worker).is_some_and(|runs| runs.insert(run, kind).is_none()) {
-            gauge!(RUNS, "kind" => kind).increment(1.0);
+            self.series.gauge(RUNS, &[Label::new("kind", kind)]).increment(1.0);
         }
     }
 
     fn run_ended(&self, worker: &str, run: (JobId, u32)) {
         if let Some(kind) = self.runs.lock().get_mut(worker).and_then(|runs| runs.remove(&run)) {
-            gauge!(RUNS, "kind" => kind).decrement(1.0);
+            self.series.gauge(RUNS, &[Label::new("kind", kind)]).decrement(1.0);
         }
     }
 
@@ -140,12 +111,13 @@ impl Metrics {
         let kinds: BTreeSet<&str> = runs.values().copied().collect();
         for kind in kinds {
             let count = u32::try_from(runs.values().filter(|it| **it == kind).count()).unwrap_or(u32::MAX);
-            gauge!(RUNS, "kind" => kind).decrement(f64::from(count));
+            self.series.gauge(RUNS, &[Label::new("kind", kind)]).decrement(f64::from(count));
         }
     }
 
     /// Kinds without jobs are missing in `stats`, and their gauges become 0.
     fn counted(&self, stats: &Stats) {
+        self.series.gauge(COUNTED_AT, &[]).set(stats.at.duration_since(UNIX_EPOCH).unwrap_or_default());
         let mut known = self.kinds.lock();
         for kind in stats.kinds.keys() {
             if known.len() < MOST_KINDS && !known.contains(kind) {
@@ -153,17 +125,34 @@ impl Metrics {
             }
         }
         for kind in known.iter() {
-            count_jobs(kind, &stats.kinds.get(kind).copied().unwrap_or_default());
+            self.count_jobs(kind, &stats.kinds.get(kind).copied().unwrap_or_default());
         }
         if known.len() >= MOST_KINDS {
             let mut others = stats.clone();
             others.kinds.retain(|kind, _| !known.contains(kind));
-            count_jobs(OTHER_KINDS, &others.total());
+            // One paused kind must not silence the alarms for all others.
+            self.count_jobs(OTHER_KINDS, &KindStats { paused: false, ..others.total() });
         }
     }
 
-    /// Updates the gauges.
-    fn gauge(&self, worker: &str, event: &Event) {
+    fn count_jobs(&self, kind: &str, jobs: &KindStats) {
+        let counts =
+            [("ready", jobs.ready), ("scheduled", jobs.scheduled), ("claimed", jobs.claimed), ("dead", jobs.dead)];
+        for (status, count) in counts {
+            self.series
+                .gauge(JOBS, &[Label::new("kind", kind.to_owned()), Label::new("status", status)])
+                .set(u32::try_from(count).unwrap_or(u32::MAX));
+        }
+        self.series.gauge(OLDEST, &[Label::new("kind", kind.to_owned())]).set(jobs.oldest_ready.unwrap_or_default());
+        self.series.gauge(PAUSED, &[Label::new("kind", kind.to_owned())]).set(u8::from(jobs.paused));
+    }
+
+    fn settled(&self, kind: &'static str, outcome: JournalEvent, ran: Duration) {
+        self.series.counter(SETTLED, &[Label::new("kind", kind), Label::new("outcome", outcome.as_str())]).increment(1);
+        self.series.histogram(RUN, &[Label::new("kind", kind), Label::new("outcome", outcome.as_str())]).record(ran);
+    }
+
+    fn update_gauges(&self, worker: &str, event: &Event) {
         match event {
             Event::WorkerStarted { .. } => self.worker_started(worker),
             Event::ShutdownState { state: "stopped", .. } => self.worker_stopped(worker),
@@ -179,33 +168,58 @@ impl Metrics {
 }
 
 impl Observer for Metrics {
+    fn attach_to(&self, source: &EventSource<'_>) {
+        self.series.set_schema(source.schema);
+        if source.kinds.is_empty() {
+            zeros::start_queue(&self.series);
+        } else {
+            zeros::start_worker(&self.series, source.kinds);
+        }
+    }
+
     fn observe(&self, observed: &Observed<'_>) {
         let worker = observed.worker.unwrap_or_default();
-        self.gauge(worker, observed.event);
+        self.update_gauges(worker, observed.event);
         match observed.event {
-            Event::Enqueued { kind, .. } => counter!(ENQUEUED, "kind" => kind.to_string()).increment(1),
-            Event::ScheduleFired { kind, .. } => counter!(ENQUEUED, "kind" => kind.clone()).increment(1),
-            Event::Merged { kind, effect, .. } => {
-                counter!(MERGED, "kind" => kind.to_string(), "effect" => effect.as_str()).increment(1);
+            Event::Enqueued { kind, .. } => {
+                self.series.counter(ENQUEUED, &[Label::new("kind", kind.to_string())]).increment(1)
             }
-            Event::Claimed { count } => counter!(CLAIMED).increment(*count as u64),
+            Event::ScheduleFired { kind, .. } => {
+                self.series.counter(ENQUEUED, &[Label::new("kind", kind.clone())]).increment(1)
+            }
+            Event::ChildrenEnqueued { child_kind, count, .. } => {
+                self.series.counter(ENQUEUED, &[Label::new("kind", child_kind.clone())]).increment(*count as u64);
+            }
+            Event::Merged { kind, effect, .. } => {
+                self.series
+                    .counter(MERGED, &[Label::new("kind", kind.to_string()), Label::new("effect", effect.as_str())])
+                    .increment(1);
+            }
+            Event::Claimed { count } => self.series.counter(CLAIMED, &[]).increment(*count as u64),
             Event::Counted { stats } => self.counted(stats),
             Event::Started { job, run, kind, waited } => {
                 self.run_started(worker, (*job, *run), kind);
-                histogram!(WAIT, "kind" => *kind).record(*waited);
+                self.series.histogram(WAIT, &[Label::new("kind", *kind)]).record(*waited);
             }
-            Event::Settled { kind, outcome, ran, .. } => settled(kind, *outcome, *ran),
-            Event::StepStored { kind, .. } => counter!(STEPS, "kind" => *kind).increment(1),
-            Event::Expired { kind, .. } => counter!(EXPIRED, "kind" => *kind).increment(1),
+            Event::Settled { kind, outcome, ran, .. } => self.settled(kind, *outcome, *ran),
+            Event::StepStored { kind, .. } => self.series.counter(STEPS, &[Label::new("kind", *kind)]).increment(1),
+            Event::AttemptFailed { kind, .. } => {
+                self.series.counter(FAILED_ATTEMPTS, &[Label::new("kind", *kind)]).increment(1)
+            }
+            Event::Expired { kind, .. } => self.series.counter(EXPIRED, &[Label::new("kind", *kind)]).increment(1),
             Event::Released { kind, reason, .. } => {
-                counter!(RELEASED, "kind" => *kind, "reason" => *reason).increment(1);
+                self.series.counter(RELEASED, &[Label::new("kind", *kind), Label::new("reason", *reason)]).increment(1);
             }
             Event::Recovered { kind, status, .. } => {
-                counter!(RECOVERED, "kind" => kind.to_string(), "status" => status.as_str()).increment(1);
+                self.series
+                    .counter(RECOVERED, &[Label::new("kind", kind.to_string()), Label::new("status", status.as_str())])
+                    .increment(1);
             }
-            Event::StatementFailed { statement, .. } => counter!(REFUSED, "statement" => *statement).increment(1),
-            Event::LinkLost { link, .. } => counter!(LOST_LINKS, "link" => *link).increment(1),
-            Event::Missed { events } => counter!(MISSED).increment(*events),
+            Event::StatementFailed { statement, .. } => {
+                self.series.counter(REFUSED, &[Label::new("statement", *statement)]).increment(1)
+            }
+            Event::LinkLost { link, .. } => self.series.counter(LOST_LINKS, &[Label::new("link", *link)]).increment(1),
+            Event::Missed { events } => self.series.counter(MISSED, &[]).increment(*events),
             Event::ClaimLost { .. }
             | Event::LateResult { .. }
             | Event::Overruled { .. }
@@ -216,26 +230,15 @@ impl Observer for Metrics {
             | Event::SlotsTaken { .. }
             | Event::Orphan { .. }
             | Event::Defect { .. }
-            | Event::LeftClaimed { .. } => counter!(INCIDENTS, "event" => observed.event.name()).increment(1),
+            | Event::LeftClaimed { .. } => {
+                self.series.counter(INCIDENTS, &[Label::new("event", observed.event.name())]).increment(1)
+            }
             Event::WorkerStarted { .. }
             | Event::LinkUp { .. }
             | Event::ShutdownState { .. }
             | Event::Cooldown { .. } => {}
         }
     }
-}
-
-fn count_jobs(kind: &str, jobs: &KindStats) {
-    let counts = [("ready", jobs.ready), ("scheduled", jobs.scheduled), ("claimed", jobs.claimed), ("dead", jobs.dead)];
-    for (status, count) in counts {
-        gauge!(JOBS, "kind" => kind.to_owned(), "status" => status).set(u32::try_from(count).unwrap_or(u32::MAX));
-    }
-    gauge!(OLDEST, "kind" => kind.to_owned()).set(jobs.oldest_ready.unwrap_or_default());
-}
-
-fn settled(kind: &'static str, outcome: JournalEvent, ran: Duration) {
-    counter!(SETTLED, "kind" => kind, "outcome" => outcome.as_str()).increment(1);
-    histogram!(RUN, "kind" => kind, "outcome" => outcome.as_str()).record(ran);
 }
 
 #[cfg(test)]

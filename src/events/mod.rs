@@ -8,3 +8,10 @@ pub(crate) mod metrics;
 pub(crate) mod observer;
 #[cfg(feature = "tracing")]
 pub(crate) mod traces;
+#[cfg(not(feature = "tracing"))]
+mod untraced;
+
+#[cfg(feature = "tracing")]
+pub(crate) use traces::spans::WorkSpan;
+#[cfg(not(feature = "tracing"))]
+pub(crate) use untraced::WorkSpan;

@@ -3,7 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::panic_boundary::Contained;
+use log::Level;
+
+use crate::panic_boundary::{Contained, guarded, log_safely};
 
 pub use super::event::Event;
 
@@ -32,6 +34,12 @@ pub use super::event::Event;
 pub trait Observer: Send + Sync + 'static {
     /// Handles one event.
     fn observe(&self, observed: &Observed<'_>);
+
+    /// Learns whose events will follow. By default it does nothing.
+    ///
+    /// It is called once, when the queue is built or the worker starts, and delays that start. A panic is logged. An
+    /// observer that wraps another one should pass this call on.
+    fn attach_to(&self, _source: &EventSource<'_>) {}
 }
 
 impl<F: Fn(&Observed<'_>) + Send + Sync + 'static> Observer for F {
@@ -50,11 +58,27 @@ pub struct Observed<'a> {
     pub event: &'a Event,
 }
 
+/// The worker or queue whose events an [`Observer`] gets.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct EventSource<'a> {
+    /// The name of its schema.
+    pub schema: &'a str,
+    /// The kinds that the worker has registered. A queue has none.
+    pub kinds: &'a [&'static str],
+}
+
 /// Contained, because observers may be dropped late and together. A panic in one `drop` must not disturb the others.
 impl<O: Observer> Observer for Contained<O> {
     fn observe(&self, observed: &Observed<'_>) {
         if let Some(observer) = &self.0 {
             observer.observe(observed);
+        }
+    }
+
+    fn attach_to(&self, source: &EventSource<'_>) {
+        if let Some(observer) = &self.0 {
+            observer.attach_to(source);
         }
     }
 }
@@ -66,6 +90,14 @@ pub(crate) struct Observers(pub(crate) Vec<Arc<dyn Observer>>);
 impl Observers {
     pub(crate) fn add(&mut self, observer: impl Observer) {
         self.0.push(Arc::new(Contained::new(observer)));
+    }
+
+    pub(crate) fn attach(&self, source: &EventSource<'_>) {
+        for observer in &self.0 {
+            if let Err(panic) = guarded(|| observer.attach_to(source)) {
+                log_safely(Level::Error, format_args!("an observer {panic}"));
+            }
+        }
     }
 
     pub(crate) fn is_empty(&self) -> bool {

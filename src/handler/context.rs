@@ -410,7 +410,7 @@ impl<C> Context<C> {
     /// Returns the layers and their view of the run. Neither borrows this context, because the handler changes it.
     pub(crate) fn surroundings<'a>(&self, payload: &'a str) -> (RunInfo<'a>, Layers) {
         let info = &self.worker.info.0;
-        (RunInfo::new(&self.facts, &info.name, payload), info.layers.clone())
+        (RunInfo::new(&self.facts, &info.name, payload, self.token()), info.layers.clone())
     }
 
     pub(crate) fn take_attachment(&mut self) -> Option<Json> {

@@ -10,6 +10,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use crate::handler::cancellation::CancellationToken;
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::job::claimed::JobFacts;
 use crate::job::id::JobId;
@@ -29,11 +30,13 @@ pub struct RunInfo<'a> {
     facts: JobFacts,
     worker: Arc<str>,
     payload: &'a str,
+    #[cfg_attr(not(feature = "tracing"), allow(dead_code, reason = "only a span asks why its run was stopped"))]
+    pub(crate) token: CancellationToken,
 }
 
 impl<'a> RunInfo<'a> {
-    pub(crate) fn new(facts: &JobFacts, worker: &Arc<str>, payload: &'a str) -> Self {
-        Self { facts: facts.clone(), worker: Arc::clone(worker), payload }
+    pub(crate) fn new(facts: &JobFacts, worker: &Arc<str>, payload: &'a str, token: CancellationToken) -> Self {
+        Self { facts: facts.clone(), worker: Arc::clone(worker), payload, token }
     }
 
     /// The job ID.

@@ -109,6 +109,13 @@ impl NewJob {
         }
     }
 
+    /// Gives the job this trace context, unless it has one.
+    pub(crate) fn set_default_trace(&mut self, trace: Option<&str>) {
+        if self.trace.is_none() {
+            self.trace = trace.map(str::to_owned);
+        }
+    }
+
     /// The same job with another priority and payload.
     pub(crate) fn with(&self, priority: Priority, payload: Json) -> Self {
         let Self { kind, dedup_key, trace, once, lane, .. } = self;
@@ -250,7 +257,8 @@ impl<'a, T: Task> Submit<'a, T> {
         self
     }
 
-    /// Gives the job a trace context, such as a `traceparent` of W3C. Default: none. An empty text counts as none.
+    /// Gives the job a trace context, such as a `traceparent` of W3C. An empty text counts as none.
+    /// Default: the context from the queue's `trace_with`. A child of a workflow inherits the context of its parent.
     ///
     /// A context has at most 512 bytes and no control characters. venturi does not inspect it. It is stored beside
     /// the payload, and every run gets it: [`Context::trace`](crate::Context::trace),

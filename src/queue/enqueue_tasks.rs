@@ -33,6 +33,8 @@ pub(crate) struct EnqueueTasks<'a, T: Task, I> {
     batch_size: BatchSize,
     /// Its statements wait for keys, and keep them until the transaction ends.
     pub(super) waits_for_keys: bool,
+    /// The trace context of the tasks that have none of their own.
+    pub(crate) default_trace: Option<String>,
     /// The task that was too large for the last batch.
     left_over: Option<EncodedTask<'a, T>>,
     current: Option<TaskBatch<'a, T>>,
@@ -57,6 +59,7 @@ where
             max_payload,
             batch_size,
             waits_for_keys: false,
+            default_trace: None,
             left_over: None,
             current: None,
             next: None,
@@ -110,7 +113,10 @@ where
         let next = guarded(|| self.tasks.0.as_mut().and_then(Iterator::next).map(Into::into)).map_err(|panic| {
             Error::new(ErrorKind::Payload, format!("the iterator over tasks of the kind {} {panic}", T::KIND))
         })?;
-        next.map(|submit| submit.into_job(self.max_payload)).transpose()
+        let Some(submit) = next else { return Ok(None) };
+        let (mut job, task) = submit.into_job(self.max_payload)?;
+        job.set_default_trace(self.default_trace.as_deref());
+        Ok(Some((job, task)))
     }
 
     /// Calls `merge` for each task that has met a pending job.

@@ -52,6 +52,11 @@ where
         Self { enqueue, channel, requests: VecDeque::new(), answers: Vec::new(), is_chain: false }
     }
 
+    pub(crate) fn with_default_trace(mut self, trace: Option<String>) -> Self {
+        self.enqueue.default_trace = trace;
+        self
+    }
+
     /// `true` when there is nothing to send, because the call is done or has failed.
     pub(crate) fn is_over(&mut self) -> bool {
         self.refill();

@@ -23,6 +23,7 @@ pub(crate) mod shards;
 mod task_batch;
 #[cfg(test)]
 mod tests;
+pub(crate) mod trace_hook;
 pub(crate) mod transactions;
 pub(crate) mod waiting;
 pub(crate) mod watching;

@@ -160,6 +160,10 @@ impl RawJob {
         self
     }
 
+    pub(crate) fn set_default_trace(&mut self, trace: Option<&str>) {
+        self.job.set_default_trace(trace);
+    }
+
     /// The row to insert. The payload may have at most `max_payload` bytes.
     pub(crate) fn into_job(self, max_payload: usize) -> Result<NewJob, Error> {
         let size = self.job.size();

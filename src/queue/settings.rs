@@ -76,7 +76,7 @@ impl QueueSettings {
     }
 }
 
-/// The setters of a builder that has the fields `settings: QueueSettings` and `observers: Observers`.
+/// The setters of a builder that has the fields `settings: QueueSettings`, `observers: Observers` and `trace_hook: TraceHook`.
 ///
 /// Both front-ends use it, so they have the same settings.
 #[cfg(feature = "driver")]
@@ -126,6 +126,20 @@ macro_rules! queue_knobs {
         pub fn observer(mut self, observer: impl $crate::events::observer::Observer) -> Self {
             self.observers.add(observer);
             self.settings.observed = true;
+            self
+        }
+
+        /// Gives each job the trace context that this function returns, such as the W3C `traceparent` of the current
+        /// span. Default: a job has only the context of [`Submit::trace`](crate::Submit::trace), which takes precedence.
+        ///
+        /// The function is called once for each call that enqueues, on the caller's thread and inside the caller's span.
+        /// This includes calls in your own transaction, but not schedules.
+        ///
+        /// If it panics, or returns more than 512 bytes or a control character, a warning is logged and the jobs are
+        /// stored without its context.
+        #[must_use]
+        pub fn trace_with(mut self, current: impl Fn() -> Option<String> + Send + Sync + 'static) -> Self {
+            self.trace_hook = $crate::queue::trace_hook::TraceHook::new(current);
             self
         }
 

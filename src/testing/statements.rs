@@ -29,7 +29,8 @@ pub(crate) fn execute(database: &Database, sql: &str) -> Result<(), Error> {
 #[cfg(feature = "schedules")]
 pub(crate) fn fire_schedule(database: &Database, name: &str, at: std::time::SystemTime) -> Result<(), Error> {
     block_on(async {
-        let queue = QueueHandle::connect(database.clone(), Default::default(), Default::default()).await?;
+        let queue =
+            QueueHandle::connect(database.clone(), Default::default(), Default::default(), Default::default()).await?;
         crate::features::schedule::calls::run_now(&queue, name, Some(at)).await.map(drop)
     })
 }
@@ -41,7 +42,8 @@ pub(crate) fn wait_for_jobs(database: &Database, filter: JobFilter) -> Result<Ve
 
 /// All jobs that match, newest first.
 pub(crate) async fn jobs(database: &Database, mut filter: JobFilter) -> Result<Vec<JobInfo>, Error> {
-    let queue = QueueHandle::connect(database.clone(), Default::default(), Default::default()).await?;
+    let queue =
+        QueueHandle::connect(database.clone(), Default::default(), Default::default(), Default::default()).await?;
     let mut found = Vec::new();
     loop {
         let page = crate::features::admin::calls::jobs(&queue, filter.clone()).await?;

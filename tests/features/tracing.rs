@@ -1,6 +1,9 @@
 //! Tests the spans around runs with a real subscriber, on both front-ends.
 #![allow(clippy::expect_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
+mod contexts;
+mod workflows;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -53,14 +53,16 @@ fn collect(connection: &TcpStream, kept: &Spans) -> Result<(), Box<dyn Error>> {
         let each = |value: &Value, key: &str| value[key].as_array().cloned().unwrap_or_default();
         let scopes = each(&request, "resourceSpans").into_iter().flat_map(|it| each(&it, "scopeSpans"));
         kept.lock().map_err(|_| "a panic")?.extend(scopes.flat_map(|it| each(&it, "spans")));
-        (&*connection).write_all(
-            b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}",
-        )?;
+        (&*connection)
+            .write_all(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}")?;
     }
 }
 
+/// The spans with this name, in the order of their starts.
 fn named<'a>(spans: &'a [Value], name: &str) -> Vec<&'a Value> {
-    spans.iter().filter(|span| span["name"] == name).collect()
+    let mut found: Vec<_> = spans.iter().filter(|span| span["name"] == name).collect();
+    found.sort_by_key(|span| span["startTimeUnixNano"].as_str());
+    found
 }
 
 /// The text of an attribute.
@@ -69,28 +71,59 @@ fn attribute<'a>(span: &'a Value, key: &str) -> Option<&'a str> {
     attributes.iter().find(|it| it["key"] == key)?["value"]["stringValue"].as_str()
 }
 
+fn assert_child(span: &Value, parent: &Value) {
+    assert_eq!((&span["traceId"], &span["parentSpanId"]), (&parent["traceId"], &parent["spanId"]), "{span:#}");
+}
+
+fn assert_linked(span: &Value, origin: &Value) {
+    assert_ne!(span["traceId"], origin["traceId"], "{span:#}");
+    let link = &span["links"][0];
+    assert_eq!((&link["traceId"], &link["spanId"]), (&origin["traceId"], &origin["spanId"]), "{span:#}");
+}
+
+fn assert_consumer(span: &Value, kind: &str) {
+    assert_eq!(span["kind"], 5, "a consumer: {span:#}");
+    assert_eq!(attribute(span, "messaging.system"), Some("venturi"));
+    assert_eq!(attribute(span, "messaging.operation.name"), Some("process"));
+    assert_eq!(attribute(span, "messaging.destination.name"), Some(kind));
+    assert!(attribute(span, "messaging.message.id").is_some_and(|id| id.parse::<i64>().is_ok()), "{span:#}");
+}
+
+/// The type and the message of the error, if that is the span's status.
+fn error(span: &Value) -> Option<(&str, &str)> {
+    let message = span["status"]["message"].as_str().unwrap_or_default();
+    (span["status"]["code"] == 2).then(|| (attribute(span, "error.type").unwrap_or_default(), message))
+}
+
 #[test]
-fn the_runs_of_a_job_are_children_of_the_span_that_enqueued_it() -> Result<(), Box<dyn Error>> {
+fn a_trace_shows_the_runs_steps_children_and_errors_of_a_request() -> Result<(), Box<dyn Error>> {
     let (address, spans) = collector()?;
     let mut command = Command::new(env!("CARGO_BIN_EXE_venturi-with-opentelemetry"));
     let output = command.env("OTEL_EXPORTER_OTLP_ENDPOINT", address).stderr(Stdio::inherit()).output()?;
     assert!(output.status.success());
-    assert_eq!(String::from_utf8(output.stdout)?, "2 runs settled\n");
 
     // The program has ended, so it has exported everything.
     let spans = spans.lock().map_err(|_| "a panic")?;
     let [checkout] = named(&spans, "checkout")[..] else { panic!("{spans:#?}") };
-    let (mut runs, packs) = (named(&spans, "ship"), named(&spans, "pack"));
-    assert_eq!((runs.len(), packs.len(), spans.len()), (2, 2, 5), "{spans:#?}");
-    assert!(checkout["parentSpanId"].as_str().is_none_or(str::is_empty), "{checkout:#?}");
-    runs.sort_by_key(|run| run["startTimeUnixNano"].as_str().map(str::to_owned));
-    for (run, outcome) in runs.iter().zip(["failed", "completed"]) {
-        assert_eq!((&run["traceId"], &run["parentSpanId"]), (&checkout["traceId"], &checkout["spanId"]), "{spans:#?}");
-        assert_eq!((attribute(run, "outcome"), attribute(run, "kind")), (Some(outcome), Some("ship")), "{run:#?}");
-        assert_eq!(run["kind"], 5, "a consumer: {run:#?}");
-        let inside = packs.iter().filter(|pack| pack["parentSpanId"] == run["spanId"]);
-        assert_eq!(inside.count(), 1, "{spans:#?}");
+    let ships = named(&spans, "process ship");
+    let labels = named(&spans, "process label");
+    for (runs, kind) in [(&ships, "ship"), (&labels, "label")] {
+        assert!(runs.len() >= 2, "{spans:#?}");
+        assert_consumer(runs[0], kind);
+        assert_child(runs[0], checkout);
+        for later in &runs[1..] {
+            assert_linked(later, checkout);
+        }
     }
-    assert_eq!((&runs[0]["status"]["code"], attribute(runs[0], "error")), (&2.into(), Some("the courier is late")));
+    assert!(ships.iter().all(|run| error(run).is_none()), "{ships:#?}");
+    assert_eq!(error(labels[0]), Some(("timed_out", "the run has reached its timeout")));
+
+    let [pack] = named(&spans, "step pack")[..] else { panic!("a replayed step has no span: {spans:#?}") };
+    assert_child(pack, ships[0]);
+    assert_child(named(&spans, "warehouse")[0], pack);
+    let [failed, booked] = named(&spans, "step book")[..] else { panic!("{spans:#?}") };
+    assert_child(failed, ships[0]);
+    assert_child(booked, ships[1]);
+    assert_eq!((error(failed), error(booked)), (Some(("failed", "the courier is late")), None));
     Ok(())
 }

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use metrics::{
-    Counter, CounterFn, Gauge, GaugeFn, Histogram, HistogramFn, Key, KeyName, Metadata, Recorder, SharedString,
+    Counter, CounterFn, Gauge, GaugeFn, Histogram, HistogramFn, Key, KeyName, Metadata, Recorder, SharedString, Unit,
     with_local_recorder,
 };
 
@@ -207,5 +207,32 @@ fn any_number_of_kinds_makes_a_limited_number_of_series() {
     let ready = |kind: &str| kept.value(&format!("venturi_jobs kind={kind} status=ready"));
     assert_eq!([ready("kind_000"), ready("kind_999"), ready("kind_500")], [1.0, 1.0, 0.0]);
     assert_eq!(ready(""), 800.0, "the others together");
-    assert_eq!(kept.values.lock().len(), 201 * 5);
+    assert_eq!(kept.values.lock().len(), 201 * 6 + 1);
+}
+
+fn attached(metrics: Metrics, schema: &str) -> BTreeMap<String, f64> {
+    let kept = KeptMetrics::default();
+    with_local_recorder(&kept, || metrics.attach_to(&EventSource { schema, kinds: &["resize"] }));
+    kept.values.lock().clone()
+}
+
+#[test]
+fn each_counter_of_a_worker_starts_at_zero_if_its_labels_are_known() {
+    let zeros = attached(Metrics::new(), "venturi");
+    assert!(zeros.values().all(|value| *value == 0.0));
+    let counted = told(&one_of_each()).values.lock().clone();
+    let late =
+        Vec::from_iter(counted.keys().filter(|series| series.contains("_total") && !zeros.contains_key(*series)));
+    let unknown = [
+        "venturi_jobs_enqueued_total kind=page",
+        "venturi_jobs_merged_total kind=resize effect=kept",
+        "venturi_statements_failed_total statement=claim",
+    ];
+    assert_eq!(late, unknown);
+}
+
+#[test]
+fn no_label_occurs_twice() {
+    let metrics = Metrics::new().label("schema", "first").label("schema", "second").label("kind", "other");
+    assert!(attached(metrics, "north").contains_key("venturi_runs kind=resize schema=second"));
 }

@@ -6,8 +6,9 @@
 -- Rows: one: answer, result, xid, row_xid (as store_steps), kinds text[] of the new jobs.
 -- Locks: as store_steps.  Index: live_pkey, journal_step.  Writes live, payload and journal.
 -- The result of the step has the lowest and the highest id of the children, and their number. Other jobs may have ids between them.
+-- A child without a trace context inherits that of its parent.
 WITH held AS MATERIALIZED (
-  SELECT l.id, l.run_count
+  SELECT l.id, l.run_count, l.trace
   FROM {schema}.live l
   WHERE l.id = $2::bigint AND l.run_count = $3::int AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
     -- The trigger entry_added checks this again, under a stronger lock.
@@ -30,7 +31,8 @@ apart AS (
 born AS (
   INSERT INTO {schema}.live (id, created_at, visible_at, state, lane, kind, priority, payload, trace, start_by, parent)
   SELECT id, at, visible_at, CASE WHEN coalesce(due > at, delay > 0) THEN {state.scheduled} ELSE {ready} END, lane,
-         kind, priority, CASE WHEN NOT large THEN payload END, trace, visible_at + make_interval(secs => start_within), job_id
+         kind, priority, CASE WHEN NOT large THEN payload END, coalesce(trace, (SELECT h.trace FROM held h)),
+         visible_at + make_interval(secs => start_within), job_id
   FROM given
   CROSS JOIN stored
   CROSS JOIN LATERAL (

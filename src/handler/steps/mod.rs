@@ -148,6 +148,11 @@ impl Step {
         Arc::clone(&self.steps.0.worker)
     }
 
+    #[cfg(feature = "tracing")]
+    pub(crate) fn token(&self) -> &CancellationToken {
+        &self.steps.0.token
+    }
+
     /// A crash test may end the run here.
     pub(crate) fn pass(&self, moment: fn(String) -> Moment) {
         let Some(crasher) = &self.steps.0.crasher else { return };

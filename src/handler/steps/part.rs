@@ -108,6 +108,17 @@ impl Part {
             _ => None,
         }
     }
+
+    /// The number and the error of a failed attempt. Other entries may be large, so they are not parsed.
+    pub(crate) fn failed_attempt(json: &Json) -> Option<(u32, String)> {
+        if !json.get().starts_with(r#"{"failed""#) {
+            return None;
+        }
+        match Self::decode(json)? {
+            Self::Failed { attempt, error, .. } => Some((attempt, error)),
+            _ => None,
+        }
+    }
 }
 
 /// A marker of `changed` may have the name of a step, so its note and its place have this ending.

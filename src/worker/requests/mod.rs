@@ -4,6 +4,7 @@
 //! because most handlers that use steps have several. A request that fails or meets a lock delays only its own run.
 
 pub(crate) mod claim_checks;
+mod events;
 pub(crate) mod patience;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -184,6 +185,7 @@ fn read_children(read: ReadChildren, mut jobs: Vec<JobInfo>, sender: AnswerSende
 
 fn store_children(store: StoreChildren, sender: AnswerSender<StepAnswer>) -> Request {
     ask(store, StoreChildren::DOING, sender, |cx, sent, (stored, kinds), sender| {
+        events::children_stored(cx, sent, &kinds);
         kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
         if sent.jobs.iter().any(|job| job.delay > 0.0 || job.due_at.is_some()) {
             kinds.iter().for_each(|kind| cx.announce(kind, DUE_SOON));
@@ -227,11 +229,8 @@ impl Requests {
         };
         for (it, answer) in asked.into_iter().zip(answers) {
             self.failing.remove(&it.step.id);
-            // A step without a result is the end of a wait.
-            if let (Some(_), None, StepAnswer::Stored(_), id) = (&it.step.result, &it.step.part_of, &answer, it.step.id)
-            {
-                let (kind, step) = (cx.rules.kind_name(cx.runs.get(id).map(|run| run.kind)), it.step.name.to_string());
-                cx.out.observe(Event::StepStored { job: id.job_id(), run: id.run_count(), kind, step });
+            if let StepAnswer::Stored(_) = answer {
+                events::step_stored(cx, &it.step);
             }
             if let StepAnswer::Again = answer { self.add_step(it) } else { it.sender.send(Ok(answer)) }
         }

@@ -51,7 +51,7 @@ pub(crate) async fn work<T, F: Future<Output = Result<T, TaskError>>>(
     step: &Step,
     work: impl FnOnce() -> F,
 ) -> Result<(Running<'_>, T), TaskError> {
-    perform(step, admit_by(step, Step::check_claim_beside_transaction).await?, work).await
+    perform(step, admit_by(step, Step::check_claim_beside_transaction).await?, None, work).await
 }
 
 pub(crate) async fn store<T: Serialize + DeserializeOwned>(

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 
 use super::turns::{POLLS, block, let_others_replay, yield_now};
 use crate::error::Error;
+use crate::events::WorkSpan;
 use crate::handler::ending::check_commits;
 use crate::handler::outcome::TaskError;
 use crate::handler::request::{Answer, Verdict};
@@ -30,7 +31,7 @@ where
         return Ok(result);
     }
     check_earlier_try(step, false).await?;
-    let (running, result) = perform(step, admit(step).await?, work).await?;
+    let (running, result) = perform(step, admit(step).await?, None, work).await?;
     store(step, &running, result).await
 }
 
@@ -59,7 +60,7 @@ where
         // A wait beside it may have won against it.
         let_others_replay(step).await;
     }
-    let error = match perform(step, admit(step).await?, work).await {
+    let error = match perform(step, admit(step).await?, Some(attempt), work).await {
         Ok((running, result)) => return store(step, &running, result).await.map(Ok),
         Err(error) if error.is_wait() || step.has_to_end() && !error.is_permanent() => return Err(error),
         Err(error) => error,
@@ -147,11 +148,16 @@ async fn let_others_finish(step: &Step) -> bool {
 pub(super) async fn perform<'a, T, F: Future<Output = Result<T, TaskError>>>(
     step: &Step,
     running: Running<'a>,
+    attempt: Option<u32>,
     work: impl FnOnce() -> F,
 ) -> Result<(Running<'a>, T), TaskError> {
     let mut error = {
-        let mut future = pin!(running.work(work));
-        match watch(&running, poll_fn(|context| running.work(|| future.as_mut().poll(context)))).await {
+        let mut span = WorkSpan::of_step(step, attempt);
+        let mut future = pin!(span.in_scope(|| running.work(work)));
+        let polled = poll_fn(|context| span.in_scope(|| running.work(|| future.as_mut().poll(context))));
+        let result = watch(&running, polled).await;
+        span.end(&result);
+        match result {
             Ok(result) => return Ok((running, result)),
             Err(error) => error,
         }

@@ -1,5 +1,6 @@
 use std::collections::BTreeSet;
-use std::sync::Mutex;
+use std::fmt;
+use std::sync::{Arc, Mutex};
 
 use tracing::field::{Field, Visit};
 use tracing::{Event as TracingEvent, Metadata, Subscriber, span};

@@ -1,0 +1,98 @@
+//! The metrics of real workers and queues, on both front-ends.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Once};
+use std::time::Duration;
+
+use futures_lite::future::block_on;
+use metrics::{Counter, Gauge, Histogram, Key, KeyName, Metadata, Recorder, SharedString, Unit};
+use parking_lot::Mutex;
+use test_support::wait::until;
+use venturi::{Metrics, TaskError, r#async, blocking};
+
+use super::import::{Import, Page};
+use crate::harness::spare::SpareSchema;
+
+/// The counters and gauges, by their name and the values of their labels.
+static SERIES: Mutex<BTreeMap<String, Arc<AtomicU64>>> = Mutex::new(BTreeMap::new());
+
+struct KeepSeries;
+
+impl Recorder for KeepSeries {
+    fn describe_counter(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
+    fn describe_gauge(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
+    fn describe_histogram(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
+
+    fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
+        Counter::from_arc(register(key))
+    }
+
+    fn register_gauge(&self, key: &Key, _: &Metadata<'_>) -> Gauge {
+        Gauge::from_arc(register(key))
+    }
+
+    fn register_histogram(&self, _: &Key, _: &Metadata<'_>) -> Histogram {
+        Histogram::noop()
+    }
+}
+
+fn register(key: &Key) -> Arc<AtomicU64> {
+    let labels = Vec::from_iter(key.labels().map(|label| label.value())).join(" ");
+    Arc::clone(SERIES.lock().entry(format!("{} {labels}", key.name())).or_default())
+}
+
+fn observer() -> Metrics {
+    static INSTALL: Once = Once::new();
+    INSTALL.call_once(|| assert!(metrics::set_global_recorder(KeepSeries).is_ok()));
+    Metrics::new()
+}
+
+fn await_value(series: &str, schema: &SpareSchema, expected: u64) {
+    let key = format!("{series} {}", schema.name());
+    until(&key, || SERIES.lock().get(&key).is_some_and(|value| value.load(Ordering::SeqCst) == expected));
+}
+
+#[test]
+fn two_schemas_in_one_process_have_gauges_of_their_own() -> Result<(), TaskError> {
+    let north = SpareSchema::new();
+    let south = SpareSchema::new();
+    let every = Duration::from_millis(100);
+    let threads = blocking::Queue::builder(&north.database()).observer(observer()).watch(every).lazy();
+    let futures = r#async::Queue::builder(&south.database()).observer(observer()).watch(every).lazy();
+    threads.enqueue_many([Page, Page, Page])?;
+    threads.pause_kind("page")?;
+    block_on(futures.enqueue(Page))?;
+    for (schema, ready, paused) in [(&north, 3.0, 1.0), (&south, 1.0, 0.0)] {
+        await_value("venturi_jobs page ready", schema, f64::to_bits(ready));
+        await_value("venturi_kind_paused page", schema, f64::to_bits(paused));
+    }
+    Ok(())
+}
+
+#[test]
+fn counters_start_at_zero_and_count_children_and_failed_attempts() -> Result<(), TaskError> {
+    for front in ["threads", "futures"] {
+        let schema = SpareSchema::new();
+        blocking::Queue::connect(&schema.database())?.enqueue(Import("counted".into()))?;
+        let metrics = observer().label("front", front);
+        if front == "threads" {
+            let worker = blocking::Worker::builder(()).database(schema.database()).observer(metrics);
+            worker.register::<Import>().register::<Page>().build()?.drain()?;
+        } else {
+            let worker = r#async::Worker::builder(()).database(schema.database()).observer(metrics);
+            block_on(worker.register::<Import>().register::<Page>().build()?.drain())?;
+        }
+        for (series, expected) in [
+            ("venturi_runs_settled_total import completed", 1),
+            ("venturi_jobs_enqueued_total page", 2),
+            ("venturi_step_attempts_failed_total import", 1),
+            ("venturi_runs_settled_total import dead", 0),
+            ("venturi_jobs_recovered_total page dead", 0),
+            ("venturi_incidents_total defect", 0),
+        ] {
+            await_value(&format!("{series} {front}"), &schema, expected);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,87 @@
+//! The trace contexts that `trace_with` gives to jobs.
+
+use std::cell::Cell;
+
+use futures_lite::future::block_on;
+use serde::{Deserialize, Serialize};
+use test_support::cluster;
+use venturi::{JobFilter, RawJob, Submit, Task, TaskError, r#async, blocking};
+
+use crate::harness::spare::SpareSchema;
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "mail")]
+struct Mail;
+
+thread_local!(static CALLS: Cell<u32> = const { Cell::new(0) });
+
+/// Numbers the calls on this thread.
+fn next_context() -> Option<String> {
+    CALLS.set(CALLS.get() + 1);
+    Some(CALLS.get().to_string())
+}
+
+fn three_mails() -> [Submit<'static, Mail>; 3] {
+    [Submit::new(Mail), Submit::new(Mail).trace("own"), Submit::new(Mail)]
+}
+
+fn stored_contexts(schema: &SpareSchema) -> Result<String, TaskError> {
+    let mut jobs = schema.jobs(JobFilter::new())?;
+    jobs.sort_by_key(|job| job.id);
+    Ok(Vec::from_iter(jobs.iter().map(|job| job.trace.as_deref().unwrap_or("none"))).join(" "))
+}
+
+const EXPECTED: &str = "1 2 own 2 3 4 own 5 6 own 6";
+
+#[test]
+fn each_call_of_a_blocking_queue_asks_its_caller_once() -> Result<(), TaskError> {
+    let schema = SpareSchema::new();
+    let queue = blocking::Queue::builder(&schema.database()).trace_with(next_context).connect()?;
+    let raw = RawJob::new("mail", "null")?;
+    queue.enqueue(Submit::new(Mail).dedup_key("key"))?;
+    queue.enqueue_many::<Mail, _>(three_mails())?;
+    queue.enqueue_raw(raw.clone())?;
+    queue.enqueue_raw_many([raw.clone(), raw.trace("own")?])?;
+    let mut client = postgres::Client::connect(&cluster::shared_url()?, postgres::NoTls)?;
+    let mut transaction = client.transaction()?;
+    queue.enqueue_with(&mut transaction, Mail)?;
+    queue.enqueue_many_with::<Mail, _>(&mut transaction, three_mails())?;
+    transaction.commit()?;
+    assert_eq!((stored_contexts(&schema)?.as_str(), CALLS.take()), (EXPECTED, 6));
+    Ok(())
+}
+
+#[test]
+fn each_call_of_a_lazy_async_queue_asks_its_caller_once() -> Result<(), TaskError> {
+    let schema = SpareSchema::new();
+    let queue = r#async::Queue::builder(&schema.database()).trace_with(next_context).lazy();
+    let raw = RawJob::new("mail", "null")?;
+    let url = cluster::shared_url()?;
+    tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
+        queue.enqueue(Submit::new(Mail).dedup_key("key")).await?;
+        queue.enqueue_many::<Mail, _>(three_mails()).await?;
+        queue.enqueue_raw(raw.clone()).await?;
+        queue.enqueue_raw_many([raw.clone(), raw.trace("own")?]).await?;
+        let (mut client, connection) = tokio_postgres::connect(&url, postgres::NoTls).await?;
+        tokio::spawn(connection);
+        let mut transaction = client.transaction().await?;
+        queue.enqueue_with(&mut transaction, Mail).await?;
+        queue.enqueue_many_with::<Mail, _>(&mut transaction, three_mails()).await?;
+        Ok::<_, TaskError>(transaction.commit().await?)
+    })?;
+    assert_eq!((stored_contexts(&schema)?.as_str(), CALLS.take()), (EXPECTED, 6));
+    Ok(())
+}
+
+#[test]
+fn a_panic_or_an_invalid_context_loses_the_trace_and_not_the_job() -> Result<(), TaskError> {
+    let schema = SpareSchema::new();
+    let hooks: [fn() -> Option<String>; 5] =
+        [|| panic!("no span"), || Some("x".repeat(513)), || Some("a\0b".into()), || Some(String::new()), || None];
+    for hook in hooks {
+        blocking::Queue::builder(&schema.database()).trace_with(hook).lazy().enqueue(Mail)?;
+        block_on(r#async::Queue::builder(&schema.database()).trace_with(hook).lazy().enqueue(Mail))?;
+    }
+    assert_eq!(stored_contexts(&schema)?, ["none"; 10].join(" "));
+    Ok(())
+}
