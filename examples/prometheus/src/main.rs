@@ -1,16 +1,14 @@
 //! A worker with metrics for Prometheus, and a few jobs to count.
 //!
 //! Run `DATABASE_URL=postgres://… cargo run` in this folder, then `curl localhost:9000/metrics`. `ADDRESS` sets where
-//! to listen. SIGTERM and Ctrl-C stop the worker in good order.
+//! to listen. SIGTERM and Ctrl-C stop the worker in good order. `alerts.yml` has alert rules for these metrics.
 
 use std::env;
 use std::error::Error;
-use std::io::{BufRead, BufReader, Write};
-use std::net::{TcpListener, TcpStream};
-use std::thread;
+use std::net::SocketAddr;
 use std::time::Duration;
 
-use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
+use metrics_exporter_prometheus::{Matcher, PrometheusBuilder};
 use serde::{Deserialize, Serialize};
 use venturi::blocking::{Handler, Queue, Worker, migrate};
 use venturi::{CancellationToken, Context, Database, Metrics, Outcome, Task, TaskError};
@@ -38,40 +36,19 @@ impl Handler<()> for Resize {
     }
 }
 
-/// A small server for the metrics. A web service would use one of its routes.
-fn serve(listener: &TcpListener, handle: &PrometheusHandle) {
-    for connection in listener.incoming().flatten() {
-        if let Err(error) = answer(connection, &handle.render()) {
-            eprintln!("a scrape failed: {error}");
-        }
-    }
-}
-
-fn answer(mut connection: TcpStream, text: &str) -> std::io::Result<()> {
-    // Read the head of the request. It does not matter what it asks for.
-    let mut head = BufReader::new(&connection).lines();
-    while head.next().transpose()?.is_some_and(|line| !line.is_empty()) {}
-    let length = text.len();
-    write!(
-        connection,
-        "HTTP/1.1 200 OK\r\nContent-Type: text/plain; version=0.0.4\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{text}"
-    )
-}
-
 fn main() -> Result<(), Box<dyn Error>> {
-    // Install the recorder first, because earlier metrics are lost.
+    let address: SocketAddr = env::var("ADDRESS").as_deref().unwrap_or("127.0.0.1:9000").parse()?;
+    // Install the recorder first, because earlier metrics are lost. If you serve the metrics from a route of your own with
+    // `install_recorder`, call its `run_upkeep` every few seconds. `install` does that by itself.
     let seconds = Matcher::Suffix("_seconds".to_owned());
-    let handle = PrometheusBuilder::new().set_buckets_for_metric(seconds, BUCKETS)?.install_recorder()?;
+    PrometheusBuilder::new().with_http_listener(address).set_buckets_for_metric(seconds, BUCKETS)?.install()?;
+    println!("listening on {address}");
 
     let database = Database::from_env()?;
     migrate(&database)?;
     // Only one process of an application needs to watch the queue.
     let queue = Queue::builder(&database).observer(Metrics::new()).watch(Duration::from_secs(5)).connect()?;
     queue.enqueue_many([640, 0, 13, 800, 1_024].map(|width| Resize { width }))?;
-
-    let listener = TcpListener::bind(env::var("ADDRESS").unwrap_or_else(|_| "127.0.0.1:9000".into()))?;
-    println!("listening on {}", listener.local_addr()?);
-    thread::spawn(move || serve(&listener, &handle));
 
     let shutdown = CancellationToken::new();
     let token = shutdown.clone();

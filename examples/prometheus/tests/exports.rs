@@ -2,7 +2,7 @@
 
 use std::error::Error;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
+use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -19,7 +19,7 @@ impl Drop for Service {
 
 fn scrape(address: &str) -> Result<String, Box<dyn Error>> {
     let mut connection = TcpStream::connect(address)?;
-    write!(connection, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")?;
+    write!(connection, "GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")?;
     let mut answer = String::new();
     connection.read_to_string(&mut answer)?;
     let (head, body) = answer.split_once("\r\n\r\n").ok_or("no answer")?;
@@ -43,6 +43,9 @@ const EXPECTED: &[&str] = &[
     r#"venturi_jobs{kind="resize",status="ready"} 0"#,
     r#"venturi_jobs{kind="resize",status="dead"} 1"#,
     r#"venturi_oldest_ready_seconds{kind="resize"} 0"#,
+    r#"venturi_kind_paused{kind="resize"} 0"#,
+    r#"venturi_runs_settled_total{kind="resize",outcome="cancelled"} 0"#,
+    r#"venturi_incidents_total{event="claim_lost"} 0"#,
     "# TYPE venturi_run_seconds histogram",
 ];
 
@@ -53,8 +56,9 @@ fn names(scraped: &str) -> Vec<(&str, &str)> {
 
 #[test]
 fn a_scrape_shows_what_became_of_the_jobs_under_the_documented_names() -> Result<(), Box<dyn Error>> {
+    let free_address = TcpListener::bind("127.0.0.1:0")?.local_addr()?.to_string();
     let mut command = Command::new(env!("CARGO_BIN_EXE_venturi-with-prometheus"));
-    let mut service = Service(command.env("ADDRESS", "127.0.0.1:0").stdout(Stdio::piped()).spawn()?);
+    let mut service = Service(command.env("ADDRESS", free_address).stdout(Stdio::piped()).spawn()?);
     let mut said = BufReader::new(service.0.stdout.take().ok_or("no pipe")?).lines();
     let mut next = || said.next().ok_or("it has ended")?.map_err(Box::<dyn Error>::from);
     let listening = next()?;

@@ -1,0 +1,74 @@
+# Alert rules for the metrics of venturi. docs/operate/monitoring.md says what to do about each alert.
+#
+# They keep schemas apart. If one Prometheus scrapes several applications, or you use Metrics::label, add the label that tells them
+# apart to each `by` and `on`.
+groups:
+  - name: venturi
+    rules:
+      - alert: VenturiJobsWait
+        expr: max by (schema, kind) (venturi_oldest_ready_seconds unless venturi_kind_paused == 1) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A job of {{ $labels.kind }} has been due for over five minutes.
+
+      # An empty queue needs no worker, so this stays quiet in a fleet that scales to zero.
+      - alert: VenturiNoWorkers
+        expr: |
+          sum by (schema) (venturi_jobs{status=~"ready|claimed"} unless ignoring (status) venturi_kind_paused == 1) > 0
+          unless on (schema) venturi_workers > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Jobs are waiting, and no worker is running.
+
+      # The last term finds deaths that no scraped counter saw, as in a worker that stopped before its next scrape.
+      - alert: VenturiJobsDied
+        expr: |
+          sum by (schema, kind) (increase(venturi_runs_settled_total{outcome="dead"}[10m])) > 0
+          or sum by (schema, kind) (increase(venturi_jobs_recovered_total{status="dead"}[10m])) > 0
+          or max by (schema, kind) (delta(venturi_jobs{status="dead"}[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Jobs of {{ $labels.kind }} have died.
+
+      # The second term finds an incident from before the first scrape of its process.
+      - alert: VenturiIncident
+        expr: |
+          sum by (schema, event) (
+            increase(venturi_incidents_total[10m]) > 0
+            or (venturi_incidents_total > 0 unless last_over_time(venturi_incidents_total[1h] offset 10m))
+          )
+        labels: { severity: warning }
+        annotations:
+          summary: A worker has reported {{ $labels.event }}.
+
+      - alert: VenturiDatabaseTrouble
+        expr: |
+          sum by (schema) (rate(venturi_statements_failed_total[5m])) > 0
+          or sum by (schema) (rate(venturi_connections_lost_total[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Statements or connections keep failing.
+
+      - alert: VenturiEventsMissed
+        expr: sum by (schema) (increase(venturi_events_missed_total[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Observers are too slow, so the counters are too low.
+
+      # It remembers a schema for a day, so it also fires if only one of several schemas loses its watching process.
+      - alert: VenturiCountsStale
+        expr: time() - max by (schema) (last_over_time(venturi_counted_timestamp_seconds[1d])) > 300
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The jobs in the database are no longer counted.
+
+      - alert: VenturiMetricsAbsent
+        expr: absent(venturi_counted_timestamp_seconds)
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: No scraped process watches a queue.
