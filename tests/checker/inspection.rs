@@ -33,6 +33,12 @@ pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
         let wrong = judge(stage, job, &answers);
         stage.history().breaches.extend(wrong.map(|what| Check::Answers.of(job.id, what)));
     }
+    for job in stage.views.missing_in_demand()? {
+        stage.history().breaches.push(Check::Answers.of(job, "it needs a worker, but the demand is too low"));
+    }
+    for job in stage.views.children_in_other_traces()? {
+        stage.history().breaches.push(Check::Answers.of(job, "it has not inherited the trace of its parent"));
+    }
     Ok(())
 }
 

@@ -349,4 +349,9 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"count": 12, "lanes": 3, "program": [{"Work": 20}]}}, {"Rename": "Current"}, "Retire", "Rest",
                 {"Limit": [0, "0", null]}, {"Rename": "Both"}, "Retire", {"Enqueue": {"count": 4, "lanes": 1, "via": "Sql"}}, "Rest"]}"#,
     ),
+    (
+        "children inherit the trace, and count in the demand",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Children": {"count": 2, "program": ["Gate"]}}]}}, "Rest", "Inspect"]}"#,
+    ),
 ];

@@ -37,10 +37,12 @@ impl<'a> Stage<'a> {
         let site = server.site()?;
         let database = Database::new(&site.dsn())?;
         let queue = if setup.async_queue {
-            let queue = r#async::Queue::builder(&database).timeout(HANGS).notify(!setup.silent_queue).lazy();
+            let queue =
+                r#async::Queue::builder(&database).timeout(HANGS).notify(!setup.silent_queue).trace_with(trace).lazy();
             Queue::Futures(queue, site.connect()?.into())
         } else {
-            let queue = blocking::Queue::builder(&database).timeout(HANGS).notify(!setup.silent_queue).lazy();
+            let queue =
+                blocking::Queue::builder(&database).timeout(HANGS).notify(!setup.silent_queue).trace_with(trace).lazy();
             Queue::Threads(queue, postgres::Client::connect(&site.dsn(), postgres::NoTls)?.into())
         };
         Ok(Self {
@@ -111,4 +113,9 @@ pub(super) fn until(what: &str, mut is_so: impl FnMut() -> Outcomes<bool>) -> Ou
         waited += pause;
     }
     Ok(())
+}
+
+/// Each call gets a trace context of its own.
+fn trace() -> Option<String> {
+    Some(format!("{:?}", now()))
 }

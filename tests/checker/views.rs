@@ -190,6 +190,22 @@ impl Views {
         Ok(self.query(sql, &[&jobs])?.iter().map(said).collect())
     }
 
+    /// The jobs that run or only wait for a worker, although `demand` is too low for that in the same snapshot.
+    pub(super) fn missing_in_demand(&self) -> Outcomes<Vec<i64>> {
+        let sql = "SELECT j.id FROM venturi.demand() d (demand), venturi.jobs j
+                   WHERE j.finished_at IS NULL AND CASE
+                     WHEN j.status = 'claimed' THEN d.demand < (SELECT least(count(*), 1000) FROM venturi.jobs WHERE status = 'claimed')
+                     WHEN d.demand = 0 THEN j.waits_for = 'free worker' END";
+        Ok(self.query(sql, &[])?.iter().map(|row| row.get(0)).collect())
+    }
+
+    /// It leaves out parents with a dedup key, because a merge may give them another trace later.
+    pub(super) fn children_in_other_traces(&self) -> Outcomes<Vec<i64>> {
+        let sql = "SELECT c.id FROM venturi.jobs c JOIN venturi.jobs p ON p.id = c.parent
+                   WHERE p.dedup_key IS NULL AND c.trace IS DISTINCT FROM p.trace";
+        Ok(self.query(sql, &[])?.iter().map(|row| row.get(0)).collect())
+    }
+
     pub(super) fn ballast(&self) -> Outcomes<usize> {
         Ok(self.query("SELECT FROM venturi.jobs WHERE kind = 'ballast'", &[])?.len())
     }
