@@ -8,6 +8,7 @@
 //! server. So leases are renewed even while a handler keeps the executor busy.
 
 mod batch_task;
+mod follow;
 mod in_transaction;
 mod queue;
 mod runner;
@@ -19,6 +20,7 @@ mod worker;
 
 crate::driver::migrate::migrate_functions!(futures);
 
+pub use self::follow::Follow;
 pub use self::in_transaction::CompleteIn;
 pub use self::queue::{Queue, QueueBuilder};
 pub use self::session::{Session, StepWork};

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use tokio_postgres::Transaction;
 
 use crate::features::workflow::calls::changed::changed;
-use crate::features::workflow::calls::children::children;
+use crate::features::workflow::calls::children::{children, results};
 use crate::features::workflow::calls::first_of::first_of;
 use crate::features::workflow::calls::turns::attend;
 use crate::features::workflow::calls::{in_transaction, signal_waits, steps, unimplemented, waits};
@@ -19,6 +19,7 @@ use crate::handler::outcome::TaskError;
 use crate::handler::steps::attempts::{Attempts, StepFailed};
 use crate::handler::steps::first_of::FirstOf;
 use crate::handler::steps::waits::Timing;
+use crate::job::ended::Attaches;
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
@@ -286,6 +287,24 @@ pub trait Steps {
         T: Task,
         I: IntoIterator<Item: Into<Submit<'a, T>>> + Send;
 
+    /// As [`children`](Self::children), but it returns their results, in the type that their task names.
+    ///
+    /// # Errors
+    /// As [`children`](Self::children). If a child is dead or cancelled, the error is permanent, and names the child and its error. To go on
+    /// without such children, call [`children`](Self::children) and [`JobInfo::result`]. A result that can't be decoded is a retryable error.
+    fn child_results<'a, T, I>(
+        &self,
+        name: &str,
+        tasks: I,
+    ) -> impl Future<Output = Result<Vec<T::Attachment>, TaskError>> + Send
+    where
+        T: Attaches,
+        I: IntoIterator<Item: Into<Submit<'a, T>>> + Send,
+    {
+        let children = self.children::<T, I>(name, tasks);
+        async move { results::<T>(name, &children.await?) }
+    }
+
     /// As [`children`](Self::children), but when one of them is dead, the others are cancelled.
     ///
     /// Running ones are asked to end. The job continues when all have ended.
@@ -357,7 +376,7 @@ impl<C: Send + Sync> Steps for Context<C> {
                     return Ok(result);
                 }
                 let done = in_transaction::work(&step, || start(work, &mut *session.client.0)).await?;
-                in_transaction::store(&step, done, &mut session).await
+                in_transaction::store(&step, done, self.flush_output(), &mut session).await
             };
             attend(&step, call).await
         })

@@ -5,6 +5,7 @@
 //!
 //! Call them from any thread. They also work inside an async task, but block it.
 
+mod follow;
 mod in_transaction;
 mod queue;
 pub(crate) mod session;
@@ -18,6 +19,7 @@ pub use crate::handler::middleware::batches::BlockingBatchNext as BatchNext;
 pub use crate::handler::middleware::{BlockingMiddleware as Middleware, BlockingNext as Next};
 pub use crate::handler::{BlockingBatchHandler as BatchHandler, BlockingHandler as Handler};
 
+pub use follow::Follow;
 pub use in_transaction::CompleteIn;
 /// The client for jobs in your own transactions, in the version that [`Queue::enqueue_with`] takes.
 pub use postgres;

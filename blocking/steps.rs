@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use crate::driver::block_on;
 use crate::error::{Error, ErrorKind};
 use crate::features::workflow::calls::changed::changed;
-use crate::features::workflow::calls::children::children;
+use crate::features::workflow::calls::children::{children, results};
 use crate::features::workflow::calls::first_of::first_of;
 use crate::features::workflow::calls::{in_transaction, signal_waits, steps, unimplemented, waits};
 use crate::handler::context::Context;
@@ -18,6 +18,7 @@ use crate::handler::outcome::TaskError;
 use crate::handler::steps::attempts::{Attempts, StepFailed};
 use crate::handler::steps::first_of::FirstOf;
 use crate::handler::steps::waits::Timing;
+use crate::job::ended::Attaches;
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
@@ -254,6 +255,19 @@ pub trait Steps {
         T: Task,
         I: IntoIterator<Item: Into<Submit<'a, T>>>;
 
+    /// As [`children`](Self::children), but it returns their results, in the type that their task names.
+    ///
+    /// # Errors
+    /// As [`children`](Self::children). If a child is dead or cancelled, the error is permanent, and names the child and its error. To go on
+    /// without such children, call [`children`](Self::children) and [`JobInfo::result`]. A result that can't be decoded is a retryable error.
+    fn child_results<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<T::Attachment>, TaskError>
+    where
+        T: Attaches,
+        I: IntoIterator<Item: Into<Submit<'a, T>>>,
+    {
+        results::<T>(name, &self.children::<T, I>(name, tasks)?)
+    }
+
     /// As [`children`](Self::children), but when one of them is dead, the others are cancelled.
     ///
     /// Running ones are asked to end. The job continues when all have ended.
@@ -324,7 +338,7 @@ impl<C> Steps for Context<C> {
                 return Ok(result);
             }
             let done = block_on(in_transaction::work(&step, || ready(work(session.client.0))))?;
-            block_on(in_transaction::store(&step, done, &mut session))
+            block_on(in_transaction::store(&step, done, self.flush_output(), &mut session))
         };
         step.returns(call())
     }

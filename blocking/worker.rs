@@ -145,7 +145,7 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
 
     /// Lets the worker claim jobs of the kind `T::KIND`, and run many of them in one call of `T`'s batch handler.
     ///
-    /// A batch takes one slot. Middleware does not surround it, because a layer is made for one job.
+    /// A batch takes one slot. Middleware surrounds the whole call, with its method for batches.
     #[must_use]
     pub fn register_batch<T: BlockingBatchHandler<S>>(mut self, batch: Batch) -> Self {
         self.registry.add::<T>(BlockingRunner::of_batches::<T>(), Share::Batches(batch), true);

@@ -213,6 +213,7 @@ pub use handler::context::Context;
 pub use handler::middleware::RunInfo;
 pub use handler::middleware::batches::BatchInfo;
 pub use handler::outcome::{Outcome, TaskError};
+pub use handler::output::OutputWriter;
 pub use handler::queries::signals::SignalOutcome;
 pub use handler::report::Hold;
 pub use handler::request::Answer;
@@ -231,6 +232,7 @@ pub use job::info::{JobInfo, JobStatus, WaitsFor};
 pub use job::journal::{JournalEntry, JournalEvent};
 pub use job::lane::Lane;
 pub use job::limits::{Limits, LimitsInfo, OnDead, Rate};
+pub use job::output::{OutputCursor, OutputItem, Progress, Update};
 pub use job::pending_state::PendingState;
 pub use job::stats::{Cooldown, KindStats, LaneStats, OldestRun, PausedKind, Stats, Throughput, WorkerClaims};
 pub use job::submit::Submit;
@@ -273,6 +275,7 @@ pub mod fuzzing;
 /// |---|---|---|
 /// | `kind` | [`KIND`](Task::KIND) | none: you must choose a name |
 /// | `carry` | the type [`Carry`](Task::Carry) | `()` |
+/// | `result` | the type of the result, by implementing [`Attaches`] | none |
 /// | `lease` | [`lease`](Task::lease), as a number with `ms`, `s`, `m`, `h` or `d` | the worker's lease |
 /// | `timeout` | [`timeout`](Task::timeout), in the same way | the worker's timeout |
 /// | `formerly` | [`FORMERLY`](Task::FORMERLY) | no former names |

@@ -11,6 +11,12 @@ pub(crate) const MAX_NOTE: usize = 8_000;
 /// Bytes of an attachment as JSON text.
 pub(crate) const MAX_ATTACHMENT: usize = 64_000;
 
+/// Bytes of one item of a job's live output, as JSON text.
+pub(crate) const MAX_ITEM: usize = 64_000;
+
+/// Bytes of output that a job keeps, and that a run buffers. It is enough for the longest reply of a language model.
+pub(crate) const MAX_OUTPUT: usize = 1_000_000;
+
 /// Bytes of the result of a step or the value of a signal, as JSON text.
 pub(crate) const MAX_RESULT: usize = 1_000_000;
 

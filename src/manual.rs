@@ -1,4 +1,5 @@
 //! The pages of the manual as rustdoc, so that their examples are compiled.
+#![deny(clippy::disallowed_methods)]
 
 /// The guide of the repository, `docs/guides/handlers.md`. Links to its neighbours lead to the published package. The first
 /// definition of a link counts, so these replace the ones of the file.
@@ -52,6 +53,12 @@ mod pages {
     #[doc = include_str!("../docs/guides/rename-a-kind.md")]
     struct RenameAKind;
 
+    #[doc = include_str!("../docs/guides/progress.md")]
+    struct Progress;
+
+    #[doc = include_str!("../docs/guides/results.md")]
+    struct Results;
+
     #[doc = include_str!("../docs/guides/retries.md")]
     struct Retries;
 
@@ -75,6 +82,18 @@ mod pages {
 
     #[doc = include_str!("../docs/operate/connecting.md")]
     struct Connecting;
+
+    #[cfg(all(feature = "metrics", feature = "tracing"))]
+    #[doc = include_str!("../docs/operate/autoscaling.md")]
+    struct Autoscaling;
+
+    #[cfg(all(feature = "metrics", feature = "tracing"))]
+    #[doc = include_str!("../docs/operate/monitoring.md")]
+    struct Monitoring;
+
+    #[cfg(all(feature = "metrics", feature = "tracing"))]
+    #[doc = include_str!("../docs/operate/tracing.md")]
+    struct Tracing;
 
     #[doc = include_str!("../docs/operate/production.md")]
     struct Production;

@@ -1,4 +1,4 @@
-//! The application's own query with an enum, under the settings of docs/guides/transactions.md.
+//! The application's own query with an enum, under the settings of docs/reference/connections.md.
 //!
 //! A client looks up such a type with further statements when a connection first meets it.
 

@@ -26,7 +26,7 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
     for attribute in attrs.iter().filter(|attribute| attribute.path().is_ident("task")) {
         attribute.parse_nested_meta(|option| options.read(&option))?;
     }
-    let Options { kind: Some(kind), formerly, carry, methods, .. } = options else {
+    let Options { kind: Some(kind), formerly, carry, result, methods, .. } = options else {
         let advice = format!("name the kind of this task: #[task(kind = \"{}\")]", snake_case(&ident));
         return Err(syn::Error::new_spanned(ident, advice));
     };
@@ -39,6 +39,14 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
         });
     }
     let (parameters, arguments, conditions) = generics.split_for_impl();
+    let attaches = result.map(|result| {
+        quote! {
+            #[automatically_derived]
+            impl #parameters ::venturi::Attaches for #ident #arguments #conditions {
+                type Attachment = #result;
+            }
+        }
+    });
     Ok(quote! {
         #[automatically_derived]
         impl #parameters ::venturi::Task for #ident #arguments #conditions {
@@ -47,6 +55,7 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
             type Carry = #carry;
             #(#methods)*
         }
+        #attaches
     })
 }
 
@@ -57,6 +66,7 @@ struct Options {
     kind: Option<LitStr>,
     formerly: Vec<LitStr>,
     carry: Option<Type>,
+    result: Option<Type>,
     /// The methods that the other options make.
     methods: Vec<TokenStream>,
 }
@@ -74,6 +84,7 @@ impl Options {
                 self.formerly = names.into_iter().map(checked_kind).collect::<Result<_>>()?;
             }
             "carry" => self.carry = Some(option.value()?.parse()?),
+            "result" => self.result = Some(option.value()?.parse()?),
             "lease" | "timeout" => self.methods.push(duration::method(&name, &option.value()?.parse()?)?),
             "lane" => {
                 let lane: Expr = option.value()?.parse()?;
@@ -109,7 +120,7 @@ impl Options {
             }
             _ => {
                 let known = "kind, attempts, backoff, carry, dedup_key, formerly, lane, lease, limits, on_dead, \
-                             on_dead_or_cancelled, priority and timeout";
+                             on_dead_or_cancelled, priority, result and timeout";
                 return Err(option.error(format!("unknown option; there are {known}")));
             }
         }

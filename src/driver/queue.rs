@@ -19,6 +19,7 @@ use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::call::{CallId, RecoveredStale, Request, Response, WaitForEnd};
 use crate::queue::enqueue_tasks::EnqueueTasks;
+use crate::queue::following::{Followed, JobNews};
 use crate::queue::in_transaction::EnqueueInTransaction;
 use crate::queue::raw_job::RawJob;
 use crate::queue::runner::Runner;
@@ -203,12 +204,27 @@ impl QueueHandle {
     async fn wait_until<T: Attaches>(&self, job: JobId, until: Instant) -> Result<Ended<T::Attachment>, Error> {
         // Dropped with this future. Then the queue forgets the caller.
         let caller = Arc::new(());
-        let request = WaitForEnd { job, until, caller: Arc::downgrade(&caller) };
+        let request = WaitForEnd { job, until, caller: Arc::downgrade(&caller), followed: None };
         let ended = self.call(Request::Wait(request)).await.and_then(|response| match response {
             Response::Ended(ended) => ended.decode(),
             _ => Err(has_ended()),
         });
         ended.map_err(|error| error.waiting_for(job))
+    }
+
+    pub(crate) fn deadline(timeout: Duration) -> Instant {
+        later(now(), timeout)
+    }
+
+    /// Waits until a job has more progress or output than its follower has seen, or has ended.
+    pub(crate) async fn news_of(&self, job: JobId, seen: Followed, until: Instant) -> Result<JobNews, Error> {
+        let caller = Arc::new(());
+        let request = WaitForEnd { job, until, caller: Arc::downgrade(&caller), followed: Some(seen) };
+        match self.call(Request::Wait(request)).await.map_err(|error| error.waiting_for(job))? {
+            Response::News(news) => Ok(*news),
+            Response::Ended(end) => Ok(JobNews { end: Some(end), ..JobNews::default() }),
+            _ => Err(has_ended()),
+        }
     }
 
     pub(crate) async fn recover_stale(&self) -> Result<RecoveredStale, Error> {

@@ -3,7 +3,7 @@
 #[cfg(all(feature = "schedules", feature = "driver"))]
 pub(crate) use super::schedule::Schedule;
 use super::schedule::settings::ScheduleSettings;
-use super::{cooldown, fleet, retention, schedule, throughput, workflow};
+use super::{cooldown, fleet, lanes, output, retention, schedule, throughput, workflow};
 use crate::error::Error;
 use crate::worker::context::WorkerContext;
 use crate::worker::duty::{Duties, Scheduled};
@@ -27,12 +27,14 @@ pub(crate) fn duties(cx: &WorkerContext) -> Duties {
     let mut duties: Duties = vec![
         Scheduled::new(fleet::duty::presence::Presence::new(cx)),
         Scheduled::new(cooldown::duty::Cooldowns::default()),
+        Scheduled::new(output::duty::Outputs::default()),
         Scheduled::new(requests::claim_checks::ClaimChecks::default()),
         Scheduled::new(requests::Requests::default()),
         Scheduled::new(requests::patience::Patience::default()),
         Scheduled::new(workflow::duty::Wakes::new(cx)),
         Scheduled::new(recovery::Recovery::new()),
         Scheduled::new(promotion::Promotion::default()),
+        Scheduled::new(lanes::duty::MissingLanes::default()),
         Scheduled::new(throughput::duty::Reporter::default()),
         Scheduled::new(retention::duty::Retention::new(cx)),
         Scheduled::new(fleet::duty::departure::Departure::default()),

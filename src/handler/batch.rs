@@ -5,6 +5,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use serde::Serialize;
+
 use super::context::{Context, WorkerHandle};
 use super::crash::CRASHED;
 use super::middleware::Layers;
@@ -14,6 +16,7 @@ use super::report::{ReportGuard, RunEnd, RunReport};
 use super::run::{DecodedJob, conclude, prepare};
 use crate::handler::steps::RunSteps;
 use crate::job::claimed::ClaimedJob;
+use crate::job::ended::Attaches;
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
 use crate::sync::Mutex;
@@ -66,6 +69,17 @@ impl<T: Task> BatchJob<T> {
     #[must_use]
     pub fn context_mut(&mut self) -> &mut Context<T::Carry> {
         &mut self.context
+    }
+
+    /// Sets the result of this job. Do that before you call [`end`](Self::end).
+    ///
+    /// # Errors
+    /// As [`Context::set_result`]. Pass the error to [`end`](Self::end), because it concerns only this job.
+    pub fn set_result(&mut self, result: &T::Attachment) -> Result<(), TaskError>
+    where
+        T: Attaches<Attachment: Serialize>,
+    {
+        self.context.set_result(&self.task, result)
     }
 
     /// Ends this job's run with what a handler of one job would return. Only the first call counts.

@@ -1,6 +1,7 @@
 //! The context of a run: the facts of the job, its carry, and requests to the database.
 
 mod cooldown;
+mod output;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,6 +16,7 @@ use crate::handler::cancellation::{CancelReason, CancellationToken, Cancelled};
 use crate::handler::crash::Crasher;
 use crate::handler::middleware::{Layers, RunInfo};
 use crate::handler::outcome::TaskError;
+use crate::handler::output::RunOutput;
 use crate::handler::queries::Complete;
 use crate::handler::report::{Hold, ReportGuard};
 use crate::handler::request::{Answer, HandlerRequest, SendRequest, ask};
@@ -111,6 +113,8 @@ pub struct Context<C> {
     pub(crate) must_not_retry: bool,
     /// Only a handler that has steps needs this.
     steps: Arc<OnceLock<RunSteps>>,
+    /// Only a handler that writes progress or output needs this.
+    output: OnceLock<Arc<RunOutput>>,
     /// Where the jobs of a batch note their steps.
     pub(super) steps_of_batch: Option<Arc<Mutex<Vec<RunSteps>>>>,
 }
@@ -126,6 +130,7 @@ impl<C> Context<C> {
             has_sent_attachment: false,
             must_not_retry: false,
             steps: Arc::default(),
+            output: OnceLock::new(),
             steps_of_batch: None,
         }
     }
@@ -220,7 +225,7 @@ impl<C> Context<C> {
     }
 
     /// Attaches `value` as JSON to the journal entry of this run. The last call wins. Callers who wait for the job get
-    /// what its last run has attached: see [`Attaches`](crate::Attaches).
+    /// what its last run has attached. For such a result, prefer [`set_result`](Self::set_result), which checks its type.
     ///
     /// An attachment has at most 64 kB of JSON. A larger one is rejected, because half a JSON text is worthless. The
     /// attachment is lost when the run panics, times out or is released.
@@ -229,12 +234,18 @@ impl<C> Context<C> {
     /// [`ErrorKind::Payload`] when the value cannot be encoded as JSON or is too large. The previous attachment then
     /// stays. [`ErrorKind::Conflict`] for another value after `complete_in` or `complete_via`, which have stored the attachment.
     pub fn set_attachment(&mut self, value: &impl Serialize) -> Result<(), Error> {
-        let attachment = text::to_json("the attachment", value, MAX_ATTACHMENT)?;
+        self.attach("the attachment", "set_attachment", value)
+    }
+
+    fn attach(&mut self, what: &str, method: &str, value: &impl Serialize) -> Result<(), Error> {
+        let attachment = text::to_json(what, value, MAX_ATTACHMENT)?;
         // A handler that repeats its transaction sets the same value again.
         let is_same = self.attachment.as_ref().is_some_and(|sent| sent.get() == attachment.get());
         if self.has_sent_attachment && self.may_have_completed() && !is_same {
-            let what = "setting the attachment: the handler's transaction has completed the job without it; \
-                        call set_attachment before the completion";
+            let what = format!(
+                "setting {what}: the handler's transaction has completed the job without it; \
+                 call {method} before the completion"
+            );
             return Err(Error::new(ErrorKind::Conflict, what));
         }
         self.attachment = Some(attachment);

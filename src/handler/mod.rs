@@ -11,6 +11,7 @@ pub(crate) mod crash;
 pub(crate) mod ending;
 pub(crate) mod middleware;
 pub(crate) mod outcome;
+pub(crate) mod output;
 pub(crate) mod queries;
 pub(crate) mod report;
 pub(crate) mod request;

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 
 use crate::error::{Error, ErrorKind};
 use crate::handler::cancellation::CancelReason;
+use crate::handler::output::RunOutput;
 use crate::handler::queries::children::ChildrenPage;
 use crate::handler::queries::steps::{FindSteps, FoundStep, StepAnswer, StepEntry, StepResult};
 use crate::job::cooldown::NewCooldown;
@@ -27,6 +28,12 @@ pub(crate) enum HandlerRequest {
     History { most: u32, sender: AnswerSender<Vec<JournalEntry>> },
     /// Hold back a lane or a kind on all workers.
     CoolDown(NewCooldown),
+    /// This buffer has new progress or output.
+    Output(Arc<RunOutput>),
+    /// Store it now. The sender is dropped when that is done, or has taken too long.
+    FlushOutput(AnswerSender<()>),
+    /// The task has a lane, but its job has none.
+    LacksLane { kind: &'static str },
     /// Read what the job has behind it.
     Steps(AnswerSender<Vec<StepEntry>>),
     /// Read the signals with these notes.

@@ -10,6 +10,7 @@ use serde_json::value::RawValue;
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{RunEnd, RunReport};
+use crate::handler::request::HandlerRequest;
 use crate::handler::steps::RunSteps;
 use crate::job::claimed::{ClaimedJob, JobFacts};
 use crate::job::decode::{DecodeError, decode_job};
@@ -35,6 +36,9 @@ pub(crate) fn prepare<T: Task>(job: &ClaimedJob, worker: WorkerHandle) -> Result
             DecodeError::Panicked(text) => RunEnd::Panicked(text),
         }
     })?;
+    if job.lane.as_deref().is_none_or(str::is_empty) && guarded(|| task.lane().is_some()).unwrap_or(false) {
+        (worker.send_request)(job.id, HandlerRequest::LacksLane { kind: T::KIND });
+    }
     Ok(DecodedJob { task, context: Context::new(JobFacts::new(job, T::KIND), worker, carry) })
 }
 

@@ -1,5 +1,6 @@
 //! How a job ended, for a caller that waits for it.
 
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
@@ -9,41 +10,42 @@ use crate::job::id::JobId;
 use crate::job::task::Task;
 use crate::text::Json;
 
-/// A task whose runs attach a result, for callers that wait for it.
+/// A task with a result. `#[task(result = …)]` implements it.
 ///
-/// The handler attaches it with [`Context::set_attachment`](crate::Context::set_attachment). The `call` of a queue
-/// returns what the last run has attached.
+/// The handler gives the result to [`Context::set_result`](crate::Context::set_result), which stores it as the attachment of the run.
+/// Callers get it from `call`, `wait` and `follow` of a queue, and a parent from `child_results`.
 ///
 /// ```
 /// use serde::{Deserialize, Serialize};
 /// use venturi::blocking::Handler;
-/// use venturi::{Attaches, Context, Outcome, Task, TaskError};
+/// use venturi::{Context, Outcome, Task, TaskError};
 ///
 /// #[derive(Serialize, Deserialize, Task)]
-/// #[task(kind = "count_words")]
+/// #[task(kind = "count_words", result = usize)]
 /// struct CountWords {
 ///     text: String,
 /// }
 ///
-/// impl Attaches for CountWords {
-///     type Attachment = usize;
-/// }
-///
 /// impl Handler<()> for CountWords {
 ///     fn handle(&self, context: &mut Context<()>, _state: &()) -> Result<Outcome, TaskError> {
-///         context.set_attachment(&self.text.split_whitespace().count())?;
+///         context.set_result(self, &self.text.split_whitespace().count())?;
 ///         Ok(Outcome::completed())
 ///     }
 /// }
 /// ```
-#[doc(alias = "output")]
+#[doc(alias = "output", alias = "result")]
+#[diagnostic::on_unimplemented(
+    message = "the task `{Self}` does not name the type of its result",
+    note = "add `result = YourType` to its `#[task(…)]`, or `result = ()` if it has none"
+)]
 pub trait Attaches: Task {
     /// The type of the attachment. A run that attaches nothing has the JSON value `null`, which fits `()` and `Option`.
     type Attachment: DeserializeOwned;
 }
 
-/// How a job ended, for a caller that has waited for it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// How a job ended, for a caller that has waited for it. As JSON, it is `{"status": "completed", "value": 7}`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "status", content = "value", rename_all = "lowercase")]
 #[expect(clippy::exhaustive_enums, reason = "a caller has to handle each of them")]
 pub enum Ended<A> {
     /// It was done. This is the attachment of its last run.
@@ -62,9 +64,10 @@ pub enum Ended<A> {
 impl Ended<Option<Json>> {
     pub(crate) fn decode<A: DeserializeOwned>(self) -> Result<Ended<A>, Error> {
         Ok(match self {
-            Self::Completed(attachment) => {
-                let attachment = attachment.unwrap_or_else(|| RawValue::NULL.to_owned());
-                Ended::Completed(decode_value("attachment", &attachment)?)
+            Self::Completed(Some(attachment)) => Ended::Completed(decode_value("attachment", &attachment)?),
+            Self::Completed(None) => {
+                let what = "attachment, because the handler has completed the job without calling set_result";
+                Ended::Completed(decode_value(what, &RawValue::NULL.to_owned())?)
             }
             Self::Dead(note) => Ended::Dead(note),
             Self::Cancelled(note) => Ended::Cancelled(note),

@@ -9,8 +9,10 @@ use serde::ser::{Serialize, SerializeStruct, Serializer};
 
 use crate::error::{Error, ErrorKind};
 use crate::job::decode::decode_json;
+use crate::job::ended::{Attaches, Ended};
 use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
+use crate::job::output::Progress;
 use crate::job::pending_state::PendingState;
 use crate::job::task::Priority;
 use crate::job::wait::{Cause, Wait};
@@ -229,6 +231,10 @@ pub struct JobInfo {
     pub failure_count: u32,
     /// The dedup key, if it has one.
     pub dedup_key: Option<String>,
+    /// The [once key](crate::Submit::once) that finds it. After the key's period and the end of the job, it is forgotten.
+    pub once_key: Option<String>,
+    /// The latest [progress](crate::Context::progress) of any of its runs. The ends that a parent gets from its children have none.
+    pub progress: Option<Progress>,
     /// The event that ended it. `None` means that it has not ended.
     pub outcome: Option<JournalEvent>,
     /// The last run's note on how it ended, or venturi's. For a job that waits for its next try, this is the error.
@@ -261,7 +267,7 @@ pub struct JobInfo {
 /// Its fields, with the stored JSON as `payload`, `carry` and `attachment`. Enums are the words of their `as_str`.
 impl Serialize for JobInfo {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut fields = serializer.serialize_struct("JobInfo", 27)?;
+        let mut fields = serializer.serialize_struct("JobInfo", 29)?;
         fields.serialize_field("id", &self.id)?;
         fields.serialize_field("kind", &self.kind)?;
         fields.serialize_field("priority", self.priority.as_str())?;
@@ -289,6 +295,8 @@ impl Serialize for JobInfo {
         fields.serialize_field("payload", &self.payload)?;
         fields.serialize_field("carry", &self.carry)?;
         fields.serialize_field("attachment", &self.attachment)?;
+        fields.serialize_field("once_key", &self.once_key)?;
+        fields.serialize_field("progress", &self.progress)?;
         fields.end()
     }
 }
@@ -370,6 +378,19 @@ impl JobInfo {
     /// [`ErrorKind::Payload`] when the stored carry is not a `T`.
     pub fn carry<T: DeserializeOwned>(&self) -> Result<Option<T>, Error> {
         decode_json("carry", self.carry.as_ref())
+    }
+
+    /// How this job of the task `T` has ended, with its result. [`Ended::Late`] means that it has not ended yet.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Payload`] when the stored result has another type, or when the filter left it out.
+    pub fn result<T: Attaches>(&self) -> Result<Ended<T::Attachment>, Error> {
+        match self.status {
+            JobStatus::Completed => Ended::Completed(self.attachment.clone()).decode(),
+            JobStatus::Dead => Ok(Ended::Dead(self.note.clone())),
+            JobStatus::Cancelled => Ok(Ended::Cancelled(self.note.clone())),
+            JobStatus::Pending | JobStatus::Claimed => Ok(Ended::Late(self.id)),
+        }
     }
 
     /// The attachment of the last run, as a `T`. `None` means that it attached nothing.

@@ -19,6 +19,7 @@ pub(crate) mod journal;
 pub(crate) mod lane;
 pub(crate) mod limits;
 pub(crate) mod lost_claim;
+pub(crate) mod output;
 pub(crate) mod pending_state;
 pub(crate) mod policy;
 pub(crate) mod retry_after;

@@ -10,6 +10,7 @@ use crate::job::ended::Ended;
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
 use crate::job::submit::NewJobs;
+use crate::queue::following::{Followed, JobNews};
 use crate::queue::queries::CopyJobs;
 use crate::queue::queries::keyed::{Candidate, KeyedAnswer, KeyedJob};
 use crate::sql::statement::{AnyStatement, Reply};
@@ -72,6 +73,7 @@ pub(crate) enum Response {
     Recovered(RecoveredStale),
     Found(Reply),
     Ended(Ended<Option<Json>>),
+    News(Box<JobNews>),
 }
 
 /// A request to answer when a job has ended.
@@ -81,6 +83,8 @@ pub(crate) struct WaitForEnd {
     pub(crate) until: Instant,
     /// The caller holds the other end while it waits.
     pub(crate) caller: Weak<()>,
+    /// Also answer when the job has more progress or output than this.
+    pub(crate) followed: Option<Followed>,
 }
 
 /// The result of [`recover_stale`](crate::blocking::Queue::recover_stale).

@@ -7,6 +7,7 @@
 mod admin_calls;
 pub(crate) mod call;
 pub(crate) mod enqueue_tasks;
+pub(crate) mod following;
 pub(crate) mod in_transaction;
 mod inserting;
 mod keyed;

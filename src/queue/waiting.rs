@@ -1,4 +1,4 @@
-//! Callers that wait for jobs to end. One statement looks for all of them.
+//! Callers that wait for jobs to end, or follow them. One statement looks for all of them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -8,6 +8,7 @@ use crate::connection::fault::{Fault, FaultKind};
 use crate::error::Error;
 use crate::job::ended::Ended;
 use crate::queue::queries::ends::{Ends, JobEnd, ReadEnds};
+use crate::queue::queries::output::{ReadOutput, Reader};
 use crate::sql::statement::AnyStatement;
 use crate::time::{later, sooner};
 
@@ -16,6 +17,9 @@ use super::{QueueEngine, QueuePurpose};
 
 /// The first look for a caller comes after this time, because the quickest jobs have ended by then.
 const SHORTEST_REST: Duration = Duration::from_millis(2);
+
+/// The same for a follower that has caught up. Workers store output at twice this interval.
+const FOLLOWER_REST: Duration = Duration::from_millis(50);
 
 /// The longest time between two looks for a caller.
 const LONGEST_REST: Duration = Duration::from_millis(250);
@@ -53,7 +57,36 @@ impl Waiter {
 
     fn rest(&self) -> Duration {
         let waited = self.looked.unwrap_or(self.since).saturating_duration_since(self.since);
-        (waited / PART).clamp(SHORTEST_REST, LONGEST_REST)
+        let shortest = if self.has_caught_up() { FOLLOWER_REST } else { SHORTEST_REST };
+        (waited / PART).clamp(shortest, LONGEST_REST)
+    }
+
+    fn has_caught_up(&self) -> bool {
+        self.request.followed.is_some_and(|it| it.has_caught_up)
+    }
+
+    fn reader(&self) -> Option<Reader> {
+        Some((self.request.job.get(), self.request.followed?.cursor))
+    }
+
+    /// Its answer from a look for its job. `None` means that it goes on waiting.
+    fn answer(&mut self, now: Instant, ends: &Ends) -> Option<Response> {
+        let job = self.request.job.get();
+        if self.finds_another_job(ends) {
+            return Some(Response::Ended(Ended::Gone));
+        }
+        if let Some(followed) = self.request.followed {
+            let page = ends.output.get(&self.reader()?)?;
+            self.looked = Some(now);
+            return followed.news(job, page, ends).map(|news| Response::News(Box::new(news)));
+        }
+        match ends.ended.get(&job) {
+            Some(JobEnd::Known(end)) => return Some(Response::Ended(end.clone())),
+            // The next look for it is due at once.
+            Some(JobEnd::TooLarge) => {}
+            None => self.looked = Some(now),
+        }
+        None
     }
 
     fn next_look(&self) -> Instant {
@@ -72,7 +105,11 @@ impl Waiter {
     }
 
     fn late_at(&self) -> Instant {
-        if self.looked.is_some() { self.request.until } else { self.request.until.max(later(self.since, ONE_LOOK)) }
+        if self.looked.is_some() || self.has_caught_up() {
+            self.request.until
+        } else {
+            self.request.until.max(later(self.since, ONE_LOOK))
+        }
     }
 }
 
@@ -97,7 +134,8 @@ impl Waiters {
     }
 
     pub(super) fn push(&mut self, now: Instant, id: CallId, request: WaitForEnd) {
-        let waiter = Waiter { id, request, since: now, looked: None, created_at: None };
+        let created_at = request.followed.and_then(|it| it.created_at);
+        let waiter = Waiter { id, request, since: now, looked: None, created_at };
         self.late_at = sooner(self.late_at, Some(waiter.late_at()));
         self.look_at = sooner(self.look_at, Some(waiter.next_look()));
         self.all.push(waiter);
@@ -112,14 +150,15 @@ impl Waiters {
         self.look_at.map(|at| at.max(self.others_until))
     }
 
-    /// The jobs to look for now.
-    fn due(&self, now: Instant) -> BTreeSet<i64> {
+    /// The callers to look for now, the most urgent first.
+    fn due(&self, now: Instant) -> Vec<&Waiter> {
         if self.look_at().is_none_or(|at| at > now) {
-            return BTreeSet::new();
+            return Vec::new();
         }
         let mut due: Vec<_> = self.all.iter().filter(|waiter| waiter.joins(now)).collect();
         due.sort_by_cached_key(|waiter| Reverse(waiter.urgency(now)));
-        due.into_iter().take(MOST_JOBS).map(|waiter| waiter.request.job.get()).collect()
+        due.truncate(MOST_JOBS);
+        due
     }
 
     /// Also takes callers that have stopped waiting, before the next look.
@@ -148,20 +187,9 @@ impl Waiters {
             if waiter.since > look.sent || !look.jobs.contains(&job) {
                 return true;
             }
-            if waiter.finds_another_job(ends) {
-                answers.push((waiter.id, Response::Ended(Ended::Gone)));
-                return false;
-            }
-            match ends.ended.get(&job) {
-                Some(JobEnd::Known(end)) => {
-                    answers.push((waiter.id, Response::Ended(end.clone())));
-                    return false;
-                }
-                // The next look for it is due at once.
-                Some(JobEnd::TooLarge) => {}
-                None => waiter.looked = Some(now),
-            }
-            true
+            let Some(answer) = waiter.answer(now, ends) else { return true };
+            answers.push((waiter.id, answer));
+            false
         });
         answers
     }
@@ -187,11 +215,17 @@ pub(super) struct Look {
 
 impl QueueEngine {
     pub(super) fn next_look(&mut self, now: Instant) -> Option<(AnyStatement, QueuePurpose)> {
-        let jobs = self.waiters.due(now);
-        if jobs.is_empty() {
+        let due = self.waiters.due(now);
+        if due.is_empty() {
             return None;
         }
-        Some((ReadEnds(jobs.clone()).into(), QueuePurpose::Look(Look { jobs, sent: now })))
+        let jobs: BTreeSet<i64> = due.iter().map(|waiter| waiter.request.job.get()).collect();
+        let mut distinct = BTreeSet::new();
+        let readers: Vec<Reader> =
+            due.into_iter().filter_map(Waiter::reader).filter(|it| distinct.insert(*it)).collect();
+        let ends = ReadEnds(jobs.clone());
+        let statement = if readers.is_empty() { ends.into() } else { ReadOutput { ends, readers }.into() };
+        Some((statement, QueuePurpose::Look(Look { jobs, sent: now })))
     }
 
     pub(super) fn looked(&mut self, now: Instant, look: &Look, mut ends: Ends) {

@@ -7,6 +7,7 @@ use log::Level;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus, WaitsFor};
 use crate::job::journal::{JournalEntry, JournalEvent};
+use crate::job::output::Progress;
 use crate::panic_boundary::log_safely;
 use crate::sql::prelude::*;
 use crate::sql::rows::waits;
@@ -32,6 +33,8 @@ pub(crate) fn job_info(row: &Row) -> Result<JobInfo, ReadError> {
         run_count: unsigned(row, "run_count")?,
         failure_count: unsigned(row, "failure_count")?,
         dedup_key: get(row, "dedup_key")?,
+        once_key: get(row, "once_key")?,
+        progress: progress(row)?,
         outcome: outcome.and_then(JournalEvent::from_word),
         note: get(row, "note")?,
         trace: get(row, "trace")?,
@@ -48,6 +51,12 @@ pub(crate) fn job_info(row: &Row) -> Result<JobInfo, ReadError> {
         carry: json(row, "carry")?,
         attachment: json(row, "attachment")?,
     })
+}
+
+pub(crate) fn progress(row: &Row) -> Result<Option<Progress>, ReadError> {
+    let number =
+        |name| Ok::<_, ReadError>(get::<Option<i64>>(row, name)?.and_then(|number| u64::try_from(number).ok()));
+    Ok(number("progress_done")?.zip(number("progress_total")?).map(|(done, total)| Progress { done, total }))
 }
 
 fn waits_for(row: &Row) -> Result<Option<WaitsFor>, ReadError> {

@@ -5,15 +5,16 @@ use std::time::Duration;
 /// Each table with its times. They have to move together, because claims compare them with each other.
 ///
 /// `lane_change` comes first, because triggers of the others write to it.
-const TIMES: [(&str, &[&str]); 12] = [
+const TIMES: [(&str, &[&str]); 13] = [
     ("lane_change", &["at", "since"]),
     ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
     ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
     ("finished", &["created_at", "visible_at", "finished_at", "claimed_at"]),
     ("journal", &["at", "claimed_at"]),
+    ("output", &["at", "check_at"]),
     ("wake", &["at"]),
     ("once", &["expires_at"]),
-    ("kind_state", &["paused_at", "cools_until"]),
+    ("kind_state", &["paused_at", "cools_until", "laneless_at"]),
     ("lane", &["next_start", "released_at", "cools_until", "times"]),
     ("rate_state", &["expires_at", "times"]),
     ("worker", &["started_at", "seen_at", "expires_at", "remove_at"]),

@@ -25,7 +25,7 @@ pub(crate) mod quarantine;
 pub(crate) mod queries;
 pub(crate) mod recovery;
 pub(crate) mod requests;
-mod runs;
+pub(crate) mod runs;
 mod server_clock;
 pub(crate) mod settings;
 mod settle;

@@ -67,6 +67,9 @@ pub(crate) enum Notice {
     /// With the index of its kind.
     RunStarted(RunId, usize),
     HandlerStopped(Stopped),
+    /// This run writes output. Its result waits until that is closed.
+    OutputOpened(RunId),
+    OutputClosed(RunId),
     /// The server has stored this result. The run still has its slot.
     Stored(Box<RunResult>),
     /// A result was discarded. With the index of its kind, if that is known.

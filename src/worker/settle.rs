@@ -7,7 +7,7 @@
 //! Without a short delay, an exchange for a few results would be followed by one for the rest, and two cost more than one.
 //! If that happens all the same, the next delay joins the two groups again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use tokio_postgres::error::SqlState;
@@ -48,6 +48,8 @@ pub(super) struct Settler {
     /// The last exchange failed, so results go without a claim. Otherwise a failing claim would hold them back.
     alone: bool,
     gathering: Gathering,
+    /// The runs whose output has to be stored first.
+    with_output: BTreeSet<RunId>,
 }
 
 /// The boxes keep the map quick, because removing an entry moves its neighbours.
@@ -104,7 +106,7 @@ impl Gathering {
 impl Settler {
     pub(super) fn new() -> Self {
         let (pending, size) = (BTreeMap::new(), BatchSize::of_jobs(MAX_BATCH));
-        Self { pending, size, alone: false, gathering: Gathering::default() }
+        Self { pending, size, alone: false, gathering: Gathering::default(), with_output: BTreeSet::new() }
     }
 
     /// It replaces the result of a claim with the same numbers, which the server must have forgotten.
@@ -150,6 +152,8 @@ impl Settler {
 
     pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
+            Notice::OutputOpened(id) => _ = self.with_output.insert(*id),
+            Notice::OutputClosed(id) => _ = self.with_output.remove(id),
             Notice::RunStarted(..) => self.gathering.started += 1,
             Notice::HandlerStopped(run) if self.gathering.started_at == Some(run.started_at) => {
                 self.gathering.stopped += 1;
@@ -169,6 +173,7 @@ impl Settler {
         // The first result decides whether the jobs of all stay.
         let (mut rows, mut brief, mut kept) = (Vec::new(), true, None);
         let ready = self.pending.values_mut().filter(|it| it.can_go(cx.now, link));
+        let ready = ready.filter(|it| !self.with_output.contains(&it.result.settlement.id));
         let alike = ready.filter(|it| *kept.get_or_insert(it.result.kept) == it.result.kept);
         for it in alike.take(self.size.get().min(most)) {
             brief &= it.is_simple();

@@ -385,6 +385,10 @@ impl<'a> Recorder<'a> {
                 last_end: None,
             };
             self.run(|run| run.lines.push(line));
+            if lock(&self.state.history).setup.writes_output {
+                context.emit(place);
+                context.progress(place as u64, self.id.1.into());
+            }
             lock(&self.state.history).advance(self.payload.origin);
         }
     }

@@ -14,6 +14,7 @@
 mod features;
 mod generate;
 mod names;
+mod output;
 mod task;
 mod workload;
 

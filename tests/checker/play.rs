@@ -73,6 +73,7 @@ impl Play<'_> {
         self.drain()?;
         self.crew.stop()?;
         let (last, views) = (self.stage.look(true)?, &self.stage.views);
+        super::output::check(&self.stage, &last.jobs)?;
         let (effects, cost) = (views.effects()?, views.cost()?);
         let mut breaches = oracle::judge_end(&self.stage.history(), &last, &effects, since, cost);
         for breach in breaches.iter_mut().filter(|it| matches!(it.check, Check::Rows | Check::Buffers)) {

@@ -44,6 +44,8 @@ pub(super) struct Setup {
     /// If the kinds have former names: those in the code of the first workers. Each second job that SQL enqueues without a key
     /// then gets the former name.
     pub(super) names: Option<Names>,
+    /// Handlers emit the number of each line that they reach.
+    pub(super) writes_output: bool,
     pub(super) silent_queue: bool,
     pub(super) async_queue: bool,
     /// All workers have the async front-end. Only then do lines run side by side.

@@ -16,3 +16,4 @@ mod shared_slots;
 mod steps;
 mod testing;
 mod tracing;
+mod watching;

@@ -25,7 +25,7 @@ const FOLDERS: [&str; 12] = [
 ];
 
 /// The single files below all folders.
-const TOOLS: [&str; 6] = ["error", "limits", "panic_boundary", "sync", "text", "time"];
+const TOOLS: [&str; 7] = ["error", "limits", "manual", "panic_boundary", "sync", "text", "time"];
 
 /// Imports that point up, each for a reason: who imports, and what.
 const UPWARDS: &[(&str, &str)] = &[
@@ -54,7 +54,6 @@ const RULES: &[Rule] = &[
     Rule {
         folders: &["src"],
         forbidden: &[
-            "thread::",
             "Instant::now",
             "SystemTime::now",
             "sleep(",
@@ -69,6 +68,12 @@ const RULES: &[Rule] = &[
             "tokio_postgres::Client",
         ],
         exempt: &WAITING,
+    },
+    // A step only asks which thread runs it.
+    Rule {
+        folders: &["src"],
+        forbidden: &["thread::"],
+        exempt: &[WAITING[0], WAITING[1], WAITING[2], WAITING[3], "src/handler/steps/admission.rs"],
     },
     // Outside the driver, code awaits nothing but replies: of a `Runner`, a worker or the application's client.
     Rule {

@@ -21,6 +21,8 @@ gone AS (
   DELETE FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT o.id FROM old o)) RETURNING f.id, f.status, f.finished_at),
 bodies AS (
   DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT g.id FROM gone g))),
+outputs AS (
+  DELETE FROM "venturi".output o WHERE o.job_id = ANY (ARRAY(SELECT g.id FROM gone g))),
 entries AS (
   DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g)))
 SELECT count(*) AS deleted, extract(epoch FROM max(g.finished_at))::float8 AS reached FROM gone g

@@ -106,6 +106,7 @@ job AS MATERIALIZED (
   SELECT j.id, j.kind, j.priority, j.status, j.created_at, j.visible_at, j.claim_expires_at, j.cancel_requested_at,
     j.finished_at, j.claimed_by, j.run_count, j.failure_count, j.dedup_key, j.outcome, j.note, j.trace, j.start_by, j.claimed_at, j.lane,
     NULL::text AS waits_for, NULL::timestamptz AS waits_until, j.waits, j.parent, j.children, r.pending_state, r.error,
+    j.once_key, j.progress_done, j.progress_total,
     CASE WHEN a.content THEN j.payload END AS payload, CASE WHEN a.content THEN j.carry END AS carry,
     CASE WHEN a.content THEN j.attachment END AS attachment, CASE WHEN a.preview THEN left(j.payload::text, 200) END AS preview
   FROM asked a, page p

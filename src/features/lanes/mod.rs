@@ -3,4 +3,5 @@
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;
 pub(crate) mod calls;
+pub(crate) mod duty;
 pub(crate) mod queries;

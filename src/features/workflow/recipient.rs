@@ -2,11 +2,12 @@
 
 use std::iter::once;
 
+use crate::error::Error;
 use crate::job::dedup_key::DedupKey;
 use crate::job::id::JobId;
-use crate::job::task::Task;
+use crate::job::task::{Task, check_kind};
 
-/// The job that a signal is for: a [`JobId`], or the job with a [once key](crate::Submit::once).
+/// The job that a signal is for, or that you follow: a [`JobId`], or the job with a [once key](crate::Submit::once).
 ///
 /// A key finds its job until that has ended, even after the key's period. If a later job has taken the key, it finds that one.
 ///
@@ -46,4 +47,10 @@ impl From<JobId> for Recipient {
     fn from(id: JobId) -> Self {
         Self(Address::Id(id))
     }
+}
+
+/// Returns the key if a job of these kinds could have it.
+pub(crate) fn checked_key(kinds: &[String], key: DedupKey) -> Result<String, Error> {
+    kinds.iter().try_for_each(|kind| check_kind(kind))?;
+    key.checked_as_once(kinds.first().map_or("", String::as_str))
 }

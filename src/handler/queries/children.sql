@@ -29,6 +29,7 @@ found AS (
   SELECT j.id AS place, $5::bigint AS room, coalesce(octet_length(j.note), 0) + coalesce(octet_length(j.attachment::text), 0) AS bytes,
     j.id, j.kind, j.priority, j.status, j.created_at, j.visible_at, j.claim_expires_at, j.cancel_requested_at, j.finished_at,
     j.claimed_by, j.run_count, j.failure_count, j.dedup_key, j.outcome, j.note, j.trace, j.start_by, j.claimed_at, j.lane,
+    NULL::text AS once_key, NULL::bigint AS progress_done, NULL::bigint AS progress_total,
     j.waits_for, j.waits_until, NULL::jsonb AS waits, j.parent, j.children, NULL::json AS payload, NULL::json AS carry, j.attachment
   FROM ended e
   JOIN LATERAL (SELECT j.* FROM {schema}.jobs j WHERE j.id = e.id OFFSET 0) j ON j.finished_at IS NOT NULL),

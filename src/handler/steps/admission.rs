@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::task::Waker;
+use std::thread::{self, ThreadId};
 
 use super::{RunSteps, Step};
 use crate::error::{Error, ErrorKind};
@@ -25,8 +26,8 @@ pub(super) struct Admission {
     running: BTreeMap<Arc<str>, Option<Waker>>,
     /// Steps that begin in spite of a shutdown.
     exempt: BTreeSet<Arc<str>>,
-    /// The steps whose work is being called or polled right now.
-    working: usize,
+    /// The steps whose work is being called or polled right now, the innermost last.
+    working: Vec<(ThreadId, Arc<str>)>,
     /// Refused steps that wait until none is running.
     waiting: Vec<AnswerSender<()>>,
 }
@@ -34,7 +35,7 @@ pub(super) struct Admission {
 impl Admission {
     /// True while the work of a step is called or polled.
     pub(super) fn is_in_work(&self) -> bool {
-        self.working > 0
+        !self.working.is_empty()
     }
 
     pub(super) fn runs_other_than(&self, step: &str) -> bool {
@@ -47,6 +48,17 @@ impl Admission {
 }
 
 impl RunSteps {
+    /// The innermost step whose work has called this.
+    pub(crate) fn step_on_this_thread(&self) -> Option<Arc<str>> {
+        let here = thread::current().id();
+        self.state().admission.working.iter().rfind(|(thread, _)| *thread == here).map(|(_, name)| Arc::clone(name))
+    }
+
+    /// The same, or else the latest step of another thread, whose work may have started this one.
+    pub(crate) fn step_at_work(&self) -> Option<Arc<str>> {
+        self.step_on_this_thread().or_else(|| self.state().admission.working.last().map(|(_, name)| Arc::clone(name)))
+    }
+
     /// The error of a run in which a step was refused.
     pub(crate) fn refusal(&self) -> Option<Error> {
         self.state().admission.refused.map(refusal)
@@ -176,8 +188,8 @@ impl Running<'_> {
 
     /// Calls or polls the work of the step.
     pub(crate) fn work<T>(&self, work: impl FnOnce() -> T) -> T {
-        self.steps.state().admission.working += 1;
-        let _working = Working(self.steps);
+        self.steps.state().admission.working.push((thread::current().id(), Arc::clone(self.name)));
+        let _working = Working(self);
         work()
     }
 }
@@ -195,10 +207,10 @@ impl Drop for Running<'_> {
     }
 }
 
-struct Working<'a>(&'a RunSteps);
+struct Working<'a>(&'a Running<'a>);
 
 impl Drop for Working<'_> {
     fn drop(&mut self) {
-        self.0.state().admission.working -= 1;
+        self.0.steps.state().admission.working.retain(|(_, name)| name != self.0.name);
     }
 }

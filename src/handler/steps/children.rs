@@ -185,6 +185,8 @@ fn job(row: Row, parent: JobId) -> JobInfo {
         run_count,
         failure_count,
         dedup_key: None,
+        once_key: None,
+        progress: None,
         outcome: JournalEvent::from_code(outcome),
         note,
         trace,

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::connection::batch_size::PORTION;
 use crate::job::ended::Ended;
 use crate::job::info::JobStatus;
+use crate::queue::queries::output::{OutputPage, Reader};
 use crate::sql::prelude::*;
 use crate::text::Json;
 
@@ -25,6 +26,8 @@ pub(crate) struct Ends {
     pub(crate) ended: BTreeMap<i64, JobEnd>,
     /// When each job that exists was created, in seconds. It tells a job from a later one with the same ID.
     pub(crate) created_at: BTreeMap<i64, f64>,
+    /// Only for callers that follow their jobs.
+    pub(crate) output: BTreeMap<Reader, OutputPage>,
 }
 
 impl Operation for ReadEnds {

@@ -20,7 +20,8 @@ impl TestQueue {
     /// The call has the number of the job. The caller waits as long as the returned value is there.
     fn wait(&mut self, job: i64, timeout: Duration) -> Arc<()> {
         let caller = Arc::new(());
-        let request = WaitForEnd { job: JobId(job), until: self.now + timeout, caller: Arc::downgrade(&caller) };
+        let request =
+            WaitForEnd { job: JobId(job), until: self.now + timeout, caller: Arc::downgrade(&caller), followed: None };
         self.tell(QueueInput::Call(job.unsigned_abs(), Request::Wait(request)));
         caller
     }
@@ -125,7 +126,12 @@ fn callers_of_one_job_all_get_its_end() {
     let mut queue = TestQueue::ready();
     let caller = Arc::new(());
     for id in 1..=3 {
-        let request = WaitForEnd { job: JobId(7), until: queue.now + 1_000 * MS, caller: Arc::downgrade(&caller) };
+        let request = WaitForEnd {
+            job: JobId(7),
+            until: queue.now + 1_000 * MS,
+            caller: Arc::downgrade(&caller),
+            followed: None,
+        };
         queue.tell(QueueInput::Call(id, Request::Wait(request)));
     }
     queue.next_look();
@@ -224,7 +230,8 @@ fn a_look_from_before_the_call_says_nothing_about_its_job() {
     queue.next_look();
     queue.pass(MS);
     let caller = Arc::new(());
-    let request = WaitForEnd { job: JobId(1), until: queue.now + 1_000 * MS, caller: Arc::downgrade(&caller) };
+    let request =
+        WaitForEnd { job: JobId(1), until: queue.now + 1_000 * MS, caller: Arc::downgrade(&caller), followed: None };
     queue.tell(QueueInput::Call(2, Request::Wait(request)));
     queue.ended(MS, &[1]);
     assert!(queue.answers.contains_key(&1) && !queue.answers.contains_key(&2), "the job may run again");
@@ -258,6 +265,6 @@ fn a_caller_does_not_get_the_end_of_a_later_job_with_the_id_of_its_lost_one() {
     queue.reply(Reply::new::<ReadEnds>(Ends { created_at: [(1, 100.0)].into(), ..Ends::default() }));
     queue.next_look();
     let ended = [(1, JobEnd::Known(Ended::Dead(None)))].into();
-    queue.reply(Reply::new::<ReadEnds>(Ends { ended, created_at: [(1, 101.0)].into() }));
+    queue.reply(Reply::new::<ReadEnds>(Ends { ended, created_at: [(1, 101.0)].into(), ..Ends::default() }));
     assert_eq!(queue.answers[&1].as_ref().unwrap(), &Response::Ended(Ended::Gone));
 }

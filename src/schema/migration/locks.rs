@@ -8,13 +8,13 @@ use crate::sql::text::render;
 /// Each table and view that a step writes or alters, with the last such step. Views come first, as in
 /// a query. The most used tables follow.
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
-    ("jobs", 15),
+    ("jobs", 37),
     ("journal_entries", 10),
     ("live", 34),
-    ("kind_state", 35),
+    ("kind_state", 37),
     ("finished", 26),
     ("journal", 18),
-    ("once", 15),
+    ("once", 37),
     ("limits", 35),
     ("lane", 35),
     ("turn", 30),

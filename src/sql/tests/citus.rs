@@ -27,7 +27,7 @@ const WRITES: [&str; 16] = [
     "pg_try_advisory_xact_lock(",
 ];
 
-const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|shared_rule|wake|outbox|relay|run_list|rate_state";
+const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|shared_rule|wake|outbox|relay|run_list|rate_state|output";
 
 #[test]
 fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {

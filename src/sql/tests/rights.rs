@@ -80,6 +80,11 @@ fn read(db: &mut Db, id: i64) {
     db.ask(ReadEnds([id].into()));
     db.ask(find(JobFilter::new(), &JobStatus::ALL));
     db.ask(ReadJournal { job: id, after: 0, most: 10 });
+    db.ask(follow(id, Default::default()));
+    db.ask(RecentOutput { job: id, most: 10 });
+    db.ask(JobOfKey { kinds: vec!["a".into()], key: "k".into() });
+    db.ask(ListMissingLanes);
+    db.rows("SELECT * FROM {schema}.output_items");
     db.ask(CountJobs);
     db.ask(CountJobsUpTo(10));
     db.ask(ListLanes);
@@ -164,6 +169,8 @@ fn a_worker_needs_no_more_than_the_page_says() {
     db.ask(AnyStartable { kinds: vec!["a"], skip: Vec::new() });
     db.ask(Cancellations { worker: ME.into(), runs: runs.clone() });
     db.ask(Checkpoint { worker: ME.into(), id: runs[0], carry: json("1") });
+    db.ask(output(ME, runs[0], 1, &["1"]));
+    db.ask(NoteMissingLane { kind: "a", job: 1 });
     db.ask(History { job: runs[0].job, most: 10 });
     let endings = [JournalEvent::Retried, JournalEvent::Paused, JournalEvent::Released, JournalEvent::Dead];
     let rows = runs.iter().zip(endings).map(|(run, ending)| bare(*run, ending)).collect();

@@ -10,6 +10,7 @@ use serde_json::value::RawValue;
 
 use crate::features::fleet::info::DeclaredKind;
 use crate::features::schedule::{Missed, Overlap, Rule};
+use crate::handler::output::buffer::{NewItem, NewItems};
 pub(crate) use crate::job::cooldown::NewCooldown;
 use crate::job::filter::JobFilter;
 use crate::job::id::RunId;
@@ -17,6 +18,7 @@ use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;
 use crate::job::limits::Limits;
 use crate::job::lost_claim::ClaimRecovery;
+use crate::job::output::{OutputCursor, Progress};
 use crate::job::submit::{NewJob, NewJobs};
 use crate::job::task::Priority;
 use crate::sql::statement::AnyStatement;
@@ -35,7 +37,10 @@ pub(crate) use crate::features::doctor::queries::history::EstimateHistory;
 pub(crate) use crate::features::doctor::queries::*;
 pub(crate) use crate::features::fleet::queries::*;
 pub(crate) use crate::features::inspection::queries::*;
+pub(crate) use crate::features::keys::queries::*;
+pub(crate) use crate::features::lanes::queries::missing::*;
 pub(crate) use crate::features::lanes::queries::*;
+pub(crate) use crate::features::output::queries::*;
 pub(crate) use crate::features::retention::queries::*;
 pub(crate) use crate::features::schedule::queries::*;
 pub(crate) use crate::features::throughput::queries::*;
@@ -43,6 +48,7 @@ pub(crate) use crate::handler::queries::*;
 pub(crate) use crate::handler::queries::{children::*, claims::*, signals::*, steps::*, wake::*};
 pub(crate) use crate::queue::queries::ends::*;
 pub(crate) use crate::queue::queries::keyed::*;
+pub(crate) use crate::queue::queries::output::*;
 pub(crate) use crate::queue::queries::stats::*;
 pub(crate) use crate::queue::queries::*;
 pub(crate) use crate::schema::check::*;
@@ -250,6 +256,12 @@ fn workflows() -> Vec<AnyStatement> {
     vec![
         CheckClaims { worker: ME.into(), runs: vec![id], last_steps: vec![Some("s".into())] }.into(),
         ReadSteps { job: 1, after: 0 }.into(),
+        output(ME, id, 2, &["1", "2"]).into(),
+        follow(1, OutputCursor::default()).into(),
+        RecentOutput { job: 1, most: 9 }.into(),
+        JobOfKey { kinds: vec!["a".into()], key: "k".into() }.into(),
+        NoteMissingLane { kind: "a", job: 1 }.into(),
+        ListMissingLanes.into(),
         StoreSteps {
             worker: ME.into(),
             steps: vec![StepResult {
@@ -459,4 +471,16 @@ pub(crate) fn declaration(worker: &str, names: &[&'static str], limits: Limits) 
         kinds,
         policies: Default::default(),
     }
+}
+
+/// These items, of which the last has this number. The progress is that number of 100.
+pub(crate) fn output(worker: &str, id: RunId, last: i64, values: &[&str]) -> StoreOutput {
+    let items = values.iter().map(|value| NewItem { step: Some("s".into()), value: json(value) }).collect();
+    let progress = Some(Progress { done: last.unsigned_abs(), total: 100 });
+    let write = OutputWrite { id, items: Some(Arc::new(NewItems { last, items })), progress };
+    StoreOutput { worker: worker.into(), writes: vec![write], is_ascii: false }
+}
+
+pub(crate) fn follow(job: i64, after: OutputCursor) -> ReadOutput {
+    ReadOutput { ends: ReadEnds([job].into()), readers: vec![(job, after)] }
 }

@@ -12,7 +12,7 @@ const CROWD: &str = include_str!("statistics/crowd.sql");
 /// The rows for the samples, in several variants.
 const SCENES: &str = include_str!("statistics/scenes.sql");
 
-const TABLES: [&str; 15] = [
+const TABLES: [&str; 16] = [
     "wake",
     "live",
     "finished",
@@ -21,6 +21,7 @@ const TABLES: [&str; 15] = [
     "once",
     "lane",
     "rate_state",
+    "output",
     "limits",
     "schedule",
     "throughput",

@@ -83,7 +83,12 @@ impl Duty for Requests {
     fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let worker = cx.rules.worker.clone();
         let request = match request {
-            HandlerRequest::CheckClaim { .. } | HandlerRequest::InTransaction(_) | HandlerRequest::CoolDown(_) => {
+            HandlerRequest::CheckClaim { .. }
+            | HandlerRequest::InTransaction(_)
+            | HandlerRequest::CoolDown(_)
+            | HandlerRequest::Output(_)
+            | HandlerRequest::FlushOutput(_)
+            | HandlerRequest::LacksLane { .. } => {
                 return Some(request);
             }
             HandlerRequest::StoreStep(step) => {

@@ -9,7 +9,7 @@ mod counts;
 mod failure;
 mod hung;
 pub(super) mod result;
-pub(super) mod run;
+pub(crate) mod run;
 mod splitting;
 pub(super) mod stall;
 

@@ -20,6 +20,7 @@ mod interest;
 mod lanes;
 mod lost_commits;
 mod measuring;
+mod output;
 mod relay;
 mod reliability;
 mod renaming;

@@ -155,6 +155,9 @@ pub(crate) struct Server {
     pub(crate) signalled: BTreeSet<i64>,
     /// The ends of the cooldowns that workers have sent. Claims ignore them here.
     pub(crate) cooldowns: Vec<Duration>,
+    /// How many items each row of output has, by its run and its last number.
+    pub(crate) output: BTreeMap<(RunId, i64), usize>,
+    pub(crate) progress: Vec<u64>,
     /// The reports of ended runs.
     pub(crate) throughput: Vec<(Duration, EndedRuns)>,
     /// The live workers, with their declared kinds.

@@ -26,6 +26,7 @@ impl Generator {
         }
         self.add_outages(workload);
         self.add_frequent_commits(workload);
+        workload.setup.writes_output = self.uses(F::Output, 100);
     }
 
     /// So many transactions open the outbox. The actions behind them then meet the relay.

@@ -93,6 +93,7 @@ impl Generator {
             retries: Default::default(),
             names: None,
             only_futures: false,
+            writes_output: false,
             declared: std::array::from_fn(|kind| {
                 if kind < self.kinds && self.chance(limited) { self.caps() } else { Caps::default() }
             }),

@@ -42,6 +42,8 @@ fn info(id: i64) -> JobInfo {
         run_count: 0,
         failure_count: 0,
         dedup_key: None,
+        once_key: None,
+        progress: None,
         outcome: None,
         note: None,
         trace: None,

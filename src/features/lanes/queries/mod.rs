@@ -1,5 +1,7 @@
 //! Limits: storing, listing and removing them.
 
+pub(crate) mod missing;
+
 use std::time::Duration;
 
 use crate::job::limits::{Limits, LimitsInfo, OnDead, Rate};

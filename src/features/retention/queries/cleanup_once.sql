@@ -3,7 +3,7 @@
 --   $1 from float8   as cleanup  $2 most int  rows of each table
 -- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup.
 -- Locks: FOR UPDATE SKIP LOCKED, and those of check_unserved_lanes; never waits.
--- Index: once_age, lane_age, rate_state_age, turn_idle and throughput_pkey, then TIDs; kind_state_pkey, all of it.
+-- Index: once_age, lane_age, rate_state_age, output_check, turn_idle and throughput_pkey, then TIDs; kind_state_pkey, all of it.
 -- Signals find a job by its key. So the key of a job that has not ended stays for another day.
 WITH expired AS MATERIALIZED (
   SELECT e.ctid AS tid, e.expires_at, EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = e.job_id OFFSET 0) AS stays
@@ -42,6 +42,7 @@ empty AS (
 cooled AS (
   UPDATE {schema}.kind_state s SET cools_until = NULL
   WHERE s.kind = ANY (ARRAY(SELECT e.kind FROM {schema}.kind_state e WHERE e.cools_until < now() ORDER BY e.kind FOR UPDATE SKIP LOCKED))),
+{orphaned_output},
 old AS (
   DELETE FROM {schema}.throughput t
   WHERE t.ctid = ANY (ARRAY(
@@ -49,6 +50,7 @@ old AS (
     WHERE e.minute < now() - interval '24 hours' ORDER BY e.minute, e.kind LIMIT $2::int FOR UPDATE SKIP LOCKED))
   RETURNING 1)
 SELECT greatest((SELECT $2::int WHERE {schema}.check_unserved_lanes()), count(*),
-                (SELECT count(*) FROM idle), (SELECT count(*) FROM rested), (SELECT count(*) FROM empty), (SELECT count(*) FROM old)) AS deleted,
+                (SELECT count(*) FROM idle), (SELECT count(*) FROM rested), (SELECT count(*) FROM empty), (SELECT count(*) FROM old),
+                (SELECT count(*) FROM checked)) AS deleted,
   extract(epoch FROM max(g.expires_at))::float8 AS reached
 FROM expired g

@@ -9,6 +9,7 @@ use crate::handler::queries::children::ChildrenPage;
 use crate::handler::steps::children::{check_all_there, new_jobs};
 use crate::handler::steps::{Part, Step};
 use crate::job::crash::Moment;
+use crate::job::ended::{Attaches, Ended};
 use crate::job::info::JobInfo;
 use crate::job::submit::{NewJob, Submit};
 use crate::job::task::Task;
@@ -32,6 +33,22 @@ pub(crate) async fn children<'a, T: Task>(
         Ok(Standing::Over(ends.jobs, since))
     };
     wait(step, check).await
+}
+
+/// The results of children that have ended. Each replay would find the same failures, so these are permanent.
+pub(crate) fn results<T: Attaches>(name: &str, children: &[JobInfo]) -> Result<Vec<T::Attachment>, TaskError> {
+    let result = |child: &JobInfo| {
+        let which = || format!("job {}, a child of the step {name:?}", child.id);
+        match child.result::<T>() {
+            Ok(Ended::Completed(result)) => Ok(result),
+            Ok(_) => {
+                let note = child.note.as_deref().unwrap_or("it has no result");
+                Err(TaskError::permanent(format!("{}, is {}: {note}", which(), child.status)))
+            }
+            Err(error) => Err(TaskError::retryable(format!("{}: {error}", which()))),
+        }
+    };
+    children.iter().map(result).collect()
 }
 
 /// Enqueues the children unless they are stored, and says how they stand. With `rest`, it names those that have not ended.

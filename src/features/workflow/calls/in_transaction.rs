@@ -11,6 +11,7 @@ use crate::handler::context::{COMPLETING, Context, completed};
 use crate::handler::outcome::TaskError;
 use crate::handler::queries::CompleteAll;
 use crate::handler::queries::steps::{ReadSteps, StoreSteps};
+use crate::handler::request::Answer;
 use crate::handler::steps::{RunSteps, Running, Step};
 use crate::job::crash::Moment;
 use crate::job::task::Task;
@@ -57,11 +58,13 @@ pub(crate) async fn work<T, F: Future<Output = Result<T, TaskError>>>(
 pub(crate) async fn store<T: Serialize + DeserializeOwned>(
     step: &Step,
     (running, result): (Running<'_>, T),
+    flush: Option<Answer<()>>,
     session: &mut Borrowed<impl Client>,
 ) -> Result<T, TaskError> {
     let (result, json) = step.encode(result)?;
     let doing = format!("storing the step {:?} in its handler's transaction", step.name);
     let stored = async {
+        flushed(flush).await;
         if !running.is_confirmed {
             step.checked_in_transaction(&session.ask(&step.check_in_transaction(), &doing).await?)?;
         }
@@ -72,6 +75,13 @@ pub(crate) async fn store<T: Serialize + DeserializeOwned>(
     watch(&running, stored).await?;
     step.pass(Moment::BeforeCommit);
     Ok(result)
+}
+
+/// Output never fails a job, so the answer does not matter.
+async fn flushed(flush: Option<Answer<()>>) {
+    if let Some(answer) = flush {
+        _ = answer.await;
+    }
 }
 
 /// Fails if the transaction doesn't see an earlier step of this run. With its own id, it stores a step. Without, it completes the job.
@@ -90,6 +100,7 @@ impl<C> Context<C> {
             self.must_not_retry = true;
             return Err(no_transaction(COMPLETING));
         }
+        flushed(self.flush_output()).await;
         let statement = self.completion(note)?;
         if let Some(steps) = self.steps().cloned() {
             check_commits(&steps, None, &mut session).await?;
@@ -127,6 +138,11 @@ pub(crate) async fn complete_batch<T: Task>(
     if !session.is_in_transaction(COMPLETING).await? {
         open.iter_mut().for_each(|context| context.must_not_retry = true);
         return Err(no_transaction(COMPLETING));
+    }
+    // All are asked for first, so that they share a statement.
+    let flushes: Vec<_> = open.iter().map(|context| context.flush_output()).collect();
+    for flush in flushes {
+        flushed(flush).await;
     }
     open.sort_by_key(|context| context.job_id());
     let all = CompleteAll(open.iter_mut().map(|context| context.completion(note.clone())).collect::<Result<_, _>>()?);

@@ -3,10 +3,10 @@
 use serde::Serialize;
 
 use crate::error::{Error, ErrorKind};
-use crate::features::workflow::recipient::{Address, Recipient};
+use crate::features::workflow::recipient::{Address, Recipient, checked_key};
 use crate::handler::queries::signals::SendSignal;
 use crate::handler::steps::check_name;
-use crate::job::task::{check_kind, problem_of_name};
+use crate::job::task::problem_of_name;
 use crate::limits::{MAX_KEY, MAX_RESULT};
 use crate::text;
 
@@ -16,8 +16,7 @@ pub(crate) fn signal(Recipient(to): Recipient, name: &str, value: &impl Serializ
     let (job, kinds, key) = match to {
         Address::Id(id) => (Some(id.get()), Vec::new(), None),
         Address::Key(kinds, key) => {
-            kinds.iter().try_for_each(|kind| check_kind(kind))?;
-            let key = key.checked_as_once(kinds.first().map_or("", String::as_str))?;
+            let key = checked_key(&kinds, key)?;
             (None, kinds, Some(key))
         }
     };

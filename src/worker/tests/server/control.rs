@@ -10,6 +10,8 @@ use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::cooldown::queries::CoolDown;
 use crate::features::fleet::queries::{Declare, DeclareReply, Heartbeat, HeartbeatReply, Leave};
+use crate::features::lanes::queries::missing::NoteMissingLane;
+use crate::features::output::queries::StoreOutput;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
@@ -26,6 +28,19 @@ use crate::worker::queries::ready_in_slice::ReadyInSlice;
 use super::{Row, Server, State, seconds_to};
 
 impl Server {
+    fn store_output(&mut self, StoreOutput { worker, writes, .. }: &StoreOutput) -> Vec<RunId> {
+        let mut locked = Vec::new();
+        for write in writes {
+            if self.locked.contains(&write.id.job) {
+                locked.push(write.id);
+            } else if self.live.get(&write.id.job).is_some_and(|row| row.is_of(write.id.run, worker)) {
+                self.output.extend(write.items.as_ref().map(|it| ((write.id, it.last), it.items.len())));
+                self.progress.extend(write.progress.map(|it| it.done));
+            }
+        }
+        locked
+    }
+
     pub(super) fn inquire(&mut self, inquiry: &AnyStatement) -> Reply {
         if let Some(Cancellations { worker, runs }) = inquiry.get() {
             let asked = |id: &&RunId| {
@@ -39,6 +54,10 @@ impl Server {
             Reply::new::<CleanupBatch>(self.cleanup(batch))
         } else if let Some(batch) = inquiry.get::<CleanupOnce>() {
             Reply::new::<CleanupOnce>(self.cleanup_once(batch))
+        } else if let Some(output) = inquiry.get() {
+            Reply::new::<StoreOutput>(self.store_output(output))
+        } else if inquiry.is::<NoteMissingLane>() {
+            Reply::new::<NoteMissingLane>(())
         } else if let Some(CoolDown(cooldowns)) = inquiry.get() {
             self.cooldowns.extend(cooldowns.iter().map(|it| self.now + it.time));
             Reply::new::<CoolDown>(())

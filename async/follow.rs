@@ -1,0 +1,49 @@
+//! The updates of a job, as a stream.
+
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures_lite::Stream;
+use serde::de::DeserializeOwned;
+
+use crate::error::Error;
+use crate::features::output::calls::Follower;
+use crate::job::output::{OutputCursor, Update};
+
+/// The progress, the output and the end of a job, as a stream. [`Queue::follow`](super::Queue::follow) returns it.
+///
+/// It ends after [`Update::Ended`] or an error. It waits through retries and lost connections, and reads only as fast as you do.
+#[derive(Debug)]
+#[must_use = "it reads nothing until you ask for the next update"]
+pub struct Follow<R>(pub(crate) Follower<R>);
+
+impl<R: DeserializeOwned> Follow<R> {
+    /// Begins behind the item with this cursor, such as after a browser has reconnected. The current progress comes again.
+    pub fn after(self, cursor: OutputCursor) -> Self {
+        Self(self.0.after(cursor))
+    }
+
+    /// Ends with [`Ended::Late`](crate::Ended::Late) after this time, counted from now. What is stored already still comes
+    /// before that, so zero reads the output so far.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Self(self.0.timeout(timeout))
+    }
+
+    /// The next update, without a crate for streams.
+    ///
+    /// # Cancellation
+    /// If you drop the future, no update is lost.
+    pub async fn next(&mut self) -> Option<Result<Update<R>, Error>> {
+        poll_fn(|cx| self.0.poll_next(cx)).await
+    }
+}
+
+impl<R: DeserializeOwned> Stream for Follow<R> {
+    type Item = Result<Update<R>, Error>;
+
+    fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        self.get_mut().0.poll_next(cx)
+    }
+}

@@ -1,0 +1,104 @@
+//! Reads a job's news page by page, for the `Follow` of both front-ends.
+
+use std::collections::VecDeque;
+use std::fmt;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+use std::time::{Duration, Instant};
+
+use serde::de::DeserializeOwned;
+
+use crate::driver::queue::QueueHandle;
+use crate::error::Error;
+use crate::features::keys::calls::job_id;
+use crate::features::workflow::recipient::Recipient;
+use crate::job::ended::Ended;
+use crate::job::id::JobId;
+use crate::job::output::{OutputCursor, Update, updates};
+use crate::queue::following::{Followed, JobNews};
+
+/// `None` means that no job has the key.
+type Reading = Pin<Box<dyn Future<Output = Result<Option<(JobId, JobNews)>, Error>> + Send>>;
+
+pub(crate) struct Follower<R> {
+    queue: QueueHandle,
+    /// A key is looked up only once, because a later job may take it.
+    job: Recipient,
+    seen: Followed,
+    until: Instant,
+    reading: Option<Reading>,
+    unread: VecDeque<Result<Update<R>, Error>>,
+    has_ended: bool,
+}
+
+// No result is ever pinned.
+impl<R> Unpin for Follower<R> {}
+
+impl<R: DeserializeOwned> Follower<R> {
+    pub(super) fn new(queue: &QueueHandle, job: Recipient) -> Self {
+        Self {
+            queue: queue.clone(),
+            job,
+            seen: Followed::default(),
+            until: QueueHandle::deadline(Duration::MAX),
+            reading: None,
+            unread: VecDeque::new(),
+            has_ended: false,
+        }
+    }
+
+    pub(crate) fn after(self, cursor: OutputCursor) -> Self {
+        Self { seen: Followed { cursor, ..Followed::default() }, until: self.until, ..Self::new(&self.queue, self.job) }
+    }
+
+    pub(crate) fn timeout(self, timeout: Duration) -> Self {
+        Self { until: QueueHandle::deadline(timeout), reading: None, ..self }
+    }
+
+    pub(crate) fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Update<R>, Error>>> {
+        while self.unread.is_empty() && !self.has_ended {
+            let begin = || -> Reading { Box::pin(read(self.queue.clone(), self.job.clone(), self.seen, self.until)) };
+            let answer = ready!(self.reading.get_or_insert_with(begin).as_mut().poll(cx));
+            self.reading = None;
+            match answer {
+                Ok(Some((job, news))) => self.learn(job, news),
+                Ok(None) => self.end(Ok(Ended::Gone)),
+                Err(error) => self.end(Err(error)),
+            }
+        }
+        Poll::Ready(self.unread.pop_front())
+    }
+
+    fn learn(&mut self, job: JobId, JobNews { page, created_at, end }: JobNews) {
+        self.job = job.into();
+        self.unread.extend(updates(page.rows, &mut self.seen.cursor).into_iter().map(Ok));
+        if let Some(progress) = page.progress.filter(|_| page.progress != self.seen.progress) {
+            self.unread.push_back(Ok(Update::Progress(progress)));
+        }
+        self.seen = Followed { progress: page.progress, created_at, has_caught_up: !page.has_more, ..self.seen };
+        if let Some(end) = end {
+            self.end(end.decode().map_err(|error| error.waiting_for(job)));
+        }
+    }
+
+    fn end(&mut self, end: Result<Ended<R>, Error>) {
+        self.unread.push_back(end.map(Update::Ended));
+        self.has_ended = true;
+    }
+}
+
+async fn read(
+    queue: QueueHandle,
+    job: Recipient,
+    seen: Followed,
+    until: Instant,
+) -> Result<Option<(JobId, JobNews)>, Error> {
+    let Some(job) = job_id(&queue, job).await? else { return Ok(None) };
+    Ok(Some((job, queue.news_of(job, seen, until).await?)))
+}
+
+impl<R> fmt::Debug for Follower<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Follower").field("job", &self.job).field("cursor", &self.seen.cursor).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,42 @@
+//! What a caller that follows a job has seen, and what is new to it. It waits together with the callers in `waiting.rs`.
+
+use crate::job::ended::Ended;
+use crate::job::output::{OutputCursor, Progress};
+use crate::queue::queries::ends::{Ends, JobEnd};
+use crate::queue::queries::output::OutputPage;
+use crate::text::Json;
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Followed {
+    pub(crate) cursor: OutputCursor,
+    pub(crate) progress: Option<Progress>,
+    /// As in [`Ends::created_at`].
+    pub(crate) created_at: Option<f64>,
+    /// Its last answer had all that was stored.
+    pub(crate) has_caught_up: bool,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct JobNews {
+    pub(crate) page: OutputPage,
+    pub(crate) created_at: Option<f64>,
+    /// Only with the last page.
+    pub(crate) end: Option<Ended<Option<Json>>>,
+}
+
+impl Followed {
+    /// `None` means that the caller goes on waiting.
+    pub(super) fn news(&self, job: i64, page: &OutputPage, ends: &Ends) -> Option<JobNews> {
+        let (end, has_more) = match ends.ended.get(&job) {
+            Some(JobEnd::Known(end)) if !page.has_more => (Some(end.clone()), false),
+            Some(_) => (None, true),
+            None => (None, page.has_more),
+        };
+        let is_new = end.is_some() || has_more || !page.rows.is_empty() || page.progress != self.progress;
+        is_new.then(|| JobNews {
+            page: OutputPage { has_more, ..page.clone() },
+            created_at: ends.created_at.get(&job).copied(),
+            end,
+        })
+    }
+}

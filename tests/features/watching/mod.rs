@@ -1,0 +1,149 @@
+//! Progress, live output, typed results and keys as addresses, on both front-ends.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_methods, reason = "a test has threads, and waits")]
+
+mod site;
+
+use std::time::Duration;
+
+use test_support::cluster::Cluster;
+use venturi::{CancelOutcome, Ended, ErrorKind, JobFilter, JobId, Progress, RawJob, Submit, Update};
+
+use site::{Report, ask, on, on_both};
+
+const PATIENCE: Duration = Duration::from_secs(120);
+const DONE: &str = r#"Completed("done")"#;
+
+#[test]
+fn a_reader_gets_each_item_with_its_run_and_step_and_can_resume() {
+    on_both(|site| {
+        site.start("k", Report::Retried);
+        let all = ["1-1 -: start", "1-2 first: work", "1-3 second: thread", "2-1 -: start", "2-2 second: thread", DONE];
+        assert_eq!(site.items("k", "0-0"), all);
+        assert_eq!(site.items("k", "1-2"), all[2..]);
+        assert_eq!(site.items("k", "2-2"), [DONE]);
+    });
+}
+
+#[test]
+fn a_running_job_is_followed_looked_up_and_cancelled_by_its_key() {
+    on_both(|site| {
+        let job = site.start("order-7", Report::Endless);
+        let mut updates = site.follow("order-7", Default::default(), PATIENCE);
+        assert_eq!(Vec::from_iter(updates.by_ref().take(2)), ["1-1 -: alive", "progress 1 of 10"]);
+        let found = ask!(site, job_by_key::<Report>("order-7")).unwrap().unwrap();
+        let listed = site.queue.jobs(JobFilter::new()).unwrap().jobs.remove(0);
+        for info in [found, listed] {
+            assert_eq!((info.id, info.once_key.as_deref()), (job, Some("order-7")));
+            assert_eq!(info.progress, Some(Progress { done: 1, total: 10 }));
+        }
+        assert_eq!(ask!(site, wait_by_key::<Report>("order-7", Duration::ZERO)).unwrap(), Ended::Late(job));
+        assert!(site.follow("order-7", Default::default(), Duration::ZERO).last().unwrap().starts_with("Late"));
+
+        ask!(site, cancel_by_key::<Report>("order-7")).unwrap();
+        assert_eq!(updates.next().unwrap(), "1-2 -: stopping");
+        assert!(updates.next().unwrap().starts_with("Cancelled"));
+        assert_eq!(updates.next(), None);
+    });
+}
+
+#[test]
+fn a_key_finds_a_job_under_a_former_name_and_an_unknown_key_none() {
+    on_both(|site| {
+        let job = site
+            .queue
+            .enqueue_raw(RawJob::new("summary", r#"{"Returns": 1}"#).unwrap().once("old", PATIENCE).unwrap())
+            .unwrap()
+            .id;
+        assert_eq!(ask!(site, wait_by_key::<Report>("old", PATIENCE)).unwrap(), Ended::Completed("x".to_owned()));
+        assert_eq!(ask!(site, job_by_raw_key("summary", "old")).unwrap().unwrap().id, job);
+
+        assert!(ask!(site, job_by_key::<Report>("other")).unwrap().is_none());
+        assert_eq!(ask!(site, wait_by_key::<Report>("other", PATIENCE)).unwrap(), Ended::Gone);
+        assert_eq!(ask!(site, cancel_by_key::<Report>("other")).unwrap(), CancelOutcome::NotFound);
+        assert_eq!(site.items("other", "0-0"), ["Gone"]);
+        assert_eq!(ask!(site, job_by_key::<Report>("a\0")).unwrap_err().kind(), ErrorKind::DedupKey);
+    });
+}
+
+#[test]
+fn a_job_that_completes_in_its_own_transaction_loses_no_item() {
+    on_both(|site| {
+        site.start("k", Report::InTransaction);
+        assert_eq!(site.items("k", "0-0"), ["1-1 book: work", "1-2 -: last", DONE]);
+    });
+}
+
+#[test]
+fn too_much_output_and_too_large_an_item_are_gaps_and_no_failures() {
+    on_both(|site| {
+        site.start("large", Report::Repeats(1, "x".repeat(70_000)));
+        assert_eq!(site.items("large", "0-0"), ["gap", DONE]);
+
+        let job = site.start("many", Report::Repeats(300, "x".repeat(10_000)));
+        ask!(site, wait::<Report>(job, PATIENCE)).unwrap();
+        let updates = site.items("many", "0-0");
+        assert!((100..205).contains(&updates.len()) && updates.iter().any(|it| it == "gap"), "{}", updates.len());
+        assert!(updates[updates.len() - 2].starts_with("1-300 "));
+        assert!(matches!(ask!(site, recent_output(job, 1)).unwrap()[..], [Update::Gap, Update::Item(_)]));
+    });
+}
+
+#[test]
+fn output_survives_another_encoding_and_a_job_survives_a_table_that_rejects_it() {
+    let cluster = Cluster::start().unwrap();
+    cluster.psql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0").unwrap();
+    let url = cluster.url_of("latin");
+    let database = venturi::Database::new(&url).unwrap();
+    venturi::blocking::migrate(&database).unwrap();
+    on(&database, false, |site| {
+        let mut client = postgres::Client::connect(&url, postgres::NoTls).unwrap();
+        site.queue
+            .enqueue_raw(RawJob::new("report", r#"{"Repeats": [1, "\u2713"]}"#).unwrap().once("k", PATIENCE).unwrap())
+            .unwrap();
+        assert_eq!(site.items("k", "0-0"), ["1-1 -: \u{2713}", DONE]);
+
+        client.batch_execute("ALTER TABLE venturi.output ADD CHECK (false) NOT VALID").unwrap();
+        site.start("rejected", Report::Repeats(1, "x".to_owned()));
+        assert_eq!(site.items("rejected", "0-0"), [DONE]);
+    });
+}
+
+#[test]
+fn a_parent_gets_the_results_of_its_children_in_their_type() {
+    on_both(|site| {
+        let parent = Report::Parent(vec![Report::Returns(2), Report::Returns(1)]);
+        assert_eq!(ask!(site, call(&parent, PATIENCE)).unwrap(), Ended::Completed("xx+x".to_owned()));
+        let error = ask!(site, call(Report::ForgetsResult, PATIENCE)).unwrap_err();
+        assert!(error.to_string().contains("without calling set_result"), "{error}");
+    });
+}
+
+#[test]
+fn a_result_that_is_too_large_ends_its_job_at_once_and_the_parent_names_it() {
+    on_both(|site| {
+        let parent = site.start("k", Report::Parent(vec![Report::Returns(70_000)]));
+        let Ended::Dead(Some(note)) = ask!(site, wait::<Report>(parent, PATIENCE)).unwrap() else {
+            panic!("it is dead")
+        };
+        let child = site.queue.jobs(JobFilter::new().parent(parent)).unwrap().jobs.remove(0);
+        assert_eq!(child.run_count, 1);
+        assert!(
+            note.contains(&format!("job {}, a child", child.id)) && note.contains("the result has 70002 bytes"),
+            "{note}"
+        );
+    });
+}
+
+#[test]
+fn the_doctor_names_a_job_that_has_run_without_the_lane_of_its_task() {
+    on_both(|site| {
+        let finding = || ask!(site, doctor()).unwrap().into_iter().find(|it| it.code == "lane_missing");
+        ask!(site, call(Report::Returns(1), PATIENCE)).unwrap();
+        assert_eq!(finding(), None);
+        let job = site.queue.enqueue_raw(RawJob::new("report", r#"{"Returns": 1}"#).unwrap()).unwrap().id;
+        assert_eq!(ask!(site, wait::<Report>(job, PATIENCE)).unwrap(), Ended::Completed("x".to_owned()));
+        let found = (0..20).find_map(|_| finding()).unwrap();
+        assert!(found.evidence.contains(&format!("job {job} of the kind report")), "{found:?}");
+    });
+}

@@ -1,0 +1,70 @@
+-- cleanup_once: delete once keys whose time is over, the oldest first. Also delete what no lane needs any more, and the throughput
+--   of more than a day ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again. Check the lanes of kinds without workers.
+--   $1 from float8   as cleanup  $2 most int  rows of each table
+-- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup.
+-- Locks: FOR UPDATE SKIP LOCKED, and those of check_unserved_lanes; never waits.
+-- Index: once_age, lane_age, rate_state_age, output_check, turn_idle and throughput_pkey, then TIDs; kind_state_pkey, all of it.
+-- Signals find a job by its key. So the key of a job that has not ended stays for another day.
+WITH expired AS MATERIALIZED (
+  SELECT e.ctid AS tid, e.expires_at, EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = e.job_id OFFSET 0) AS stays
+  FROM "venturi".once e
+  WHERE e.expires_at >= to_timestamp($1::float8) AND e.expires_at < now()
+  ORDER BY e.expires_at
+  LIMIT $2::int
+  FOR UPDATE OF e SKIP LOCKED),
+kept AS (
+  UPDATE "venturi".once o SET is_over = true, expires_at = now() + interval '1 day'
+  WHERE o.ctid = ANY (ARRAY(SELECT e.tid FROM expired e WHERE e.stays))),
+gone AS (
+  DELETE FROM "venturi".once o WHERE o.ctid = ANY (ARRAY(SELECT e.tid FROM expired e WHERE NOT e.stays))),
+idle AS (
+  DELETE FROM "venturi".lane l
+  WHERE l.ctid = ANY (ARRAY(
+    SELECT e.ctid FROM "venturi".lane e
+    WHERE coalesce(e.next_start, e.released_at, '-infinity') < now() - interval '1 minute'
+      AND (e.released_at IS NULL OR ("venturi".deaths_in_lane(e.kind, e.lane)).last IS NULL)
+    ORDER BY coalesce(e.next_start, e.released_at, '-infinity')
+    LIMIT $2::int
+    FOR UPDATE SKIP LOCKED))
+  RETURNING 1),
+rested AS (
+  DELETE FROM "venturi".rate_state s
+  WHERE s.ctid = ANY (ARRAY(
+    SELECT e.ctid FROM "venturi".rate_state e
+    WHERE e.expires_at < now() - interval '1 minute' ORDER BY e.expires_at LIMIT $2::int FOR UPDATE SKIP LOCKED))
+  RETURNING 1),
+empty AS (
+  DELETE FROM "venturi".turn t
+  WHERE t.ctid = ANY (ARRAY(
+    SELECT e.ctid FROM "venturi".turn e
+    WHERE e.since IS NULL AND e.checked_at < now() - interval '1 minute' ORDER BY e.checked_at LIMIT $2::int FOR UPDATE SKIP LOCKED))
+  RETURNING 1),
+cooled AS (
+  UPDATE "venturi".kind_state s SET cools_until = NULL
+  WHERE s.kind = ANY (ARRAY(SELECT e.kind FROM "venturi".kind_state e WHERE e.cools_until < now() ORDER BY e.kind FOR UPDATE SKIP LOCKED))),
+-- Deletes the output of jobs that were discarded, or deleted by an older program. Each check of a job comes at twice the age of the last,
+-- so the cost does not grow with the history.
+checked AS MATERIALIZED (
+  SELECT e.ctid AS tid, e.job_id,
+    EXISTS (SELECT FROM "venturi".live l WHERE l.id = e.job_id OFFSET 0) OR EXISTS (SELECT FROM "venturi".finished f WHERE f.id = e.job_id OFFSET 0) AS stays
+  FROM "venturi".output e
+  WHERE e.check_at < now()
+  ORDER BY e.check_at
+  LIMIT $2::int
+  FOR UPDATE OF e SKIP LOCKED),
+postponed AS (
+  UPDATE "venturi".output o SET check_at = now() + greatest(now() - o.at, interval '10 minutes')
+  WHERE o.ctid = ANY (ARRAY(SELECT c.tid FROM checked c WHERE c.stays))),
+orphaned AS (
+  DELETE FROM "venturi".output o WHERE o.job_id = ANY (ARRAY(SELECT c.job_id FROM checked c WHERE NOT c.stays))),
+old AS (
+  DELETE FROM "venturi".throughput t
+  WHERE t.ctid = ANY (ARRAY(
+    SELECT e.ctid FROM "venturi".throughput e
+    WHERE e.minute < now() - interval '24 hours' ORDER BY e.minute, e.kind LIMIT $2::int FOR UPDATE SKIP LOCKED))
+  RETURNING 1)
+SELECT greatest((SELECT $2::int WHERE "venturi".check_unserved_lanes()), count(*),
+                (SELECT count(*) FROM idle), (SELECT count(*) FROM rested), (SELECT count(*) FROM empty), (SELECT count(*) FROM old),
+                (SELECT count(*) FROM checked)) AS deleted,
+  extract(epoch FROM max(g.expires_at))::float8 AS reached
+FROM expired g
