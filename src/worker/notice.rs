@@ -42,6 +42,8 @@ pub(crate) enum Notice {
     Claimable,
     /// The same for the kind with this index.
     Ready(usize),
+    /// The same, because this job was enqueued.
+    NewJob(usize, i64),
     /// New jobs may fill all slots, so their claim must also see the urgent jobs that were left to others or not announced yet.
     SeveralJobs,
     /// A job for this worker will be due at this time.

@@ -121,6 +121,9 @@ impl Claimer {
         claim.passes_busy &= claim.round.is_none();
         claim.bounds.take_if(|_| claim.past_locked || claim.round.is_some());
         claim.reads_locking = self.contention.needs_locking_read(cx, &claim);
+        if claim.bounds.is_none() && claim.round.is_none() {
+            self.start.respite.search_sent();
+        }
         self.start.aim(&mut claim);
         let yielded = !self.yielding.0.is_empty();
         self.in_flight =

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use super::contention::RETRY_LOCKED;
 use super::demand::Demand;
+use super::respite::Respite;
 use super::start::FULL_SEARCH_EVERY;
 use super::vacancies::Vacancies;
 use crate::job::journal::JournalEvent;
@@ -44,6 +45,7 @@ pub(super) struct Lanes {
     bounded: Timer,
     /// The same, for as long as claims are full and no new job is announced.
     backlog: Timer,
+    pub(super) respite: Respite,
     /// The time of the last full search. A single slow one may be the fault of a lock or of a busy machine.
     full_took: Duration,
     /// The last claim began there, so a full search has to follow.
@@ -65,6 +67,7 @@ impl Lanes {
             cursor,
             bounded,
             backlog,
+            respite: Respite::default(),
             full_took: Duration::ZERO,
             may_have_missed,
             spare,
@@ -98,9 +101,14 @@ impl Lanes {
         }
     }
 
+    /// The next full search waits for all of these.
+    fn rests(&self) -> [Timer; 3] {
+        [self.bounded, self.backlog, Timer::at(self.respite.end())]
+    }
+
     /// Never in a drain, whose order must not depend on the machine's load.
     fn is_bounded(&self, cx: &WorkerContext) -> bool {
-        !cx.shutdown.stops_by_itself() && cx.soonest([self.bounded, self.backlog]).is_some()
+        !cx.shutdown.stops_by_itself() && cx.soonest(self.rests()).is_some()
     }
 
     pub(super) fn may_have_missed(&self) -> bool {
@@ -108,8 +116,7 @@ impl Lanes {
     }
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        let timers =
-            [self.retry].into_iter().chain([self.bounded, self.backlog].into_iter().filter(|_| self.may_have_missed));
+        let timers = [self.retry].into_iter().chain(self.rests().into_iter().filter(|_| self.may_have_missed));
         let for_jobs = cx.soonest(timers).filter(|_| cx.can_start_jobs());
         sooner(self.vacancies.deadline(cx), for_jobs)
     }
@@ -127,6 +134,9 @@ impl Lanes {
     pub(super) fn send(&mut self, cx: &WorkerContext, claim: &mut Claim) {
         self.demand = Demand::InFlight;
         let bounded = self.is_bounded(cx);
+        if !bounded {
+            self.respite.search_sent();
+        }
         // The cursor has a place for each name, so each claim has all of them.
         let mut asked = std::mem::take(&mut claim.kinds).into_iter().zip(std::mem::take(&mut claim.room)).peekable();
         claim.leases.clear();
@@ -161,6 +171,7 @@ impl Lanes {
         if !self.may_have_missed {
             let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());
             let rest = self.full_took.min(earlier).saturating_mul(FULL_SEARCH_EVERY);
+            self.respite.searched(cx.now, self.full_took.min(earlier));
             self.bounded.set(cx.after(rest));
             self.backlog.set(seen.took.map(|_| cx.after(FULL_SEARCH_IN_BACKLOG)));
         }

@@ -21,7 +21,9 @@ pub(super) struct Leftovers {
 impl Leftovers {
     pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
-            Notice::Claimable | Notice::Ready(_) => self.are_possible = cx.shutdown.stops_by_itself(),
+            Notice::Claimable | Notice::Ready(_) | Notice::NewJob(..) => {
+                self.are_possible = cx.shutdown.stops_by_itself()
+            }
             Notice::Claimed { jobs: 1.., .. } => self.retry.stop(),
             _ => {}
         }

@@ -13,6 +13,7 @@ mod poll;
 mod priority_turns;
 mod prospects;
 mod replies;
+mod respite;
 mod sharing;
 mod slices;
 mod start;
@@ -43,6 +44,7 @@ use lingering::Lingering;
 use poll::Poll;
 use priority_turns::{Floor, PriorityTurns};
 use prospects::Prospects;
+use respite::Heard;
 use sharing::Sharing;
 use start::ClaimStart;
 use throttle::Throttle;
@@ -52,6 +54,8 @@ pub(super) struct Claimer {
     plain: Demand,
     reserved: Demand,
     prospects: Prospects,
+    /// New jobs that were announced by their IDs, and that no claim has got yet.
+    awaited: Vec<i64>,
     filling: Filling,
     lingering: Lingering,
     lanes: Option<Lanes>,
@@ -117,6 +121,7 @@ impl Claimer {
             plain: Demand::Wanted,
             reserved: Demand::Wanted,
             prospects: Prospects::new(rules.kinds.len()),
+            awaited: Vec::new(),
             filling: Filling::new(rules),
             lingering: Lingering::new(rules),
             lanes: None,
@@ -182,8 +187,13 @@ impl Claimer {
     }
 
     pub(super) fn tick(&mut self, cx: &WorkerContext) {
-        if self.contention.tick(cx) | self.start.tick(cx.now) {
+        if self.contention.tick(cx) {
             self.claim_again();
+        }
+        if self.start.tick(cx.now) {
+            // This is no news. Otherwise the full searches with and without lanes would keep ending each other's respite.
+            self.prospects.raise_all();
+            self.raise_classes();
         }
         // The reply to a poll raises the other demands. But it can't tell if a job in a lane may start, and it makes no slow search.
         let needs_claim = self.lanes.is_some() || self.start.replaces_poll();
@@ -206,13 +216,15 @@ impl Claimer {
         self.leftovers.on_notice(cx, notice);
         self.lanes.iter_mut().for_each(|lanes| lanes.on_notice(cx, notice));
         match notice {
-            Notice::Ready(kind) if cx.hears_notifications() => {
-                self.lingering.note_news_of(*kind);
-                if !self.lingering.holds(*kind) {
-                    self.expect_jobs_of(*kind);
-                }
+            Notice::NewJob(kind, job) if cx.hears_notifications() => {
+                self.await_new_job(cx, *kind, *job);
+                self.note_news_of(*kind);
             }
-            Notice::Ready(_) | Notice::Claimable => self.wake(),
+            Notice::Ready(kind) if cx.hears_notifications() => {
+                self.hear(Heard::Other);
+                self.note_news_of(*kind);
+            }
+            Notice::NewJob(..) | Notice::Ready(_) | Notice::Claimable => self.wake(),
             Notice::SeveralJobs => {
                 self.must_choose = true;
                 self.prospects.raise_plain_kinds();
@@ -397,6 +409,13 @@ impl Claimer {
         self.lanes.iter_mut().for_each(Lanes::wake);
     }
 
+    fn note_news_of(&mut self, kind: usize) {
+        self.lingering.note_news_of(kind);
+        if !self.lingering.holds(kind) {
+            self.expect_jobs_of(kind);
+        }
+    }
+
     fn expect_jobs_of(&mut self, kind: usize) {
         self.prospects.note_news(kind);
         self.raise_classes();
@@ -408,6 +427,7 @@ impl Claimer {
     }
 
     fn claim_again(&mut self) {
+        self.hear(Heard::Other);
         self.prospects.raise_all();
         self.raise_classes();
     }

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use super::demand::Demand;
 use super::priority_turns::Floor;
-use super::slices::Progress;
+use super::slices::SearchState;
 use super::{Claimer, Last, Scope};
 use crate::connection::fault::Fault;
 use crate::worker::capacity::Class;
@@ -49,6 +49,7 @@ impl Claimer {
         if got < sent.size() && (reply.jobs.iter().any(|job| job.expired) || !reply.malformed.is_empty()) {
             self.wake();
         }
+        self.check_awaited(sent, &reply);
         let may_be_more = self.plain.is_wanted();
         if class == Class::FreeSlots {
             let is_full = got >= sent.size();
@@ -202,9 +203,9 @@ impl Claimer {
         reply: Replied<'_, ReadyInSlice>,
     ) -> Handled {
         match self.start.counted(cx, sent_at, sent, reply.as_ref().ok()) {
-            Progress::GoesOn if !self.start.has_found() => {}
+            SearchState::GoesOn if !self.start.has_found() => {}
             // As after a claim from the beginning.
-            Progress::Ended { .. } => self.poll.want(),
+            SearchState::Ended { .. } => self.poll.want(),
             _ => self.claim_again(),
         }
         Ok(reply.map(drop)?)

@@ -34,7 +34,7 @@ const PATIENCE: u32 = 5;
 
 /// The state of the search after a slice, or after a claim for its jobs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Progress {
+pub(super) enum SearchState {
     GoesOn,
     /// The first slice has jobs. Claims with bounds probably get them. If not, they are old enough in a later search.
     SawNewJobs,
@@ -132,7 +132,7 @@ impl SlicedSearch {
         sent_at: Instant,
         sent: &ReadyInSlice,
         slice: &Slice,
-    ) -> Progress {
+    ) -> SearchState {
         self.pace(cx, sent_at, seconds(slice.took));
         (self.first, self.reached) = (self.first.or(slice.begins), slice.begins);
         let places = sent.kinds.iter().flat_map(|kind| (0..3).map(move |priority| (*kind, priority)));
@@ -140,14 +140,14 @@ impl SlicedSearch {
         let found: Vec<_> = counts.map(|((kind, priority), jobs)| Found { kind, priority, jobs: *jobs }).collect();
         let jobs = found.iter().fold(0, |sum: i32, it| sum.saturating_add(it.jobs));
         match (sent.until, slice.begins) {
-            (_, None) if jobs == 0 => Progress::Ended { took: self.took, clear_until: self.first },
-            (_, None) => Progress::GivesUp,
-            (None, _) if jobs > 0 => Progress::SawNewJobs,
-            _ if jobs >= sent.most => Progress::GivesUp,
+            (_, None) if jobs == 0 => SearchState::Ended { took: self.took, clear_until: self.first },
+            (_, None) => SearchState::GivesUp,
+            (None, _) if jobs > 0 => SearchState::SawNewJobs,
+            _ if jobs >= sent.most => SearchState::GivesUp,
             _ => {
                 (self.found, self.found_until) = (found, sent.until);
                 self.gives_up.set(later(cx.now, self.patience));
-                Progress::GoesOn
+                SearchState::GoesOn
             }
         }
     }
@@ -177,15 +177,15 @@ impl SlicedSearch {
     }
 
     /// The reply to a claim that was aimed.
-    pub(super) fn claimed(&mut self, now: Instant, sent: &Claim, reply: &ClaimReply) -> Progress {
+    pub(super) fn claimed(&mut self, now: Instant, sent: &Claim, reply: &ClaimReply) -> SearchState {
         // A claim for all priorities follows the turn of less urgent jobs.
-        let mut progress = if sent.floor > 0 { Progress::GoesOn } else { Progress::GivesUp };
+        let mut progress = if sent.floor > 0 { SearchState::GoesOn } else { SearchState::GivesUp };
         for job in &reply.jobs {
             let aimed = self.found.iter_mut().find(|it| it.kind == job.kind);
             if let Some(found) = aimed.filter(|it| it.priority == usize::from(job.priority.code().unsigned_abs())) {
                 // A later job means that other workers have taken the rest.
                 found.jobs = if Some(job.created_at) < self.found_until { found.jobs - 1 } else { 0 };
-                progress = Progress::GoesOn;
+                progress = SearchState::GoesOn;
             }
         }
         self.found.retain(|it| it.jobs > 0);

@@ -15,7 +15,8 @@
 use std::cmp::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
-use super::slices::{Progress, SlicedSearch};
+use super::respite::Respite;
+use super::slices::{SearchState, SlicedSearch};
 use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
 use crate::worker::Link;
@@ -28,7 +29,7 @@ use crate::worker::timer::Timer;
 const SLOW: Duration = Duration::from_micros(200);
 
 /// If two full searches in a row take longer, the next one does not follow a short claim at once.
-const VERY_SLOW: Duration = Duration::from_millis(2);
+pub(super) const VERY_SLOW: Duration = Duration::from_millis(2);
 
 /// If two full searches in a row take longer, the next one is made in slices.
 const TOO_SLOW: Duration = Duration::from_millis(50);
@@ -50,6 +51,7 @@ pub(super) struct ClaimStart {
     committed_until: Option<SystemTime>,
     /// Until this time claims start at these jobs. `None` while full searches are quick.
     bounded_until: Option<Instant>,
+    pub(super) respite: Respite,
     /// How long bounded searches took recently. They read each priority by itself, so with many kinds they may be slower than a
     /// full one.
     bounded_took: Duration,
@@ -85,16 +87,22 @@ impl ClaimStart {
         !self.owes_search
     }
 
+    fn next_full_search(&self) -> Option<Instant> {
+        // A search in slices has a pace of its own.
+        let respite = self.respite.end().filter(|_| !self.is_too_slow);
+        self.bounded_until.and(self.bounded_until.max(respite))
+    }
+
     /// The time of the full search that was put off, or of its next slice.
     pub(super) fn timer(&self) -> Timer {
-        let put_off = Timer::at(self.bounded_until.filter(|_| self.owes_search));
+        let put_off = Timer::at(self.next_full_search().filter(|_| self.owes_search));
         self.sliced.as_ref().map_or(put_off, SlicedSearch::timer)
     }
 
     /// Returns `true` if it is time for a claim from the beginning.
     pub(super) fn tick(&mut self, now: Instant) -> bool {
         if self.sliced.as_ref().is_some_and(|search| search.has_waited_too_long(now)) {
-            self.follow(now, Progress::GivesUp);
+            self.follow(now, SearchState::GivesUp);
         }
         self.sliced.is_none() && !self.timer().is_running(now) && std::mem::take(&mut self.owes_search)
     }
@@ -130,9 +138,9 @@ impl ClaimStart {
         sent_at: Instant,
         sent: &ReadyInSlice,
         reply: Option<&Slice>,
-    ) -> Progress {
+    ) -> SearchState {
         let counted = self.sliced.as_mut().zip(reply).map(|(search, slice)| search.counted(cx, sent_at, sent, slice));
-        self.follow(cx.now, counted.filter(|_| !self.would_overtake(cx)).unwrap_or(Progress::GivesUp))
+        self.follow(cx.now, counted.filter(|_| !self.would_overtake(cx)).unwrap_or(SearchState::GivesUp))
     }
 
     /// True if the last slice has found jobs that claims have not reached yet, because older ones are waiting.
@@ -143,12 +151,12 @@ impl ClaimStart {
         })
     }
 
-    fn follow(&mut self, now: Instant, progress: Progress) -> Progress {
+    fn follow(&mut self, now: Instant, progress: SearchState) -> SearchState {
         match progress {
-            Progress::GoesOn => {}
-            Progress::SawNewJobs => self.owes_search = true,
-            Progress::GivesUp => (self.sliced, self.owes_search) = (None, true),
-            Progress::Ended { took, clear_until } => {
+            SearchState::GoesOn => {}
+            SearchState::SawNewJobs => self.owes_search = true,
+            SearchState::GivesUp => (self.sliced, self.owes_search) = (None, true),
+            SearchState::Ended { took, clear_until } => {
                 // Otherwise claims would step over the rows of other workers, until this one gets a job of each kind and priority.
                 let key = clear_until.map(|at| (at, i64::MIN));
                 self.first.iter_mut().flatten().for_each(|first| *first = key.max(*first));
@@ -185,7 +193,7 @@ impl ClaimStart {
 
     /// Where to start for these kinds. `None` means at the beginning.
     pub(super) fn bounds(&self, now: Instant, kinds: impl Iterator<Item = usize>) -> Option<Bounds> {
-        if self.sliced.is_none() && self.bounded_until.is_none_or(|until| until <= now) {
+        if self.sliced.is_none() && self.next_full_search().is_none_or(|until| until <= now) {
             return None;
         }
         let keys = kinds.flat_map(|kind| self.first.get(kind).copied().unwrap_or_default());
@@ -274,6 +282,7 @@ impl ClaimStart {
         // A slow bounded search is forgotten slowly, so that another one is tried some day.
         self.bounded_took = self.bounded_took / 8 * 7;
         self.earlier_took = std::mem::replace(&mut self.full_took, took);
+        self.respite.searched(now, took.min(self.earlier_took));
         self.is_too_slow = bounds_help && self.may_slice && took.min(self.earlier_took) > TOO_SLOW;
         self.sliced = self.is_too_slow.then(|| SlicedSearch::new(took));
     }

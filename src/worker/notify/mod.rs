@@ -99,7 +99,7 @@ impl Notifier {
                     cx.out.notice(Notice::SeveralJobs);
                 }
                 for kind in kinds.iter().filter_map(|name| cx.rules.kind_index(name)) {
-                    cx.out.notice(Notice::Ready(kind));
+                    cx.out.notice(job.map_or(Notice::Ready(kind), |job| Notice::NewJob(kind, job)));
                 }
             }
             (Kinds::All, _) => cx.out.notice(Notice::Claimable),

@@ -64,7 +64,7 @@ impl Duty for Promotion {
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match *notice {
             Notice::Claimable => self.has_backlog = true,
-            Notice::Ready(kind) => self.has_backlog |= !cx.rules.lingers(kind),
+            Notice::Ready(kind) | Notice::NewJob(kind, _) => self.has_backlog |= !cx.rules.lingers(kind),
             Notice::Claimed { may_be_more, .. } => {
                 self.has_backlog = may_be_more;
                 self.has_untold &= may_be_more;

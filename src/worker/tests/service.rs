@@ -104,3 +104,27 @@ fn a_delayed_plain_job_needs_no_claim_through_lanes() {
     assert!(world.all_finished());
     assert_eq!(world.nodes[0].claims, [(1, false)]);
 }
+
+#[test]
+fn beside_a_dump_single_jobs_need_few_full_searches_and_an_old_job_still_starts_soon() {
+    for kind in ["a", "limited"] {
+        let mut world = service(1, 16);
+        (world.server.full_look, world.server.bounded_look) = (0.005, 0.0001);
+        let searches = |world: &World| match kind {
+            "a" => world.nodes[0].sent("claim"),
+            _ => world.server.rounds.iter().filter(|round| !round.bounded).count(),
+        };
+        let before = searches(&world);
+        for _ in 0..60 {
+            world.commit_job(kind);
+            world.run_until(world.time + ms(200));
+        }
+        assert!(searches(&world) <= before + 8, "{kind}: {}", searches(&world));
+
+        let of_long_transaction = world.server.enqueue_new(&new_job(kind)).id;
+        world.server.live.get_mut(&of_long_transaction).unwrap().created -= ms(3_000);
+        world.announce_job(kind, of_long_transaction);
+        world.run_until(world.time + ms(100));
+        assert!(world.all_finished(), "{kind}");
+    }
+}
