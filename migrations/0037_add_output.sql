@@ -62,9 +62,12 @@ CREATE OR REPLACE VIEW {schema}.jobs AS
          CASE WHEN l.run_count > 0 THEN (
            SELECT coalesce(sum((e.attachment ->> 2)::bigint), 0)::bigint
            FROM {schema}.journal e WHERE e.job_id = l.id AND e.event = 15) ELSE 0 END AS children,
-         (SELECT o.key FROM {schema}.once o WHERE o.job_id = l.id AND ascii(o.key) > 1 LIMIT 1) AS once_key,
-         (SELECT o.done FROM {schema}.output o WHERE o.job_id = l.id AND o.run_no = 0) AS progress_done,
-         (SELECT o.total FROM {schema}.output o WHERE o.job_id = l.id AND o.run_no = 0) AS progress_total
+         (SELECT o.key FROM {schema}.once o, generate_series(1, (SELECT 1)) in_order
+          WHERE o.job_id BETWEEN l.id AND l.id AND ascii(o.key) > 1 ORDER BY o.job_id LIMIT 1) AS once_key,
+         (SELECT o.done FROM {schema}.output o, generate_series(1, (SELECT 1)) in_order
+          WHERE o.job_id = l.id AND o.run_no = 0 ORDER BY o.last_no LIMIT 1) AS progress_done,
+         (SELECT o.total FROM {schema}.output o, generate_series(1, (SELECT 1)) in_order
+          WHERE o.job_id = l.id AND o.run_no = 0 ORDER BY o.last_no LIMIT 1) AS progress_total
   FROM {schema}.live l
   UNION ALL
   SELECT f.id, f.kind, f.priority, CASE f.status WHEN 3 THEN 'completed' WHEN 4 THEN 'dead' ELSE 'cancelled' END,
@@ -74,9 +77,12 @@ CREATE OR REPLACE VIEW {schema}.jobs AS
          f.carry, CASE f.outcome WHEN 3 THEN 'completed' WHEN 4 THEN 'dead' WHEN 5 THEN 'cancelled' ELSE 'stale-recovered' END,
          f.note, f.attachment, f.trace, NULL, NULL, nullif(f.lane, ''), NULL, NULL, NULL, f.parent,
          (SELECT coalesce(sum((e.attachment ->> 2)::bigint), 0)::bigint FROM {schema}.journal e WHERE e.job_id = f.id AND e.event = 15),
-         (SELECT o.key FROM {schema}.once o WHERE o.job_id = f.id AND ascii(o.key) > 1 LIMIT 1) AS once_key,
-         (SELECT o.done FROM {schema}.output o WHERE o.job_id = f.id AND o.run_no = 0) AS progress_done,
-         (SELECT o.total FROM {schema}.output o WHERE o.job_id = f.id AND o.run_no = 0) AS progress_total
+         (SELECT o.key FROM {schema}.once o, generate_series(1, (SELECT 1)) in_order
+          WHERE o.job_id BETWEEN f.id AND f.id AND ascii(o.key) > 1 ORDER BY o.job_id LIMIT 1) AS once_key,
+         (SELECT o.done FROM {schema}.output o, generate_series(1, (SELECT 1)) in_order
+          WHERE o.job_id = f.id AND o.run_no = 0 ORDER BY o.last_no LIMIT 1) AS progress_done,
+         (SELECT o.total FROM {schema}.output o, generate_series(1, (SELECT 1)) in_order
+          WHERE o.job_id = f.id AND o.run_no = 0 ORDER BY o.last_no LIMIT 1) AS progress_total
   FROM {schema}.finished f;
 
 -- Output is a part of its job. A role may do with it what it may do with finished jobs, and a reader of the view jobs may read it.

@@ -54,7 +54,7 @@ mod pages {
     struct RenameAKind;
 
     #[doc = include_str!("../docs/guides/progress.md")]
-    struct Progress;
+    struct ProgressPage;
 
     #[doc = include_str!("../docs/guides/results.md")]
     struct Results;
@@ -93,7 +93,7 @@ mod pages {
 
     #[cfg(all(feature = "metrics", feature = "tracing"))]
     #[doc = include_str!("../docs/operate/tracing.md")]
-    struct Tracing;
+    struct TracingPage;
 
     #[doc = include_str!("../docs/operate/production.md")]
     struct Production;
