@@ -35,6 +35,12 @@ impl Drained {
     pub fn outcomes_of(&self, job: JobId) -> Vec<JournalEvent> {
         self.ran.iter().filter(|ran| ran.job == job).map(|ran| ran.outcome).collect()
     }
+
+    /// The errors of this job's failed runs, in order.
+    #[must_use]
+    pub fn errors_of(&self, job: JobId) -> Vec<&str> {
+        self.ran.iter().filter(|ran| ran.job == job).filter_map(|ran| ran.error.as_deref()).collect()
+    }
 }
 
 /// The methods of a `Worker` that has the fields `rules` and `database` and a method `run`.

@@ -56,6 +56,8 @@ pub struct Ran {
     pub kind: &'static str,
     /// How the run ended.
     pub outcome: JournalEvent,
+    /// Why the run failed, as the journal has it: the error with its sources, a panic or a timeout.
+    pub error: Option<String>,
 }
 
 /// How far the worker has come.
@@ -84,7 +86,8 @@ impl DrainProgress {
             Notice::Stored(result) if result.kind.is_some() && !matches!(result.counts_as, CountsAs::Released(_)) => {
                 let (id, kind, outcome) =
                     (result.settlement.id, rules.kind_name(result.kind), result.settlement.outcome);
-                self.ran.push(Ran { job: id.job_id(), run: id.run_count(), kind, outcome });
+                let error = result.settlement.error();
+                self.ran.push(Ran { job: id.job_id(), run: id.run_count(), kind, outcome, error });
             }
             _ => {}
         }

@@ -204,6 +204,18 @@ fn jobs_for_later_and_retries_run_when_time_has_passed() {
 }
 
 #[test]
+fn a_drain_shows_the_errors_of_failed_runs() {
+    with_each(|_, front| {
+        let good = front.enqueue(invite("Ada"), Duration::ZERO);
+        let failing = front.enqueue(invite("Bob"), Duration::ZERO);
+        let drained = front.go(How::Drain);
+        assert_eq!(drained.errors_of(failing), ["the mail server is down"; 3]);
+        assert!(drained.errors_of(good).is_empty());
+        assert!(format!("{drained:?}").contains("the mail server is down"));
+    });
+}
+
+#[test]
 fn one_job_runs_and_no_other() {
     with_each(|_, front| {
         let [first, second, third] = ["a", "b", "c"].map(|guest| front.enqueue(invite(guest), Duration::ZERO));
