@@ -60,7 +60,11 @@ pub trait CompleteIn {
     /// # Cancellation
     /// If the future is dropped before it is first polled, nothing has happened. If it is dropped later, the
     /// transaction may or may not complete the job when it commits. Drop the transaction too, and both are rolled back.
-    fn complete_in(&mut self, transaction: &Transaction<'_>) -> impl Future<Output = Result<(), Error>> + Send;
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if an argument has the wrong type.
+    fn complete_in( // With sqlx, SeaORM or diesel, call `complete_via`.
+        &mut self,
+        transaction: &Transaction<'_>,
+    ) -> impl Future<Output = Result<(), Error>> + Send;
 
     /// As [`complete_in`](Self::complete_in), with a note for the journal. A note of more than 8 kB is cut.
     ///
@@ -100,7 +104,7 @@ pub trait CompleteIn {
 
 impl<C: Send> CompleteIn for Context<C> {
     async fn complete_in(&mut self, transaction: &Transaction<'_>) -> Result<(), Error> {
-        self.complete_via(&mut InTransaction(transaction)).await
+        complete(self, "complete_in", &mut InTransaction(transaction), None).await
     }
 
     async fn complete_in_with(
@@ -108,12 +112,11 @@ impl<C: Send> CompleteIn for Context<C> {
         transaction: &Transaction<'_>,
         note: impl Into<String> + Send,
     ) -> Result<(), Error> {
-        self.complete_via_with(&mut InTransaction(transaction), note).await
+        complete(self, "complete_in_with", &mut InTransaction(transaction), Some(note.into())).await
     }
 
     async fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
-        let session = borrow(session, self.texts());
-        self.complete_over(None, session).await
+        complete(self, "complete_via", session, None).await
     }
 
     async fn complete_via_with(
@@ -121,15 +124,14 @@ impl<C: Send> CompleteIn for Context<C> {
         session: &mut impl Session,
         note: impl Into<String> + Send,
     ) -> Result<(), Error> {
-        let session = borrow(session, self.texts());
-        self.complete_over(Some(note.into()), session).await
+        complete(self, "complete_via_with", session, Some(note.into())).await
     }
 }
 
 /// Completes all jobs that have no outcome, with one statement. If one of them is lost, none is completed.
 impl<T: Task> CompleteIn for [BatchJob<T>] {
     async fn complete_in(&mut self, transaction: &Transaction<'_>) -> Result<(), Error> {
-        complete_all(self, &mut InTransaction(transaction), None).await
+        complete_all(self, "complete_in", &mut InTransaction(transaction), None).await
     }
 
     async fn complete_in_with(
@@ -137,11 +139,11 @@ impl<T: Task> CompleteIn for [BatchJob<T>] {
         transaction: &Transaction<'_>,
         note: impl Into<String> + Send,
     ) -> Result<(), Error> {
-        complete_all(self, &mut InTransaction(transaction), Some(note.into())).await
+        complete_all(self, "complete_in_with", &mut InTransaction(transaction), Some(note.into())).await
     }
 
     async fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
-        complete_all(self, session, None).await
+        complete_all(self, "complete_via", session, None).await
     }
 
     async fn complete_via_with(
@@ -149,15 +151,26 @@ impl<T: Task> CompleteIn for [BatchJob<T>] {
         session: &mut impl Session,
         note: impl Into<String> + Send,
     ) -> Result<(), Error> {
-        complete_all(self, session, Some(note.into())).await
+        complete_all(self, "complete_via_with", session, Some(note.into())).await
     }
+}
+
+async fn complete<C>(
+    context: &mut Context<C>,
+    method: &'static str,
+    session: &mut impl Session,
+    note: Option<String>,
+) -> Result<(), Error> {
+    let session = borrow(session, context.texts());
+    context.complete_over(method, note, session).await
 }
 
 async fn complete_all<T: Task>(
     jobs: &mut [BatchJob<T>],
+    method: &'static str,
     session: &mut impl Session,
     note: Option<String>,
 ) -> Result<(), Error> {
     let Some(session) = jobs.first().map(|job| borrow(session, job.context().texts())) else { return Ok(()) };
-    complete_batch(jobs, note, session).await
+    complete_batch(jobs, method, note, session).await
 }

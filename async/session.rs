@@ -19,6 +19,13 @@ use crate::sql::text::Texts;
 /// [`session`](crate::session) shows how to write one.
 ///
 /// All statements of a session must go over one connection. So never implement it for a pool.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not an async `Session` of venturi",
+    label = "venturi can't send its statements through this",
+    note = "wrap the transaction in its adapter: `&mut Sqlx(&mut tx)`, `&mut SeaOrm(&tx)` or `&mut DieselAsync(tx)`",
+    note = "pass a pooled client of tokio-postgres as `&mut *client`, or `&mut **client` with deadpool, and never the pool",
+    note = "postgres and diesel need `venturi::blocking`"
+)]
 pub trait Session: Send {
     /// Runs the statement in the transaction that the connection is in, if it is in one.
     ///
@@ -43,6 +50,7 @@ pub trait Session: Send {
     }
 }
 
+#[diagnostic::do_not_recommend]
 impl<C: GenericClient + Send + Sync> Session for C {
     async fn run_statement(&mut self, statement: &Statement<'_>) -> Result<Rows, ClientError> {
         run(self, statement).await

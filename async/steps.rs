@@ -162,7 +162,8 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`step`](Self::step). After any error, roll back.
-    fn step_in<T, F>(
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if an argument has the wrong type.
+    fn step_in<T, F>( // With sqlx, SeaORM or diesel, call `step_via`.
         &self,
         transaction: &Transaction<'_>,
         name: &str,
@@ -176,16 +177,35 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`step_in`](Self::step_in). If the session is in no transaction, the step fails permanently, before `work` begins.
+    #[rustfmt::skip] // The compiler quotes the bound of `W`, with its comment, if the closure has the wrong form.
     fn step_via<'a, S, T, W>(&'a self, session: &'a mut S, name: &'a str, work: W) -> Boxed<'a, T>
     where
         S: Session,
         T: Serialize + DeserializeOwned + Send + Sync + 'a,
-        W: for<'s> AsyncFnOnce(&'s mut S) -> Result<T, TaskError>
+        W: for<'s> AsyncFnOnce(&'s mut S) -> Result<T, TaskError> // Write `async |tx| …`, not `|tx| async …`.
             + for<'s> StepWork<&'s mut S, Result<T, TaskError>, Future: Send>
             + Send
             + 'a,
     {
         Box::pin(async move { unimplemented("step_via", (session, name, work)) })
+    }
+
+    /// As [`step_via`](Self::step_via), for work with another error type, such as `anyhow::Error` or the error of your client.
+    ///
+    /// # Errors
+    /// As [`step_via`](Self::step_via). Only a [`TaskError`] can be permanent.
+    #[rustfmt::skip] // The compiler quotes the bound of `W`, with its comment, if the closure has the wrong form.
+    fn try_step_via<'a, S, T, E, W>(&'a self, session: &'a mut S, name: &'a str, work: W) -> Boxed<'a, T>
+    where
+        S: Session,
+        T: Serialize + DeserializeOwned + Send + Sync + 'a,
+        E: Into<TaskError> + 'a,
+        W: for<'s> AsyncFnOnce(&'s mut S) -> Result<T, E> // Write `async |tx| …`, not `|tx| async …`.
+            + for<'s> StepWork<&'s mut S, Result<T, E>, Future: Send>
+            + Send
+            + 'a,
+    {
+        Box::pin(async move { unimplemented("try_step_via", (session, name, work)) })
     }
 
     /// Lets the job continue after this time. Meanwhile it takes no slot, thread or connection, and makes no runs.
@@ -356,7 +376,7 @@ impl<C: Send + Sync> Steps for Context<C> {
         T: Serialize + DeserializeOwned + Send + Sync,
         F: Future<Output = Result<T, TaskError>> + Send,
     {
-        self.step_via(&mut InTransaction(transaction), name, async move |_| work().await).await
+        step_over(self, "step_in", &mut InTransaction(transaction), name, async move |_| work().await).await
     }
 
     fn step_via<'a, S, T, W>(&'a self, session: &'a mut S, name: &'a str, work: W) -> Boxed<'a, T>
@@ -368,18 +388,20 @@ impl<C: Send + Sync> Steps for Context<C> {
             + Send
             + 'a,
     {
-        Box::pin(async move {
-            let (step, mut session) =
-                (self.begin_step_in_transaction(name)?.join_as_step(), borrow(session, self.texts()));
-            let call = async {
-                if let Some(result) = in_transaction::result(&step, &mut session).await? {
-                    return Ok(result);
-                }
-                let done = in_transaction::work(&step, || start(work, &mut *session.client.0)).await?;
-                in_transaction::store(&step, done, self.flush_output(), &mut session).await
-            };
-            attend(&step, call).await
-        })
+        step_over(self, "step_via", session, name, work)
+    }
+
+    fn try_step_via<'a, S, T, E, W>(&'a self, session: &'a mut S, name: &'a str, work: W) -> Boxed<'a, T>
+    where
+        S: Session,
+        T: Serialize + DeserializeOwned + Send + Sync + 'a,
+        E: Into<TaskError> + 'a,
+        W: for<'s> AsyncFnOnce(&'s mut S) -> Result<T, E>
+            + for<'s> StepWork<&'s mut S, Result<T, E>, Future: Send>
+            + Send
+            + 'a,
+    {
+        step_over(self, "try_step_via", session, name, work)
     }
 
     async fn sleep(&self, name: &str, time: Duration) -> Result<(), TaskError> {
@@ -434,6 +456,38 @@ impl<C: Send + Sync> Steps for Context<C> {
         let step = self.steps_for(name)?.begin_wait(name)?.join_as_wait();
         attend(&step, children(&step, tasks, true)).await
     }
+}
+
+/// `method` is the one that the handler has called, for error messages.
+fn step_over<'a, C, S, T, E, W>(
+    context: &'a Context<C>,
+    method: &'static str,
+    session: &'a mut S,
+    name: &'a str,
+    work: W,
+) -> Boxed<'a, T>
+where
+    C: Send + Sync,
+    S: Session,
+    T: Serialize + DeserializeOwned + Send + Sync + 'a,
+    E: Into<TaskError> + 'a,
+    W: for<'s> AsyncFnOnce(&'s mut S) -> Result<T, E>
+        + for<'s> StepWork<&'s mut S, Result<T, E>, Future: Send>
+        + Send
+        + 'a,
+{
+    Box::pin(async move {
+        let step = context.begin_step_in_transaction(name)?.join_as_step();
+        let mut session = borrow(session, context.texts());
+        let call = async {
+            if let Some(result) = in_transaction::result(&step, &mut session).await? {
+                return Ok(result);
+            }
+            let done = in_transaction::work(&step, || with_task_error(start(work, &mut *session.client.0))).await?;
+            in_transaction::store(&step, method, done, context.flush_output(), &mut session).await
+        };
+        attend(&step, call).await
+    })
 }
 
 async fn with_task_error<T, E: Into<TaskError>>(work: impl Future<Output = Result<T, E>>) -> Result<T, TaskError> {

@@ -55,7 +55,11 @@ pub trait CompleteIn {
     ///   `lock_timeout`, or when the transaction is REPEATABLE READ or SERIALIZABLE and the lease was renewed since its first
     ///   statement. Repeat the whole transaction.
     /// * Other kinds as for any statement of the transaction.
-    fn complete_in(&mut self, transaction: &mut Transaction<'_>) -> Result<(), Error>;
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if an argument has the wrong type.
+    fn complete_in( // With sqlx, SeaORM or diesel, call `complete_via`.
+        &mut self,
+        transaction: &mut Transaction<'_>,
+    ) -> Result<(), Error>;
 
     /// As [`complete_in`](Self::complete_in), with a note for the journal. A note of more than 8 kB is cut.
     ///
@@ -87,48 +91,57 @@ pub trait CompleteIn {
 
 impl<C> CompleteIn for Context<C> {
     fn complete_in(&mut self, transaction: &mut Transaction<'_>) -> Result<(), Error> {
-        self.complete_via(&mut InTransaction(transaction))
+        complete(self, "complete_in", &mut InTransaction(transaction), None)
     }
 
     fn complete_in_with(&mut self, transaction: &mut Transaction<'_>, note: impl Into<String>) -> Result<(), Error> {
-        self.complete_via_with(&mut InTransaction(transaction), note)
+        complete(self, "complete_in_with", &mut InTransaction(transaction), Some(note.into()))
     }
 
     fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
-        let session = borrow(session, self.texts());
-        block_on(self.complete_over(None, session))
+        complete(self, "complete_via", session, None)
     }
 
     fn complete_via_with(&mut self, session: &mut impl Session, note: impl Into<String>) -> Result<(), Error> {
-        let session = borrow(session, self.texts());
-        block_on(self.complete_over(Some(note.into()), session))
+        complete(self, "complete_via_with", session, Some(note.into()))
     }
 }
 
 /// Completes all jobs that have no outcome, with one statement. If one of them is lost, none is completed.
 impl<T: Task> CompleteIn for [BatchJob<T>] {
     fn complete_in(&mut self, transaction: &mut Transaction<'_>) -> Result<(), Error> {
-        complete_all(self, &mut InTransaction(transaction), None)
+        complete_all(self, "complete_in", &mut InTransaction(transaction), None)
     }
 
     fn complete_in_with(&mut self, transaction: &mut Transaction<'_>, note: impl Into<String>) -> Result<(), Error> {
-        complete_all(self, &mut InTransaction(transaction), Some(note.into()))
+        complete_all(self, "complete_in_with", &mut InTransaction(transaction), Some(note.into()))
     }
 
     fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
-        complete_all(self, session, None)
+        complete_all(self, "complete_via", session, None)
     }
 
     fn complete_via_with(&mut self, session: &mut impl Session, note: impl Into<String>) -> Result<(), Error> {
-        complete_all(self, session, Some(note.into()))
+        complete_all(self, "complete_via_with", session, Some(note.into()))
     }
+}
+
+fn complete<C>(
+    context: &mut Context<C>,
+    method: &'static str,
+    session: &mut impl Session,
+    note: Option<String>,
+) -> Result<(), Error> {
+    let session = borrow(session, context.texts());
+    block_on(context.complete_over(method, note, session))
 }
 
 fn complete_all<T: Task>(
     jobs: &mut [BatchJob<T>],
+    method: &'static str,
     session: &mut impl Session,
     note: Option<String>,
 ) -> Result<(), Error> {
     let Some(session) = jobs.first().map(|job| borrow(session, job.context().texts())) else { return Ok(()) };
-    block_on(complete_batch(jobs, note, session))
+    block_on(complete_batch(jobs, method, note, session))
 }

@@ -20,6 +20,13 @@ use crate::sql::text::Texts;
 /// [`session`](crate::session) shows how to write one.
 ///
 /// All statements of a session must go over one connection. So never implement it for a pool.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a blocking `Session` of venturi",
+    label = "venturi can't send its statements through this",
+    note = "wrap the transaction in its adapter: `&mut Diesel(tx)`",
+    note = "pass a pooled client of postgres as `&mut *client`, and never the pool",
+    note = "tokio-postgres, sqlx, SeaORM and diesel-async need `venturi::r#async`"
+)]
 pub trait Session {
     /// Runs the statement in the transaction that the connection is in, if it is in one.
     ///
@@ -42,6 +49,7 @@ pub trait Session {
     }
 }
 
+#[diagnostic::do_not_recommend]
 impl<C: GenericClient> Session for C {
     fn run_statement(&mut self, statement: &Statement<'_>) -> Result<Rows, ClientError> {
         let (sql, params) = statement.for_postgres();

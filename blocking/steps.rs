@@ -143,7 +143,8 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`step`](Self::step). After any error, roll back.
-    fn step_in<T>(
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if an argument has the wrong type.
+    fn step_in<T>( // With sqlx, SeaORM or diesel, call `step_via`.
         &self,
         transaction: &mut Transaction<'_>,
         name: &str,
@@ -166,6 +167,23 @@ pub trait Steps {
         T: Serialize + DeserializeOwned,
     {
         unimplemented("step_via", (session, name, work))
+    }
+
+    /// As [`step_via`](Self::step_via), for work with another error type, such as `anyhow::Error` or the error of your client.
+    ///
+    /// # Errors
+    /// As [`step_via`](Self::step_via). Only a [`TaskError`] can be permanent.
+    fn try_step_via<S: Session, T, E>(
+        &self,
+        session: &mut S,
+        name: &str,
+        work: impl FnOnce(&mut S) -> Result<T, E>,
+    ) -> Result<T, TaskError>
+    where
+        T: Serialize + DeserializeOwned,
+        E: Into<TaskError>,
+    {
+        unimplemented("try_step_via", (session, name, work))
     }
 
     /// Lets the job continue after this time. Meanwhile it takes no slot, thread or connection, and makes no runs.
@@ -320,7 +338,7 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        self.step_via(&mut InTransaction(transaction), name, |session| work(session.0))
+        step_over(self, "step_in", &mut InTransaction(transaction), name, |session| work(session.0))
     }
 
     fn step_via<S: Session, T>(
@@ -332,15 +350,20 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        let (step, mut session) = (self.begin_step_in_transaction(name)?, borrow(session, self.texts()));
-        let call = || {
-            if let Some(result) = block_on(in_transaction::result(&step, &mut session))? {
-                return Ok(result);
-            }
-            let done = block_on(in_transaction::work(&step, || ready(work(session.client.0))))?;
-            block_on(in_transaction::store(&step, done, self.flush_output(), &mut session))
-        };
-        step.returns(call())
+        step_over(self, "step_via", session, name, work)
+    }
+
+    fn try_step_via<S: Session, T, E>(
+        &self,
+        session: &mut S,
+        name: &str,
+        work: impl FnOnce(&mut S) -> Result<T, E>,
+    ) -> Result<T, TaskError>
+    where
+        T: Serialize + DeserializeOwned,
+        E: Into<TaskError>,
+    {
+        step_over(self, "try_step_via", session, name, work)
     }
 
     fn sleep(&self, name: &str, time: Duration) -> Result<(), TaskError> {
@@ -387,4 +410,28 @@ impl<C> Steps for Context<C> {
     {
         block_on(children(&self.steps_for(name)?.begin_wait(name)?, tasks, true))
     }
+}
+
+/// `method` is the one that the handler has called, for error messages.
+fn step_over<C, S: Session, T, E>(
+    context: &Context<C>,
+    method: &'static str,
+    session: &mut S,
+    name: &str,
+    work: impl FnOnce(&mut S) -> Result<T, E>,
+) -> Result<T, TaskError>
+where
+    T: Serialize + DeserializeOwned,
+    E: Into<TaskError>,
+{
+    let step = context.begin_step_in_transaction(name)?;
+    let mut session = borrow(session, context.texts());
+    let call = || {
+        if let Some(result) = block_on(in_transaction::result(&step, &mut session))? {
+            return Ok(result);
+        }
+        let done = block_on(in_transaction::work(&step, || ready(work(session.client.0).map_err(Into::into))))?;
+        block_on(in_transaction::store(&step, method, done, context.flush_output(), &mut session))
+    };
+    step.returns(call())
 }

@@ -28,7 +28,7 @@ pub(crate) async fn signal(context: &Context<()>, name: &str) -> Result<Option<T
 }
 
 pub(crate) async fn step(context: &Context<()>, session: &mut client::Session<'_>, sql: &str) -> Result<(), TaskError> {
-    context.step_via(session, "change", async |tx| Ok(client::execute(tx, sql).await?)).await
+    context.try_step_via(session, "change", async |tx| client::execute(tx, sql).await).await
 }
 
 /// A step whose work must not begin.

@@ -28,7 +28,7 @@ pub(crate) async fn signal(context: &Context<()>, name: &str) -> Result<Option<T
 }
 
 pub(crate) async fn step(context: &Context<()>, session: &mut client::Session<'_>, sql: &str) -> Result<(), TaskError> {
-    context.step_via(session, "change", |tx| Ok(block_in_place(|| block_on(client::execute(tx, sql)))?))
+    context.try_step_via(session, "change", |tx| block_in_place(|| block_on(client::execute(tx, sql))))
 }
 
 /// A step whose work must not begin.

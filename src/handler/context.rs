@@ -105,8 +105,8 @@ pub struct Context<C> {
     worker: WorkerHandle,
     carry: C,
     attachment: Option<Json>,
-    /// The handler has asked to complete the job in its own transaction. We don't know whether it was committed.
-    completes_itself: bool,
+    /// The method with which the handler has asked to complete the job in its own transaction. We don't know whether that was committed.
+    pub(super) completed_by: Option<&'static str>,
     /// Its transaction has completed the job, with the attachment of that moment.
     pub(crate) has_sent_attachment: bool,
     /// The handler has tried to complete the job outside of a transaction. So its effects are committed, and a retry would repeat them.
@@ -126,7 +126,7 @@ impl<C> Context<C> {
             worker,
             carry,
             attachment: None,
-            completes_itself: false,
+            completed_by: None,
             has_sent_attachment: false,
             must_not_retry: false,
             steps: Arc::default(),
@@ -242,9 +242,10 @@ impl<C> Context<C> {
         // A handler that repeats its transaction sets the same value again.
         let is_same = self.attachment.as_ref().is_some_and(|sent| sent.get() == attachment.get());
         if self.has_sent_attachment && self.may_have_completed() && !is_same {
+            let completion = self.completed_by.unwrap_or("the completion");
             let what = format!(
                 "setting {what}: the handler's transaction has completed the job without it; \
-                 call {method} before the completion"
+                 call {method} before {completion}"
             );
             return Err(Error::new(ErrorKind::Conflict, what));
         }
@@ -323,7 +324,7 @@ impl<C> Context<C> {
     /// Returns the statement that completes the job in the handler's own transaction.
     ///
     /// From now on, that transaction may hold the lock of the job's row, or may have deleted it.
-    pub(crate) fn completion(&mut self, note: Option<String>) -> Result<Complete, Error> {
+    pub(crate) fn completion(&mut self, method: &'static str, note: Option<String>) -> Result<Complete, Error> {
         if let Some(refusal) = self.steps().and_then(RunSteps::refusal) {
             return Err(refusal);
         }
@@ -331,7 +332,7 @@ impl<C> Context<C> {
             let what = format!("{COMPLETING}: a wait has ended this run; roll back, and return the error of the wait");
             return Err(Error::new(ErrorKind::ClaimLost, what));
         }
-        self.completes_itself = true;
+        self.completed_by = Some(method);
         self.has_sent_attachment = false;
         if let Some(steps) = self.steps() {
             steps.begin_completion();
@@ -342,17 +343,17 @@ impl<C> Context<C> {
 
     /// `true` when the handler has asked to complete the job in its own transaction.
     pub(crate) fn completes_itself(&self) -> bool {
-        self.completes_itself
+        self.completed_by.is_some()
     }
 
     /// As [`completes_itself`](Self::completes_itself), unless a repeated step has shown that this was rolled back.
     fn may_have_completed(&self) -> bool {
-        self.completes_itself && !self.steps().is_some_and(RunSteps::is_completion_rolled_back)
+        self.completes_itself() && !self.steps().is_some_and(RunSteps::is_completion_rolled_back)
     }
 
     /// `true` when the result of the run can only be judged after the handler has returned.
     pub(crate) fn ends_later(&self) -> bool {
-        self.completes_itself || self.steps().is_some() || self.worker.info.0.crashes.is_some()
+        self.completes_itself() || self.steps().is_some() || self.worker.info.0.crashes.is_some()
     }
 
     pub(crate) fn report_guard(&self) -> &ReportGuard {
@@ -374,10 +375,10 @@ impl<C> Context<C> {
 
     /// The steps of this run, for a handler that is about to begin the step or the wait of this name.
     pub(crate) fn steps_for(&self, name: &str) -> Result<&RunSteps, TaskError> {
-        if self.may_have_completed() {
+        if let Some(method) = self.completed_by.filter(|_| self.may_have_completed()) {
             // They would wait for each other, as in `checkpoint`.
             let what = format!(
-                "the step {name:?}: the transaction of complete_in holds the lock of the job; call complete_in after the \
+                "the step {name:?}: the transaction of {method} holds the lock of the job; call {method} after the \
                  last step"
             );
             return Err(TaskError::permanent(Error::new(ErrorKind::Conflict, what)));
@@ -440,11 +441,13 @@ impl<C: Serialize> Context<C> {
     /// this run no longer has the job, and [`ErrorKind::Unavailable`] when the worker stops first. After `complete_in`
     /// it is [`ErrorKind::Conflict`], because that transaction holds the lock of the job's row.
     pub fn checkpoint(&self) -> Answer<()> {
-        if self.completes_itself {
+        if let Some(method) = self.completed_by {
             // Refuse it, because the two would wait for each other: the worker for the transaction, and the handler for
             // the worker.
-            let what = "storing a checkpoint: the transaction of complete_in holds the lock of the job; \
-                        call checkpoint before complete_in";
+            let what = format!(
+                "storing a checkpoint: the transaction of {method} holds the lock of the job; \
+                 call checkpoint before {method}"
+            );
             return Answer::known(Err(Error::new(ErrorKind::Conflict, what)));
         }
         let carry = match text::encode(&self.carry) {

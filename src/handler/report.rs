@@ -53,8 +53,8 @@ pub(crate) enum RunEnd {
     BatchPanicked(String),
     /// The wait of another job has ended the call of their batch.
     BatchWaits,
-    /// The handler has completed the job in its own transaction.
-    CompletedItself,
+    /// The handler has completed the job in its own transaction, with this method.
+    CompletedItself(&'static str),
     /// The payload or the carry did not decode.
     Undecodable(String),
     /// A crash test has interrupted the run.

@@ -48,9 +48,11 @@ pub(crate) fn prepare<T: Task>(job: &ClaimedJob, worker: WorkerHandle) -> Result
 pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Outcome, TaskError>) -> RunReport {
     let attachment = context.take_attachment();
     let mut report = RunReport::new(match result {
-        // The row is already written, so a note comes too late.
-        Ok(Outcome::Completed { .. }) if context.completes_itself() => RunEnd::CompletedItself,
-        Ok(Outcome::Completed { note }) => RunEnd::Completed { note },
+        Ok(Outcome::Completed { note }) => match context.completed_by {
+            // The row is already written, so a note comes too late.
+            Some(method) => RunEnd::CompletedItself(method),
+            None => RunEnd::Completed { note },
+        },
         Ok(Outcome::Pause { resume_in, note }) => RunEnd::Paused { resume_in, note },
         Err(error) => match failed(with_verdict(error, context)) {
             Ok(failed) => failed,

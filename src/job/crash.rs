@@ -20,7 +20,8 @@ pub(crate) enum Moment {
     BeforeStore(String),
     AfterStore(String),
     BeforeCommit(String),
-    BeforeCompletion,
+    /// With the method that the handler has called.
+    BeforeCompletion(&'static str),
     /// With the result in words.
     BeforeResult(String),
     /// Only a test across versions has it, for pauses. The run is not interrupted, but its worker stops after it.
@@ -108,7 +109,7 @@ impl fmt::Display for Point {
             Moment::BeforeStore(name) => write!(f, "after the work of the step {name:?}, before it is stored"),
             Moment::AfterStore(name) => write!(f, "after the step {name:?} is stored"),
             Moment::BeforeCommit(name) => write!(f, "before the commit of the step {name:?}"),
-            Moment::BeforeCompletion => write!(f, "before the commit of complete_in"),
+            Moment::BeforeCompletion(method) => write!(f, "before the commit of {method}"),
             Moment::BeforeResult(result) => write!(f, "after the handler, before its {result} is stored"),
             Moment::AfterResult(result) => write!(f, "during its {result}"),
         }?;

@@ -7,6 +7,7 @@ mod doctor;
 mod import;
 mod inspection;
 mod keys;
+mod method_names;
 mod metrics;
 mod outages;
 mod retries;

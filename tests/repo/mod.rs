@@ -1,6 +1,7 @@
 //! Checks of the repository: its layers, documents and examples.
 
 mod boundaries;
+mod compiler;
 mod documents;
 mod examples;
 mod excerpts;

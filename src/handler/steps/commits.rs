@@ -18,6 +18,8 @@ pub(super) struct Commits {
     steps: BTreeMap<Arc<str>, Writer>,
     /// The others. They are checked again before the job completes, because a failover may have lost their commits since.
     committed: BTreeMap<Arc<str>, Writer>,
+    /// The method that the handler has called for each step, for error messages.
+    methods: BTreeMap<Arc<str>, &'static str>,
     /// A step has been stored since the worker last waited for open transactions.
     has_new: bool,
     /// All steps that were stored in transactions, oldest first.
@@ -41,9 +43,10 @@ impl Commits {
         self.last_durable = Some(Arc::clone(name));
     }
 
-    fn add(&mut self, name: &Arc<str>, writer: Writer) {
+    fn add(&mut self, name: &Arc<str>, method: &'static str, writer: Writer) {
         self.forget_rolled_back(name);
         self.steps.insert(Arc::clone(name), writer);
+        self.methods.insert(Arc::clone(name), method);
         self.in_order.push(Arc::clone(name));
         self.has_new = true;
     }
@@ -108,7 +111,8 @@ impl RunSteps {
                 } else {
                     "the transaction was not committed"
                 };
-                let what = format!("the handler called step_in for {name:?} and continued, but {why}");
+                let method = commits.methods.get(&*name).unwrap_or(&"a step");
+                let what = format!("the handler called {method} for {name:?} and continued, but {why}");
                 return Err(Error::new(ErrorKind::Conflict, what));
             } else if !is_open && !is_own {
                 if let Some((name, writer)) = commits.steps.remove_entry(&*name) {
@@ -155,10 +159,15 @@ impl Step {
     }
 
     /// Takes the answer to this step in the handler's transaction, and returns the id of that transaction.
-    pub(crate) fn stored_in_transaction(&self, doing: &str, answer: Option<&StepAnswer>) -> Result<i64, Error> {
+    pub(crate) fn stored_in_transaction(
+        &self,
+        method: &'static str,
+        doing: &str,
+        answer: Option<&StepAnswer>,
+    ) -> Result<i64, Error> {
         match answer {
             Some(&StepAnswer::Stored(writer)) => {
-                self.steps.state().commits.add(&self.name, writer);
+                self.steps.state().commits.add(&self.name, method, writer);
                 Ok(writer.xid)
             }
             Some(StepAnswer::Lost) | None => {

@@ -253,7 +253,7 @@ impl Runs {
         self.thread_returned_at = self.thread_returned_at.max(run.blocking.then_some(now));
         let ran = *run.ran.get_or_insert(now.saturating_duration_since(run.started_at));
         let how = match report.end {
-            RunEnd::Completed { .. } | RunEnd::CompletedItself | RunEnd::Paused { .. } => Stop::Succeeded(ran),
+            RunEnd::Completed { .. } | RunEnd::CompletedItself(_) | RunEnd::Paused { .. } => Stop::Succeeded(ran),
             RunEnd::NotStarted if self.told == Told::Nothing => Stop::NotStarted,
             RunEnd::Discarded if self.told == Told::Nothing => {
                 let kind = self.rules.kind_name(run.kind);

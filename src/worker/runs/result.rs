@@ -17,10 +17,6 @@ use crate::worker::queries::claim::Malformed;
 use crate::worker::queries::settle::{RetryTerms, Settlement};
 use crate::worker::settings::{DecodePolicy, PanicPolicy};
 
-/// The note of a run whose handler forgot to commit, or could not.
-const NOT_COMMITTED: &str = "the handler called complete_in and returned Completed, \
-    but the transaction was not committed";
-
 /// The end of a claim, as it is to be stored.
 #[derive(Debug)]
 pub(crate) struct RunResult {
@@ -78,7 +74,7 @@ impl RunResult {
             RunEnd::BatchPanicked(_) => CountsAs::Released("batch_panicked"),
             RunEnd::Aborted | RunEnd::NotStarted => CountsAs::Released("shutdown_timeout"),
             RunEnd::Discarded => CountsAs::Released("discarded"),
-            RunEnd::CompletedItself => CountsAs::CompletedItself,
+            RunEnd::CompletedItself(_) => CountsAs::CompletedItself,
             _ => CountsAs::Settled,
         };
         let kept = run.parent.is_some() && rules.config.discard_completed;
@@ -104,7 +100,11 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             Settlement { attachment, note: note(text), ..bare(id, JournalEvent::Completed) }
         }
         // This applies only if the handler's transaction was not committed.
-        RunEnd::CompletedItself => Settlement { attachment, ..retried(NOT_COMMITTED.into()) },
+        RunEnd::CompletedItself(method) => {
+            let text =
+                format!("the handler called {method} and returned Completed, but the transaction was not committed");
+            Settlement { attachment, ..retried(text) }
+        }
         RunEnd::Paused { resume_in, note: text } => {
             let waits: Vec<Wait> =
                 waits.into_iter().map(|wait| wait.paused_after(run.ran.unwrap_or_default())).collect();

@@ -74,7 +74,7 @@ fn a_run_of_a_cancelled_job_is_reported_as_cancelled_whatever_its_result() {
         &|| RunEnd::Panicked("panicked: oh".into()),
         &|| RunEnd::Undecodable("cannot".into()),
         &|| RunEnd::Paused { resume_in: S(3), note: None },
-        &|| RunEnd::CompletedItself,
+        &|| RunEnd::CompletedItself("complete_in"),
         &|| RunEnd::Discarded,
     ];
     for (end, lost) in ends.into_iter().flat_map(|end| [(end, false), (end, true)]) {

@@ -50,7 +50,7 @@ fn each_failed_run_has_one_line_with_kind_job_run_and_error() {
         (|| RunEnd::Panicked("panicked: oh".into()), Level::Info, "retried after 1.0ms: panicked: oh"),
         (|| RunEnd::Undecodable("cannot decode".into()), Level::Info, "retried after 1.0ms: cannot decode"),
         (
-            || RunEnd::CompletedItself,
+            || RunEnd::CompletedItself("complete_in"),
             Level::Info,
             "retried after 1.0ms: the handler called complete_in and returned Completed, but the transaction was not \
              committed",

@@ -175,7 +175,7 @@ fn lost_or_late(world: &World, node: usize) -> usize {
 
 #[test]
 fn a_job_that_its_handler_has_completed_is_not_a_lost_claim() {
-    let (mut world, node) = completing(kind("a"), || RunEnd::CompletedItself);
+    let (mut world, node) = completing(kind("a"), || RunEnd::CompletedItself("complete_in"));
     world.run_until(S(3));
     assert_eq!((world.handlers(node), lost_or_late(&world, node)), (1, 0), "it goes on undisturbed");
     world.run_until(S(5));
@@ -207,7 +207,7 @@ fn a_result_after_the_handler_has_completed_its_job_is_overruled() {
 #[test]
 fn a_handler_that_hangs_after_it_has_completed_its_job_is_still_stopped_by_its_time_out() {
     let rule = KindRule { timeout: Some(ms(2_500)), ..kind("a") };
-    let (mut world, node) = completing(rule, || RunEnd::CompletedItself);
+    let (mut world, node) = completing(rule, || RunEnd::CompletedItself("complete_in"));
     world.run_until(S(3));
     assert_eq!(world.handlers(node), 0, "its slot is free again");
     let (_, report) = world.stop(node, S(5));
@@ -218,7 +218,7 @@ fn a_handler_that_hangs_after_it_has_completed_its_job_is_still_stopped_by_its_t
 #[test]
 fn a_thread_that_times_out_with_an_open_completion_is_settled_when_that_has_ended() {
     let rule = KindRule { timeout: Some(S(1)), blocking: true, ..kind("a") };
-    let (mut world, node) = completing(rule, || RunEnd::CompletedItself);
+    let (mut world, node) = completing(rule, || RunEnd::CompletedItself("complete_in"));
     world.run_until(S(3));
     let asked = world.nodes[node].statements.len();
     assert!(asked < 40, "a row that stays locked is not asked for all the time: {asked}");
@@ -254,7 +254,7 @@ fn a_worker_that_stops_does_not_give_back_what_its_handlers_have_completed() {
 fn a_transaction_that_was_not_committed_makes_the_run_a_failure() {
     let mut world = World::new(1);
     world.behave(|_, id| {
-        let end = if id.run == 1 { RunEnd::CompletedItself } else { RunEnd::Completed { note: None } };
+        let end = if id.run == 1 { RunEnd::CompletedItself("complete_in") } else { RunEnd::Completed { note: None } };
         Behaviour { end, ..Behaviour::takes(ms(1)) }
     });
     world.enqueue("a", Priority::Normal, Duration::ZERO);

@@ -50,7 +50,7 @@ fn an_attachment_after_the_completion_is_an_error() {
         let job = place.start(&[Op::Attach(1), Op::CompleteIn, Op::Attach(1), Op::Attach(42)]);
         assert!(!place.work().contains(&Retried));
         let errors = place.take_notes();
-        assert!(matches!(&errors[..], [only] if only.contains("before the completion")), "{errors:?}");
+        assert!(matches!(&errors[..], [only] if only.contains("before complete_in")), "{errors:?}");
         assert_eq!(place.job(job).attachment::<i32>().expect("a number"), Some(1));
     });
 }

@@ -57,6 +57,7 @@ pub(crate) async fn work<T, F: Future<Output = Result<T, TaskError>>>(
 
 pub(crate) async fn store<T: Serialize + DeserializeOwned>(
     step: &Step,
+    method: &'static str,
     (running, result): (Running<'_>, T),
     flush: Option<Answer<()>>,
     session: &mut Borrowed<impl Client>,
@@ -69,7 +70,7 @@ pub(crate) async fn store<T: Serialize + DeserializeOwned>(
             step.checked_in_transaction(&session.ask(&step.check_in_transaction(), &doing).await?)?;
         }
         let statement = StoreSteps { worker: step.worker(), steps: vec![step.entry(json)] };
-        let xid = step.stored_in_transaction(&doing, session.ask(&statement, &doing).await?.first())?;
+        let xid = step.stored_in_transaction(method, &doing, session.ask(&statement, &doing).await?.first())?;
         Ok::<_, TaskError>(check_commits(&step.steps, Some(xid), session).await?)
     };
     watch(&running, stored).await?;
@@ -93,6 +94,7 @@ async fn check_commits(steps: &RunSteps, own: Option<i64>, session: &mut Borrowe
 impl<C> Context<C> {
     pub(crate) async fn complete_over(
         &mut self,
+        method: &'static str,
         note: Option<String>,
         mut session: Borrowed<impl Client>,
     ) -> Result<(), Error> {
@@ -101,13 +103,13 @@ impl<C> Context<C> {
             return Err(no_transaction(COMPLETING));
         }
         flushed(self.flush_output()).await;
-        let statement = self.completion(note)?;
+        let statement = self.completion(method, note)?;
         if let Some(steps) = self.steps().cloned() {
             check_commits(&steps, None, &mut session).await?;
         }
         completed(complete(&mut session, &statement).await?)?;
         self.has_sent_attachment = true;
-        self.crasher().into_iter().for_each(|crasher| crasher.pass(Moment::BeforeCompletion));
+        self.crasher().into_iter().for_each(|crasher| crasher.pass(Moment::BeforeCompletion(method)));
         Ok(())
     }
 }
@@ -131,6 +133,7 @@ async fn complete<O: Operation>(session: &mut Borrowed<impl Client>, statement: 
 /// Completes the jobs that have no outcome.
 pub(crate) async fn complete_batch<T: Task>(
     jobs: &mut [BatchJob<T>],
+    method: &'static str,
     note: Option<String>,
     mut session: Borrowed<impl Client>,
 ) -> Result<(), Error> {
@@ -145,7 +148,8 @@ pub(crate) async fn complete_batch<T: Task>(
         flushed(flush).await;
     }
     open.sort_by_key(|context| context.job_id());
-    let all = CompleteAll(open.iter_mut().map(|context| context.completion(note.clone())).collect::<Result<_, _>>()?);
+    let all =
+        CompleteAll(open.iter_mut().map(|context| context.completion(method, note.clone())).collect::<Result<_, _>>()?);
     let steps: Vec<RunSteps> = open.iter().filter_map(|context| context.steps().cloned()).collect();
     for steps in steps {
         check_commits(&steps, None, &mut session).await?;
@@ -158,6 +162,9 @@ pub(crate) async fn complete_batch<T: Task>(
     for context in &mut open {
         context.has_sent_attachment = true;
     }
-    open.first().and_then(|context| context.crasher()).into_iter().for_each(|it| it.pass(Moment::BeforeCompletion));
+    open.first()
+        .and_then(|context| context.crasher())
+        .into_iter()
+        .for_each(|it| it.pass(Moment::BeforeCompletion(method)));
     Ok(())
 }

@@ -79,7 +79,7 @@ fn behaviour(job: Option<&Job>, id: RunId) -> Behaviour {
     let Some(job) = job.filter(|job| id.run <= job.runs) else { return Behaviour::takes(ms(20)) };
     let end = match job.end {
         End::Completes => RunEnd::Completed { note: None },
-        End::SaysThatItHasCompleted => RunEnd::CompletedItself,
+        End::SaysThatItHasCompleted => RunEnd::CompletedItself("complete_in"),
         End::Fails => RunEnd::Failed { message: "no".into(), permanent: false },
         End::FailsForGood => RunEnd::Failed { message: "never".into(), permanent: true },
         End::Panics => RunEnd::Panicked("panicked: oh".into()),

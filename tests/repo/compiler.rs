@@ -1,0 +1,83 @@
+//! What the compiler says about common mistakes. It checks them against the library that is built already.
+#![allow(clippy::expect_used, reason = "a test fails by panicking")]
+
+use std::env;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::LazyLock;
+
+#[test]
+fn a_transaction_without_its_adapter_is_told_the_wrapper() {
+    for (front, wrapper) in [("r#async", "`&mut Sqlx(&mut tx)`"), ("blocking", "`&mut Diesel(tx)`")] {
+        for call in ["queue.enqueue_with(tx, task)", "context.complete_via(tx)"] {
+            let message = complaint(front, call);
+            assert!(message.contains(&format!("wrap the transaction in its adapter: {wrapper}")), "{message}");
+            assert!(!message.contains("GenericClient"), "{message}");
+        }
+    }
+}
+
+#[test]
+fn an_adapter_in_a_method_for_rust_postgres_is_told_the_other_method() {
+    for (front, call, repair) in [
+        ("r#async", "context.complete_in(tx)", "call `complete_via`"),
+        ("blocking", "context.complete_in(tx)", "call `complete_via`"),
+        ("r#async", "context.step_in(tx, \"a\", async || Ok(()))", "call `step_via`"),
+        ("blocking", "context.step_in(tx, \"a\", |_| Ok(()))", "call `step_via`"),
+    ] {
+        let message = complaint(front, call);
+        assert!(message.contains(repair), "{message}");
+    }
+}
+
+#[test]
+fn a_closure_that_returns_an_async_block_is_told_to_be_an_async_closure() {
+    for method in ["step_via", "try_step_via"] {
+        let call = format!(
+            "async fn work(_: &mut Foreign) -> Result<(), venturi::TaskError> {{ Ok(()) }}
+             let session: &mut tokio_postgres::Client = todo!();
+             context.{method}(session, \"a\", |tx| async move {{ work(tx).await }})"
+        );
+        let message = complaint("r#async", &call);
+        assert!(message.contains("Write `async |tx| …`"), "{message}");
+    }
+}
+
+/// The newest build with both front-ends. The folder may also have builds with other features, or of another compiler.
+static LIBRARY: LazyLock<PathBuf> = LazyLock::new(|| {
+    let program = env::current_exe().expect("a path");
+    let mut builds = Vec::new();
+    for file in program.with_file_name("").read_dir().expect("a folder").flatten() {
+        let name = file.file_name().to_string_lossy().into_owned();
+        if name.starts_with("libventuri-") && name.ends_with(".rlib") {
+            builds.push(file.path());
+        }
+    }
+    builds.sort_by_key(|build| build.metadata().and_then(|it| it.modified()).ok());
+    let has_both = |build: &PathBuf| check(build, "use venturi::{r#async, blocking};").is_ok();
+    builds.into_iter().rfind(has_both).expect("a build of the library beside the test")
+});
+
+fn complaint(front: &str, call: &str) -> String {
+    let source = format!(
+        "use venturi::{front}::*;
+         struct Foreign;
+         fn mistake(queue: &Queue, context: &mut Context<()>, tx: &mut Foreign, task: impl venturi::Task) {{
+             {call};
+         }}"
+    );
+    check(&LIBRARY, &source).expect_err("it is a mistake")
+}
+
+fn check(library: &Path, source: &str) -> Result<(), String> {
+    let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
+    rustc.args(["-", "--edition=2024", "--crate-type=lib", "--emit=metadata=-", "--allow=warnings"]);
+    rustc.arg("--out-dir").arg(env!("CARGO_TARGET_TMPDIR"));
+    rustc.arg(format!("--extern=venturi={}", library.display()));
+    rustc.arg(format!("-Ldependency={}", library.with_file_name("").display()));
+    let mut rustc = rustc.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("rustc");
+    rustc.stdin.take().expect("a pipe").write_all(source.as_bytes()).expect("it reads");
+    let output = rustc.wait_with_output().expect("it ends");
+    if output.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&output.stderr).into_owned()) }
+}
