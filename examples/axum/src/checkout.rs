@@ -12,24 +12,30 @@ use venturi_queue_sqlx::Sqlx;
 
 /// The signal with the bank's answer.
 pub const IS_PAID: &str = "is paid";
-pub const TIME_TO_PAY: Duration = Duration::from_secs(86_400);
+const TIME_TO_PAY: Duration = Duration::from_secs(86_400);
+/// The progress of an order: its goods are reserved, the wait for the bank is over, and it is finished.
+const STAGES: u64 = 3;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "checkout", result = Receipt)]
 pub struct Checkout {
     pub id: i64,
     pub pieces: i32,
+    pub customer: Option<String>,
 }
 
-impl Task for Checkout {
-    const KIND: &'static str = "checkout";
-    type Carry = ();
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "outcome", rename_all = "snake_case")]
+pub enum Receipt {
+    Sent { parcel: String },
+    Unpaid,
 }
 
 impl Handler<PgPool> for Checkout {
     async fn handle(&self, context: &mut Context<()>, pool: &PgPool) -> Result<Outcome, TaskError> {
         // The step is committed with its effect. So no later run repeats it, wherever this one dies.
         let mut tx = pool.begin().await?;
-        context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| self.reserve(tx).await).await?;
+        context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| self.reserve(context, tx).await).await?;
         tx.commit().await?;
 
         // The job takes no slot and no connection while it waits.
@@ -39,14 +45,10 @@ impl Handler<PgPool> for Checkout {
 }
 
 /// The second version has the same kind and payload. It screens an order first, and writes an invoice after the payment.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "checkout", result = Receipt)]
 #[serde(transparent)]
 pub struct CheckoutV2(Checkout);
-
-impl Task for CheckoutV2 {
-    const KIND: &'static str = Checkout::KIND;
-    type Carry = ();
-}
 
 impl Handler<PgPool> for CheckoutV2 {
     async fn handle(&self, context: &mut Context<()>, pool: &PgPool) -> Result<Outcome, TaskError> {
@@ -60,7 +62,7 @@ impl Handler<PgPool> for CheckoutV2 {
 
         // The old steps keep their names and types.
         let mut tx = pool.begin().await?;
-        context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| order.reserve(tx).await).await?;
+        context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| order.reserve(context, tx).await).await?;
         tx.commit().await?;
 
         let is_paid = context.signal(IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
@@ -80,9 +82,13 @@ impl Checkout {
         Ok(())
     }
 
-    async fn reserve(&self, tx: &mut PgConnection) -> Result<(), TaskError> {
+    async fn reserve(&self, context: &Context<()>, tx: &mut PgConnection) -> Result<(), TaskError> {
         query("INSERT INTO reservations (order_id) VALUES ($1)").bind(self.id).execute(&mut *tx).await?;
         query("UPDATE stock SET pieces = pieces - $1").bind(self.pieces).execute(tx).await?;
+        // These calls are inside the step, so a replay doesn't repeat them.
+        context.emit(format!("Pieces reserved: {}.", self.pieces));
+        context.emit("Waiting for your payment.");
+        context.progress(1, STAGES);
         Ok(())
     }
 
@@ -92,12 +98,20 @@ impl Checkout {
     }
 
     async fn finish(&self, context: &mut Context<()>, pool: &PgPool, is_paid: bool) -> Result<Outcome, TaskError> {
+        context.progress(2, STAGES);
         let mut tx = pool.begin().await?;
-        if is_paid {
+        let receipt = if is_paid {
+            context.emit(format!("Packing the parcel for {}.", self.customer.as_deref().unwrap_or("you")));
             query("INSERT INTO parcels (order_id) VALUES ($1)").bind(self.id).execute(&mut *tx).await?;
+            Receipt::Sent { parcel: format!("P-{}", self.id) }
         } else {
+            context.emit("Putting the goods back.");
             query("UPDATE stock SET pieces = pieces + $1").bind(self.pieces).execute(&mut *tx).await?;
-        }
+            Receipt::Unpaid
+        };
+        // The completion stores the progress and the result, so they come first.
+        context.progress(STAGES, STAGES);
+        context.set_result(self, &receipt)?;
         context.complete_via(&mut Sqlx(&mut tx)).await?;
         tx.commit().await?;
         Ok(Outcome::completed())

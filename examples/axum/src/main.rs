@@ -1,9 +1,9 @@
 //! A shop on axum and sqlx, with a worker in the same process. Each effect of an order happens exactly once.
 //!
-//! Run `DATABASE_URL=postgres://… cargo run` in this folder. Then order two pieces, and play the bank:
+//! Run `DATABASE_URL=postgres://… cargo run` in this folder. Then order two pieces, watch `localhost:3000/orders/7` in a browser, and play the bank:
 //!
 //! ```sh
-//! curl -d id=7 -d pieces=2 localhost:3000/orders
+//! curl -d id=7 -d pieces=2 -d customer=Ada localhost:3000/orders
 //! curl -d order=7 -d is_paid=true localhost:3000/payments
 //! ```
 //!
@@ -12,6 +12,7 @@
 
 mod checkout;
 mod routes;
+mod tracking;
 
 use std::path::Path;
 use std::time::Duration;
@@ -38,7 +39,8 @@ async fn main() -> Result<(), Error> {
     migrate(&database, &pool).await?;
 
     let shutdown = shutdown_on_signals()?;
-    let routes = routes::all(pool.clone(), Queue::lazy(&database));
+    let queue = Queue::lazy(&database);
+    let routes = routes::all(pool.clone(), queue.clone()).merge(tracking::routes(queue, shutdown.clone()));
     // After a crash, a job goes on when its lease has ended.
     let worker = Worker::builder(pool).database(database).lease(Duration::from_secs(30));
     let worker = match env::var("CHECKOUT_VERSION").as_deref() {

@@ -1,5 +1,7 @@
 //! The routes. A caller that gets no answer may repeat its request.
 
+use std::time::Duration;
+
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
@@ -13,7 +15,10 @@ use venturi_queue_sqlx::Sqlx;
 use venturi_web::Access;
 
 use crate::Error;
-use crate::checkout::{Checkout, IS_PAID, TIME_TO_PAY};
+use crate::checkout::{Checkout, IS_PAID};
+
+/// The page of an order finds its job for this long.
+const TIME_TO_TRACK: Duration = Duration::from_secs(30 * 86_400);
 
 #[derive(Clone)]
 struct Shop {
@@ -41,8 +46,8 @@ async fn order(State(shop): State<Shop>, Form(order): Form<Checkout>) -> Result<
     if insert.bind(order.id).bind(order.pieces).execute(&mut *tx).await?.rows_affected() == 0 {
         return Ok(StatusCode::OK);
     }
-    // The bank's answer finds the job by this key.
-    let job = Submit::new(&order).once(order.id.to_string(), TIME_TO_PAY);
+    // The bank's answer and the order's page find the job by this key.
+    let job = Submit::new(&order).once(order.id.to_string(), TIME_TO_TRACK);
     shop.queue.enqueue_with(&mut Sqlx(&mut tx), job).await?;
     tx.commit().await?;
     Ok(StatusCode::CREATED)

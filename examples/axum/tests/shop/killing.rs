@@ -82,13 +82,13 @@ impl Customer {
     }
 }
 
-struct Books {
+pub struct Books {
     client: Client,
     queue: Queue,
 }
 
 impl Books {
-    fn of(server: &Cluster) -> Self {
+    pub fn of(server: &Cluster) -> Self {
         let url = format!("{}?application_name=books", server.url());
         Self { client: Client::connect(&url, NoTls).unwrap(), queue: Queue::lazy(&Database::new(&url).unwrap()) }
     }
@@ -113,7 +113,7 @@ impl Books {
     }
 
     /// Ends the leases of the killed processes, so that the test need not wait for them.
-    fn take_jobs_back(&mut self) {
+    pub fn take_jobs_back(&mut self) {
         let theirs = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend' AND application_name <> 'books'";
         until("their sessions have ended", || self.number(theirs) == 0);
         let expire = "UPDATE venturi.live SET claim_expires_at = now() - interval '1 hour' WHERE state = 2";

@@ -1,8 +1,12 @@
 //! Tests the shop from outside, as its customers and its bank.
 #![expect(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 
+#[expect(dead_code, reason = "the tests of the dashboard use the rest")]
+#[path = "../../../../web/tests/browser/driver.rs"]
+mod driver;
 mod killing;
 mod process;
+mod tracking;
 
 use process::{Shop, request};
 use test_support::cluster::Cluster;

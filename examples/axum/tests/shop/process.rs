@@ -21,12 +21,16 @@ pub struct Shop {
 
 impl Shop {
     pub fn start(server: &Cluster, version: u32) -> Self {
+        Self::start_at(server, version, "127.0.0.1:0")
+    }
+
+    pub fn start_at(server: &Cluster, version: u32, address: &str) -> Self {
         // The shop writes a migration, so it gets a copy of the folder.
         let migrations = server.folder().join("migrations");
         fs::create_dir_all(&migrations).unwrap();
         fs::write(migrations.join("0002_shop.sql"), include_str!("../../migrations/0002_shop.sql")).unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_shop"));
-        command.current_dir(server.folder()).env("DATABASE_URL", server.url()).env("ADDRESS", "127.0.0.1:0");
+        command.current_dir(server.folder()).env("DATABASE_URL", server.url()).env("ADDRESS", address);
         command.env("CHECKOUT_VERSION", version.to_string());
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let mut said = BufReader::new(child.stdout.take().unwrap()).lines();
