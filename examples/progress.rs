@@ -1,7 +1,8 @@
 //! A long job that goes on where it stopped: `DATABASE_URL=… cargo run --example progress --features blocking`.
 //!
 //! The carry counts the lines that are done. After a few lines the job pauses, so that others get its slot. A job that fails
-//! or whose worker stops also keeps its carry.
+//! or whose worker stops also keeps its carry. The carry is for the job itself, and the progress for those who watch it, such as
+//! `venturi jobs follow ID` or the dashboard.
 
 #![allow(clippy::print_stdout, reason = "a program of its own")]
 
@@ -35,6 +36,7 @@ impl Handler<App> for Import {
         for line in self.lines.iter().skip(*context.carry()).take(LINES_OF_A_RUN) {
             println!("run {}: {line}", context.run_count());
             *context.carry_mut() += 1;
+            context.progress(*context.carry() as u64, self.lines.len() as u64);
         }
         if *context.carry() < self.lines.len() {
             return Ok(Outcome::pause_in(Duration::from_millis(50)));
