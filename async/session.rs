@@ -23,8 +23,7 @@ use crate::sql::text::Texts;
     message = "`{Self}` is not an async `Session` of venturi",
     label = "venturi can't send its statements through this",
     note = "wrap the transaction in its adapter: `&mut Sqlx(&mut tx)`, `&mut SeaOrm(&tx)` or `&mut DieselAsync(tx)`",
-    note = "pass a pooled client of tokio-postgres as `&mut *client`, or `&mut **client` with deadpool, and never the pool",
-    note = "postgres and diesel need `venturi::blocking`"
+    note = "pass a pooled client of tokio-postgres as `&mut *client`, or `&mut **client` with deadpool, and never the pool"
 )]
 pub trait Session: Send {
     /// Runs the statement in the transaction that the connection is in, if it is in one.

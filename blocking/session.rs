@@ -24,8 +24,7 @@ use crate::sql::text::Texts;
     message = "`{Self}` is not a blocking `Session` of venturi",
     label = "venturi can't send its statements through this",
     note = "wrap the transaction in its adapter: `&mut Diesel(tx)`",
-    note = "pass a pooled client of postgres as `&mut *client`, and never the pool",
-    note = "tokio-postgres, sqlx, SeaORM and diesel-async need `venturi::r#async`"
+    note = "pass a pooled client of postgres as `&mut *client`, and never the pool"
 )]
 pub trait Session {
     /// Runs the statement in the transaction that the connection is in, if it is in one.
