@@ -199,6 +199,7 @@ pub use features::admin::outcomes::{
 pub use features::doctor::{Finding, Severity};
 pub use features::fleet::info::{DeclaredKind, LiveWorker};
 pub use features::inspection::failures::{FailureGroup, Failures};
+pub use features::inspection::scheduled::ScheduledCounts;
 pub use features::inspection::search::{Search, SearchPage};
 pub use features::inspection::timeline::{ChildCounts, Span, SpanKind, Timeline};
 pub use features::retention::calls::Cleaned;

@@ -1,7 +1,10 @@
 //! Inspection: the methods of both `Queue`s.
 
+use std::collections::BTreeMap;
+
 use super::calls;
 use super::failures::Failures;
+use super::scheduled::ScheduledCounts;
 use super::search::{Search, SearchPage};
 use super::timeline::Timeline;
 use crate::error::Error;
@@ -36,7 +39,18 @@ impl crate::r#async::Queue {
         calls::failures(&self.handle, most).await
     }
 
-    /// Finds jobs by an ID, a key, a lane or a value in the payload. [`Search`](crate::Search) says what fits.
+    /// Splits the [scheduled](crate::KindStats::scheduled) jobs of each kind into delayed, retrying, sleeping and waiting jobs.
+    ///
+    /// It reads the `most` jobs of each kind that are due first, and 0 counts as 1. A job that has run before costs a look at its journal, so
+    /// all kinds together count at most twice that number of such jobs. A kind without scheduled jobs is missing.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
+    pub async fn scheduled_up_to(&self, most: u32) -> Result<BTreeMap<String, ScheduledCounts>, Error> {
+        calls::scheduled(&self.handle, most).await
+    }
+
+    /// Finds jobs by an ID, a key, a lane, a trace ID or a value in the payload. [`Search`](crate::Search) says what fits.
     ///
     /// A job ID, a once key within its period and the dedup key of a pending job are found by an index, however old the job is. Such keys must
     /// be exact. For all else, a call reads the
@@ -85,7 +99,18 @@ impl crate::blocking::Queue {
         block_on(calls::failures(&self.handle, most))
     }
 
-    /// Finds jobs by an ID, a key, a lane or a value in the payload. [`Search`](crate::Search) says what fits.
+    /// Splits the [scheduled](crate::KindStats::scheduled) jobs of each kind into delayed, retrying, sleeping and waiting jobs.
+    ///
+    /// It reads the `most` jobs of each kind that are due first, and 0 counts as 1. A job that has run before costs a look at its journal, so
+    /// all kinds together count at most twice that number of such jobs. A kind without scheduled jobs is missing.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
+    pub fn scheduled_up_to(&self, most: u32) -> Result<BTreeMap<String, ScheduledCounts>, Error> {
+        block_on(calls::scheduled(&self.handle, most))
+    }
+
+    /// Finds jobs by an ID, a key, a lane, a trace ID or a value in the payload. [`Search`](crate::Search) says what fits.
     ///
     /// A job ID, a once key within its period and the dedup key of a pending job are found by an index, however old the job is. Such keys must
     /// be exact. For all else, a call reads the

@@ -1,7 +1,10 @@
 //! The statements behind each question.
 
+use std::collections::BTreeMap;
+
 use super::failures::Failures;
-use super::queries::{CountChildren, ListFailures, LookUp, ReadTimeline, SearchJobs};
+use super::queries::{CountChildren, CountScheduled, ListFailures, LookUp, ReadTimeline, SearchJobs};
+use super::scheduled::ScheduledCounts;
 use super::search::{Search, SearchPage};
 use super::timeline::{Timeline, spans};
 use crate::error::Error;
@@ -24,6 +27,11 @@ pub(super) async fn failures(queue: &impl Runner, most: u32) -> Result<Failures,
     queue.run(ListFailures(i32::try_from(most.max(1)).unwrap_or(i32::MAX))).await
 }
 
+pub(super) async fn scheduled(queue: &impl Runner, most: u32) -> Result<BTreeMap<String, ScheduledCounts>, Error> {
+    let most = i32::try_from(most.max(1)).unwrap_or(i32::MAX);
+    queue.run(CountScheduled { most, journals: most.saturating_mul(2) }).await
+}
+
 pub(super) async fn search(queue: &impl Runner, search: Search) -> Result<SearchPage, Error> {
     let (regex, below) = (search.regex()?, search.after.map_or(Ok(i64::MAX), Cursor::job)?);
     let ids = queue.run(LookUp { id: search.job_id(), key: search.text.clone() }).await?;
@@ -33,7 +41,8 @@ pub(super) async fn search(queue: &impl Runner, search: Search) -> Result<Search
         exact.extend(job.map(|job| job.with_preview_only(search.in_payloads)));
     }
     let (in_payloads, most) = (search.in_payloads, search.most());
-    let scan = SearchJobs { regex, in_payloads, below, look: SEARCHED_JOBS, bytes: SEARCHED_BYTES, most };
+    let in_traces = search.may_be_trace();
+    let scan = SearchJobs { regex, in_payloads, in_traces, below, look: SEARCHED_JOBS, bytes: SEARCHED_BYTES, most };
     let mut found = queue.run(scan).await?;
     found.jobs.retain(|job| !ids.contains(&job.id.get()));
     Ok(SearchPage {

@@ -5,5 +5,6 @@ mod api;
 mod calls;
 pub(crate) mod failures;
 pub(crate) mod queries;
+pub(crate) mod scheduled;
 pub(crate) mod search;
 pub(crate) mod timeline;

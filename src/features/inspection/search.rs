@@ -20,8 +20,9 @@ const OTHER_ESCAPE: &str =
 
 /// The text and the options of a [`search`](crate::blocking::Queue::search).
 ///
-/// A job fits if the text is its ID, or its once key within that key's period. It also fits if its dedup key, its lane or its payload has the words of the text
+/// A job fits if the text is its ID, or its once key within that key's period. It also fits if its dedup key, its lane, its trace or its payload has the words of the text
 /// in a row. Case and punctuation don't count. So `order 7` finds `{"order": 7}` and the key `Order-7`, but not order 70.
+/// A trace ID finds each job whose `traceparent` contains it.
 ///
 /// ```
 /// let search = venturi::Search::new("order 7").limit(20);
@@ -77,6 +78,11 @@ impl Search {
     /// People also write `#7`.
     pub(super) fn job_id(&self) -> Option<i64> {
         self.text.strip_prefix('#').unwrap_or(&self.text).parse().ok()
+    }
+
+    /// Each `traceparent` has a version and flags of two digits, so `01` would find all jobs with a trace.
+    pub(super) fn may_be_trace(&self) -> bool {
+        self.text.len() > 2
     }
 
     /// For PostgreSQL's `~`. It names each case and escape, so that the server's locale doesn't matter.

@@ -10,6 +10,9 @@ use crate::job::wait::Wait;
 
 const BEGINS_AGAIN: &str = "the job begins again, so any earlier steps and signals are deleted";
 
+/// So many unfinished children are checked for failures and cooldowns, because each may cost three index probes.
+pub(super) const EXAMINED_CHILDREN: u16 = 2_000;
+
 /// One page of what a job has done and waited for.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -22,7 +25,7 @@ pub struct Timeline {
     pub next: Option<Cursor>,
 }
 
-/// How far the children of a job are. It is displayed as `3 of 6 done, 1 dead`.
+/// How far the children of a job are. It is displayed as `3 of 6 done, 1 dead, 2 retrying`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ChildCounts {
@@ -36,6 +39,12 @@ pub struct ChildCounts {
     pub dead: u64,
     /// Those that were cancelled.
     pub cancelled: u64,
+    /// Those that are [retrying](crate::PendingState::Retrying), among the oldest 2,000 unfinished children.
+    pub retrying: u64,
+    /// Those that are pending while their kind or lane cools down, among the same 2,000. They may be retrying, too.
+    pub cooling_down: u64,
+    /// When the last of these cooldowns ends.
+    pub cools_until: Option<SystemTime>,
     /// `false` means that only 50,000 finished and 50,000 unfinished children were counted.
     pub is_exact: bool,
 }
@@ -266,6 +275,13 @@ impl fmt::Display for ChildCounts {
         let missing = self.total.saturating_sub(self.unfinished + self.completed + self.dead + self.cancelled);
         let others =
             [(self.dead, "dead"), (self.cancelled, "cancelled"), (missing * u64::from(self.is_exact), "deleted")];
-        others.into_iter().filter(|(jobs, _)| *jobs > 0).try_for_each(|(jobs, what)| write!(f, ", {jobs} {what}"))
+        others.into_iter().filter(|(jobs, _)| *jobs > 0).try_for_each(|(jobs, what)| write!(f, ", {jobs} {what}"))?;
+        let more = if self.unfinished > EXAMINED_CHILDREN.into() { "+" } else { "" };
+        for (jobs, what) in [(self.retrying, "retrying"), (self.cooling_down, "cooling down")] {
+            if jobs > 0 {
+                write!(f, ", {jobs}{more} {what}")?;
+            }
+        }
+        Ok(())
     }
 }

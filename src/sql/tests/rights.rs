@@ -98,7 +98,16 @@ fn read(db: &mut Db, id: i64) {
     db.ask(ReadDailyThroughput);
     db.ask(ListFailures(10));
     db.ask(LookUp { id: Some(id), key: "k".into() });
-    db.ask(SearchJobs { regex: "1".into(), in_payloads: true, below: i64::MAX, look: 10, bytes: 10, most: 10 });
+    db.ask(SearchJobs {
+        regex: "1".into(),
+        in_payloads: true,
+        in_traces: true,
+        below: i64::MAX,
+        look: 10,
+        bytes: 10,
+        most: 10,
+    });
+    db.ask(CountScheduled { most: 10, journals: 10 });
     db.ask(ReadTimeline { job: id, from: 0, most: 10 });
     db.ask(CountChildren { job: id, most: 10 });
     db.ask(Diagnose);

@@ -234,9 +234,19 @@ pub(crate) fn inspections() -> Vec<AnyStatement> {
     vec![
         ListFailures(20).into(),
         LookUp { id: Some(1), key: "k".into() }.into(),
-        SearchJobs { regex: "1".into(), in_payloads: true, below: i64::MAX, look: 20, bytes: 5_000, most: 5 }.into(),
+        SearchJobs {
+            regex: "1".into(),
+            in_payloads: true,
+            in_traces: true,
+            below: i64::MAX,
+            look: 20,
+            bytes: 5_000,
+            most: 5,
+        }
+        .into(),
         ReadTimeline { job: 1, from: 0, most: 20 }.into(),
         CountChildren { job: 1, most: 20 }.into(),
+        CountScheduled { most: 20, journals: 20 }.into(),
         ListUnservedKinds.into(),
         ReadDailyThroughput.into(),
     ]

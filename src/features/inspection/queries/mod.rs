@@ -1,7 +1,10 @@
 //! The statements of inspection. They only read, and each has a bound.
 
+use std::collections::BTreeMap;
+
 use super::failures::{FailureGroup, Failures};
-use super::timeline::{ChildCounts, Entry};
+use super::scheduled::ScheduledCounts;
+use super::timeline::{ChildCounts, EXAMINED_CHILDREN, Entry};
 use crate::features::admin::queries::find::FoundJobs;
 use crate::job::error_pattern::{READ, pattern};
 use crate::job::id::JobId;
@@ -69,6 +72,7 @@ impl Operation for LookUp {
 pub(crate) struct SearchJobs {
     pub(crate) regex: String,
     pub(crate) in_payloads: bool,
+    pub(crate) in_traces: bool,
     pub(crate) below: i64,
     pub(crate) look: i32,
     pub(crate) bytes: i64,
@@ -81,8 +85,16 @@ impl Operation for SearchJobs {
     const DOING: &'static str = "searching jobs";
 
     fn params(&self) -> Vec<Param<'_>> {
-        let Self { regex, in_payloads, below, look, bytes, most } = self;
-        vec![param(regex), param(*in_payloads), param(*below), param(*look), param(*bytes), param(*most)]
+        let Self { regex, in_payloads, in_traces, below, look, bytes, most } = self;
+        vec![
+            param(regex),
+            param(*in_payloads),
+            param(*below),
+            param(*look),
+            param(*bytes),
+            param(*most),
+            param(*in_traces),
+        ]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -145,7 +157,7 @@ impl Operation for CountChildren {
     const DOING: &'static str = ReadTimeline::DOING;
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(self.job), param(self.most)]
+        vec![param(self.job), param(self.most), param(i32::from(EXAMINED_CHILDREN))]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -156,7 +168,41 @@ impl Operation for CountChildren {
             completed: count(row, "completed")?,
             dead: count(row, "dead")?,
             cancelled: count(row, "cancelled")?,
+            retrying: count(row, "retrying")?,
+            cooling_down: count(row, "cooling_down")?,
+            cools_until: get(row, "cools_until")?,
             is_exact: get(row, "is_exact")?,
         })
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct CountScheduled {
+    pub(crate) most: i32,
+    pub(crate) journals: i32,
+}
+
+impl Operation for CountScheduled {
+    type Output = BTreeMap<String, ScheduledCounts>;
+    const TEXT: Text = sql!("count_scheduled");
+    const DOING: &'static str = "counting scheduled jobs";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.most), param(self.journals)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let mut kinds = BTreeMap::new();
+        for row in rows {
+            let counts = ScheduledCounts {
+                delayed: count(row, "delayed")?,
+                retrying: count(row, "retrying")?,
+                sleeping: count(row, "sleeping")?,
+                waiting: count(row, "waiting")?,
+                is_exact: get(row, "is_exact")?,
+            };
+            kinds.insert(get(row, "kind")?, counts);
+        }
+        Ok(kinds)
     }
 }

@@ -1,16 +1,17 @@
--- search: the jobs whose keys, lane or payload fit a regular expression, among the newest below an id.
+-- search: the jobs whose keys, lane, trace or payload fit a regular expression, among the newest below an id.
 --   $1 regex text  $2 in_payloads bool  $3 before bigint
 --   $4 look int       how many jobs to read, at most
 --   $5 bytes bigint   after so many bytes of payloads, no further job is read
 --   $6 most int       how many jobs to return, at most
+--   $7 in_traces bool
 -- Locks: none.  Index: live_pkey, finished_pkey, payload_pkey.
 -- Trap: the sum is computed row by row, so LIMIT 1 keeps it from reading the payloads behind the edge.
 WITH asked (most, content, preview, room) AS (SELECT $6::int, false, $2::bool, $5::bigint),
 look AS MATERIALIZED (
-  (SELECT l.id, 1 AS part, l.dedup_key, l.unique_key, l.lane, l.payload FROM {schema}.live l
+  (SELECT l.id, 1 AS part, l.dedup_key, l.unique_key, l.lane, l.trace, l.payload FROM {schema}.live l
    WHERE l.id < $3::bigint ORDER BY l.id DESC LIMIT $4::int)
   UNION ALL
-  (SELECT f.id, 2, f.dedup_key, f.unique_key, f.lane, f.payload FROM {schema}.finished f
+  (SELECT f.id, 2, f.dedup_key, f.unique_key, f.lane, f.trace, f.payload FROM {schema}.finished f
    WHERE f.id < $3::bigint ORDER BY f.id DESC LIMIT $4::int)
   ORDER BY id DESC LIMIT $4::int),
 floor AS MATERIALIZED (
@@ -25,6 +26,7 @@ page AS MATERIALIZED (
   SELECT l.id, min(l.part) AS part FROM look l
   WHERE CASE WHEN l.id < (SELECT f.id FROM floor f) THEN false
     WHEN l.dedup_key ~ $1::text OR l.unique_key ~ $1::text OR l.lane ~ $1::text THEN true
+    WHEN $7::bool AND l.trace COLLATE "C" ~ $1::text THEN true
     WHEN $2::bool THEN coalesce(l.payload, (SELECT p.body FROM {schema}.payload p WHERE p.job_id = l.id))::text COLLATE "C" ~ $1::text END
   GROUP BY l.id
   ORDER BY l.id DESC LIMIT $6::int),
