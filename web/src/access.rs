@@ -39,8 +39,8 @@ impl Access {
         Self { level: Level::Act(user.into()), hides_payloads: false }
     }
 
-    /// Neither shows nor searches payloads, carries, attachments, results of steps and values of signals, because they may be secret.
-    /// Errors of handlers stay visible.
+    /// Neither shows nor searches payloads, carries, attachments, output, results of steps and values of signals, because they may be secret.
+    /// Errors of handlers and their progress stay visible.
     pub fn without_payloads(mut self) -> Self {
         self.hides_payloads = true;
         self

@@ -110,6 +110,8 @@ impl Frame {
                         @if let Some(user) = access.user() { span.user { (user) } }
                     }
                     p #offline.failure role="alert" hidden {}
+                    // It is outside of the content, so that a refresh leaves it alone.
+                    div.times { label.check { input #exact-times type="checkbox"; "Exact times" } }
                     main #content data-refreshes[page.refreshes] {
                         h1 { (page.title) }
                         (page.body)
@@ -137,7 +139,7 @@ impl Frame {
                     label {
                         span.unseen { "Find jobs" }
                         input type="search" name="text" value=(searched) required
-                            placeholder=(if access.shows_payloads() { "ID, key, lane or value" } else { "ID, key or lane" });
+                            placeholder=(if access.shows_payloads() { "ID, key, trace or value" } else { "ID, key, lane or trace" });
                     }
                     button { "Search" }
                 }

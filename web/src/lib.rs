@@ -1,6 +1,6 @@
 //! A dashboard for venturi job queues, as routes for your own [axum] application.
 //!
-//! It shows what is failing, finds jobs, and has the timeline of each. It also shows workers, limits, schedules, and what the doctor finds. Operators can
+//! It shows what is failing, finds jobs, and has the progress, the output and the timeline of each. It also shows workers, limits, schedules, and what the doctor finds. Operators can
 //! retry, cancel, delete and enqueue jobs, pause kinds, and change limits and schedules. It needs no JavaScript, but with it the
 //! numbers refresh.
 //!
@@ -37,13 +37,16 @@ mod access;
 mod actions;
 mod bulk;
 mod chart;
+mod counts;
 mod failure;
 mod frame;
 mod list;
+mod output;
 mod page;
 mod pages;
 mod part;
 mod places;
+mod progress;
 mod table;
 mod text;
 mod ticked;

@@ -1,20 +1,21 @@
 //! A table of jobs, with the buttons that change the ticked ones.
 
 use maud::{Markup, html};
-use venturi::JobInfo;
+use venturi::{Cooldown, JobInfo, JobStatus};
 
 use crate::access::Access;
 use crate::pages::change::What;
 use crate::pages::job::waits;
+use crate::progress::bar;
 use crate::table::Column::{Number, Text};
 use crate::table::cards;
 use crate::text::{none, short, when};
 
-pub(crate) fn list(access: &Access, jobs: &[JobInfo]) -> Markup {
+pub(crate) fn list(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
     html! {
         @if access.user().is_some() {
             form method="post" action="ticked" {
-                (table(access, jobs))
+                (table(access, jobs, cooldowns))
                 div.actions {
                     @for what in [What::Run, What::Requeue, What::Cancel] {
                         button name="what" value=(what.name()) { (what.ticked()) }
@@ -22,20 +23,20 @@ pub(crate) fn list(access: &Access, jobs: &[JobInfo]) -> Markup {
                 }
             }
         } @else {
-            (table(access, jobs))
+            (table(access, jobs, cooldowns))
         }
     }
 }
 
-fn table(access: &Access, jobs: &[JobInfo]) -> Markup {
+fn table(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
     let has = |field: fn(&JobInfo) -> bool| jobs.iter().any(field);
     let (lanes, parents) = (has(|job| job.lane.is_some()), has(|job| job.parent.is_some()));
-    let (keys, payloads) = (has(|job| job.dedup_key.is_some()), access.shows_payloads());
+    let (keys, payloads) = (has(|job| job.once_key.is_some() || job.dedup_key.is_some()), access.shows_payloads());
     let optional = [(keys, "Key"), (lanes, "Lane"), (parents, "Parent"), (payloads, "Payload")];
     let mut columns = vec![Text("Job"), Text("Kind"), Text("Status")];
     columns.extend(optional.into_iter().filter(|(is_shown, _)| *is_shown).map(|(_, title)| Text(title)));
     columns.extend([Text("Enqueued"), Number("Runs"), Text("Last note or error")]);
-    let text = |label: &str, text: &Option<String>| {
+    let text = |label: &str, text: Option<&String>| {
         html! { td data-label=(label) { @if let Some(text) = text { (text) } @else { (none()) } } }
     };
     let rows = html! {
@@ -48,9 +49,13 @@ fn table(access: &Access, jobs: &[JobInfo]) -> Markup {
                     a href={ "job?id=" (job.id) } { (job.id) }
                 }
                 td { (job.kind) }
-                td.status { (badges(job)) }
-                @if keys { (text("Key", &job.dedup_key)) }
-                @if lanes { (text("Lane", &job.lane)) }
+                td.status {
+                    (badges(job))
+                    @if cooldowns.iter().any(|it| holds_back(it, job)) { div { a.badge.paused href="limits" { "cooling down" } } }
+                    @if let Some(progress) = job.progress { (bar(progress)) }
+                }
+                @if keys { (text("Key", job.once_key.as_ref().or(job.dedup_key.as_ref()))) }
+                @if lanes { (text("Lane", job.lane.as_ref())) }
                 @if parents {
                     td.id data-label="Parent" {
                         @if let Some(id) = job.parent { a href={ "job?id=" (id) } { (id) } } @else { (none()) }
@@ -64,6 +69,12 @@ fn table(access: &Access, jobs: &[JobInfo]) -> Markup {
         }
     };
     cards(None, columns, rows)
+}
+
+fn holds_back(cooldown: &Cooldown, job: &JobInfo) -> bool {
+    let has_kind = cooldown.kind.is_empty() || cooldown.kind == job.kind;
+    let has_lane = cooldown.lane.is_none() || cooldown.lane == job.lane;
+    job.status == JobStatus::Pending && has_kind && has_lane
 }
 
 /// The note of a workflow's pause only repeats its waits.

@@ -18,12 +18,13 @@ const isBusy = () => content().contains(document.activeElement) && document.acti
 
 // The user's changes by the key of their element. They outlast a page that only says that the database is away.
 const changes = new Map();
-const CHANGEABLE = "input:not([type=hidden]), select, textarea, details, .table, pre";
+const CHANGEABLE = "input:not([type=hidden]), select, textarea, details, .table, .output, pre";
 
 // Names an element by what it is for, because its place may change.
 function keyOf(element) {
     const hidden = scope => [...scope?.querySelectorAll("[type=hidden]") ?? []].map(it => it.value);
     const purpose = element.matches(".table") ? [element.querySelector("thead th").textContent, element.querySelector("thead th + th")?.textContent]
+        : element.matches(".output") ? ["output"]
         : element.matches("pre") ? [element.previousElementSibling?.textContent]
         : element.matches("details") ? hidden(element)
         : [element.form?.getAttribute("action"), hidden(element.form), element.name, element.type === "checkbox" && element.value];
@@ -130,5 +131,17 @@ async function goOn() {
     }
 }
 
+// The switch works without this script, which only carries its state to other pages.
+function keepExactTimes() {
+    const exact = document.getElementById("exact-times");
+    try {
+        exact.checked = localStorage.getItem("venturi-exact-times") === "true";
+        exact.addEventListener("change", () => localStorage.setItem("venturi-exact-times", exact.checked));
+    } catch {
+        // The browser allows this site no storage.
+    }
+}
+
+keepExactTimes();
 setTimeout(refresh, PAUSE, PAUSE);
 goOn();

@@ -7,15 +7,32 @@ use maud::{Markup, html};
 /// The first second after the year 9999. A row that was edited by hand may have any year.
 const TOO_LATE: u64 = 253_402_300_800;
 
-/// A time in UTC.
+/// A time such as `3m ago`. Its tooltip and the switch "Exact times" show it in UTC.
+#[expect(clippy::disallowed_methods, reason = "only the wording depends on it, and the exact time is the server's")]
 pub(crate) fn when(at: SystemTime) -> Markup {
     match at.duration_since(UNIX_EPOCH) {
         Ok(since) if since.as_secs() < TOO_LATE => {
             let exact = humantime::format_rfc3339_seconds(at).to_string();
-            let short = exact.replace('T', " ").replace('Z', "");
-            html! { time datetime=(exact) title="UTC" { (short) } }
+            let readable = exact.replace('T', " ").replace('Z', " UTC");
+            html! {
+                time datetime=(exact) title=(readable) {
+                    span.relative { (relative(at, SystemTime::now())) }
+                    span.exact { (readable) }
+                }
+            }
         }
         _ => html! { "out of range" },
+    }
+}
+
+fn relative(at: SystemTime, now: SystemTime) -> String {
+    let seconds = at.duration_since(now).unwrap_or_else(|past| past.duration()).as_secs();
+    // Seconds would change the page at each refresh.
+    let distance = age(Duration::from_secs(if seconds < 60 { seconds } else { seconds - seconds % 60 }));
+    match seconds {
+        0 => "now".to_owned(),
+        _ if at > now => format!("in {distance}"),
+        _ => format!("{distance} ago"),
     }
 }
 
@@ -116,8 +133,16 @@ mod tests {
         let lengths = [0, 999, 1_250, 61_000].map(|it| length(Duration::from_millis(it)));
         assert_eq!(lengths, ["<1ms", "999ms", "1.2s", "1m 1s"]);
         assert_eq!(when(UNIX_EPOCH + Duration::from_secs(TOO_LATE)).into_string(), "out of range");
-        assert!(when(UNIX_EPOCH).into_string().contains("1970-01-01 00:00:00"));
+        assert!(when(UNIX_EPOCH).into_string().contains("1970-01-01 00:00:00 UTC"));
     }
+
+    #[test]
+    fn a_relative_time_has_seconds_only_within_a_minute() {
+        let at = |seconds| UNIX_EPOCH + Duration::from_secs(seconds);
+        let times = [0, 9_950, 10_000, 10_190].map(|seconds| relative(at(seconds), at(10_000)));
+        assert_eq!(times, ["2h 46m ago", "50s ago", "now", "in 3m"]);
+    }
+
     #[test]
     fn json_is_indented_and_its_values_stay_as_they_are() {
         let json = r#"{"a":[1,{}],"b":"{\"x\": [,]}" , "c":123456789012345678901.50}"#;

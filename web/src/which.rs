@@ -10,6 +10,9 @@ use crate::pages::job::id_of;
 pub(crate) const STATUSES: [JobStatus; 5] =
     [JobStatus::Pending, JobStatus::Claimed, JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
 
+/// One choice for both states of a workflow that waits.
+pub(crate) const WAITING_OR_SLEEPING: &str = "waiting or sleeping";
+
 /// The jobs that a form or a link names. A field that was left empty means any.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
@@ -40,6 +43,10 @@ impl Which {
         Self { state: state.to_string(), ..Self::of(kind, None) }
     }
 
+    pub(crate) fn waiting_workflows(kind: &str) -> Self {
+        Self { state: WAITING_OR_SLEEPING.to_owned(), ..Self::of(kind, None) }
+    }
+
     /// The status of all these jobs. Empty means any.
     pub(crate) fn status(&self) -> &str {
         if self.status.is_empty() && !self.state.is_empty() { JobStatus::Pending.as_str() } else { &self.status }
@@ -60,7 +67,9 @@ impl Which {
             let unknown = || Failure::of_input(format!("There is no status {:?}.", self.status));
             filter = filter.status(known.ok_or_else(unknown)?);
         }
-        if !self.state.is_empty() {
+        if self.state == WAITING_OR_SLEEPING {
+            filter = filter.state(PendingState::Waiting).state(PendingState::Sleeping);
+        } else if !self.state.is_empty() {
             filter = filter.state(self.state.parse()?);
         }
         if !self.error.is_empty() {

@@ -50,4 +50,15 @@ INSERT INTO venturi.finished (id, created_at, visible_at, run_count, failure_cou
 SELECT 300000 + i, now(), now(), 1, i / 4, 1, 3 + i / 4, 3 + i / 4, 'parcel', 'web-2:912:x9a', json_build_object('parcel', i),
   CASE i WHEN 4 THEN 'the address is unknown' END, 300000
 FROM generate_series(1, 4) i;
+-- The carrier has answered 429 for one parcel, so the lane of both open parcels cools down.
+UPDATE venturi.live SET lane = 'carrier', state = -1 WHERE parent = 300000;
+UPDATE venturi.live SET run_count = 1, failure_count = 1 WHERE id = 300005;
+INSERT INTO venturi.journal (job_id, run_no, event, claimed_by, note) VALUES (300005, 1, 6, 'web-1:4711:k3f', 'the carrier answered 429');
+INSERT INTO venturi.lane (kind, lane, cools_until) VALUES ('parcel', 'carrier', now() + interval '30 min');
+INSERT INTO venturi.once (kind, key, job_id, expires_at) VALUES ('order', 'checkout-7', 300000, now() + interval '7 days');
+INSERT INTO venturi.output (job_id, run_no, last_no, done, total) VALUES (300000, 0, 0, 3, 5);
+INSERT INTO venturi.output (job_id, run_no, last_no, after_run, after_no, at, items, steps) VALUES
+  (300000, 1, 2, 0, 0, now() - interval '2 h', '["reserved 6 articles on shelf B4", "charged 119.94 EUR"]', '["reserve", "charge"]'),
+  (300000, 2, 10, 1, 2, now() - interval '40 min', '["Dear", " Ada", ",", " your", " order", " comes", " in", " six", " parcels", "."]',
+   to_json(array_fill(NULL::text, '{10}')));
 SELECT setval('venturi.job_id', 400000);

@@ -1,4 +1,4 @@
-//! One job: what it is, what it waits for, and its timeline.
+//! One job: what it is, what it waits for, its output and its timeline.
 
 use axum::extract::Query;
 use maud::{Markup, html};
@@ -9,7 +9,9 @@ use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::list::badges;
+use crate::output::{Layout, NEWEST_ITEMS, output};
 use crate::page::Page;
+use crate::progress::bar;
 use crate::text::{pretty, when, when_known};
 use crate::timeline::timeline;
 use crate::visit::Visit;
@@ -22,6 +24,7 @@ pub(crate) struct Asked {
     done: Option<String>,
     /// Where the page of the timeline begins.
     after: Option<String>,
+    output: Option<Layout>,
 }
 
 pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
@@ -30,6 +33,8 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let after = asked.after.as_deref().map(str::parse).transpose()?;
     let past = visit.queue().timeline(id, after).await?;
     let unread = if job.status.is_finished() { visit.queue().unread_signals(id).await? } else { Vec::new() };
+    let items =
+        if visit.access.shows_payloads() { visit.queue().recent_output(id, NEWEST_ITEMS).await? } else { Vec::new() };
     let body = html! {
         (notice(asked.done.as_deref()))
         (facts(&job, past.children))
@@ -37,6 +42,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
         (signals(&visit.access, &job))
         (repair::from_step(&visit.access, &job, &past.spans))
         (unread_signals(&unread))
+        (output(id, &items, asked.output))
         section {
             h2 { "Timeline" }
             (timeline(&visit.access, &past.spans))
@@ -44,12 +50,12 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
         }
         @if visit.access.shows_payloads() {
             @for (title, json) in
-                [("Payload", job.payload_json()), ("Carry", job.carry_json()), ("Attachment", job.attachment_json())]
+                [("Payload", job.payload_json()), ("Carry", job.carry_json()), ("Result (attachment)", job.attachment_json())]
             {
                 @if let Some(json) = json { section { h2 { (title) } pre { code { (pretty(json)) } } } }
             }
         } @else {
-            p.small { "The payload is hidden. So are the results of steps and the values of signals." }
+            p.small { "The payload is hidden. So are the output, the results and the values of signals." }
         }
     };
     Ok(Page { name: "jobs", title: format!("Job {id}"), refreshes: true, body })
@@ -66,31 +72,24 @@ fn facts(job: &JobInfo, children: ChildCounts) -> Markup {
     html! {
         dl.facts {
             dt { "Status" } dd { (badges(job)) }
+            @if let Some(progress) = job.progress { dt { "Progress" } dd { (bar(progress)) } }
             @if let Some(error) = job.error() { dt { "Error" } dd.note { (error) } }
             @if let Some(words) = waits(job).or_else(|| job.waits_for.map(|what| waits_for(what, job))) {
                 dt { "Waits for" } dd { (words) }
             }
             dt { "Kind" } dd { a href=(of_kind.link("jobs")) { (job.kind) } }
+            @if let Some(key) = &job.once_key { dt { "Once key" } dd { (key) } }
             @if let Some(lane) = &job.lane {
                 dt { "Lane" } dd { a href=(Which { lane: lane.clone(), ..of_kind }.link("jobs")) { (lane) } }
             }
             @if let Some(parent) = job.parent { dt { "Parent" } dd { a href={ "job?id=" (parent) } { "Job " (parent) } } }
-            @if children.total > 0 {
-                @let all = Which::children_of(job.id);
-                dt { "Children" }
-                dd {
-                    a href=(all.link("jobs")) { (children) }
-                    @if children.dead > 0 {
-                        " " a.action href=(Which { status: JobStatus::Dead.to_string(), ..all }.link("jobs")) { "Show the dead" }
-                    }
-                }
-            }
+            @if children.total > 0 { dt { "Children" } dd.children { (children_of(job.id, children)) } }
             dt { "Priority" } dd { (job.priority.as_str()) }
             dt { "Enqueued" } dd { (when(job.created_at)) }
             @if let Some(due) = job.due_time() { dt { "Due" } dd { (when(due)) } }
-            @if job.start_by.is_some() { dt { "Must start by" } dd { (when_known(job.start_by)) } }
-            @if job.claimed_at.is_some() { dt { "Running since" } dd { (when_known(job.claimed_at)) } }
-            @if job.lease_expires_at.is_some() { dt { "Lease until" } dd { (when_known(job.lease_expires_at)) } }
+            @if job.start_by.is_some() { dt { "Latest start" } dd { (when_known(job.start_by)) } }
+            @if job.claimed_at.is_some() { dt { "Run began" } dd { (when_known(job.claimed_at)) } }
+            @if job.lease_expires_at.is_some() { dt { "Lease ends" } dd { (when_known(job.lease_expires_at)) } }
             @if job.cancel_requested_at.is_some() { dt { "Asked to end" } dd { (when_known(job.cancel_requested_at)) } }
             @if job.finished_at.is_some() { dt { "Ended" } dd { (when_known(job.finished_at)) } }
             @if let Some(worker) = &job.claimed_by { dt { "Worker" } dd { (worker) } }
@@ -101,6 +100,18 @@ fn facts(job: &JobInfo, children: ChildCounts) -> Markup {
                 dt { "Last note or error" } dd.note { (note) }
             }
         }
+    }
+}
+
+fn children_of(parent: JobId, children: ChildCounts) -> Markup {
+    let all = Which::children_of(parent);
+    let dead = Which { status: JobStatus::Dead.to_string(), ..all.clone() };
+    let retrying = Which { state: PendingState::Retrying.to_string(), ..all.clone() };
+    html! {
+        a href=(all.link("jobs")) { (children) }
+        @if children.dead > 0 { a.badge.dead href=(dead.link("jobs")) { "Show the dead" } }
+        @if children.retrying > 0 { a.badge.retrying href=(retrying.link("jobs")) { "Show the retrying" } }
+        @if let Some(until) = children.cools_until { a.badge.paused href="limits" { "Cooldown ends " (when(until)) } }
     }
 }
 
@@ -129,13 +140,13 @@ fn waits_for(what: WaitsFor, job: &JobInfo) -> Markup {
         WaitsFor::NewerWorker => html! { "a worker with a newer version of venturi" },
         WaitsFor::FullKind => html! { "the end of another job: as many of its kind run as may run" },
         WaitsFor::FullLane => html! { "the end of another job: as many of its lane run as may run" },
-        WaitsFor::RateOfKind(until) => html! { "the rate of its kind, until " (when(until)) },
-        WaitsFor::RateOfLane(until) => html! { "the rate of its lane, until " (when(until)) },
+        WaitsFor::RateOfKind(until) => html! { "the rate of its kind, which allows a start " (when(until)) },
+        WaitsFor::RateOfLane(until) => html! { "the rate of its lane, which allows a start " (when(until)) },
         WaitsFor::CooldownOfKind(until) => {
-            html! { "its kind, which cools down until " (when(until)) ". See " a href="limits" { "Limits" } }
+            html! { "its kind, whose cooldown ends " (when(until)) ". See " a href="limits" { "Limits" } }
         }
         WaitsFor::CooldownOfLane(until) => {
-            html! { "its lane, which cools down until " (when(until)) ". See " a href="limits" { "Limits" } }
+            html! { "its lane, whose cooldown ends " (when(until)) ". See " a href="limits" { "Limits" } }
         }
         WaitsFor::EarlierJob => html! { "an earlier job of its lane, which runs in order" },
         WaitsFor::DeadJob => html! { "a decision: a dead job has stopped its lane. See " a href="limits" { "Limits" } },

@@ -12,7 +12,7 @@ use crate::list::list;
 use crate::page::Page;
 use crate::part::Part;
 use crate::visit::Visit;
-use crate::which::{STATUSES, Which};
+use crate::which::{STATUSES, WAITING_OR_SLEEPING, Which};
 
 const ON_A_PAGE: u32 = 50;
 
@@ -21,18 +21,19 @@ pub(crate) async fn show(visit: Visit, Query(which): Query<Which>, Query(after):
     let mut page = find(&visit, if visit.access.shows_payloads() { filter.with_preview() } else { filter }).await?;
     let next = page.next.take().map(|next| Which { after: next.to_string(), ..which.clone() });
     let goes_on = next.as_ref().filter(|_| page.jobs.is_empty() && page.unreadable.is_empty());
+    let cooldowns = visit.queue().cooldowns().await?;
     let body = html! {
         (notice(after.done.as_deref()))
         (filters(&which))
         @if let Some(next) = goes_on {
             div #part {
-                p.empty { "No job fits so far. There are older ones." }
+                p.empty { "No job matches so far. There are older ones." }
                 form method="get" action="jobs" { (next.hidden()) button { "Search further" } }
             }
         } @else if page.jobs.is_empty() {
-            p.empty { "No job fits." }
+            p.empty { "No job matches." }
         } @else {
-            (list(&visit.access, &page.jobs))
+            (list(&visit.access, &page.jobs, &cooldowns))
         }
         @for id in &page.unreadable {
             p.failure { "The row of job " (id) " can't be read, because its values make no sense." }
@@ -64,11 +65,12 @@ async fn find(visit: &Visit, mut filter: JobFilter) -> Result<JobPage, Failure> 
 }
 
 fn filters(which: &Which) -> Markup {
+    let states = Vec::from_iter(PendingState::ALL.iter().map(|it| it.as_str()).chain([WAITING_OR_SLEEPING]));
     html! {
         form.filters method="get" action="jobs" role="search" {
             label { "Kind" input name="kind" value=(which.kind); }
             (choice("Status", "status", &which.status, &STATUSES.map(|it| it.as_str())))
-            (choice("State, if pending", "state", &which.state, &Vec::from_iter(PendingState::ALL.iter().map(|it| it.as_str()))))
+            (choice("State, if pending", "state", &which.state, &states))
             label { "Lane" input name="lane" value=(which.lane); }
             label { "Dedup key" input name="key" value=(which.key); }
             label { "Note or error" input name="note" value=(which.note); }

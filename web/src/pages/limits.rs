@@ -11,7 +11,7 @@ use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
 use crate::table::Column::{Number, Text};
-use crate::table::table;
+use crate::table::{cards, table};
 use crate::text::{age, none, number, when};
 use crate::visit::Visit;
 use crate::which::Which;
@@ -68,15 +68,15 @@ fn list(access: &Access, all: &[LimitsInfo]) -> Markup {
     }
 }
 
-fn cooling(access: &Access, all: &[Cooldown]) -> Markup {
+pub(super) fn cooling(access: &Access, all: &[Cooldown]) -> Markup {
     html! {
-        (table(None, [Text("Kind"), Text("Lane"), Text("Until"), Text("")], html! {
+        (cards(None, [Text("Kind"), Text("Lane"), Text("Ends"), Text("")], html! {
             @for it in all {
                 @let lane = it.lane.as_deref().unwrap_or_default();
                 tr {
                     th scope="row" { @if it.kind.is_empty() { "All kinds" } @else { (it.kind) } }
-                    td { @if lane.is_empty() { (none()) } @else { (lane) } }
-                    td { (when(it.until)) }
+                    td data-label="Lane" { @if lane.is_empty() { (none()) } @else { (lane) } }
+                    td data-label="Ends" { (when(it.until)) }
                     td { (button(access, "limits", &[("what", "lift"), ("kind", &it.kind), ("lane", lane)], "Lift")) }
                 }
             }

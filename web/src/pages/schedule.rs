@@ -58,7 +58,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let body = html! {
         @if let Some(declared) = it.declared_at {
             p {
-                "The code of a worker declares this schedule, last at " (when(declared)) " UTC. What you change here counts until "
+                "The code of a worker declares this schedule, most recently " (when(declared)) ". What you change here counts until "
                 "that code changes. A pause also outlasts that."
             }
         }

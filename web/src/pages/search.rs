@@ -1,8 +1,8 @@
-//! The jobs that have an ID, a key, a lane or a value.
+//! The jobs that have an ID, a key, a lane, a trace or a value.
 
 use axum::extract::Query;
 use maud::{Markup, html};
-use venturi::{JobId, Search, SearchPage};
+use venturi::{Cooldown, JobId, Search, SearchPage};
 
 use crate::failure::Failure;
 use crate::frame::Shown;
@@ -21,13 +21,12 @@ pub(crate) struct Asked {
 }
 
 pub(crate) async fn show(visit: Visit, Query(Asked { text, after }): Query<Asked>) -> Shown {
-    let places =
-        if visit.access.shows_payloads() { "a key, a lane or a value in the payload" } else { "a key or a lane" };
     let (title, body) = if text.trim().is_empty() {
-        ("Search".to_owned(), html! { p.empty { "Type a job ID, " (places) " into the field above." } })
+        ("Search".to_owned(), how_to_ask(&visit))
     } else {
         let found = search(&visit, &text, after.as_deref()).await?;
-        (format!("Search for “{}”", text.trim()), results(&visit, &text, &found, after.is_some()))
+        let cooldowns = visit.queue().cooldowns().await?;
+        (format!("Search for “{}”", text.trim()), results(&visit, &text, &found, &cooldowns, after.is_some()))
     };
     Ok(Page { name: "search", title, refreshes: false, body })
 }
@@ -46,11 +45,11 @@ async fn search(visit: &Visit, text: &str, after: Option<&str>) -> Result<Search
     }
 }
 
-fn results(visit: &Visit, text: &str, found: &SearchPage, is_continued: bool) -> Markup {
+fn results(visit: &Visit, text: &str, found: &SearchPage, cooldowns: &[Cooldown], is_continued: bool) -> Markup {
     let is_empty = found.exact.is_empty() && found.jobs.is_empty();
     html! {
-        @if !found.exact.is_empty() { h2 { "With exactly this ID or key" } (list(&visit.access, &found.exact)) }
-        @if !found.jobs.is_empty() { h2 { "With these words" } (list(&visit.access, &found.jobs)) }
+        @if !found.exact.is_empty() { h2 { "With exactly this ID or key" } (list(&visit.access, &found.exact, cooldowns)) }
+        @if !found.jobs.is_empty() { h2 { "With these words" } (list(&visit.access, &found.jobs, cooldowns)) }
         @if let Some((next, oldest)) = found.next.zip(found.searched_to) {
             // While nothing is found, the script searches on.
             div id=[is_empty.then_some("part")] {
@@ -62,11 +61,32 @@ fn results(visit: &Visit, text: &str, found: &SearchPage, is_continued: bool) ->
                 }
             }
         } @else if is_empty {
-            p.empty { @if is_continued { "No further job fits." } @else { "No job fits." } " All jobs were searched. A once key is found only in its exact form, and only within its period." }
+            p.empty { @if is_continued { "No further job matches." } @else { "No job matches." } " All jobs were searched." }
         } @else {
             p.small { "All jobs were searched." }
         }
+        @if is_empty { (how_to_ask(visit)) }
         @if !visit.access.shows_payloads() { p.small { "Payloads are hidden, so they are not searched." } }
+    }
+}
+
+fn how_to_ask(visit: &Visit) -> Markup {
+    html! {
+        h2 { "How to ask" }
+        dl.facts {
+            dt { "A job ID" } dd { code { "1234" } }
+            dt { "A once key" } dd { "Exactly as it was enqueued, such as " code { "doc-7" } ", and within its period." }
+            dt { "A dedup key or a lane" } dd { "Whole words, such as " code { "acme" } ". Case and punctuation don't count." }
+            dt { "A trace ID" } dd { "All of its digits, such as " code { "0af7651916cd43dd8448eb211c80319c" } "." }
+            @if visit.access.shows_payloads() {
+                dt { "A value in the payload" }
+                dd {
+                    "The value alone, or after the whole name of its field. " code { "document_id 7" } " finds "
+                    code { r#"{"document_id": 7}"# } ", but " code { "document 7" } " does not."
+                }
+            }
+            dt { "A kind or an error" } dd { "Use the filters of the page " a href="jobs" { "Jobs" } "." }
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 //! or fail if `CI` is set.
 #![expect(clippy::expect_used, clippy::indexing_slicing, reason = "what cannot be prepared fails the test")]
 
+mod at_work;
 mod driver;
 mod questions;
 mod refreshing;

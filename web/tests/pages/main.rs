@@ -1,6 +1,8 @@
 //! Calls the routes on a real queue, without a network. Run it with `scripts/with-server`.
 #![expect(clippy::expect_used, reason = "what cannot be prepared fails the test")]
 
+mod at_work;
+#[path = "../shared/mod.rs"]
 mod shared;
 
 use std::collections::BTreeMap;
@@ -438,7 +440,7 @@ async fn the_form_for_a_new_job_keeps_a_pending_job_with_the_same_key() {
 
 async fn family(name: &str) -> Place {
     let place = Place::new(name).await;
-    place.execute(include_str!("family.sql"));
+    place.execute(include_str!("../family.sql"));
     place
 }
 
@@ -478,7 +480,7 @@ async fn each_awaited_signal_has_a_form() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_repair_is_previewed_first_and_names_stay_text() {
     let place = Place::new("repair").await;
-    place.execute(include_str!("dead_import.sql"));
+    place.execute(include_str!("../dead_import.sql"));
     let page = place.get("ada", "job?id=11").await.text;
     assert!(page.contains("repair?id=11&amp;children=on") && page.contains("Signals that it has not read"), "{page}");
     assert!(!place.get("viewer", "job?id=11").await.text.contains("repair"));
@@ -550,7 +552,7 @@ async fn a_signal_is_sent_by_kind_and_once_key() {
 #[tokio::test(flavor = "multi_thread")]
 async fn hidden_payloads_are_neither_listed_nor_searched_nor_shown_as_results() {
     let place = Place::new("hidden").await;
-    place.execute(&include_str!("example.sql").replace("venturi.", "{schema}."));
+    place.execute(&include_str!("../example.sql").replace("venturi.", "{schema}."));
     for (page, secret) in [
         ("jobs", "ada@example.org"),
         ("search?text=300000", "ada@example.org"),
