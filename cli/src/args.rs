@@ -9,13 +9,14 @@ use axum::http::HeaderName;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
-use venturi::{Cursor, JobStatus, Missed, OnDuplicate, PendingState, Priority, Rate};
+use venturi::{Cursor, JobStatus, Missed, OnDuplicate, OutputCursor, PendingState, Priority, Rate};
 
 use crate::time::{duration, instant, pause};
 
 const CODES: &str = "Exit codes: 0 done; 1 it failed, or there is no such job; 2 the arguments are wrong, or a change of \
-                     many jobs was not confirmed; 3 `doctor` has found an error. With --json, the output is one JSON \
-                     document on standard output, and `status --watch` prints one per line.";
+                     many jobs was not confirmed; 3 `doctor` has found an error; 4 to 7 see `jobs follow`. With --json, \
+                     the output is one JSON document on standard output, but `status --watch` and `jobs follow` print one \
+                     per line.";
 
 /// Shows, changes and diagnoses a venturi job queue on PostgreSQL.
 #[derive(Debug, Parser)]
@@ -43,6 +44,9 @@ pub(crate) struct Arguments {
     /// Print JSON. `completions`, `man`, `migrate --sql` and `ui` reject this flag.
     #[arg(long, global = true)]
     pub(crate) json: bool,
+    /// Print times in UTC on a terminal, instead of "3m ago". Pipes and JSON always get exact times.
+    #[arg(long, global = true)]
+    pub(crate) exact_times: bool,
     #[command(subcommand)]
     pub(crate) command: Command,
 }
@@ -77,7 +81,7 @@ pub(crate) enum Command {
     },
     /// Groups the retrying and the dead jobs by their errors.
     Failures,
-    /// Lists, searches, shows, signals, cancels, starts, requeues and deletes jobs.
+    /// Lists, searches, shows, follows, signals, cancels, starts, requeues and deletes jobs.
     #[command(subcommand)]
     Jobs(Jobs),
     /// Lists and requeues dead jobs.
@@ -133,7 +137,8 @@ impl Command {
     /// `true` if it is about one job, its children, one lane or one schedule. Each is in one schema only.
     pub(crate) fn is_about_one(&self) -> bool {
         match self {
-            Self::Enqueue(_) | Self::Jobs(Jobs::Show { .. } | Jobs::Signal { .. } | Jobs::SignalKey { .. }) => true,
+            Self::Enqueue(_)
+            | Self::Jobs(Jobs::Show { .. } | Jobs::Follow(_) | Jobs::Signal { .. } | Jobs::SignalKey { .. }) => true,
             Self::Jobs(
                 Jobs::Cancel(target)
                 | Jobs::Run(target)
@@ -250,10 +255,17 @@ pub(crate) enum Jobs {
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=1_000))]
         limit: u32,
     },
-    /// Finds jobs by an ID, a key, a lane or a value in the payload.
+    /// Finds jobs by an ID, a key, a lane, a trace ID or a value in the payload.
     Search(Searched),
-    /// Shows one job and its timeline.
+    /// Shows one job, its timeline and its latest output.
     Show { id: i64 },
+    /// Prints the output and the progress of a job until it ends.
+    ///
+    /// The job's items go to standard output. Progress, runs, steps, gaps and the end go to standard error.
+    ///
+    /// Exit codes: 0 completed; 4 dead; 5 cancelled; 6 the time of --timeout is over; 7 the job was deleted, so its end is
+    /// unknown; 1 there is no such job, or following has failed.
+    Follow(Following),
     /// Cancels a job, or with --all every job that fits.
     Cancel(Target),
     /// Sends a signal to a job, whose handler waits for it with `signal`.
@@ -301,6 +313,21 @@ pub(crate) enum Jobs {
     Replay(Target),
     /// Deletes a finished job, or with --all every job that fits. --all needs a --status, such as dead.
     Delete(Target),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Following {
+    /// The job ID.
+    pub(crate) id: i64,
+    /// Print no line break between items, as for the tokens of a language model. It does not change JSON.
+    #[arg(long)]
+    pub(crate) join: bool,
+    /// Begin after the item with this cursor, such as 2-17. --json prints the cursors.
+    #[arg(long, value_name = "CURSOR", value_parser = OutputCursor::from_str)]
+    pub(crate) after: Option<OutputCursor>,
+    /// Stop after this time, such as 10m. The job continues. 0s prints the output so far.
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    pub(crate) timeout: Option<Duration>,
 }
 
 #[derive(Debug, Args)]
@@ -528,7 +555,7 @@ pub(crate) struct Ui {
     /// Also serve this host name, such as jobs.example.org. Can be repeated. Addresses and localhost need no permission.
     #[arg(long, value_name = "NAME", env = "VENTURI_UI_ALLOW_HOST", value_delimiter = ',')]
     pub(crate) allow_host: Vec<String>,
-    /// Neither show nor search payloads, carries, attachments, results of steps and values of signals.
+    /// Neither show nor search payloads, carries, attachments, output, results of steps and values of signals.
     #[arg(long)]
     pub(crate) hide_payloads: bool,
 }

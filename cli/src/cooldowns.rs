@@ -8,6 +8,7 @@ use crate::answer::{Answer, Table, answer};
 use crate::args::Cooldowns;
 use crate::failure::Failure;
 use crate::show::instant;
+use crate::when::when;
 
 pub(crate) fn run(queue: &Queue, command: &Cooldowns, as_json: bool) -> Result<Answer, Failure> {
     match command {
@@ -23,14 +24,14 @@ pub(crate) fn run(queue: &Queue, command: &Cooldowns, as_json: bool) -> Result<A
     }
 }
 
-fn document(it: &Cooldown) -> Value {
+pub(crate) fn document(it: &Cooldown) -> Value {
     json!({ "kind": it.kind, "lane": it.lane, "until": instant(it.until) })
 }
 
 fn list(all: &[Cooldown]) -> Table {
     let row = |it: &Cooldown| {
         let kind = if it.kind.is_empty() { "(all)" } else { &it.kind };
-        vec![kind.to_owned(), it.lane.as_deref().unwrap_or("(all)").to_owned(), instant(it.until)]
+        vec![kind.to_owned(), it.lane.as_deref().unwrap_or("(all)").to_owned(), when(it.until)]
     };
-    Table::new(&["KIND", "LANE", "UNTIL"], all.iter().map(row))
+    Table::new(&["KIND", "LANE", "ENDS"], all.iter().map(row))
 }

@@ -10,6 +10,17 @@ use crate::failure::Failure;
 use crate::json::Json;
 use crate::show;
 
+const HOW_TO_ASK: &str = r#"
+
+no job matches; you can ask for:
+  a job ID                1234
+  a once key              exactly as it was enqueued, and within its period
+  a dedup key or a lane   whole words; case and punctuation don't count
+  a trace ID              all of its digits
+  a value in the payload  alone, or after the whole name of its field:
+                          `document_id 7` finds {"document_id": 7}, but `document 7` does not
+for a kind or an error, use `venturi jobs list --kind KIND --note TEXT`"#;
+
 pub(crate) fn failures(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
     let all = queue.failures()?;
     let state = |it: &FailureGroup| if it.is_dead { "dead" } else { "retrying" };
@@ -58,6 +69,7 @@ pub(crate) fn search(queue: &Queue, it: &Searched, as_json: bool) -> Result<Answ
         let rest = after.zip(searched_to).map_or("\n\nall jobs were searched".to_owned(), |(next, oldest)| {
             format!("\n\nsearched back to job {oldest}; to search older jobs, add --after {next}")
         });
-        Answer::Table(show::jobs(&jobs), rest)
+        let advice = if jobs.is_empty() { HOW_TO_ASK } else { "" };
+        Answer::Table(show::jobs(&jobs), rest + advice)
     })
 }

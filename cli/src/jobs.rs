@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::json::Json;
 use crate::schemas::Schemas;
 use crate::workflows::Signal;
-use crate::{inspection, show, timeline, workflows};
+use crate::{follow, inspection, output, show, timeline, workflows};
 
 pub(crate) fn on_dead_jobs(queues: &Schemas<Queue>, command: &Dead, json: bool) -> Result<u8, Failure> {
     match command {
@@ -29,6 +29,10 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         Jobs::List { which, limit } => queues.each(|queue| list(queue, filter(which), *limit, json)),
         Jobs::Search(searched) => queues.each(|queue| inspection::search(queue, searched, json)),
         Jobs::Show { id } => queues.each(|queue| show_job(queue, *id, json)),
+        Jobs::Follow(asked) => match queues.iter().next() {
+            Some((_, queue)) => follow::follow(queue, asked, json),
+            None => Err(no_such(asked.id)),
+        },
         Jobs::Signal { id, name, value, series } => {
             queues.each(|queue| workflows::signal(queue, *id, &Signal { name, value, series }, json))
         }
@@ -229,8 +233,9 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
         past.next = page.next;
     }
     let unread = if job.status.is_finished() { queue.unread_signals(id)? } else { Vec::new() };
+    let items = queue.recent_output(id, output::NEWEST_ITEMS)?;
     if !json {
-        return Ok((show::job(&job, &past) + &workflows::unread(&unread)).into());
+        return Ok((show::job(&job, &past) + &workflows::unread(&unread) + &output::latest(&items)).into());
     }
     let mut journal = queue.journal(id, None)?;
     while let Some(next) = journal.next {
@@ -242,5 +247,6 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     let document = Json::from(json!({ "timeline": spans, "children": timeline::children_json(past.children) }));
     let entries = journal.entries.iter().map(show::entry_json).collect();
     let document = document.with("unread_signals", unread.iter().map(workflows::unread_json).collect());
+    let document = document.with("output", items.iter().filter_map(output::update_json).collect());
     Ok(Answer::Json(document.with("job", show::job_json(&job)).with("journal", entries)))
 }

@@ -9,6 +9,7 @@ use crate::args::{AfterDeath, Limits, NewLimits};
 use crate::failure::{Failure, remark};
 use crate::kinds::is_unknown;
 use crate::show::instant;
+use crate::when::when;
 
 pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answer, Failure> {
     match command {
@@ -73,7 +74,7 @@ fn list(all: &[LimitsInfo]) -> Table {
         let source = if it.declared { "code" } else { "set" };
         let lane = it.lane.clone().unwrap_or_else(|| "-".to_owned());
         let limits = other_rates(it, true).fold(it.limits.to_string(), |all, rate| format!("{all}, {rate}"));
-        vec![it.kind.clone(), lane, limits, source.to_owned(), instant(it.changed_at)]
+        vec![it.kind.clone(), lane, limits, source.to_owned(), when(it.changed_at)]
     };
     Table::new(&["KIND", "LANE", "LIMITS", "FROM", "CHANGED"], all.iter().map(row))
 }

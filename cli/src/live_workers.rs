@@ -9,6 +9,7 @@ use crate::failure::Failure;
 use crate::limits::with_limits;
 use crate::plain::plain;
 use crate::show::instant;
+use crate::when::when;
 
 pub(crate) fn run(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
     let all = queue.live_workers()?;
@@ -27,7 +28,7 @@ pub(crate) fn missing(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
 
 fn row(it: &LiveWorker) -> Vec<String> {
     let slots = it.slots.map_or("-".to_owned(), |slots| slots.to_string());
-    let seen = instant(it.last_seen) + if it.expired { " (expired)" } else { "" };
+    let seen = when(it.last_seen) + if it.expired { " (expired)" } else { "" };
     let kinds: Vec<_> = it.kinds.iter().map(ToString::to_string).collect();
     vec![it.name.clone(), it.version.clone(), slots, seen, kinds.join(", ")]
 }

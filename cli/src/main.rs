@@ -7,6 +7,7 @@ mod connect;
 mod cooldowns;
 mod enqueue;
 mod failure;
+mod follow;
 mod input;
 mod inspection;
 mod interruption;
@@ -19,15 +20,19 @@ mod lines;
 mod live_workers;
 mod logging;
 mod out;
+mod output;
+mod overview;
 mod plain;
 mod run;
 mod schedules;
 mod schemas;
+mod screen;
 mod show;
 mod status;
 mod time;
 mod timeline;
 mod ui;
+mod when;
 mod workflows;
 
 use std::process::ExitCode;
@@ -42,6 +47,7 @@ fn main() -> ExitCode {
         Ok(arguments) => arguments,
         Err(error) => return failure::of_usage(&error),
     };
+    when::choose(arguments.exact_times);
     logging::start(&arguments.command);
     schemas::warn_of_lost_ones(&arguments.schema);
     arguments.schema = schemas::names(&arguments.schema);

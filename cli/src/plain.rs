@@ -7,6 +7,19 @@ pub(crate) fn plain(text: &str) -> String {
         .collect()
 }
 
+/// As [`plain`], but line breaks and tabs stay, because they can't overwrite anything.
+pub(crate) fn plain_lines(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    for letter in text.replace("\r\n", "\n").chars() {
+        if is_unsafe(letter) && !matches!(letter, '\n' | '\t') {
+            shown.extend(letter.escape_unicode());
+        } else {
+            shown.push(letter);
+        }
+    }
+    shown
+}
+
 /// Control characters, and marks that change the direction of the text after them.
 fn is_unsafe(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')

@@ -92,7 +92,7 @@ fn list(schedules: &[ScheduleInfo]) -> Answer {
             (None, Some(_)) => "paused".to_owned(),
             (None, None) => optional(it.next_at),
         };
-        let last = it.last_at.map_or("-".to_owned(), instant);
+        let last = optional(it.last_at);
         vec![it.name.clone(), it.kind.clone(), it.times.clone(), it.zone.clone(), next, last]
     };
     let notes = schedules.iter().flat_map(|it| {

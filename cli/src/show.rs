@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json, value::RawValue};
 use venturi::{
-    Finding, JobId, JobInfo, JournalEntry, KindStats, LaneStats, MigrationStep, PendingMigrations, Severity, Stats,
+    ChildCounts, Finding, JobId, JobInfo, JournalEntry, LaneStats, MigrationStep, PendingMigrations, Severity,
     Timeline, WaitsFor, WorkerClaims,
 };
 
@@ -12,7 +12,8 @@ use crate::answer::Table;
 use crate::json::Json;
 use crate::out::{self, painted};
 use crate::plain::plain;
-use crate::timeline;
+use crate::when::{self, when};
+use crate::{output, timeline};
 
 pub(crate) fn pending(pending: &PendingMigrations) -> String {
     if pending.adopts {
@@ -99,51 +100,7 @@ pub(crate) fn instant(at: SystemTime) -> String {
 }
 
 pub(crate) fn optional(at: Option<SystemTime>) -> String {
-    at.map_or("-".to_owned(), instant)
-}
-
-const NUMBERS: [&str; 6] = ["READY", "SCHEDULED", "CLAIMED", "DEAD", "PER MINUTE", "OLDEST READY"];
-
-fn numbers(name: String, it: &KindStats) -> Vec<String> {
-    let counts = [it.ready, it.scheduled, it.claimed, it.dead, it.finished_last_minute];
-    [name].into_iter().chain(counts.map(|count| count.to_string())).chain([age(it.oldest_ready)]).collect()
-}
-
-pub(crate) fn stats(stats: &Stats) -> Table {
-    let name = |kind: &str, it: &KindStats| if it.paused { format!("{kind} (paused)") } else { kind.to_owned() };
-    let rows = stats.kinds.iter().map(|(kind, it)| numbers(name(kind, it), it));
-    Table::new(&[&["KIND"], NUMBERS.as_slice()].concat(), rows)
-}
-
-/// The sum of each schema, and of all.
-pub(crate) fn sums<'a>(schemas: impl Iterator<Item = (&'a str, &'a Stats)>) -> Table {
-    let sums: Vec<(&str, KindStats)> = schemas.map(|(schema, stats)| (schema, stats.total())).collect();
-    let mut all = KindStats::default();
-    for (_, it) in &sums {
-        all.ready += it.ready;
-        all.scheduled += it.scheduled;
-        all.claimed += it.claimed;
-        all.dead += it.dead;
-        all.finished_last_minute += it.finished_last_minute;
-        all.oldest_ready = all.oldest_ready.max(it.oldest_ready);
-    }
-    let rows = sums.into_iter().chain([("all", all)]).map(|(name, it)| numbers(name.to_owned(), &it));
-    Table::new(&[&["SCHEMA"], NUMBERS.as_slice()].concat(), rows)
-}
-
-pub(crate) fn stats_json(stats: &Stats) -> Value {
-    let kinds: Vec<Value> = stats
-        .kinds
-        .iter()
-        .map(|(kind, it)| {
-            json!({
-                "kind": kind, "ready": it.ready, "scheduled": it.scheduled, "claimed": it.claimed, "dead": it.dead,
-                "finished_last_minute": it.finished_last_minute,
-                "oldest_ready_seconds": it.oldest_ready.map(|age| age.as_secs_f64()), "paused": it.paused,
-            })
-        })
-        .collect();
-    json!({ "at": instant(stats.at), "kinds": kinds })
+    at.map_or("-".to_owned(), when)
 }
 
 pub(crate) fn lanes_json(lanes: &[LaneStats]) -> Value {
@@ -164,13 +121,14 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
         vec![
             job.id.to_string(),
             job.kind.clone(),
-            job.dedup_key.clone().unwrap_or_default(),
+            job.once_key.clone().or_else(|| job.dedup_key.clone()).unwrap_or_default(),
             job.lane.clone().unwrap_or_default(),
             parent(job),
             job.status.to_string(),
             state(job),
+            job.progress.map(output::bar).unwrap_or_default(),
             waits(job).unwrap_or_default(),
-            instant(job.created_at),
+            when(job.created_at),
             optional(job.claimed_at),
             job.run_count.to_string(),
             job.failure_count.to_string(),
@@ -186,6 +144,7 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
         "PARENT",
         "STATUS",
         "STATE",
+        "PROGRESS",
         "WAITS FOR",
         "CREATED",
         "CLAIMED",
@@ -199,6 +158,7 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
         "LANE",
         "PARENT",
         "STATE",
+        "PROGRESS",
         "WAITS FOR",
         "CLAIMED",
         "PAYLOAD",
@@ -223,6 +183,7 @@ pub(crate) fn job_json(job: &JobInfo) -> Json {
         "run_count": job.run_count, "failure_count": job.failure_count, "dedup_key": job.dedup_key, "note": job.note,
         "trace": job.trace, "parent": job.parent.map(JobId::get), "children": job.children,
         "state": job.pending_state, "error": job.error(), "waits": waits, "waits_until": until.map(instant),
+        "once_key": job.once_key, "progress": job.progress,
     });
     let stored = [("payload", job.payload_json()), ("carry", job.carry_json()), ("attachment", job.attachment_json())];
     stored.into_iter().fold(facts.into(), |job, (name, text)| job.with(name, Json::stored(text)))
@@ -230,6 +191,14 @@ pub(crate) fn job_json(job: &JobInfo) -> Json {
 
 fn parent(job: &JobInfo) -> String {
     job.parent.map_or_else(|| "-".to_owned(), |id| id.to_string())
+}
+
+fn children(counts: ChildCounts) -> String {
+    match counts.cools_until {
+        _ if counts.total == 0 => "0".to_owned(),
+        Some(end) => format!("{counts} ({})", when::until(end)),
+        None => counts.to_string(),
+    }
 }
 
 /// All waits of a workflow, such as `signal "paid" or sleep "reminder"`. `None` means that it has none.
@@ -244,7 +213,7 @@ fn waits_for(what: WaitsFor) -> String {
         | WaitsFor::RateOfLane(until)
         | WaitsFor::CooldownOfKind(until)
         | WaitsFor::CooldownOfLane(until) => {
-            format!("{}, until {}", what.as_str(), instant(until))
+            format!("{}, {}", what.as_str(), when::until(until))
         }
         _ => what.as_str().to_owned(),
     }
@@ -263,10 +232,11 @@ pub(crate) fn job(job: &JobInfo, past: &Timeline) -> String {
         ("lane", job.lane.clone().unwrap_or_else(|| "-".to_owned())),
         ("status", job.status.to_string()),
         ("state", state(job)),
+        ("progress", job.progress.map_or_else(|| "-".to_owned(), output::bar)),
         ("waits for", waits(job).or_else(|| job.waits_for.map(waits_for)).unwrap_or_else(|| "-".to_owned())),
         ("parent", parent(job)),
-        ("children", if past.children.total > 0 { past.children.to_string() } else { "0".to_owned() }),
-        ("created", instant(job.created_at)),
+        ("children", children(past.children)),
+        ("created", when(job.created_at)),
         ("due", optional(job.due_time())),
         ("start by", optional(job.start_by)),
         ("finished", optional(job.finished_at)),
@@ -276,6 +246,7 @@ pub(crate) fn job(job: &JobInfo, past: &Timeline) -> String {
         ("worker", job.claimed_by.clone().unwrap_or_else(|| "-".to_owned())),
         ("runs", job.run_count.to_string()),
         ("failures", job.failure_count.to_string()),
+        ("once key", job.once_key.clone().unwrap_or_else(|| "-".to_owned())),
         ("dedup key", job.dedup_key.clone().unwrap_or_else(|| "-".to_owned())),
         ("note", job.error().or(job.note.as_deref()).unwrap_or("-").to_owned()),
         ("trace", job.trace.clone().unwrap_or_else(|| "-".to_owned())),

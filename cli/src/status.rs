@@ -9,13 +9,14 @@ use venturi::blocking::Queue;
 use crate::answer::{Answer, print};
 use crate::failure::{Failure, code_of, complain};
 use crate::out::redraw;
+use crate::overview::{self, Overview};
 use crate::schemas::Schemas;
 use crate::{schedules, show};
 
 /// The numbers of the schemas that answered, and the failures of the others.
 struct Look<'a> {
     queues: &'a Schemas<Queue>,
-    seen: Vec<(&'a str, &'a Queue, Stats)>,
+    seen: Vec<(&'a str, &'a Queue, Overview)>,
     failures: Vec<Failure>,
     /// `true` if one of the failures may pass by itself.
     may_pass: bool,
@@ -25,8 +26,8 @@ impl<'a> Look<'a> {
     fn at(queues: &'a Schemas<Queue>) -> Self {
         let mut look = Self { queues, seen: Vec::new(), failures: Vec::new(), may_pass: false };
         for (schema, queue) in queues.iter() {
-            match queue.stats() {
-                Ok(stats) => look.seen.push((schema, queue, stats)),
+            match Overview::read(queue) {
+                Ok(overview) => look.seen.push((schema, queue, overview)),
                 Err(error) => {
                     look.may_pass |= error.is_retryable();
                     look.failures.push(queues.named(schema, error.into()));
@@ -37,25 +38,25 @@ impl<'a> Look<'a> {
     }
 
     fn document(&self) -> Answer {
-        self.queues
-            .join(self.seen.iter().map(|(schema, _, stats)| (*schema, Answer::Json(show::stats_json(stats).into()))))
+        self.queues.join(self.seen.iter().map(|(schema, _, it)| (*schema, Answer::Json(it.document().into()))))
     }
 
     /// The kinds of each schema, with text below. If there are several schemas, their sums come first.
     fn tables(&self, below: impl Fn(&Queue, &Stats) -> String) -> Answer {
-        let table = |queue, stats| Answer::Table(show::stats(stats), below(queue, stats));
-        let kinds = self.queues.join(self.seen.iter().map(|(schema, queue, stats)| (*schema, table(queue, stats))));
+        let table =
+            |queue, it: &Overview| Answer::Table(it.table(), it.workers_and_cooldowns() + &below(queue, &it.stats));
+        let kinds = self.queues.join(self.seen.iter().map(|(schema, queue, it)| (*schema, table(queue, it))));
         if !self.queues.are_several() {
             return kinds;
         }
-        let sums = show::sums(self.seen.iter().map(|(schema, _, stats)| (*schema, stats)));
+        let sums = overview::sums(self.seen.iter().map(|(schema, _, it)| (*schema, &it.stats)));
         Answer::Text(format!("{sums}\n\n{kinds}"))
     }
 
     /// One table of `status --watch`, with the failures above it if they are wanted there.
     fn frame(&self, interval: Duration, with_failures: bool) -> String {
         let every = humantime::format_duration(interval);
-        let time = self.seen.first().map(|(_, _, stats)| format!("{}, every {every}", show::instant(stats.at)));
+        let time = self.seen.first().map(|(_, _, it)| format!("{}, every {every}", show::instant(it.stats.at)));
         let tables = time.as_ref().map(|_| self.tables(|_, _| String::new()).to_string());
         let failures = self.failures.iter().filter(|_| with_failures).map(Failure::to_string);
         time.into_iter().chain(failures).chain(tables).collect::<Vec<_>>().join("\n\n")

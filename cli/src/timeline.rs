@@ -33,6 +33,7 @@ pub(crate) fn span_json(span: &Span) -> Value {
 pub(crate) fn children_json(it: ChildCounts) -> Value {
     json!({
         "total": it.total, "unfinished": it.unfinished, "completed": it.completed, "dead": it.dead,
-        "cancelled": it.cancelled, "exact": it.is_exact,
+        "cancelled": it.cancelled, "exact": it.is_exact, "retrying": it.retrying, "cooling_down": it.cooling_down,
+        "cools_until": it.cools_until.map(instant),
     })
 }

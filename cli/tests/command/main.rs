@@ -1,6 +1,7 @@
 //! Runs the real command on the server in `DATABASE_URL`, which `scripts/test` starts.
 #![expect(clippy::expect_used, reason = "what cannot be prepared fails the test")]
 
+mod at_work;
 mod backups;
 mod enqueueing;
 mod input;

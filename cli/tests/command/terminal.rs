@@ -7,13 +7,13 @@ use super::place::Place;
 
 const PATIENCE: Option<u64> = Some(30_000);
 
-fn on_terminal(place: &Place, arguments: &[&str]) -> PtySession {
+pub(crate) fn on_terminal(place: &Place, arguments: &[&str]) -> PtySession {
     let mut command = place.command(arguments);
     command.env("TERM", "xterm").env_remove("NO_COLOR").env_remove("CI");
     spawn_command(command, PATIENCE).expect("a terminal")
 }
 
-fn code(session: PtySession) -> i32 {
+pub(crate) fn code(session: PtySession) -> i32 {
     match session.process.wait() {
         Ok(WaitStatus::Exited(_, code)) => code,
         other => panic!("{other:?}"),

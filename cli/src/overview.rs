@@ -1,0 +1,114 @@
+//! What `status` says about one schema: its jobs, its workers and its cooldowns.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use venturi::blocking::Queue;
+use venturi::{Cooldown, Error, KindStats, ScheduledCounts, Stats};
+
+use crate::answer::Table;
+use crate::cooldowns;
+use crate::plain::plain;
+use crate::show::{age, instant};
+use crate::when::until;
+
+/// So many scheduled jobs of each kind are told apart, because `--watch` repeats that work.
+const SCHEDULED: u32 = 5_000;
+/// `cooldowns list` has the others.
+const COOLDOWNS: usize = 3;
+
+pub(crate) struct Overview {
+    pub(crate) stats: Stats,
+    scheduled: BTreeMap<String, ScheduledCounts>,
+    live_workers: usize,
+    cooldowns: Vec<Cooldown>,
+}
+
+impl Overview {
+    pub(crate) fn read(queue: &Queue) -> Result<Self, Error> {
+        Ok(Self {
+            stats: queue.stats()?,
+            scheduled: queue.scheduled_up_to(SCHEDULED)?,
+            live_workers: queue.live_workers()?.iter().filter(|worker| !worker.expired).count(),
+            cooldowns: queue.cooldowns()?,
+        })
+    }
+
+    pub(crate) fn table(&self) -> Table {
+        let row = |(kind, it): (&String, &KindStats)| {
+            let name = if it.paused { format!("{kind} (paused)") } else { kind.clone() };
+            let mut row = numbers(name, it);
+            row.push(self.scheduled.get(kind).map(states).unwrap_or_default());
+            row
+        };
+        let head = [&["KIND"], NUMBERS.as_slice(), &["OF THE SCHEDULED"]].concat();
+        Table::new(&head, self.stats.kinds.iter().map(row)).optional(&["OF THE SCHEDULED"])
+    }
+
+    /// The lines below the table.
+    pub(crate) fn workers_and_cooldowns(&self) -> String {
+        let mut text = format!("\n\nlive workers: {}", self.live_workers);
+        for cooldown in self.cooldowns.iter().take(COOLDOWNS) {
+            let kind = if cooldown.kind.is_empty() { "all kinds" } else { &cooldown.kind };
+            let lane = cooldown.lane.as_ref().map(|lane| format!(" in lane {lane:?}")).unwrap_or_default();
+            text += &format!("\ncooldown: {}{lane}, {}", plain(kind), until(cooldown.until));
+        }
+        if self.cooldowns.len() > COOLDOWNS {
+            text += "\n`venturi cooldowns list` shows more cooldowns";
+        }
+        text
+    }
+
+    pub(crate) fn document(&self) -> Value {
+        let kind = |(kind, it): (&String, &KindStats)| {
+            let later = self.scheduled.get(kind).copied().unwrap_or_default();
+            json!({
+                "kind": kind, "ready": it.ready, "scheduled": it.scheduled, "claimed": it.claimed, "dead": it.dead,
+                "finished_last_minute": it.finished_last_minute,
+                "oldest_ready_seconds": it.oldest_ready.map(|age| age.as_secs_f64()), "paused": it.paused,
+                "scheduled_by_state": {
+                    "delayed": later.delayed, "retrying": later.retrying, "sleeping": later.sleeping,
+                    "waiting": later.waiting, "exact": later.is_exact,
+                },
+            })
+        };
+        json!({
+            "at": instant(self.stats.at),
+            "kinds": Value::from_iter(self.stats.kinds.iter().map(kind)),
+            "live_workers": self.live_workers,
+            "cooldowns": Value::from_iter(self.cooldowns.iter().map(cooldowns::document)),
+        })
+    }
+}
+
+/// The sum of each schema, and of all.
+pub(crate) fn sums<'a>(schemas: impl Iterator<Item = (&'a str, &'a Stats)>) -> Table {
+    let sums: Vec<(&str, KindStats)> = schemas.map(|(schema, stats)| (schema, stats.total())).collect();
+    let mut all = KindStats::default();
+    for (_, it) in &sums {
+        all.ready += it.ready;
+        all.scheduled += it.scheduled;
+        all.claimed += it.claimed;
+        all.dead += it.dead;
+        all.finished_last_minute += it.finished_last_minute;
+        all.oldest_ready = all.oldest_ready.max(it.oldest_ready);
+    }
+    let rows = sums.into_iter().chain([("all", all)]).map(|(name, it)| numbers(name.to_owned(), &it));
+    Table::new(&[&["SCHEMA"], NUMBERS.as_slice()].concat(), rows)
+}
+
+const NUMBERS: [&str; 6] = ["READY", "SCHEDULED", "CLAIMED", "DEAD", "PER MINUTE", "OLDEST READY"];
+
+fn numbers(name: String, it: &KindStats) -> Vec<String> {
+    let counts = [it.ready, it.scheduled, it.claimed, it.dead, it.finished_last_minute];
+    [name].into_iter().chain(counts.map(|count| count.to_string())).chain([age(it.oldest_ready)]).collect()
+}
+
+/// Such as `9 retrying, 9 waiting`.
+fn states(it: &ScheduledCounts) -> String {
+    let more = if it.is_exact { "" } else { "+" };
+    let states =
+        [(it.delayed, "delayed"), (it.retrying, "retrying"), (it.sleeping, "sleeping"), (it.waiting, "waiting")];
+    let with_jobs = states.into_iter().filter(|(jobs, _)| *jobs > 0);
+    Vec::from_iter(with_jobs.map(|(jobs, state)| format!("{jobs}{more} {state}"))).join(", ")
+}
