@@ -15,6 +15,9 @@ use crate::which::Which;
 /// Counting the jobs of a kind stops here, so that the page is quick and harmless.
 const MOST: u32 = 1_000;
 
+/// The kinds that reach `MOST` share this many scheduled jobs, because telling them apart costs more than counting them.
+const SCHEDULED_IN_ALL: u32 = 8_000;
+
 /// The numbers of one queue.
 pub(crate) struct Counts {
     pub(crate) stats: Stats,
@@ -64,11 +67,10 @@ pub(crate) fn sums(queues: &[&Counts]) -> Markup {
 
 impl Counts {
     pub(crate) async fn read(queue: &Queue) -> Result<Self, Error> {
-        Ok(Self {
-            stats: queue.stats_up_to(MOST).await?,
-            scheduled: queue.scheduled_up_to(MOST).await?,
-            failures: queue.failures_up_to(MOST).await?,
-        })
+        let stats = queue.stats_up_to(MOST).await?;
+        let large_kinds: u32 = stats.kinds.values().map(|it| u32::from(it.scheduled >= MOST.into())).sum();
+        let share = MOST.min(SCHEDULED_IN_ALL / large_kinds.max(1));
+        Ok(Self { stats, scheduled: queue.scheduled_up_to(share).await?, failures: queue.failures_up_to(MOST).await? })
     }
 
     /// The numbers of one kind or of all, with links to their jobs on the page `list`.
