@@ -121,7 +121,7 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
         vec![
             job.id.to_string(),
             job.kind.clone(),
-            job.once_key.clone().or_else(|| job.dedup_key.clone()).unwrap_or_default(),
+            job.dedup_key.clone().or_else(|| job.once_key.clone()).unwrap_or_default(),
             job.lane.clone().unwrap_or_default(),
             parent(job),
             job.status.to_string(),

@@ -54,14 +54,14 @@ fn table(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
                     @if cooldowns.iter().any(|it| holds_back(it, job)) { div { a.badge.paused href="limits" { "cooling down" } } }
                     @if let Some(progress) = job.progress { (bar(progress)) }
                 }
-                @if keys { (text("Key", job.once_key.as_ref().or(job.dedup_key.as_ref()))) }
+                @if keys { (text("Key", job.dedup_key.as_ref().or(job.once_key.as_ref()))) }
                 @if lanes { (text("Lane", job.lane.as_ref())) }
                 @if parents {
                     td.id data-label="Parent" {
                         @if let Some(id) = job.parent { a href={ "job?id=" (id) } { (id) } } @else { (none()) }
                     }
                 }
-                @if payloads { td.note { code { (short(job.payload_preview().unwrap_or_default())) } } }
+                @if payloads { td.note.wraps { code { (short(job.payload_preview().unwrap_or_default())) } } }
                 td { (when(job.created_at)) }
                 td.number data-label="Runs" { (job.run_count) }
                 td.note.wraps { (note(job)) }

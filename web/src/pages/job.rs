@@ -172,7 +172,7 @@ pub(crate) fn signal_form(id: JobId, name: &str, value: &str) -> Markup {
             input type="hidden" name="id" value=(id);
             input type="hidden" name="name" value=(name);
             label { "Value of the signal " (name) ", as JSON" input name="value" value=(value) placeholder="true" required; }
-            label { "One of a series" input type="checkbox" name="push"; }
+            label.check { input type="checkbox" name="push"; "One of a series" }
             button { "Send signal" }
         }
     }

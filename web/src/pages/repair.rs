@@ -56,7 +56,7 @@ pub(crate) fn from_step(access: &Access, job: &JobInfo, spans: &[Span]) -> Marku
                 input type="hidden" name="id" value=(job.id);
                 input type="hidden" name="children" value="on";
                 label { "Run it again from the step" input name="step" placeholder=(last) required; }
-                label { "Keep its signals" input type="checkbox" name="keep_signals"; }
+                label.check { input type="checkbox" name="keep_signals"; "Keep its signals" }
                 button { "Preview" }
             }
         }
