@@ -41,6 +41,7 @@ impl Servers {
         let path = format!("{}:{}:{}", ours.display(), postgres.display(), std::env::var("PATH").unwrap_or_default());
         let mut shell = Command::new("bash");
         shell.args(["-o", "pipefail", "-c", command]).current_dir(self.new.folder()).env("PATH", path);
+        shell.env("UNUSED_URL", new_url);
         let done = shell.env("DATABASE_URL", self.old.url()).env("NEW_URL", new_url).output().expect("a shell");
         let [out, err] = [&done.stdout, &done.stderr].map(|bytes| String::from_utf8_lossy(bytes).into_owned());
         assert!(done.status.success() && !err.contains("ERROR"), "{command}:\n{out}{err}");
