@@ -16,6 +16,9 @@ use crate::worker::runs::batches::OpenBatch;
 /// How long a batch waits for the next claim, in case the connection is busy or down.
 const PATIENCE: Duration = Duration::from_millis(100);
 
+/// A batch with a linger waits for a tenth of that, up to this time, because the jobs that it leaves behind would linger again.
+const LONGEST_PATIENCE: Duration = Duration::from_secs(10);
+
 /// Under limits, a claim at most doubles its batch. It may always ask for this many jobs.
 const CAREFUL_CLAIM: usize = 16;
 
@@ -69,7 +72,7 @@ impl Filling {
     }
 
     pub(super) fn deadline(cx: &WorkerContext) -> Option<Instant> {
-        let times = cx.runs.open_batches().map(|(_, open)| latest_start(open));
+        let times = cx.runs.open_batches().map(|(kind, open)| latest_start(cx, kind, open));
         times.filter(|at| *at > cx.now).min()
     }
 
@@ -77,7 +80,9 @@ impl Filling {
     pub(super) fn tick(&mut self, cx: &WorkerContext, claiming: Option<usize>) {
         for (kind, open) in cx.runs.open_batches().filter(|(kind, _)| Some(*kind) != claiming) {
             let Some(supply) = self.kinds.get_mut(&kind) else { continue };
-            if supply.exhausted_at >= Some(open.opened_at) || latest_start(open) <= cx.now && !waits_for_claim(cx) {
+            if supply.exhausted_at >= Some(open.opened_at)
+                || latest_start(cx, kind, open) <= cx.now && !waits_for_claim(cx)
+            {
                 cx.out.direct(Directive::StartBatch(kind));
             } else if supply.demand == Demand::Idle {
                 supply.demand.raise();
@@ -95,6 +100,7 @@ fn waits_for_claim(cx: &WorkerContext) -> bool {
     cx.shutdown.stops_by_itself() && cx.shutdown.claims_left() > 0
 }
 
-fn latest_start(open: &OpenBatch) -> Instant {
-    later(open.grown_at, PATIENCE)
+fn latest_start(cx: &WorkerContext, kind: usize, open: &OpenBatch) -> Instant {
+    let linger = cx.rules.kind(kind).and_then(|rule| rule.batch).map_or(Duration::ZERO, |batch| batch.linger);
+    later(open.grown_at, (linger / 10).clamp(PATIENCE, LONGEST_PATIENCE))
 }

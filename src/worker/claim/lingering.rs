@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use super::Claimer;
+use super::respite::Heard;
 use crate::job::batch::Batch;
 use crate::worker::Rules;
 use crate::worker::capacity::Capacity;
@@ -182,6 +183,8 @@ impl Claimer {
             linger.question.set(cx.after(if reply.is_ok() { poll_max } else { RETRY }));
             if linger.state == State::NotDue {
                 linger.state = State::Due;
+                self.must_choose = true;
+                self.hear(Heard::Other);
                 self.expect_jobs_of(kind);
             }
         } else {

@@ -55,7 +55,7 @@ pub(super) struct Claimer {
     reserved: Demand,
     prospects: Prospects,
     /// New jobs that were announced by their IDs, and that no claim has got yet.
-    awaited: Vec<i64>,
+    announced: Vec<i64>,
     filling: Filling,
     lingering: Lingering,
     lanes: Option<Lanes>,
@@ -121,7 +121,7 @@ impl Claimer {
             plain: Demand::Wanted,
             reserved: Demand::Wanted,
             prospects: Prospects::new(rules.kinds.len()),
-            awaited: Vec::new(),
+            announced: Vec::new(),
             filling: Filling::new(rules),
             lingering: Lingering::new(rules),
             lanes: None,
@@ -217,7 +217,7 @@ impl Claimer {
         self.lanes.iter_mut().for_each(|lanes| lanes.on_notice(cx, notice));
         match notice {
             Notice::NewJob(kind, job) if cx.hears_notifications() => {
-                self.await_new_job(cx, *kind, *job);
+                self.expect_new_job(cx, *kind, *job);
                 self.note_news_of(*kind);
             }
             Notice::Ready(kind) if cx.hears_notifications() => {

@@ -49,7 +49,7 @@ impl Claimer {
         if got < sent.size() && (reply.jobs.iter().any(|job| job.expired) || !reply.malformed.is_empty()) {
             self.wake();
         }
-        self.check_awaited(sent, &reply);
+        self.check_announced(sent, &reply);
         let may_be_more = self.plain.is_wanted();
         if class == Class::FreeSlots {
             let is_full = got >= sent.size();

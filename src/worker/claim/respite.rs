@@ -15,7 +15,7 @@ use crate::worker::queries::claim::{Claim, ClaimReply};
 const RESPITE: Duration = Duration::from_secs(5);
 
 /// More new jobs than this are a backlog.
-const MOST_AWAITED: usize = 64;
+const MOST_ANNOUNCED: usize = 64;
 
 /// The news since the last full search was sent. A later variant replaces an earlier one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,23 +51,23 @@ impl Respite {
 impl Claimer {
     pub(super) fn hear(&mut self, news: Heard) {
         if news == Heard::Other {
-            self.awaited.clear();
+            self.announced.clear();
         }
         for respite in self.lanes.iter_mut().map(|lanes| &mut lanes.respite).chain([&mut self.start.respite]) {
             respite.heard = respite.heard.max(news);
         }
     }
 
-    pub(super) fn await_new_job(&mut self, cx: &WorkerContext, kind: usize, job: i64) {
-        self.awaited.push(job);
-        let comes_next = self.awaited.len() <= MOST_AWAITED && !cx.rules.lingers(kind);
+    pub(super) fn expect_new_job(&mut self, cx: &WorkerContext, kind: usize, job: i64) {
+        self.announced.push(job);
+        let comes_next = self.announced.len() <= MOST_ANNOUNCED && !cx.rules.lingers(kind);
         self.hear(if comes_next { Heard::NewJobs } else { Heard::Other });
     }
 
     /// A job that is still missing when no further claim follows may lie before the bounds, because its transaction was long.
-    pub(super) fn check_awaited(&mut self, sent: &Claim, reply: &ClaimReply) {
-        self.awaited.retain(|awaited| reply.jobs.iter().all(|job| job.id.job != *awaited));
-        if reply.size() >= sent.size() || !self.awaited.is_empty() && !self.plain.is_wanted() {
+    pub(super) fn check_announced(&mut self, sent: &Claim, reply: &ClaimReply) {
+        self.announced.retain(|announced| reply.jobs.iter().all(|job| job.id.job != *announced));
+        if reply.size() >= sent.size() || !self.announced.is_empty() && !self.plain.is_wanted() {
             self.hear(Heard::Other);
         }
     }

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
+use crate::events::observer::Event;
+use crate::job::batch::Batch;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
@@ -127,4 +129,16 @@ fn beside_a_dump_single_jobs_need_few_full_searches_and_an_old_job_still_starts_
         world.run_until(world.time + ms(100));
         assert!(world.all_finished(), "{kind}");
     }
+}
+
+#[test]
+fn a_slow_moment_splits_no_batch_whose_rest_would_linger_again() {
+    let mut world = World::new(1);
+    world.enqueue_many("a", 30);
+    let batch = Some(Batch::up_to(30).linger(Duration::from_secs(3_600)));
+    world.add(config(4), vec![KindRule { batch, ..kind("a") }]);
+    world.run_while(ms(1_000), |world| world.nodes[0].events(|it| matches!(it, Event::Claimed { .. })) == 0);
+    world.take_server_away(ms(300));
+    world.run_until(ms(9_000));
+    assert!(matches!(world.batches[..], [(_, 30)]), "{:?}", world.batches);
 }
