@@ -9,6 +9,7 @@ use std::time::SystemTime;
 use crate::error::{Error, ErrorKind};
 use crate::handler::cancellation::CancelReason;
 use crate::handler::output::RunOutput;
+use crate::handler::output::buffer::OutputWrite;
 use crate::handler::queries::children::ChildrenPage;
 use crate::handler::queries::steps::{FindSteps, FoundStep, StepAnswer, StepEntry, StepResult};
 use crate::job::cooldown::NewCooldown;
@@ -30,8 +31,8 @@ pub(crate) enum HandlerRequest {
     CoolDown(NewCooldown),
     /// This buffer has new progress or output.
     Output(Arc<RunOutput>),
-    /// Store it now. The sender is dropped when that is done, or has taken too long.
-    FlushOutput(AnswerSender<()>),
+    /// Store it now. The sender is dropped when that is done, or has taken too long. Behind a pooler, it gets what is left then.
+    FlushOutput(AnswerSender<Vec<OutputWrite>>),
     /// The task has a lane, but its job has none.
     LacksLane { kind: &'static str },
     /// Read what the job has behind it.

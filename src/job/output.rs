@@ -92,18 +92,42 @@ impl fmt::Display for OutputItem {
     }
 }
 
-/// A position in the output of one job. The default is the beginning.
+/// A position in the output of a job. The default is the beginning.
 ///
-/// Its text, such as `2-17` for the 17th item of the second run, can be the ID of a server-sent event.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// Its text can be the ID of a server-sent event. `2-17@52` stands for the 17th item of the second run of job 52. A reader of another
+/// job ignores such a cursor, because a later job may have taken its key. `2-17` applies to any job.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct OutputCursor {
+    pub(crate) job: Option<i64>,
+    pub(crate) position: ItemPosition,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct ItemPosition {
     pub(crate) run: i32,
     pub(crate) number: i64,
 }
 
+impl OutputCursor {
+    pub(crate) fn position_in(self, job: i64) -> ItemPosition {
+        if self.job.is_none_or(|own| own == job) { self.position } else { ItemPosition::default() }
+    }
+
+    fn read(text: &str) -> Option<Self> {
+        let (position, job) = match text.split_once('@') {
+            Some((position, job)) => (position, Some(job.parse().ok()?)),
+            None => (text, None),
+        };
+        let (run, number) = position.split_once('-')?;
+        let position = ItemPosition { run: run.parse().ok()?, number: number.parse().ok()? };
+        (position.number >= 0).then_some(Self { job, position })
+    }
+}
+
 impl fmt::Display for OutputCursor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}", self.run, self.number)
+        write!(f, "{}-{}", self.position.run, self.position.number)?;
+        self.job.map_or(Ok(()), |job| write!(f, "@{job}"))
     }
 }
 
@@ -111,9 +135,8 @@ impl FromStr for OutputCursor {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
-        let read = |(run, number): (&str, &str)| Some(Self { run: run.parse().ok()?, number: number.parse().ok()? });
-        let cursor = text.split_once('-').and_then(read).filter(|cursor| cursor.number >= 0);
-        cursor.ok_or_else(|| Error::new(ErrorKind::Config, "this is not the cursor of an item, such as \"2-17\""))
+        Self::read(text)
+            .ok_or_else(|| Error::new(ErrorKind::Config, "this is not the cursor of an item, such as \"2-17@52\""))
     }
 }
 
@@ -121,19 +144,19 @@ impl FromStr for OutputCursor {
 #[derive(Clone, Debug)]
 pub(crate) struct StoredItems {
     /// The item before the first one, whether it is stored or not.
-    pub(crate) after: OutputCursor,
-    pub(crate) last: OutputCursor,
+    pub(crate) after: ItemPosition,
+    pub(crate) last: ItemPosition,
     pub(crate) items: Vec<OutputItem>,
 }
 
 /// What the rows tell a reader at this cursor. Moves the cursor behind them.
-pub(crate) fn updates<R>(rows: Vec<StoredItems>, cursor: &mut OutputCursor) -> Vec<Update<R>> {
+pub(crate) fn updates<R>(rows: Vec<StoredItems>, cursor: &mut ItemPosition) -> Vec<Update<R>> {
     let mut updates = Vec::new();
     for row in rows {
         if row.after > *cursor && !matches!(updates.last(), Some(Update::Gap)) {
             updates.push(Update::Gap);
         }
-        updates.extend(row.items.into_iter().filter(|item| item.cursor > *cursor).map(Update::Item));
+        updates.extend(row.items.into_iter().filter(|item| item.cursor.position > *cursor).map(Update::Item));
         *cursor = row.last.max(*cursor);
     }
     updates
@@ -145,7 +168,7 @@ mod tests {
 
     #[test]
     fn a_cursor_is_read_from_its_text_and_from_no_other() {
-        let cursor = OutputCursor { run: 2, number: 17 };
+        let cursor = OutputCursor { job: Some(52), position: ItemPosition { run: 2, number: 17 } };
         assert_eq!(cursor.to_string().parse::<OutputCursor>().unwrap(), cursor);
         for text in ["", "17", "-1-2", "0--1", "1-x", "99999999999-1"] {
             assert_eq!(text.parse::<OutputCursor>().unwrap_err().kind(), ErrorKind::Config, "{text}");

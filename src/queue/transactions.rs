@@ -42,6 +42,16 @@ impl<C: Client> Borrowed<C> {
         Ok(operation.read_all(&self.results(operation).await?)?)
     }
 
+    /// Runs a statement whose failure leaves the transaction as it was.
+    pub(crate) async fn attempt<O: Operation>(&mut self, operation: &O) -> Result<O::Output, ClientError> {
+        self.command(SAVEPOINT).await?;
+        let done = self.try_ask(operation).await;
+        if done.is_err() {
+            self.command(ROLL_BACK).await?;
+        }
+        self.command(RELEASE).await.and(done)
+    }
+
     pub(crate) async fn enqueue<'a, T: Task, I>(&mut self, tasks: &mut EnqueueInTransaction<'a, T, I>)
     where
         I: Iterator<Item: Into<Submit<'a, T>>>,

@@ -66,7 +66,8 @@ impl Waiter {
     }
 
     fn reader(&self) -> Option<Reader> {
-        Some((self.request.job.get(), self.request.followed?.cursor))
+        let job = self.request.job.get();
+        Some((job, self.request.followed?.cursor.position_in(job)))
     }
 
     /// Its answer from a look for its job. `None` means that it goes on waiting.
@@ -105,11 +106,7 @@ impl Waiter {
     }
 
     fn late_at(&self) -> Instant {
-        if self.looked.is_some() || self.has_caught_up() {
-            self.request.until
-        } else {
-            self.request.until.max(later(self.since, ONE_LOOK))
-        }
+        if self.looked.is_some() { self.request.until } else { self.request.until.max(later(self.since, ONE_LOOK)) }
     }
 }
 

@@ -19,7 +19,7 @@ sized AS (
   SELECT f.*, count(f.bytes) OVER earlier <= 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
   FROM found f
   WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
-SELECT s.reader, s.run_no, s.last_no, s.after_run, s.after_no, s.at, s.done AS progress_done, s.total AS progress_total, s.has_room,
+SELECT s.reader, s.job_id, s.run_no, s.last_no, s.after_run, s.after_no, s.at, s.done AS progress_done, s.total AS progress_total, s.has_room,
   CASE WHEN s.has_room THEN s.items END AS items, CASE WHEN s.has_room THEN s.steps END AS steps
 FROM sized s
 ORDER BY s.place

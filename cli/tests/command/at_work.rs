@@ -54,7 +54,7 @@ fn json_has_a_line_for_each_update_with_values_as_they_are_stored() {
     assert_eq!(types.join(" "), "item item gap item item item item progress end");
     assert_eq!(
         json!(["cursor", "run", "step", "value"].map(|name| &updates[5][name])),
-        json!(["2-1", 2, "draft", "Hello"])
+        json!(["2-1@1", 2, "draft", "Hello"])
     );
     assert_eq!(out.matches("123456789012345678901").count(), 2, "{out}");
 }

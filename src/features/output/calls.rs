@@ -15,7 +15,9 @@ use crate::features::workflow::recipient::Recipient;
 use crate::job::ended::Ended;
 use crate::job::id::JobId;
 use crate::job::output::{OutputCursor, Update, updates};
+use crate::limits::MAX_OUTPUT;
 use crate::queue::following::{Followed, JobNews};
+use crate::queue::queries::output::OutputPage;
 
 /// `None` means that no job has the key.
 type Reading = Pin<Box<dyn Future<Output = Result<Option<(JobId, JobNews)>, Error>> + Send>>;
@@ -26,6 +28,8 @@ pub(crate) struct Follower<R> {
     job: Recipient,
     seen: Followed,
     until: Instant,
+    /// The bytes that it has asked for after that time. `None` before.
+    overdue_bytes: Option<usize>,
     reading: Option<Reading>,
     unread: VecDeque<Result<Update<R>, Error>>,
     has_ended: bool,
@@ -41,6 +45,7 @@ impl<R: DeserializeOwned> Follower<R> {
             job,
             seen: Followed::default(),
             until: QueueHandle::deadline(Duration::MAX),
+            overdue_bytes: None,
             reading: None,
             unread: VecDeque::new(),
             has_ended: false,
@@ -52,11 +57,14 @@ impl<R: DeserializeOwned> Follower<R> {
     }
 
     pub(crate) fn timeout(self, timeout: Duration) -> Self {
-        Self { until: QueueHandle::deadline(timeout), reading: None, ..self }
+        Self { until: QueueHandle::deadline(timeout), overdue_bytes: None, reading: None, ..self }
     }
 
     pub(crate) fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Update<R>, Error>>> {
         while self.unread.is_empty() && !self.has_ended {
+            if self.reading.is_none() && QueueHandle::deadline(Duration::ZERO) >= self.until {
+                self.overdue_bytes.get_or_insert(0);
+            }
             let begin = || -> Reading { Box::pin(read(self.queue.clone(), self.job.clone(), self.seen, self.until)) };
             let answer = ready!(self.reading.get_or_insert_with(begin).as_mut().poll(cx));
             self.reading = None;
@@ -71,7 +79,9 @@ impl<R: DeserializeOwned> Follower<R> {
 
     fn learn(&mut self, job: JobId, JobNews { page, created_at, end }: JobNews) {
         self.job = job.into();
-        self.unread.extend(updates(page.rows, &mut self.seen.cursor).into_iter().map(Ok));
+        let end = end.or_else(|| self.is_last_page(&page).then_some(Ended::Late(job)));
+        self.seen.cursor = OutputCursor { job: Some(job.get()), position: self.seen.cursor.position_in(job.get()) };
+        self.unread.extend(updates(page.rows, &mut self.seen.cursor.position).into_iter().map(Ok));
         if let Some(progress) = page.progress.filter(|_| page.progress != self.seen.progress) {
             self.unread.push_back(Ok(Update::Progress(progress)));
         }
@@ -79,6 +89,13 @@ impl<R: DeserializeOwned> Follower<R> {
         if let Some(end) = end {
             self.end(end.decode().map_err(|error| error.waiting_for(job)));
         }
+    }
+
+    /// After its time, it reads what was stored by then. That is less than twice what a job keeps, however fast the job writes.
+    fn is_last_page(&mut self, page: &OutputPage) -> bool {
+        let Some(bytes) = &mut self.overdue_bytes else { return false };
+        *bytes += page.rows.iter().flat_map(|row| &row.items).map(|item| item.json().len()).sum::<usize>();
+        !page.has_more || *bytes >= 2 * MAX_OUTPUT
     }
 
     fn end(&mut self, end: Result<Ended<R>, Error>) {

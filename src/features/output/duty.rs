@@ -12,6 +12,7 @@ use super::queries::StoreOutput;
 use super::source::Source;
 use crate::connection::batch_size::PORTION;
 use crate::connection::fault::{Fault, FaultKind};
+use crate::handler::output::buffer::OutputWrite;
 use crate::handler::request::HandlerRequest;
 use crate::job::id::RunId;
 use crate::worker::prelude::*;
@@ -21,6 +22,9 @@ use crate::worker::runs::run::RowState;
 const INTERVAL: Duration = Duration::from_millis(100);
 const INTERVAL_AFTER_FAILURE: Duration = Duration::from_secs(1);
 
+/// The time until urgent output is sent again after a fault that may pass, such as a lock on the table.
+const RETRY: Duration = Duration::from_millis(500);
+
 /// After so many failed attempts, a result is stored without the rest of its run's output.
 const ATTEMPTS: u32 = 20;
 
@@ -28,7 +32,7 @@ const ATTEMPTS: u32 = 20;
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Behind a pooler, that transaction may hold the very connection that the worker waits for.
-const PATIENCE_WITH_POOLER: Duration = Duration::from_secs(1);
+const PATIENCE_WITH_POOLER: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
 pub(crate) struct Outputs {
@@ -75,17 +79,7 @@ impl Duty for Outputs {
 
     fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
         let is_regular = !self.rest.is_running(cx.now);
-        let mut due: Vec<&mut Source> = self.sources.values_mut().filter(|it| is_regular || it.is_urgent()).collect();
-        due.sort_by_key(|source| (!source.is_urgent(), source.sent_at));
-        let mut writes = Vec::new();
-        let mut bytes = 0;
-        for write in due.into_iter().filter_map(|source| source.next(cx)) {
-            bytes += write.bytes();
-            writes.push(write);
-            if bytes >= PORTION as usize {
-                break;
-            }
-        }
+        let writes = self.due_writes(cx, is_regular);
         if writes.is_empty() {
             return None;
         }
@@ -107,24 +101,48 @@ impl Duty for Outputs {
 }
 
 impl Outputs {
+    fn due_writes(&mut self, cx: &WorkerContext, is_regular: bool) -> Vec<OutputWrite> {
+        if let Some(write) = self.sources.values_mut().filter(|it| it.goes_alone).find_map(|it| it.next(cx)) {
+            return vec![write];
+        }
+        let mut due: Vec<&mut Source> = self.sources.values_mut().filter(|it| is_regular || it.is_urgent()).collect();
+        due.sort_by_key(|source| (!source.is_urgent(), source.sent_at));
+        let mut writes = Vec::new();
+        let mut bytes = 0;
+        for write in due.into_iter().filter_map(|source| source.next(cx)) {
+            bytes += write.bytes();
+            writes.push(write);
+            if bytes >= PORTION as usize {
+                break;
+            }
+        }
+        writes
+    }
+
     fn replied(&mut self, cx: &WorkerContext, sent: &StoreOutput, reply: Replied<'_, StoreOutput>) -> Handled {
         let is_rejected = reply.as_ref().is_err_and(|fault| self.is_final(fault));
+        let retry_in =
+            if reply.as_ref().is_err_and(|fault| fault.kind == FaultKind::Transient) { RETRY } else { INTERVAL };
+        let mut next_try = INTERVAL_AFTER_FAILURE;
         for write in &sent.writes {
             let Some(source) = self.sources.get_mut(&write.id) else { continue };
             if reply.as_ref().is_ok_and(|locked| !locked.contains(&write.id)) {
-                source.unconfirmed = None;
+                source.confirmed();
                 continue;
             }
-            source.failed(cx, reply.is_ok());
+            source.failed(cx, retry_in, reply.is_ok());
             if is_rejected {
-                source.unconfirmed = Some(write.as_gap());
+                source.rejected(sent.writes.len() == 1);
+            }
+            if source.is_urgent() || source.goes_alone {
+                next_try = retry_in;
             }
         }
         if reply.is_ok() {
             return Ok(());
         }
         self.rest.set(cx.after(INTERVAL_AFTER_FAILURE));
-        Err(Resend::In(INTERVAL_AFTER_FAILURE))
+        Err(Resend::In(next_try))
     }
 
     /// True if the server would reject the same items again.

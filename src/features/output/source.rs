@@ -1,32 +1,33 @@
 //! The worker's side of one run's output: what is to be stored next, and who waits for that.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use super::queries::OutputWrite;
 use crate::handler::output::RunOutput;
+use crate::handler::output::buffer::OutputWrite;
 use crate::handler::request::AnswerSender;
 use crate::job::id::RunId;
 use crate::job::output::Progress;
+use crate::limits::MAX_OUTPUT;
 use crate::worker::prelude::*;
 
 /// The least time between two stored values of a job's progress. Each one leaves an old version of a row.
 const PROGRESS_EVERY: Duration = Duration::from_millis(500);
 
-/// The time until output is sent again whose run waits for it.
-const RETRY: Duration = Duration::from_millis(100);
-
 pub(super) struct Source {
     id: RunId,
     output: Arc<RunOutput>,
-    /// It is sent unchanged until the server has it, so that a lost reply repeats no item.
-    pub(super) unconfirmed: Option<OutputWrite>,
+    /// Each is sent unchanged until the server has it, so that a lost reply repeats no item.
+    unconfirmed: VecDeque<OutputWrite>,
+    /// The first of them was in a statement that the server has rejected, and may be the cause.
+    pub(super) goes_alone: bool,
     progress: Option<Progress>,
     progress_rest: Timer,
     /// The items up to this number are stored without delay, and so is the progress.
     urgent_until: Option<i64>,
     /// Handlers that wait for that, each for a limited time.
-    waiting: Vec<(AnswerSender<()>, Timer)>,
+    waiting: Vec<(AnswerSender<Vec<OutputWrite>>, Timer)>,
     retry: Timer,
     pub(super) sent_at: Option<Instant>,
     /// The failed attempts since the end of the run. `None` while it goes on.
@@ -38,7 +39,8 @@ impl Source {
         Self {
             id,
             output,
-            unconfirmed: None,
+            unconfirmed: VecDeque::new(),
+            goes_alone: false,
             progress: None,
             progress_rest: Timer::default(),
             urgent_until: None,
@@ -56,7 +58,7 @@ impl Source {
         self.urgent_until = Some(buffer.emitted());
     }
 
-    pub(super) fn flush(&mut self, sender: AnswerSender<()>, patience: Timer) {
+    pub(super) fn flush(&mut self, sender: AnswerSender<Vec<OutputWrite>>, patience: Timer) {
         self.hurry();
         self.waiting.push((sender, patience));
     }
@@ -74,12 +76,46 @@ impl Source {
     }
 
     pub(super) fn tick(&mut self, cx: &WorkerContext) {
-        if self.unconfirmed.is_none() && self.progress.is_none() {
+        if self.unconfirmed.is_empty() && self.progress.is_none() {
             self.urgent_until.take_if(|number| self.output.buffer.lock().has_given(*number));
         }
-        // Dropping a sender lets its handler go on.
-        let is_urgent = self.is_urgent();
-        self.waiting.retain(|(_, patience)| is_urgent && patience.is_running(cx.now) && !cx.shutdown.is_forced());
+        if !self.is_urgent() {
+            // Dropping a sender lets its handler go on.
+            self.waiting.clear();
+        }
+        for (sender, patience) in std::mem::take(&mut self.waiting) {
+            if patience.is_running(cx.now) && !cx.shutdown.is_forced() {
+                self.waiting.push((sender, patience));
+            } else if cx.connections.is_pooled(Link::Work) {
+                sender.send(Ok(self.copy_of_urgent(cx)));
+            }
+        }
+    }
+
+    /// For the handler to store in its own transaction. The originals stay here, because that may be rolled back.
+    fn copy_of_urgent(&mut self, cx: &WorkerContext) -> Vec<OutputWrite> {
+        // A long outage must not move a buffer here for each step of the run.
+        while self.unconfirmed.iter().map(OutputWrite::bytes).sum::<usize>() < MAX_OUTPUT {
+            let Some(write) = self.take(cx) else { break };
+            self.unconfirmed.push_back(write);
+            if self.urgent_until.is_none_or(|number| self.output.buffer.lock().has_given(number)) {
+                break;
+            }
+        }
+        self.unconfirmed.iter().cloned().collect()
+    }
+
+    pub(super) fn confirmed(&mut self) {
+        self.unconfirmed.pop_front();
+        self.goes_alone = false;
+    }
+
+    /// Its items become a gap only if no other run can have caused the rejection.
+    pub(super) fn rejected(&mut self, was_alone: bool) {
+        self.goes_alone = !was_alone;
+        if let Some(write) = self.unconfirmed.front_mut().filter(|_| was_alone) {
+            *write = write.as_gap();
+        }
     }
 
     pub(super) fn timers(&self) -> impl Iterator<Item = Timer> {
@@ -91,11 +127,12 @@ impl Source {
         if self.retry.is_running(cx.now) {
             return None;
         }
-        if self.unconfirmed.is_none() {
-            self.unconfirmed = Some(self.take(cx)?);
+        if self.unconfirmed.is_empty() {
+            let write = self.take(cx)?;
+            self.unconfirmed.push_back(write);
         }
         self.sent_at = Some(cx.now);
-        self.unconfirmed.clone()
+        self.unconfirmed.front().cloned()
     }
 
     fn take(&mut self, cx: &WorkerContext) -> Option<OutputWrite> {
@@ -115,8 +152,8 @@ impl Source {
     }
 
     /// A lock on the job would hold back its result anyway, so that is no reason to give up.
-    pub(super) fn failed(&mut self, cx: &WorkerContext, is_locked: bool) {
-        self.retry.set(cx.after(RETRY));
+    pub(super) fn failed(&mut self, cx: &WorkerContext, retry_in: Duration, is_locked: bool) {
+        self.retry.set(cx.after(retry_in));
         match &mut self.failures_since_end {
             Some(failures) => *failures += u32::from(!is_locked || cx.shutdown.is_forced()),
             None if self.waiting.is_empty() => self.urgent_until = None,

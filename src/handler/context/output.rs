@@ -8,6 +8,7 @@ use super::Context;
 use crate::error::{Error, ErrorKind};
 use crate::handler::outcome::TaskError;
 use crate::handler::output::OutputWriter;
+use crate::handler::output::buffer::OutputWrite;
 use crate::handler::request::{Answer, HandlerRequest, ask};
 use crate::job::ended::Attaches;
 
@@ -45,6 +46,12 @@ impl<C> Context<C> {
     #[must_use]
     pub fn output(&self) -> OutputWriter {
         let output = Arc::clone(self.output.get_or_init(Arc::default));
+        if self.has_sent_attachment && self.may_have_completed() {
+            output.warn_once(
+                self.facts.id,
+                "progress and output after the job's completion are lost, unless that is rolled back",
+            );
+        }
         OutputWriter::new(self.facts.id, output, Arc::clone(&self.worker.send_request), &self.steps)
     }
 
@@ -83,7 +90,7 @@ impl<C> Context<C> {
     }
 
     /// Asks the worker to store the output now, if there is any. It answers when that is done, or has taken too long.
-    pub(crate) fn flush_output(&self) -> Option<Answer<()>> {
+    pub(crate) fn flush_output(&self) -> Option<Answer<Vec<OutputWrite>>> {
         self.output.get().map(|_| ask(&self.worker.send_request, self.facts.id, HandlerRequest::FlushOutput))
     }
 }

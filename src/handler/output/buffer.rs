@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::job::id::RunId;
 use crate::job::output::Progress;
 use crate::limits::MAX_OUTPUT;
 use crate::text::Json;
@@ -27,6 +28,30 @@ impl NewItem {
 pub(crate) struct NewItems {
     pub(crate) last: i64,
     pub(crate) items: Vec<NewItem>,
+}
+
+/// What one statement stores for one run.
+#[derive(Clone, Debug)]
+pub(crate) struct OutputWrite {
+    pub(crate) id: RunId,
+    pub(crate) items: Option<Arc<NewItems>>,
+    pub(crate) progress: Option<Progress>,
+}
+
+impl OutputWrite {
+    pub(crate) fn bytes(&self) -> usize {
+        self.each_item().map(NewItem::bytes).sum()
+    }
+
+    /// The same, with a gap in place of its items.
+    pub(crate) fn as_gap(&self) -> Self {
+        let items = self.items.as_ref().map(|it| Arc::new(NewItems { last: it.last, items: Vec::new() }));
+        Self { items, ..*self }
+    }
+
+    pub(crate) fn each_item(&self) -> impl Iterator<Item = &NewItem> {
+        self.items.iter().flat_map(|it| &it.items)
+    }
 }
 
 /// Items are numbered from 1. A dropped item keeps its number, which is how readers see the gap.

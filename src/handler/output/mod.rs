@@ -27,6 +27,14 @@ pub(crate) struct RunOutput {
     has_warned: AtomicBool,
 }
 
+impl RunOutput {
+    pub(super) fn warn_once(&self, id: RunId, what: &str) {
+        if !self.has_warned.swap(true, Ordering::Relaxed) {
+            log_safely(Level::Warn, format_args!("job {}: {what}", id.job));
+        }
+    }
+}
+
 /// Writes the progress and the output of a run, for code that can't borrow its [`Context`](crate::Context), such as another thread.
 ///
 /// Get one from [`Context::output`](crate::Context::output). After the end of the run, it ignores all calls.
@@ -59,7 +67,8 @@ impl OutputWriter {
     /// As [`Context::emit`](crate::Context::emit).
     pub fn emit(&self, value: impl Serialize) {
         let encode = || text::to_json("an item of the output", &value, MAX_ITEM).map_err(|error| error.to_string());
-        let value = guarded(encode).unwrap_or_else(Err).inspect_err(|why| self.warn_once(why)).ok();
+        let warn = |why: &String| self.output.warn_once(self.id, &format!("its readers get a gap: {why:?}"));
+        let value = guarded(encode).unwrap_or_else(Err).inspect_err(warn).ok();
         let step = self.steps.upgrade().and_then(|steps| steps.get()?.step_on_this_thread());
         let item = value.map(|value| NewItem { step: step.or_else(|| self.origin.clone()), value });
         self.write(|buffer| buffer.push(item));
@@ -73,12 +82,6 @@ impl OutputWriter {
         // With the lock, so that the worker hears of the buffer before another thread can write to it and end the run.
         if was_empty && !buffer.is_empty() {
             (self.send_request)(self.id, HandlerRequest::Output(Arc::clone(&self.output)));
-        }
-    }
-
-    fn warn_once(&self, why: &str) {
-        if !self.output.has_warned.swap(true, Ordering::Relaxed) {
-            log_safely(Level::Warn, format_args!("job {}: its readers get a gap: {why:?}", self.id.job));
         }
     }
 }

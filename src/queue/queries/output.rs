@@ -4,7 +4,7 @@ use tokio_postgres::types::Json as AsJson;
 
 use super::ends::{Ends, ReadEnds};
 use crate::connection::batch_size::PORTION;
-use crate::job::output::{OutputCursor, OutputItem, Progress, StoredItems};
+use crate::job::output::{ItemPosition, OutputCursor, OutputItem, Progress, StoredItems};
 use crate::sql::job_rows::progress;
 use crate::sql::prelude::*;
 use crate::text::Json;
@@ -21,7 +21,7 @@ pub(crate) struct ReadOutput {
 }
 
 /// A job, and how much of its output is known.
-pub(crate) type Reader = (i64, OutputCursor);
+pub(crate) type Reader = (i64, ItemPosition);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OutputPage {
@@ -82,15 +82,16 @@ impl Operation for ReadOutput {
 }
 
 pub(crate) fn stored_items(row: &Row) -> Result<StoredItems, ReadError> {
-    let last = OutputCursor { run: get(row, "run_no")?, number: get(row, "last_no")? };
-    let after = OutputCursor { run: get(row, "after_run")?, number: get(row, "after_no")? };
+    let last = ItemPosition { run: get(row, "run_no")?, number: get(row, "last_no")? };
+    let after = ItemPosition { run: get(row, "after_run")?, number: get(row, "after_no")? };
+    let job = get(row, "job_id")?;
     let stored_at = get(row, "at")?;
     let AsJson::<Vec<Json>>(values) = get(row, "items")?;
     let AsJson::<Vec<Option<String>>>(steps) = get(row, "steps")?;
     let mut items = Vec::with_capacity(values.len());
     for (number, (value, step)) in (1..=last.number).rev().zip(values.into_iter().zip(steps).rev()) {
         items.push(OutputItem {
-            cursor: OutputCursor { number, ..last },
+            cursor: OutputCursor { job, position: ItemPosition { number, ..last } },
             run_count: last.run.unsigned_abs(),
             step,
             stored_at,

@@ -14,7 +14,7 @@ WITH found AS (
     (SELECT o.* FROM {schema}.output o WHERE (o.job_id, o.run_no, o.last_no) > (r.id, r.run, r.number) AND o.job_id <= r.id
      ORDER BY o.job_id, o.run_no, o.last_no LIMIT $4::bigint)) o),
 {sized}
-SELECT s.reader, s.run_no, s.last_no, s.after_run, s.after_no, s.at, s.done AS progress_done, s.total AS progress_total, s.has_room,
+SELECT s.reader, s.job_id, s.run_no, s.last_no, s.after_run, s.after_no, s.at, s.done AS progress_done, s.total AS progress_total, s.has_room,
   CASE WHEN s.has_room THEN s.items END AS items, CASE WHEN s.has_room THEN s.steps END AS steps
 FROM sized s
 ORDER BY s.place

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::job::ended::Ended;
 use crate::job::id::JobId;
 use crate::queue::call::WaitForEnd;
+use crate::queue::following::Followed;
 use crate::queue::queries::ends::{Ends, JobEnd, ReadEnds};
 
 use super::*;
@@ -267,4 +268,14 @@ fn a_caller_does_not_get_the_end_of_a_later_job_with_the_id_of_its_lost_one() {
     let ended = [(1, JobEnd::Known(Ended::Dead(None)))].into();
     queue.reply(Reply::new::<ReadEnds>(Ends { ended, created_at: [(1, 101.0)].into(), ..Ends::default() }));
     assert_eq!(queue.answers[&1].as_ref().unwrap(), &Response::Ended(Ended::Gone));
+}
+
+#[test]
+fn a_follower_that_comes_back_after_its_time_still_gets_a_look() {
+    let mut queue = TestQueue::ready();
+    let caller = Arc::new(());
+    let followed = Some(Followed { has_caught_up: true, ..Followed::default() });
+    let request = WaitForEnd { job: JobId(1), until: queue.now, caller: Arc::downgrade(&caller), followed };
+    queue.tell(QueueInput::Call(1, Request::Wait(request)));
+    assert_eq!(queue.next_look(), 50 * MS);
 }

@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 
 use crate::features::fleet::info::DeclaredKind;
 use crate::features::schedule::{Missed, Overlap, Rule};
-use crate::handler::output::buffer::{NewItem, NewItems};
+use crate::handler::output::buffer::{NewItem, NewItems, OutputWrite};
 pub(crate) use crate::job::cooldown::NewCooldown;
 use crate::job::filter::JobFilter;
 use crate::job::id::RunId;
@@ -18,7 +18,7 @@ use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;
 use crate::job::limits::Limits;
 use crate::job::lost_claim::ClaimRecovery;
-use crate::job::output::{OutputCursor, Progress};
+use crate::job::output::{ItemPosition, Progress};
 use crate::job::submit::{NewJob, NewJobs};
 use crate::job::task::Priority;
 use crate::sql::statement::AnyStatement;
@@ -267,7 +267,7 @@ fn workflows() -> Vec<AnyStatement> {
         CheckClaims { worker: ME.into(), runs: vec![id], last_steps: vec![Some("s".into())] }.into(),
         ReadSteps { job: 1, after: 0 }.into(),
         output(ME, id, 2, &["1", "2"]).into(),
-        follow(1, OutputCursor::default()).into(),
+        follow(1, ItemPosition::default()).into(),
         RecentOutput { job: 1, most: 9 }.into(),
         JobOfKey { kinds: vec!["a".into()], key: "k".into() }.into(),
         NoteMissingLane { kind: "a", job: 1 }.into(),
@@ -491,6 +491,6 @@ pub(crate) fn output(worker: &str, id: RunId, last: i64, values: &[&str]) -> Sto
     StoreOutput { worker: worker.into(), writes: vec![write], is_ascii: false }
 }
 
-pub(crate) fn follow(job: i64, after: OutputCursor) -> ReadOutput {
+pub(crate) fn follow(job: i64, after: ItemPosition) -> ReadOutput {
     ReadOutput { ends: ReadEnds([job].into()), readers: vec![(job, after)] }
 }

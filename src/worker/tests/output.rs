@@ -72,13 +72,13 @@ fn the_last_items_are_stored_before_the_result_in_spite_of_outages_and_locks() {
 }
 
 #[test]
-fn output_that_the_server_refuses_delays_a_result_only_for_a_moment() {
+fn output_that_the_server_refuses_delays_a_result_only_for_seconds() {
     let (mut world, outputs) = running(1);
     world.refuses = |it| it.is::<StoreOutput>();
     emit(&mut world, &outputs, 500);
     assert!(world.nodes[0].sent("store_output") <= 6);
     world.end_handlers(0);
-    world.run_until(world.time + S(3));
+    world.run_until(world.time + S(11));
     assert!(world.all_finished());
     assert_eq!(world.nodes[0].events(|it| matches!(it, Event::Degraded { .. })), 1);
 }

@@ -6,7 +6,8 @@ mod site;
 
 use std::time::Duration;
 
-use test_support::cluster::Cluster;
+use test_support::cluster::{Cluster, DATABASE, PASSWORD, USER};
+use test_support::pooler::PgBouncer;
 use venturi::{CancelOutcome, Ended, ErrorKind, JobFilter, JobId, Progress, RawJob, Submit, Update};
 
 use site::{Report, ask, on, on_both};
@@ -96,7 +97,7 @@ fn output_survives_another_encoding_and_a_job_survives_a_table_that_rejects_it()
     let url = cluster.url_of("latin");
     let database = venturi::Database::new(&url).unwrap();
     venturi::blocking::migrate(&database).unwrap();
-    on(&database, false, |site| {
+    on(&database, &url, false, |site| {
         let mut client = postgres::Client::connect(&url, postgres::NoTls).unwrap();
         site.queue
             .enqueue_raw(RawJob::new("report", r#"{"Repeats": [1, "\u2713"]}"#).unwrap().once("k", PATIENCE).unwrap())
@@ -145,5 +146,32 @@ fn the_doctor_names_a_job_that_has_run_without_the_lane_of_its_task() {
         assert_eq!(ask!(site, wait::<Report>(job, PATIENCE)).unwrap(), Ended::Completed("x".to_owned()));
         let found = (0..20).find_map(|_| finding()).unwrap();
         assert!(found.evidence.contains(&format!("job {job} of the kind report")), "{found:?}");
+    });
+}
+
+#[test]
+fn a_handler_that_holds_the_only_connection_of_a_pooler_loses_no_item() {
+    let cluster = Cluster::start().unwrap();
+    venturi::blocking::migrate(&venturi::Database::new(&cluster.url()).unwrap()).unwrap();
+    let server = format!("host=127.0.0.1 port={} dbname={DATABASE} user={USER} password={PASSWORD}", cluster.port());
+    let Some(pooler) = PgBouncer::start(&server, "default_pool_size = 1") else { return };
+    let database = venturi::Database::new(&pooler.url()).unwrap().pooled(true);
+    for (is_async, key) in [(false, "thread"), (true, "future")] {
+        // Before the worker starts, because it hears no notifications.
+        venturi::blocking::Queue::lazy(&database)
+            .enqueue(Submit::new(Report::InTransaction).once(key, PATIENCE))
+            .unwrap();
+        on(&database, &pooler.url(), is_async, |site| {
+            assert_eq!(site.items(key, "0-0"), ["1-1 book: work", "1-2 -: last", DONE]);
+        });
+    }
+}
+
+#[test]
+fn the_cursor_of_an_earlier_job_with_the_same_key_skips_nothing() {
+    on_both(|site| {
+        let job = site.start("k", Report::Repeats(1, "x".to_owned())).get();
+        assert_eq!(site.items("k", &format!("1-1@{}", job - 1)), ["1-1 -: x", DONE]);
+        assert_eq!(site.items("k", &format!("1-1@{job}")), [DONE]);
     });
 }

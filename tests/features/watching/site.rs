@@ -124,26 +124,27 @@ pub(super) struct Site {
 /// Runs the test on each front-end, with a worker.
 pub(super) fn on_both(test: impl Fn(&Site)) {
     for is_async in [false, true] {
-        on(&SpareSchema::new().database(), is_async, &test);
+        on(&SpareSchema::new().database(), &test_support::cluster::shared_url().unwrap(), is_async, &test);
     }
 }
 
-pub(super) fn on(database: &Database, is_async: bool, test: impl Fn(&Site)) {
+/// Handlers make their transactions at `url`.
+pub(super) fn on(database: &Database, url: &str, is_async: bool, test: impl Fn(&Site)) {
     let stop = CancellationToken::new();
     let site =
         Site { queue: blocking::Queue::lazy(database), futures: is_async.then(|| r#async::Queue::lazy(database)) };
     let worker = thread::spawn({
         let database = database.clone();
         let stop = stop.clone();
-        move || work(database, is_async, stop)
+        let url = url.to_owned();
+        move || work(database, url, is_async, stop)
     });
     test(&site);
     stop.cancel();
     worker.join().unwrap();
 }
 
-fn work(database: Database, is_async: bool, stop: CancellationToken) {
-    let url = test_support::cluster::shared_url().unwrap();
+fn work(database: Database, url: String, is_async: bool, stop: CancellationToken) {
     if is_async {
         let worker = r#async::Worker::builder(url).database(database).register::<Report>().build().unwrap();
         tokio::runtime::Runtime::new().unwrap().block_on(worker.run(stop)).unwrap();
@@ -160,7 +161,11 @@ impl Site {
     /// The updates in words.
     pub(super) fn follow(&self, key: &str, after: OutputCursor, timeout: Duration) -> Box<dyn Iterator<Item = String>> {
         let in_words = |update: Result<Update<String>, venturi::Error>| match update.unwrap() {
-            Update::Item(item) => format!("{} {}: {item}", item.cursor, item.step.as_deref().unwrap_or("-")),
+            Update::Item(item) => format!(
+                "{} {}: {item}",
+                item.cursor.to_string().split('@').next().unwrap(),
+                item.step.as_deref().unwrap_or("-")
+            ),
             Update::Progress(progress) => format!("progress {progress}"),
             Update::Gap => "gap".to_owned(),
             Update::Ended(end) => format!("{end:?}"),

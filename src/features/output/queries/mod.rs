@@ -5,37 +5,13 @@ use std::sync::Arc;
 use serde::Serialize;
 use tokio_postgres::types::Json as AsJson;
 
-use crate::handler::output::buffer::{NewItem, NewItems};
+use crate::handler::output::buffer::OutputWrite;
 use crate::job::id::RunId;
-use crate::job::output::{OutputCursor, Progress, Update, updates};
+use crate::job::output::{ItemPosition, Update, updates};
 use crate::limits::MAX_OUTPUT;
 use crate::queue::queries::output::stored_items;
 use crate::sql::prelude::*;
 use crate::text::{self, Json};
-
-/// What one statement stores for one run.
-#[derive(Clone, Debug)]
-pub(crate) struct OutputWrite {
-    pub(crate) id: RunId,
-    pub(crate) items: Option<Arc<NewItems>>,
-    pub(crate) progress: Option<Progress>,
-}
-
-impl OutputWrite {
-    pub(super) fn bytes(&self) -> usize {
-        self.each_item().map(NewItem::bytes).sum()
-    }
-
-    /// The same, with a gap in place of its items.
-    pub(super) fn as_gap(&self) -> Self {
-        let items = self.items.as_ref().map(|it| Arc::new(NewItems { last: it.last, items: Vec::new() }));
-        Self { items, ..*self }
-    }
-
-    fn each_item(&self) -> impl Iterator<Item = &NewItem> {
-        self.items.iter().flat_map(|it| &it.items)
-    }
-}
 
 #[derive(Clone, Debug)]
 pub(crate) struct StoreOutput {
@@ -103,8 +79,8 @@ impl Operation for RecentOutput {
         let mut rows = each(rows, stored_items)?;
         rows.reverse();
         let newest_left_out =
-            rows.iter().flat_map(|row| &row.items).rev().nth(self.most as usize).map(|item| item.cursor);
-        let mut cursor: OutputCursor = newest_left_out.unwrap_or_default();
+            rows.iter().flat_map(|row| &row.items).rev().nth(self.most as usize).map(|item| item.cursor.position);
+        let mut cursor: ItemPosition = newest_left_out.unwrap_or_default();
         let mut recent = updates(rows, &mut cursor);
         if newest_left_out.is_some() && !matches!(recent.first(), Some(Update::Gap)) {
             recent.insert(0, Update::Gap);

@@ -4,13 +4,16 @@
 --   $8 done bigint[] (NULL: the progress stays)  $9 totals bigint[]  $10 kept bigint (the bytes that a job keeps)
 -- Rows: id, run_count of the runs whose jobs another transaction has locked. Nothing was stored for them.
 -- Locks: FOR KEY SHARE SKIP LOCKED on the jobs, so that no job ends before the commit.  Index: live_pkey, output_pkey, output_bytes.
-WITH asked AS MATERIALIZED (
+-- Trap: in a handler's SERIALIZABLE transaction it could make the commit fail. There it reads nothing, and returns all runs.
+WITH isolation AS (SELECT current_setting('transaction_isolation') = 'serializable' AS is_serializable),
+asked AS MATERIALIZED (
   SELECT a.*, h.id IS NOT NULL AS is_held
   FROM unnest($2::bigint[], $3::int[], $4::bigint[], $5::bigint[], $6::json[], $7::json[], $8::bigint[], $9::bigint[])
     a (id, run, last_no, count, items, steps, done, total)
   LEFT JOIN LATERAL (
     SELECT l.id FROM {schema}.live l
     WHERE l.id = a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
+      AND NOT (TABLE isolation)
     FOR KEY SHARE SKIP LOCKED) h ON true),
 held AS MATERIALIZED (
   -- The 100 bytes are for the row itself.
@@ -44,6 +47,6 @@ trimmed AS (
       OFFSET 0) e
     WHERE s.bytes_so_far > $10::bigint)))
 SELECT a.id, a.run AS run_count FROM asked a
-WHERE NOT a.is_held AND EXISTS (
+WHERE (TABLE isolation) OR NOT a.is_held AND EXISTS (
   SELECT FROM {schema}.live l
   WHERE l.id = a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed} OFFSET 0)

@@ -4,13 +4,18 @@ use crate::job::output::{OutputCursor, Update, updates};
 use crate::sql::tests::*;
 
 fn in_words(updates: &[Update<()>]) -> String {
-    let word =
-        |update: &Update<()>| if let Update::Item(item) = update { item.cursor.to_string() } else { "gap".to_owned() };
+    let word = |update: &Update<()>| {
+        if let Update::Item(item) = update {
+            OutputCursor { job: None, ..item.cursor }.to_string()
+        } else {
+            "gap".to_owned()
+        }
+    };
     updates.iter().map(word).collect::<Vec<_>>().join(" ")
 }
 
 fn read(db: &mut Db, job: i64, after: &str) -> String {
-    let mut cursor: OutputCursor = after.parse().unwrap();
+    let mut cursor = after.parse::<OutputCursor>().unwrap().position;
     let mut all = Vec::new();
     loop {
         let page = db.ask(follow(job, cursor)).output.into_values().next().unwrap();
@@ -82,4 +87,14 @@ fn retention_deletes_output_with_its_job_and_that_of_discarded_jobs_later() {
     assert_eq!(rows(&mut db), 4);
     db.ask(CleanupBatch { status: JobStatus::Completed, age: 0.0, from: f64::NEG_INFINITY, most: 10 });
     assert_eq!(rows(&mut db), 2);
+}
+
+#[test]
+fn a_serializable_transaction_stores_nothing_and_learns_of_that() {
+    let mut db = Db::new();
+    let run = db.claimed_one(ME);
+    db.run("BEGIN ISOLATION LEVEL SERIALIZABLE");
+    assert_eq!(ask_inside(&mut db.client, &db.texts, &output(ME, run, 1, &["1"])).unwrap(), [run]);
+    db.run("COMMIT");
+    assert_eq!(rows(&mut db), 0);
 }

@@ -1,20 +1,26 @@
 //! Steps and completions in the handler's transaction.
 
+use std::sync::Arc;
+
+use log::Level;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio_postgres::error::SqlState;
 
 use super::steps::{admit_by, check_earlier_try, perform, watch};
 use crate::error::{Error, ErrorKind};
+use crate::features::output::queries::StoreOutput;
 use crate::handler::batch::BatchJob;
 use crate::handler::context::{COMPLETING, Context, completed};
 use crate::handler::outcome::TaskError;
+use crate::handler::output::buffer::OutputWrite;
 use crate::handler::queries::CompleteAll;
 use crate::handler::queries::steps::{ReadSteps, StoreSteps};
 use crate::handler::request::Answer;
 use crate::handler::steps::{RunSteps, Running, Step};
 use crate::job::crash::Moment;
 use crate::job::task::Task;
+use crate::panic_boundary::log_safely;
 use crate::queue::transactions::{Borrowed, Client, no_transaction};
 use crate::sql::Operation;
 use crate::worker::queries::settle::Settled;
@@ -59,7 +65,7 @@ pub(crate) async fn store<T: Serialize + DeserializeOwned>(
     step: &Step,
     method: &'static str,
     (running, result): (Running<'_>, T),
-    flush: Option<Answer<()>>,
+    flush: Option<Answer<Vec<OutputWrite>>>,
     session: &mut Borrowed<impl Client>,
 ) -> Result<T, TaskError> {
     let (result, json) = step.encode(result)?;
@@ -78,10 +84,26 @@ pub(crate) async fn store<T: Serialize + DeserializeOwned>(
     Ok(result)
 }
 
-/// Output never fails a job, so the answer does not matter.
-async fn flushed(flush: Option<Answer<()>>) {
-    if let Some(answer) = flush {
-        _ = answer.await;
+/// The output that the worker could not store, because transactions like this one hold all connections of a pooler.
+async fn flushed(flush: Option<Answer<Vec<OutputWrite>>>) -> Vec<OutputWrite> {
+    let Some(answer) = flush else { return Vec::new() };
+    answer.await.unwrap_or_default()
+}
+
+/// Stores such output before the completion, after which the job takes none.
+async fn store_output(worker: &Arc<str>, writes: Vec<OutputWrite>, session: &mut Borrowed<impl Client>) {
+    for write in writes {
+        let job = write.id.job;
+        let statement = StoreOutput { worker: Arc::clone(worker), writes: vec![write], is_ascii: true };
+        let why = match session.attempt(&statement).await {
+            Ok(unstored) if unstored.is_empty() => continue,
+            Ok(_) => "the transaction is SERIALIZABLE, or the job is locked".to_owned(),
+            Err(error) => error.to_string(),
+        };
+        log_safely(
+            Level::Warn,
+            format_args!("job {job}: the pooler has no free connection, and its last output may be lost: {why:?}"),
+        );
     }
 }
 
@@ -102,8 +124,9 @@ impl<C> Context<C> {
             self.must_not_retry = true;
             return Err(no_transaction(COMPLETING));
         }
-        flushed(self.flush_output()).await;
+        let unstored = flushed(self.flush_output()).await;
         let statement = self.completion(method, note)?;
+        store_output(&statement.worker, unstored, &mut session).await;
         if let Some(steps) = self.steps().cloned() {
             check_commits(&steps, None, &mut session).await?;
         }
@@ -144,12 +167,16 @@ pub(crate) async fn complete_batch<T: Task>(
     }
     // All are asked for first, so that they share a statement.
     let flushes: Vec<_> = open.iter().map(|context| context.flush_output()).collect();
+    let mut unstored = Vec::new();
     for flush in flushes {
-        flushed(flush).await;
+        unstored.extend(flushed(flush).await);
     }
     open.sort_by_key(|context| context.job_id());
     let all =
         CompleteAll(open.iter_mut().map(|context| context.completion(method, note.clone())).collect::<Result<_, _>>()?);
+    if let Some(first) = all.0.first() {
+        store_output(&first.worker, unstored, &mut session).await;
+    }
     let steps: Vec<RunSteps> = open.iter().filter_map(|context| context.steps().cloned()).collect();
     for steps in steps {
         check_commits(&steps, None, &mut session).await?;
