@@ -30,6 +30,9 @@ const SURVEY_LASTS: Duration = Duration::from_millis(100);
 /// The same for a worker that hears no notifications.
 const SURVEY_LASTS_UNNOTIFIED: Duration = Duration::from_millis(20);
 
+/// So long may a search take for each kind on a busy server, although there are no deleted rows.
+const SURVEY_OF_A_KIND: Duration = Duration::from_micros(200);
+
 /// The least and the most by which a search is widened.
 const SPARE: (i32, i32) = (4, 4_096);
 
@@ -171,7 +174,8 @@ impl Lanes {
         if !self.may_have_missed {
             let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());
             let rest = self.full_took.min(earlier).saturating_mul(FULL_SEARCH_EVERY);
-            self.respite.searched(cx.now, self.full_took.min(earlier));
+            let usual = SURVEY_OF_A_KIND.saturating_mul(u32::try_from(sent.kinds.len()).unwrap_or(u32::MAX));
+            self.respite.searched(cx.now, self.full_took.min(earlier).saturating_sub(usual));
             self.bounded.set(cx.after(rest));
             self.backlog.set(seen.took.map(|_| cx.after(FULL_SEARCH_IN_BACKLOG)));
         }
