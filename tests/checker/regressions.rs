@@ -350,6 +350,12 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Limit": [0, "0", null]}, {"Rename": "Both"}, "Retire", {"Enqueue": {"count": 4, "lanes": 1, "via": "Sql"}}, "Rest"]}"#,
     ),
     (
+        "a requeued step may time out again, and its job keeps the output of both runs",
+        r#"{"setup": {"retries": {"steps_hang": true}, "writes_output": true}, "workers": [{"kinds": [0], "slots": 1, "futures": true}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Try": {"most": 1, "fails": 4}}, "Die"]}},
+                "Rest", {"All": ["Requeue", "dead", 0]}]}"#,
+    ),
+    (
         "children inherit the trace, and count in the demand",
         r#"{"workers": [{"kinds": [0], "slots": 1}],
             "actions": [{"Enqueue": {"count": 1, "program": [{"Children": {"count": 2, "program": ["Gate"]}}]}}, "Rest", "Inspect"]}"#,

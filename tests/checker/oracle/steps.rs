@@ -131,7 +131,11 @@ fn requeue_gives_attempts(visits: &[Visit<'_>]) -> Option<Breach> {
     let (run, line) = visits.iter().enumerate().find_map(|(place, (run, line))| {
         let (before, mut same) = (&visits[..place], visits[..place].iter().filter(|(_, it)| value(it) == value(line)));
         let is_old = has_failed(line) && same.any(|(earlier, _)| earlier.claim.requeues < run.claim.requeues);
-        (is_old && before.iter().all(|it| is_last(&it))).then_some((run, line))
+        // Each timeout has the same text, so a new one looks like the old one.
+        let has_tried =
+            visits[..=place].iter().any(|(it, line)| line.worked && it.claim.requeues == run.claim.requeues);
+        let is_new_timeout = has_tried && value(line).is_some_and(|text| text.contains("timed out"));
+        (is_old && !is_new_timeout && before.iter().all(|it| is_last(&it))).then_some((run, line))
     })?;
     Some(Check::Attempts.of(run.job, format!("{} has no new attempts after a requeue", line.name)))
 }
