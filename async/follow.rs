@@ -26,7 +26,7 @@ impl<R: DeserializeOwned> Follow<R> {
     }
 
     /// Ends with [`Ended::Late`](crate::Ended::Late) after this time, counted from now. What is stored already still comes
-    /// before that, so zero reads the output so far.
+    /// before that, so zero reads the output so far. That last read waits up to 5 seconds for the server.
     pub fn timeout(self, timeout: Duration) -> Self {
         Self(self.0.timeout(timeout))
     }

@@ -37,6 +37,9 @@ const MOST_JOBS: usize = 1_000;
 /// A caller without any time to wait still gets the answer of one look, if it comes within this time.
 const ONE_LOOK: Duration = Duration::from_secs(1);
 
+/// The same for a follower, who is owed the stored items, and whose look may read megabytes.
+const ONE_LOOK_OF_FOLLOWER: Duration = Duration::from_secs(5);
+
 #[derive(Debug)]
 struct Waiter {
     id: CallId,
@@ -106,7 +109,8 @@ impl Waiter {
     }
 
     fn late_at(&self) -> Instant {
-        if self.looked.is_some() { self.request.until } else { self.request.until.max(later(self.since, ONE_LOOK)) }
+        let one_look = if self.request.followed.is_some() { ONE_LOOK_OF_FOLLOWER } else { ONE_LOOK };
+        if self.looked.is_some() { self.request.until } else { self.request.until.max(later(self.since, one_look)) }
     }
 }
 
