@@ -33,6 +33,10 @@ pub(crate) fn a_claim_whose_reply_was_lost_is_no_failure_and_runs_soon(front: &d
 fn loses_a_claim(front: &dyn Front) -> bool {
     let stage = Stage::new(front);
     let (proxy, worker) = behind_proxy(&stage, &WorkerSpec::without_polls());
+    // These jobs make the worker prepare its short claim, too. Otherwise it would lose the reply to that preparation.
+    for name in ["second", "third", "fourth"] {
+        stage.assert_works(name);
+    }
     proxy.wire(WORK).mute();
     let id = stage.enqueue(job("unheard"));
     stage.place.wait_job(id, "claimed", |job| job.run_count > 0);
