@@ -360,4 +360,18 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
         r#"{"workers": [{"kinds": [0], "slots": 1}],
             "actions": [{"Enqueue": {"count": 1, "program": [{"Children": {"count": 2, "program": ["Gate"]}}]}}, "Rest", "Inspect"]}"#,
     ),
+    (
+        "a child that completes in its transaction wakes its parent when its batch returns",
+        r#"{"setup": {"polls": false}, "workers": [{"kinds": [0], "slots": 1, "share": {"Batches": [2, 0]}}, {"kinds": [1], "slots": 1}],
+            "actions": [{"Pause": 0}, {"Enqueue": {"count": 1, "program": ["Gate"]}},
+                {"Enqueue": {"kind": 1, "count": 1, "program": [{"Children": {"count": 1, "program": ["CompleteIn"]}}]}},
+                "Rest", {"Resume": 0}, "Rest"]}"#,
+    ),
+    (
+        "a poll wakes that parent while the batch still runs",
+        r#"{"setup": {"polls": true}, "workers": [{"kinds": [0], "slots": 1, "share": {"Batches": [2, 0]}}, {"kinds": [1], "slots": 1}],
+            "actions": [{"Pause": 0}, {"Enqueue": {"count": 1, "program": ["Gate"]}},
+                {"Enqueue": {"kind": 1, "count": 1, "program": [{"Children": {"count": 1, "program": ["CompleteIn"]}}]}},
+                "Rest", {"Resume": 0}, "Rest"]}"#,
+    ),
 ];

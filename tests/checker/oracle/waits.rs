@@ -155,12 +155,23 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt
                 line.op.timeout().is_some_and(|time| time <= SOON) || history.signals_for(run, line).next().is_some();
             matches!(line.op, Op::Try(_))
                 || has_come && !run.is_decided(line)
-                || line.op.children().is_some() && !snapshot.unfinished().any(|it| run.has_child(line, it.origin))
+                || line.op.children().is_some()
+                    && !snapshot.unfinished().any(|it| run.has_child(line, it.origin))
+                    && (history.setup.polls || !has_child_in_held_batch(history, run, line))
         };
         if let Some(line) = run.open_lines().find(is_over) {
             debts.push(Check::Wakes.of(job.id, format!("{} is over: {}", line.name, job.note)).after(PATIENCE));
         }
     }
+}
+
+/// If a child has completed in its own transaction, only a poll can wake the parent before the child's handler returns.
+fn has_child_in_held_batch(history: &History, run: &Run, line: &Line) -> bool {
+    let children = history.runs.values().filter(|it| run.has_child(line, it.origin));
+    let mut completed_inside = children.filter(|it| it.lines.last().is_some_and(|last| last.op == Op::CompleteIn));
+    completed_inside.any(|child| {
+        history.slot_of((child.job, child.number)).iter().filter_map(|it| history.runs.get(it)).any(Run::is_at_gate)
+    })
 }
 
 /// The causes that the column `waits` must have, sorted. `None` means that the job is in no long wait.
