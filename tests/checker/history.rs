@@ -312,12 +312,12 @@ impl History {
         self.tasks.get(task).filter(|_| run.claim.requeues == 0 && !self.merged.contains(&run.job))
     }
 
-    /// The signals for this line that were sent and committed.
-    pub(super) fn signals_for(&self, run: &Run, line: &Line) -> impl Iterator<Item = &Signal> {
-        let (key, wanted) = ((run.job, run.claim.life), line.signals.clone());
-        self.signals
-            .iter()
-            .filter(move |it| it.counts() && (it.job, it.life) == key && wanted.contains(&(it.line, it.nth)))
+    /// The signals for this line that were sent and committed, and that no concurrent wait has taken from it.
+    pub(super) fn signals_for<'a>(&'a self, run: &'a Run, line: &'a Line) -> impl Iterator<Item = &'a Signal> {
+        let is_for_line = |it: &&Signal| {
+            it.counts() && (it.job, it.life) == (run.job, run.claim.life) && line.signals.contains(&(it.line, it.nth))
+        };
+        self.signals.iter().filter(is_for_line).filter(|signal| !run.has_taken_from(line, signal))
     }
 
     pub(super) fn pause_of(&self, run: &Run) -> Option<Time> {
@@ -351,6 +351,15 @@ impl Enqueue {
 impl Run {
     pub(super) fn is_at_gate(&self) -> bool {
         self.ended.is_none() && self.gate.as_ref().is_some_and(|gate| !gate.is_cancelled())
+    }
+
+    /// True if this line is a `first_of` that can't get the signal, because a concurrent `signal` has returned it first.
+    fn has_taken_from(&self, line: &Line, signal: &Signal) -> bool {
+        let got_it = |it: &Line| it.passed.as_ref().filter(|(_, value)| *value == signal.value).map(|(at, _)| *at);
+        let is_earlier = |taken: Time| line.passed.as_ref().is_none_or(|(passed, _)| taken < *passed);
+        matches!(line.op, Op::FirstOf(_))
+            && got_it(line).is_none()
+            && self.lines.iter().filter_map(got_it).any(is_earlier)
     }
 
     pub(super) fn is_settled_as(&self, outcome: JournalEvent) -> bool {

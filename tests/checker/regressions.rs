@@ -374,4 +374,11 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"kind": 1, "count": 1, "program": [{"Children": {"count": 1, "program": ["CompleteIn"]}}]}},
                 "Rest", {"Resume": 0}, "Rest"]}"#,
     ),
+    (
+        "a signal that a concurrent wait has taken does not win a race",
+        r#"{"setup": {"only_futures": true}, "workers": [{"kinds": [0], "slots": 1, "futures": true}],
+            "actions": [{"Pause": 0}, {"Enqueue": {"count": 1, "program": [{"Together": ["Join", 2]},
+                {"FirstOf": {"lends_names": true, "signals": 2, "timeout": 50}}, {"Signal": 30}]}},
+                {"Send": [{"only": 1}, 0]}, {"Resume": 0}, "Rest"]}"#,
+    ),
 ];
