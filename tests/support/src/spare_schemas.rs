@@ -18,15 +18,17 @@ const FINGERPRINT: &str = include_str!("spare_schemas.sql");
 /// The application names of a test's workers and queues begin with its schema.
 const CONNECTIONS: &str = "SELECT FROM pg_stat_get_activity(NULL) WHERE starts_with(application_name, '{name}')";
 
-/// Unlike `DELETE`, `TRUNCATE` leaves no dead rows and fires none of our triggers.
+/// Unlike `DELETE`, `TRUNCATE` leaves no dead rows and fires none of our triggers. On Citus, the rows are on another server, so the
+/// size of a table says nothing.
 const EMPTY: &str = "DO $$ DECLARE
     used regclass;
+    is_citus boolean := to_regclass('pg_dist_node') IS NOT NULL;
     members oid[] := ARRAY(SELECT objid FROM pg_depend
         WHERE refclassid = 'pg_namespace'::regclass AND refobjid = '{schema}'::regnamespace);
 BEGIN
     SET LOCAL lock_timeout = '1s';
     FOR used IN SELECT oid FROM pg_class WHERE oid = ANY (members) AND relkind = 'r' AND relname <> 'migration' LOOP
-        IF pg_relation_size(used) > 0 THEN EXECUTE format('TRUNCATE %s', used); END IF;
+        IF is_citus OR pg_relation_size(used) > 0 THEN EXECUTE format('TRUNCATE %s', used); END IF;
     END LOOP;
     PERFORM setval(oid, 1, false) FROM pg_class WHERE oid = ANY (members) AND relkind = 'S';
 END $$";
@@ -35,13 +37,16 @@ END $$";
 struct Schemas {
     in_use: BTreeMap<String, Option<String>>,
     spare: VecDeque<(String, String)>,
+    /// The tests that are still emptying or migrating their schemas.
+    starting: usize,
 }
 
-/// Returns the name of a schema that is like a newly migrated one.
+/// Returns the name of a schema that is like a newly migrated one. Without one, the caller must migrate and [`register`] its own.
 pub fn take(client: &mut Client) -> Option<String> {
     let (schema, before) = {
-        let spare = &mut schemas().spare;
-        if spare.len() > RESTING { spare.pop_front() } else { None }
+        let mut schemas = schemas();
+        schemas.starting += 1;
+        if schemas.spare.len() > RESTING { schemas.spare.pop_front() } else { None }
     }?;
     if is_left(client, &schema) && empty_if_unchanged(client, &schema, &before) {
         register(client, &schema);
@@ -55,7 +60,9 @@ pub fn take(client: &mut Client) -> Option<String> {
 /// Notes a newly migrated schema.
 pub fn register(client: &mut Client, schema: &str) {
     let fingerprint = fingerprint(client, schema).ok();
-    schemas().in_use.insert(schema.to_owned(), fingerprint);
+    let mut schemas = schemas();
+    schemas.starting -= 1;
+    schemas.in_use.insert(schema.to_owned(), fingerprint);
 }
 
 /// No other test gets this schema, because something may still write to it after its test.
@@ -75,7 +82,7 @@ pub fn give_back(schema: &str) -> bool {
     let is_kept = fingerprint.is_some();
     schemas.spare.extend(fingerprint.map(|it| (schema.to_owned(), it)));
     // This may be the last test, and nothing must stay in the user's database.
-    if schemas.in_use.is_empty() && !is_private_server() {
+    if schemas.in_use.is_empty() && schemas.starting == 0 && !is_private_server() {
         let spare = std::mem::take(&mut schemas.spare);
         drop(schemas);
         if let Ok(Ok(mut client)) = shared_url().map(|url| Client::connect(&url, NoTls)) {
@@ -110,6 +117,7 @@ fn drop_schema(client: &mut Client, schema: &str) {
 }
 
 fn schemas() -> MutexGuard<'static, Schemas> {
-    static SCHEMAS: Mutex<Schemas> = Mutex::new(Schemas { in_use: BTreeMap::new(), spare: VecDeque::new() });
+    static SCHEMAS: Mutex<Schemas> =
+        Mutex::new(Schemas { in_use: BTreeMap::new(), spare: VecDeque::new(), starting: 0 });
     SCHEMAS.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -21,5 +21,3 @@ SELECT concat(
   ARRAY(SELECT xmin FROM pg_sequence WHERE seqrelid = ANY (oids)),
   ARRAY(SELECT xmin FROM {schema}.migration))
 FROM (SELECT array_agg(oid) AS oids FROM relation) r
--- With Citus, these catalogs and the sizes of tables do not show the state of the shards.
-WHERE to_regclass('pg_dist_node') IS NULL
