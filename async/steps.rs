@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use async_io::Timer;
 use futures_lite::future::or;
+use futures_util::FutureExt;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio_postgres::Transaction;
@@ -321,8 +322,8 @@ pub trait Steps {
         T: Attaches,
         I: IntoIterator<Item: Into<Submit<'a, T>>> + Send,
     {
-        let children = self.children::<T, I>(name, tasks);
-        async move { results::<T>(name, &children.await?) }
+        // Rust 1.85 can't prove that an `async` block around this future is `Send`.
+        self.children::<T, I>(name, tasks).map(move |children| results::<T>(name, &children?))
     }
 
     /// As [`children`](Self::children), but when one of them is dead, the others are cancelled.
