@@ -80,7 +80,7 @@ impl Probe {
             Self::NextWork => include_str!("../../tests/snapshots/next_work.sql"),
             Self::DueSchedules => include_str!("../../src/features/schedule/queries/due_schedules.sql"),
         };
-        text.replace("{schema}", schema).replace("\"venturi\"", schema)
+        text.replace("{schema}", schema).replace("\"venturi\"", schema).replace("{state.claimed}", "2")
     }
 
     /// The parameters, in the order of their numbers in the text.

@@ -75,7 +75,7 @@ impl Worker {
         #[rustfmt::skip]
         let rows = self.client.query(&self.exchange, &[
             &"bench", &leases, &self.kinds, &room, &0, &16, &0, &0.0, &none, &true, &cursor, &false, &0.0,
-            &None::<i32>, &None::<SystemTime>, &self.running, &runs, &none, &notes, &attachments,
+            &None::<i32>, &None::<SystemTime>, &"{}", &self.running, &runs, &none, &notes, &attachments,
         ])?;
         self.running = rows.iter().filter_map(|row| row.get("id")).collect();
         self.running.sort_unstable();
