@@ -26,6 +26,7 @@ frozen! {
     4: schema_4 = "schema_4/api.rs",
     10: schema_10 = "schema_10/api.rs",
     31: schema_31 = "schema_31/api.rs",
+    37: schema_37 = "schema_37/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

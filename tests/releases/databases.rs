@@ -8,8 +8,12 @@ use std::time::Duration;
 use futures_lite::future::block_on;
 use sha2::{Digest, Sha256};
 use venturi::blocking::{Queue, pending_migrations};
-use venturi::{Cleanup, ErrorKind, JobFilter, JobInfo, JobStatus, Submit, r#async, blocking};
+use venturi::{
+    Cleanup, Ended, ErrorKind, JobFilter, JobInfo, JobStatus, Recipient, SignalOutcome, Submit, Update, r#async,
+    blocking,
+};
 
+use super::chats::Chat;
 use super::cooling::Poll;
 use super::frozen::{Frozen, file, recorded, releases};
 use super::policies::{Apology, Refund};
@@ -135,7 +139,7 @@ fn assert_a_reader_finds_no_damage(frozen: &Frozen, version: i32) {
 fn privileges_of_the_manual(fresh: &mut Frozen) -> BTreeSet<String> {
     let page = file("docs/operate/security.md");
     for grants in page.split("```").filter_map(|block| block.strip_prefix("sql\n")) {
-        for grant in grants.split(';').filter(|it| it.trim_start().starts_with("GRANT") && it.contains(" ON ")) {
+        for grant in grants.split(';').filter(|it| it.trim_start().starts_with("GRANT") && it.contains("venturi")) {
             fresh.run(&grant.replace("venturi", "frozen_schema").replace(" TO ", " TO frozen_schema_"));
         }
     }
@@ -149,13 +153,13 @@ fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
     let drain = move || {
         if is_async {
             let worker = r#async::Worker::builder(hand).register_blocking::<Chore>().register_blocking::<Held>();
-            let worker = worker.register_blocking::<Order>().register_blocking::<Booking>();
+            let worker = worker.register_blocking::<Order>().register_blocking::<Booking>().register_blocking::<Chat>();
             let worker =
                 worker.register_blocking::<Refund>().register_blocking::<Apology>().register_blocking::<Poll>();
             block_on(worker.database(database).build().expect("a worker").drain())
         } else {
             let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
-            let worker = worker.register::<Refund>().register::<Apology>().register::<Poll>();
+            let worker = worker.register::<Refund>().register::<Apology>().register::<Poll>().register::<Chat>();
             worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
         }
     };
@@ -191,7 +195,18 @@ fn each_job_is_finished_once_and_none_early() {
         // Releases with once keys have done this call.
         ready.extend((version == 4).then_some("once: 0 bytes, carry 0"));
         ready.extend((version >= 31).then_some("apology: declined"));
+        if version >= 37 {
+            assert_eq!(frozen.rows("TABLE frozen_schema.outbox").len(), 1);
+            let push =
+                |message, id| producer.push_signal(Recipient::key::<Chat>("chat"), "message", &message, Some(id));
+            assert_eq!(push("two", "2").expect("an answer"), SignalOutcome::NotNeeded);
+            assert_eq!(push("three", "3").expect("an answer"), SignalOutcome::Sent);
+            ready.extend(["in the outbox: 0 bytes, carry 0", "echo two", "echo three"]);
+        }
         assert_effects(work(&frozen, is_async), version, &ready, &["booking 2.0", "booking 2.1"]);
+        if version >= 37 {
+            assert_the_chat_has_all_its_output(&producer);
+        }
 
         frozen.schema.advance(2 * HOUR).expect("time passes");
         producer.recover_stale().expect("the claims are taken back");
@@ -235,6 +250,16 @@ fn each_job_is_finished_once_and_none_early() {
         assert_eq!(Vec::from_iter(rest), ["(cancelled,cancelled)", "(cancelling,cancelled)"]);
         operator.cleanup(Cleanup::new().completed(HOUR)).expect("old jobs are deleted");
     }
+}
+
+fn assert_the_chat_has_all_its_output(queue: &Queue) {
+    let updates = queue.follow_by_key::<Chat>("chat").map(|update| match update.expect("an update") {
+        Update::Item(item) => item.to_string(),
+        Update::Progress(progress) => progress.to_string(),
+        Update::Ended(Ended::Completed(messages)) => messages.join(" "),
+        other => panic!("{other:?}"),
+    });
+    assert_eq!(Vec::from_iter(updates), ["one", "two", "three", "3 of 3", "one two three"]);
 }
 
 const MINUTE: Duration = Duration::from_secs(60);

@@ -11,7 +11,8 @@ use super::{MIGRATIONS, latest, record};
 
 /// The version and the [`fingerprint`] of each release that can be adopted and then upgraded. A test computes them from the
 /// records of the releases. Schema 4 is not among them, because its steps are not in [`MIGRATIONS`].
-pub(crate) const RELEASES: &[(i32, u64)] = &[(10, 18098999081781249011), (31, 17855134268523077487)];
+pub(crate) const RELEASES: &[(i32, u64)] =
+    &[(10, 18098999081781249011), (31, 17855134268523077487), (37, 3240895868193607671)];
 
 /// The version of a schema that has none recorded. 0 means that it has no tables.
 ///

@@ -10,6 +10,7 @@ from pathlib import Path
 crate = json.loads(Path(sys.argv[1]).read_text())
 index = {int(id): item for id, item in crate["index"].items()}
 names = {}  # the public path of each id
+REEXPORTED = {"serde_core": "serde", "postgres_types": "tokio_postgres::types", "tracing_core": "tracing", "futures_core": "futures_lite"}
 UNSTABLE = {"Freeze", "StructuralPartialEq", "UnsafeUnpin", "TrivialClone"}
 
 
@@ -24,7 +25,7 @@ def exports(module, prefix):
         name = f"{prefix}::{'r#async' if name == 'async' else name}"
         if tag == "module":
             yield from exports(item, name)
-        else:
+        elif name != "venturi::guide":  # Only rustdoc has this module.
             yield name, id
 
 
@@ -34,7 +35,7 @@ def foreign(id):
     if first in ("core", "alloc", "std"):
         return f"std::{modules[0]}::{last}"
     modules = {"DeserializeOwned": ["de"], "RawValue": ["value"]}.get(last, [])
-    first = {"serde_core": "serde", "postgres_types": "tokio_postgres::types", "tracing_core": "tracing"}.get(first, first)
+    first = REEXPORTED.get(first, first)
     return "::".join([first, *modules, last])
 
 

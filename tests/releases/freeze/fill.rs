@@ -1,5 +1,6 @@
 //! Fills a database. `scripts/release/freeze-release` builds it as an example of the release.
 
+mod chats;
 mod cooling;
 mod policies;
 mod tasks;
@@ -43,6 +44,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     worker().register::<cooling::Poll>().build()?.drain()?;
     queue.enqueue(cooling::Poll)?;
 
+    let chat = queue.enqueue(Submit::new(chats::Chat).once("chat", HOUR))?.id;
+    queue.push_signal(chat, "message", &"one", Some("1"))?;
+    worker().register::<chats::Chat>().build()?.drain()?;
+    queue.push_signal(chat, "message", &"two", Some("2"))?;
+
     // The process ends while these two fill the worker's slots.
     queue.enqueue(chore("claimed", 1_200))?;
     let cancelling = queue.enqueue(chore("cancelling", 0))?.id;
@@ -58,5 +64,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     queue.enqueue(Submit::new(&chore("debounced", 0)).dedup_key("edit").debounce(HOUR, HOUR))?;
     queue.pause_kind("held")?;
     queue.enqueue(Held)?;
+
+    // This comes last, so that the worker has no time to empty the outbox.
+    let mut client = postgres::Client::connect(&std::env::var("DATABASE_URL")?, postgres::NoTls)?;
+    let mut transaction = client.transaction()?;
+    transaction.batch_execute("SELECT frozen_schema.relay_news(1, true)")?;
+    queue.enqueue_with(&mut transaction, chore("in the outbox", 0))?;
+    transaction.commit()?;
     Ok(())
 }
