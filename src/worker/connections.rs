@@ -158,6 +158,10 @@ impl Connections {
             return None;
         }
         if link == Link::Work {
+            // The outage may have begun long before the worker gave up on its statement.
+            if let Some(sent_at) = state.sent_at() {
+                self.was_silent(sent_at, now);
+            }
             self.outage(Outage::Began);
         } else if state.is_up() {
             self.outage(Outage::Suspected(now));

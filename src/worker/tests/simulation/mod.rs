@@ -150,6 +150,11 @@ fn a_clock_that_is_set_back_and_partly_forward_costs_no_claim() {
 }
 
 #[test]
+fn an_outage_behind_a_silent_connection_costs_no_claim() {
+    try_seeds(20_819_009_952, 1, false).unwrap_or_else(|failed| panic!("{failed}"));
+}
+
+#[test]
 fn short_jobs_beside_a_locked_row_in_a_lane_cause_no_busy_loop() {
     let mut script = script::script(20_818_002_153);
     script.retain(|step| !matches!(step.action, script::Action::LoseCommits { .. }));
