@@ -34,8 +34,8 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 async fn main() -> Result<(), Error> {
     let url = env::var("DATABASE_URL")?;
     let database = Database::new(&url)?;
-    // For a role named `venturi`, the default path would lead into the queue's schema.
-    let pool = PgPool::connect_with(url.parse::<PgConnectOptions>()?.options([("search_path", "public")])).await?;
+    // PgBouncer rejects this startup option, which sqlx sends by default.
+    let pool = PgPool::connect_with(url.parse::<PgConnectOptions>()?.extra_float_digits(None)).await?;
     migrate(&database, &pool).await?;
 
     let shutdown = shutdown_on_signals()?;

@@ -17,12 +17,14 @@ const VERIFIER: &str = "SCRAM-SHA-256$1:dmVudHVyaS1jbHVzdGVyIQ==$\
     QeGqKyI+sr2MUbANvqV86BBa2Fr7ZZl05FVfR/CdLFE=:znxD7kSXDmsl9tms9JULCP0uvIDQZ1zcrk8wkQ66S/Q=";
 
 /// `fsync` stays on, so that tests and benches behave like production. PL/pgSQL is loaded once, not by each session.
+/// The role has the name of the queue's schema, so the default `search_path` would put an application's tables there.
 const SETTINGS: &str = "\
 listen_addresses = '127.0.0.1'
 max_connections = 200
 shared_buffers = '128MB'
 shared_preload_libraries = plpgsql
 fsync = on
+search_path = public
 logging_collector = off
 log_line_prefix = '%m [%p] %a '
 ";
