@@ -17,7 +17,13 @@ const SHOP: &str = "
     SELECT cancel_jobs('{1}', true, true, NULL, true);
     SELECT signal(enqueue('charge', '7', delay => 3600, once_key => 'order-7', once_for => 3600), 'paid', 'true');
     INSERT INTO limits (kind, per_lane) VALUES ('charge', 1);
-    INSERT INTO schedule (name, kind, times) VALUES ('nightly', 'report', '0 3 * * *');";
+    INSERT INTO schedule (name, kind, times) VALUES ('nightly', 'report', '0 3 * * *');
+    -- The jobs up to this ID have completed, and were discarded.
+    SELECT setval('job_id', 1000);";
+
+const OWNERS: &str = "
+    SELECT relowner::regrole FROM pg_class WHERE relnamespace = 'venturi'::regnamespace
+    UNION SELECT proowner::regrole FROM pg_proc WHERE pronamespace = 'venturi'::regnamespace";
 
 /// What must arrive unchanged.
 const CONTENT: &str = "
@@ -67,7 +73,7 @@ impl Servers {
         self.follow(heading, &url);
         assert_eq!(Self::psql(&url, CONTENT), Self::psql(&self.old.url(), CONTENT), "{heading}");
         let next: i64 = Self::psql(&url, "SELECT venturi.enqueue('mail')").parse().expect("an ID");
-        assert!(next > 2, "{heading}: a new job has the ID {next}");
+        assert!(next > 1_000, "{heading}: a new job has the ID {next}");
         url
     }
 }
@@ -82,13 +88,17 @@ fn each_command_of_the_page_works_and_each_way_of_copying_keeps_all_jobs() {
     old.psql("ALTER SYSTEM SET wal_level = logical").and_then(|_| old.restart()).expect("a restart");
     new.set("wal_receiver_status_interval", "1s").expect("a setting");
     let mut servers = Servers { old, new, ran: 0 };
-    servers.shell("", "venturi migrate");
+    for server in [&servers.old, &servers.new] {
+        server.psql("CREATE ROLE migrator; GRANT CREATE ON DATABASE venturi TO migrator").expect("a role");
+    }
+    servers.shell("", "PGOPTIONS='-c role=migrator' venturi migrate");
     servers.old.psql(SHOP).expect("rows");
 
     servers.follow("Back up", "");
-    servers.copy_by("Restore");
+    let restored = servers.copy_by("Restore");
     servers.copy_by("Restore only the data");
     let moved = servers.copy_by("Move to another server");
+    assert_eq!([&restored, &moved].map(|url| Servers::psql(url, OWNERS)), ["migrator"; 2]);
     servers.follow("Remove venturi", &moved);
 
     let left =
