@@ -105,11 +105,13 @@ impl RunSteps {
         self.go_on()?;
         let mut state = self.state();
         state.names.take(name, used_as)?;
-        state.visits.insert(name.to_owned());
         if let Some(crasher) = self.0.crasher.as_ref().filter(|_| state.admission.is_in_work()) {
             crasher.note_nested(name);
         }
-        Ok(self.step(name))
+        drop(state);
+        let step = self.step(name);
+        step.visit(name);
+        Ok(step)
     }
 
     fn step(&self, name: &str) -> Step {

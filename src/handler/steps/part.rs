@@ -36,6 +36,8 @@ pub(crate) enum Part {
     },
     /// A run has stored a step or paused before it came to this stored place.
     Ahead,
+    /// This place is in the work of the step with that name.
+    Within(String),
     /// A run has failed because it could not decode this signal.
     Unreadable,
     /// The answer of `changed`.
@@ -55,6 +57,7 @@ impl Part {
             Self::Due => format!("{of} (due, run {run})"),
             Self::Took { .. } => format!("{of} (taken)"),
             Self::Ahead => format!("{of} (ahead)"),
+            Self::Within(_) => format!("{of} (nested)"),
             Self::Unreadable => format!("{of} (unreadable)"),
             Self::Changed(_) => marker_note(of),
             Self::Forgotten(_) => format!("{of} (forgotten)"),
@@ -76,6 +79,7 @@ impl Part {
             Self::Due => tagged("due", true),
             Self::Took { nth, is_late } => tagged("took", (nth, is_late)),
             Self::Ahead => tagged("ahead", true),
+            Self::Within(outer) => tagged("within", outer),
             Self::Unreadable => tagged("unreadable", true),
             Self::Changed(answer) => tagged("changed", answer),
             Self::Forgotten(taken) => tagged("forgotten", taken),
@@ -102,6 +106,7 @@ impl Part {
             "due" => Some(Self::Due),
             "took" => serde_json::from_str(value).ok().map(|(nth, is_late)| Self::Took { nth, is_late }),
             "ahead" => Some(Self::Ahead),
+            "within" => serde_json::from_str(value).ok().map(Self::Within),
             "unreadable" => Some(Self::Unreadable),
             "changed" => serde_json::from_str(value).ok().map(Self::Changed),
             "forgotten" => serde_json::from_str(value).ok().map(Self::Forgotten),
@@ -121,7 +126,7 @@ impl Part {
     }
 }
 
-/// A marker of `changed` may have the name of a step, so its note and its place have this ending.
+/// A marker of `changed` may have the name of a step, so its note has this ending.
 const MARKER: &str = " (changed)";
 
 pub(super) fn marker_note(name: &str) -> String {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::SystemTime;
 
-use super::part::{Part, marker_note};
+use super::part::{Part, is_marker};
 use super::places::StoredPlaces;
 use super::signals::{Signal, Signals};
 use super::winner::Winner;
@@ -99,7 +99,6 @@ impl Past {
         match part {
             Part::Failed { .. } => self.places.add(step, self.entries),
             Part::Took { .. } => self.places.add_late(step, self.entries),
-            Part::Changed(_) => self.places.add_late(&marker_note(step), self.entries),
             _ => {}
         }
     }
@@ -174,7 +173,10 @@ impl Past {
             }
             Part::Due => _ = self.deadlines.remove(&(Cause::Attempt, step)),
             Part::Took { nth, .. } => self.signals.end_wait(step, nth),
+            // Workers of schema 37 take a marker for a place.
+            Part::Ahead if is_marker(&step) => {}
             Part::Ahead => _ = self.places.add_ahead(step),
+            Part::Within(outer) => self.places.add_nested(step, outer),
             Part::Unreadable => self.signals.mark_unreadable(step),
             Part::Changed(answer) => _ = self.markers.insert(step, answer),
             Part::Forgotten(Some((signal, nth))) => self.signals.forget(&signal, nth),

@@ -1,13 +1,17 @@
 //! Says whether an earlier run has come further than this one is now. That is the answer of `changed`.
 //!
-//! A place is a step, a wait or a marker. A replay comes to the stored places again. So if the journal has one that this run has not
+//! A place is a step or a wait. A replay comes to the stored places again. So if the journal has one that this run has not
 //! come to, after the last one that it has come to, then the job has been past this point. Earlier entries don't count. They belong to
 //! steps that the code no longer has, or to steps within a stored one.
 //!
 //! New code may store a step before places that the job has passed. Its entry is then the last one, although its place is not. So such a
 //! run also stores which place is still ahead.
+//!
+//! A replay skips the work of a stored step, and repeated work may take another way. So the journal also says which places are nested,
+//! and a run has come past these when the step around them has ended.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
 
 /// The places in the journal.
 #[derive(Default)]
@@ -16,6 +20,8 @@ pub(super) struct StoredPlaces {
     entries: Vec<Place>,
     /// The places that an earlier run had not come to when it stored a step or paused.
     ahead: BTreeSet<String>,
+    /// For each nested place, the step in whose work it is.
+    outer_steps: BTreeMap<String, String>,
 }
 
 struct Place {
@@ -43,17 +49,26 @@ impl StoredPlaces {
         self.ahead.insert(name)
     }
 
+    pub(super) fn add_nested(&mut self, name: String, outer: String) {
+        self.outer_steps.insert(name, outer);
+    }
+
+    /// The steps around a place, the innermost first. Changed code may have stored a circle.
+    pub(super) fn around(&self, name: &str) -> impl Iterator<Item = &String> {
+        successors(self.outer_steps.get(name), |step| self.outer_steps.get(*step)).take(self.outer_steps.len())
+    }
+
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         self.entries.iter().map(|place| place.name.as_str())
     }
 
     /// The furthest place beyond those that the run has come to, with the number of its entry.
-    pub(super) fn furthest(&self, visits: &Visits) -> Option<(&str, usize)> {
+    pub(super) fn furthest(&self, is_reached: impl Fn(&str) -> bool) -> Option<(&str, usize)> {
         let mut here = 0;
         for place in self.entries.iter().rev() {
             if place.entry < here {
                 break;
-            } else if !visits.contains(&place.name) {
+            } else if !is_reached(&place.name) {
                 return Some((&place.name, place.entry));
             } else if !place.may_be_late {
                 here = place.entry;
@@ -62,8 +77,8 @@ impl StoredPlaces {
         None
     }
 
-    pub(super) fn has_any_beyond(&self, visits: &Visits) -> bool {
-        self.furthest(visits).is_some() || !self.ahead.is_subset(visits)
+    pub(super) fn has_any_beyond(&self, is_reached: impl Fn(&str) -> bool) -> bool {
+        self.furthest(&is_reached).is_some() || !self.ahead.iter().all(|place| is_reached(place))
     }
 }
 
@@ -80,7 +95,7 @@ mod tests {
     }
 
     fn has_passed(places: &StoredPlaces, visited: &[&str]) -> bool {
-        places.has_any_beyond(&visited.iter().map(ToString::to_string).collect())
+        places.has_any_beyond(|place| visited.contains(&place))
     }
 
     #[test]

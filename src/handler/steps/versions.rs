@@ -1,7 +1,7 @@
 //! What a run needs when its code is not the one that has written the journal: markers, and the findings of a test across versions.
 
-use super::part::{is_marker, marker_note};
-use super::{Part, RunSteps, Step, check_name};
+use super::part::marker_note;
+use super::{Part, RunSteps, State, Step, check_name};
 use crate::error::Error;
 use crate::handler::outcome::TaskError;
 use crate::text::{self, Json};
@@ -11,18 +11,28 @@ impl RunSteps {
     pub(crate) fn begin_marker(&self, name: &str) -> Result<Step, TaskError> {
         check_name(name).map_err(TaskError::permanent)?;
         self.go_on()?;
-        let note = marker_note(name);
-        self.state().visits.insert(note.clone());
-        Ok(self.step(&note))
+        Ok(self.step(&marker_note(name)))
     }
 
     /// Tells a crash test which stored steps and waits this run has not asked for. Call it when the run completes its job.
     pub(crate) fn report_unasked(&self) {
         let Some(crasher) = &self.0.crasher else { return };
         let state = self.state();
-        for step in state.past.places.names().filter(|name| !state.visits.contains(*name) && !is_marker(name)) {
+        for step in state.past.places.names().filter(|name| !state.visits.contains(*name)) {
             crasher.note_unasked(step);
         }
+    }
+}
+
+impl State {
+    /// True if the run has come to this place, or has left a step around it.
+    fn has_reached(&self, place: &str) -> bool {
+        let has_ended = |step: &String| self.visits.contains(step) && !self.admission.is_running(step);
+        self.visits.contains(place) || self.past.places.around(place).any(has_ended)
+    }
+
+    fn furthest_place(&self) -> Option<(&str, usize)> {
+        self.past.places.furthest(|place| self.has_reached(place))
     }
 }
 
@@ -30,13 +40,13 @@ impl Step {
     /// True if an earlier run has stored a step or a wait beyond the point where this one is now.
     pub(crate) fn was_passed(&self) -> bool {
         let state = self.steps.state();
-        state.past.places.has_any_beyond(&state.visits)
+        state.past.places.has_any_beyond(|place| state.has_reached(place))
     }
 
     /// True if such a place was stored after the entry with this number.
     pub(crate) fn was_passed_after(&self, entry: usize) -> bool {
         let state = self.steps.state();
-        state.past.places.furthest(&state.visits).is_some_and(|(_, furthest)| furthest > entry)
+        state.furthest_place().is_some_and(|(_, furthest)| furthest > entry)
     }
 
     /// Call it before the run stores a place. If the journal has places that the run has not come to, it stores that they are ahead.
@@ -47,7 +57,7 @@ impl Step {
         if std::mem::replace(&mut state.has_looked_ahead, true) {
             return;
         }
-        let Some(place) = state.past.places.furthest(&state.visits).map(|(name, _)| name.to_owned()) else { return };
+        let Some(place) = state.furthest_place().map(|(name, _)| name.to_owned()) else { return };
         let is_new = state.past.places.add_ahead(place.clone());
         drop(state);
         if let Some(Ok(entry)) = is_new.then(|| self.part(&place, Part::Ahead)) {
@@ -55,9 +65,17 @@ impl Step {
         }
     }
 
-    /// Notes that a `first_of` names this signal or these children.
+    /// Notes that the run has come to this step or wait, or to a signal or children of a `first_of`.
     pub(crate) fn visit(&self, name: &str) {
-        self.steps.state().visits.insert(name.to_owned());
+        let outer = self.steps.step_at_work();
+        let mut state = self.steps.state();
+        state.visits.insert(name.to_owned());
+        let outer = outer.filter(|_| state.past.places.around(name).next().is_none());
+        drop(state);
+        if let Some(Ok(entry)) = outer.map(|outer| self.part(name, Part::Within(outer.to_string()))) {
+            // As in `look_ahead`, it doesn't wait for the answer.
+            drop(self.store(entry));
+        }
     }
 
     pub(crate) fn marker(&self, name: &str) -> Option<bool> {

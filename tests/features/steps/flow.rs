@@ -67,10 +67,20 @@ pub(super) enum Op {
     Scan,
     /// A step with another one in its work.
     Nest,
+    /// A step whose work does the step "reserve" in so many runs, and then this step or wait.
+    Pay(u32, Capture),
+    /// Asks a marker of this name, and does nothing with the answer.
+    Mark(String),
     /// Dies if one of its children has not completed.
     Import(Vec<Flow>, bool),
     /// As `Repeat`, and each transaction also attaches its round and completes the job.
     RepeatToTheEnd(usize),
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) enum Capture {
+    FailsOnce,
+    Sleeps,
 }
 
 #[derive(Deserialize)]
@@ -233,6 +243,19 @@ macro_rules! handler {
                         Op::Nest => {
                             context.step("outer", $work!(context.step("inner", $work!(Ok(())))$($await)*))$($await)*?;
                         }
+                        Op::Pay(runs, capture) => {
+                            let fail_once = || if context.run_count() == 1 { Err(TaskError::retryable("busy")) } else { Ok(()) };
+                            context.step("pay", $work!({
+                                if context.run_count() <= *runs {
+                                    context.step("reserve", $work!(context.step("hold", $work!(Ok(())))$($await)*))$($await)*?;
+                                }
+                                match capture {
+                                    Capture::FailsOnce => context.step("capture", $work!(fail_once()))$($await)*,
+                                    Capture::Sleeps => context.sleep("capture", DAY)$($await)*,
+                                }
+                            }))$($await)*?;
+                        }
+                        Op::Mark(marker) => _ = context.changed(marker)$($await)*?,
                         Op::Import(flows, or_cancel) => {
                             let children = if *or_cancel {
                                 context.children_or_cancel::<Self, _>("pages", flows)$($await)*?

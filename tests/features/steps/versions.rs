@@ -7,7 +7,7 @@ use venturi::JournalEvent::{Completed, Paused};
 use venturi::testing::{CrashFailure, CrashReport, CrashTest, TestSchema};
 use venturi::{Context, r#async, blocking};
 
-use super::flow::{Op, message, step};
+use super::flow::{Capture, Op, message, step};
 use super::*;
 
 fn approval() -> Op {
@@ -62,6 +62,53 @@ fn a_marker_stays_false_behind_an_added_step_or_wait_that_old_jobs_do_too() {
             assert_eq!(place.work(), [Completed]);
             assert!(!place.take_notes().contains(&"scan".to_owned()));
         }
+    });
+}
+
+impl Place {
+    /// Lets all sleeps pass, and counts the jobs whose marker was true.
+    fn scans_until_the_end(&self) -> usize {
+        for _ in 0..3 {
+            self.work();
+            self.pass(2 * DAY);
+        }
+        assert_eq!(self.value("SELECT count(*) FROM jobs WHERE status <> 'completed'"), "0");
+        self.take_notes().iter().filter(|note| *note == "scan").count()
+    }
+}
+
+#[test]
+fn a_marker_is_true_behind_a_step_whose_nested_steps_took_several_runs() {
+    both(|place| {
+        for capture in [Capture::FailsOnce, Capture::Sleeps] {
+            // The work of a step need not take the same way in its next run.
+            for reserving_runs in [1, 9] {
+                place.start(&[Op::Pay(reserving_runs, capture), Op::Scan]);
+                place.start(&[Op::Pay(reserving_runs, capture), Op::Nap(DAY), Op::Scan]);
+            }
+        }
+        assert_eq!(place.scans_until_the_end(), 8);
+    });
+}
+
+#[test]
+fn a_marker_is_false_before_a_step_that_has_stored_only_nested_steps() {
+    both(|place| {
+        let job = place.start(&[Op::Pay(9, Capture::Sleeps)]);
+        place.work();
+        place.deploy(job, &[Op::Scan, Op::Pay(9, Capture::Sleeps)]);
+        assert_eq!(place.scans_until_the_end(), 0);
+    });
+}
+
+#[test]
+fn a_removed_marker_does_not_make_a_later_one_false() {
+    both(|place| {
+        let job = place.start(&[Op::Mark("old".to_owned()), Op::DieUntil("never".to_owned())]);
+        place.work();
+        place.deploy(job, &[step("charge"), Op::Nap(DAY), Op::Scan]);
+        place.queue.requeue(job).expect("an answer");
+        assert_eq!(place.scans_until_the_end(), 1);
     });
 }
 
