@@ -95,7 +95,7 @@
 //! | `tls-ring` | encrypted connections, from the connection string alone |
 //! | `tls` | the same with [a crypto provider of your choice](Database::tls) |
 //! | `schedules` | [`Schedule`]: jobs at the times of a cron expression or an interval |
-//! | `metrics` | [`Metrics`] for the `metrics` facade |
+//! | `metrics` | [`Metrics`] for the `metrics` facade in versions 0.24 and 0.25; `metrics-0_24` and `metrics-0_25` bring only one |
 //! | `tracing` | [`Tracing`] for the `tracing` facade |
 //! | `testing` | [`testing`]: test helpers for applications |
 #![cfg_attr(docsrs, feature(doc_cfg))]
@@ -186,7 +186,7 @@ pub use connection::password::Login;
 #[cfg(feature = "driver")]
 pub use driver::health::Health;
 pub use error::{Error, ErrorKind, Partial};
-#[cfg(feature = "metrics")]
+#[cfg(any(feature = "metrics-0_24", feature = "metrics-0_25"))]
 #[cfg_attr(docsrs, doc(cfg(feature = "metrics")))]
 pub use events::metrics::Metrics;
 pub use events::observer::{Event, EventSource, Observed, Observer};
@@ -202,7 +202,11 @@ pub use features::inspection::failures::{FailureGroup, Failures};
 pub use features::inspection::scheduled::ScheduledCounts;
 pub use features::inspection::search::{Search, SearchPage};
 pub use features::inspection::timeline::{ChildCounts, Span, SpanKind, Timeline};
+#[cfg(feature = "async")]
+#[doc(hidden)]
+pub use features::keys::api::use_form_token;
 pub use features::retention::calls::Cleaned;
+pub use features::retry::outcomes::{RetriedAll, RetryOutcome};
 #[cfg(feature = "schedules")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleChange, ScheduleInfo};

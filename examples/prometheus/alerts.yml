@@ -12,11 +12,12 @@ groups:
         annotations:
           summary: A job of {{ $labels.kind }} has been due for over five minutes.
 
-      # An empty queue needs no worker, so this stays quiet in a fleet that scales to zero.
+      # An empty queue needs no worker, nor do jobs in a cooldown or a stopped lane. So this stays quiet in a fleet that scales to zero.
       - alert: VenturiNoWorkers
         expr: |
           sum by (schema) (venturi_jobs{status=~"ready|claimed"} unless ignoring (status) venturi_kind_paused == 1) > 0
           unless on (schema) venturi_workers > 0
+          unless on (schema) venturi_has_runnable_jobs == 0
         for: 5m
         labels: { severity: critical }
         annotations:

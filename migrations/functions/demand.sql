@@ -153,9 +153,9 @@ BEGIN
 END
 $venturi_needs_a_worker$;
 
--- The work of `demand`. It is STABLE, so all its statements share a snapshot, and miss no job that is claimed meanwhile.
+-- How many jobs run, or could start by the horizon. It is STABLE, so all its statements share a snapshot, and miss no job that is claimed meanwhile.
 -- Without sorts, each ORDER BY leaves the planner one index.
-CREATE OR REPLACE FUNCTION {schema}.estimate_demand(kinds text[], up_to int, horizon timestamptz) RETURNS int
+CREATE OR REPLACE FUNCTION {schema}.runnable_jobs(kinds text[], up_to int, horizon timestamptz) RETURNS int
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET plan_cache_mode = force_generic_plan
@@ -164,7 +164,7 @@ SET enable_bitmapscan = off
 SET enable_sort = off
 SET enable_memoize = off
 SET jit = off
-AS $venturi_estimate_demand$
+AS $venturi_runnable_jobs$
 #variable_conflict use_variable
 DECLARE
   -- An application has some dozens, but any producer can invent kinds.
@@ -192,7 +192,28 @@ BEGIN
       total := total + startable_jobs(names, claimed, capacity, horizon);
     END IF;
   END LOOP;
-  RETURN CASE WHEN total = 0 AND needs_a_worker(all_names, horizon) THEN 1 ELSE total END;
+  RETURN total;
+END
+$venturi_runnable_jobs$;
+
+-- The work of `demand`. Jobs that are not due yet ask for only one worker, because they need not fall due together.
+CREATE OR REPLACE FUNCTION {schema}.estimate_demand(kinds text[], up_to int, horizon timestamptz) RETURNS int
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET plan_cache_mode = force_generic_plan
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET enable_sort = off
+SET jit = off
+AS $venturi_estimate_demand$
+DECLARE
+  runnable  CONSTANT int := runnable_jobs(kinds, up_to, statement_timestamp());
+  all_names CONSTANT text[] := CASE WHEN kinds IS NOT NULL THEN ARRAY(SELECT unnest(names_of(k.kind)) FROM unnest(kinds) k (kind)) END;
+BEGIN
+  IF runnable > 0 THEN
+    RETURN runnable;
+  END IF;
+  RETURN (needs_a_worker(all_names, horizon) OR runnable_jobs(kinds, 1, horizon) > 0)::int;
 END
 $venturi_estimate_demand$;
 
@@ -223,4 +244,4 @@ END
 $venturi_demand$;
 
 COMMENT ON FUNCTION {schema}.demand(text[], int, double precision) IS
-  'Estimates how many jobs could run at once, for autoscalers. kinds: NULL means all. up_to: the highest result. ahead: jobs and schedules count if they are due within so many seconds.';
+  'Estimates how many jobs could run at once, for autoscalers. kinds: NULL means all. up_to: the highest result. ahead: the result is at least 1 if a job or a schedule is due within so many seconds.';

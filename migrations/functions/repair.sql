@@ -147,8 +147,8 @@ AS $venturi_repair$
 DECLARE
   entry_ids     CONSTANT regclass := pg_get_serial_sequence('journal', 'id');
   highest_entry CONSTANT bigint := (SELECT max(e.id) FROM journal e);
-  -- A key may outlast its job.
-  highest       bigint := (SELECT max(o.job_id) FROM once o);
+  -- A key or output may outlast its job.
+  highest       bigint := greatest((SELECT max(o.job_id) FROM once o), (SELECT max(o.job_id) FROM output o));
 BEGIN
   IF current_setting('session_replication_role') = 'replica' THEN
     RAISE EXCEPTION 'venturi: session_replication_role is replica; reset it first' USING ERRCODE = '55000';

@@ -128,7 +128,8 @@ impl crate::r#async::Queue {
     /// that stores it is committed. Until then it is [`Ended::Gone`](crate::Ended::Gone).
     ///
     /// # Errors
-    /// As [`call`](Self::call) after the job is stored.
+    /// As [`call`](Self::call) after the job is stored. [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has another
+    /// kind than `T`. A former name of the kind is fine.
     pub async fn wait<T: Attaches>(&self, job: JobId, timeout: Duration) -> Result<Ended<T::Attachment>, Error> {
         self.handle.wait_for::<T>(job, timeout).await
     }
@@ -393,7 +394,8 @@ impl crate::blocking::Queue {
     /// that stores it is committed. Until then it is [`Ended::Gone`](crate::Ended::Gone).
     ///
     /// # Errors
-    /// As [`call`](Self::call) after the job is stored.
+    /// As [`call`](Self::call) after the job is stored. [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has another
+    /// kind than `T`. A former name of the kind is fine.
     pub fn wait<T: Attaches>(&self, job: JobId, timeout: Duration) -> Result<Ended<T::Attachment>, Error> {
         block_on(self.handle.wait_for::<T>(job, timeout))
     }

@@ -16,7 +16,7 @@ use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::connection::pooler::Route;
 use crate::sql::citus::{FIND_HOME, SESSION_ON_CITUS};
 use crate::sql::param::typed;
-use crate::sql::session::{LONG_LOCK_WAIT, LockWait, SHORT_LOCK_WAIT};
+use crate::sql::session::{LONG_LOCK_WAIT, LockWait};
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::sql::text::{Text, Texts};
 use crate::sql::{Command, Encoded, rows};
@@ -150,7 +150,7 @@ impl StatementClient {
         let preparing = self.client.prepare(&sql);
         let prepared = match wait {
             LockWait::Long => preparing.await.map_err(Fault::from_postgres)?,
-            LockWait::Short => {
+            LockWait::Short | LockWait::Shortest => {
                 let mut one = self.transaction(wait, Some(text), [preparing].into_iter()).await?;
                 one.pop().ok_or_else(|| Fault::malformed("nothing was prepared"))?
             }
@@ -197,7 +197,7 @@ impl StatementClient {
         let failed = Cell::new(false);
         let noted = |result: &Result<T, Error>| failed.set(failed.get() || result.is_err());
         let queries = commands.map(|command| command.inspect(noted));
-        let short = (wait == LockWait::Short).then(|| format!("{};{SHORT_LOCK_WAIT}", self.begin));
+        let short = wait.setting().map(|setting| format!("{};{setting}", self.begin));
         let begin = self.client.batch_execute(short.as_deref().unwrap_or(self.begin));
         let restore = async { if short.is_some() { self.client.batch_execute(LONG_LOCK_WAIT).await } else { Ok(()) } };
         let end = async {

@@ -12,9 +12,10 @@ use crate::connection::batch_size::BatchSize;
 use crate::connection::database::Database;
 use crate::error::Error;
 use crate::events::observer::{EventSource, Observers};
-use crate::job::ended::{Attaches, Ended};
+use crate::job::ended::{Attaches, Ended, KindCheck, check_is_of};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
+use crate::job::info::JobStatus;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::call::{CallId, RecoveredStale, Request, Response, WaitForEnd};
@@ -27,7 +28,6 @@ use crate::queue::settings::QueueSettings;
 use crate::queue::trace_hook::TraceHook;
 use crate::queue::watching::Watcher;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
-use crate::sql::session::LockWait;
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::sql::text::Texts;
 use crate::threads::observers::EventSink;
@@ -55,6 +55,8 @@ pub(crate) struct QueueHandle {
     batch_size: BatchSize,
     /// The user of this handle, whom the journal names.
     user: Option<Arc<str>>,
+    /// As in [`Runner::expected`].
+    expected: Option<(JobStatus, u32)>,
 }
 
 type CallResult = Result<Response, Error>;
@@ -94,6 +96,7 @@ impl QueueHandle {
             settings,
             batch_size,
             user: None,
+            expected: None,
         };
         if settings.watch.is_some() {
             // It counts jobs without being called. If no thread can be started, the first call says so.
@@ -204,7 +207,13 @@ impl QueueHandle {
     async fn wait_until<T: Attaches>(&self, job: JobId, until: Instant) -> Result<Ended<T::Attachment>, Error> {
         // Dropped with this future. Then the queue forgets the caller.
         let caller = Arc::new(());
-        let request = WaitForEnd { job, until, caller: Arc::downgrade(&caller), followed: None };
+        let request = WaitForEnd {
+            job,
+            check_kind: Some(check_is_of::<T>),
+            until,
+            caller: Arc::downgrade(&caller),
+            followed: None,
+        };
         let ended = self.call(Request::Wait(request)).await.and_then(|response| match response {
             Response::Ended(ended) => ended.decode(),
             _ => Err(has_ended()),
@@ -217,9 +226,15 @@ impl QueueHandle {
     }
 
     /// Waits until a job has more progress or output than its follower has seen, or has ended.
-    pub(crate) async fn news_of(&self, job: JobId, seen: Followed, until: Instant) -> Result<JobNews, Error> {
+    pub(crate) async fn news_of(
+        &self,
+        job: JobId,
+        check_kind: Option<KindCheck>,
+        seen: Followed,
+        until: Instant,
+    ) -> Result<JobNews, Error> {
         let caller = Arc::new(());
-        let request = WaitForEnd { job, until, caller: Arc::downgrade(&caller), followed: Some(seen) };
+        let request = WaitForEnd { job, check_kind, until, caller: Arc::downgrade(&caller), followed: Some(seen) };
         match self.call(Request::Wait(request)).await.map_err(|error| error.waiting_for(job))? {
             Response::News(news) => Ok(*news),
             Response::Ended(end) => Ok(JobNews { end: Some(end), ..JobNews::default() }),
@@ -255,6 +270,10 @@ impl QueueHandle {
         Self { user: Some(name.into()), ..self.clone() }
     }
 
+    pub(crate) fn if_still(&self, status: JobStatus, run_count: u32) -> Self {
+        Self { expected: Some((status, run_count)), ..self.clone() }
+    }
+
     async fn call(&self, request: Request) -> CallResult {
         wait(self.ask(request)).await
     }
@@ -280,6 +299,10 @@ impl Runner for QueueHandle {
 
     fn user(&self) -> Option<String> {
         self.user.as_deref().map(str::to_owned)
+    }
+
+    fn expected(&self) -> Option<(JobStatus, u32)> {
+        self.expected
     }
 }
 
@@ -343,7 +366,7 @@ impl QueueDriver {
             QueueOutput::Connect(epoch) => link.connect(epoch),
             QueueOutput::ConnectToStandby(epoch) => link.connect_to_standby(epoch),
             QueueOutput::Disconnect => link.disconnect(),
-            QueueOutput::Execute(id, statement) => link.execute(id, statement, LockWait::Long),
+            QueueOutput::Execute(id, statement, lock_wait) => link.execute(id, statement, lock_wait),
             QueueOutput::Answer(id, answer) => {
                 if let Some(caller) = self.answers.remove(&id) {
                     // Fails when the caller has stopped waiting.

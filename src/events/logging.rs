@@ -346,7 +346,7 @@ pub(crate) mod tests {
         let oldest_ready = Some(Duration::from_millis(1_500));
         let kind = |ready| KindStats { ready, dead: 1, oldest_ready, ..KindStats::default() };
         let kinds = ready.iter().map(|(name, ready)| ((*name).to_owned(), kind(*ready))).collect();
-        Stats { at: SystemTime::UNIX_EPOCH, kinds }
+        Stats { at: SystemTime::UNIX_EPOCH, kinds, has_runnable_jobs: Some(true) }
     }
 
     pub(crate) fn one_of_each() -> Vec<Event> {

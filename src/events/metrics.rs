@@ -1,5 +1,6 @@
 //! Turns events into metrics of the `metrics` crate.
 
+mod facades;
 mod names;
 mod series;
 mod zeros;
@@ -7,7 +8,6 @@ mod zeros;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, UNIX_EPOCH};
 
-use metrics::Label;
 use parking_lot::Mutex;
 
 use crate::events::observer::{Event, EventSource, Observed, Observer};
@@ -15,6 +15,7 @@ use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
 use crate::job::stats::{KindStats, Stats};
 
+use facades::Label;
 use names::*;
 use series::Series;
 
@@ -82,27 +83,27 @@ impl Metrics {
 
     fn worker_started(&self, worker: &str) {
         if self.runs.lock().insert(worker.to_owned(), BTreeMap::new()).is_none() {
-            self.series.gauge(WORKERS, &[]).increment(1.0);
+            self.series.add_to_gauge(WORKERS, &[], 1.0);
         }
     }
 
     fn worker_stopped(&self, worker: &str) {
         self.forget_runs(worker);
         if self.runs.lock().remove(worker).is_some() {
-            self.series.gauge(WORKERS, &[]).decrement(1.0);
+            self.series.add_to_gauge(WORKERS, &[], -1.0);
         }
     }
 
     fn run_started(&self, worker: &str, run: (JobId, u32), kind: &'static str) {
-        self.series.counter(STARTED, &[Label::new("kind", kind)]).increment(1);
+        self.series.count(STARTED, &[Label::new("kind", kind)], 1);
         if self.runs.lock().get_mut(worker).is_some_and(|runs| runs.insert(run, kind).is_none()) {
-            self.series.gauge(RUNS, &[Label::new("kind", kind)]).increment(1.0);
+            self.series.add_to_gauge(RUNS, &[Label::new("kind", kind)], 1.0);
         }
     }
 
     fn run_ended(&self, worker: &str, run: (JobId, u32)) {
         if let Some(kind) = self.runs.lock().get_mut(worker).and_then(|runs| runs.remove(&run)) {
-            self.series.gauge(RUNS, &[Label::new("kind", kind)]).decrement(1.0);
+            self.series.add_to_gauge(RUNS, &[Label::new("kind", kind)], -1.0);
         }
     }
 
@@ -111,13 +112,16 @@ impl Metrics {
         let kinds: BTreeSet<&str> = runs.values().copied().collect();
         for kind in kinds {
             let count = u32::try_from(runs.values().filter(|it| **it == kind).count()).unwrap_or(u32::MAX);
-            self.series.gauge(RUNS, &[Label::new("kind", kind)]).decrement(f64::from(count));
+            self.series.add_to_gauge(RUNS, &[Label::new("kind", kind)], -f64::from(count));
         }
     }
 
     /// Kinds without jobs are missing in `stats`, and their gauges become 0.
     fn counted(&self, stats: &Stats) {
-        self.series.gauge(COUNTED_AT, &[]).set(stats.at.duration_since(UNIX_EPOCH).unwrap_or_default());
+        self.series.set_gauge(COUNTED_AT, &[], stats.at.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64());
+        if let Some(has_runnable_jobs) = stats.has_runnable_jobs {
+            self.series.set_gauge(RUNNABLE, &[], has_runnable_jobs);
+        }
         let mut known = self.kinds.lock();
         for kind in stats.kinds.keys() {
             if known.len() < MOST_KINDS && !known.contains(kind) {
@@ -139,17 +143,23 @@ impl Metrics {
         let counts =
             [("ready", jobs.ready), ("scheduled", jobs.scheduled), ("claimed", jobs.claimed), ("dead", jobs.dead)];
         for (status, count) in counts {
-            self.series
-                .gauge(JOBS, &[Label::new("kind", kind.to_owned()), Label::new("status", status)])
-                .set(u32::try_from(count).unwrap_or(u32::MAX));
+            self.series.set_gauge(
+                JOBS,
+                &[Label::new("kind", kind.to_owned()), Label::new("status", status)],
+                u32::try_from(count).unwrap_or(u32::MAX),
+            );
         }
-        self.series.gauge(OLDEST, &[Label::new("kind", kind.to_owned())]).set(jobs.oldest_ready.unwrap_or_default());
-        self.series.gauge(PAUSED, &[Label::new("kind", kind.to_owned())]).set(u8::from(jobs.paused));
+        self.series.set_gauge(
+            OLDEST,
+            &[Label::new("kind", kind.to_owned())],
+            jobs.oldest_ready.unwrap_or_default().as_secs_f64(),
+        );
+        self.series.set_gauge(PAUSED, &[Label::new("kind", kind.to_owned())], u8::from(jobs.paused));
     }
 
     fn settled(&self, kind: &'static str, outcome: JournalEvent, ran: Duration) {
-        self.series.counter(SETTLED, &[Label::new("kind", kind), Label::new("outcome", outcome.as_str())]).increment(1);
-        self.series.histogram(RUN, &[Label::new("kind", kind), Label::new("outcome", outcome.as_str())]).record(ran);
+        self.series.count(SETTLED, &[Label::new("kind", kind), Label::new("outcome", outcome.as_str())], 1);
+        self.series.record(RUN, &[Label::new("kind", kind), Label::new("outcome", outcome.as_str())], ran);
     }
 
     fn update_gauges(&self, worker: &str, event: &Event) {
@@ -181,45 +191,43 @@ impl Observer for Metrics {
         let worker = observed.worker.unwrap_or_default();
         self.update_gauges(worker, observed.event);
         match observed.event {
-            Event::Enqueued { kind, .. } => {
-                self.series.counter(ENQUEUED, &[Label::new("kind", kind.to_string())]).increment(1)
-            }
-            Event::ScheduleFired { kind, .. } => {
-                self.series.counter(ENQUEUED, &[Label::new("kind", kind.clone())]).increment(1)
-            }
+            Event::Enqueued { kind, .. } => self.series.count(ENQUEUED, &[Label::new("kind", kind.to_string())], 1),
+            Event::ScheduleFired { kind, .. } => self.series.count(ENQUEUED, &[Label::new("kind", kind.clone())], 1),
             Event::ChildrenEnqueued { child_kind, count, .. } => {
-                self.series.counter(ENQUEUED, &[Label::new("kind", child_kind.clone())]).increment(*count as u64);
+                self.series.count(ENQUEUED, &[Label::new("kind", child_kind.clone())], *count as u64);
             }
             Event::Merged { kind, effect, .. } => {
-                self.series
-                    .counter(MERGED, &[Label::new("kind", kind.to_string()), Label::new("effect", effect.as_str())])
-                    .increment(1);
+                self.series.count(
+                    MERGED,
+                    &[Label::new("kind", kind.to_string()), Label::new("effect", effect.as_str())],
+                    1,
+                );
             }
-            Event::Claimed { count } => self.series.counter(CLAIMED, &[]).increment(*count as u64),
+            Event::Claimed { count } => self.series.count(CLAIMED, &[], *count as u64),
             Event::Counted { stats } => self.counted(stats),
             Event::Started { job, run, kind, waited } => {
                 self.run_started(worker, (*job, *run), kind);
-                self.series.histogram(WAIT, &[Label::new("kind", *kind)]).record(*waited);
+                self.series.record(WAIT, &[Label::new("kind", *kind)], *waited);
             }
             Event::Settled { kind, outcome, ran, .. } => self.settled(kind, *outcome, *ran),
-            Event::StepStored { kind, .. } => self.series.counter(STEPS, &[Label::new("kind", *kind)]).increment(1),
-            Event::AttemptFailed { kind, .. } => {
-                self.series.counter(FAILED_ATTEMPTS, &[Label::new("kind", *kind)]).increment(1)
-            }
-            Event::Expired { kind, .. } => self.series.counter(EXPIRED, &[Label::new("kind", *kind)]).increment(1),
+            Event::StepStored { kind, .. } => self.series.count(STEPS, &[Label::new("kind", *kind)], 1),
+            Event::AttemptFailed { kind, .. } => self.series.count(FAILED_ATTEMPTS, &[Label::new("kind", *kind)], 1),
+            Event::Expired { kind, .. } => self.series.count(EXPIRED, &[Label::new("kind", *kind)], 1),
             Event::Released { kind, reason, .. } => {
-                self.series.counter(RELEASED, &[Label::new("kind", *kind), Label::new("reason", *reason)]).increment(1);
+                self.series.count(RELEASED, &[Label::new("kind", *kind), Label::new("reason", *reason)], 1);
             }
             Event::Recovered { kind, status, .. } => {
-                self.series
-                    .counter(RECOVERED, &[Label::new("kind", kind.to_string()), Label::new("status", status.as_str())])
-                    .increment(1);
+                self.series.count(
+                    RECOVERED,
+                    &[Label::new("kind", kind.to_string()), Label::new("status", status.as_str())],
+                    1,
+                );
             }
             Event::StatementFailed { statement, .. } => {
-                self.series.counter(REFUSED, &[Label::new("statement", *statement)]).increment(1)
+                self.series.count(REFUSED, &[Label::new("statement", *statement)], 1)
             }
-            Event::LinkLost { link, .. } => self.series.counter(LOST_LINKS, &[Label::new("link", *link)]).increment(1),
-            Event::Missed { events } => self.series.counter(MISSED, &[]).increment(*events),
+            Event::LinkLost { link, .. } => self.series.count(LOST_LINKS, &[Label::new("link", *link)], 1),
+            Event::Missed { events } => self.series.count(MISSED, &[], *events),
             Event::ClaimLost { .. }
             | Event::LateResult { .. }
             | Event::Overruled { .. }
@@ -231,7 +239,7 @@ impl Observer for Metrics {
             | Event::Orphan { .. }
             | Event::Defect { .. }
             | Event::LeftClaimed { .. } => {
-                self.series.counter(INCIDENTS, &[Label::new("event", observed.event.name())]).increment(1)
+                self.series.count(INCIDENTS, &[Label::new("event", observed.event.name())], 1)
             }
             Event::WorkerStarted { .. }
             | Event::LinkUp { .. }
@@ -241,5 +249,5 @@ impl Observer for Metrics {
     }
 }
 
-#[cfg(test)]
+#[cfg(all(test, feature = "metrics"))]
 mod tests;

@@ -3,7 +3,7 @@
 
 mod event;
 pub(crate) mod logging;
-#[cfg(feature = "metrics")]
+#[cfg(any(feature = "metrics-0_24", feature = "metrics-0_25"))]
 pub(crate) mod metrics;
 pub(crate) mod observer;
 #[cfg(feature = "tracing")]

@@ -11,6 +11,7 @@ pub(crate) mod lanes;
 pub(crate) mod output;
 pub(crate) mod registry;
 pub(crate) mod retention;
+pub(crate) mod retry;
 pub(crate) mod schedule;
 pub(crate) mod throughput;
 pub(crate) mod workflow;

@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::job::decode::decode_value;
 use crate::job::id::JobId;
 use crate::job::task::Task;
@@ -41,6 +41,18 @@ use crate::text::Json;
 pub trait Attaches: Task {
     /// The type of the attachment. A run that attaches nothing has the JSON value `null`, which fits `()` and `Option`.
     type Attachment: DeserializeOwned;
+}
+
+/// [`check_is_of`] for one task.
+pub(crate) type KindCheck = fn(&[String]) -> Result<(), Error>;
+
+/// Fails unless a job whose kind has these names is one of this task. Its ID may come from a URL.
+pub(crate) fn check_is_of<T: Task>(names: &[String]) -> Result<(), Error> {
+    if names.iter().any(|name| name == T::KIND || T::FORMERLY.contains(&name.as_str())) {
+        return Ok(());
+    }
+    let found = names.first().map_or("", String::as_str);
+    Err(Error::new(ErrorKind::Config, format!("the job has the kind {found:?}, not {:?}; check its ID", T::KIND)))
 }
 
 /// How a job ended, for a caller that has waited for it. As JSON, it is `{"status": "completed", "value": 7}`.
@@ -80,7 +92,6 @@ impl Ended<Option<Json>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::error::ErrorKind;
 
     #[test]
     fn a_run_that_attaches_nothing_fits_types_that_may_be_nothing() {

@@ -9,7 +9,7 @@ use serde::ser::{Serialize, SerializeStruct, Serializer};
 
 use crate::error::{Error, ErrorKind};
 use crate::job::decode::decode_json;
-use crate::job::ended::{Attaches, Ended};
+use crate::job::ended::{Attaches, Ended, check_is_of};
 use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
 use crate::job::output::Progress;
@@ -384,7 +384,14 @@ impl JobInfo {
     ///
     /// # Errors
     /// [`ErrorKind::Payload`] when the stored result has another type, or when the filter left it out.
+    /// [`ErrorKind::Config`] when the job has another kind than `T`.
     pub fn result<T: Attaches>(&self) -> Result<Ended<T::Attachment>, Error> {
+        check_is_of::<T>(std::slice::from_ref(&self.kind))?;
+        self.end()
+    }
+
+    /// How it has ended, whatever its kind.
+    pub(crate) fn end<R: DeserializeOwned>(&self) -> Result<Ended<R>, Error> {
         match self.status {
             JobStatus::Completed => Ended::Completed(self.attachment.clone()).decode(),
             JobStatus::Dead => Ok(Ended::Dead(self.note.clone())),

@@ -15,6 +15,9 @@ pub struct Stats {
     pub at: SystemTime,
     /// The numbers of each kind. A kind is missing when all its numbers are zero and it is not paused.
     pub kinds: BTreeMap<String, KindStats>,
+    /// Whether a job runs or could start now. Only a watched queue asks that.
+    #[serde(skip)]
+    pub(crate) has_runnable_jobs: Option<bool>,
 }
 
 /// The numbers of jobs of one lane.

@@ -1,25 +1,20 @@
 //! The statements of admin calls, such as `cancel` and `stats`. Each is sent alone, in turn with the inserts.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use tokio_postgres::error::SqlState;
 
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::error::{Error, ErrorKind};
 use crate::sql::statement::{AnyStatement, Reply};
-use crate::time::later;
 
 use super::QueueEngine;
 use super::call::{Call, Request, Response};
 
-/// How soon to try again when another session holds the job's row. Mostly that is a renewal, which takes a few
-/// milliseconds.
-const BUSY_RETRY: Duration = Duration::from_millis(50);
-
 impl QueueEngine {
     pub(super) fn inquired(&mut self, now: Instant, call: Call<AnyStatement>, found: Reply) {
         if call.request.should_retry(&found) {
-            self.busy.push((later(now, BUSY_RETRY), call.map(Request::Inquire)));
+            self.blocked.push(now, call);
         } else {
             call.request.announce(&found, &mut self.news);
             self.finish(call.id, Response::Found(found));
@@ -27,6 +22,9 @@ impl QueueEngine {
     }
 
     pub(super) fn inquiry_failed(&mut self, now: Instant, call: Call<AnyStatement>, fault: &Fault) {
+        if fault.is_lock_timeout() {
+            return self.blocked.push(now, call);
+        }
         let doing = call.request.doing();
         let unknown = fault.kind == FaultKind::Link && fault.outcome == OutcomeKnown::Unknown;
         if unknown && call.request.writes() {
@@ -50,19 +48,14 @@ impl QueueEngine {
         }
     }
 
-    /// Tries the calls again whose row was held by another session.
-    pub(super) fn retry_busy(&mut self, now: Instant) {
-        let (due, later): (Vec<_>, Vec<_>) = std::mem::take(&mut self.busy).into_iter().partition(|(at, _)| *at <= now);
-        self.busy = later;
-        for (_, call) in due {
-            if call.deadline > now {
-                // It goes first, because it has waited longer than all others.
-                self.waiting.push_first(call);
-            } else {
-                let why =
-                    "another session holds the job's row in a transaction, and nothing was changed; try again later";
-                self.answer(call.id, Err(Error::new(ErrorKind::Unavailable, why)));
-            }
+    /// Fails the blocked calls whose time is over, and tries the next one again.
+    pub(super) fn retry_blocked(&mut self, now: Instant) {
+        while let Some(call) = self.blocked.pop_late(now) {
+            let why = "another session holds the job's row or another lock in a transaction, and nothing was changed; try again later";
+            self.answer(call.id, Err(Error::new(ErrorKind::Unavailable, format!("{}: {why}", call.request.doing()))));
+        }
+        if let Some(call) = self.link.is_idle().then(|| self.blocked.pop_due(now)).flatten() {
+            self.waiting.push_by_age(call.map(Request::Inquire));
         }
     }
 }

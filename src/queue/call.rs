@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use crate::connection::fault::{Fault, FaultKind};
 use crate::error::{Error, ErrorKind};
-use crate::job::ended::Ended;
+use crate::job::ended::{Ended, KindCheck};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
 use crate::job::submit::NewJobs;
@@ -80,6 +80,8 @@ pub(crate) enum Response {
 #[derive(Debug)]
 pub(crate) struct WaitForEnd {
     pub(crate) job: JobId,
+    /// `None` means that the job may have any kind.
+    pub(crate) check_kind: Option<KindCheck>,
     pub(crate) until: Instant,
     /// The caller holds the other end while it waits.
     pub(crate) caller: Weak<()>,
@@ -172,6 +174,13 @@ impl WaitingCalls {
     pub(super) fn push_first(&mut self, call: Call) {
         self.bytes += call.request.weight();
         self.calls.push_front(call);
+    }
+
+    /// The same, but it stays behind older calls.
+    pub(super) fn push_by_age(&mut self, call: Call) {
+        self.bytes += call.request.weight();
+        let older = self.calls.iter().take_while(|it| it.id < call.id).count();
+        self.calls.insert(older, call);
     }
 
     pub(super) fn first(&self) -> Option<&Call> {

@@ -5,6 +5,7 @@
 #![deny(clippy::disallowed_methods)]
 
 mod admin_calls;
+mod blocked;
 pub(crate) mod call;
 pub(crate) mod enqueue_tasks;
 pub(crate) mod following;
@@ -48,10 +49,12 @@ use crate::schema::migration::check_version;
 use crate::schema::setup::CheckSetup;
 use crate::sql::news::News;
 use crate::sql::notify::Notify;
+use crate::sql::session::LockWait;
 use crate::sql::statement::{AnyStatement, Reply};
-use crate::time::later;
+use crate::time::{later, sooner};
 use crate::worker::recovery::queries::{Recover, Stale};
 
+use blocked::BlockedCalls;
 use call::{Call, CallId, RecoveredStale, Request, Response, WaitingCalls, overloaded, timed_out};
 use keyed::{KeyedCall, KeyedCalls, merge_too_slow};
 use notifying::SentNews;
@@ -79,7 +82,7 @@ pub(crate) enum QueueOutput {
     /// The same, but take a standby if there is no primary. Do so from now on.
     ConnectToStandby(Epoch),
     Disconnect,
-    Execute(StatementId, AnyStatement),
+    Execute(StatementId, AnyStatement, LockWait),
     Answer(CallId, Result<Response, Error>),
     /// Log the event, and pass it to the observers.
     Observe(Event),
@@ -157,8 +160,7 @@ pub(crate) struct QueueEngine {
     waiters: Waiters,
     /// Calls with and without dedup keys take turns.
     keyed_is_next: bool,
-    /// Calls whose row another session held, and when to try them again.
-    busy: Vec<(Instant, Call)>,
+    blocked: BlockedCalls,
     /// The next statement of the recovery in progress.
     recovery: Option<(AnyStatement, QueuePurpose)>,
     news: News,
@@ -197,7 +199,7 @@ impl QueueEngine {
             keyed: KeyedCalls::new(seed),
             waiters: Waiters::new(now),
             keyed_is_next: false,
-            busy: Vec::new(),
+            blocked: BlockedCalls::default(),
             recovery: None,
             news: News::default(),
             done: Vec::new(),
@@ -263,10 +265,10 @@ impl QueueEngine {
         if self.state == QueueState::Stopped {
             return None;
         }
-        let busy = self.busy.iter().map(|(at, _)| *at).min();
+        let blocked = sooner(self.blocked.deadline(), self.blocked.retry_at().filter(|_| self.link.is_idle()));
         let link = if self.wants_link() { self.link.deadline() } else { None };
         let look = if self.link.is_idle() { self.waiters.look_at() } else { None };
-        let times = [self.waiting.deadline(), busy, self.keyed.deadline(), self.waiters.late_at(), look, link];
+        let times = [self.waiting.deadline(), blocked, self.keyed.deadline(), self.waiters.late_at(), look, link];
         times.into_iter().flatten().min()
     }
 
@@ -277,7 +279,7 @@ impl QueueEngine {
             self.drop_link(now, &Fault::deadline());
         }
         self.keyed.pass_time(now);
-        self.retry_busy(now);
+        self.retry_blocked(now);
         self.give_up_late_calls(now);
         if self.wants_link() {
             if let Some(epoch) = self.link.connect(now) {
@@ -286,7 +288,7 @@ impl QueueEngine {
         }
         if self.link.is_idle() {
             if let Some((statement, purpose)) = self.next(now) {
-                let id = self.execute(statement);
+                let id = self.execute(statement, self.lock_wait(&purpose));
                 let purpose = self.send_news_behind(purpose);
                 self.link.sent(id, purpose, now);
             }
@@ -297,10 +299,18 @@ impl QueueEngine {
         }
     }
 
-    fn execute(&mut self, statement: AnyStatement) -> StatementId {
+    /// Enqueues and recoveries never wait for a row, and the short wait would cost them a transaction block.
+    fn lock_wait(&self, purpose: &QueuePurpose) -> LockWait {
+        match purpose {
+            QueuePurpose::Inquire(_) | QueuePurpose::Look(_) | QueuePurpose::Wake => self.blocked.lock_wait(),
+            _ => LockWait::Long,
+        }
+    }
+
+    fn execute(&mut self, statement: AnyStatement, lock_wait: LockWait) -> StatementId {
         self.statements += 1;
         let id = StatementId(self.statements);
-        self.outbox.push_back(QueueOutput::Execute(id, statement));
+        self.outbox.push_back(QueueOutput::Execute(id, statement, lock_wait));
         id
     }
 
@@ -315,7 +325,7 @@ impl QueueEngine {
 
     /// Calls wait for a statement.
     fn has_callers(&self) -> bool {
-        !self.waiting.is_empty() || !self.busy.is_empty() || !self.keyed.is_empty() || !self.waiters.is_empty()
+        !self.waiting.is_empty() || !self.blocked.is_empty() || !self.keyed.is_empty() || !self.waiters.is_empty()
     }
 
     /// The next statement. Notifications go first, then a recovery in progress, then a look for ended jobs, then calls.
@@ -332,7 +342,17 @@ impl QueueEngine {
             .or_else(|| self.next_calls())
     }
 
+    /// The first call may need no statement now, because it waits behind a blocked one.
     fn next_calls(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
+        while !self.waiting.is_empty() {
+            if let Some(next) = self.first_calls() {
+                return Some(next);
+            }
+        }
+        self.first_calls()
+    }
+
+    fn first_calls(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
         if self.waiting.is_empty() || self.keyed_is_next {
             self.keyed_is_next = false;
             if let Some(next) = self.next_keyed() {
@@ -354,7 +374,10 @@ impl QueueEngine {
         Some(match request {
             Request::Enqueue(request) => Self::reserve(Call { id, request, deadline }),
             Request::Copy(request) => Self::copy(Call { id, request, deadline }),
-            Request::Inquire(request) => (request.clone(), QueuePurpose::Inquire(Call { id, request, deadline })),
+            Request::Inquire(request) => {
+                let call = self.blocked.let_pass(Call { id, request, deadline })?;
+                (call.request.clone(), QueuePurpose::Inquire(call))
+            }
             // The first three never get here: `gather` answers probes, and the others wait elsewhere.
             Request::Probe | Request::Keyed(_) | Request::Wait(_) | Request::RecoverStale => {
                 find_stale(id, RecoveredStale::default())
@@ -484,7 +507,7 @@ impl QueueEngine {
             QueuePurpose::Notify(answers, notify) => self.notification_failed(answers, notify),
             QueuePurpose::Inquire(call) => self.inquiry_failed(now, call, fault),
             QueuePurpose::Look(_) => self.look_failed(now, fault),
-            QueuePurpose::Wake => {}
+            QueuePurpose::Wake => self.news.has_left_wakes = fault.is_lock_timeout(),
             // The caller does not learn how many jobs earlier passes have recovered, but no job is lost.
             QueuePurpose::Stale(id, _) | QueuePurpose::Recover(id, _) => {
                 self.answer(id, Err(fault.to_error("recovering expired claims")));

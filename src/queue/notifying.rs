@@ -12,6 +12,7 @@ use crate::connection::link::StatementId;
 use crate::handler::queries::wake::Wake;
 use crate::sql::news::News;
 use crate::sql::notify::Notify;
+use crate::sql::session::LockWait;
 use crate::sql::statement::AnyStatement;
 
 use super::call::{CallId, Response};
@@ -44,7 +45,7 @@ impl QueueEngine {
                 }
                 let names_job = calls.iter().map(|call| call.request.len()).sum::<usize>() == 1;
                 let notify = Notify { names_job, ..news.take_notification(&self.channel) };
-                let id = self.execute(notify.clone().into());
+                let id = self.execute(notify.clone().into(), LockWait::Long);
                 QueuePurpose::Enqueue(calls, Some((id, notify)))
             }
             other => other,
@@ -59,7 +60,7 @@ impl QueueEngine {
         }
     }
 
-    /// Wakes the jobs that may go on. If this fails, a worker finds them when it polls.
+    /// Wakes the jobs that may go on. If one is locked, the workers are told to. After other failures, they find the jobs when they poll.
     pub(super) fn next_wake(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
         let jobs: Vec<i64> = std::mem::take(&mut self.news.may_go_on).into_iter().collect();
         (!jobs.is_empty()).then(|| (Wake { jobs, after: None, waits: true }.into(), QueuePurpose::Wake))

@@ -1,6 +1,7 @@
 //! A queue, as the calls of features see it.
 
 use crate::error::Error;
+use crate::job::info::JobStatus;
 use crate::sql::Operation;
 use crate::sql::statement::{AnyStatement, Reply};
 
@@ -14,6 +15,11 @@ pub(crate) trait Runner: Sync {
 
     /// The user whom the journal names.
     fn user(&self) -> Option<String>;
+
+    /// The status and the number of runs that a job must still have, for a call that changes one job.
+    fn expected(&self) -> Option<(JobStatus, u32)> {
+        None
+    }
 }
 
 /// Jobs that one statement of a bulk operation writes. Their rows stay locked for some 10 ms.

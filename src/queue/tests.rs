@@ -114,12 +114,12 @@ impl TestQueue {
                     self.takes_standby = true;
                 }
                 QueueOutput::Disconnect => self.in_flight.clear(),
-                QueueOutput::Execute(id, statement) if statement.is::<CheckSetup>() => {
+                QueueOutput::Execute(id, statement, _) if statement.is::<CheckSetup>() => {
                     self.setup_checks += 1;
                     let reply = Reply::new::<CheckSetup>(self.problems.clone());
                     self.engine.input(self.now, QueueInput::Reply(id, Ok(reply)));
                 }
-                QueueOutput::Execute(id, statement) => {
+                QueueOutput::Execute(id, statement, _) => {
                     let follows = statement.is::<Notify>() && self.in_flight.len() == 1;
                     assert!(self.in_flight.is_empty() || follows, "one statement in flight, and perhaps its news");
                     self.in_flight.push_back((id, statement));
@@ -685,7 +685,14 @@ fn inquire(queue: &mut TestQueue, id: CallId, inquiry: AnyStatement) {
 }
 
 fn cancel(patient: bool) -> AnyStatement {
-    Cancel(Touch { ids: vec![7], statuses: vec![JobStatus::Pending, JobStatus::Claimed], patient, by: None }).into()
+    Cancel(Touch {
+        ids: vec![7],
+        statuses: vec![JobStatus::Pending, JobStatus::Claimed],
+        runs: Vec::new(),
+        patient,
+        by: None,
+    })
+    .into()
 }
 
 fn cancelled(answer: Touched<CancelOutcome>) -> Reply {
@@ -724,7 +731,8 @@ fn workers_are_notified_before_an_admin_call_is_answered() {
     queue.reply(Reply::new::<ResumeKind>(true));
     assert_eq!(notified(&queue), "v1;a;0");
     queue.reply(Reply::new::<Notify>(true));
-    let touch = Touch { ids: vec![7, 8], statuses: vec![JobStatus::Pending], patient: false, by: None };
+    let touch =
+        Touch { ids: vec![7, 8], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: false, by: None };
     inquire(&mut queue, 4, RunNow(touch).into());
     queue.reply(Reply::new::<RunNow>(vec![
         (7, Touched::Outcome(RunNowOutcome::Ready, Some("b".into()))),

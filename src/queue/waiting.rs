@@ -74,11 +74,19 @@ impl Waiter {
     }
 
     /// Its answer from a look for its job. `None` means that it goes on waiting.
-    fn answer(&mut self, now: Instant, ends: &Ends) -> Option<Response> {
-        let job = self.request.job.get();
+    fn answer(&mut self, now: Instant, ends: &Ends) -> Option<Result<Response, Error>> {
         if self.finds_another_job(ends) {
-            return Some(Response::Ended(Ended::Gone));
+            return Some(Ok(Response::Ended(Ended::Gone)));
         }
+        let kind = self.request.check_kind.zip(ends.kinds.get(&self.request.job.get()));
+        match kind.map(|(check, names)| check(names)) {
+            Some(Err(error)) => Some(Err(error)),
+            _ => self.news(now, ends).map(Ok),
+        }
+    }
+
+    fn news(&mut self, now: Instant, ends: &Ends) -> Option<Response> {
+        let job = self.request.job.get();
         if let Some(followed) = self.request.followed {
             let page = ends.output.get(&self.reader()?)?;
             self.looked = Some(now);
@@ -179,7 +187,7 @@ impl Waiters {
     }
 
     /// Returns the answers for those whose jobs have ended.
-    fn looked(&mut self, now: Instant, look: &Look, ends: &Ends) -> Vec<(CallId, Response)> {
+    fn looked(&mut self, now: Instant, look: &Look, ends: &Ends) -> Vec<(CallId, Result<Response, Error>)> {
         self.others_until = later(now, (now.saturating_duration_since(look.sent) * OTHERS).min(LONGEST_REST));
         let mut answers = Vec::new();
         self.keep(|waiter| {
@@ -234,14 +242,16 @@ impl QueueEngine {
             // A standby gets new jobs a little later.
             ends.ended.retain(|_, end| !matches!(end, JobEnd::Known(Ended::Gone)));
         }
-        let answers = self.waiters.looked(now, look, &ends);
-        self.answer_all(answers);
+        for (id, answer) in self.waiters.looked(now, look, &ends) {
+            self.answer(id, answer);
+        }
     }
 
     /// The callers go on waiting, unless the server refuses to answer at all.
     pub(super) fn look_failed(&mut self, now: Instant, fault: &Fault) {
         match fault.kind {
             FaultKind::Link => {}
+            _ if fault.is_lock_timeout() => self.waiters.others_until = later(now, LONGEST_REST),
             FaultKind::Transient => _ = self.link.pause(now),
             FaultKind::Statement | FaultKind::Fatal(_) => {
                 let error = fault.to_error("checking whether it has ended");

@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 use crate::connection::fault::{Fault, FaultKind};
 use crate::connection::link::{LinkState, StatementId};
 use crate::events::observer::Event;
-use crate::queue::queries::stats::CountJobs;
+use crate::queue::queries::stats::WatchJobs;
+use crate::sql::session::LockWait;
 use crate::sql::statement::Reply;
 use crate::time::later;
 
@@ -72,7 +73,7 @@ impl Watcher {
             self.counts += 1;
             let id = StatementId(self.counts);
             self.link.sent(id, (), now);
-            self.outbox.push_back(QueueOutput::Execute(id, CountJobs.into()));
+            self.outbox.push_back(QueueOutput::Execute(id, WatchJobs.into(), LockWait::Long));
         }
     }
 
@@ -82,7 +83,7 @@ impl Watcher {
             Ok(reply) => {
                 self.link.healthy(&());
                 self.next = later(now, rest_after(took).max(self.every.saturating_sub(took)));
-                if let Ok(stats) = reply.take::<CountJobs>() {
+                if let Ok(stats) = reply.take::<WatchJobs>() {
                     self.observe(Event::Counted { stats });
                 }
             }
@@ -171,7 +172,7 @@ mod tests {
                 match output {
                     QueueOutput::Connect(epoch) => self.epoch = epoch,
                     QueueOutput::Disconnect => self.in_flight = None,
-                    QueueOutput::Execute(id, statement) if statement.is::<CountJobs>() => {
+                    QueueOutput::Execute(id, statement, _) if statement.is::<WatchJobs>() => {
                         assert!(self.in_flight.replace(id).is_none(), "one count at a time");
                         self.counts += 1;
                     }
@@ -210,7 +211,11 @@ mod tests {
     }
 
     fn stats() -> Result<Reply, Fault> {
-        Ok(Reply::new::<CountJobs>(Stats { at: SystemTime::UNIX_EPOCH, kinds: BTreeMap::new() }))
+        Ok(Reply::new::<WatchJobs>(Stats {
+            at: SystemTime::UNIX_EPOCH,
+            kinds: BTreeMap::new(),
+            has_runnable_jobs: None,
+        }))
     }
 
     fn refusal(kind: FaultKind) -> Result<Reply, Fault> {

@@ -273,6 +273,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0037_add_output.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 38,
+        name: "keep_late_signals",
+        sql: include_str!("../../migrations/0038_keep_late_signals.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

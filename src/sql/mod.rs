@@ -72,6 +72,11 @@ pub(crate) trait Operation: Debug + Send + Sync + 'static {
         false
     }
 
+    /// Calls of a queue with the same key are executed in their order, even if one of them has to wait for a lock.
+    fn order_key(&self) -> Option<String> {
+        None
+    }
+
     /// Adds what workers have to hear after the commit.
     fn announce(&self, _: &Self::Output, _: &mut News) {}
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::time::Duration;
 
+use crate::sql::notification;
 use crate::sql::notify::Notify;
 use crate::time::seconds;
 
@@ -18,11 +19,17 @@ pub(crate) struct News {
     pub(crate) cancelled: BTreeSet<i64>,
     /// Jobs that have paused for something which has happened. They are woken before workers are notified.
     pub(crate) may_go_on: BTreeSet<i64>,
+    /// Some of those could not be woken, so the workers have to do it.
+    pub(crate) has_left_wakes: bool,
 }
 
 impl News {
     pub(crate) fn is_empty(&self) -> bool {
-        self.ready.is_empty() && self.due.is_empty() && self.cancelled.is_empty() && self.may_go_on.is_empty()
+        self.ready.is_empty()
+            && self.due.is_empty()
+            && self.cancelled.is_empty()
+            && self.may_go_on.is_empty()
+            && !self.has_left_wakes
     }
 
     pub(crate) fn add_job(&mut self, kind: &str, due_in: f64) {
@@ -39,6 +46,9 @@ impl News {
 
     /// Takes what fits into one notification. That has one due time, so ready and scheduled jobs don't share it.
     pub(crate) fn take_notification(&mut self, channel: &str) -> Notify {
+        if take(&mut self.has_left_wakes) {
+            return Notify { payload: notification::encode_wakes(), ..Notify::new(channel, &[], Duration::ZERO, &[]) };
+        }
         let (kinds, due_in) = if self.ready.is_empty() {
             let soonest = self.due.values().copied().fold(f64::INFINITY, f64::min);
             (take(&mut self.due).into_keys().collect(), seconds(soonest))

@@ -25,9 +25,20 @@ pub(crate) enum LockWait {
     Long,
     /// Long enough for the locks of other workers, which last a commit.
     Short,
+    /// As good as not at all.
+    Shortest,
 }
 
-pub(crate) const SHORT_LOCK_WAIT: &str = "SET LOCAL lock_timeout = '25ms'";
+impl LockWait {
+    /// The command that shortens the wait for one transaction.
+    pub(crate) fn setting(self) -> Option<&'static str> {
+        match self {
+            Self::Long => None,
+            Self::Short => Some("SET LOCAL lock_timeout = '25ms'"),
+            Self::Shortest => Some("SET LOCAL lock_timeout = '1ms'"),
+        }
+    }
+}
 
 /// For the commit after it. Transactions that notify commit one at a time, and on a busy server that lock is never free.
 pub(crate) const LONG_LOCK_WAIT: &str = "SET LOCAL lock_timeout = '5s'";

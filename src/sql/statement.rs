@@ -96,6 +96,7 @@ pub(crate) trait AnyOperation: Debug + Send + Sync {
     fn announce(&self, reply: &Reply, news: &mut News);
     fn notified_kinds(&self) -> Option<Vec<&str>>;
     fn is_batch(&self) -> bool;
+    fn order_key(&self) -> Option<String>;
     #[cfg(test)]
     fn name(&self) -> &'static str;
     #[cfg(test)]
@@ -135,6 +136,10 @@ impl<O: Operation> AnyOperation for O {
 
     fn is_batch(&self) -> bool {
         O::is_batch(self)
+    }
+
+    fn order_key(&self) -> Option<String> {
+        O::order_key(self)
     }
 
     #[cfg(test)]

@@ -365,6 +365,8 @@ fn both_queues_have_the_same_methods_with_the_same_documents() {
         "job",
         "jobs",
         "set_limits",
+        "retry",
+        "if_still",
         "signal",
         "push_signal",
     ];

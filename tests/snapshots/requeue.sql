@@ -1,9 +1,11 @@
 -- requeue: make finished jobs pending again. In one transaction with lock_keys, which comes first.
 --   $1 ids bigint[]  $2 statuses smallint[] (which this call may touch: 3 completed, 4 dead, 5 cancelled)
 --   $3 by text (the user who does it, for the journal; or NULL).
---   For one job that is requeued from a step: $4 runs int (it stays unless it has had so many; NULL: any)
+--   $4 runs int[] (for each id: the job stays unless it has had so many; NULL or none: any)
+--   For one job that is requeued from a step:
 --   $5 entries bigint[] (of its journal, to forget)  $6 marks json[] (for each, the object {"forgotten": …} that a replay reads)
 --   $7 is_bulk bool (the statement is a part of a call for all jobs that match, the newest first)
+--   $8 is_dry_run bool (only answer, and change nothing)
 -- Of several jobs with one key, the one with the newest task comes back. It may have ended again before a later part of the call, or a later
 -- call, finds an older job. So `once` remembers it, under its dedup key behind a control character, which no once key has. That row expires two
 -- years after the task, so its time also says how new the task is.
@@ -15,7 +17,7 @@
 --   5 not touched, because of its status or its runs
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey, journal_pkey.
 -- Writes live, once, and journal: the entry of the last run, and event 11.
-WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id) ORDER BY i.id),
+WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
   SELECT f.id, f.kind, f.dedup_key, f.unique_key, interval '17520 hours' + greatest(f.created_at, (
     SELECT max(e.at) FROM "venturi".journal e
@@ -23,7 +25,7 @@ held AS MATERIALIZED (
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM "venturi".finished f
-    WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[]) AND f.run_count = coalesce($4::int, f.run_count)
+    WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count)
       AND a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
       AND NOT EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = f.id OFFSET 0)
     FOR UPDATE SKIP LOCKED) f),
@@ -51,7 +53,7 @@ fit AS MATERIALIZED (
   WINDOW same_dedup_key AS (PARTITION BY r.kind, r.dedup_key, r.rival ORDER BY r.remembered_until DESC, r.id DESC),
     same_unique_key AS (PARTITION BY r.kind, r.unique_key, r.rival ORDER BY r.remembered_until DESC, r.id DESC)),
 gone AS (
-  DELETE FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id)) RETURNING f.*),
+  DELETE FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id AND NOT $8::bool)) RETURNING f.*),
 back AS (
   INSERT INTO "venturi".live (id, created_at, visible_at, state, run_count, priority, carry, kind, dedup_key, payload, trace, lane, parent, unique_key)
   SELECT id, created_at, clock_timestamp(), CASE WHEN lane > '' THEN -1 ELSE 0 END, run_count, priority, CASE WHEN status > 3 THEN carry END, kind, dedup_key, payload, trace, lane, parent, unique_key
@@ -62,7 +64,8 @@ keyed AS (
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id),
 remembered AS (
   INSERT INTO "venturi".once (kind, key, job_id, expires_at)
-  SELECT h.kind, chr(1) || h.dedup_key, h.id, h.remembered_until FROM fit h WHERE $7::bool AND h.heir = h.id AND h.dedup_key IS NOT NULL
+  SELECT h.kind, chr(1) || h.dedup_key, h.id, h.remembered_until FROM fit h
+  WHERE $7::bool AND NOT $8::bool AND h.heir = h.id AND h.dedup_key IS NOT NULL
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, expires_at = excluded.expires_at, is_over = NULL),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
@@ -95,7 +98,7 @@ noted AS (
 SELECT a.id AS job, f.kind,
   CASE WHEN h.heir = h.id THEN 0
        WHEN h.heir IS NOT NULL THEN 3
-       WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce($4::int, f.run_count) THEN 4
+       WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count) THEN 4
        WHEN f.id IS NOT NULL THEN 5
        WHEN EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = a.id OFFSET 0) THEN 1
        ELSE 2 END::smallint AS answer,

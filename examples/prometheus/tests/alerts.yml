@@ -27,6 +27,9 @@ tests:
       - { series: 'venturi_jobs{kind="mail",status="ready",schema="empty"}', values: 0+0x20 }
       - { series: 'venturi_jobs{kind="mail",status="ready",schema="paused"}', values: 3+0x20 }
       - { series: 'venturi_kind_paused{kind="mail",schema="paused"}', values: 1+0x20 }
+      - { series: 'venturi_has_runnable_jobs{schema="north"}', values: 1+0x20 }
+      - { series: 'venturi_jobs{kind="mail",status="ready",schema="cooling"}', values: 3+0x20 }
+      - { series: 'venturi_has_runnable_jobs{schema="cooling"}', values: 0+0x20 }
     alert_rule_test:
       - { alertname: VenturiNoWorkers, eval_time: 6m, exp_alerts: [] }
       - alertname: VenturiNoWorkers

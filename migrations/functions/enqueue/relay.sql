@@ -12,6 +12,7 @@ AS $venturi_outbox_key$
 $venturi_outbox_key$;
 
 -- Sends `news` with the commit, or stores it in the outbox. `job` is the only new job, or NULL.
+-- A session that may not store jobs itself only notifies, as any role can.
 CREATE OR REPLACE FUNCTION {schema}.announce_jobs(news text, job bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -34,7 +35,7 @@ BEGIN
   SELECT r.open_until INTO closes FROM relay r
   WHERE r.open_until BETWEEN began AND began + interval '2 s' AND NOT r.is_over ORDER BY r.open_until DESC LIMIT 1;
   -- The lock comes before the look at the clock. So a relay that gets the lock after `closes` knows that no row will follow.
-  IF FOUND AND pg_try_advisory_xact_lock_shared(outbox_key('write')) THEN
+  IF FOUND AND session_may_insert('live') AND pg_try_advisory_xact_lock_shared(outbox_key('write')) THEN
     INSERT INTO outbox SELECT txid_current(), calls, announce_jobs.job, announce_jobs.news WHERE clock_timestamp() < closes
       ON CONFLICT DO NOTHING;
     IF FOUND THEN
@@ -64,7 +65,9 @@ DECLARE
   seen    txid_snapshot;
   sent    record;
 BEGIN
-  IF NOT pg_try_advisory_xact_lock(outbox_key('relay')) THEN
+  IF NOT session_may_insert('turn') THEN
+    RAISE EXCEPTION 'venturi: only the role of a worker may relay notifications' USING ERRCODE = '42501';
+  ELSIF NOT pg_try_advisory_xact_lock(outbox_key('relay')) THEN
     RETURN 'closing';
   END IF;
   SELECT r.* INTO latest FROM relay r ORDER BY r.open_until DESC LIMIT 1;

@@ -72,6 +72,9 @@ AS $venturi_job_given_up$
 DECLARE
   next_kind CONSTANT text := (SELECT p.follow_up FROM policy p WHERE p.kind = NEW.kind AND (NEW.status = {status.dead} OR p.on_cancel));
 BEGIN
+  IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
+    PERFORM refuse_foreign_table();
+  END IF;
   IF next_kind IS NOT NULL AND NOT is_restored(NEW.finished_at) THEN
     PERFORM enqueue_keyed(
       next_kind,

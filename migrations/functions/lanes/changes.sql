@@ -34,6 +34,9 @@ DECLARE
   -- An assignment costs much less than PERFORM.
   ignored text;
 BEGIN
+  IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
+    PERFORM refuse_foreign_table();
+  END IF;
   IF NEW.state = {state.ready_in_lane} THEN
     ignored := note_change(NEW.kind, NEW.priority, NEW.lane, NEW.created_at);
   END IF;
@@ -57,6 +60,9 @@ SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_lane_freed$
 BEGIN
+  IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
+    PERFORM refuse_foreign_table();
+  END IF;
   PERFORM note_room(coalesce(NEW.kind, OLD.kind), coalesce(NEW.lane, OLD.lane));
   PERFORM wake_workers(unnest(n.names)) FROM names_of(coalesce(NEW.kind, OLD.kind)) n (names), limits_of(n.names, '') l WHERE l.stops;
   RETURN NULL;
@@ -72,6 +78,9 @@ AS $venturi_rules_changed$
 DECLARE
   of_kind CONSTANT text[] := '{in_all,kind_starts,kind_period,kind_burst,kind_windows,changed_at,held_until}';
 BEGIN
+  IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
+    PERFORM refuse_foreign_table();
+  END IF;
   IF current_setting('venturi.declaring', true) = 'inherited' THEN
     RETURN NULL;
   ELSIF TG_NAME ^@ 'names_changed' THEN

@@ -4,6 +4,7 @@
 --   note         `signal_note` of its name and number. The unique index journal_step makes concurrent senders take turns.
 --   attachment   its value. NULL means that a wait has timed out before this number was sent.
 --   part_of      the name, if it was pushed. Each pushed signal is delivered. Of the others, only the first readable one is.
+--   claimed_at   its time, if it came too late for a wait, and no later wait for its name had begun
 --   waits        '[]' since schema 33. Older workers did not record which signals they read.
 -- These entries with the event `step` belong to them:
 --   NAME (taken)        the wait `signal` is over
@@ -51,17 +52,17 @@ BEGIN
 END
 $venturi_count_signals$;
 
--- When the job's wait for this signal times out. NULL means that it doesn't wait for it, or that the time is not known.
-CREATE OR REPLACE FUNCTION {schema}.signal_timeout(job bigint, name text) RETURNS timestamptz
+-- The waits for this signal in the job's last pause. `timeout` is NULL in a `first_of`, or if the time is not known.
+CREATE OR REPLACE FUNCTION {schema}.signal_waits(job bigint, name text) RETURNS TABLE (timeout timestamptz, is_in_first_of boolean)
 LANGUAGE plpgsql STABLE
-AS $venturi_signal_timeout$
+AS $venturi_signal_waits$
 #variable_conflict use_variable
 DECLARE
   -- Runs that failed since the pause. A job that fails more often is dead.
   most_runs CONSTANT int := 50;
 BEGIN
-  RETURN (
-    SELECT min(p.at + make_interval(secs => (w.wait ->> 'seconds')::float8))
+  RETURN QUERY
+    SELECT p.at + make_interval(secs => (w.wait ->> 'seconds')::float8), w.wait ? 'in'
     FROM (
       SELECT r.at, r.waits
       FROM (SELECT e.run_no, e.event, e.at, e.waits FROM journal e, generate_series(1, (SELECT 1)) in_order
@@ -69,29 +70,38 @@ BEGIN
       -- A completed job that was requeued has begun again.
       WHERE r.waits <> '[]' OR r.event = {event.completed} ORDER BY r.run_no DESC LIMIT 1) p
     CROSS JOIN LATERAL jsonb_array_elements(p.waits) w (wait)
-    WHERE w.wait ->> 'for' = 'signal' AND w.wait ->> 'name' = name);
+    WHERE w.wait ->> 'for' = 'signal' AND w.wait ->> 'name' = name;
 END
-$venturi_signal_timeout$;
+$venturi_signal_waits$;
 
--- The answer to a signal that is not pushed, when the job has `stored` of its name. NULL means that it is not worth storing.
--- The first one counts. But the job may be unable to read that one, so a few other values are kept until it has taken one.
+-- The answer to a signal that is not pushed, when the job has `stored` of its name: 'sent', 'not needed' or 'too late'. NULL means that
+-- it is not worth storing. The first value counts, also for a later wait if it comes after a timeout. But the job may be unable to read
+-- that value, so a few others are kept until it has taken one.
 CREATE OR REPLACE FUNCTION {schema}.answer_to_repeated_signal(job bigint, name text, value json, stored int) RETURNS text
 LANGUAGE plpgsql STABLE
 AS $venturi_answer_to_repeated_signal$
+#variable_conflict use_variable
 DECLARE
   most_kept CONSTANT int := 10;
   last      record := named_entry(job, signal_note(name, stored), true);
+  earlier   record;
+  waits     record;
+  counts    boolean;
 BEGIN
-  IF last.value IS NULL OR last.is_pushed OR (named_entry(job, name || ' (taken)', false)).id IS NOT NULL
-     OR signal_timeout(job, name) < clock_timestamp() THEN
+  IF last.is_pushed OR (named_entry(job, name || ' (taken)', false)).value -> 'took' ->> 0 IS NOT NULL THEN
     RETURN NULL;
-  ELSIF EXISTS (SELECT FROM generate_series(1, stored) n (nth), named_entry(job, signal_note(name, n.nth), true) e
-                WHERE e.value::text = answer_to_repeated_signal.value::text) THEN
-    RETURN NULL;
-  ELSIF (named_entry(job, signal_note(name, stored) || ' (unreadable)', false)).id IS NOT NULL THEN
-    RETURN 'sent';
   END IF;
-  RETURN CASE WHEN stored < most_kept THEN 'not needed' END;
+  SELECT bool_or(e.is_pushed OR e.value::text = value::text) AS makes_it_needless, bool_or(e.value IS NULL) AS has_timeout INTO earlier
+    FROM generate_series(1, stored) n (nth), named_entry(job, signal_note(name, n.nth), true) e;
+  counts := last.value IS NULL OR (named_entry(job, signal_note(name, stored) || ' (unreadable)', false)).id IS NOT NULL;
+  IF earlier.makes_it_needless OR NOT counts AND stored >= most_kept THEN
+    RETURN NULL;
+  END IF;
+  SELECT min(w.timeout) AS timeout, bool_or(w.is_in_first_of) AS has_first_of INTO waits FROM signal_waits(job, name) w;
+  IF (earlier.has_timeout OR waits.timeout < clock_timestamp()) AND waits.has_first_of IS NOT TRUE THEN
+    RETURN 'too late';
+  END IF;
+  RETURN CASE WHEN counts THEN 'sent' ELSE 'not needed' END;
 END
 $venturi_answer_to_repeated_signal$;
 

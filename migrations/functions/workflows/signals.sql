@@ -1,7 +1,7 @@
 -- Sending signals. signal_rows.sql describes their rows. The functions run with the caller's rights (docs/operate/security.md).
 
 -- The runs of a dead job, which stays dead and is not deleted until the commit. NULL means that it is not dead. It has the rights
--- of its owner, because a sender may read only the IDs of finished jobs.
+-- of its owner, because a sender may read only the IDs of finished jobs. A session that may not store signals itself locks nothing.
 CREATE OR REPLACE FUNCTION {schema}.hold_dead_job(job bigint) RETURNS int
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -10,6 +10,9 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_hold_dead_job$
 BEGIN
+  IF NOT session_may_insert('journal') THEN
+    RETURN (SELECT f.run_count FROM finished f WHERE f.id = job AND f.status + 0 = {status.dead});
+  END IF;
   RETURN (SELECT f.run_count FROM finished f WHERE f.id = job AND f.status + 0 = {status.dead} FOR KEY SHARE);
 END
 $venturi_hold_dead_job$;
@@ -38,12 +41,13 @@ BEGIN
     IF answer IS NULL THEN
       RETURN 'not needed';
     END IF;
-    -- The trigger entry_added stores a timeout in place of a late value.
-    INSERT INTO journal AS e (job_id, run_no, event, at, note, attachment, part_of, waits)
-      VALUES (job, run, {event.signal}, clock_timestamp(), signal_note(name, stored + 1), value, CASE WHEN is_pushed THEN name END, '[]')
+    -- The trigger entry_added stores a timeout in place of a late first value. The next round then stores the value behind it.
+    INSERT INTO journal AS e (job_id, run_no, event, at, note, attachment, part_of, waits, claimed_at)
+      VALUES (job, run, {event.signal}, clock_timestamp(), signal_note(name, stored + 1), value, CASE WHEN is_pushed THEN name END, '[]',
+              CASE answer WHEN 'too late' THEN clock_timestamp() END)
       ON CONFLICT (job_id, note, (event = {event.signal})) WHERE event > {event.before_steps} DO NOTHING RETURNING e.attachment IS NOT NULL INTO is_value;
-    IF FOUND THEN
-      RETURN CASE WHEN is_value THEN answer ELSE 'not needed' END;
+    IF is_value THEN
+      RETURN CASE answer WHEN 'sent' THEN 'sent' ELSE 'not needed' END;
     END IF;
   END LOOP;
 END

@@ -30,6 +30,9 @@ DECLARE
   -- An assignment costs much less than PERFORM.
   ignored text;
 BEGIN
+  IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
+    PERFORM refuse_foreign_table();
+  END IF;
   IF NOT is_restored(NEW.finished_at) THEN
     ignored := note_wake(NEW.parent);
   END IF;
@@ -48,6 +51,9 @@ AS $venturi_entry_added$
 DECLARE
   refused CONSTANT text := CASE WHEN NEW.event = {event.signal} THEN substring(NEW.note COLLATE "C" FROM '^(.*) [(]refused, entry [0-9]+[)]$') END;
 BEGIN
+  IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
+    PERFORM refuse_foreign_table();
+  END IF;
   IF is_restored(NEW.at) THEN
     -- A refused signal keeps its time, too.
     IF refused IS NOT NULL AND NOT is_loading_dump() THEN
@@ -76,7 +82,7 @@ BEGIN
   ELSIF NEW.attachment IS NOT NULL THEN
     -- The end of the wait is stored in place of a late signal, although no worker has noticed it yet. A pushed one stays
     -- for the next wait.
-    IF NEW.part_of IS NULL AND signal_timeout(NEW.job_id, NEW.note) < NEW.at THEN
+    IF NEW.part_of IS NULL AND (SELECT min(w.timeout) FROM signal_waits(NEW.job_id, NEW.note) w) < NEW.at THEN
       NEW.attachment := NULL;
     END IF;
     PERFORM note_wake(NEW.job_id);

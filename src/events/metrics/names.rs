@@ -1,6 +1,6 @@
 //! The names and descriptions of the metrics.
 
-use metrics::{Unit, describe_counter, describe_gauge, describe_histogram};
+use super::facades::{Shape, Unit, describe};
 
 pub(super) const ENQUEUED: &str = "venturi_jobs_enqueued_total";
 pub(super) const MERGED: &str = "venturi_jobs_merged_total";
@@ -19,6 +19,7 @@ pub(super) const WORKERS: &str = "venturi_workers";
 pub(super) const JOBS: &str = "venturi_jobs";
 pub(super) const OLDEST: &str = "venturi_oldest_ready_seconds";
 pub(super) const PAUSED: &str = "venturi_kind_paused";
+pub(super) const RUNNABLE: &str = "venturi_has_runnable_jobs";
 pub(super) const COUNTED_AT: &str = "venturi_counted_timestamp_seconds";
 pub(super) const INCIDENTS: &str = "venturi_incidents_total";
 pub(super) const REFUSED: &str = "venturi_statements_failed_total";
@@ -52,11 +53,12 @@ const GAUGES: &[(&str, Unit, &str)] = &[
     (JOBS, Unit::Count, "Jobs in the database that are not completed or cancelled."),
     (OLDEST, Unit::Seconds, "Time for which the oldest ready job has been due."),
     (PAUSED, Unit::Count, "1 if the kind is paused, and otherwise 0."),
+    (RUNNABLE, Unit::Count, "1 if a job runs or could start now, and otherwise 0."),
     (COUNTED_AT, Unit::Seconds, "When the jobs in the database were last counted, as a Unix time."),
 ];
 
 pub(super) fn describe_all() {
-    COUNTERS.iter().for_each(|(name, help)| describe_counter!(*name, Unit::Count, *help));
-    HISTOGRAMS.iter().for_each(|(name, help)| describe_histogram!(*name, Unit::Seconds, *help));
-    GAUGES.iter().for_each(|(name, unit, help)| describe_gauge!(*name, *unit, *help));
+    COUNTERS.iter().for_each(|(name, help)| describe(name, Shape::Counter, Unit::Count, help));
+    HISTOGRAMS.iter().for_each(|(name, help)| describe(name, Shape::Histogram, Unit::Seconds, help));
+    GAUGES.iter().for_each(|(name, unit, help)| describe(name, Shape::Gauge, *unit, help));
 }

@@ -1,9 +1,9 @@
-//! Finds a series in the recorder, with the labels that all series of one observer share.
+//! Changes a series in the recorder, with the labels that all series of one observer share.
 
 use std::sync::OnceLock;
+use std::time::Duration;
 
-use metrics::{Counter, Gauge, Histogram, Label, SharedString, counter, gauge, histogram};
-
+use super::facades::{self, Change, Label};
 use crate::connection::database::DEFAULT_SCHEMA;
 
 #[derive(Debug, Default)]
@@ -15,42 +15,41 @@ pub(super) struct Series {
 
 impl Series {
     pub(super) fn set_label(&mut self, name: &'static str, value: &str) {
-        self.common.retain(|label| label.key() != name);
-        self.common.push(shared_label(name, value));
+        self.common.retain(|label| label.name != name);
+        self.common.push(Label::new(name, value.to_owned()));
     }
 
     /// The default schema has no label, so that its series are those of earlier releases.
     pub(super) fn set_schema(&self, schema: &str) {
         if schema != DEFAULT_SCHEMA {
-            self.schema.get_or_init(|| shared_label("schema", schema));
+            self.schema.get_or_init(|| Label::new("schema", schema.to_owned()));
         }
     }
 
-    pub(super) fn counter(&self, name: &'static str, own: &[Label]) -> Counter {
-        counter!(name, self.labels(own))
+    pub(super) fn count(&self, name: &'static str, own: &[Label], more: u64) {
+        self.apply(name, own, Change::Count(more));
     }
 
-    pub(super) fn gauge(&self, name: &'static str, own: &[Label]) -> Gauge {
-        gauge!(name, self.labels(own))
+    pub(super) fn add_to_gauge(&self, name: &'static str, own: &[Label], more: f64) {
+        self.apply(name, own, Change::AddToGauge(more));
     }
 
-    pub(super) fn histogram(&self, name: &'static str, own: &[Label]) -> Histogram {
-        histogram!(name, self.labels(own))
+    pub(super) fn set_gauge(&self, name: &'static str, own: &[Label], value: impl Into<f64>) {
+        self.apply(name, own, Change::SetGauge(value.into()));
     }
 
-    /// No name occurs twice, because Prometheus would reject the whole scrape.
-    fn labels(&self, own: &[Label]) -> Vec<Label> {
-        let mut labels = own.to_vec();
+    pub(super) fn record(&self, name: &'static str, own: &[Label], time: Duration) {
+        self.apply(name, own, Change::Record(time.as_secs_f64()));
+    }
+
+    /// No label occurs twice, because Prometheus would reject the whole scrape.
+    fn apply(&self, name: &'static str, own: &[Label], change: Change) {
+        let mut labels = Vec::from_iter(own);
         for label in self.common.iter().chain(self.schema.get()) {
-            if labels.iter().all(|earlier| earlier.key() != label.key()) {
-                labels.push(label.clone());
+            if labels.iter().all(|earlier| earlier.name != label.name) {
+                labels.push(label);
             }
         }
-        labels
+        facades::apply(name, &labels, change);
     }
-}
-
-/// A label whose clones allocate nothing.
-fn shared_label(name: &'static str, value: &str) -> Label {
-    Label::new(name, SharedString::from_shared(value.into()))
 }

@@ -1,9 +1,6 @@
 use std::sync::Arc;
 
-use metrics::{
-    Counter, CounterFn, Gauge, GaugeFn, Histogram, HistogramFn, Key, KeyName, Metadata, Recorder, SharedString, Unit,
-    with_local_recorder,
-};
+use metrics::with_local_recorder;
 
 use crate::events::logging::tests::{one_of_each, stats};
 
@@ -31,46 +28,15 @@ impl KeptMetric {
     }
 }
 
-impl CounterFn for KeptMetric {
-    fn increment(&self, value: u64) {
-        self.change(|it| it + value as f64);
-    }
-
-    fn absolute(&self, value: u64) {
-        self.change(|_| value as f64);
-    }
-}
-
-impl GaugeFn for KeptMetric {
-    fn increment(&self, value: f64) {
-        self.change(|it| it + value);
-    }
-
-    fn decrement(&self, value: f64) {
-        self.change(|it| it - value);
-    }
-
-    fn set(&self, value: f64) {
-        self.change(|_| value);
-    }
-}
-
-impl HistogramFn for KeptMetric {
-    fn record(&self, value: f64) {
-        self.change(|it| it + value);
-    }
-}
-
 impl KeptMetrics {
-    fn metric(&self, key: &Key, shape: &'static str) -> Arc<KeptMetric> {
-        let labels = key.labels().map(|label| label.key().to_owned()).collect();
-        self.rows.lock().insert((key.name().to_owned(), shape, labels));
-        let values: Vec<_> = key.labels().map(|label| format!("{}={}", label.key(), label.value())).collect();
-        Arc::new(KeptMetric(Arc::clone(&self.values), format!("{} {}", key.name(), values.join(" "))))
+    fn metric(&self, name: &str, labels: &[(&str, &str)], shape: &'static str) -> Arc<KeptMetric> {
+        self.rows.lock().insert((name.to_owned(), shape, labels.iter().map(|(key, _)| (*key).to_owned()).collect()));
+        let values: Vec<_> = labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        Arc::new(KeptMetric(Arc::clone(&self.values), format!("{name} {}", values.join(" "))))
     }
 
-    fn describe(&self, name: &KeyName, shape: &'static str) {
-        self.described.lock().insert((name.as_str().to_owned(), shape));
+    fn describe(&self, name: &str, shape: &'static str) {
+        self.described.lock().insert((name.to_owned(), shape));
     }
 
     fn value(&self, name: &str) -> f64 {
@@ -78,31 +44,77 @@ impl KeptMetrics {
     }
 }
 
-impl Recorder for KeptMetrics {
-    fn describe_counter(&self, name: KeyName, _: Option<Unit>, _: SharedString) {
-        self.describe(&name, "counter");
-    }
+/// Makes [`KeptMetrics`] a recorder for one version of the facade.
+macro_rules! recorder_for {
+    ($facade:ident) => {
+        const _: () = {
+            use $facade::*;
 
-    fn describe_gauge(&self, name: KeyName, _: Option<Unit>, _: SharedString) {
-        self.describe(&name, "gauge");
-    }
+            impl CounterFn for KeptMetric {
+                fn increment(&self, value: u64) {
+                    self.change(|it| it + value as f64);
+                }
 
-    fn describe_histogram(&self, name: KeyName, _: Option<Unit>, _: SharedString) {
-        self.describe(&name, "histogram");
-    }
+                fn absolute(&self, value: u64) {
+                    self.change(|_| value as f64);
+                }
+            }
 
-    fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
-        Counter::from_arc(self.metric(key, "counter"))
-    }
+            impl GaugeFn for KeptMetric {
+                fn increment(&self, value: f64) {
+                    self.change(|it| it + value);
+                }
 
-    fn register_gauge(&self, key: &Key, _: &Metadata<'_>) -> Gauge {
-        Gauge::from_arc(self.metric(key, "gauge"))
-    }
+                fn decrement(&self, value: f64) {
+                    self.change(|it| it - value);
+                }
 
-    fn register_histogram(&self, key: &Key, _: &Metadata<'_>) -> Histogram {
-        Histogram::from_arc(self.metric(key, "histogram"))
-    }
+                fn set(&self, value: f64) {
+                    self.change(|_| value);
+                }
+            }
+
+            impl HistogramFn for KeptMetric {
+                fn record(&self, value: f64) {
+                    self.change(|it| it + value);
+                }
+            }
+
+            fn metric(kept: &KeptMetrics, key: &Key, shape: &'static str) -> Arc<KeptMetric> {
+                kept.metric(key.name(), &Vec::from_iter(key.labels().map(|label| (label.key(), label.value()))), shape)
+            }
+
+            impl Recorder for KeptMetrics {
+                fn describe_counter(&self, name: KeyName, _: Option<Unit>, _: SharedString) {
+                    self.describe(name.as_str(), "counter");
+                }
+
+                fn describe_gauge(&self, name: KeyName, _: Option<Unit>, _: SharedString) {
+                    self.describe(name.as_str(), "gauge");
+                }
+
+                fn describe_histogram(&self, name: KeyName, _: Option<Unit>, _: SharedString) {
+                    self.describe(name.as_str(), "histogram");
+                }
+
+                fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
+                    Counter::from_arc(metric(self, key, "counter"))
+                }
+
+                fn register_gauge(&self, key: &Key, _: &Metadata<'_>) -> Gauge {
+                    Gauge::from_arc(metric(self, key, "gauge"))
+                }
+
+                fn register_histogram(&self, key: &Key, _: &Metadata<'_>) -> Histogram {
+                    Histogram::from_arc(metric(self, key, "histogram"))
+                }
+            }
+        };
+    };
 }
+
+recorder_for!(metrics);
+recorder_for!(metrics_0_25);
 
 const WORKER: &str = "host:1:00000001";
 
@@ -113,6 +125,15 @@ fn told(events: &[Event]) -> KeptMetrics {
         events.iter().for_each(|event| metrics.observe(&Observed { worker: Some(WORKER), event }));
     });
     kept
+}
+
+#[test]
+fn both_versions_of_the_facade_get_the_same() {
+    let newer = KeptMetrics::default();
+    let older = metrics_0_25::with_local_recorder(&newer, || told(&one_of_each()));
+    assert!(!newer.values.lock().is_empty());
+    assert_eq!(*newer.values.lock(), *older.values.lock());
+    assert_eq!(*newer.described.lock(), *older.described.lock());
 }
 
 /// The rows of the table of metrics in the document.
@@ -207,7 +228,7 @@ fn any_number_of_kinds_makes_a_limited_number_of_series() {
     let ready = |kind: &str| kept.value(&format!("venturi_jobs kind={kind} status=ready"));
     assert_eq!([ready("kind_000"), ready("kind_999"), ready("kind_500")], [1.0, 1.0, 0.0]);
     assert_eq!(ready(""), 800.0, "the others together");
-    assert_eq!(kept.values.lock().len(), 201 * 6 + 1);
+    assert_eq!(kept.values.lock().len(), 201 * 6 + 2);
 }
 
 fn attached(metrics: Metrics, schema: &str) -> BTreeMap<String, f64> {

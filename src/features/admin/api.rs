@@ -76,6 +76,8 @@ impl crate::r#async::Queue {
 
     /// Makes a dead, cancelled or completed job pending again, and wakes a worker.
     ///
+    /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
+    ///
     /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
     /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
     /// former end becomes an entry of its journal, followed by an entry `requeued`.
@@ -350,6 +352,8 @@ impl crate::blocking::Queue {
     }
 
     /// Makes a dead, cancelled or completed job pending again, and wakes a worker.
+    ///
+    /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
     ///
     /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
     /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its

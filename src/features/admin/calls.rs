@@ -8,7 +8,7 @@ use crate::features::admin::outcomes::{
 };
 use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::delete::Delete;
-use crate::features::admin::queries::find::{Find, FoundJobs};
+use crate::features::admin::queries::find::{Find, FoundJobs, ReadJob};
 use crate::features::admin::queries::journal::ReadJournal;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::Requeue;
@@ -16,7 +16,8 @@ use crate::features::admin::queries::run_now::{Replay, RunNow};
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
 use crate::job::id::JobId;
-use crate::job::info::JobStatus;
+use crate::job::info::{JobInfo, JobStatus};
+use crate::job::pending_state::PendingState;
 use crate::job::stats::Stats;
 use crate::job::task::check_kind;
 use crate::limits::MAX_PAGE;
@@ -141,7 +142,7 @@ pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Resul
 }
 
 pub(crate) async fn replay(queue: &impl Runner, id: JobId) -> Result<bool, Error> {
-    let touch = Touch { ids: vec![id.get()], statuses: vec![JobStatus::Pending], patient: true, by: None };
+    let touch = touch_one(queue, id, &[JobStatus::Pending]).await?;
     let answers = queue.run(Replay(touch)).await?;
     Ok(answers.iter().any(|(_, answer)| matches!(answer, Touched::Outcome(RunNowOutcome::Ready, _))))
 }
@@ -201,21 +202,65 @@ async fn change_one<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
     statuses: &[JobStatus],
     change: fn(Touch) -> O,
 ) -> Result<T, Error> {
-    let touch = Touch { ids: vec![id.get()], statuses: statuses.to_vec(), patient: true, by: queue.user() };
+    let touch = touch_one(queue, id, statuses).await?;
     // Its parent and its children may have rows, too.
     match queue.run(change(touch)).await?.into_iter().find(|(job, _)| *job == id.get()) {
         Some((_, Touched::Outcome(outcome, _))) => Ok(outcome),
+        Some((_, Touched::OtherStatus)) => Err(has_changed(id)),
         _ => Err(unexpected_answer()),
     }
+}
+
+/// Names a job for a change. If the caller expects a state, the statement checks it again under the job's lock.
+async fn touch_one(queue: &impl Runner, id: JobId, statuses: &[JobStatus]) -> Result<Touch, Error> {
+    let mut touch =
+        Touch { ids: vec![id.get()], statuses: statuses.to_vec(), runs: Vec::new(), patient: true, by: queue.user() };
+    if let Some((status, runs)) = queue.expected() {
+        read_expected(queue, id).await?;
+        touch.statuses.retain(|it| *it == status);
+        touch.runs.push(runs);
+    }
+    Ok(touch)
+}
+
+/// Reads a job, and fails if the caller expects another state.
+pub(crate) async fn read_expected(queue: &impl Runner, id: JobId) -> Result<Option<JobInfo>, Error> {
+    match (queue.run(ReadJob(id.get())).await?, queue.expected()) {
+        (Some(job), Some(expected)) if (job.status, job.run_count) != expected => Err(has_changed(id)),
+        (job, _) => Ok(job),
+    }
+}
+
+pub(crate) fn has_changed(id: JobId) -> Error {
+    Error::new(
+        ErrorKind::Conflict,
+        format!("job {id} has changed or run again meanwhile, so it was left alone; look at it again"),
+    )
+}
+
+/// As [`change_batches`], with one statement for each batch.
+async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
+    queue: &impl Runner,
+    scan: Scan,
+    change: fn(Touch) -> O,
+    tally: impl FnMut(T) -> bool,
+) -> Result<(u64, Option<Cursor>), Error> {
+    let statuses = scan.statuses.clone();
+    let change_batch = |found: FoundJobs| {
+        let ids = found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable).collect();
+        let runs = found.jobs.iter().map(|job| job.run_count).collect();
+        queue.run(change(Touch { ids, statuses: statuses.clone(), runs, patient: false, by: queue.user() }))
+    };
+    change_batches(queue, scan, change_batch, tally).await
 }
 
 /// Changes the jobs that match, batch by batch. `tally` counts an outcome, and returns whether its job still matched.
 ///
 /// Returns how many rows were busy, and where the next call resumes if the filter's limit has ended this one.
-async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
+pub(crate) async fn change_batches<T, F: Future<Output = Result<Vec<(i64, Touched<T>)>, Error>>>(
     queue: &impl Runner,
     mut scan: Scan,
-    change: fn(Touch) -> O,
+    change: impl Fn(FoundJobs) -> F,
     mut tally: impl FnMut(T) -> bool,
 ) -> Result<(u64, Option<Cursor>), Error> {
     scan.filter.check_for_change()?;
@@ -224,11 +269,10 @@ async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
     while let Some(find) = scan.find(batch.min(left.unwrap_or(batch)), false) {
         searches += 1;
         let found = queue.run(find).await.map_err(|error| partly_done(matched + busy, &error))?;
-        let ids: Vec<i64> = found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable).collect();
-        let count = rows(ids.len());
+        let count = rows(found.jobs.len() + found.unreadable.len());
+        let floor = found.floor;
         if count > 0 {
-            let touch = Touch { ids, statuses: scan.statuses.clone(), patient: false, by: queue.user() };
-            let output = queue.run(change(touch)).await;
+            let output = change(found).await;
             let Some(answers) = or_shrink(output, &mut batch, matched + busy)? else { continue };
             for (_, answer) in answers {
                 match answer {
@@ -240,7 +284,7 @@ async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
             }
             left = left.map(|left| left - count);
         }
-        let Some(floor) = found.floor else { break };
+        let Some(floor) = floor else { break };
         if left.is_some_and(|left| left <= 0 || searches >= MAX_SEARCHES) {
             return Ok((busy, Some(Cursor::below(floor))));
         }
@@ -250,7 +294,7 @@ async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
 }
 
 /// Goes through the jobs that match, newest first.
-struct Scan {
+pub(crate) struct Scan {
     filter: Arc<JobFilter>,
     statuses: Vec<JobStatus>,
     below: i64,
@@ -259,11 +303,21 @@ struct Scan {
 }
 
 impl Scan {
-    fn new(filter: JobFilter, possible: &[JobStatus]) -> Result<Self, Error> {
+    pub(crate) fn new(filter: JobFilter, possible: &[JobStatus]) -> Result<Self, Error> {
         filter.check()?;
         let below = filter.below()?;
         let statuses = filter.statuses_among(possible);
         Ok(Self { filter: Arc::new(filter), statuses, below, window: FIRST_WINDOW })
+    }
+
+    /// Leaves out the pending jobs that are in another state. Unlike a state in the filter, it keeps finished jobs.
+    pub(crate) fn pending_only_if(mut self, state: PendingState) -> Self {
+        let states = &mut Arc::make_mut(&mut self.filter).states;
+        if !states.is_empty() && !states.contains(&state) {
+            self.statuses.retain(|status| *status != JobStatus::Pending);
+        }
+        *states = vec![state];
+        self
     }
 
     /// The next search, for at most `most` jobs. `None` means that no job can match.

@@ -245,13 +245,13 @@ fn failing(facts: &Facts) -> Option<Finding> {
     let kinds = joined(&facts.failing, ", ")?;
     let evidence = format!("jobs of these kinds have failed 5 times or more, and wait for their next try: {kinds}");
     let remedy = "`venturi failures` groups the jobs by their errors. When the cause is gone, \
-                  `venturi jobs run --all --state retrying --kind KIND` starts them at once.";
+                  `venturi jobs retry --all --state retrying --kind KIND` starts them at once.";
     Some(found(Severity::Warning, "failing", evidence, remedy))
 }
 
 fn waiting_lanes(facts: &Facts) -> Option<Finding> {
     let evidence = format!("these lanes have started no job for 10 minutes: {}", joined(&facts.waiting_lanes, "; ")?);
-    let remedy = "If a dead job has stopped a lane, requeue that job, or resume the lane with `venturi lanes resume`. \
+    let remedy = "If a dead job has stopped a lane, retry that job, or resume the lane with `venturi lanes resume`. \
                   `venturi limits list` shows the limits, and `venturi cooldowns list` the cooldowns.";
     Some(found(Severity::Warning, "lane_waits", evidence, remedy))
 }

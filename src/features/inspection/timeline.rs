@@ -10,6 +10,8 @@ use crate::job::wait::Wait;
 
 const BEGINS_AGAIN: &str = "the job begins again, so any earlier steps and signals are deleted";
 
+const TOO_LATE: &str = "it came after the timeout, so only a later wait for this name gets it";
+
 /// So many unfinished children are checked for failures and cooldowns, because each may cost three index probes.
 pub(super) const EXAMINED_CHILDREN: u16 = 2_000;
 
@@ -61,7 +63,7 @@ pub enum SpanKind {
     FailedAttempt,
     /// A step that has enqueued children. The note says how many.
     Children,
-    /// A signal that has come, or a wait for one that has timed out.
+    /// A signal that has come, in time or too late, or a wait for one that has timed out.
     Signal,
     /// The time from a pause or a failure until the next run is claimed.
     Wait,
@@ -113,6 +115,8 @@ pub(crate) struct Entry {
     pub(super) error: Option<String>,
     /// Only the entry of a step has its own beginning here.
     pub(super) step_began: Option<SystemTime>,
+    /// A signal has come after the timeout of its wait.
+    pub(super) is_too_late: bool,
     /// The job's final status, if a recovery has ended it.
     pub(super) ended_as: Option<JournalEvent>,
     pub(super) run_began: Option<SystemTime>,
@@ -180,7 +184,10 @@ impl Entry {
                 let count = count.map(|[.., count]| format!("{count} enqueued"));
                 Span { name: note, note: count, ..self.since(SpanKind::Children, step_began) }
             }
-            Some(JournalEvent::Signal) => Span { name: note, result, ..self.instant(SpanKind::Signal) },
+            Some(JournalEvent::Signal) => {
+                let remark = self.is_too_late.then(|| TOO_LATE.to_owned());
+                Span { name: note, note: remark, result, ..self.instant(SpanKind::Signal) }
+            }
             Some(JournalEvent::Requeued) if event_before == Some(JournalEvent::Completed) => {
                 let note = Some(note.map_or(BEGINS_AGAIN.to_owned(), |by| format!("{by}; {BEGINS_AGAIN}")));
                 Span { note, ..self.instant(SpanKind::Event) }
@@ -246,6 +253,7 @@ impl Span {
             SpanKind::Run | SpanKind::Event => self.event.map_or("running", JournalEvent::as_str),
             SpanKind::Step | SpanKind::Children => "done",
             SpanKind::FailedAttempt => "failed",
+            SpanKind::Signal if self.note.as_deref() == Some(TOO_LATE) => "too-late",
             SpanKind::Signal if self.result.is_some() => "sent",
             SpanKind::Signal => "timed-out",
             SpanKind::Wait if self.is_open => "waiting",

@@ -7,7 +7,7 @@ use super::queries::RecentOutput;
 use crate::error::Error;
 use crate::features::workflow::recipient::Recipient;
 use crate::job::dedup_key::DedupKey;
-use crate::job::ended::Attaches;
+use crate::job::ended::{Attaches, check_is_of};
 use crate::job::id::JobId;
 use crate::job::output::Update;
 use crate::queue::runner::Runner;
@@ -25,18 +25,18 @@ impl crate::r#async::Queue {
     ///
     /// An update is an error in the cases in which [`wait`](Self::wait) fails.
     pub fn follow<T: Attaches>(&self, job: JobId) -> crate::r#async::Follow<T::Attachment> {
-        crate::r#async::Follow(Follower::new(&self.handle, job.into()))
+        crate::r#async::Follow(Follower::new(&self.handle, job.into(), Some(check_is_of::<T>)))
     }
 
     /// As [`follow`](Self::follow), for the job with this [once key](crate::Submit::once). Without such a job, the only update is
     /// [`Ended::Gone`](crate::Ended::Gone).
     pub fn follow_by_key<T: Attaches>(&self, key: impl Into<DedupKey>) -> crate::r#async::Follow<T::Attachment> {
-        crate::r#async::Follow(Follower::new(&self.handle, Recipient::key::<T>(key)))
+        crate::r#async::Follow(Follower::new(&self.handle, Recipient::key::<T>(key), Some(check_is_of::<T>)))
     }
 
     /// As [`follow`](Self::follow), by an ID or a key, for a job of any kind. The result is its JSON.
     pub fn follow_raw(&self, job: impl Into<Recipient>) -> crate::r#async::Follow<Value> {
-        crate::r#async::Follow(Follower::new(&self.handle, job.into()))
+        crate::r#async::Follow(Follower::new(&self.handle, job.into(), None))
     }
 
     /// The newest `most` items of a job, oldest first. There is a [`Gap`](Update::Gap) wherever items are left out or missing, and no
@@ -59,18 +59,18 @@ impl crate::blocking::Queue {
     ///
     /// An update is an error in the cases in which [`wait`](Self::wait) fails.
     pub fn follow<T: Attaches>(&self, job: JobId) -> crate::blocking::Follow<T::Attachment> {
-        crate::blocking::Follow(Follower::new(&self.handle, job.into()))
+        crate::blocking::Follow(Follower::new(&self.handle, job.into(), Some(check_is_of::<T>)))
     }
 
     /// As [`follow`](Self::follow), for the job with this [once key](crate::Submit::once). Without such a job, the only update is
     /// [`Ended::Gone`](crate::Ended::Gone).
     pub fn follow_by_key<T: Attaches>(&self, key: impl Into<DedupKey>) -> crate::blocking::Follow<T::Attachment> {
-        crate::blocking::Follow(Follower::new(&self.handle, Recipient::key::<T>(key)))
+        crate::blocking::Follow(Follower::new(&self.handle, Recipient::key::<T>(key), Some(check_is_of::<T>)))
     }
 
     /// As [`follow`](Self::follow), by an ID or a key, for a job of any kind. The result is its JSON.
     pub fn follow_raw(&self, job: impl Into<Recipient>) -> crate::blocking::Follow<Value> {
-        crate::blocking::Follow(Follower::new(&self.handle, job.into()))
+        crate::blocking::Follow(Follower::new(&self.handle, job.into(), None))
     }
 
     /// The newest `most` items of a job, oldest first. There is a [`Gap`](Update::Gap) wherever items are left out or missing, and no

@@ -12,7 +12,7 @@ use crate::driver::queue::QueueHandle;
 use crate::error::Error;
 use crate::features::keys::calls::job_id;
 use crate::features::workflow::recipient::Recipient;
-use crate::job::ended::Ended;
+use crate::job::ended::{Ended, KindCheck};
 use crate::job::id::JobId;
 use crate::job::output::{OutputCursor, Update, updates};
 use crate::limits::MAX_OUTPUT;
@@ -26,6 +26,7 @@ pub(crate) struct Follower<R> {
     queue: QueueHandle,
     /// A key is looked up only once, because a later job may take it.
     job: Recipient,
+    check_kind: Option<KindCheck>,
     seen: Followed,
     until: Instant,
     /// The bytes that it has asked for after that time. `None` before.
@@ -39,10 +40,11 @@ pub(crate) struct Follower<R> {
 impl<R> Unpin for Follower<R> {}
 
 impl<R: DeserializeOwned> Follower<R> {
-    pub(super) fn new(queue: &QueueHandle, job: Recipient) -> Self {
+    pub(super) fn new(queue: &QueueHandle, job: Recipient, check_kind: Option<KindCheck>) -> Self {
         Self {
             queue: queue.clone(),
             job,
+            check_kind,
             seen: Followed::default(),
             until: QueueHandle::deadline(Duration::MAX),
             overdue_bytes: None,
@@ -53,7 +55,11 @@ impl<R: DeserializeOwned> Follower<R> {
     }
 
     pub(crate) fn after(self, cursor: OutputCursor) -> Self {
-        Self { seen: Followed { cursor, ..Followed::default() }, until: self.until, ..Self::new(&self.queue, self.job) }
+        Self {
+            seen: Followed { cursor, ..Followed::default() },
+            until: self.until,
+            ..Self::new(&self.queue, self.job, self.check_kind)
+        }
     }
 
     pub(crate) fn timeout(self, timeout: Duration) -> Self {
@@ -65,7 +71,9 @@ impl<R: DeserializeOwned> Follower<R> {
             if self.reading.is_none() && QueueHandle::deadline(Duration::ZERO) >= self.until {
                 self.overdue_bytes.get_or_insert(0);
             }
-            let begin = || -> Reading { Box::pin(read(self.queue.clone(), self.job.clone(), self.seen, self.until)) };
+            let begin = || -> Reading {
+                Box::pin(read(self.queue.clone(), self.job.clone(), self.check_kind, self.seen, self.until))
+            };
             let answer = ready!(self.reading.get_or_insert_with(begin).as_mut().poll(cx));
             self.reading = None;
             match answer {
@@ -107,11 +115,12 @@ impl<R: DeserializeOwned> Follower<R> {
 async fn read(
     queue: QueueHandle,
     job: Recipient,
+    check_kind: Option<KindCheck>,
     seen: Followed,
     until: Instant,
 ) -> Result<Option<(JobId, JobNews)>, Error> {
     let Some(job) = job_id(&queue, job).await? else { return Ok(None) };
-    Ok(Some((job, queue.news_of(job, seen, until).await?)))
+    Ok(Some((job, queue.news_of(job, check_kind, seen, until).await?)))
 }
 
 impl<R> fmt::Debug for Follower<R> {

@@ -9,7 +9,7 @@ use crate::job::task::{Task, check_kind};
 
 /// The job that a signal is for, or that you follow: a [`JobId`], or the job with a [once key](crate::Submit::once).
 ///
-/// A key finds its job until that has ended, even after the key's period. If a later job has taken the key, it finds that one.
+/// A key finds its job until that has completed or is deleted, even after the key's period. If a later job has taken the key, it finds that one.
 ///
 /// ```
 /// # use serde::{Deserialize, Serialize};

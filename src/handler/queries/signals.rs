@@ -27,6 +27,8 @@ pub enum SignalOutcome {
     Sent,
     /// The job has this signal already, or it has stopped waiting. The first one counts.
     ///
+    /// A signal that comes too late is stored all the same. The timeline shows it, and a later wait for its name gets it.
+    ///
     /// For a pushed signal, it means that one with the same name and ID was sent before.
     NotNeeded,
     /// The job had completed or was cancelled before. Nothing was changed.
@@ -50,6 +52,10 @@ impl Operation for SendSignal {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;
         Ok((outcome(row)?, get(row, "job")?))
+    }
+
+    fn order_key(&self) -> Option<String> {
+        Some(format!("{:?}", (self.job, self.kinds.first(), &self.key, &self.name)))
     }
 
     fn announce(&self, (outcome, job): &Self::Output, news: &mut News) {

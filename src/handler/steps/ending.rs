@@ -110,17 +110,12 @@ impl Step {
         self.look_ahead();
         let state = &mut *self.steps.state();
         let ending = &mut state.ending;
-        for waits in [waits].into_iter().chain(state.scheduler.take_blocked()) {
-            // A signal of `first_of` may have timed out in another wait. That would wake the job at once, so it waits for a pushed
-            // one after it. If nothing else can win, the wait stays as it is, and the next run reports that.
-            let has_timed_out = |wait: &Wait| state.past.signals.has_timed_out(wait);
-            let is_hopeless = waits.iter().all(has_timed_out);
-            for mut wait in waits {
-                if !is_hopeless && has_timed_out(&wait) {
-                    wait.nth += 1;
-                }
-                ending.waits.push(wait);
+        for mut wait in waits.into_iter().chain(state.scheduler.take_blocked().into_iter().flatten()) {
+            // A signal of `first_of` may have timed out in another wait. That would wake the job at once, so it waits for the next one.
+            if state.past.signals.has_timed_out(&wait) {
+                wait.nth += 1;
             }
+            ending.waits.push(wait);
         }
         let held = ending.failures.drain(..).find(|(error, _)| error.strong_count() > 0);
         ending.held = ending.held.take().or(held.map(|(_, copy)| copy));

@@ -25,8 +25,10 @@ pub(crate) struct ChildrenStep {
     pub(crate) range: Range,
     /// A replay would read their ends again.
     pub(crate) is_awaited: bool,
-    /// A dead one has cancelled the others.
+    /// A dead one cancels the others.
     pub(crate) cancels_siblings: bool,
+    /// That has happened, even if the dead one was retried since.
+    pub(crate) has_cancelled_siblings: bool,
 }
 
 /// What a requeue from a step forgets.
@@ -56,10 +58,14 @@ impl Record {
         let describe = |entry: &StepEntry| {
             let names = |it: &Wait| it.cause == Cause::Children && it.name == entry.name;
             let is_last = last.is_some_and(|last| last.id == entry.id || last.waits.iter().any(names));
+            // `children_or_cancel` waits for a dead child only until it has cancelled the others.
+            let mut waits = self.0.iter().flat_map(|it| &it.waits).filter(|it| names(it));
+            let cancels_siblings = waits.any(|it| it.or_dead);
             Some(ChildrenStep {
                 range: range(entry)?,
                 is_awaited: past.ends(&entry.name).map_or(is_last, |(_, is_fixed)| !is_fixed),
-                cancels_siblings: self.0.iter().flat_map(|it| &it.waits).any(|it| names(it) && it.or_dead),
+                cancels_siblings,
+                has_cancelled_siblings: waits.any(|it| !it.or_dead),
             })
         };
         self.0.iter().filter_map(describe).collect()
@@ -95,6 +101,11 @@ impl Record {
                 }
             }
         }
+        for name in self.only_too_late(later).into_iter().filter(|name| !series.contains(name)) {
+            if emptied.insert(name.to_owned()) {
+                cut.signals.push(name.to_owned());
+            }
+        }
         for entry in self.signal_entries(first, &emptied) {
             cut.entries.push(forget(entry, None)?);
         }
@@ -115,16 +126,33 @@ impl Record {
         let mut found = Vec::new();
         let mut names = BTreeSet::new();
         for (nth, entry) in self.0.iter().enumerate().filter(|(_, it)| it.event == JournalEvent::Signal) {
-            let (name, number) = name_and_number(entry);
+            let (name, _) = name_and_number(entry);
             // Only the last signal of a name can go, because their numbers have no gap.
-            let is_followed = || self.0.iter().any(|it| series_of(it) == Some(name) && name_and_number(it).1 > number);
-            if emptied.contains(name) || nth >= first && entry.result.is_none() && !is_followed() {
+            if emptied.contains(name) || nth >= first && entry.result.is_none() && !self.is_followed(entry) {
                 found.push(entry);
                 names.insert(name);
             }
         }
         found.extend(self.0.iter().filter(|it| late_receipt(it).is_some_and(|name| names.contains(name))));
         found
+    }
+
+    /// True if a later signal has the name of this one.
+    fn is_followed(&self, signal: &StepEntry) -> bool {
+        let (name, nth) = name_and_number(signal);
+        self.0.iter().any(|it| it.event == JournalEvent::Signal && name_and_number(it) == (name, nth + 1))
+    }
+
+    /// The names with a timeout among these entries and a value after it, if no `first_of` has asked for that value.
+    /// Its sender was refused, so the value goes with the timeout, and the job waits anew.
+    fn only_too_late<'a>(&self, entries: &'a [StepEntry]) -> Vec<&'a str> {
+        let is_asked_for = |name: &str| {
+            let asks = |it: &Wait| it.cause == Cause::Signal && it.name == name && it.part_of.is_some();
+            self.0.iter().any(|it| it.waits.iter().any(asks) || taken_by(it).is_some_and(|(taken, _)| taken == name))
+        };
+        let timeouts = entries.iter().filter(|it| it.event == JournalEvent::Signal && it.result.is_none());
+        let names = timeouts.filter(|it| self.is_followed(it)).map(|it| name_and_number(it).0);
+        names.filter(|name| !is_asked_for(name)).collect()
     }
 
     /// Workers of schema 31 store nothing when they read a signal. So one without a receipt counts as read if it is among these entries,

@@ -50,8 +50,6 @@ pub(crate) struct Next {
     pub(crate) signal: Option<Signal>,
     /// The earlier ones that the wait can't decode, by their numbers.
     pub(crate) unreadable: Vec<(u32, Error)>,
-    /// An earlier wait for this name has timed out, so only a pushed signal can come.
-    pub(crate) is_closed: bool,
 }
 
 /// The two kinds of waits for a signal.
@@ -143,16 +141,13 @@ impl Step {
     /// one, because those keep their order.
     pub(crate) fn next_signal(&self, name: &str, wanted: Wanted, fits: Fits) -> Next {
         let passed = self.steps.state().past.signals.passed(name, wanted);
-        let mut next = Next { nth: passed.saturating_add(1), signal: None, unreadable: Vec::new(), is_closed: false };
+        let mut next = Next { nth: passed.saturating_add(1), signal: None, unreadable: Vec::new() };
         while let Some(signal) = self.signal(name, next.nth) {
             let counts = match &signal.value {
-                None => {
-                    next.is_closed = true;
-                    wanted == Wanted::First
-                }
+                None => wanted == Wanted::First,
                 Some(_) if self.steps.state().past.signals.forgotten.contains(&note(name, next.nth)) => false,
                 Some(_) if signal.is_pushed => true,
-                Some(_) if passed > 0 || next.is_closed => false,
+                Some(_) if passed > 0 => false,
                 Some(value) => fits(name, value).map_err(|error| next.unreadable.push((next.nth, error))).is_ok(),
             };
             if counts {

@@ -26,6 +26,8 @@ pub(crate) struct Ends {
     pub(crate) ended: BTreeMap<i64, JobEnd>,
     /// When each job that exists was created, in seconds. It tells a job from a later one with the same ID.
     pub(crate) created_at: BTreeMap<i64, f64>,
+    /// The names of the kind of each job that exists or has left output, its own name first.
+    pub(crate) kinds: BTreeMap<i64, Vec<String>>,
     /// Only for callers that follow their jobs.
     pub(crate) output: BTreeMap<Reader, OutputPage>,
 }
@@ -44,6 +46,9 @@ impl Operation for ReadEnds {
             let id = get(row, "id")?;
             if let Some(created_at) = get(row, "created_at")? {
                 ends.created_at.insert(id, created_at);
+            }
+            if let Some(names) = get(row, "kinds")? {
+                ends.kinds.insert(id, names);
             }
             if !get::<bool>(row, "is_live")? {
                 ends.ended.insert(id, end(row)?);

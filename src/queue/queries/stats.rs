@@ -20,6 +20,31 @@ impl Operation for CountJobs {
     }
 }
 
+/// The counts for the observers of a watched queue.
+#[derive(Clone, Debug)]
+pub(crate) struct WatchJobs;
+
+impl Operation for WatchJobs {
+    type Output = Stats;
+    const TEXT: Text = CountJobs::TEXT;
+    const DOING: &'static str = CountJobs::DOING;
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        vec![Command::new(sql!("any_runnable"), Vec::new()), Command::new(Self::TEXT, Vec::new())]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        stats(rows)
+    }
+
+    fn read_all(&self, results: &[Vec<Row>]) -> Result<Self::Output, ReadError> {
+        let [runnable, counts] = results else {
+            return Err(ReadError::new(format!("{} results for the counts", results.len())));
+        };
+        Ok(Stats { has_runnable_jobs: get(only(runnable)?, "found")?, ..self.read(counts)? })
+    }
+}
+
 /// Each count stops at this number.
 #[derive(Clone, Debug)]
 pub(crate) struct CountJobsUpTo(pub(crate) i32);
@@ -40,7 +65,7 @@ impl Operation for CountJobsUpTo {
 
 fn stats(rows: &[Row]) -> Result<Stats, ReadError> {
     let first = rows.first().ok_or_else(|| ReadError::new("no instant"))?;
-    let mut stats = Stats { at: get(first, "at")?, kinds: BTreeMap::new() };
+    let mut stats = Stats { at: get(first, "at")?, kinds: BTreeMap::new(), has_runnable_jobs: None };
     for row in rows {
         let kind = kind_stats(row)?;
         // The row that brings the instant has no jobs, nor has a kind whose jobs were all cancelled.

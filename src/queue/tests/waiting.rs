@@ -21,8 +21,13 @@ impl TestQueue {
     /// The call has the number of the job. The caller waits as long as the returned value is there.
     fn wait(&mut self, job: i64, timeout: Duration) -> Arc<()> {
         let caller = Arc::new(());
-        let request =
-            WaitForEnd { job: JobId(job), until: self.now + timeout, caller: Arc::downgrade(&caller), followed: None };
+        let request = WaitForEnd {
+            job: JobId(job),
+            check_kind: None,
+            until: self.now + timeout,
+            caller: Arc::downgrade(&caller),
+            followed: None,
+        };
         self.tell(QueueInput::Call(job.unsigned_abs(), Request::Wait(request)));
         caller
     }
@@ -129,6 +134,7 @@ fn callers_of_one_job_all_get_its_end() {
     for id in 1..=3 {
         let request = WaitForEnd {
             job: JobId(7),
+            check_kind: None,
             until: queue.now + 1_000 * MS,
             caller: Arc::downgrade(&caller),
             followed: None,
@@ -231,8 +237,13 @@ fn a_look_from_before_the_call_says_nothing_about_its_job() {
     queue.next_look();
     queue.pass(MS);
     let caller = Arc::new(());
-    let request =
-        WaitForEnd { job: JobId(1), until: queue.now + 1_000 * MS, caller: Arc::downgrade(&caller), followed: None };
+    let request = WaitForEnd {
+        job: JobId(1),
+        check_kind: None,
+        until: queue.now + 1_000 * MS,
+        caller: Arc::downgrade(&caller),
+        followed: None,
+    };
     queue.tell(QueueInput::Call(2, Request::Wait(request)));
     queue.ended(MS, &[1]);
     assert!(queue.answers.contains_key(&1) && !queue.answers.contains_key(&2), "the job may run again");
@@ -275,7 +286,8 @@ fn a_follower_that_comes_back_after_its_time_still_gets_a_look() {
     let mut queue = TestQueue::ready();
     let caller = Arc::new(());
     let followed = Some(Followed { has_caught_up: true, ..Followed::default() });
-    let request = WaitForEnd { job: JobId(1), until: queue.now, caller: Arc::downgrade(&caller), followed };
+    let request =
+        WaitForEnd { job: JobId(1), check_kind: None, until: queue.now, caller: Arc::downgrade(&caller), followed };
     queue.tell(QueueInput::Call(1, Request::Wait(request)));
     assert_eq!(queue.next_look(), 50 * MS);
 }

@@ -1,6 +1,7 @@
 //! The SQL functions of the schema, which `migrate` installs after its last step.
 
 const FILES: &[&str] = &[
+    include_str!("../../../migrations/functions/guards.sql"),
     include_str!("../../../migrations/functions/enqueue/single.sql"),
     include_str!("../../../migrations/functions/enqueue/relay.sql"),
     include_str!("../../../migrations/functions/enqueue/keyed.sql"),

@@ -15,6 +15,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("finished", 26),
     ("journal", 18),
     ("once", 37),
+    ("output", 38),
     ("limits", 35),
     ("lane", 35),
     ("turn", 30),

@@ -19,7 +19,7 @@ fn limit(db: &mut Db, limits: Limits) {
 }
 
 #[test]
-fn claimed_jobs_count_even_with_expired_leases_and_so_do_jobs_that_are_due_soon() {
+fn claimed_jobs_count_even_with_expired_leases_and_so_do_jobs_that_are_due() {
     let mut db = Db::new();
     assert_eq!(demand(&mut db, ""), 0);
     db.claimed_one("me");
@@ -28,17 +28,26 @@ fn claimed_jobs_count_even_with_expired_leases_and_so_do_jobs_that_are_due_soon(
     add(&mut db, 4, |_| NewJob { delay: 30.0, ..job("b") });
     add(&mut db, 8, |_| NewJob { delay: 7_200.0, ..in_lane("x") });
     for (arguments, expected) in [
-        ("", 7),
-        ("NULL, NULL, NULL", 7),
+        ("", 3),
+        ("NULL, NULL, NULL", 3),
         ("'{a,a,NULL}'", 3),
-        ("'{b}'", 4),
+        ("'{b}'", 1),
         ("'{c}'", 0),
         ("'{}'", 0),
-        ("up_to => 5", 5),
-        ("up_to => 2147483647, ahead => 'Infinity'", 15),
+        ("up_to => 2", 2),
+        ("up_to => 2147483647, ahead => 'Infinity'", 3),
     ] {
         assert_eq!(demand(&mut db, arguments), expected, "{arguments}");
     }
+}
+
+#[test]
+fn jobs_that_are_due_soon_ask_for_one_worker_however_many_they_are() {
+    let mut db = Db::new();
+    add(&mut db, 300, |_| NewJob { delay: 3_600.0, ..job("a") });
+    assert_eq!(["", "ahead => 7200"].map(|arguments| demand(&mut db, arguments)), [0, 1]);
+    db.run("UPDATE {schema}.live SET visible_at = now()");
+    assert_eq!(demand(&mut db, ""), 300);
 }
 
 #[test]
@@ -56,7 +65,8 @@ fn limits_cap_the_demand_and_claims_do_not_change_it() {
     let mut db = Db::new();
     add(&mut db, 2_000, |_| in_lane("long"));
     add(&mut db, 5, |_| NewJob { priority: Priority::High, ..in_lane("long") });
-    add(&mut db, 5, |_| NewJob { delay: 30.0, ..in_lane("soon") });
+    add(&mut db, 5, |_| NewJob { delay: 30.0, ..in_lane("due") });
+    db.run("UPDATE {schema}.live SET visible_at = now() WHERE lane = 'due'");
     add(&mut db, 1, |_| in_lane("short"));
     add(&mut db, 4, |_| job("a"));
     assert_eq!(demand(&mut db, ""), 1_000);
@@ -95,8 +105,10 @@ fn work_that_cools_down_counts_when_the_end_is_near() {
     db.enqueue(vec![job("a"), in_lane("x"), in_lane("/a/b"), in_lane("free")]);
     db.ask(cool_down(3_600));
     assert_eq!(demand(&mut db, ""), 0);
-    assert_eq!(demand(&mut db, "ahead => 7200"), 4);
+    assert_eq!(demand(&mut db, "ahead => 7200"), 1);
+    assert_eq!(db.ask(WatchJobs).has_runnable_jobs, Some(false));
     db.ask(LiftCooldown::new("a", None).unwrap());
+    assert_eq!(db.ask(WatchJobs).has_runnable_jobs, Some(true));
     assert_eq!(demand(&mut db, ""), 2);
 }
 
@@ -112,7 +124,8 @@ fn an_ordered_lane_counts_once_unless_a_retry_or_a_dead_job_holds_it_up() {
     assert_eq!(demand(&mut db, ""), 2);
     db.settle_one("me", Settlement { delay: 3_600.0, ..bare(run(1), JournalEvent::Retried) });
     assert_eq!(demand(&mut db, ""), 1);
-    assert_eq!(demand(&mut db, "ahead => 7200"), 2);
+    db.run("UPDATE {schema}.live SET visible_at = now()");
+    assert_eq!(demand(&mut db, ""), 2);
 }
 
 #[test]

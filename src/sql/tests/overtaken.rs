@@ -41,7 +41,13 @@ fn overtaken(db: &mut Db, (before, after): (&str, &str), statement: fn(RunId) ->
 }
 
 fn touch(id: RunId) -> Touch {
-    Touch { ids: vec![id.job], statuses: vec![JobStatus::Pending, JobStatus::Claimed], patient: true, by: None }
+    Touch {
+        ids: vec![id.job],
+        statuses: vec![JobStatus::Pending, JobStatus::Claimed],
+        runs: Vec::new(),
+        patient: true,
+        by: None,
+    }
 }
 
 #[test]

@@ -62,15 +62,17 @@ fn produce(db: &mut Db) -> i64 {
 }
 
 fn control(db: &mut Db, id: i64) {
+    db.ask(WatchJobs);
+    assert!(db.ask(UseToken("t".into())));
     let found = db.ask(find(JobFilter::new(), &JobStatus::ALL));
     assert!(!found.jobs.is_empty());
-    let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], patient: true, by: None };
+    let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
     db.ask(RunNow(touch));
     let both = vec![JobStatus::Pending, JobStatus::Claimed];
-    let cancelled = db.ask(Cancel(Touch { ids: vec![id], statuses: both, patient: true, by: None }));
+    let cancelled = db.ask(Cancel(Touch { ids: vec![id], statuses: both, runs: Vec::new(), patient: true, by: None }));
     assert!(cancelled[0].1 == Touched::Outcome(CancelOutcome::Cancelled, None), "{cancelled:?}");
     let ended = vec![JobStatus::Cancelled];
-    let requeued = db.ask(Requeue(Touch { ids: vec![id], statuses: ended, patient: true, by: None }));
+    let requeued = db.ask(Requeue(Touch { ids: vec![id], statuses: ended, runs: Vec::new(), patient: true, by: None }));
     assert!(matches!(requeued[0].1, Touched::Outcome(RequeueOutcome::Requeued, Some(_))), "{requeued:?}");
 }
 
@@ -85,7 +87,7 @@ fn read(db: &mut Db, id: i64) {
     db.ask(JobOfKey { kinds: vec!["a".into()], key: "k".into() });
     db.ask(ListMissingLanes);
     db.rows("SELECT * FROM {schema}.output_items");
-    db.ask(CountJobs);
+    db.ask(WatchJobs);
     db.ask(CountJobsUpTo(10));
     db.ask(ListLanes);
     db.ask(ListCooldowns);
@@ -238,7 +240,7 @@ fn an_operator_needs_no_more_than_the_page_says() {
     db.ask(PauseKind("a".into()));
     db.ask(PauseKind("a".into()));
     db.ask(ResumeKind("a".into()));
-    let dead = Touch { ids: vec![run.job], statuses: vec![JobStatus::Dead], patient: true, by: None };
+    let dead = Touch { ids: vec![run.job], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None };
     assert!(db.ask(Delete(dead))[0].1 == Touched::Outcome(DeleteOutcome::Deleted, None));
     assert_eq!(clean(&mut db, JobStatus::Dead).jobs, 0);
     db.ask(CleanupKind(old_of("a")));
@@ -252,18 +254,94 @@ fn an_operator_needs_no_more_than_the_page_says() {
     end(&mut db, &parts);
 }
 
+fn is_denied(db: &mut Db, sql: &str) -> bool {
+    let sql = db.render(sql);
+    db.client.batch_execute(&sql).is_err_and(|error| error.code().unwrap().code() == "42501")
+}
+
 #[test]
-fn a_function_of_the_owners_enqueues_for_a_role_without_any_right() {
+fn a_reader_can_neither_open_nor_fill_the_outbox() {
+    let mut db = Db::new();
+    become_role(&mut db, "reader", &["reader"]);
+    assert!(is_denied(&mut db, "SELECT {schema}.relay_news(1, true)"));
+    let reader = format!("{}_reader", db.schema.as_str());
+    db.run(&format!(
+        "RESET ROLE; SELECT {{schema}}.relay_news(1, true); SET ROLE {reader}; SELECT {{schema}}.announce_jobs('v1;a;0', 1)"
+    ));
+    end(&mut db, &["reader"]);
+    assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.outbox"), 0);
+}
+
+#[test]
+fn only_a_role_that_may_send_signals_can_lock_a_dead_job() {
+    let mut db = Db::new();
+    let run = db.claimed_one(ME);
+    db.settle_one(ME, bare(run, JournalEvent::Dead));
+    for (role, locks) in [("reader", false), ("caller", true)] {
+        become_role(&mut db, role, &[role]);
+        db.run(&format!("SELECT {{schema}}.hold_dead_job({})", run.job));
+        end(&mut db, &[role]);
+        assert_eq!(db.value::<bool>("SELECT xmax::text <> '0' FROM {schema}.finished"), locks, "{role}");
+    }
+}
+
+#[test]
+fn the_roles_work_where_functions_are_not_public() {
+    let mut db = Db::new();
+    db.run("REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {schema} FROM PUBLIC");
+    become_role(&mut db, "producer", &["producer"]);
+    let id = produce(&mut db);
+    end(&mut db, &["producer"]);
+    become_role(&mut db, "reader", &["reader"]);
+    read(&mut db, id);
+    end(&mut db, &["reader"]);
+}
+
+/// `pg_restore --no-acl` makes all functions public.
+#[test]
+fn no_trigger_lends_the_privileges_of_the_owner_to_another_table() {
+    let mut db = Db::new();
+    db.run("GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {schema} TO PUBLIC");
+    let triggers: Vec<String> = db.value(&format!(
+        "SELECT array_agg(proname::text) FROM pg_proc
+         WHERE pronamespace = '{}'::regnamespace AND prosecdef AND prorettype = 'trigger'::regtype",
+        db.schema.as_str()
+    ));
+    assert_eq!(triggers.len(), 6);
+    become_role(&mut db, "reader", &["reader"]);
+    for trigger in triggers {
+        let attach = format!(
+            "CREATE TEMP TABLE own ON COMMIT DROP AS SELECT f.*, 0 AS event FROM {{schema}}.finished f;
+             CREATE TRIGGER own BEFORE INSERT ON own FOR EACH ROW EXECUTE FUNCTION {{schema}}.{trigger}();
+             INSERT INTO own (parent, finished_at) VALUES (1, 'infinity')"
+        );
+        assert!(is_denied(&mut db, &attach), "{trigger}");
+    }
+    end(&mut db, &["reader"]);
+}
+
+#[test]
+fn a_function_of_the_owners_enqueues_for_its_role_and_no_other() {
     let mut db = Db::new();
     let schema = db.schema.as_str().to_owned();
+    let named = |sql: &str| {
+        let own = ["mail_api", "mailer", "anon", "exposed"].into_iter();
+        own.fold(sql.replace("venturi", &schema), |sql, name| sql.replace(name, &format!("{schema}_{name}")))
+    };
+    // Supabase sets up the schema `public` like this.
+    db.run(&named(
+        "CREATE ROLE mailer; CREATE ROLE anon; CREATE SCHEMA exposed; GRANT USAGE ON SCHEMA exposed TO anon;
+         ALTER DEFAULT PRIVILEGES IN SCHEMA exposed GRANT EXECUTE ON FUNCTIONS TO anon; SET search_path = exposed, mail_api",
+    ));
     let block = PAGE.split("```").find(|block| block.contains("SECURITY DEFINER SET")).unwrap();
-    let sql = block.strip_prefix("sql\n").unwrap().replace("venturi", &schema);
-    db.run(&format!("CREATE SCHEMA {schema}_own; SET search_path = {schema}_own"));
-    db.client.batch_execute(&sql).unwrap();
-    db.run(&format!("CREATE ROLE {schema}_guest; GRANT USAGE ON SCHEMA {schema}_own TO {schema}_guest"));
-    db.run(&format!("GRANT EXECUTE ON FUNCTION {schema}_own.enqueue_email TO {schema}_guest; SET ROLE {schema}_guest"));
-    let id: i64 = db.value(&format!("SELECT {schema}_own.enqueue_email('ada')"));
-    end(&mut db, &["guest"]);
+    db.run(&named(block.strip_prefix("sql\n").unwrap()));
+    let home: String = db.value("SELECT (pg_identify_object('pg_proc'::regclass, 'enqueue_email'::regproc, 0)).schema");
+    let enqueue = format!("SELECT {home}.enqueue_email('ada')");
+    db.run(&named("SET ROLE anon"));
+    assert!(is_denied(&mut db, &enqueue));
+    db.run(&named("SET ROLE mailer"));
+    let id: i64 = db.value(&enqueue);
+    end(&mut db, &["mailer", "anon"]);
     assert_eq!(db.job(id).status, "pending");
-    db.run(&format!("DROP SCHEMA {schema}_own CASCADE"));
+    db.run(&named("DROP SCHEMA exposed, mail_api CASCADE"));
 }

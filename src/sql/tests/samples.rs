@@ -172,6 +172,8 @@ fn inquiries() -> Vec<AnyStatement> {
         find(JobFilter::new().kind("a").dedup_key("k"), &JobStatus::ALL).into(),
         ReadJournal { job: 1, after: 0, most: 1 }.into(),
         CountJobs.into(),
+        WatchJobs.into(),
+        UseToken("t".into()).into(),
         ListPausedKinds.into(),
         ListWorkers.into(),
         Diagnose.into(),
@@ -182,10 +184,14 @@ fn inquiries() -> Vec<AnyStatement> {
         BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1) }.into(),
         FirstReady(1).into(),
         EstimateHistory.into(),
-        Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
-        Requeue(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None }).into(),
-        RunNow(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
-        Delete(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None }).into(),
+        Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
+            .into(),
+        Requeue(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None })
+            .into(),
+        RunNow(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
+            .into(),
+        Delete(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None })
+            .into(),
         PauseKind("a".into()).into(),
         declaration(ME, &["a", "former"], Limits::none().in_all(1)).into(),
         heartbeat(ME).into(),
@@ -291,12 +297,15 @@ fn workflows() -> Vec<AnyStatement> {
             .into(),
         CancelChildren(vec![2]).into(),
         RequeueFrom {
-            touch: Touch { ids: vec![1], statuses: vec![JobStatus::Dead], patient: true, by: None },
-            runs: 1,
+            touch: Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None },
+            is_dry_run: false,
             forgotten: vec![Forgotten { entry: 1, mark: json(r#"{"forgotten":null}"#) }],
         }
         .into(),
-        Replay(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], patient: true, by: None }).into(),
+        EndBackoff(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: vec![1], patient: true, by: None })
+            .into(),
+        Replay(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
+            .into(),
         RelayNews { sender: 1, extends: false }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
         StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into(), began_at: None }.into(),

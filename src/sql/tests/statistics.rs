@@ -115,7 +115,10 @@ fn check(gather_statistics: impl Fn(&mut Db), grows: bool) {
 /// A statement for each text, none of them for many jobs.
 fn own() -> Vec<AnyStatement> {
     let mut all = samples();
-    all.push(Cancel(Touch { ids: vec![1, 2], statuses: JobStatus::ALL.into(), patient: true, by: None }).into());
+    all.push(
+        Cancel(Touch { ids: vec![1, 2], statuses: JobStatus::ALL.into(), runs: Vec::new(), patient: true, by: None })
+            .into(),
+    );
     all.push(find(JobFilter::new(), &JobStatus::ALL).into());
     all.push(find(JobFilter::new(), &[JobStatus::Dead]).into());
     all.push(find(JobFilter::new().note("x"), &JobStatus::ALL).into());

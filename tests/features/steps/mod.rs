@@ -2,17 +2,20 @@
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::harness::spare::SpareSchema;
+mod blocked_calls;
 mod crashing;
 mod family;
 mod flow;
 mod interrupted;
 mod isolation;
 mod joined;
+mod late_signals;
 mod locked;
 mod names;
 mod repairs;
 mod restored;
 mod results;
+mod retrying;
 mod series;
 mod signals;
 mod versions;

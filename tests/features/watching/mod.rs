@@ -175,3 +175,46 @@ fn the_cursor_of_an_earlier_job_with_the_same_key_skips_nothing() {
         assert_eq!(site.items("k", &format!("1-1@{job}")), [DONE]);
     });
 }
+
+#[derive(serde::Serialize, serde::Deserialize, venturi::Task)]
+#[task(kind = "payslip", result = String)]
+struct Payslip;
+
+#[test]
+fn the_id_of_another_kind_gives_an_error_and_no_data_but_a_former_name_works() {
+    on_both(|site| {
+        let [ended, running] = [site.start("a", Report::Retried), site.start("b", Report::Endless)];
+        ask!(site, wait::<Report>(ended, PATIENCE)).unwrap();
+        for job in [ended, running] {
+            let first_update = match &site.futures {
+                Some(queue) => futures_lite::stream::block_on(queue.follow::<Payslip>(job)).next(),
+                None => site.queue.follow::<Payslip>(job).after(Default::default()).next(),
+            };
+            let info = site.queue.job(job).unwrap().unwrap();
+            let waited = ask!(site, wait::<Payslip>(job, PATIENCE));
+            for error in
+                [first_update.unwrap().unwrap_err(), waited.unwrap_err(), info.result::<Payslip>().unwrap_err()]
+            {
+                assert_eq!(error.kind(), ErrorKind::Config);
+                assert!(error.to_string().contains(r#"has the kind "report", not "payslip""#), "{error}");
+            }
+        }
+        site.queue.cancel(running).unwrap();
+
+        let former = site.queue.enqueue_raw(RawJob::new("summary", r#"{"Returns":1}"#).unwrap()).unwrap().id;
+        assert!(matches!(ask!(site, wait::<Report>(former, PATIENCE)), Ok(Ended::Completed(_))));
+        assert!(matches!(site.queue.follow::<Report>(former).last(), Some(Ok(Update::Ended(Ended::Completed(_))))));
+    });
+}
+
+#[test]
+fn the_output_that_outlives_a_discarded_job_is_not_for_another_kind() {
+    let (schema, url) = (crate::harness::spare::SpareSchema::new(), test_support::cluster::shared_url().unwrap());
+    let queue = venturi::blocking::Queue::lazy(&schema.database());
+    let job = queue.enqueue(Report::Repeats(1, "secret".to_owned())).unwrap().id;
+    let worker = venturi::blocking::Worker::builder(url).database(schema.database()).register::<Report>();
+    worker.discard_completed().build().unwrap().drain().unwrap();
+    assert!(queue.job(job).unwrap().is_none());
+    assert!(matches!(queue.follow::<Report>(job).next(), Some(Ok(Update::Item(_)))));
+    assert_eq!(queue.follow::<Payslip>(job).next().unwrap().unwrap_err().kind(), ErrorKind::Config);
+}

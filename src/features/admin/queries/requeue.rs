@@ -17,24 +17,25 @@ pub(crate) struct Requeue(pub(crate) Touch);
 #[derive(Clone, Debug)]
 pub(crate) struct RequeueFrom {
     pub(crate) touch: Touch,
-    /// The job's runs when its journal was read.
-    pub(crate) runs: u32,
     pub(crate) forgotten: Vec<Forgotten>,
+    /// Only finds out whether the job could come back.
+    pub(crate) is_dry_run: bool,
 }
 
 type Answers = Vec<(i64, Touched<RequeueOutcome>)>;
 
-fn commands<'a>(touch: &'a Touch, runs: Option<u32>, forgotten: &'a [Forgotten]) -> Vec<Command<'a>> {
+fn commands<'a>(touch: &'a Touch, forgotten: &'a [Forgotten], is_dry_run: bool) -> Vec<Command<'a>> {
     let Touch { ids, statuses, by, .. } = touch;
     let forgotten: Vec<&Forgotten> = forgotten.iter().collect();
     let params = vec![
         param(ids),
         codes(statuses),
         param(by.as_deref()),
-        param(runs.map(|runs| i32::try_from(runs).unwrap_or(i32::MAX))),
+        touch.runs_param(),
         column(&forgotten, |it| it.entry),
         column(&forgotten, |it| AsJson(&*it.mark)),
         param(!touch.patient),
+        param(is_dry_run),
     ];
     vec![Command::new(LOCK_KEYS, vec![param(ids)]), Command::new(Requeue::TEXT, params)]
 }
@@ -61,7 +62,7 @@ impl Operation for Requeue {
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        commands(&self.0, None, &[])
+        commands(&self.0, &[], false)
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -88,7 +89,7 @@ impl Operation for RequeueFrom {
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        commands(&self.touch, Some(self.runs), &self.forgotten)
+        commands(&self.touch, &self.forgotten, self.is_dry_run)
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -100,6 +101,8 @@ impl Operation for RequeueFrom {
     }
 
     fn announce(&self, answers: &Self::Output, news: &mut News) {
-        touch::announce(answers, news);
+        if !self.is_dry_run {
+            touch::announce(answers, news);
+        }
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::features::admin::outcomes::RunNowOutcome;
 use crate::features::admin::queries::touch::{self, Touch, Touched};
+use crate::job::info::JobStatus;
 use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
@@ -10,6 +11,31 @@ pub(crate) struct RunNow(pub(crate) Touch);
 /// Lets waiting workflows run their handlers again. Their waits go on.
 #[derive(Clone, Debug)]
 pub(crate) struct Replay(pub(crate) Touch);
+
+/// Ends the backoff of jobs whose last run the caller has seen fail. Their sleeps go on.
+#[derive(Clone, Debug)]
+pub(crate) struct EndBackoff(pub(crate) Touch);
+
+/// Which waits end.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ends {
+    Nothing,
+    /// Delays and backoffs.
+    Delays,
+    /// Sleeps, too.
+    Sleeps,
+}
+
+fn params(touch: &Touch, ends: Ends) -> Vec<Param<'_>> {
+    let may_touch = touch.statuses.contains(&JobStatus::Pending);
+    vec![
+        param(&touch.ids),
+        param(ends == Ends::Sleeps),
+        param(ends == Ends::Nothing),
+        touch.runs_param(),
+        param(may_touch),
+    ]
+}
 
 type Answers = Vec<(i64, Touched<RunNowOutcome>)>;
 
@@ -37,7 +63,7 @@ impl Operation for RunNow {
 
     fn params(&self) -> Vec<Param<'_>> {
         // Only a call for one job is patient.
-        vec![param(&self.0.ids), param(self.0.patient), param(false)]
+        params(&self.0, if self.0.patient { Ends::Sleeps } else { Ends::Delays })
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -64,7 +90,34 @@ impl Operation for Replay {
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.0.ids), param(false), param(true)]
+        params(&self.0, Ends::Nothing)
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        answers(rows)
+    }
+
+    fn should_retry(&self, answers: &Self::Output) -> bool {
+        self.0.should_retry(answers)
+    }
+
+    fn is_batch(&self) -> bool {
+        !self.0.patient
+    }
+
+    fn announce(&self, answers: &Self::Output, news: &mut News) {
+        touch::announce(answers, news);
+    }
+}
+
+impl Operation for EndBackoff {
+    type Output = Answers;
+    const TEXT: Text = RunNow::TEXT;
+    const DOING: &'static str = "retrying";
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        params(&self.0, Ends::Delays)
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

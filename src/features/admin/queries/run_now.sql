@@ -2,6 +2,8 @@
 --   $1 ids bigint[]
 --   $2 ends_sleeps bool   false leaves a job alone that waits for a sleep, a signal or children
 --   $3 replays bool       takes only jobs that have paused in a wait, and ends none of their waits
+--   $4 runs int[]         for each id: the job is left alone unless it has had so many (NULL or none: any)
+--   $5 may_touch bool     false leaves all jobs alone
 -- A job keeps its age, priority, carry and failures.
 -- Rows: one per id: job, kind, answer
 --   0 ready now   1 ready already   2 claimed   3 finished   4 not there
@@ -12,9 +14,10 @@
 -- Trap: "state + 0" keeps the planner off live_scheduled.
 WITH asked AS MATERIALIZED (
   SELECT i.id, l.run_count, p.waits,
+    $5::bool AND l.run_count = coalesce(i.runs, l.run_count) AND
     CASE WHEN $3::bool THEN coalesce(p.waits <> '[]', false)
          ELSE $2::bool OR coalesce(p.waits = '[]' OR p.waits @? '$[*].for ? (@ == "attempt")', true) END AS is_meant
-  FROM (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id)) i
+  FROM (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs)) i
   LEFT JOIN LATERAL (SELECT l.run_count FROM {schema}.live l WHERE l.id = i.id OFFSET 0) l ON true
   LEFT JOIN LATERAL (
     SELECT p.waits FROM {schema}.journal p, generate_series(1, (SELECT 1)) in_order

@@ -9,6 +9,9 @@ pub(crate) struct Touch {
     pub(crate) ids: Vec<i64>,
     /// Jobs of other statuses stay as they are.
     pub(crate) statuses: Vec<JobStatus>,
+    /// How many runs each job had when the caller saw it. A job that has run since is neither requeued nor made ready.
+    /// The jobs behind the end of this list may have any number.
+    pub(crate) runs: Vec<u32>,
     /// The caller wants an answer about one job, so ask again while its row is busy.
     pub(crate) patient: bool,
     /// The user who does it, for the journal.
@@ -16,6 +19,10 @@ pub(crate) struct Touch {
 }
 
 impl Touch {
+    pub(super) fn runs_param(&self) -> Param<'_> {
+        param(Vec::from_iter(self.runs.iter().map(|runs| i32::try_from(*runs).unwrap_or(i32::MAX))))
+    }
+
     pub(super) fn should_retry<T>(&self, answers: &[(i64, Touched<T>)]) -> bool {
         self.patient && answers.iter().any(|(_, answer)| matches!(answer, Touched::Busy))
     }
@@ -28,10 +35,21 @@ pub(crate) enum Touched<T> {
     Outcome(T, Option<String>),
     /// Another session holds its row.
     Busy,
-    /// It has none of the statuses.
+    /// It has none of the statuses, or has run again.
     OtherStatus,
     /// It waits for a job that was cancelled.
     MayGoOn,
+}
+
+impl<T> Touched<T> {
+    pub(crate) fn map<U>(self, change: impl FnOnce(T) -> U) -> Touched<U> {
+        match self {
+            Self::Outcome(outcome, kind) => Touched::Outcome(change(outcome), kind),
+            Self::Busy => Touched::Busy,
+            Self::OtherStatus => Touched::OtherStatus,
+            Self::MayGoOn => Touched::MayGoOn,
+        }
+    }
 }
 
 pub(super) fn announce<T>(answers: &[(i64, Touched<T>)], news: &mut News) {

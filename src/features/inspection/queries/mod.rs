@@ -138,6 +138,7 @@ fn entry(row: &Row) -> Result<Entry, ReadError> {
         part_of: get(row, "part_of")?,
         error: get(row, "error")?,
         step_began: get(row, "step_began")?,
+        is_too_late: get(row, "is_too_late")?,
         ended_as: get::<Option<i16>>(row, "ended_as")?.map(event).transpose()?,
         run_began: get(row, "run_began")?,
         wait_ended: get(row, "wait_ended")?,

@@ -1,4 +1,4 @@
-//! Finding the job of a once key.
+//! Finding the job of a once key, and using up a token.
 
 use crate::job::id::JobId;
 use crate::sql::prelude::*;
@@ -20,5 +20,24 @@ impl Operation for JobOfKey {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         rows.first().map(|row| get(row, "id")).transpose()
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct UseToken(pub(crate) String);
+
+impl Operation for UseToken {
+    /// `false` means that it was used before.
+    type Output = bool;
+    const TEXT: Text = sql!("use_token");
+    const DOING: &'static str = "checking that a form is sent only once";
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&*self.0)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(!rows.is_empty())
     }
 }

@@ -222,7 +222,8 @@ fn a_cancelled_retry_says_which_kind_it_held_up() {
     let first = db.start();
     db.ended(first[0], JournalEvent::Retried, 1_000.0);
     let mut cancel = |id| {
-        let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], patient: true, by: None };
+        let touch =
+            Touch { ids: vec![id], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
         db.ask(Cancel(touch))[0].1.clone()
     };
     assert_eq!(cancel(all[0]), Touched::Outcome(CancelOutcome::Cancelled, Some("a".into())), "the next job may start");
@@ -243,7 +244,7 @@ fn a_dead_job_stops_its_lane_until_somebody_decides() {
     let second = db.start();
     assert_eq!(numbers(&second), [all[1]]);
     db.ended(second[0], JournalEvent::Dead, 0.0);
-    let dead = Touch { ids: all.clone(), statuses: vec![JobStatus::Dead], patient: true, by: None };
+    let dead = Touch { ids: all.clone(), statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None };
     db.ask(Requeue(dead));
     let mut order = Vec::new();
     while let [run] = db.start()[..] {
@@ -308,7 +309,8 @@ fn the_lane_is_kept_in_all_ways_to_enqueue_and_after_each_end() {
     let ends = [JournalEvent::Retried, JournalEvent::Released, JournalEvent::Dead, JournalEvent::Completed];
     runs.iter().zip(ends).for_each(|(run, end)| db.ended(*run, end, 0.0));
     assert_eq!(db.value::<Vec<String>>(state), ["-1x"]);
-    let touch = Touch { ids: vec![runs[2].job], statuses: vec![JobStatus::Dead], patient: true, by: None };
+    let touch =
+        Touch { ids: vec![runs[2].job], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None };
     db.ask(Requeue(touch));
     assert_eq!(db.start().len(), 3);
     db.expire();

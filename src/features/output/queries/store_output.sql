@@ -7,11 +7,11 @@
 -- Trap: in a handler's SERIALIZABLE transaction it could make the commit fail. There it reads nothing, and returns all runs.
 WITH isolation AS (SELECT current_setting('transaction_isolation') = 'serializable' AS is_serializable),
 asked AS MATERIALIZED (
-  SELECT a.*, h.id IS NOT NULL AS is_held
+  SELECT a.*, h.kind, h.id IS NOT NULL AS is_held
   FROM unnest($2::bigint[], $3::int[], $4::bigint[], $5::bigint[], $6::json[], $7::json[], $8::bigint[], $9::bigint[])
     a (id, run, last_no, count, items, steps, done, total)
   LEFT JOIN LATERAL (
-    SELECT l.id FROM {schema}.live l
+    SELECT l.id, l.kind FROM {schema}.live l
     WHERE l.id = a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
       AND NOT (TABLE isolation)
     FOR KEY SHARE SKIP LOCKED) h ON true),
@@ -25,8 +25,8 @@ held AS MATERIALIZED (
     WHERE o.job_id = a.id ORDER BY o.run_no DESC, o.last_no DESC LIMIT 1) p ON true
   WHERE a.is_held),
 heads AS (
-  INSERT INTO {schema}.output (job_id, run_no, last_no, done, total, check_at)
-  SELECT h.id, 0, 0, h.done, h.total, now() + interval '10 minutes' FROM held h WHERE h.done IS NOT NULL OR h.previous_run IS NULL
+  INSERT INTO {schema}.output (job_id, run_no, last_no, done, total, check_at, kind)
+  SELECT h.id, 0, 0, h.done, h.total, now() + interval '10 minutes', h.kind FROM held h WHERE h.done IS NOT NULL OR h.previous_run IS NULL
   ON CONFLICT (job_id, run_no, last_no) DO UPDATE SET done = excluded.done, total = excluded.total),
 stored AS (
   INSERT INTO {schema}.output (job_id, run_no, last_no, after_run, after_no, bytes, bytes_so_far, items, steps)

@@ -3,20 +3,24 @@
 --   $1 from float8   as cleanup  $2 most int  rows of each table
 -- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup.
 -- Locks: FOR UPDATE SKIP LOCKED, and those of check_unserved_lanes; never waits.
--- Index: once_age, lane_age, rate_state_age, output_check, turn_idle and throughput_pkey, then TIDs; kind_state_pkey, all of it.
--- Signals find a job by its key. So the key of a job that has not ended stays for another day.
+-- Index: once_age, lane_age, rate_state_age, output_check, turn_idle and throughput_pkey, then TIDs; live_pkey, finished_pkey; kind_state_pkey, all of it.
+-- Signals find a job by its key. So the key stays while its job has not ended, or may be retried. It is checked again after a day, or
+-- less often for a job that has failed long ago, because those may be kept forever. A key that begins with chr(1) is no address.
 WITH expired AS MATERIALIZED (
-  SELECT e.ctid AS tid, e.expires_at, EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = e.job_id OFFSET 0) AS stays
+  SELECT e.ctid AS tid, e.expires_at, coalesce(
+    (SELECT interval '1 day' FROM {schema}.live l WHERE l.id = e.job_id),
+    (SELECT greatest(interval '1 day', (now() - least(greatest(f.finished_at, now() - interval '1 year'), now())) / 10)
+     FROM {schema}.finished f WHERE f.id = e.job_id AND f.status + 0 > {status.completed} AND ascii(e.key) > 1)) AS stays_for
   FROM {schema}.once e
   WHERE e.expires_at >= to_timestamp($1::float8) AND e.expires_at < now()
   ORDER BY e.expires_at
   LIMIT $2::int
   FOR UPDATE OF e SKIP LOCKED),
 kept AS (
-  UPDATE {schema}.once o SET is_over = true, expires_at = now() + interval '1 day'
-  WHERE o.ctid = ANY (ARRAY(SELECT e.tid FROM expired e WHERE e.stays))),
+  UPDATE {schema}.once o SET is_over = true, expires_at = now() + (SELECT e.stays_for FROM expired e WHERE e.tid = o.ctid)
+  WHERE o.ctid = ANY (ARRAY(SELECT e.tid FROM expired e WHERE e.stays_for IS NOT NULL))),
 gone AS (
-  DELETE FROM {schema}.once o WHERE o.ctid = ANY (ARRAY(SELECT e.tid FROM expired e WHERE NOT e.stays))),
+  DELETE FROM {schema}.once o WHERE o.ctid = ANY (ARRAY(SELECT e.tid FROM expired e WHERE e.stays_for IS NULL))),
 idle AS (
   DELETE FROM {schema}.lane l
   WHERE l.ctid = ANY (ARRAY(

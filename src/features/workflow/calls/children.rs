@@ -39,7 +39,7 @@ pub(crate) async fn children<'a, T: Task>(
 pub(crate) fn results<T: Attaches>(name: &str, children: &[JobInfo]) -> Result<Vec<T::Attachment>, TaskError> {
     let result = |child: &JobInfo| {
         let which = || format!("job {}, a child of the step {name:?}", child.id);
-        match child.result::<T>() {
+        match child.end() {
             Ok(Ended::Completed(result)) => Ok(result),
             Ok(_) => {
                 let note = child.note.as_deref().unwrap_or("it has no result");

@@ -24,8 +24,6 @@ struct Arrivals<'a, R> {
     missing: Vec<Wait>,
     /// By name, the values that it has passed over.
     unreadable: Vec<(String, Vec<(u32, Error)>)>,
-    /// One of the missing ones has not timed out in an earlier wait.
-    may_come: bool,
 }
 
 struct Arrival<'a, R> {
@@ -80,7 +78,7 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
             ended.push((last_end(&ends.jobs), name, ends.jobs, then));
         }
     }
-    let Arrivals { first: came, missing, unreadable, may_come } = arrivals(step, signals).await?;
+    let Arrivals { first: came, missing, unreadable } = arrivals(step, signals).await?;
     let ended = ended.into_iter().min_by_key(|it| it.0);
     let first = ended.iter().map(|it| it.0).chain(came.iter().map(|it| it.at)).min();
     if first.is_none() {
@@ -109,7 +107,6 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
             store_ends(step, &name, &jobs).await?;
             Ok(Standing::Over(then(jobs), at))
         }
-        (None, ..) if blocked.is_empty() && !may_come => Err(hopeless(step)),
         (deadline, ..) => {
             blocked.extend(missing);
             blocked.extend(deadline.map(|(end, _)| end.wait(Cause::Timeout, &step.name)));
@@ -121,8 +118,8 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
 async fn arrivals<'a, R>(step: &Step, signals: Vec<AwaitedSignal<'a, R>>) -> Result<Arrivals<'a, R>, Error> {
     let names: Vec<_> = signals.iter().map(|it| (it.name.as_str(), it.fits)).collect();
     let found = find_next(step, &names, Wanted::Untaken).await?;
-    let mut arrivals = Arrivals { first: None, missing: Vec::new(), unreadable: Vec::new(), may_come: false };
-    for (awaited, Next { nth, signal, unreadable, is_closed }) in signals.into_iter().zip(found) {
+    let mut arrivals = Arrivals { first: None, missing: Vec::new(), unreadable: Vec::new() };
+    for (awaited, Next { nth, signal, unreadable }) in signals.into_iter().zip(found) {
         if let Some(Signal { value: Some(value), at, .. }) = signal {
             if arrivals.first.as_ref().is_none_or(|first| at < first.at) {
                 arrivals.first = Some(Arrival { awaited, nth, value, at });
@@ -130,7 +127,6 @@ async fn arrivals<'a, R>(step: &Step, signals: Vec<AwaitedSignal<'a, R>>) -> Res
         } else {
             arrivals.missing.push(Wait { nth, ..part_of(step, Cause::Signal, &awaited.name) });
             arrivals.unreadable.push((awaited.name, unreadable));
-            arrivals.may_come |= !is_closed;
         }
     }
     Ok(arrivals)
@@ -173,12 +169,4 @@ async fn replay_children<R>(step: &Step, children: Children<'_, R>) -> Result<St
     store_ends(step, &name, &ends.jobs).await?;
     let since = last_end(&ends.jobs);
     Ok(Standing::Over(then(ends.jobs), since))
-}
-
-fn hopeless(step: &Step) -> TaskError {
-    let what = format!(
-        "first_of {:?} would wait forever, because earlier waits for all its signals have timed out",
-        step.name
-    );
-    TaskError::permanent(Error::new(ErrorKind::Config, what))
 }

@@ -3,9 +3,8 @@
 use std::collections::VecDeque;
 
 use crate::error::{Error, ErrorKind};
-use crate::features::admin::calls::jobs;
+use crate::features::admin::calls::{has_changed, jobs, read_expected};
 use crate::features::admin::outcomes::RequeueOutcome;
-use crate::features::admin::queries::find::ReadJob;
 use crate::features::admin::queries::requeue::{Requeue, RequeueFrom};
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::workflow::requeue::{RequeueOptions, RequeuedWorkflow};
@@ -30,7 +29,7 @@ pub(crate) async fn requeue_workflow(
     id: JobId,
     options: RequeueOptions,
 ) -> Result<RequeuedWorkflow, Error> {
-    let job = match queue.run(ReadJob(id.get())).await? {
+    let job = match read_expected(queue, id).await? {
         None => return Ok(RequeuedWorkflow::new(RequeueOutcome::NotFound)),
         Some(job) if !job.status.is_finished() => return Ok(RequeuedWorkflow::new(RequeueOutcome::NotFinished)),
         Some(job) if job.status == JobStatus::Completed => {
@@ -56,25 +55,49 @@ pub(crate) async fn requeue_workflow(
     if options.is_dry_run {
         return Ok(done);
     }
-    // The youngest come first, so that no parent runs before its children are back. If the call fails meanwhile, repeat it.
-    let youngest_first: Vec<i64> = done.children.iter().rev().map(|child| child.get()).collect();
-    for ids in youngest_first.chunks(usize::try_from(BATCH).unwrap_or(1)) {
-        queue.run(Requeue(touch(queue, ids))).await?;
+    let touch = Touch { statuses: vec![job.status], runs: vec![job.run_count], ..touch(queue, &[id.get()]) };
+    if !requeue_descendants(queue, touch.clone(), &done.children).await? {
+        done.children.clear();
     }
-    let requeue = RequeueFrom { touch: touch(queue, &[id.get()]), runs: job.run_count, forgotten: cut.entries };
-    done.outcome = match queue.run(requeue).await?.pop() {
+    done.outcome = match queue.run(RequeueFrom { touch, forgotten: cut.entries, is_dry_run: false }).await?.pop() {
         Some((_, Touched::Outcome(outcome, _))) => outcome,
-        Some((_, Touched::OtherStatus)) => {
-            let what = format!("requeueing the workflow of job {id}: it has run again meanwhile; look at it again");
-            return Err(Error::new(ErrorKind::Conflict, what));
-        }
+        Some((_, Touched::OtherStatus)) => return Err(has_changed(id)),
         _ => return Err(unexpected_answer()),
     };
     Ok(done)
 }
 
+/// The descendants that come back with this dead or cancelled job, each generation before the next one.
+pub(crate) async fn failed_descendants(queue: &impl Runner, job: &JobInfo) -> Result<Vec<JobId>, Error> {
+    let mut found = RequeuedWorkflow::new(RequeueOutcome::Requeued);
+    find_descendants(queue, job, record(queue, job.id).await?, &mut found).await?;
+    Ok(found.children)
+}
+
+/// Call it before the requeue of `parent`. Returns false, and changes nothing, if that job can't come back.
+pub(crate) async fn requeue_descendants(
+    queue: &impl Runner,
+    parent: Touch,
+    descendants: &[JobId],
+) -> Result<bool, Error> {
+    if descendants.is_empty() {
+        return Ok(true);
+    }
+    let trial = queue.run(RequeueFrom { touch: parent, forgotten: Vec::new(), is_dry_run: true }).await?.pop();
+    // A parent that is only locked may be free at its requeue, and must not come back alone.
+    if !matches!(trial, Some((_, Touched::Outcome(RequeueOutcome::Requeued, _) | Touched::Busy))) {
+        return Ok(false);
+    }
+    // The youngest come first, so that no parent runs before its children are back. If the call fails meanwhile, repeat it.
+    let youngest_first: Vec<i64> = descendants.iter().rev().map(|child| child.get()).collect();
+    for ids in youngest_first.chunks(usize::try_from(BATCH).unwrap_or(1)) {
+        queue.run(Requeue(touch(queue, ids))).await?;
+    }
+    Ok(true)
+}
+
 fn touch(queue: &impl Runner, ids: &[i64]) -> Touch {
-    Touch { ids: ids.to_vec(), statuses: FAILED.to_vec(), patient: true, by: queue.user() }
+    Touch { ids: ids.to_vec(), statuses: FAILED.to_vec(), runs: Vec::new(), patient: true, by: queue.user() }
 }
 
 async fn record(queue: &impl Runner, id: JobId) -> Result<Record, Error> {
@@ -121,7 +144,9 @@ async fn find_descendants(
                 done.passed_children.extend(own.into_iter().filter(is_dead).map(|child| child.id));
                 continue;
             }
-            let takes_cancelled = status == JobStatus::Cancelled || step.cancels_siblings && own.iter().any(is_dead);
+            let takes_cancelled = status == JobStatus::Cancelled
+                || step.has_cancelled_siblings
+                || step.cancels_siblings && own.iter().any(is_dead);
             for child in own.into_iter().filter(|child| takes_cancelled || is_dead(child)) {
                 done.children.push(child.id);
                 if child.children > 0 {

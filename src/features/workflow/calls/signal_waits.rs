@@ -47,7 +47,7 @@ async fn choose<T: DeserializeOwned>(step: &Step, end: End) -> Result<Standing<O
     check_unrecorded::<T>(step).await?;
     loop {
         let next = find_next(step, &[(name, fits::<T>)], Wanted::First).await?.pop();
-        let Next { nth, signal, unreadable, .. } = next.ok_or_else(|| Error::defect("a wait has lost its signal"))?;
+        let Next { nth, signal, unreadable } = next.ok_or_else(|| Error::defect("a wait has lost its signal"))?;
         if let Some(Signal { value, at, .. }) = signal {
             let timeout = end.at.filter(|timeout| *timeout < at);
             // An older worker may have taken a late signal, unless the timeout was stored.

@@ -238,7 +238,7 @@ impl Story {
                 }
                 QueueOutput::Observe(_) => {}
                 QueueOutput::Disconnect => (queue.there, queue.back) = (None, None),
-                QueueOutput::Execute(id, statement) => queue.there = Some((id, statement)),
+                QueueOutput::Execute(id, statement, _) => queue.there = Some((id, statement)),
                 QueueOutput::Answer(call, answer) => {
                     let caller = usize::try_from(call).unwrap();
                     self.callers[caller].answered([answer]);

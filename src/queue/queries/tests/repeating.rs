@@ -149,3 +149,36 @@ fn only_expired_once_keys_are_deleted_the_oldest_first_and_not_more_than_asked()
     assert_eq!(clean(f64::NEG_INFINITY, 100), Deleted { jobs: 0, reached: None });
     assert_eq!(db.value::<i64>("SELECT min(job_id) FROM {schema}.once"), 6);
 }
+
+#[test]
+fn a_key_finds_a_job_that_was_dead_or_cancelled_at_the_end_of_its_period() {
+    let mut db = Db::new();
+    let enqueue = |db: &mut Db, key| {
+        db.value::<i64>(&format!("SELECT {{schema}}.enqueue('a', once_key => '{key}', once_for => 0)"))
+    };
+    let clean_up_later = |db: &mut Db| {
+        db.run("UPDATE {schema}.once SET expires_at = expires_at - interval '2 days'");
+        db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 100 });
+    };
+    let touch = |ids| Touch { ids, statuses: JobStatus::ALL.to_vec(), runs: Vec::new(), patient: true, by: None };
+    let [dead, taken, deleted, _] = ["dead", "taken", "deleted", "completed"].map(|key| {
+        let id = enqueue(&mut db, key);
+        let run = db.claim_one(ME, id);
+        db.settle_one(ME, bare(run, if key == "completed" { JournalEvent::Completed } else { JournalEvent::Dead }));
+        id
+    });
+    let cancelled = enqueue(&mut db, "cancelled");
+    db.ask(Cancel(touch(vec![cancelled])));
+    clean_up_later(&mut db);
+    db.ask(Delete(touch(vec![deleted])));
+    clean_up_later(&mut db);
+    let later = enqueue(&mut db, "taken");
+    db.ask(Requeue(touch(vec![dead, cancelled, taken])));
+    for key in ["dead", "cancelled", "taken"] {
+        assert_eq!(db.value::<String>(&format!("SELECT {{schema}}.signal_key('a', '{key}', 'paid', '1')")), "sent");
+    }
+    assert_eq!(
+        db.value::<Vec<i64>>("SELECT array_agg(job_id ORDER BY job_id) FROM {schema}.once"),
+        [dead, cancelled, later]
+    );
+}

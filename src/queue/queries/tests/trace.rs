@@ -43,7 +43,7 @@ impl Db {
     }
 
     fn touch(&mut self, operation: fn(Touch) -> AnyStatement, id: i64, status: JobStatus) {
-        self.ask(operation(Touch { ids: vec![id], statuses: vec![status], patient: true, by: None }));
+        self.ask(operation(Touch { ids: vec![id], statuses: vec![status], runs: Vec::new(), patient: true, by: None }));
     }
 }
 

@@ -472,7 +472,7 @@ impl Stage<'_> {
 
 fn touch(ids: Vec<i64>, may: &[(bool, JobStatus)]) -> Touch {
     let statuses = may.iter().filter(|(may, _)| *may).map(|(_, status)| *status).collect();
-    Touch { ids, statuses, patient: false, by: None }
+    Touch { ids, statuses, runs: Vec::new(), patient: false, by: None }
 }
 
 fn decision(choice: Choice) -> Decision {

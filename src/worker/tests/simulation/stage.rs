@@ -364,7 +364,7 @@ fn merge(world: &mut World, cast: &Rc<RefCell<Cast>>, keyed: Keyed, expected: Op
 
 fn cancel(world: &mut World, id: i64) {
     let statuses = vec![JobStatus::Pending, JobStatus::Claimed];
-    let cancel = Cancel(Touch { ids: vec![id], statuses, patient: false, by: None }).into();
+    let cancel = Cancel(Touch { ids: vec![id], statuses, runs: Vec::new(), patient: false, by: None }).into();
     let answers = world.server.execute(&cancel).take::<Cancel>().unwrap();
     match answers[..] {
         [(_, Touched::Outcome(CancelOutcome::Requested, None))] => {
@@ -378,7 +378,7 @@ fn cancel(world: &mut World, id: i64) {
 
 fn requeue(world: &mut World, id: i64) {
     let statuses = vec![JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
-    let requeue = Requeue(Touch { ids: vec![id], statuses, patient: false, by: None }).into();
+    let requeue = Requeue(Touch { ids: vec![id], statuses, runs: Vec::new(), patient: false, by: None }).into();
     let answers = world.server.execute(&requeue).take::<Requeue>().unwrap();
     if let [(_, Touched::Outcome(RequeueOutcome::Requeued, Some(kind)))] = &answers[..] {
         world.count("jobs requeued");

@@ -9,7 +9,7 @@ const ENDS: [JobStatus; 3] = [JobStatus::Completed, JobStatus::Dead, JobStatus::
 
 fn cancel(db: &mut Db, ids: &[i64]) -> Vec<Touched<CancelOutcome>> {
     let statuses = BOTH.to_vec();
-    db.ask(Cancel(Touch { ids: ids.to_vec(), statuses, patient: true, by: None }))
+    db.ask(Cancel(Touch { ids: ids.to_vec(), statuses, runs: Vec::new(), patient: true, by: None }))
         .into_iter()
         .map(|(_, answer)| answer)
         .collect()
@@ -17,19 +17,21 @@ fn cancel(db: &mut Db, ids: &[i64]) -> Vec<Touched<CancelOutcome>> {
 
 fn requeue(db: &mut Db, ids: &[i64]) -> Vec<Touched<RequeueOutcome>> {
     let statuses = ENDS.to_vec();
-    db.ask(Requeue(Touch { ids: ids.to_vec(), statuses, patient: true, by: None }))
+    db.ask(Requeue(Touch { ids: ids.to_vec(), statuses, runs: Vec::new(), patient: true, by: None }))
         .into_iter()
         .map(|(_, answer)| answer)
         .collect()
 }
 
 fn run_now(db: &mut Db, ids: &[i64]) -> Vec<Touched<RunNowOutcome>> {
-    let touch = Touch { ids: ids.to_vec(), statuses: vec![JobStatus::Pending], patient: true, by: None };
+    let touch =
+        Touch { ids: ids.to_vec(), statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
     db.ask(RunNow(touch)).into_iter().map(|(_, answer)| answer).collect()
 }
 
 fn delete(db: &mut Db, ids: &[i64]) -> Vec<Touched<DeleteOutcome>> {
-    let touch = Touch { ids: ids.to_vec(), statuses: vec![JobStatus::Cancelled], patient: true, by: None };
+    let touch =
+        Touch { ids: ids.to_vec(), statuses: vec![JobStatus::Cancelled], runs: Vec::new(), patient: true, by: None };
     db.ask(Delete(touch)).into_iter().map(|(_, answer)| answer).collect()
 }
 
@@ -100,7 +102,7 @@ fn jobs_that_do_not_exist_or_are_not_meant_are_left_alone() {
     let pending_two = db.enqueue_one("b");
     let statuses = vec![JobStatus::Pending];
     let ids = vec![pending_two, running, -7, i64::MIN, i64::MAX, pending_two];
-    let asked = Cancel(Touch { ids, statuses, patient: false, by: None });
+    let asked = Cancel(Touch { ids, statuses, runs: Vec::new(), patient: false, by: None });
     let answers = db.ask(asked);
     let of =
         |id: i64| answers.iter().filter(|(job, _)| *job == id).map(|(_, answer)| answer.clone()).collect::<Vec<_>>();
@@ -385,7 +387,13 @@ fn a_batch_for_one_kind_reads_some_jobs_and_says_where_to_go_on() {
 fn the_journal_names_the_user_who_cancelled_and_requeued_a_job() {
     let mut db = Db::new();
     let id = db.enqueue(vec![job("a")])[0];
-    let touch = |statuses: &[JobStatus]| Touch { ids: vec![id], statuses: statuses.to_vec(), patient: true, by: None };
+    let touch = |statuses: &[JobStatus]| Touch {
+        ids: vec![id],
+        statuses: statuses.to_vec(),
+        runs: Vec::new(),
+        patient: true,
+        by: None,
+    };
     let by = Some("ada".to_owned());
     db.ask(Cancel(Touch { by: by.clone(), ..touch(&BOTH) }));
     db.ask(Requeue(Touch { by, ..touch(&[JobStatus::Cancelled]) }));
@@ -443,4 +451,18 @@ fn a_row_in_both_tables_fails_no_other() {
     let answers = requeue(&mut db, &ids);
     assert!(matches!(answers[..], [Touched::Busy, Touched::Outcome(RequeueOutcome::Requeued, Some(_))]), "{answers:?}");
     assert_eq!(cancel(&mut db, &ids), vec![Touched::Outcome(CancelOutcome::Cancelled, None); 2]);
+}
+
+#[test]
+fn a_job_that_has_run_since_it_was_seen_is_neither_made_ready_nor_requeued() {
+    let mut db = Db::new();
+    let [retrying, dead] = [db.claimed_one(ME), db.claimed_one(ME)];
+    db.settle_one(ME, Settlement { delay: 3_600.0, ..bare(retrying, JournalEvent::Retried) });
+    db.settle_one(ME, bare(dead, JournalEvent::Dead));
+    for (runs, is_left_alone) in [(0, true), (1, false)] {
+        let touch =
+            |id| Touch { ids: vec![id], statuses: JobStatus::ALL.to_vec(), runs: vec![runs], patient: true, by: None };
+        assert_eq!(db.ask(EndBackoff(touch(retrying.job)))[0].1 == Touched::OtherStatus, is_left_alone);
+        assert_eq!(db.ask(Requeue(touch(dead.job)))[0].1 == Touched::OtherStatus, is_left_alone);
+    }
 }

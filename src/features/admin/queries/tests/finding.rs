@@ -163,7 +163,7 @@ fn a_window_that_ends_in_one_table_hides_nothing_of_the_other() {
     let mut db = Db::new();
     let ids = db.enqueue((0..20).map(|_| job("a")).collect());
     let statuses = vec![JobStatus::Pending];
-    db.ask(Cancel(Touch { ids: ids[..10].to_vec(), statuses, patient: false, by: None }));
+    db.ask(Cancel(Touch { ids: ids[..10].to_vec(), statuses, runs: Vec::new(), patient: false, by: None }));
     let mut seen = Vec::new();
     let mut below = i64::MAX;
     loop {
@@ -288,8 +288,15 @@ fn inquiries() -> Vec<(&'static str, AnyStatement, i64)> {
         let statuses = filter.statuses_among(&all);
         Find { look, most: 101, ..find(filter, &statuses) }
     };
-    let requeue = Touch { ids: vec![1_000, 2_000], statuses: vec![JobStatus::Dead], patient: true, by: None };
-    let waiting = Touch { ids: vec![77, 1_000_005], statuses: vec![JobStatus::Pending], patient: true, by: None };
+    let requeue =
+        Touch { ids: vec![1_000, 2_000], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None };
+    let waiting = Touch {
+        ids: vec![77, 1_000_005],
+        statuses: vec![JobStatus::Pending],
+        runs: Vec::new(),
+        patient: true,
+        by: None,
+    };
     let rare = KindBatch { first: 1, ..old_of("rare") };
     let old = |status| CleanupBatch { status, age: 3_600.0, from: f64::NEG_INFINITY, most: 100 };
     vec![
@@ -307,7 +314,14 @@ fn inquiries() -> Vec<(&'static str, AnyStatement, i64)> {
         ("the paused kinds", ListPausedKinds.into(), 1),
         (
             "cancelling",
-            Cancel(Touch { ids: vec![77, 1_000_005], statuses: all.to_vec(), patient: true, by: None }).into(),
+            Cancel(Touch {
+                ids: vec![77, 1_000_005],
+                statuses: all.to_vec(),
+                runs: Vec::new(),
+                patient: true,
+                by: None,
+            })
+            .into(),
             20,
         ),
         ("requeueing", Requeue(requeue.clone()).into(), 40),
@@ -402,8 +416,13 @@ fn the_journal_says_once_that_a_running_job_was_asked_to_end() {
     let mut db = Db::new();
     let run = db.claimed_one(ME);
     for user in ["ada", "bo"] {
-        let touch =
-            Touch { ids: vec![run.job], statuses: vec![JobStatus::Claimed], patient: true, by: Some(user.into()) };
+        let touch = Touch {
+            ids: vec![run.job],
+            statuses: vec![JobStatus::Claimed],
+            runs: Vec::new(),
+            patient: true,
+            by: Some(user.into()),
+        };
         db.ask(Cancel(touch));
     }
     let rows = db.rows("SELECT run_no, event, note FROM {schema}.journal_entries");

@@ -146,7 +146,8 @@ fn a_lane_that_is_freed_under_one_name_wakes_the_workers_of_the_others() {
     }];
     assert_eq!(db.ask(Recover { rows })[0].vacated.as_deref(), Some("*"));
     for id in retry_and_ready {
-        let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], patient: true, by: None };
+        let touch =
+            Touch { ids: vec![id], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
         assert_eq!(db.ask(Cancel(touch))[0].1, Touched::Outcome(CancelOutcome::Cancelled, Some("*".into())));
     }
 }

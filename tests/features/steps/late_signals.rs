@@ -1,0 +1,99 @@
+//! A timeout ends one wait. A signal that comes after it stays for the next wait of its name.
+
+use venturi::JournalEvent::{Completed, Dead, Paused};
+use venturi::{RequeueOptions, SpanKind};
+
+use super::flow::{Op, message};
+use super::*;
+
+fn first_wait() -> Op {
+    Op::Await("message".to_owned())
+}
+
+impl Place {
+    /// Starts a job, and lets the time of its first wait pass.
+    fn start_overdue(&self, ops: &[Op]) -> JobId {
+        let job = self.start(ops);
+        assert_eq!(self.work(), [Paused]);
+        self.pass(2 * DAY);
+        job
+    }
+
+    fn signals_in_timeline(&self, job: JobId) -> Vec<String> {
+        let spans = self.queue.timeline(job, None).expect("an answer").spans;
+        let signals = spans.iter().filter(|span| span.kind == SpanKind::Signal);
+        signals.map(|span| format!("{} {}", span.outcome(), span.result.as_deref().unwrap_or("-"))).collect()
+    }
+}
+
+#[test]
+fn a_second_wait_gets_a_plain_signal_once() {
+    both(|place| {
+        let job = place.start_overdue(&[first_wait(), message("grace"), message("more")]);
+        assert_eq!((place.work(), place.take_notes()), (vec![Paused], vec!["None".to_owned()]));
+        assert_eq!(place.signal(job, "message", 42), SignalOutcome::Sent);
+        assert_eq!((place.work(), place.take_notes()), (vec![Paused], names(["None", "Some(42)"]).to_vec()));
+        assert_eq!(place.signal(job, "message", 42), SignalOutcome::NotNeeded);
+        place.pass(2 * DAY);
+        assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["None", "Some(42)", "None"]).to_vec()));
+        assert_eq!(place.signals_in_timeline(job), ["timed-out -", "sent 42"]);
+    });
+}
+
+#[test]
+fn a_signal_between_two_waits_reaches_the_second() {
+    both(|place| {
+        for has_noticed_timeout in [false, true] {
+            let job = place.start_overdue(&[first_wait(), Op::Nap(DAY), message("grace")]);
+            if has_noticed_timeout {
+                place.work();
+            }
+            place.signal(job, "message", 42);
+            place.work();
+            place.take_notes();
+            place.pass(2 * DAY);
+            assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["None", "Some(42)"]).to_vec()));
+        }
+    });
+}
+
+#[test]
+fn a_signal_that_is_too_late_shows_in_the_timeline_and_is_unread() {
+    both(|place| {
+        let job = place.start_overdue(&[first_wait()]);
+        for _ in 0..2 {
+            assert_eq!(place.signal(job, "message", 42), SignalOutcome::NotNeeded);
+        }
+        assert_eq!((place.work(), place.take_notes()), (vec![Completed], vec!["None".to_owned()]));
+        assert_eq!(place.signals_in_timeline(job), ["timed-out -", "too-late 42"]);
+        assert_eq!(place.queue.unread_signals(job).expect("an answer").len(), 1);
+    });
+}
+
+#[test]
+fn a_requeue_from_the_wait_forgets_a_late_signal_with_the_timeout() {
+    both(|place| {
+        let job = place.start_overdue(&[first_wait(), Op::DieUntil("Some(2)".to_owned())]);
+        place.signal(job, "message", 1);
+        assert_eq!(place.work(), [Dead]);
+        let done = place.queue.requeue_workflow(job, RequeueOptions::new().from_step("message")).expect("an answer");
+        assert_eq!((done.forgotten_signals, place.work()), (vec!["message".to_owned()], vec![Paused]));
+        assert_eq!(place.signal(job, "message", 2), SignalOutcome::Sent);
+        assert_eq!(place.work(), [Completed]);
+    });
+}
+
+#[test]
+fn a_requeue_that_keeps_signals_keeps_that_of_the_second_wait() {
+    both(|place| {
+        let job = place.start_overdue(&[first_wait(), message("grace"), Op::DieUntil("never".to_owned())]);
+        place.signal(job, "message", 42);
+        let first_time = (place.work(), place.take_notes());
+        assert_eq!(first_time, (vec![Dead], names(["None", "Some(42)"]).to_vec()));
+        place
+            .queue
+            .requeue_workflow(job, RequeueOptions::new().from_step("message").keep_signals())
+            .expect("an answer");
+        assert_eq!((place.work(), place.take_notes()), first_time);
+    });
+}
