@@ -6,13 +6,15 @@ use axum::response::Redirect;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use venturi::{
-    CancelOutcome, DeleteOutcome, Effect, JobFilter, JobId, Recipient, RequeueOutcome, RunNowOutcome, SignalOutcome,
+    CancelOutcome, DeleteOutcome, Effect, JobFilter, JobId, JobStatus, Recipient, RequeueOutcome, RetryOutcome,
+    RunNowOutcome, SignalOutcome,
 };
 
 use crate::failure::Failure;
 use crate::pages::change::What;
 use crate::pages::job::{id_of, signal_form};
 use crate::pages::{enqueue, limits, repair, schedule, signal_key};
+use crate::seen::Seen;
 use crate::visit::Visit;
 
 type Done = Result<Redirect, Failure>;
@@ -25,10 +27,13 @@ fn unknown(what: &str) -> Failure {
 pub(crate) struct ChangeJob {
     id: String,
     what: What,
+    seen: Option<Seen>,
 }
 
-pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what }): Form<ChangeJob>) -> Done {
-    let (queue, id) = (visit.queue_as_user(), id_of(&id)?);
+pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }): Form<ChangeJob>) -> Done {
+    let id = id_of(&id)?;
+    let state = Seen::check(&visit, id, seen).await?;
+    let queue = state.queue(&visit);
     let gone = || Failure::no_job(id);
     let done = match what {
         What::Cancel => match queue.cancel(id).await? {
@@ -46,6 +51,16 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what }): Form<
         },
         What::Replay if queue.replay(id).await? => "replayed",
         What::Replay => "none",
+        What::Retry => match queue.retry(id).await? {
+            RetryOutcome::Ready => "ready",
+            RetryOutcome::Requeued { children: 0, .. } => "requeued",
+            RetryOutcome::Requeued { .. } => "requeued_family",
+            RetryOutcome::NotNeeded | RetryOutcome::AlreadyCompleted => "none",
+            RetryOutcome::Conflict(other) => return Err(conflict(other)),
+            _ => return Err(gone()),
+        },
+        // Only the question on the job's page says that the user has seen it completed.
+        What::Requeue if state.status == JobStatus::Completed && seen.is_none() => "completed",
         What::Requeue => requeued(id, queue.requeue(id).await?)?,
         What::Delete => match queue.delete(id).await? {
             DeleteOutcome::Deleted => {
@@ -64,19 +79,21 @@ fn requeued(id: JobId, outcome: RequeueOutcome) -> Result<&'static str, Failure>
     match outcome {
         RequeueOutcome::Requeued => Ok("requeued"),
         RequeueOutcome::NotFinished => Ok("none"),
-        RequeueOutcome::Conflict(other) => {
-            let message = format!(
-                "Job {other} is pending with the same kind and dedup key, or has its unique key. Nothing was changed."
-            );
-            Err(Failure::new(StatusCode::CONFLICT, message))
-        }
+        RequeueOutcome::Conflict(other) => Err(conflict(other)),
         _ => Err(Failure::no_job(id)),
     }
 }
 
+fn conflict(other: JobId) -> Failure {
+    let message =
+        format!("Job {other} is pending with the same kind and dedup key, or has its unique key. Nothing was changed.");
+    Failure::new(StatusCode::CONFLICT, message)
+}
+
 pub(crate) async fn repair(visit: Visit, Form(form): Form<repair::Fields>) -> Done {
     let id = id_of(&form.id)?;
-    let repaired = visit.queue_as_user().requeue_workflow(id, form.options()).await?;
+    let queue = Seen::check(&visit, id, form.seen).await?.queue(&visit);
+    let repaired = queue.requeue_workflow(id, form.options()).await?;
     let done = requeued(id, repaired.outcome)?;
     let (steps, children) = (repaired.forgotten_steps, repaired.children.len());
     visit.note(&format!("asked to requeue job {id} with {children} children, and to forget {steps:?} ({done})"));
@@ -90,11 +107,13 @@ pub(crate) struct SendSignal {
     value: String,
     /// The box that adds it to a series.
     push: Option<String>,
+    seen: Option<Seen>,
 }
 
-pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value, push }): Form<SendSignal>) -> Done {
+pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value, push, seen }): Form<SendSignal>) -> Done {
     let id = id_of(&id)?;
-    let json = value_of(&value).map_err(|failure| failure.with(signal_form(id, &name, &value)))?;
+    let seen = Seen::check(&visit, id, seen).await?;
+    let json = value_of(&value).map_err(|failure| failure.with(signal_form(id, seen, &name, &value)))?;
     let outcome = match push {
         Some(_) => visit.queue().push_signal(id, &name, &json, None).await?,
         None => visit.queue().signal(id, &name, &json).await?,

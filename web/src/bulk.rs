@@ -22,6 +22,9 @@ const AT_ONCE: u32 = 500;
 pub(crate) struct Change {
     what: What,
     newest: i64,
+    asked_at: Option<u64>,
+    #[serde(default)]
+    children: u64,
     #[serde(default)]
     changed: u64,
     #[serde(default)]
@@ -40,7 +43,7 @@ pub(crate) async fn change(visit: Visit, Form(mut change): Form<Change>) -> Show
         visit.note(&asked);
     }
     loop {
-        let filter = change.what.filter(&change.which)?.up_to(change.newest.into()).limit(AT_ONCE);
+        let filter = change.what.filter(&change.which, change.asked_at)?.up_to(change.newest.into()).limit(AT_ONCE);
         let next = match change.go_on(&queue, filter).await {
             Ok(next) => next,
             Err(error) => return Err(Failure::from(error).with(change.stopped())),
@@ -61,6 +64,11 @@ impl Change {
     /// Changes the next jobs, and returns where to go on.
     async fn go_on(&mut self, queue: &Queue, filter: JobFilter) -> Result<Option<Cursor>, Error> {
         let (changed, others, skipped, next) = match self.what {
+            What::Retry => {
+                let done = queue.retry_all(filter).await?;
+                self.children += done.children;
+                (done.requeued + done.ready, done.conflicts, done.skipped, done.next)
+            }
             What::Requeue => {
                 let done = queue.requeue_all(filter).await?;
                 (done.requeued, done.conflicts, done.skipped, done.next)
@@ -91,14 +99,17 @@ impl Change {
     /// The results with their numbers of jobs. The first one is always there.
     fn counts(&self) -> Vec<(u64, &'static str)> {
         let (changed, others) = match self.what {
-            What::Requeue => ("pending again", "in conflict with a pending job"),
+            What::Retry if self.which.status() == "pending" => ("ready now", ""),
+            What::Retry | What::Requeue => ("pending again", "in conflict with a pending job"),
             What::Run => ("ready now", ""),
             What::Replay => ("ready for a replay", ""),
             What::Cancel => ("cancelled", "asked to end"),
             What::Delete => ("deleted", ""),
         };
         let skipped = "skipped, because another transaction had them";
-        let more = [(self.others, others), (self.skipped, skipped)].into_iter().filter(|(jobs, _)| *jobs > 0);
+        let more = [(self.children, "more as their children"), (self.others, others), (self.skipped, skipped)]
+            .into_iter()
+            .filter(|(jobs, _)| *jobs > 0);
         std::iter::once((self.changed, changed)).chain(more).collect()
     }
 
@@ -108,14 +119,17 @@ impl Change {
         }
     }
 
-    fn fields(&self) -> [(&'static str, String); 5] {
-        [
+    fn fields(&self) -> Vec<(&'static str, String)> {
+        let mut fields = vec![
             ("what", self.what.name().to_owned()),
             ("newest", self.newest.to_string()),
             ("changed", self.changed.to_string()),
             ("others", self.others.to_string()),
             ("skipped", self.skipped.to_string()),
-        ]
+            ("children", self.children.to_string()),
+        ];
+        fields.extend(self.asked_at.map(|at| ("asked_at", at.to_string())));
+        fields
     }
 
     fn back(&self) -> String {

@@ -3,9 +3,10 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use venturi::ErrorKind;
+use venturi::{ErrorKind, JobId};
 
 use crate::page::Page;
+use crate::seen::HAS_CHANGED;
 
 /// A page that could not be shown, or a change that was not made.
 #[derive(Clone, Debug)]
@@ -46,6 +47,18 @@ impl Failure {
 
     pub(crate) fn no_job(id: impl std::fmt::Display) -> Self {
         Self::new(StatusCode::NOT_FOUND, format!("There is no job {id}. It may have been deleted."))
+    }
+
+    pub(crate) fn has_changed(id: JobId) -> Self {
+        let link = html! { p { a href={ "job?id=" (id) } { "Look at the job again" } } };
+        Self { title: "Nothing was changed", ..Self::new(StatusCode::CONFLICT, format!("Job {id} {HAS_CHANGED}.")) }
+            .with(link)
+    }
+
+    pub(crate) fn sent_before() -> Self {
+        let message = "This form was sent before, so it was not carried out again. Check the result of the first time. \
+                       To repeat it, open its page again.";
+        Self { title: "Sent already", ..Self::new(StatusCode::CONFLICT, message) }
     }
 
     pub(crate) fn title(&self) -> &'static str {

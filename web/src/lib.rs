@@ -41,12 +41,14 @@ mod counts;
 mod failure;
 mod frame;
 mod list;
+mod once;
 mod output;
 mod page;
 mod pages;
 mod part;
 mod places;
 mod progress;
+mod seen;
 mod table;
 mod text;
 mod ticked;
@@ -139,7 +141,8 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/kind", post(actions::change_kind))
         .route("/lane", post(actions::resume_lane))
         .route("/signal", post(actions::signal))
-        .route("/signal_key", get(pages::signal_key::show).post(actions::signal_by_key));
+        .route("/signal_key", get(pages::signal_key::show).post(actions::signal_by_key))
+        .layer(from_fn_with_state(queue.clone(), once::guard));
     framed(pages.with_state(Arc::new(Site { queue, name })), frame)
 }
 

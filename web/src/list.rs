@@ -4,9 +4,11 @@ use maud::{Markup, html};
 use venturi::{Cooldown, JobInfo, JobStatus};
 
 use crate::access::Access;
+use crate::once::token;
 use crate::pages::change::What;
 use crate::pages::job::waits;
 use crate::progress::bar;
+use crate::seen::Seen;
 use crate::table::Column::{Number, Text};
 use crate::table::cards;
 use crate::text::{none, short, when};
@@ -15,9 +17,11 @@ pub(crate) fn list(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) ->
     html! {
         @if access.user().is_some() {
             form method="post" action="ticked" {
+                (token())
+                @for job in jobs { input type="hidden" name={ "seen-" (job.id) } value=(Seen::of(job)); }
                 (table(access, jobs, cooldowns))
                 div.actions {
-                    @for what in [What::Run, What::Requeue, What::Cancel] {
+                    @for what in [What::Retry, What::Run, What::Cancel] {
                         button name="what" value=(what.name()) { (what.ticked()) }
                     }
                 }

@@ -1,9 +1,10 @@
-//! Long work in parts: each request does one, and its page goes on with the next. No server remembers anything.
+//! Long work in parts: each request does one, and its page goes on with the next.
 
 use std::time::{Duration, Instant};
 
 use maud::{Markup, html};
 
+use crate::once::token;
 use crate::which::Which;
 
 /// A request begins nothing more after this time.
@@ -36,6 +37,7 @@ impl Part {
 pub(crate) fn next_part(method: &str, button: &str, fields: &[(&str, String)], which: &Which) -> Markup {
     html! {
         form method=(method) action="change" {
+            @if method == "post" { (token()) }
             @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
             (which.hidden())
             button { (button) }

@@ -22,7 +22,7 @@ const CHANGEABLE = "input:not([type=hidden]), select, textarea, details, .table,
 
 // Names an element by what it is for, because its place may change.
 function keyOf(element) {
-    const hidden = scope => [...scope?.querySelectorAll("[type=hidden]") ?? []].map(it => it.value);
+    const hidden = scope => [...scope?.querySelectorAll("[type=hidden]:not([name=token], [name^=seen])") ?? []].map(it => it.value);
     const purpose = element.matches(".table") ? [element.querySelector("thead th").textContent, element.querySelector("thead th + th")?.textContent]
         : element.matches(".output") ? ["output"]
         : element.matches("pre") ? [element.previousElementSibling?.textContent]
@@ -75,7 +75,10 @@ function setOnline(isOnline, who = "The dashboard's server") {
     offline.hidden = isOnline;
 }
 
-let shown = content().innerHTML;
+// The tokens of the forms differ in each answer.
+const withoutTokens = element => element.innerHTML.replace(/ name="token" value="\w*"/g, "");
+
+let shown = withoutTokens(content());
 
 async function refresh(pause) {
     let next = PAUSE;
@@ -83,7 +86,7 @@ async function refresh(pause) {
         const began = performance.now();
         try {
             const page = await read(location.href, { signal: AbortSignal.timeout(PATIENCE) });
-            const fresh = page.getElementById("content").innerHTML;
+            const fresh = withoutTokens(page.getElementById("content"));
             // A page that is in use stays, so the banner has to say it.
             setOnline(!(page.hasFailed && isBusy()), "The database");
             if (!isBusy() && fresh !== shown) {

@@ -3,13 +3,17 @@
 use axum::Form;
 use maud::html;
 use venturi::r#async::Queue;
-use venturi::{CancelOutcome, Error, JobId, PendingState, RequeueOutcome, RunNowOutcome};
+use venturi::{
+    CancelOutcome, Error, ErrorKind, JobId, JobInfo, JobStatus, PendingState, RequeueOutcome, RetryOutcome,
+    RunNowOutcome,
+};
 
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::page::Page;
 use crate::pages::change::What;
 use crate::pages::job::id_of;
+use crate::seen::{HAS_CHANGED, Seen};
 use crate::visit::Visit;
 
 /// No list has more.
@@ -17,18 +21,22 @@ const MOST: usize = 100;
 
 pub(crate) async fn change(visit: Visit, Form(fields): Form<Vec<(String, String)>>) -> Shown {
     let values = |wanted| fields.iter().filter(move |(name, _)| name == wanted).map(|(_, value)| value.as_str());
-    let what = [What::Run, What::Requeue, What::Cancel].into_iter().find(|it| values("what").eq([it.name()]));
+    let what =
+        [What::Retry, What::Run, What::Requeue, What::Cancel].into_iter().find(|it| values("what").eq([it.name()]));
     let what = what.ok_or_else(|| Failure::of_input("Choose one of the buttons below the list."))?;
     let ids = values("id").map(id_of).collect::<Result<Vec<_>, _>>()?;
     if ids.is_empty() || ids.len() > MOST {
         return Err(Failure::of_input(format!("Tick 1 to {MOST} jobs. Nothing was changed.")));
     }
-    let (queue, mut results) = (visit.queue_as_user(), Vec::new());
+    let mut results = Vec::new();
     let listed = |results: &[(JobId, &str)]| {
         html! { ul { @for (id, became) in results { li { a href={ "job?id=" (id) } { "Job " (id) } " " (became) "." } } } }
     };
     for id in ids {
-        let became = change_one(&queue, what, id).await.map_err(|error| Failure::from(error).with(listed(&results)))?;
+        let seen = fields.iter().find(|(name, _)| *name == format!("seen-{id}")).map(|(_, value)| value.as_str());
+        let became = change_if_as_seen(&visit, what, id, seen)
+            .await
+            .map_err(|error| Failure::from(error).with(listed(&results)))?;
         visit.note(&format!("asked to {} job {id} (it {became})", what.name()));
         results.push((id, became));
     }
@@ -36,9 +44,30 @@ pub(crate) async fn change(visit: Visit, Form(fields): Form<Vec<(String, String)
     Ok(Page { name: "jobs", title: "Done".to_owned(), refreshes: false, body })
 }
 
-async fn change_one(queue: &Queue, what: What, id: JobId) -> Result<&'static str, Error> {
-    let Some(job) = queue.job(id).await? else { return Ok("is gone") };
+async fn change_if_as_seen(visit: &Visit, what: What, id: JobId, seen: Option<&str>) -> Result<&'static str, Error> {
+    let Some(job) = visit.queue().job(id).await? else { return Ok("is gone") };
+    let now = Seen::of(&job);
+    if seen.is_some_and(|seen| seen != now.to_string()) {
+        return Ok(HAS_CHANGED);
+    }
+    match change_one(&now.queue(visit), what, &job).await {
+        Err(error) if error.kind() == ErrorKind::Conflict => Ok(HAS_CHANGED),
+        became => became,
+    }
+}
+
+async fn change_one(queue: &Queue, what: What, job: &JobInfo) -> Result<&'static str, Error> {
+    let id = job.id;
     Ok(match what {
+        What::Retry | What::Requeue if job.status == JobStatus::Completed => "has completed, so it stays as it is",
+        What::Retry => match queue.retry(id).await? {
+            RetryOutcome::Ready => "is ready",
+            RetryOutcome::Requeued { children: 0, .. } => "is pending again",
+            RetryOutcome::Requeued { .. } => "is pending again, together with its failed children",
+            RetryOutcome::Conflict(_) => "stays as it is, because another job has its key",
+            RetryOutcome::NotFound => "is gone",
+            _ => "needs no retry",
+        },
         // As in each change of many jobs.
         What::Run if matches!(job.pending_state, Some(PendingState::Sleeping | PendingState::Waiting)) => {
             "keeps waiting, because it is a workflow that sleeps or waits"

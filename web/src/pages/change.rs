@@ -1,21 +1,27 @@
 //! Asks before many jobs are changed, with their number.
 
+use std::time::{Duration, UNIX_EPOCH};
+
 use axum::extract::Query;
 use maud::{Markup, html};
 use serde::Deserialize;
-use venturi::{JobFilter, JobId, JobStatus};
+use venturi::{JobFilter, JobId, JobStatus, PendingState};
 
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::once::token;
 use crate::page::Page;
 use crate::part::{Part, next_part};
 use crate::text::number;
 use crate::visit::Visit;
 use crate::which::Which;
 
+const COMPLETED: &str = "completed";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum What {
+    Retry,
     Requeue,
     Run,
     Replay,
@@ -24,10 +30,11 @@ pub(crate) enum What {
 }
 
 impl What {
-    pub(crate) const ALL: [Self; 5] = [Self::Requeue, Self::Run, Self::Replay, Self::Cancel, Self::Delete];
+    pub(crate) const ALL: [Self; 6] = [Self::Retry, Self::Requeue, Self::Run, Self::Replay, Self::Cancel, Self::Delete];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
+            Self::Retry => "retry",
             Self::Requeue => "requeue",
             Self::Run => "run",
             Self::Replay => "replay",
@@ -39,7 +46,8 @@ impl What {
     /// The words for a link to the question.
     pub(crate) fn short(self) -> &'static str {
         match self {
-            Self::Requeue => "Requeue",
+            Self::Retry => "Retry",
+            Self::Requeue => "Start over",
             Self::Run => "Run now",
             Self::Replay => "Replay",
             Self::Cancel => "Cancel",
@@ -50,6 +58,7 @@ impl What {
     /// The words of the button below a list.
     pub(crate) fn ticked(self) -> &'static str {
         match self {
+            Self::Retry => "Retry ticked",
             Self::Requeue => "Requeue ticked",
             Self::Run => "Run ticked now",
             Self::Replay => "Replay ticked",
@@ -58,8 +67,10 @@ impl What {
         }
     }
 
-    fn question(self) -> (&'static str, &'static str) {
+    fn question(self, which: &Which) -> (&'static str, &'static str) {
         match self {
+            Self::Retry => ("Retry these jobs?", "Retry them"),
+            Self::Requeue if which.status == COMPLETED => ("Start these completed jobs over?", "Start them over"),
             Self::Requeue => ("Run these jobs again?", "Requeue them"),
             Self::Run => ("Run these waiting jobs now?", "Run them now"),
             Self::Replay => ("Replay the waiting workflows among these jobs?", "Replay them"),
@@ -81,14 +92,19 @@ impl What {
             Self::Replay => Some(
                 "Their handlers run again, with the deployed code. No sleep or timeout ends, and other jobs stay as they are.",
             ),
-            Self::Requeue | Self::Cancel => None,
+            Self::Retry if which.status() != "pending" => Some("Their dead children are retried with them."),
+            Self::Requeue if which.status == COMPLETED => {
+                Some("They would repeat all their effects, also those of their steps and transactions.")
+            }
+            Self::Retry | Self::Requeue | Self::Cancel => None,
         }
     }
 
     /// The statuses of the jobs that it is about, if this one was chosen. Empty means that it does not fit.
     fn statuses(self, chosen: &str) -> Vec<JobStatus> {
         let possible: &[JobStatus] = match self {
-            Self::Requeue if chosen.is_empty() => &[JobStatus::Dead],
+            Self::Retry | Self::Requeue if chosen.is_empty() => &[JobStatus::Dead],
+            Self::Retry => &[JobStatus::Pending, JobStatus::Dead, JobStatus::Cancelled],
             // A forgotten status must not delete the whole history.
             Self::Delete if chosen.is_empty() => &[],
             Self::Requeue | Self::Delete => &[JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled],
@@ -98,23 +114,41 @@ impl What {
         possible.iter().filter(|status| chosen.is_empty() || status.as_str() == chosen).copied().collect()
     }
 
-    pub(crate) fn fits(self, chosen: &str) -> bool {
-        !self.statuses(chosen).is_empty()
+    /// True if a list of these jobs offers it.
+    pub(crate) fn fits(self, which: &Which) -> bool {
+        match self {
+            Self::Requeue => which.status == COMPLETED,
+            Self::Retry if !which.state.is_empty() => which.state == PendingState::Retrying.as_str(),
+            _ => !self.statuses(which.status()).is_empty(),
+        }
     }
 
-    pub(crate) fn filter(self, which: &Which) -> Result<JobFilter, Failure> {
+    /// A job that has ended after `asked_at` is left out, because the question did not mean that end.
+    pub(crate) fn filter(self, which: &Which, asked_at: Option<u64>) -> Result<JobFilter, Failure> {
         let statuses = self.statuses(which.status());
         if statuses.is_empty() {
             return Err(Failure::of_input("This can't be done with jobs of this status. Choose another one."));
         }
-        let any = Which { status: String::new(), ..which.clone() };
-        Ok(statuses.into_iter().fold(any.filter()?, JobFilter::status))
+        let mut filter = Which { status: String::new(), ..self.narrow(which) }.filter()?;
+        let asked_at = asked_at.and_then(|micros| UNIX_EPOCH.checked_add(Duration::from_micros(micros)));
+        if let Some(asked_at) = asked_at.filter(|_| statuses.iter().all(|status| status.is_finished())) {
+            filter = filter.finished_until(asked_at);
+        }
+        Ok(statuses.into_iter().fold(filter, JobFilter::status))
+    }
+
+    /// Among pending jobs, a retry is only about the retrying ones.
+    fn narrow(self, which: &Which) -> Which {
+        if self == Self::Retry && which.status == JobStatus::Pending.as_str() && which.state.is_empty() {
+            return Which { state: PendingState::Retrying.to_string(), ..which.clone() };
+        }
+        which.clone()
     }
 
     /// The words for these jobs, such as `pending or claimed jobs of mail`.
     pub(crate) fn words(self, which: &Which) -> String {
         let statuses: Vec<&str> = self.statuses(which.status()).into_iter().map(JobStatus::as_str).collect();
-        Which { status: statuses.join(" or "), ..which.clone() }.words()
+        Which { status: statuses.join(" or "), ..self.narrow(which) }.words()
     }
 }
 
@@ -127,21 +161,27 @@ pub(crate) struct Asked {
     counted: u64,
     /// The newest job that is included. `None` means all that exist now.
     newest: Option<i64>,
+    /// The time of the first part by the database's clock, in microseconds since 1970.
+    asked_at: Option<u64>,
     /// `after` says where to count on.
     #[serde(flatten)]
     which: Which,
 }
 
-pub(crate) async fn show(visit: Visit, Query(Asked { what, counted, newest, which }): Query<Asked>) -> Shown {
-    let filter = what.filter(&which)?;
+pub(crate) async fn show(visit: Visit, Query(Asked { what, counted, newest, asked_at, which }): Query<Asked>) -> Shown {
+    let asked_at = match asked_at {
+        Some(asked_at) => asked_at,
+        None => time_of(&visit).await?,
+    };
+    let filter = what.filter(&which, Some(asked_at))?;
     let newest = match newest {
         Some(newest) => newest,
         None => newest_of(&visit).await?,
     };
     let (jobs, next) = count(&visit, filter.up_to(newest.into()), counted).await?;
     let all = Which { after: String::new(), ..which };
-    let (question, button) = what.question();
-    let fields = [("what", what.name().to_owned()), ("newest", newest.to_string())];
+    let (question, button) = what.question(&all);
+    let fields = [("what", what.name().to_owned()), ("newest", newest.to_string()), ("asked_at", asked_at.to_string())];
     let body = html! {
         div #part {
             p {
@@ -167,13 +207,19 @@ pub(crate) async fn show(visit: Visit, Query(Asked { what, counted, newest, whic
 fn confirm(what: What, button: &str, fields: &[(&str, String)], which: &Which) -> Markup {
     html! {
         form method="post" action="change" {
+            (token())
             @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
             (which.hidden())
             @if let Some(warning) = what.warning(which) { p { (warning) } }
-            p { "Jobs that are enqueued from now on are not included." }
+            p { "Jobs that are enqueued or end from now on are not included." }
             button.strong { (button) }
         }
     }
+}
+
+async fn time_of(visit: &Visit) -> Result<u64, Failure> {
+    let since_1970 = visit.queue().stats_up_to(1).await?.at.duration_since(UNIX_EPOCH).unwrap_or_default();
+    Ok(since_1970.as_micros().try_into().unwrap_or(u64::MAX))
 }
 
 async fn newest_of(visit: &Visit) -> Result<i64, Failure> {

@@ -10,6 +10,7 @@ use super::{duration, priorities, priority};
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::once::token;
 use crate::page::Page;
 
 /// The fields, as the user typed them.
@@ -35,6 +36,7 @@ pub(crate) async fn show(Extension(access): Extension<Access>) -> Shown {
 pub(crate) fn form(it: &Fields) -> Markup {
     html! {
         form.fields method="post" action="enqueue" {
+            (token())
             label { "Kind" input name="kind" value=(it.kind) required; }
             label.wide { "Payload, as JSON" textarea name="payload" rows="8" spellcheck="false" { (it.payload) } }
             (priorities(&it.priority))

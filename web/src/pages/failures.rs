@@ -37,10 +37,10 @@ pub(crate) async fn show(visit: Visit) -> Shown {
 }
 
 fn row(access: &Access, group: &FailureGroup) -> Markup {
-    let (jobs, state, retry, at) = if group.is_dead {
-        (Which::of(&group.kind, Some(JobStatus::Dead)), "dead", What::Requeue, "last death ")
+    let (jobs, state, at) = if group.is_dead {
+        (Which::of(&group.kind, Some(JobStatus::Dead)), "dead", "last death ")
     } else {
-        (Which::in_state(&group.kind, PendingState::Retrying), "retrying", What::Run, "next try ")
+        (Which::in_state(&group.kind, PendingState::Retrying), "retrying", "next try ")
     };
     let jobs = Which { error: group.pattern.clone(), ..jobs };
     html! {
@@ -54,7 +54,7 @@ fn row(access: &Access, group: &FailureGroup) -> Markup {
             td.status { (badge(state)) }
             td.number data-label="Jobs" { (count(group.jobs, if group.is_exact { u64::MAX } else { 0 })) }
             td { small { (at) } (when(group.at)) }
-            td { @if access.user().is_some() { a.action href={ (jobs.link("change")) "&what=" (retry.name()) } { "Retry…" } } }
+            td { @if access.user().is_some() { a.action href={ (jobs.link("change")) "&what=" (What::Retry.name()) } { "Retry…" } } }
         }
     }
 }

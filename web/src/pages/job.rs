@@ -9,9 +9,11 @@ use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::list::badges;
+use crate::once::token;
 use crate::output::{Layout, NEWEST_ITEMS, output};
 use crate::page::Page;
 use crate::progress::bar;
+use crate::seen::Seen;
 use crate::text::{pretty, when, when_known};
 use crate::timeline::timeline;
 use crate::visit::Visit;
@@ -161,15 +163,17 @@ fn waits_for(what: WaitsFor, job: &JobInfo) -> Markup {
 fn signals(access: &Access, job: &JobInfo) -> Markup {
     html! {
         @for (what, name) in job.waits() {
-            @if what == WaitsFor::Signal && access.user().is_some() { (signal_form(job.id, name, "")) }
+            @if what == WaitsFor::Signal && access.user().is_some() { (signal_form(job.id, Seen::of(job), name, "")) }
         }
     }
 }
 
-pub(crate) fn signal_form(id: JobId, name: &str, value: &str) -> Markup {
+pub(crate) fn signal_form(id: JobId, seen: Seen, name: &str, value: &str) -> Markup {
     html! {
         form.filters method="post" action="signal" {
+            (token())
             input type="hidden" name="id" value=(id);
+            input type="hidden" name="seen" value=(seen);
             input type="hidden" name="name" value=(name);
             label { "Value of the signal " (name) ", as JSON" input name="value" value=(value) placeholder="true" required; }
             label.check { input type="checkbox" name="push"; "One of a series" }
@@ -192,28 +196,35 @@ fn unread_signals(signals: &[UnreadSignal]) -> Markup {
 
 fn actions(access: &Access, job: &JobInfo, children: ChildCounts) -> Markup {
     let id = job.id.to_string();
-    let action = |what: &str, text: &str| button(access, "job", &[("id", &id), ("what", what)], text);
+    let seen = Seen::of(job).to_string();
+    let action = |what: &str, text: &str| button(access, "job", &[("id", &id), ("what", what), ("seen", &seen)], text);
     let sleeps = job.waits().any(|(what, _)| what == WaitsFor::Sleep);
+    let is_retrying = job.pending_state == Some(PendingState::Retrying);
     html! {
         div.actions {
             @match job.status {
                 JobStatus::Pending => {
-                    (action("run", if sleeps { "End the sleep" } else { "Run now" }))
+                    @if is_retrying { (action("retry", "Retry")) }
+                    @if sleeps { (action("run", "End the sleep")) } @else if !is_retrying { (action("run", "Run now")) }
                     @if job.waits().next().is_some() { (action("replay", "Replay")) }
                     (action("cancel", "Cancel"))
                 }
                 JobStatus::Claimed => { (action("cancel", "Ask it to end")) }
+                JobStatus::Completed => { (question(access, "Start over", STARTING_OVER, action("requeue", "Start it over"))) }
                 _ => {
-                    (action("requeue", "Run it again"))
+                    (action("retry", "Retry"))
                     @if repair::is_possible(access, job) && children.dead + children.cancelled > 0 {
-                        a.action href={ "repair?id=" (id) "&children=on" } { "Run it again with its children…" }
+                        a.action href={ "repair?id=" (id) "&children=on" } { "Preview the retry…" }
                     }
-                    (question(access, "Delete", deleting(job), action("delete", "Delete it for good")))
                 }
             }
+            @if job.status.is_finished() { (question(access, "Delete", deleting(job), action("delete", "Delete it for good"))) }
         }
     }
 }
+
+const STARTING_OVER: &str =
+    "The job has completed. It would repeat all its effects, also those of its steps and transactions.";
 
 fn deleting(job: &JobInfo) -> &'static str {
     if job.status == JobStatus::Dead && job.lane.is_some() {

@@ -98,7 +98,7 @@ fn changes(which: &Which) -> Markup {
     html! {
         section.changes {
             h2 { "Change all " (all.words()) }
-            @for what in What::ALL.into_iter().filter(|what| what.fits(which.status())) {
+            @for what in What::ALL.into_iter().filter(|what| what.fits(which)) {
                 a.action href={ (all.link("change")) "&what=" (what.name()) } { (what.short()) "…" }
             }
             @if which.status().is_empty() { p.small { "To delete jobs, choose the status of those that have ended." } }

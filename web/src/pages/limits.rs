@@ -9,6 +9,7 @@ use super::{button, notice};
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::once::token;
 use crate::page::Page;
 use crate::table::Column::{Number, Text};
 use crate::table::{cards, table};
@@ -175,6 +176,7 @@ pub(crate) fn form(it: &Fields) -> Markup {
         section #change {
             h2 { "Set limits" }
             form.fields method="post" action="limits" autocomplete="off" {
+                (token())
                 input type="hidden" name="what" value="set";
                 input type="hidden" name="shown" value=(it.shown);
                 label { "Kind" input name="kind" value=(it.kind) required; }

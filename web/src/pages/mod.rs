@@ -23,6 +23,7 @@ use venturi::Priority;
 
 use crate::access::Access;
 use crate::failure::Failure;
+use crate::once::token;
 
 /// The result of the last change, for [`notice`].
 #[derive(serde::Deserialize)]
@@ -35,6 +36,7 @@ pub(crate) fn button(access: &Access, to: &str, fields: &[(&str, &str)], text: &
     html! {
         @if access.user().is_some() {
             form.button method="post" action=(to) {
+                (token())
                 @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
                 button { (text) }
             }
@@ -87,6 +89,8 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "signalled_key" => "The signal is sent.",
         "not_needed" => "The job has this signal already, or has stopped waiting for it.",
         "requeued" => "The job is pending again.",
+        "requeued_family" => "The job is pending again, together with its failed children.",
+        "completed" => "The job has completed, so nothing was changed. To repeat all its effects, choose “Start over”.",
         "replayed" => "The handler runs again. Its waits keep their ends.",
         "ready" => "The job is ready now.",
         "already_ready" => "The job was ready before. See below what it waits for.",

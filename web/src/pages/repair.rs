@@ -9,7 +9,9 @@ use super::job::id_of;
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::once::token;
 use crate::page::Page;
+use crate::seen::Seen;
 use crate::text::number;
 use crate::visit::Visit;
 
@@ -20,6 +22,7 @@ const MOST_LINKS: usize = 20;
 #[serde(default)]
 pub(crate) struct Fields {
     pub(crate) id: String,
+    pub(crate) seen: Option<Seen>,
     /// Empty means that the job forgets nothing.
     step: String,
     children: Option<String>,
@@ -65,6 +68,7 @@ pub(crate) fn from_step(access: &Access, job: &JobInfo, spans: &[Span]) -> Marku
 
 pub(crate) async fn show(visit: Visit, Query(form): Query<Fields>) -> Shown {
     let id = id_of(&form.id)?;
+    let seen = Seen::check(&visit, id, None).await?;
     let plan = visit.queue().requeue_workflow(id, form.options().dry_run()).await?;
     match plan.outcome {
         RequeueOutcome::Requeued => {}
@@ -85,7 +89,9 @@ pub(crate) async fn show(visit: Visit, Query(form): Query<Fields>) -> Shown {
         @if !plan.forgotten_steps.is_empty() { p { "The effects of the forgotten steps happen again." } }
         @if visit.access.user().is_some() {
             form method="post" action="repair" {
+                (token())
                 input type="hidden" name="id" value=(id);
+                input type="hidden" name="seen" value=(seen);
                 input type="hidden" name="step" value=(form.step);
                 @if form.children.is_some() { input type="hidden" name="children" value="on"; }
                 @if form.keep_signals.is_some() { input type="hidden" name="keep_signals" value="on"; }

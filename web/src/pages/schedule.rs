@@ -12,6 +12,7 @@ use super::{button, duration, priorities, priority, question};
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::once::token;
 use crate::page::Page;
 use crate::text::when;
 use crate::visit::Visit;
@@ -83,6 +84,7 @@ pub(crate) fn form(access: &Access, it: &Fields) -> Markup {
     let changes = !it.is_new();
     html! {
         form.fields method="post" action="schedule" autocomplete="off" {
+            (token())
             @if changes { input type="hidden" name="shown" value=(it.shown); } @else { input type="hidden" name="new" value="yes"; }
             label { "Name" input name="name" value=(it.name) readonly[changes] required; }
             label { "Kind of its jobs" input name="kind" value=(it.kind) readonly[changes] required; }

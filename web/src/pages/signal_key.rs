@@ -10,6 +10,7 @@ use super::{After, notice};
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::once::token;
 use crate::page::Page;
 
 /// The fields, as the user typed them.
@@ -33,6 +34,7 @@ pub(crate) async fn show(Extension(access): Extension<Access>, Query(after): Que
 pub(crate) fn form(it: &Fields) -> Markup {
     html! {
         form.fields method="post" action="signal_key" {
+            (token())
             label { "Kind" input name="kind" value=(it.kind) required; }
             label { "Once key" input name="key" value=(it.key) required; }
             label { "Name of the signal" input name="name" value=(it.name) required; }

@@ -6,6 +6,7 @@ mod at_work;
 mod driver;
 mod questions;
 mod refreshing;
+mod second_clicks;
 #[path = "../shared/mod.rs"]
 mod shared;
 
@@ -27,7 +28,7 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("enqueue", &[("kind", "mail"), ("payload", "{\"to\": 1}"), ("delay", "1h")], "Enqueue", "The job is stored."),
     ("", &[], "Run now", "The job is ready now."),
     ("", &[], "Cancel", "The job is cancelled."),
-    ("", &[], "Run it again", "The job is pending again."),
+    ("", &[], "Retry", "The job is pending again."),
     ("job?id=1", &[], "Ask it to end", "The handler of the job has been asked to end."),
     ("job?id=2", &[("value", "7")], "Send signal", "The signal is sent."),
     ("jobs", &[("parent", "2")], "Filter", "Change all jobs whose parent is job 2"),
@@ -38,14 +39,14 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
         "Send signal",
         "The signal is sent.",
     ),
-    ("search?text=w-2", &[("id", "yes")], "Requeue ticked", "Job 2 has not ended yet."),
+    ("search?text=w-2", &[("id", "yes")], "Retry ticked", "Job 2 needs no retry."),
     ("overview", &[], "Pause", "It is paused now."),
     ("", &[], "Resume", "It resumes now."),
     ("jobs", &[("kind", "mail"), ("status", "pending")], "Filter", "Change all pending jobs of mail"),
     ("", &[], "Cancel…", "Cancel these jobs"),
     ("", &[], "Cancel them", "1 cancelled"),
-    ("jobs?status=cancelled", &[], "Requeue…", "Run these jobs again?"),
-    ("", &[], "Requeue them", "1 pending again"),
+    ("jobs?status=cancelled", &[], "Retry…", "Retry these jobs?"),
+    ("", &[], "Retry them", "1 pending again"),
     ("jobs", &[], "Run now…", "Run these waiting jobs now?"),
     ("", &[], "Run them now", "0 ready now"),
     ("enqueue", &[("kind", "sync"), ("priority", "low"), ("lane", "acme")], "Enqueue", "The job is stored."),
@@ -73,7 +74,7 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("jobs", &[], "Replay…", "Replay the waiting workflows"),
     ("", &[], "Replay them", "0 ready for a replay"),
     ("job?id=11", &[("step", "pages")], "Preview", "The effects of the forgotten steps happen again."),
-    ("job?id=11", &[], "Run it again with its children…", "Children that run again"),
+    ("job?id=11", &[], "Preview the retry…", "Children that run again"),
     ("", &[], "Requeue it", "The job is pending again."),
 ];
 

@@ -33,7 +33,7 @@ async fn each_question_is_answered_within_three_clicks() {
     tab.click_in("header", "Failures");
     sees_all(&tab, &["the card was declined", "the endpoint of invoice # answered 503", "timed out after #", "Retry…"]);
     tab.click("Retry…");
-    tab.click("Requeue them");
+    tab.click("Retry them");
     tab.sees("17 pending again");
     tab.go("failures");
     tab.click("the endpoint of invoice # answered 503");

@@ -1,0 +1,55 @@
+//! The state in which a page has shown a job. Its forms carry that state, so that they leave a job alone that has changed since.
+
+use std::fmt;
+
+use serde::Deserialize;
+use venturi::r#async::Queue;
+use venturi::{JobId, JobInfo, JobStatus};
+
+use crate::failure::Failure;
+use crate::visit::Visit;
+
+pub(crate) const HAS_CHANGED: &str = "has changed since the page was shown, so it was left alone";
+
+/// As text, `dead.3` is a job that is dead after three runs.
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct Seen {
+    pub(crate) status: JobStatus,
+    runs: u32,
+}
+
+impl Seen {
+    pub(crate) fn of(job: &JobInfo) -> Self {
+        Self { status: job.status, runs: job.run_count }
+    }
+
+    /// The state of a job now. Fails if the form has another one. The request of a script has none.
+    pub(crate) async fn check(visit: &Visit, id: JobId, seen: Option<Self>) -> Result<Self, Failure> {
+        let now = Self::of(&visit.queue().job(id).await?.ok_or_else(|| Failure::no_job(id))?);
+        if seen.is_some_and(|seen| seen != now) {
+            return Err(Failure::has_changed(id));
+        }
+        Ok(now)
+    }
+
+    /// The queue that changes a job only while it is in this state.
+    pub(crate) fn queue(self, visit: &Visit) -> Queue {
+        visit.queue_as_user().if_still(self.status, self.runs)
+    }
+}
+
+impl fmt::Display for Seen {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.status, self.runs)
+    }
+}
+
+impl TryFrom<String> for Seen {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let read = |(status, runs): (&str, &str)| Some(Self { status: status.parse().ok()?, runs: runs.parse().ok()? });
+        text.split_once('.').and_then(read).ok_or_else(|| format!("{text:?} is not the state of a job, such as dead.3"))
+    }
+}
