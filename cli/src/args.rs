@@ -141,6 +141,7 @@ impl Command {
             | Self::Jobs(Jobs::Show { .. } | Jobs::Follow(_) | Jobs::Signal { .. } | Jobs::SignalKey { .. }) => true,
             Self::Jobs(
                 Jobs::Cancel(target)
+                | Jobs::Retry(target)
                 | Jobs::Run(target)
                 | Jobs::Requeue { target, .. }
                 | Jobs::Replay(target)
@@ -266,6 +267,11 @@ pub(crate) enum Jobs {
     /// Exit codes: 0 completed; 4 dead; 5 cancelled; 6 the time of --timeout is over; 7 the job was deleted, so its end is
     /// unknown; 1 there is no such job, or following has failed.
     Follow(Following),
+    /// Gives a failed job another try now, or with --all every job that fits.
+    ///
+    /// It ends the backoff of a retrying job, or brings back a dead or cancelled job with its dead children. It never restarts a
+    /// completed job, and never ends a sleep. Without --status, --all takes the retrying and the dead jobs.
+    Retry(Target),
     /// Cancels a job, or with --all every job that fits.
     Cancel(Target),
     /// Sends a signal to a job, whose handler waits for it with `signal`.
@@ -301,6 +307,8 @@ pub(crate) enum Jobs {
     /// --state retrying to skip delayed jobs, too.
     Run(Target),
     /// Runs a finished job again, or with --all every job that fits. Without --status these are the dead ones.
+    ///
+    /// A completed job starts over and repeats all its effects, so a terminal asks first. For a failed job, prefer `retry`.
     Requeue {
         #[command(flatten)]
         target: Target,
@@ -629,7 +637,7 @@ pub(crate) struct Target {
 
 #[derive(Debug, Args)]
 pub(crate) struct Consent {
-    /// Do not ask before many jobs are changed. Needed where there is no terminal.
+    /// Do not ask before many jobs are changed, or a completed job starts over. For many jobs, it is needed where there is no terminal.
     #[arg(long)]
     pub(crate) yes: bool,
 }

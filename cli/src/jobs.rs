@@ -2,26 +2,34 @@
 
 use serde_json::json;
 use venturi::blocking::Queue;
-use venturi::{CancelOutcome, DeleteOutcome, JobFilter, JobId, JobStatus, RequeueOutcome, RunNowOutcome};
+use venturi::{CancelOutcome, DeleteOutcome, JobFilter, JobId, JobStatus, RunNowOutcome};
 
 use crate::answer::{Answer, answer};
-use crate::args::{Consent, Dead, Jobs, Target, Which, WhichDead};
+use crate::args::{Dead, Jobs, Target, Which, WhichDead};
 use crate::failure::Failure;
 use crate::json::Json;
 use crate::schemas::Schemas;
 use crate::workflows::Signal;
-use crate::{follow, inspection, output, show, timeline, workflows};
+use crate::{follow, inspection, output, retries, show, timeline, workflows};
 
 pub(crate) fn on_dead_jobs(queues: &Schemas<Queue>, command: &Dead, json: bool) -> Result<u8, Failure> {
     match command {
         Dead::List { which, limit } => queues.each(|queue| list(queue, dead(which), *limit, json)),
-        Dead::Requeue { which, consent } => requeue_all(queues, &dead(which), consent, json),
+        Dead::Requeue { which, consent } => {
+            queues.confirm(consent, retries::requeue_question(&[]))?;
+            retries::requeue_all(queues, &dead(which), json)
+        }
     }
 }
 
 pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Result<u8, Failure> {
     match command {
-        Jobs::Cancel(it) | Jobs::Run(it) | Jobs::Requeue { target: it, .. } | Jobs::Replay(it) | Jobs::Delete(it)
+        Jobs::Cancel(it)
+        | Jobs::Retry(it)
+        | Jobs::Run(it)
+        | Jobs::Requeue { target: it, .. }
+        | Jobs::Replay(it)
+        | Jobs::Delete(it)
             if it.which.note.as_deref() == Some("") =>
         {
             Err(Failure::Usage("--note is empty, and each note contains that; give a text, or leave it out".to_owned()))
@@ -43,6 +51,10 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
             Some(id) => queues.each(|queue| cancel(queue, id, json)),
             None => cancel_all(queues, target, json),
         },
+        Jobs::Retry(target) => match target.id {
+            Some(id) => queues.each(|queue| retries::retry(queue, id, json)),
+            None => retries::retry_all(queues, target, json),
+        },
         Jobs::Run(target) => match target.id {
             Some(id) => queues.each(|queue| run(queue, id, json)),
             None => run_all(queues, target, json),
@@ -54,9 +66,12 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         Jobs::Requeue { target, repair } => match target.id {
             Some(id) => queues.each(|queue| match workflows::options(repair) {
                 Some(options) => workflows::requeue(queue, id, options, repair.dry_run, json),
-                None => requeue(queue, id, json),
+                None => retries::requeue(queue, id, &target.consent, json),
             }),
-            None => requeue_all(queues, &filter(&target.which), &target.consent, json),
+            None => {
+                queues.confirm(&target.consent, retries::requeue_question(&target.which.status))?;
+                retries::requeue_all(queues, &filter(&target.which), json)
+            }
         },
         Jobs::Delete(target) => match target.id {
             Some(id) => queues.each(|queue| delete(queue, id, json)),
@@ -86,24 +101,8 @@ fn run(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
         }
         RunNowOutcome::Running => became(id, "running", "it is already running", json),
         RunNowOutcome::AlreadyFinished => {
-            Err(Failure::Failed(format!("{}; to run it again, use `venturi jobs requeue {id}`", has_ended(id))))
+            Err(Failure::Failed(format!("{}; if it has failed, use `venturi jobs retry {id}`", has_ended(id))))
         }
-        _ => Err(no_such(id)),
-    }
-}
-
-fn requeue(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
-    check_requeued(id, queue.requeue(JobId::from(id))?)?;
-    became(id, "requeued", "pending again", json)
-}
-
-pub(crate) fn check_requeued(id: i64, outcome: RequeueOutcome) -> Result<(), Failure> {
-    match outcome {
-        RequeueOutcome::Requeued => Ok(()),
-        RequeueOutcome::NotFinished => Err(Failure::Failed(format!("job {id} has not ended yet"))),
-        RequeueOutcome::Conflict(other) => Err(Failure::Failed(format!(
-            "job {other} is pending with the same kind and dedup key, or has its unique key"
-        ))),
         _ => Err(no_such(id)),
     }
 }
@@ -132,7 +131,7 @@ fn cancel_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8
 fn run_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
     if !target.which.status.iter().all(|status| *status == JobStatus::Pending) {
         return Err(Failure::Usage(
-            "only pending jobs wait; to run finished jobs again, use `venturi jobs requeue`".to_owned(),
+            "only pending jobs wait; to run failed jobs again, use `venturi jobs retry`".to_owned(),
         ));
     }
     queues.confirm(&target.consent, "Run all jobs that fit now?")?;
@@ -152,17 +151,6 @@ fn replay_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8
         let done = queue.replay_all(filter(&target.which))?;
         let document = || json!({ "ready": done.ready, "skipped": done.skipped });
         answer(json, document, || format!("{} ready for a replay, {} skipped", done.ready, done.skipped))
-    })
-}
-
-fn requeue_all(queues: &Schemas<Queue>, which: &JobFilter, consent: &Consent, json: bool) -> Result<u8, Failure> {
-    queues.confirm(consent, "Requeue all jobs that fit?")?;
-    queues.each(|queue| {
-        let done = queue.requeue_all(which.clone())?;
-        let document = || json!({ "requeued": done.requeued, "conflicts": done.conflicts, "skipped": done.skipped });
-        answer(json, document, || {
-            format!("{} requeued, {} in conflict, {} skipped", done.requeued, done.conflicts, done.skipped)
-        })
     })
 }
 
@@ -193,7 +181,7 @@ fn dead(which: &WhichDead) -> JobFilter {
     which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent)
 }
 
-fn filter(which: &Which) -> JobFilter {
+pub(crate) fn filter(which: &Which) -> JobFilter {
     let filter = which.status.iter().fold(JobFilter::new(), |filter, status| filter.status(*status));
     let filter = which.state.iter().copied().fold(filter, JobFilter::state);
     let filter = which.error.iter().fold(filter, JobFilter::error);

@@ -23,6 +23,7 @@ mod out;
 mod output;
 mod overview;
 mod plain;
+mod retries;
 mod run;
 mod schedules;
 mod schemas;

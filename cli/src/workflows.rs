@@ -10,8 +10,9 @@ use venturi::{
 use crate::answer::{Answer, answer};
 use crate::args::{Repair, Series};
 use crate::failure::Failure;
-use crate::jobs::{became, check_requeued, has_ended, no_such};
+use crate::jobs::{became, has_ended, no_such};
 use crate::json::Json;
+use crate::retries::check_requeued;
 
 const NOT_NEEDED: &str = "the job has this signal already, or has stopped waiting for it";
 

@@ -14,6 +14,7 @@ mod lines;
 mod migrating;
 mod page;
 mod place;
+mod retries;
 mod schedules;
 mod schemas;
 mod terminal;

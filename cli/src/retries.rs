@@ -1,0 +1,110 @@
+//! Runs jobs again: `retry` for those that have failed, and `requeue` for any that has ended.
+
+use std::io::{self, IsTerminal};
+
+use serde_json::json;
+use venturi::blocking::Queue;
+use venturi::{JobFilter, JobId, JobStatus, PendingState, RequeueOutcome, RetriedAll, RetryOutcome};
+
+use crate::answer::{Answer, answer};
+use crate::args::{Consent, Target};
+use crate::failure::Failure;
+use crate::jobs::{became, filter, no_such};
+use crate::out::confirm;
+use crate::schemas::Schemas;
+
+pub(crate) fn retry(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
+    match queue.retry(JobId::from(id))? {
+        RetryOutcome::Ready => became(id, "ready", "ready now", json),
+        RetryOutcome::Requeued { children, .. } => {
+            let document = || json!({ "id": id, "outcome": "requeued", "children": children });
+            answer(json, document, || match children {
+                0 => "pending again".to_owned(),
+                _ => format!("pending again, with {children} of its children"),
+            })
+        }
+        RetryOutcome::NotNeeded => became(
+            id,
+            "not_needed",
+            "it needs no retry, so nothing was changed; `venturi jobs show` says what it does",
+            json,
+        ),
+        RetryOutcome::AlreadyCompleted => {
+            became(id, "already_completed", "it has completed, so nothing was changed", json)
+        }
+        RetryOutcome::Conflict(other) => Err(conflict(other)),
+        _ => Err(no_such(id)),
+    }
+}
+
+pub(crate) fn retry_all(
+    queues: &Schemas<Queue>,
+    Target { which, consent, .. }: &Target,
+    json: bool,
+) -> Result<u8, Failure> {
+    let has_other_status =
+        which.status.iter().any(|status| matches!(status, JobStatus::Claimed | JobStatus::Completed));
+    if has_other_status || which.state.iter().any(|state| *state != PendingState::Retrying) {
+        let what = "only retrying, dead and cancelled jobs can be retried; choose another --status or --state";
+        return Err(Failure::Usage(what.to_owned()));
+    }
+    queues.confirm(consent, "Retry all failed jobs that fit?")?;
+    queues.each(|queue| {
+        let RetriedAll { ready, requeued, children, conflicts, skipped, .. } = queue.retry_all(filter(which))?;
+        let document = || {
+            json!({
+                "ready": ready, "requeued": requeued, "children": children, "conflicts": conflicts, "skipped": skipped,
+            })
+        };
+        answer(json, document, || {
+            let requeued = format!("{requeued} pending again with {children} of their children");
+            format!("{ready} ready now, {requeued}, {conflicts} in conflict, {skipped} skipped")
+        })
+    })
+}
+
+/// Only a person is asked before a completed job starts over. A script gets what it has asked for.
+pub(crate) fn requeue(queue: &Queue, id: i64, consent: &Consent, json: bool) -> Result<Answer, Failure> {
+    let outcome = if io::stdin().is_terminal() && !consent.yes {
+        let job = queue.job(JobId::from(id))?.ok_or_else(|| no_such(id))?;
+        if job.status == JobStatus::Completed {
+            confirm(consent, &format!("Job {id} has completed. Start it over, and repeat all its effects?"))?;
+        }
+        queue.if_still(job.status, job.run_count).requeue(job.id)?
+    } else {
+        queue.requeue(JobId::from(id))?
+    };
+    check_requeued(id, outcome)?;
+    became(id, "requeued", "pending again", json)
+}
+
+pub(crate) fn requeue_question(statuses: &[JobStatus]) -> &'static str {
+    if statuses.contains(&JobStatus::Completed) {
+        "Completed jobs start over, and repeat all their effects. Requeue all jobs that fit?"
+    } else {
+        "Requeue all jobs that fit?"
+    }
+}
+
+pub(crate) fn requeue_all(queues: &Schemas<Queue>, which: &JobFilter, json: bool) -> Result<u8, Failure> {
+    queues.each(|queue| {
+        let done = queue.requeue_all(which.clone())?;
+        let document = || json!({ "requeued": done.requeued, "conflicts": done.conflicts, "skipped": done.skipped });
+        answer(json, document, || {
+            format!("{} requeued, {} in conflict, {} skipped", done.requeued, done.conflicts, done.skipped)
+        })
+    })
+}
+
+pub(crate) fn check_requeued(id: i64, outcome: RequeueOutcome) -> Result<(), Failure> {
+    match outcome {
+        RequeueOutcome::Requeued => Ok(()),
+        RequeueOutcome::NotFinished => Err(Failure::Failed(format!("job {id} has not ended yet"))),
+        RequeueOutcome::Conflict(other) => Err(conflict(other)),
+        _ => Err(no_such(id)),
+    }
+}
+
+fn conflict(other: JobId) -> Failure {
+    Failure::Failed(format!("job {other} is pending with the same kind and dedup key, or has its unique key"))
+}

@@ -1,0 +1,50 @@
+//! `jobs retry`, and the question before a completed job starts over.
+
+use serde_json::json;
+
+use super::place::Place;
+use super::terminal::{code, on_terminal};
+
+fn with_dead_import(name: &str) -> Place {
+    let place = Place::new(name);
+    place.run(include_str!("../../../web/tests/dead_import.sql"));
+    place
+}
+
+fn pending(place: &Place) -> i64 {
+    place.value("SELECT count(*) FROM {schema}.live")
+}
+
+#[test]
+fn a_retry_brings_back_a_parent_with_its_child_once() {
+    let place = with_dead_import("retry");
+    let retry = || place.venturi(&["jobs", "retry", "11", "--json"]).json();
+    assert_eq!(retry(), json!({ "id": 11, "outcome": "requeued", "children": 1 }));
+    assert_eq!((retry(), pending(&place)), (json!({ "id": 11, "outcome": "not_needed" }), 2));
+}
+
+#[test]
+fn a_retry_of_all_takes_children_of_other_kinds_along() {
+    let place = with_dead_import("retry_all");
+    let refused = place.venturi(&["jobs", "retry", "--all", "--status", "completed", "--yes"]);
+    assert!(refused.err.contains("only retrying, dead and cancelled jobs"), "{}", refused.err);
+    let done = place.venturi(&["jobs", "retry", "--all", "--kind", "import", "--yes", "--json"]).json();
+    assert_eq!(done, json!({ "ready": 0, "requeued": 1, "children": 1, "conflicts": 0, "skipped": 0 }));
+}
+
+#[test]
+fn a_completed_job_starts_over_only_for_a_script_or_after_a_yes() {
+    let place = with_dead_import("start_over");
+    place.run("UPDATE {schema}.finished SET status = 3, outcome = 3");
+    let retried = place.venturi(&["jobs", "retry", "12", "--json"]).json();
+    assert_eq!(retried, json!({ "id": 12, "outcome": "already_completed" }));
+    for (answer, expected) in [("n", (2, 0)), ("y", (0, 1))] {
+        let mut session = on_terminal(&place, &["jobs", "requeue", "12"]);
+        session.exp_string("repeat all its effects? [y/N]").expect("a question");
+        session.send_line(answer).expect("an answer");
+        session.exp_eof().expect("the end");
+        assert_eq!((code(session), pending(&place)), expected);
+    }
+    place.venturi(&["jobs", "requeue", "11"]);
+    assert_eq!(pending(&place), 2);
+}
