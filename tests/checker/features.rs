@@ -25,7 +25,7 @@ features! {
     FormerNames 20, Workflows 45, FirstOf 55, Attempts 45, Dates 40, SignalRoutes 55, SideBySide 25;
     KindAttempts 20, RetryAfter 20, FollowUps 30, Cooldowns 25, Debounce 50, UniqueKeys 50, BatchHandlers 20;
     Series 25, RepeatedTransactions 40, Versions 20, Repairs 25, FailedCalls 60, Throttling 20, StepTimeouts 40,
-    FrequentCommits 15, Output 25;
+    FrequentCommits 15, Output 25, Retries 40;
 }
 
 pub(super) type Features = BTreeSet<Feature>;

@@ -205,7 +205,7 @@ async fn maybe_nested<F: Front>(
     context: &Context<Carry>,
     recorder: &Recorder<'_>,
 ) -> Result<String, TaskError> {
-    if may_nest && recorder.payload.nested.contains(&line) && recorder.payload.program[line].is_wait() {
+    if may_nest && recorder.payload.nested.contains(&line) {
         recorder.run(|run| run.lines[line].is_nested = true);
         F::nest(context, &format!("around {}", recorder.name(line)), line, recorder).await
     } else {
@@ -338,6 +338,7 @@ impl<'a> Recorder<'a> {
             front: 0,
             error: None,
             asks_for_other_type: false,
+            is_second_version: state.is_second_version,
             gate: None,
             completes: false,
             ended: None,

@@ -193,6 +193,7 @@ pub(super) struct Run {
     pub(super) error: Option<String>,
     /// Its version can't decode a value that an earlier run has read.
     pub(super) asks_for_other_type: bool,
+    pub(super) is_second_version: bool,
     pub(super) ended: Option<Time>,
     pub(super) settled: Option<(Time, JournalEvent)>,
 }

@@ -2,13 +2,14 @@
 
 use futures_lite::future::block_on;
 use venturi::{
-    CancelOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, RequeueOptions, Schedule, ScheduleChange,
+    CancelOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, RequeueOptions, RetryOutcome, Schedule,
+    ScheduleChange,
 };
 
 use super::Outcomes;
 use super::crew::Crew;
 use super::fronts::{Queue, ask};
-use super::history::{Call, now};
+use super::history::{Call, Time, now};
 use super::names::Names;
 use super::oracle::Check;
 use super::stage::{Stage, until};
@@ -43,6 +44,11 @@ pub(super) fn call_one(stage: &Stage<'_>, verb: Verb, kind: Kind, job: i64) -> O
     match verb {
         Verb::Cancel => has_cancelled = ask!(stage.queue, cancel(job.into()))? != CancelOutcome::NotFound,
         Verb::Requeue => _ = ask!(stage.queue, requeue(job.into()))?,
+        Verb::Retry => {
+            if let RetryOutcome::Requeued { children, .. } = ask!(stage.queue, retry(job.into()))? {
+                note_requeues(stage, kind, Some(job), children, began)?;
+            }
+        }
         Verb::RunNow => _ = ask!(stage.queue, run_now(job.into()))?,
         Verb::Delete => _ = ask!(stage.queue, delete(job.into()))?,
     }
@@ -58,11 +64,41 @@ pub(super) fn call_all(stage: &Stage<'_>, verb: Verb, kind: Kind, status: Option
         match verb {
             Verb::Cancel => has_cancelled &= ask!(stage.queue, cancel_all(filter))?.skipped == 0,
             Verb::Requeue => requeued += ask!(stage.queue, requeue_all(filter))?.requeued,
+            Verb::Retry => {
+                let done = ask!(stage.queue, retry_all(filter))?;
+                requeued += done.requeued + done.children;
+                // The children of a locked parent come back uncounted.
+                if done.requeued + done.skipped > 0 {
+                    note_requeues(stage, kind, None, done.children + done.skipped, began)?;
+                }
+            }
             Verb::RunNow => _ = ask!(stage.queue, run_now_all(filter))?,
             Verb::Delete => _ = ask!(stage.queue, delete_all(filter))?,
         }
     }
     stage.history().calls.push(Call { verb, kind, job: None, has_cancelled, requeued, began, ended: now() });
+    Ok(())
+}
+
+/// A retry has brought jobs back, with so many children of any kind. None of them may have completed before.
+fn note_requeues(stage: &Stage<'_>, kind: Kind, job: Option<i64>, children: u64, began: Time) -> Outcomes {
+    let of_children = (0..KINDS.len()).filter(|_| children > 0).map(|kind| (kind, None));
+    for (kind, job) in of_children.chain([(kind, job)]) {
+        stage.history().calls.push(Call {
+            verb: Verb::Requeue,
+            kind,
+            job,
+            has_cancelled: false,
+            requeued: 0,
+            began,
+            ended: now(),
+        });
+    }
+    let restarts = "SELECT job_id FROM (SELECT *, lag(event) OVER (PARTITION BY job_id ORDER BY at) AS before FROM venturi.journal_entries) e
+        WHERE event = 'requeued' AND before = 'completed' AND at >= $1";
+    for row in block_on(stage.site.connect()?.query(restarts, &[&began]))? {
+        stage.history().breaches.push(Check::StepOnce.of(row.get(0), "a retry has started it over"));
+    }
     Ok(())
 }
 

@@ -381,4 +381,24 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"FirstOf": {"lends_names": true, "signals": 2, "timeout": 50}}, {"Signal": 30}]}},
                 {"Send": [{"only": 1}, 0]}, {"Resume": 0}, "Rest"]}"#,
     ),
+    (
+        "a race gets a signal whose other wait has timed out",
+        r#"{"setup": {"only_futures": true}, "workers": [{"kinds": [0], "slots": 1, "futures": true}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"Together": ["Join", 2]},
+                {"FirstOf": {"lends_names": true, "signals": 1}}, {"Signal": 30}]}}, "Rest", {"Send": [{"only": 1}, 0]}, "Rest"]}"#,
+    ),
+    (
+        "each marker is true behind a nested step that has failed once",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Version": true}, "Retire", {"Enqueue": {"count": 1, "is_versioned": true, "nested": [0],
+                "program": [{"Try": {"most": 3, "fails": 1}}, {"Sleep": 1}, {"Step": 0}]}}, "Rest"]}"#,
+    ),
+    (
+        "a retry brings a family back, restarts no completed job and ends no sleep",
+        r#"{"workers": [{"kinds": [0, 1], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 1,
+                    "program": [{"Children": {"kind": 1, "count": 1, "program": ["Die"]}}, "Die", {"Sleep": 3600000}]}},
+                "Rest", {"All": ["Retry", null, 0]}, "Rest",
+                {"One": ["Retry", "completed", 0]}, {"One": ["Retry", "pending", 0]}, "Rest"]}"#,
+    ),
 ];

@@ -177,6 +177,7 @@ pub(super) enum Action {
 pub(super) enum Verb {
     Cancel,
     Requeue,
+    Retry,
     RunNow,
     Delete,
 }

@@ -1,6 +1,6 @@
 //! Adds loops over signals, repeated transactions, repairs, and a second version of the handler with its rollback.
 
-use super::super::workload::{Action, Batch, NEVER, Op, Race, Route, SeriesCall, Status, Via, Workload};
+use super::super::workload::{Action, Batch, NEVER, Op, Race, Route, SeriesCall, Status, Tries, Verb, Via, Workload};
 use super::{EVENTS, F, Generator};
 
 impl Generator {
@@ -27,6 +27,25 @@ impl Generator {
         self.add_outages(workload);
         self.add_frequent_commits(workload);
         workload.setup.writes_output = self.uses(F::Output, 100);
+        for action in &mut workload.actions {
+            self.retry_instead(action);
+        }
+    }
+
+    /// A retry takes the place of some calls that run jobs again. So it also meets jobs that have completed, or sleep.
+    fn retry_instead(&mut self, action: &mut Action) {
+        match action {
+            Action::Repeat(_, actions) => actions.iter_mut().for_each(|it| self.retry_instead(it)),
+            Action::One(verb, ..) | Action::All(verb, ..)
+                if matches!(verb, Verb::Requeue | Verb::RunNow) && self.uses(F::Retries, 70) =>
+            {
+                *verb = Verb::Retry;
+            }
+            Action::Repair(status, nth) if self.uses(F::Retries, 70) => {
+                *action = Action::One(Verb::Retry, Some(*status), *nth)
+            }
+            _ => {}
+        }
     }
 
     /// So many transactions open the outbox. The actions behind them then meet the relay.
@@ -91,7 +110,13 @@ impl Generator {
             });
         }
         let changes_types = may_change_types && self.chance(40);
-        let batch = Batch { count: self.pick(&[1, 3]), program, is_versioned: true, changes_types, ..self.placed() };
+        let mut nested = Vec::new();
+        if !changes_types {
+            program.insert(0, Op::Try(Tries { most: 3, fails: 1, is_permanent: false }));
+            nested.extend((0..program.len()).filter(|_| self.chance(50)));
+        }
+        let batch =
+            Batch { count: self.pick(&[1, 3]), program, nested, is_versioned: true, changes_types, ..self.placed() };
         let mut actions = Vec::new();
         for version in [Some(true), Some(false), None] {
             actions.push(Action::Enqueue(batch.clone()));

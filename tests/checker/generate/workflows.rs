@@ -1,8 +1,6 @@
 //! Adds workflows to a finished workload, each with some actions that aim at it.
 
-use super::super::workload::{
-    Action, Batch, Combinator, NEVER, Op, Race, Route, Status, Tries, Verb, Via, Workload, owner,
-};
+use super::super::workload::{Action, Batch, Combinator, NEVER, Op, Race, Route, Status, Tries, Verb, Via, Workload};
 use super::{CALLS, Choice, EVENTS, F, Generator, OPS};
 
 /// More than the keys of any other batch.
@@ -61,15 +59,6 @@ impl Generator {
         }
         let end = batch.program.len() - usize::from(batch.program.last() == Some(&Op::CompleteIn));
         batch.program.splice(end..end, later);
-        // If the only signal of a race timed out in a join, the job would rightly end as dead, or wait for an hour.
-        for line in 0..batch.program.len() {
-            let lender = &batch.program[owner(&batch.program, line)];
-            let is_only_end =
-                matches!(lender, Op::FirstOf(Race { signals: 1, children: None, timeout: None | Some(NEVER), .. }));
-            if let (true, Op::Signal(timeout)) = (is_only_end, &mut batch.program[line]) {
-                *timeout = NEVER;
-            }
-        }
         let waits = (0..batch.program.len()).filter(|line| batch.program[*line].is_wait());
         batch.nested = waits.filter(|_| self.uses(F::Workflows, 25)).collect();
     }

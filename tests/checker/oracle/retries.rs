@@ -30,7 +30,8 @@ fn is_too_soon(history: &History, run: &Run) -> bool {
     let has_asked = matches!(before.stopped_at(), Some(Op::Fail(_)))
         && before.is_settled_as(JournalEvent::Retried)
         && !history.workers[before.worker].spec.times_out;
-    let is_hurried = [Verb::RunNow, Verb::Requeue].into_iter().any(|verb| history.was_called(verb, run.kind, run.job));
+    let is_hurried =
+        [Verb::RunNow, Verb::Retry, Verb::Requeue].into_iter().any(|verb| history.was_called(verb, run.kind, run.job));
     has_asked && !is_hurried && before.ended.is_some_and(|ended| run.began < ended + ms(after))
 }
 

@@ -87,6 +87,7 @@ fn value_stays(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
 }
 
 /// `changed` always gives the same answer. It is false if the job had stored the line or paused in it, and true if no run had come to it.
+/// A job that has only run the second version gets true from each marker.
 fn marker_is_right(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
     let (run, line) = visits[0];
     let marker = history.markers.get(&(run.job, run.claim.life, line.name.clone()))?;
@@ -96,7 +97,8 @@ fn marker_is_right(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
         let paused = history.pause_of(run).filter(|_| run.is_open(line));
         stored.or(paused).is_some_and(|at| at < marker.first_asked)
     };
-    let is_right = if answer { !visits.iter().any(has_passed) } else { run.number < answered_in };
+    let has_run_old_code = history.runs_of(run.job).any(|it| it.number < answered_in && !it.is_second_version);
+    let is_right = if answer { !visits.iter().any(has_passed) } else { has_run_old_code && run.number < answered_in };
     (!is_right || marker.answers.iter().any(|(_, other)| *other != answer))
         .then(|| Check::SameValue.of(run.job, format!("the marker before {} gave {:?}", line.name, marker.answers)))
 }
