@@ -7,19 +7,20 @@
 //! ../../scripts/with-server cargo run --release -- soak    # a steady rate beside an open transaction; a name may follow
 //! ../../scripts/with-server cargo run --release -- dump    # the buffers for a job under limits, beside such a transaction
 //! ../../scripts/with-server cargo run --release -- connections   # one connection for claims against two
-//! cargo run --release -- service    # the cost of single jobs, on a server of its own; a name may follow
+//! cargo run --release -- service    # the cost of single jobs, on servers of its own; a part of the name of a case may follow
 //! cargo run --release -- commits    # the commits of 32 clients that enqueue
 //! ```
 //!
 //! | variable | default | meaning |
 //! |---|---|---|
 //! | `JOBS` | 100,000 | empty jobs that wait before the first worker starts; a fifth as many take 10 ms |
-//! | `SECONDS` | 10 | a slower queue is stopped after this time, and its finished jobs count |
+//! | `SECONDS` | 10 | a slower queue is stopped after this time, and its finished jobs count; the time of a run of the service |
 //! | `CALLS` | 500 | jobs that one producer enqueues, one at a time |
 //! | `SAMPLES` | 70 | jobs that an idle worker gets in each round |
 //! | `ROUNDS` | 3 | the table has the medians of all rounds |
 //! | `CHART` | none | the file for a chart |
-//! | `RATE` | 1,000, 125 or 20 | jobs a second in a soak, in the service or during a dump |
+//! | `RATE` | 1,000 or 20 | jobs a second in a soak or during a dump |
+//! | `BASELINE` | none | this program as built with another version of venturi, which then takes turns in the service |
 //! | `NO_TRANSACTION` | unset | the service enqueues over each queue's own connection |
 //! | `RIVER_COOLDOWN_MS` | 20 | the least time between two fetches of riverqueue in the service |
 //! | `HELD`, `RECOVERY` | 1,800, 120 | the seconds of a soak with the transaction, and after it |
@@ -50,7 +51,8 @@ type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 async fn main() -> Result<()> {
     let argument = |nth| env::args().nth(nth).unwrap_or_default();
     match argument(1).as_str() {
-        "service" => service::compare(&argument(2)).await,
+        "service" => service::table::compare(&argument(2)),
+        service::run::COMMAND => service::run::print(&argument(2), &argument(3)).await,
         "commits" => service::commits::compare().await,
         "soak" => soak::run(&Server::from_env().await?, &argument(2)).await,
         "dump" => soak::limits::compare(&Server::from_env().await?).await,

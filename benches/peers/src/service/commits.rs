@@ -8,11 +8,14 @@ use std::time::{Duration, Instant};
 use sqlx::PgPool;
 use tokio::task::JoinSet;
 
+use super::cases::Work;
+use super::fleet::Fleet;
+use super::jobs::Payload;
 use super::kinds::NAMES;
 use super::meter::Meter;
+use super::pool;
+use super::requests::Request;
 use super::venturi::Venturi;
-use super::{Fleet, Work, pool, request};
-use crate::queues::Nothing;
 use crate::report::{quantile, with_spread};
 use crate::{Result, count};
 
@@ -41,8 +44,8 @@ pub(crate) async fn compare() -> Result<()> {
 /// The commits of a second, and the waits of their jobs.
 async fn measure(meter: &Meter, by_sql: bool, notify: bool) -> Result<(f64, Vec<f64>)> {
     let database = meter.server.new_database("commits").await?;
-    let service = Venturi::open(&database.url, Work::OneOfMany, notify).await?;
-    let mut fleet = Fleet::start(&service, 8, Work::OneKind).await?;
+    let service = Venturi::open(&database.url, Work::Plain, notify).await?;
+    let mut fleet = Fleet::start(&service, 8, 1).await?;
     let clients = Arc::new(Clients { service, pool: pool(&database.url, CLIENTS).await?, by_sql, notify });
 
     fleet.waits_ms(clients.commit_for(Duration::from_secs(1)).await?).await?;
@@ -76,12 +79,12 @@ impl Clients {
                 let query = sqlx::query("SELECT venturi.enqueue($1, $2::text::json, notify => $3)");
                 query
                     .bind(NAMES[0])
-                    .bind(serde_json::to_string(&Nothing::new())?)
+                    .bind(serde_json::to_string(&Payload::empty())?)
                     .bind(self.notify)
                     .execute(&self.pool)
                     .await?;
             } else {
-                request(&self.service, &self.pool, 0).await?;
+                Request::empty().commit(&self.service, &self.pool).await?;
             }
             commits += 1;
         }

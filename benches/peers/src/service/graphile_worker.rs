@@ -9,10 +9,12 @@ use graphile_worker::{
 };
 use sqlx::PgTransaction;
 
+use super::jobs::Handlers;
 use super::kinds::{Job, NAMES, with_kind};
+use super::requests::Request;
 use super::{SLOTS, Service, pool};
 use crate::Result;
-use crate::queues::{Handlers, Nothing, Stop};
+use crate::queues::Stop;
 
 pub(super) struct Graphile {
     url: String,
@@ -23,7 +25,8 @@ impl<const K: usize> TaskHandler for Job<K> {
     const IDENTIFIER: &'static str = NAMES[K];
 
     async fn run(self, context: WorkerContext) -> impl IntoTaskHandlerResult {
-        self.0.run(context).await
+        context.get_ext::<Handlers>().ok_or("no extension")?.run(&self.0).await;
+        Ok::<_, &str>(())
     }
 }
 
@@ -59,13 +62,14 @@ impl Service for Graphile {
         }))
     }
 
-    async fn enqueue(&self, kind: usize, transaction: Option<&mut PgTransaction<'static>>) -> Result<()> {
+    async fn enqueue(&self, request: Request, transaction: Option<&mut PgTransaction<'static>>) -> Result<()> {
+        let Request { kind, payload, .. } = request;
         let spec = JobSpec::default();
         match transaction {
             Some(transaction) => {
-                self.producer.clone().with_executor(transaction).add_raw_job(NAMES[kind], Nothing::new(), spec).await?
+                self.producer.clone().with_executor(transaction).add_raw_job(NAMES[kind], payload, spec).await?
             }
-            None => self.producer.add_raw_job(NAMES[kind], Nothing::new(), spec).await?,
+            None => self.producer.add_raw_job(NAMES[kind], payload, spec).await?,
         };
         Ok(())
     }

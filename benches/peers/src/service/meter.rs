@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use serde::{Deserialize, Serialize};
 use test_support::cluster::Cluster;
 use tokio_postgres::Client;
 
@@ -25,7 +26,7 @@ pub(super) struct Meter {
     cluster: Cluster,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub(super) struct Cost {
     pub(super) cpu_ms: f64,
     pub(super) statements: f64,

@@ -7,10 +7,12 @@ use riverqueue::migrate::PostgresMigrator;
 use riverqueue::{BoxError, Client, ClientBuilder, JobArgs, QUEUE_DEFAULT, QueueConfig, WorkOutcome, Workers};
 use sqlx::PgTransaction;
 
+use super::jobs::{Handlers, Payload};
 use super::kinds::{Job, NAMES, with_kind};
+use super::requests::Request;
 use super::{SLOTS, Service, pool};
 use crate::Result;
-use crate::queues::{Handlers, Nothing, Stop};
+use crate::queues::Stop;
 
 pub(super) struct River {
     url: String,
@@ -39,9 +41,12 @@ impl Service for River {
         let mut workers = Workers::new();
         for kind in 0..kinds {
             let handlers = handlers.clone();
-            let run = move |payload: Nothing| {
+            let run = move |payload: Payload| {
                 let handlers = handlers.clone();
-                async move { Ok::<_, BoxError>(handlers.run(vec![payload.born]).await.map(|()| WorkOutcome::Complete)?) }
+                async move {
+                    handlers.run(&payload).await;
+                    Ok::<_, BoxError>(WorkOutcome::Complete)
+                }
             };
             with_kind!(K = kind, workers.add_fn(move |_, job: riverqueue::Job<Job<K>>| run(job.args.0))?);
         }
@@ -50,9 +55,10 @@ impl Service for River {
         Ok(Box::pin(async move { Ok(running.stop().await?) }))
     }
 
-    async fn enqueue(&self, kind: usize, transaction: Option<&mut PgTransaction<'static>>) -> Result<()> {
+    async fn enqueue(&self, request: Request, transaction: Option<&mut PgTransaction<'static>>) -> Result<()> {
+        let Request { kind, payload, .. } = request;
         with_kind!(K = kind, {
-            let insert = self.producer.insert(Job::<K>(Nothing::new()));
+            let insert = self.producer.insert(Job::<K>(payload));
             match transaction {
                 Some(transaction) => insert.tx(transaction).await?,
                 None => insert.await?,

@@ -3,26 +3,33 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
 use sqlx::PgTransaction;
+use tokio_postgres::Client;
 use venturi::r#async::{BatchHandler, Handler, Queue, Worker, migrate};
 use venturi::{Batch, BatchJob, CancellationToken, Context, Database, Limits, Outcome, Submit, Task, TaskError};
 use venturi_queue_sqlx::Sqlx;
 
-use super::kinds::{Job, NAMES, with_kind};
-use super::{SLOTS, Service, Work};
+use super::cases::{Beside, Work};
+use super::jobs::{Handlers, Payload};
+use super::kinds::{IN_BATCHES, IN_LANES, Job, NAMES, PLAIN, WITH_LIMIT, WITH_RATE, WORKFLOW, with_kind};
+use super::requests::Request;
+use super::{SLOTS, Service};
 use crate::Result;
-use crate::queues::{Handlers, Nothing, Stop};
+use crate::database::connect;
+use crate::queues::Stop;
 
-const IN_BATCHES: usize = 17;
-const WITH_RATE: usize = 18;
-const WITH_LIMIT: usize = 19;
-const IN_LANES: usize = 20;
+/// The time of a backoff, of a sleep, and for which a batch lingers.
+const WAIT: Duration = Duration::from_secs(1);
 
 pub(super) struct Venturi {
     database: Database,
     queue: Queue,
     work: Work,
     notify: bool,
+    admin: Client,
+    /// The session that holds the snapshot, in the cases that have one.
+    dump: Client,
 }
 
 impl<const K: usize> Task for Job<K> {
@@ -31,17 +38,53 @@ impl<const K: usize> Task for Job<K> {
 }
 
 impl<const K: usize> Handler<Handlers> for Job<K> {
-    async fn handle(&self, _: &mut Context<()>, handlers: &Handlers) -> std::result::Result<Outcome, TaskError> {
-        handlers.run(vec![self.0.born]).await?;
+    async fn handle(&self, context: &mut Context<()>, handlers: &Handlers) -> std::result::Result<Outcome, TaskError> {
+        let is_first_run = context.run_count() == 1;
+        if is_first_run {
+            handlers.report_start(&self.0);
+        }
+        self.0.work().await;
+        if is_first_run && self.0.fails_once {
+            return Err(TaskError::retryable("the API is busy").after(WAIT));
+        }
         Ok(Outcome::completed())
     }
 }
 
 impl BatchHandler<Handlers> for Job<IN_BATCHES> {
+    /// A batch takes as long as one job.
     async fn handle_batch(jobs: &mut [BatchJob<Self>], handlers: &Handlers) -> std::result::Result<(), TaskError> {
-        handlers.run(jobs.iter().map(|job| job.task().0.born).collect()).await?;
+        jobs.iter().for_each(|job| handlers.report_start(&job.task().0));
+        if let Some(payload) = jobs.first().map(|job| job.task().0.clone()) {
+            payload.work().await;
+        }
         jobs.iter_mut().for_each(BatchJob::complete);
         Ok(())
+    }
+}
+
+/// Another handler for the jobs of one kind.
+#[derive(Serialize, Deserialize)]
+struct Workflow(Payload);
+
+impl Task for Workflow {
+    const KIND: &'static str = NAMES[WORKFLOW];
+    type Carry = ();
+}
+
+impl Handler<Handlers> for Workflow {
+    async fn handle(&self, context: &mut Context<()>, handlers: &Handlers) -> std::result::Result<Outcome, TaskError> {
+        if context.run_count() == 1 {
+            handlers.report_start(&self.0);
+        }
+        let work = || async {
+            self.0.work().await;
+            Ok(())
+        };
+        context.step("charge", work).await?;
+        context.sleep("delivery", WAIT).await?;
+        context.step("review", work).await?;
+        Ok(Outcome::completed())
     }
 }
 
@@ -51,11 +94,31 @@ impl Venturi {
         migrate(&database).await?;
         let queue = Queue::builder(&database).notify(notify).connect().await?;
         queue.set_limits(NAMES[IN_LANES], None, Limits::none().per_lane(3)).await?;
-        if work == Work::Mixed {
-            queue.set_limits(NAMES[WITH_LIMIT], None, Limits::none().in_all(40)).await?;
-            queue.set_limits(NAMES[WITH_RATE], None, Limits::none().rate_in_all(100, Duration::from_secs(1))).await?;
-        }
-        Ok(Self { database, queue, work, notify })
+        queue.set_limits(NAMES[WITH_LIMIT], None, Limits::none().in_all(40)).await?;
+        queue.set_limits(NAMES[WITH_RATE], None, Limits::none().rate_in_all(100, Duration::from_secs(1))).await?;
+        Ok(Self { database, queue, work, notify, admin: connect(url).await?, dump: connect(url).await? })
+    }
+
+    /// Leaves the rows that plain jobs leave, without the half hour that these would take.
+    async fn keep_dead_rows(&self, jobs: usize) -> Result<()> {
+        self.dump.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1").await?;
+        let kinds = PLAIN.len();
+        let sql = format!(
+            "INSERT INTO venturi.live (kind, state, priority, payload, created_at, visible_at)
+               SELECT 'kind_' || n % {kinds}, 0, 1, '{{}}', clock_timestamp(), clock_timestamp() FROM generate_series(1, {jobs}) n;
+             UPDATE venturi.live
+               SET state = 2, run_count = 1, claimed_by = 'gone', claimed_at = now(), claim_expires_at = now() + '15 min';
+             DELETE FROM venturi.live"
+        );
+        Ok(self.admin.batch_execute(&sql).await?)
+    }
+
+    async fn import(&self, jobs: usize, kind: usize) -> Result<()> {
+        let payloads = (0..jobs).map(|_| serde_json::to_string(&Payload::untimed()));
+        let payloads: Vec<String> = payloads.collect::<serde_json::Result<_>>()?;
+        let sql = "SELECT count(venturi.enqueue($1, payload::json)) FROM unnest($2::text[]) payload";
+        self.admin.execute(sql, &[&NAMES[kind], &payloads]).await?;
+        Ok(self.admin.batch_execute("ANALYZE").await?)
     }
 }
 
@@ -64,11 +127,13 @@ impl Service for Venturi {
     async fn start_worker(&self, kinds: usize, handlers: Handlers) -> Result<Stop> {
         let mut worker =
             Worker::builder(handlers).database(self.database.clone()).spawner(tokio::spawn).concurrency(SLOTS);
+        let batch = Batch::up_to(100);
         for kind in 0..kinds {
-            worker = if kind == IN_BATCHES && self.work == Work::Mixed {
-                worker.register_batch::<Job<IN_BATCHES>>(Batch::up_to(100))
-            } else {
-                with_kind!(K = kind, worker.register::<Job<K>>())
+            worker = match (kind, self.work) {
+                (WORKFLOW, Work::Eventful) => worker.register::<Workflow>(),
+                (IN_BATCHES, Work::Eventful) => worker.register_batch::<Job<IN_BATCHES>>(batch.linger(WAIT)),
+                (IN_BATCHES, _) => worker.register_batch::<Job<IN_BATCHES>>(batch),
+                _ => with_kind!(K = kind, worker.register::<Job<K>>()),
             };
         }
         if !self.notify {
@@ -83,12 +148,18 @@ impl Service for Venturi {
         }))
     }
 
-    async fn enqueue(&self, kind: usize, transaction: Option<&mut PgTransaction<'static>>) -> Result<()> {
-        let payload = Nothing::new();
-        let tenant = payload.born % 100;
+    async fn set_up(&self, beside: Beside) -> Result<()> {
+        match beside {
+            Beside::Snapshot { jobs } => self.keep_dead_rows(jobs).await,
+            Beside::Import { jobs, kind } => self.import(jobs, kind).await,
+        }
+    }
+
+    async fn enqueue(&self, request: Request, transaction: Option<&mut PgTransaction<'static>>) -> Result<()> {
+        let Request { kind, payload, delay } = request;
         with_kind!(K = kind, {
-            let job = Submit::new(Job::<K>(payload));
-            let job = if kind == IN_LANES { job.lane(tenant.to_string()) } else { job };
+            let job = Submit::new(Job::<K>(payload)).delay(delay);
+            let job = if kind == IN_LANES { job.lane(fastrand::u32(..100).to_string()) } else { job };
             match transaction {
                 Some(transaction) => self.queue.enqueue_with::<Job<K>>(&mut Sqlx(transaction), job).await?,
                 None => self.queue.enqueue::<Job<K>>(job).await?,

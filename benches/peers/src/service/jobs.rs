@@ -1,0 +1,79 @@
+//! The payloads of the service, and what its handlers do with them.
+
+use std::sync::LazyLock;
+use std::time::{Duration, Instant};
+
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc::UnboundedSender;
+use tokio::time::sleep;
+
+/// The mean time of a handler.
+const HANDLER: Duration = Duration::from_millis(100);
+
+static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+/// Its JSON text has about 100 bytes.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Payload {
+    /// In microseconds since [`START`]. It is `None` for a job that is meant to wait, and whose wait therefore says nothing.
+    due: Option<u64>,
+    takes_ms: u64,
+    pub(super) fails_once: bool,
+    text: String,
+}
+
+impl Payload {
+    /// It is due now, and takes no time.
+    pub(super) fn empty() -> Self {
+        Self { takes_ms: 0, ..Self::due_in(Duration::ZERO) }
+    }
+
+    pub(super) fn due_in(delay: Duration) -> Self {
+        Self { due: Some((START.elapsed() + delay).as_micros() as u64), ..Self::untimed() }
+    }
+
+    pub(super) fn untimed() -> Self {
+        Self { due: None, takes_ms: exponential(HANDLER).as_millis() as u64, fails_once: false, text: "x".repeat(40) }
+    }
+
+    pub(super) fn is_timed(&self) -> bool {
+        self.due.is_some()
+    }
+
+    pub(super) async fn work(&self) {
+        if self.takes_ms > 0 {
+            sleep(Duration::from_millis(self.takes_ms)).await;
+        }
+    }
+}
+
+/// The first run of a job has begun.
+pub(super) struct Start {
+    pub(super) worker: usize,
+    pub(super) wait_ms: Option<f64>,
+}
+
+/// The state of one worker's handlers.
+#[derive(Clone, Debug)]
+pub(super) struct Handlers {
+    pub(super) worker: usize,
+    pub(super) starts: UnboundedSender<Start>,
+}
+
+impl Handlers {
+    pub(super) fn report_start(&self, payload: &Payload) {
+        let wait_ms = payload.due.map(|due| (START.elapsed().as_micros() as f64 - due as f64) / 1e3);
+        // Nobody listens once the measurement has ended.
+        _ = self.starts.send(Start { worker: self.worker, wait_ms });
+    }
+
+    pub(super) async fn run(&self, payload: &Payload) {
+        self.report_start(payload);
+        payload.work().await;
+    }
+}
+
+/// A random time, like that between two independent events.
+pub(super) fn exponential(mean: Duration) -> Duration {
+    mean.mul_f64((1.0 - fastrand::f64()).ln().abs())
+}
