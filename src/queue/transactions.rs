@@ -105,7 +105,7 @@ impl<C: Client> Borrowed<C> {
     }
 
     async fn command(&mut self, sql: &str) -> Result<(), ClientError> {
-        self.client.run(&Statement::in_text_form(sql, &[])).await.map(drop)
+        self.client.run(&Statement::command(sql)).await.map(drop)
     }
 
     async fn results(&mut self, operation: &dyn AnyOperation) -> Result<Vec<Vec<Row>>, ClientError> {
@@ -117,9 +117,7 @@ impl<C: Client> Borrowed<C> {
         let mut results = Vec::new();
         for Command { text, params, .. } in operation.commands() {
             let statement = match texts.is_distributed() {
-                Some(true) => {
-                    Statement::in_text_form(texts.text_form_for_node(text, operation.writes(), params.len()), &params)
-                }
+                Some(true) => Statement::for_node(texts, text, operation.writes(), &params),
                 _ => Statement::typed(texts, text, params),
             };
             results.push(rows(client, statement).await?);

@@ -9,7 +9,7 @@ use tokio_postgres::types::{ToSql, Type};
 
 use super::param::{Param, param, typed};
 use super::rows::Row;
-use super::text::{Text, Texts};
+use super::text::{ColumnNames, Text, Texts};
 use super::text_form;
 use crate::connection::fault::{Fault, ReadError, kind_of};
 use crate::error::Error;
@@ -21,6 +21,7 @@ use crate::text::chain;
 pub struct Statement<'a> {
     form: Form<'a>,
     params: Vec<Param<'a>>,
+    call_columns: Option<ColumnNames>,
 }
 
 enum Form<'a> {
@@ -46,11 +47,21 @@ impl<'a> Statement<'a> {
     }
 
     pub(crate) fn typed(texts: &'a Texts, text: Text, params: Vec<Param<'a>>) -> Self {
-        Self { form: Form::Typed(texts, text), params }
+        Self { form: Form::Typed(texts, text), params, call_columns: text.call_columns }
     }
 
-    pub(crate) fn in_text_form(sql: impl Into<Arc<str>>, params: &[Param<'_>]) -> Self {
-        Self { form: Form::Text(sql.into()), params: params.iter().map(|it| param(it.text())).collect() }
+    /// The same for a schema that Citus has put onto a node. All clients get it in the text form.
+    pub(crate) fn for_node(texts: &Texts, text: Text, writes: bool, params: &[Param<'_>]) -> Self {
+        Self {
+            form: Form::Text(texts.text_form_for_node(text, writes, params.len()).into()),
+            params: params.iter().map(|it| param(it.text())).collect(),
+            call_columns: text.call_columns,
+        }
+    }
+
+    /// It has neither parameters nor rows.
+    pub(crate) fn command(sql: &str) -> Self {
+        Self { form: Form::Text(sql.into()), params: Vec::new(), call_columns: None }
     }
 
     pub(crate) fn for_postgres(&self) -> (Arc<str>, Vec<(&(dyn ToSql + Sync), Type)>) {
@@ -66,9 +77,9 @@ impl<'a> Statement<'a> {
             (Returned::Postgres(rows), Form::Typed(..)) => Ok(Row::all(rows)),
             (Returned::Postgres(rows), Form::Text(_)) => {
                 let values = rows.iter().map(|row| row.try_get(0).map_err(|error| ReadError::new(chain(&error))));
-                text_form::rows(&values.collect::<Result<Vec<String>, _>>()?)
+                text_form::rows(&values.collect::<Result<Vec<String>, _>>()?, self.call_columns)
             }
-            (Returned::Text(values), _) => text_form::rows(&values),
+            (Returned::Text(values), _) => text_form::rows(&values, self.call_columns),
         }
     }
 }

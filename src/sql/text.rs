@@ -32,6 +32,8 @@ const PARTS: [(&str, &str); 12] = [
     ("{ready}", include_str!("parts/ready.sql")),
 ];
 
+pub(crate) type ColumnNames = &'static [&'static str];
+
 /// The SQL of one command, before its schema is known. Its name tells it from all others.
 #[derive(Clone, Copy)]
 pub(crate) struct Text {
@@ -39,6 +41,8 @@ pub(crate) struct Text {
     template: fn() -> String,
     /// The SQL that the coordinator of Citus runs by itself. `None` means that it passes the text on to the node.
     coordinator: Option<fn() -> String>,
+    /// The columns, if this is a [plain call](Self::plain_call).
+    pub(super) call_columns: Option<ColumnNames>,
 }
 
 /// The text of the file with this name, beside the file that names it.
@@ -51,7 +55,12 @@ pub(crate) use sql;
 
 impl Text {
     pub(crate) const fn new(name: &'static str, template: fn() -> String) -> Self {
-        Self { name, template, coordinator: None }
+        Self { name, template, coordinator: None, call_columns: None }
+    }
+
+    /// For a `SELECT * FROM` one function, which returns one row with these columns. Its text form has next to nothing to plan.
+    pub(crate) const fn plain_call(self, columns: ColumnNames) -> Self {
+        Self { call_columns: Some(columns), ..self }
     }
 
     /// For a text about notifications, catalogues or sequences, and for COPY. The coordinator of Citus does not pass these on.
@@ -74,7 +83,9 @@ impl Text {
 
     /// The same for clients that only pass text.
     pub(super) fn render_text_form(self, schema: &SchemaName) -> String {
-        self.with_name(render(&text_form::template(&with_parts((self.template)())), schema))
+        let sql = with_parts((self.template)());
+        let template = if self.call_columns.is_some() { text_form::of_call(&sql) } else { text_form::of_query(&sql) };
+        self.with_name(render(&template, schema))
     }
 
     fn with_name(self, sql: String) -> String {

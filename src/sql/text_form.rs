@@ -3,23 +3,30 @@
 //! Each statement casts its parameters, so these may be text. The first row names the columns. Each other one is a whole row in
 //! PostgreSQL's binary format, as hex. So the values are read as on our own connections, whatever the session has set. JSON would
 //! not tell NULL from a stored `null`.
+//!
+//! A plain call has no row of names, because the server would spend more on planning that than on planning the call.
 
 use std::sync::Arc;
 
 use tokio_postgres::types::{FromSql, Type};
 
 use super::rows::Row;
+use super::text::ColumnNames;
 use crate::connection::fault::ReadError;
 
 const ENCODE: &str = "SELECT to_json(names)::text AS value FROM (SELECT r.* FROM (SELECT) one LEFT JOIN result r ON false) names\n\
                       UNION ALL SELECT encode(record_send(r.*), 'hex') FROM result r";
 
 /// A `WITH` that writes can't be nested. So the main query becomes its last part. It is the first command that is not indented.
-pub(super) fn template(sql: &str) -> String {
+pub(super) fn of_query(sql: &str) -> String {
     let main = ["\nSELECT ", "\nINSERT "].iter().filter_map(|command| sql.find(command)).min().unwrap_or(0);
     let (head, main) = sql.split_at(main);
     let joint = if head.lines().any(|line| line.starts_with("WITH ")) { "," } else { "WITH" };
     format!("{head}\n{joint} result AS MATERIALIZED ({main}\n)\n{ENCODE}")
+}
+
+pub(super) fn of_call(sql: &str) -> String {
+    sql.trim_end().replacen("\nSELECT * FROM ", "\nSELECT encode(record_send(", 1) + "), 'hex') AS value"
 }
 
 pub(crate) struct EncodedRow {
@@ -38,11 +45,15 @@ impl EncodedRow {
     }
 }
 
-pub(super) fn rows(values: &[String]) -> Result<Vec<Row>, ReadError> {
-    let Some((names, rows)) = values.split_first() else { return Ok(Vec::new()) };
-    let names: Arc<[String]> = names.split('"').skip(1).step_by(2).map(str::to_owned).collect();
+pub(super) fn rows(values: &[String], call_columns: Option<ColumnNames>) -> Result<Vec<Row>, ReadError> {
+    let (names, rows): (Arc<[String]>, _) = match (call_columns, values.split_first()) {
+        (Some(names), _) => (names.iter().copied().map(str::to_owned).collect(), values),
+        (None, Some((names, rows))) => (names.split('"').skip(1).step_by(2).map(str::to_owned).collect(), rows),
+        (None, None) => return Ok(Vec::new()),
+    };
     let row = |hex: &String| {
-        let columns = columns(&bytes(hex)?).filter(|columns| columns.len() == names.len())?;
+        // The function of a later schema may have more columns at its end.
+        let columns = columns(&bytes(hex)?).filter(|columns| columns.len() >= names.len())?;
         Some(Row::Encoded(EncodedRow { names: Arc::clone(&names), columns }))
     };
     rows.iter()

@@ -10,9 +10,24 @@ use crate::connection::batch_size::PORTION;
 use crate::job::enqueued::Effect;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
-use crate::queue::queries::columns;
+use crate::queue::queries::{columns, values};
 use crate::sql::prelude::*;
 use crate::text::Json;
+
+const ENQUEUE_KEYED_ONE: Text = sql!("enqueue_keyed_one").plain_call(&[
+    "answer",
+    "id",
+    "version",
+    "due_in",
+    "wakes",
+    "found_payload",
+    "found_carry",
+    "found_priority",
+    "found_created_at",
+    "found_visible_at",
+    "found_run_count",
+    "found_failure_count",
+]);
 
 #[derive(Clone, Debug)]
 pub(crate) struct EnqueueKeyed {
@@ -109,11 +124,37 @@ pub(crate) struct Found {
     pub(crate) failure_count: i32,
 }
 
+impl EnqueueKeyed {
+    /// The short command, if there is only one job.
+    fn single(&self) -> Option<Command<'_>> {
+        let [row] = self.rows.as_slice() else { return None };
+        let stance = row.stance.as_ref();
+        let once = row.job.once.as_ref();
+        let asked = [
+            param(stance.map(|stance| stance.decision.word())),
+            param(stance.map(|stance| &*stance.expected)),
+            param(stance.and_then(|stance| stance.decision.carry()).map(AsJson)),
+            param(&row.skip),
+            param(self.wait),
+            param(self.notify),
+            param(once.map(|once| &*once.key)),
+            param(once.map(|once| seconds(once.period))),
+            param(row.job.debounce_at_most.map(seconds)),
+            param(once.map(|once| once.until_ended)),
+        ];
+        Some(Command::new(ENQUEUE_KEYED_ONE, asked.into_iter().chain(values(&row.job)).collect()))
+    }
+}
+
 impl Operation for EnqueueKeyed {
     /// In the order of the request.
     type Output = Vec<KeyedAnswer>;
     const TEXT: Text = sql!("enqueue_keyed");
     const WRITES: bool = true;
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        vec![self.single().unwrap_or_else(|| Command::new(Self::TEXT, self.params()))]
+    }
 
     fn params(&self) -> Vec<Param<'_>> {
         let rows: Vec<&KeyedJob> = self.rows.iter().map(|row| &**row).collect();
@@ -174,6 +215,10 @@ impl Operation for EnqueueChain {
     type Output = Vec<KeyedAnswer>;
     const TEXT: Text = sql!("enqueue_chain");
     const WRITES: bool = true;
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        vec![self.0.single().unwrap_or_else(|| Command::new(Self::TEXT, self.params()))]
+    }
 
     fn params(&self) -> Vec<Param<'_>> {
         self.0.params()

@@ -19,7 +19,7 @@ use crate::sql::prelude::*;
 use crate::sql::{Encoded, notification};
 use crate::time;
 
-const ENQUEUE_ONE: Text = sql!("enqueue_one");
+const ENQUEUE_ONE: Text = sql!("enqueue_one").plain_call(&["id", "due_in"]);
 const COPY_PAYLOAD: Text = sql!("copy_payload").on_coordinator();
 
 /// Larger payloads go to a table of their own, as in `enqueue.sql`.

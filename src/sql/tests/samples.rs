@@ -160,6 +160,7 @@ pub(crate) fn samples_inside() -> Vec<AnyStatement> {
             notify: true,
         }
         .into(),
+        EnqueueKeyed { rows: vec![keyed("k", None)], wait: true, notify: true }.into(),
         EnqueueChain(EnqueueKeyed { rows: vec![keyed("k", None), keyed("l", None)], wait: true, notify: true }).into(),
     ]
 }

@@ -84,3 +84,26 @@ fn each_statement_for_a_transaction_of_the_applications_has_a_text_form() {
         );
     }
 }
+
+#[test]
+fn a_single_job_is_one_plain_call_that_knows_the_columns_of_its_function() {
+    let mut db = Db::new();
+    let samples = samples();
+    for name in ["enqueue_one", "enqueue_keyed_one"] {
+        let command = samples.iter().flat_map(|it| it.commands()).find(|it| it.text.name == name).unwrap();
+        let typed = db.client.prepare(&db.texts.sql(command.text)).unwrap();
+        let columns: Vec<&str> = typed.columns().iter().map(|it| it.name()).collect();
+        assert_eq!(command.text.call_columns, Some(&columns[..]), "{name}");
+
+        let statement = ForClient::typed(&db.texts, command.text, command.params);
+        let values = statement.params();
+        let params: Vec<_> = values.iter().map(|it| (it as _, Type::TEXT)).collect();
+        let plan = db.client.query_typed(&format!("EXPLAIN (COSTS OFF) {}", statement.sql()), &params).unwrap();
+        assert_eq!(plan.iter().map(|line| line.get(0)).collect::<Vec<&str>>(), ["Result"], "{name}");
+
+        let value: String = db.client.query_typed_one(&statement.sql(), &params).unwrap().get("value");
+        let rows = statement.read([value].into_iter().collect()).unwrap();
+        let newest = format!("SELECT max(id) FROM {}.live", db.texts.schema.quoted());
+        assert_eq!(get(&rows[0], "id"), Ok(db.client.query_one(&newest, &[]).unwrap().get::<_, i64>(0)), "{name}");
+    }
+}
