@@ -36,8 +36,8 @@ fn inventory(frozen: &mut Frozen) -> BTreeSet<String> {
     let inventory = file("src/schema/inventory.sql").replace("{schema_in_text}", "frozen_schema");
     let inventory = inventory.replace("$1::", "ARRAY[c.relname]::").replace("$2::", "ARRAY[p.proname]::");
     let definitions = "WITH home AS (SELECT 'frozen_schema'::regnamespace::oid)
-        SELECT relname, concat(reloptions, pg_get_viewdef(oid)) FROM pg_class WHERE relnamespace = (TABLE home)
         -- A dump and its restore drop parentheses of what the server has parsed.
+        SELECT relname, concat(reloptions, translate(pg_get_viewdef(oid), '()', '')) FROM pg_class WHERE relnamespace = (TABLE home)
         UNION SELECT proname, translate(pg_get_functiondef(oid), CASE WHEN prosqlbody IS NULL THEN '' ELSE '()' END, '')
           FROM pg_proc WHERE pronamespace = (TABLE home)
         UNION SELECT conname, translate(pg_get_constraintdef(oid), '()', '') FROM pg_constraint

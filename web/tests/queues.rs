@@ -134,8 +134,11 @@ async fn the_rights_hold_for_all_queues_and_a_change_for_one() {
 async fn a_single_queue_looks_as_if_it_had_no_name() {
     let place = Place::new("single").await;
     let (named, plain) = (router(&[("north", &place)]), place.router());
+    let without_tokens = |(status, to, text): (_, _, String)| {
+        (status, to, String::from_iter(text.split('<').filter(|tag| !tag.contains(r#"name="token""#))))
+    };
     for page in ["workers", "enqueue", "schedules"] {
-        assert_eq!(get(&named, page).await, get(&plain, page).await, "{page}");
+        assert_eq!(without_tokens(get(&named, page).await), without_tokens(get(&plain, page).await), "{page}");
     }
 }
 

@@ -90,11 +90,11 @@ fn a_waiting_job_is_run_now_and_other_jobs_say_why_not() {
     assert_eq!(run(&[&id]).out, "ready now\n");
     assert_eq!(run(&[&id, "--json"]).json()["outcome"], "already_ready");
     let dead = run(&["7"]);
-    assert!(dead.code == 1 && dead.err.contains("`venturi jobs requeue 7`"), "{}", dead.err);
+    assert!(dead.code == 1 && dead.err.contains("`venturi jobs retry 7`"), "{}", dead.err);
     assert_eq!(run(&["12345"]).err, "venturi: there is no job 12345\n");
     assert_eq!(run(&["--all", "--yes"]).out, "2 ready now, 0 skipped\n");
     let dead = run(&["--all", "--status", "dead", "--yes"]);
-    assert!(dead.code == 2 && dead.err.contains("`venturi jobs requeue`"), "{}", dead.err);
+    assert!(dead.code == 2 && dead.err.contains("`venturi jobs retry`"), "{}", dead.err);
 }
 
 #[test]

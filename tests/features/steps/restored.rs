@@ -90,6 +90,14 @@ fn nothing_is_enqueued_or_claimed_until_forgotten_sequences_are_repaired() {
 }
 
 #[test]
+fn a_repair_gives_out_no_id_whose_output_is_still_there() {
+    let place = Place::new(Front::Threads);
+    place.value("INSERT INTO output (job_id, run_no, last_no, check_at) VALUES (41, 0, 0, now() + interval '1 hour')");
+    place.value("SELECT count(*) FROM repair()");
+    assert_eq!(place.start(&[]).get(), 42);
+}
+
+#[test]
 fn a_sequence_that_was_restarted_behind_the_last_id_is_accepted() {
     let place = Place::new(Front::Threads);
     place.finish_order("ada");

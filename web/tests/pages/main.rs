@@ -166,13 +166,14 @@ async fn a_long_change_and_its_count_go_on_where_the_last_request_stopped() {
 async fn only_changes_that_fit_are_offered_and_jobs_are_deleted_after_a_question() {
     let place = Place::new("delete").await;
     for (status, fits) in [
-        ("", ["requeue", "run", "cancel"].as_slice()),
-        ("pending", &["run", "cancel"]),
+        ("", ["retry", "run", "cancel"].as_slice()),
+        ("pending", &["retry", "run", "cancel"]),
         ("claimed", &["cancel"]),
-        ("dead", &["requeue", "delete"]),
+        ("dead", &["retry", "delete"]),
+        ("completed", &["requeue", "delete"]),
     ] {
         let page = place.get("ada", &format!("jobs?status={status}")).await.text;
-        for what in ["requeue", "run", "cancel", "delete"] {
+        for what in ["retry", "requeue", "run", "cancel", "delete"] {
             assert_eq!(page.contains(&format!("what={what}\"")), fits.contains(&what), "{status}: {what}");
         }
     }

@@ -150,7 +150,12 @@ impl Server {
         old.sort_unstable();
         old.truncate(usize::try_from(batch.most).unwrap());
         for (_, key) in &old {
-            if let Some((job, _)) = self.once.remove(key).filter(|(job, _)| self.live.contains_key(job)) {
+            let may_be_retried = |job| {
+                !key.1.starts_with('\u{1}') && self.finished.get(&job).is_some_and(|(_, how)| *how != "completed")
+            };
+            if let Some((job, _)) =
+                self.once.remove(key).filter(|(job, _)| self.live.contains_key(job) || may_be_retried(*job))
+            {
                 self.once.insert(key.clone(), (job, self.now + Duration::from_secs(86_400)));
                 self.once_over.insert(key.clone());
             }
