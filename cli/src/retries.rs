@@ -16,13 +16,18 @@ use crate::schemas::Schemas;
 pub(crate) fn retry(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     match queue.retry(JobId::from(id))? {
         RetryOutcome::Ready => became(id, "ready", "ready now", json),
-        RetryOutcome::Requeued { children, .. } => {
-            let document = || json!({ "id": id, "outcome": "requeued", "children": children });
+        RetryOutcome::Requeued { children, left_behind, .. } => {
+            let document =
+                || json!({ "id": id, "outcome": "requeued", "children": children, "left_behind": left_behind });
+            let rest = left_behind_in_words(left_behind);
             answer(json, document, || match children {
-                0 => "pending again".to_owned(),
-                _ => format!("pending again, with {children} of its children"),
+                0 => format!("pending again{rest}"),
+                _ => format!("pending again, with {children} of its children{rest}"),
             })
         }
+        RetryOutcome::ChildIsEnding(child) => Err(Failure::Failed(format!(
+            "job {child} was cancelled with job {id} and still runs, so nothing was changed; retry when it has ended"
+        ))),
         RetryOutcome::NotNeeded => became(
             id,
             "not_needed",
@@ -50,17 +55,31 @@ pub(crate) fn retry_all(
     }
     queues.confirm(consent, "Retry all failed jobs that fit?")?;
     queues.each(|queue| {
-        let RetriedAll { ready, requeued, children, conflicts, skipped, .. } = queue.retry_all(filter(which))?;
+        let RetriedAll { ready, requeued, children, left_behind, conflicts, skipped, .. } =
+            queue.retry_all(filter(which))?;
         let document = || {
             json!({
-                "ready": ready, "requeued": requeued, "children": children, "conflicts": conflicts, "skipped": skipped,
+                "ready": ready, "requeued": requeued, "children": children, "left_behind": left_behind,
+                "conflicts": conflicts, "skipped": skipped,
             })
         };
         answer(json, document, || {
             let requeued = format!("{requeued} pending again with {children} of their children");
-            format!("{ready} ready now, {requeued}, {conflicts} in conflict, {skipped} skipped")
+            let rest = left_behind_in_words(left_behind);
+            format!("{ready} ready now, {requeued}, {conflicts} in conflict, {skipped} skipped{rest}")
         })
     })
+}
+
+fn left_behind_in_words(children: u64) -> String {
+    if children == 0 {
+        return String::new();
+    }
+    format!(
+        "\nchildren that stay as they are: {children}; `venturi jobs list --parent ID` shows them\n\
+         if they or their parents were cancelled, retry those by ID; if a parent has gone on without them, \
+         `venturi jobs requeue ID --from-step NAME --with-children` takes it back"
+    )
 }
 
 /// Only a person is asked before a completed job starts over. A script gets what it has asked for.

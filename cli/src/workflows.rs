@@ -14,7 +14,8 @@ use crate::jobs::{became, has_ended, no_such};
 use crate::json::Json;
 use crate::retries::check_requeued;
 
-const NOT_NEEDED: &str = "the job has this signal already, or has stopped waiting for it";
+const NOT_NEEDED: &str =
+    "the job has this signal already, or has stopped waiting for it; a late signal stays for a later wait";
 
 /// A signal as the command line has it.
 pub(crate) struct Signal<'a> {

@@ -35,6 +35,7 @@ pub struct JobFilter {
     pub(crate) parent: Option<JobId>,
     pub(crate) created: TimeSpan,
     pub(crate) finished: TimeSpan,
+    pub(crate) unchanged_since: Option<SystemTime>,
     pub(crate) newest: Option<JobId>,
     pub(crate) limit: Option<u32>,
     pub(crate) after: Option<Cursor>,
@@ -129,6 +130,14 @@ impl JobFilter {
         self
     }
 
+    /// Leaves out jobs that have ended, or have ended a run, at this instant of the server's clock or later.
+    ///
+    /// Use it for a change that somebody has decided on at that time, so that it doesn't repeat a colleague's retry.
+    pub fn unchanged_since(mut self, instant: impl Into<SystemTime>) -> Self {
+        self.unchanged_since = Some(instant.into());
+        self
+    }
+
     /// Only this job and older ones. Jobs that are enqueued later have higher IDs.
     pub fn up_to(mut self, newest: JobId) -> Self {
         self.newest = Some(newest);
@@ -161,6 +170,11 @@ impl JobFilter {
         self.without_content()
     }
 
+    /// In seconds since 1970, as an SQL parameter.
+    pub(crate) fn unchanged_since_in_seconds(&self) -> Option<f64> {
+        self.unchanged_since.map(seconds)
+    }
+
     /// The server only finds errors that may fit.
     pub(crate) fn fits_error(&self, job: &JobInfo) -> bool {
         let Some(wanted) = &self.error else { return true };
@@ -185,7 +199,7 @@ impl JobFilter {
 
     /// `true` when only the statuses narrow the choice.
     pub(crate) fn fits_all(&self) -> bool {
-        let spans = self.created.is_bounded() || self.finished.is_bounded();
+        let spans = self.created.is_bounded() || self.finished.is_bounded() || self.unchanged_since.is_some();
         let texts = [&self.kind, &self.dedup_key, &self.lane, &self.note, &self.error];
         texts.iter().all(|text| text.is_none()) && self.statuses.is_empty() && self.states.is_empty() && !spans
     }

@@ -17,6 +17,8 @@ pub(crate) struct Wait {
     pub(crate) until: Option<SystemTime>,
     /// One dead child is enough.
     pub(crate) or_dead: bool,
+    /// The job has cancelled these children, because one of them is dead.
+    pub(crate) has_cancelled: bool,
     /// The number of the signal among those of its name, from 1.
     pub(crate) nth: u32,
     /// The `first_of` that it belongs to, unless it has that name itself.
@@ -66,7 +68,16 @@ impl Cause {
 
 impl Wait {
     pub(crate) fn new(cause: Cause, name: &str, limit: Limit) -> Self {
-        Self { cause, name: name.to_owned(), limit, until: None, or_dead: false, nth: 1, part_of: None }
+        Self {
+            cause,
+            name: name.to_owned(),
+            limit,
+            until: None,
+            or_dead: false,
+            has_cancelled: false,
+            nth: 1,
+            part_of: None,
+        }
     }
 
     /// The name that the handler has given to the call that waits.
@@ -106,6 +117,7 @@ impl Wait {
         let until = self.until.and_then(|it| it.duration_since(SystemTime::UNIX_EPOCH).ok());
         fields.extend(until.map(|time| ("until".to_owned(), time.as_secs_f64().into())));
         fields.extend(self.or_dead.then(|| ("or_dead".to_owned(), true.into())));
+        fields.extend(self.has_cancelled.then(|| ("has_cancelled".to_owned(), true.into())));
         if self.nth > 1 {
             fields.insert("nth".to_owned(), self.nth.into());
         }
@@ -132,6 +144,7 @@ impl Wait {
             limit,
             until,
             or_dead: wait.get("or_dead").is_some(),
+            has_cancelled: wait.get("has_cancelled").is_some(),
             nth: wait.get("nth").and_then(Value::as_u64).and_then(|nth| u32::try_from(nth).ok()).unwrap_or(1),
             part_of: wait.get("in").and_then(Value::as_str).map(str::to_owned),
         })

@@ -53,6 +53,8 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }):
         What::Replay => "none",
         What::Retry => match queue.retry(id).await? {
             RetryOutcome::Ready => "ready",
+            RetryOutcome::ChildIsEnding(_) => "child_is_ending",
+            RetryOutcome::Requeued { left_behind: 1.., .. } => "requeued_without",
             RetryOutcome::Requeued { children: 0, .. } => "requeued",
             RetryOutcome::Requeued { .. } => "requeued_family",
             RetryOutcome::NotNeeded | RetryOutcome::AlreadyCompleted => "none",
@@ -120,7 +122,7 @@ pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value, push
     };
     let done = match outcome {
         SignalOutcome::Sent => "signalled",
-        SignalOutcome::NotNeeded => "none",
+        SignalOutcome::NotNeeded => "not_needed",
         SignalOutcome::AlreadyFinished => "ended",
         _ => return Err(Failure::no_job(id)),
     };

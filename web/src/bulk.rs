@@ -26,6 +26,8 @@ pub(crate) struct Change {
     #[serde(default)]
     children: u64,
     #[serde(default)]
+    left_behind: u64,
+    #[serde(default)]
     changed: u64,
     #[serde(default)]
     others: u64,
@@ -67,6 +69,7 @@ impl Change {
             What::Retry => {
                 let done = queue.retry_all(filter).await?;
                 self.children += done.children;
+                self.left_behind += done.left_behind;
                 (done.requeued + done.ready, done.conflicts, done.skipped, done.next)
             }
             What::Requeue => {
@@ -106,10 +109,19 @@ impl Change {
             What::Cancel => ("cancelled", "asked to end"),
             What::Delete => ("deleted", ""),
         };
-        let skipped = "skipped, because another transaction had them";
-        let more = [(self.children, "more as their children"), (self.others, others), (self.skipped, skipped)]
-            .into_iter()
-            .filter(|(jobs, _)| *jobs > 0);
+        let skipped = match self.what {
+            What::Retry => "skipped, because another transaction had them or their cancelled children still run",
+            _ => "skipped, because another transaction had them",
+        };
+        let left_behind = "children passed over, because of a cancellation or because their parent has gone on";
+        let more = [
+            (self.children, "more as their children"),
+            (self.left_behind, left_behind),
+            (self.others, others),
+            (self.skipped, skipped),
+        ]
+        .into_iter()
+        .filter(|(jobs, _)| *jobs > 0);
         std::iter::once((self.changed, changed)).chain(more).collect()
     }
 
@@ -127,6 +139,7 @@ impl Change {
             ("others", self.others.to_string()),
             ("skipped", self.skipped.to_string()),
             ("children", self.children.to_string()),
+            ("left_behind", self.left_behind.to_string()),
         ];
         fields.extend(self.asked_at.map(|at| ("asked_at", at.to_string())));
         fields

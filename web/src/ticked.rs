@@ -62,6 +62,10 @@ async fn change_one(queue: &Queue, what: What, job: &JobInfo) -> Result<&'static
         What::Retry | What::Requeue if job.status == JobStatus::Completed => "has completed, so it stays as it is",
         What::Retry => match queue.retry(id).await? {
             RetryOutcome::Ready => "is ready",
+            RetryOutcome::ChildIsEnding(_) => "stays as it is, because a cancelled child still runs",
+            RetryOutcome::Requeued { left_behind: 1.., .. } => {
+                "is pending again, but some of its children stay dead or cancelled"
+            }
             RetryOutcome::Requeued { children: 0, .. } => "is pending again",
             RetryOutcome::Requeued { .. } => "is pending again, together with its failed children",
             RetryOutcome::Conflict(_) => "stays as it is, because another job has its key",

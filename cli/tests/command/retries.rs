@@ -19,7 +19,7 @@ fn pending(place: &Place) -> i64 {
 fn a_retry_brings_back_a_parent_with_its_child_once() {
     let place = with_dead_import("retry");
     let retry = || place.venturi(&["jobs", "retry", "11", "--json"]).json();
-    assert_eq!(retry(), json!({ "id": 11, "outcome": "requeued", "children": 1 }));
+    assert_eq!(retry(), json!({ "id": 11, "outcome": "requeued", "children": 1, "left_behind": 0 }));
     assert_eq!((retry(), pending(&place)), (json!({ "id": 11, "outcome": "not_needed" }), 2));
 }
 
@@ -29,7 +29,10 @@ fn a_retry_of_all_takes_children_of_other_kinds_along() {
     let refused = place.venturi(&["jobs", "retry", "--all", "--status", "completed", "--yes"]);
     assert!(refused.err.contains("only retrying, dead and cancelled jobs"), "{}", refused.err);
     let done = place.venturi(&["jobs", "retry", "--all", "--kind", "import", "--yes", "--json"]).json();
-    assert_eq!(done, json!({ "ready": 0, "requeued": 1, "children": 1, "conflicts": 0, "skipped": 0 }));
+    assert_eq!(
+        done,
+        json!({ "ready": 0, "requeued": 1, "children": 1, "left_behind": 0, "conflicts": 0, "skipped": 0 })
+    );
 }
 
 #[test]

@@ -17,6 +17,7 @@ impl crate::r#async::Queue {
     ///
     /// A job that waits for its next try becomes ready, and keeps its failures. A dead or cancelled job comes back as after
     /// [`requeue`](Self::requeue), together with [its dead children](crate::RequeueOptions::dead_children).
+    /// If it was cancelled during its delay, it keeps its due time.
     ///
     /// # Errors
     /// As [`requeue`](Self::requeue). The children come back first, so repeat a call that has failed.
@@ -38,7 +39,8 @@ impl crate::r#async::Queue {
     }
 
     /// Retries all failed jobs that match, as [`retry`](Self::retry) does. Without a status in the filter, these are the retrying and
-    /// the dead ones. Their children come back even if they don't match.
+    /// the dead ones. Their children come back even if they don't match. The descendants of a cancelled job come back only
+    /// with it, or if the filter names their parent.
     ///
     /// It treats dedup keys as [`requeue_all`](Self::requeue_all) does. It works in batches, and with a `limit` in parts, as
     /// [`cancel_all`](Self::cancel_all) does.
@@ -75,6 +77,7 @@ impl crate::blocking::Queue {
     ///
     /// A job that waits for its next try becomes ready, and keeps its failures. A dead or cancelled job comes back as after
     /// [`requeue`](Self::requeue), together with [its dead children](crate::RequeueOptions::dead_children).
+    /// If it was cancelled during its delay, it keeps its due time.
     ///
     /// # Errors
     /// As [`requeue`](Self::requeue). The children come back first, so repeat a call that has failed.
@@ -96,7 +99,8 @@ impl crate::blocking::Queue {
     }
 
     /// Retries all failed jobs that match, as [`retry`](Self::retry) does. Without a status in the filter, these are the retrying and
-    /// the dead ones. Their children come back even if they don't match.
+    /// the dead ones. Their children come back even if they don't match. The descendants of a cancelled job come back only
+    /// with it, or if the filter names their parent.
     ///
     /// It treats dedup keys as [`requeue_all`](Self::requeue_all) does. It works in batches, and with a `limit` in parts, as
     /// [`cancel_all`](Self::cancel_all) does.

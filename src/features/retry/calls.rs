@@ -1,20 +1,24 @@
 //! A retry reads its jobs first, and changes only those that have not run since. So two retries at once cause one try.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::SystemTime;
+
+use parking_lot::Mutex;
 
 use super::outcomes::{RetriedAll, RetryOutcome};
 use crate::error::Error;
 use crate::features::admin::calls::{Scan, change_batches, read_expected};
 use crate::features::admin::outcomes::{RequeueOutcome, RunNowOutcome};
-use crate::features::admin::queries::find::FoundJobs;
-use crate::features::admin::queries::requeue::Requeue;
+use crate::features::admin::queries::find::{FoundJobs, ReadJob};
+use crate::features::admin::queries::requeue::BringBack;
 use crate::features::admin::queries::run_now::EndBackoff;
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::workflow::calls::repairs::{failed_descendants, requeue_descendants};
+use crate::features::workflow::calls::descendants::{Descendants, record, requeue_descendants};
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
 use crate::job::pending_state::PendingState;
+use crate::queue::queries::stats::CountJobsUpTo;
 use crate::queue::runner::Runner;
 
 const STATUSES: [JobStatus; 3] = [JobStatus::Pending, JobStatus::Dead, JobStatus::Cancelled];
@@ -26,79 +30,139 @@ pub(super) async fn retry(queue: &impl Runner, id: JobId) -> Result<RetryOutcome
     if job.status == JobStatus::Completed {
         return Ok(RetryOutcome::AlreadyCompleted);
     }
-    Ok(match retry_jobs(queue, vec![job], true).await?.pop() {
+    let retry = Retry { queue, decided_at: None, left_behind: Mutex::default() };
+    Ok(match retry.jobs(vec![job]).await?.pop() {
         Some((_, Touched::Outcome(outcome, _))) => outcome,
         _ => RetryOutcome::NotNeeded,
     })
 }
 
-/// Somebody has chosen to cancel a job, so cancelled jobs come back only if the filter names their status.
+/// Somebody has chosen to cancel a job. So it comes back only if the filter names its status, and its descendants only with it, or if the
+/// filter names their parent.
 pub(super) async fn retry_all(queue: &impl Runner, mut filter: JobFilter) -> Result<RetriedAll, Error> {
     if filter.statuses.is_empty() {
         filter.statuses = vec![JobStatus::Pending, JobStatus::Dead];
     }
+    if filter.unchanged_since.is_none() {
+        filter.unchanged_since = Some(queue.run(CountJobsUpTo(1)).await?.at);
+    }
+    let retry = &Retry { queue, decided_at: filter.unchanged_since, left_behind: Mutex::default() };
+    let names_parent = filter.parent.is_some();
     let scan = Scan::new(filter, &STATUSES)?.pending_only_if(PendingState::Retrying);
+    let retry_batch = |found: FoundJobs| async move {
+        let jobs = if names_parent { found.jobs } else { retry.without_cancelled_families(found.jobs).await? };
+        retry.jobs(jobs).await
+    };
     let mut done = RetriedAll::default();
-    let tally = |outcome| {
-        match outcome {
-            RetryOutcome::Ready => done.ready += 1,
-            RetryOutcome::Requeued { children } => {
-                done.requeued += 1;
-                done.children += children;
+    let (busy, next) = change_batches(queue, scan, retry_batch, |outcome| done.count(outcome)).await?;
+    let left_behind = retry.left_behind.lock().len() as u64;
+    Ok(RetriedAll { skipped: done.skipped + busy, left_behind, next, ..done })
+}
+
+/// One call of `retry` or `retry_all`.
+struct Retry<'a, Q> {
+    queue: &'a Q,
+    /// When the jobs were chosen, by the server's clock. `None` means that the call is for one job.
+    decided_at: Option<SystemTime>,
+    /// The failed descendants that the call has met, and has not brought back.
+    left_behind: Mutex<BTreeSet<JobId>>,
+}
+
+impl<Q: Runner> Retry<'_, Q> {
+    /// Retries those of these jobs that have failed.
+    async fn jobs(&self, jobs: Vec<JobInfo>) -> Result<Answers, Error> {
+        let (ended, mut retrying): (Vec<JobInfo>, Vec<JobInfo>) =
+            jobs.into_iter().partition(|job| job.status.is_finished());
+        retrying.retain(|job| job.pending_state == Some(PendingState::Retrying));
+        let mut answers = Answers::new();
+        if !ended.is_empty() {
+            answers.extend(self.bring_back(ended).await?);
+        }
+        if !retrying.is_empty() {
+            let outcome = |it| if it == RunNowOutcome::Ready { RetryOutcome::Ready } else { RetryOutcome::NotNeeded };
+            let ready = self.queue.run(EndBackoff(self.touch(&retrying))).await?;
+            answers.extend(ready.into_iter().map(|(id, answer)| (id, answer.map(outcome))));
+        }
+        Ok(answers)
+    }
+
+    /// Requeues jobs after their descendants. The jobs are listed newest first.
+    async fn bring_back(&self, mut jobs: Vec<JobInfo>) -> Result<Answers, Error> {
+        let mut answers = Answers::new();
+        let mut families: BTreeMap<i64, RetryOutcome> = BTreeMap::new();
+        let mut handled: BTreeSet<JobId> = BTreeSet::new();
+        for job in jobs.iter().rev() {
+            if job.children == 0 || handled.contains(&job.id) {
+                continue;
             }
-            RetryOutcome::Conflict(_) => done.conflicts += 1,
-            RetryOutcome::NotNeeded | RetryOutcome::AlreadyCompleted | RetryOutcome::NotFound => return false,
+            let found = Descendants::find(self.queue, job, &record(self.queue, job.id).await?, self.decided_at).await?;
+            if let Some(child) = found.ending {
+                answers.push((job.id.get(), Touched::Outcome(RetryOutcome::ChildIsEnding(child), None)));
+                handled.insert(job.id);
+            } else if requeue_descendants(self.queue, self.touch(std::slice::from_ref(job)), &found.returning).await? {
+                families.insert(job.id.get(), self.note_family(&found));
+                handled.extend(found.returning);
+            }
         }
-        true
-    };
-    let retry_batch = |found: FoundJobs| retry_jobs(queue, found.jobs, false);
-    (done.skipped, done.next) = change_batches(queue, scan, retry_batch, tally).await?;
-    Ok(done)
-}
-
-/// Retries those of these jobs that have failed. `patient` is as in [`Touch`].
-async fn retry_jobs(queue: &impl Runner, jobs: Vec<JobInfo>, patient: bool) -> Result<Answers, Error> {
-    let (ended, mut retrying): (Vec<JobInfo>, Vec<JobInfo>) =
-        jobs.into_iter().partition(|job| job.status.is_finished());
-    retrying.retain(|job| job.pending_state == Some(PendingState::Retrying));
-    let mut answers = Answers::new();
-    if !ended.is_empty() {
-        answers.extend(bring_back(queue, ended, patient).await?);
-    }
-    if !retrying.is_empty() {
-        let outcome = |it| if it == RunNowOutcome::Ready { RetryOutcome::Ready } else { RetryOutcome::NotNeeded };
-        let ready = queue.run(EndBackoff(touch(queue, &retrying, patient))).await?;
-        answers.extend(ready.into_iter().map(|(id, answer)| (id, answer.map(outcome))));
-    }
-    Ok(answers)
-}
-
-/// Requeues jobs after their descendants. The jobs are listed newest first.
-async fn bring_back(queue: &impl Runner, mut jobs: Vec<JobInfo>, patient: bool) -> Result<Answers, Error> {
-    let mut counts: BTreeMap<i64, u64> = BTreeMap::new();
-    let mut taken_along: BTreeSet<JobId> = BTreeSet::new();
-    for job in jobs.iter().rev() {
-        if job.children == 0 || taken_along.contains(&job.id) {
-            continue;
+        jobs.retain(|job| !handled.contains(&job.id));
+        let alone = RetryOutcome::Requeued { children: 0, left_behind: 0 };
+        for (id, answer) in self.queue.run(BringBack(self.touch(&jobs))).await?.answers {
+            self.left_behind.lock().remove(&JobId::from(id));
+            let outcome = |requeued: RequeueOutcome| match requeued {
+                RequeueOutcome::Requeued => families.get(&id).copied().unwrap_or(alone),
+                RequeueOutcome::Conflict(other) => RetryOutcome::Conflict(other),
+                RequeueOutcome::NotFinished => RetryOutcome::NotNeeded,
+                RequeueOutcome::NotFound => RetryOutcome::NotFound,
+            };
+            answers.push((id, answer.map(outcome)));
         }
-        let descendants = failed_descendants(queue, job).await?;
-        if requeue_descendants(queue, touch(queue, std::slice::from_ref(job), patient), &descendants).await? {
-            counts.insert(job.id.get(), descendants.len() as u64);
-            taken_along.extend(descendants);
+        Ok(answers)
+    }
+
+    /// Notes which descendants are back, and returns the outcome for their ancestor.
+    fn note_family(&self, Descendants { returning, passed, cancelled_alone, .. }: &Descendants) -> RetryOutcome {
+        let mut left_behind = self.left_behind.lock();
+        for child in returning {
+            left_behind.remove(child);
+        }
+        left_behind.extend(passed.iter().chain(cancelled_alone));
+        RetryOutcome::Requeued {
+            children: returning.len() as u64,
+            left_behind: (passed.len() + cancelled_alone.len()) as u64,
         }
     }
-    jobs.retain(|job| !taken_along.contains(&job.id));
-    let answers = queue.run(Requeue(touch(queue, &jobs, patient))).await?;
-    let outcome = |id: i64, requeued: RequeueOutcome| match requeued {
-        RequeueOutcome::Requeued => RetryOutcome::Requeued { children: counts.get(&id).copied().unwrap_or(0) },
-        RequeueOutcome::Conflict(other) => RetryOutcome::Conflict(other),
-        RequeueOutcome::NotFinished => RetryOutcome::NotNeeded,
-        RequeueOutcome::NotFound => RetryOutcome::NotFound,
-    };
-    Ok(answers.into_iter().map(|(id, answer)| (id, answer.map(|it| outcome(id, it)))).collect())
-}
 
-fn touch(queue: &impl Runner, jobs: &[JobInfo], patient: bool) -> Touch {
-    let (ids, runs) = jobs.iter().map(|job| (job.id.get(), job.run_count)).unzip();
-    Touch { ids, statuses: STATUSES.to_vec(), runs, patient, by: queue.user() }
+    async fn without_cancelled_families(&self, jobs: Vec<JobInfo>) -> Result<Vec<JobInfo>, Error> {
+        let parent_of = |job: &JobInfo| job.parent.filter(|_| job.status.is_finished());
+        let mut cancelled: BTreeSet<JobId> = BTreeSet::new();
+        for parent in BTreeSet::from_iter(jobs.iter().filter_map(parent_of)) {
+            if self.is_in_cancelled_family(parent).await? {
+                cancelled.insert(parent);
+            }
+        }
+        let (left, rest): (Vec<JobInfo>, Vec<JobInfo>) =
+            jobs.into_iter().partition(|job| parent_of(job).is_some_and(|parent| cancelled.contains(&parent)));
+        self.left_behind.lock().extend(left.iter().map(|job| job.id));
+        Ok(rest)
+    }
+
+    /// True if this job or an ancestor is cancelled, or is about to be.
+    async fn is_in_cancelled_family(&self, id: JobId) -> Result<bool, Error> {
+        // Rows that were written by hand may form a circle.
+        let mut seen: BTreeSet<JobId> = BTreeSet::new();
+        let mut next = Some(id);
+        while let Some(id) = next.filter(|id| seen.insert(*id)) {
+            let Some(job) = self.queue.run(ReadJob(id.get())).await? else { break };
+            if job.status == JobStatus::Cancelled || job.cancel_requested_at.is_some() {
+                return Ok(true);
+            }
+            next = job.parent;
+        }
+        Ok(false)
+    }
+
+    fn touch(&self, jobs: &[JobInfo]) -> Touch {
+        let (ids, runs) = jobs.iter().map(|job| (job.id.get(), job.run_count)).unzip();
+        Touch { ids, statuses: STATUSES.to_vec(), runs, patient: self.decided_at.is_none(), by: self.queue.user() }
+    }
 }

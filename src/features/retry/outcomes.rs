@@ -14,7 +14,11 @@ pub enum RetryOutcome {
     Requeued {
         /// How many children and further descendants have come back with it.
         children: u64,
+        /// How many stay dead or cancelled, because their parent has gone on without them or they were cancelled on their own.
+        left_behind: u64,
     },
+    /// This descendant was cancelled with the job, and still runs. Nothing was changed, so call again when it has ended.
+    ChildIsEnding(JobId),
     /// The job is ready, running, delayed, sleeping or waiting, or somebody else has just retried it. Nothing was changed.
     NotNeeded,
     /// The job has completed. Nothing was changed.
@@ -35,11 +39,30 @@ pub struct RetriedAll {
     pub requeued: u64,
     /// Further jobs that have come back as their descendants.
     pub children: u64,
+    /// Children that stay dead or cancelled: those [of requeued jobs](RetryOutcome::Requeued), and those that have a cancelled ancestor.
+    pub left_behind: u64,
     /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, or has their unique key.
     pub conflicts: u64,
-    /// Jobs whose rows other sessions held. Call again for them.
+    /// Jobs whose rows other sessions held, or whose cancelled children still run. Call again for them.
     pub skipped: u64,
     /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
     /// [`after`](crate::JobFilter::after). `None` means that all jobs are done.
     pub next: Option<Cursor>,
+}
+
+impl RetriedAll {
+    /// Returns false if the job needed no retry any more.
+    pub(super) fn count(&mut self, outcome: RetryOutcome) -> bool {
+        match outcome {
+            RetryOutcome::Ready => self.ready += 1,
+            RetryOutcome::Requeued { children, .. } => {
+                self.requeued += 1;
+                self.children += children;
+            }
+            RetryOutcome::ChildIsEnding(_) => self.skipped += 1,
+            RetryOutcome::Conflict(_) => self.conflicts += 1,
+            RetryOutcome::NotNeeded | RetryOutcome::AlreadyCompleted | RetryOutcome::NotFound => return false,
+        }
+        true
+    }
 }

@@ -41,7 +41,8 @@ impl RequeueOptions {
         Self { step: Some(name.into()), ..self }
     }
 
-    /// With [`from_step`](Self::from_step), the job gets the signals again that it had read. Use it for payments and messages.
+    /// With [`from_step`](Self::from_step), the job gets the signals again that it had read, and those that came too late.
+    /// Use it for payments and messages.
     pub fn keep_signals(self) -> Self {
         Self { keeps_signals: true, ..self }
     }

@@ -58,14 +58,12 @@ impl Record {
         let describe = |entry: &StepEntry| {
             let names = |it: &Wait| it.cause == Cause::Children && it.name == entry.name;
             let is_last = last.is_some_and(|last| last.id == entry.id || last.waits.iter().any(names));
-            // `children_or_cancel` waits for a dead child only until it has cancelled the others.
-            let mut waits = self.0.iter().flat_map(|it| &it.waits).filter(|it| names(it));
-            let cancels_siblings = waits.any(|it| it.or_dead);
+            let waits = || self.0.iter().flat_map(|it| &it.waits).filter(|it| names(it));
             Some(ChildrenStep {
                 range: range(entry)?,
                 is_awaited: past.ends(&entry.name).map_or(is_last, |(_, is_fixed)| !is_fixed),
-                cancels_siblings,
-                has_cancelled_siblings: waits.any(|it| !it.or_dead),
+                cancels_siblings: waits().any(|it| it.or_dead),
+                has_cancelled_siblings: waits().any(|it| it.has_cancelled),
             })
         };
         self.0.iter().filter_map(describe).collect()
@@ -95,15 +93,11 @@ impl Record {
             cut.steps.extend(places(entry).into_iter().filter(|it| seen.insert(*it)).map(str::to_owned));
         }
         if !keeps_signals {
-            for name in self.read_by_older_workers(later).into_iter().filter(|name| !series.contains(name)) {
+            let names = self.read_by_older_workers(later).into_iter().chain(self.only_too_late(later));
+            for name in names.filter(|name| !series.contains(name)) {
                 if emptied.insert(name.to_owned()) {
                     cut.signals.push(name.to_owned());
                 }
-            }
-        }
-        for name in self.only_too_late(later).into_iter().filter(|name| !series.contains(name)) {
-            if emptied.insert(name.to_owned()) {
-                cut.signals.push(name.to_owned());
             }
         }
         for entry in self.signal_entries(first, &emptied) {

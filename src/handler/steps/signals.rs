@@ -144,7 +144,7 @@ impl Step {
         let mut next = Next { nth: passed.saturating_add(1), signal: None, unreadable: Vec::new() };
         while let Some(signal) = self.signal(name, next.nth) {
             let counts = match &signal.value {
-                None => wanted == Wanted::First,
+                None => wanted == Wanted::First && !self.is_forgotten_timeout(name, next.nth, &signal),
                 Some(_) if self.steps.state().past.signals.forgotten.contains(&note(name, next.nth)) => false,
                 Some(_) if signal.is_pushed => true,
                 Some(_) if passed > 0 => false,
@@ -157,6 +157,13 @@ impl Step {
             next.nth += 1;
         }
         next
+    }
+
+    /// True if a requeue has forgotten the wait of this timeout. The timeout stays in the journal if a late value is numbered after it.
+    fn is_forgotten_timeout(&self, name: &str, nth: u32, timeout: &Signal) -> bool {
+        let has_paused = self.steps.state().past.deadline(Cause::Signal, name).is_some();
+        let has_late_value = self.signal(name, nth + 1).is_some_and(|it| it.value.is_some() && !it.is_pushed);
+        has_late_value && !has_paused && timeout.entry.is_some_and(|entry| !self.was_passed_after(entry))
     }
 
     /// What this wait `signal` has returned in an earlier run: the number of its signal, or `None` for its timeout.

@@ -303,6 +303,8 @@ fn workflows() -> Vec<AnyStatement> {
             forgotten: vec![Forgotten { entry: 1, mark: json(r#"{"forgotten":null}"#) }],
         }
         .into(),
+        BringBack(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: vec![1], patient: true, by: None })
+            .into(),
         EndBackoff(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: vec![1], patient: true, by: None })
             .into(),
         Replay(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })

@@ -84,16 +84,17 @@ fn a_requeue_from_the_wait_forgets_a_late_signal_with_the_timeout() {
 }
 
 #[test]
-fn a_requeue_that_keeps_signals_keeps_that_of_the_second_wait() {
+fn a_requeue_that_keeps_signals_gives_a_late_one_to_the_first_wait() {
     both(|place| {
-        let job = place.start_overdue(&[first_wait(), message("grace"), Op::DieUntil("never".to_owned())]);
-        place.signal(job, "message", 42);
-        let first_time = (place.work(), place.take_notes());
-        assert_eq!(first_time, (vec![Dead], names(["None", "Some(42)"]).to_vec()));
-        place
-            .queue
-            .requeue_workflow(job, RequeueOptions::new().from_step("message").keep_signals())
-            .expect("an answer");
-        assert_eq!((place.work(), place.take_notes()), first_time);
+        for second_wait in [Op::Nap(Duration::ZERO), message("grace")] {
+            let job = place.start_overdue(&[first_wait(), second_wait, Op::DieUntil("never".to_owned())]);
+            place.signal(job, "message", 42);
+            assert_eq!((place.work().last(), place.take_notes()[0].as_str()), (Some(&Dead), "None"));
+            let options = RequeueOptions::new().from_step("message").keep_signals();
+            assert!(place.queue.requeue_workflow(job, options).expect("an answer").forgotten_signals.is_empty());
+            place.work();
+            assert_eq!(place.take_notes()[0], "Some(42)");
+            assert!(place.queue.unread_signals(job).expect("an answer").is_empty());
+        }
     });
 }

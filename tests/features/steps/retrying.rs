@@ -115,3 +115,93 @@ fn a_change_that_expects_an_earlier_state_is_refused() {
         assert_eq!((place.work(), place.status(job).0), (vec![], JobStatus::Pending));
     });
 }
+
+#[test]
+fn siblings_come_back_if_a_child_had_died_before_its_parent_paused() {
+    both(|place| {
+        let job = place.start(&[Op::Import(vec![Flow(vec![Op::Nap(DAY), die()]), Flow(vec![Op::Nap(9 * DAY)])], true)]);
+        place.work();
+        place.value(&format!("DELETE FROM journal WHERE job_id = {job} AND waits <> '[]'"));
+        place.pass(DAY);
+        place.work();
+        place.queue.run_now(job).expect("an answer");
+        place.work();
+        assert_eq!(place.statuses(), "dead dead cancelled");
+        assert!(matches!(place.retry(job), RetryOutcome::Requeued { children: 2, left_behind: 0, .. }));
+    });
+}
+
+#[test]
+fn a_retry_of_all_passes_over_the_dead_descendants_of_a_cancelled_job() {
+    both(|place| {
+        let chapter = Flow(vec![Op::Import(vec![Flow(vec![die()])], false)]);
+        let job = place.start(&[Op::Import(vec![chapter, Flow(vec![Op::Nap(DAY)])], false)]);
+        place.work();
+        place.queue.cancel(job).expect("an answer");
+        let done = ask!(place, retry_all(JobFilter::new())).expect("an answer");
+        assert_eq!((done.requeued, done.left_behind, place.work()), (0, 2, vec![]));
+        assert_eq!(place.retry_all(JobFilter::new().parent(job)), [0, 1, 1]);
+    });
+}
+
+#[test]
+fn a_retry_counts_the_children_that_stay_behind() {
+    both(|place| {
+        let napping = vec![Flow(vec![Op::Nap(DAY)])];
+        let job = place.start(&[Op::Spawn(vec![Flow(vec![die()])]), Op::Import(napping, false)]);
+        place.work();
+        place.queue.cancel_all(JobFilter::new().parent(job)).expect("an answer");
+        assert_eq!(place.work(), [Dead]);
+        assert!(matches!(place.retry(job), RetryOutcome::Requeued { children: 0, left_behind: 2, .. }));
+    });
+}
+
+#[test]
+fn a_cancelled_parent_does_not_come_back_before_its_children_have_ended() {
+    both(|place| {
+        let job = place.start(&[Op::Import(vec![Flow(vec![Op::Stall, step("late")])], false)]);
+        std::thread::scope(|scope| {
+            scope.spawn(|| place.work());
+            place.notes.wait_for("held");
+            place.queue.cancel(job).expect("an answer");
+            let outcome = place.retry(job);
+            place.notes.note("go");
+            assert_eq!(outcome, RetryOutcome::ChildIsEnding(JobId::from(job.get() + 1)));
+        });
+        assert!(matches!(place.retry(job), RetryOutcome::Requeued { left_behind: 0, .. }));
+        place.work();
+        assert_eq!(place.statuses(), "completed completed");
+    });
+}
+
+#[test]
+fn one_decision_gives_each_job_one_try() {
+    both(|place| {
+        let parent = place.start(&[Op::Import(vec![Flow(vec![die()])], false)]);
+        place.enqueue(&[Need("open".to_owned())]);
+        place.work();
+        let decided = JobFilter::new().unchanged_since(place.queue.stats().expect("an answer").at);
+        assert_eq!(place.retry_all(decided.clone().parent(parent)), [0, 1, 0]);
+        place.work();
+        assert_eq!(place.retry_all(decided.clone()), [1, 1, 0]);
+        place.work();
+        assert_eq!(place.retry_all(decided), [0; 3]);
+    });
+}
+
+#[test]
+fn a_cancelled_job_keeps_its_delay_but_not_its_backoff() {
+    both(|place| {
+        let failing = place.enqueue(&[Need("open".to_owned())]);
+        let delayed = place.queue.enqueue(Submit::new(Flow(vec![])).delay(DAY)).expect("enqueued").id;
+        place.work();
+        place.notes.note("open");
+        for job in [failing, delayed, delayed] {
+            place.queue.cancel(job).expect("an answer");
+            assert!(matches!(place.retry(job), RetryOutcome::Requeued { .. }));
+        }
+        assert_eq!((place.work(), place.statuses().as_str()), (vec![Completed], "completed pending"));
+        place.pass(DAY);
+        assert_eq!(place.work(), [Completed]);
+    });
+}

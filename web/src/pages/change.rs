@@ -123,7 +123,7 @@ impl What {
         }
     }
 
-    /// A job that has ended after `asked_at` is left out, because the question did not mean that end.
+    /// A job that has run or ended after `asked_at` is left out. But a cancel has to stop jobs that keep running.
     pub(crate) fn filter(self, which: &Which, asked_at: Option<u64>) -> Result<JobFilter, Failure> {
         let statuses = self.statuses(which.status());
         if statuses.is_empty() {
@@ -131,8 +131,8 @@ impl What {
         }
         let mut filter = Which { status: String::new(), ..self.narrow(which) }.filter()?;
         let asked_at = asked_at.and_then(|micros| UNIX_EPOCH.checked_add(Duration::from_micros(micros)));
-        if let Some(asked_at) = asked_at.filter(|_| statuses.iter().all(|status| status.is_finished())) {
-            filter = filter.finished_until(asked_at);
+        if let Some(asked_at) = asked_at.filter(|_| self != Self::Cancel) {
+            filter = filter.unchanged_since(asked_at);
         }
         Ok(statuses.into_iter().fold(filter, JobFilter::status))
     }

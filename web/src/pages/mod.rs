@@ -87,9 +87,17 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "requested" => "The handler of the job has been asked to end.",
         "signalled" => "The signal is sent. The job continues.",
         "signalled_key" => "The signal is sent.",
-        "not_needed" => "The job has this signal already, or has stopped waiting for it.",
+        "not_needed" => {
+            "The job has this signal already, or has stopped waiting for it. A late signal stays for a later wait."
+        }
         "requeued" => "The job is pending again.",
         "requeued_family" => "The job is pending again, together with its failed children.",
+        "requeued_without" => {
+            "The job is pending again, but some children stay dead or cancelled. If the job has gone on without them, run it again from a step. If they were cancelled, retry them first."
+        }
+        "child_is_ending" => {
+            "A child that was cancelled with the job still runs, so nothing was changed. Retry when it has ended."
+        }
         "completed" => "The job has completed, so nothing was changed. To repeat all its effects, choose “Start over”.",
         "replayed" => "The handler runs again. Its waits keep their ends.",
         "ready" => "The job is ready now.",

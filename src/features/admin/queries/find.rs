@@ -85,6 +85,7 @@ impl Operation for Find {
             param(filter.error.as_deref().map(like)),
             param(filter.needs_a_run()),
             param(filter.with_preview),
+            param(filter.unchanged_since_in_seconds()),
         ]
     }
 

@@ -16,8 +16,9 @@
 --   $17 error text              for LIKE (NULL: any or none)
 --   $18 has_run bool            no job fits that has not ended a run
 --   $19 preview bool            with the beginning of the payload
+--   $20 unchanged_since float8  no job fits that has ended, or has ended a run, since then (NULL: any)
 -- Locks: none.  Index: live_pkey, or live_again with has_run; finished_pkey, or finished_failed when no completed jobs are wanted;
---   payload_pkey.  With a parent: live_children, finished_children.
+--   payload_pkey, journal_run.  With a parent: live_children, finished_children.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
 -- The order is that of the ids, because a job keeps its id. So pages neither skip nor repeat a job that moves between tables.
 WITH asked (most, content, preview, room) AS (SELECT $10::int, $11::bool, $19::bool, $12::bigint),
@@ -29,6 +30,9 @@ look AS MATERIALIZED (
         AND ($6::float8 = 'Infinity' OR j.created_at < to_timestamp($6::float8))
         AND ($7::float8 = '-Infinity' OR j.finished_at >= to_timestamp($7::float8))
         AND ($8::float8 = 'Infinity' OR j.finished_at < to_timestamp($8::float8))) IS NOT TRUE THEN false
+      WHEN $20::float8 IS NOT NULL AND to_timestamp($20::float8) <= coalesce(j.finished_at, (
+        SELECT e.at FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+        WHERE j.run_count > 0 AND e.job_id = j.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1)) THEN false
       WHEN $14::text IS NULL AND $17::text IS NULL AND cardinality($16::text[]) = 0 THEN true
       WHEN j.part > 1 THEN ($14::text IS NULL OR strpos(lower(j.note), lower($14::text)) > 0)
         AND ($17::text IS NULL OR coalesce(j.note, '') LIKE $17::text)

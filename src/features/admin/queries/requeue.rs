@@ -13,6 +13,17 @@ const LOCK_KEYS: Text = sql!("lock_keys");
 #[derive(Clone, Debug)]
 pub(crate) struct Requeue(pub(crate) Touch);
 
+/// Requeues jobs, but none becomes due before the end of a delay in which it was cancelled.
+#[derive(Clone, Debug)]
+pub(crate) struct BringBack(pub(crate) Touch);
+
+#[derive(Debug)]
+pub(crate) struct BroughtBack {
+    pub(crate) answers: Answers,
+    /// For each answer, the seconds until its job is due.
+    due_in: Vec<Option<f64>>,
+}
+
 /// Requeues one job, and forgets entries of its journal in the same statement.
 #[derive(Clone, Debug)]
 pub(crate) struct RequeueFrom {
@@ -24,7 +35,14 @@ pub(crate) struct RequeueFrom {
 
 type Answers = Vec<(i64, Touched<RequeueOutcome>)>;
 
-fn commands<'a>(touch: &'a Touch, forgotten: &'a [Forgotten], is_dry_run: bool) -> Vec<Command<'a>> {
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    DueNow,
+    KeepsDelays,
+    DryRun,
+}
+
+fn commands<'a>(touch: &'a Touch, forgotten: &'a [Forgotten], mode: Mode) -> Vec<Command<'a>> {
     let Touch { ids, statuses, by, .. } = touch;
     let forgotten: Vec<&Forgotten> = forgotten.iter().collect();
     let params = vec![
@@ -35,7 +53,8 @@ fn commands<'a>(touch: &'a Touch, forgotten: &'a [Forgotten], is_dry_run: bool) 
         column(&forgotten, |it| it.entry),
         column(&forgotten, |it| AsJson(&*it.mark)),
         param(!touch.patient),
-        param(is_dry_run),
+        param(mode == Mode::DryRun),
+        param(mode == Mode::KeepsDelays),
     ];
     vec![Command::new(LOCK_KEYS, vec![param(ids)]), Command::new(Requeue::TEXT, params)]
 }
@@ -62,7 +81,7 @@ impl Operation for Requeue {
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        commands(&self.0, &[], false)
+        commands(&self.0, &[], Mode::DueNow)
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -82,6 +101,37 @@ impl Operation for Requeue {
     }
 }
 
+impl Operation for BringBack {
+    type Output = BroughtBack;
+    const TEXT: Text = Requeue::TEXT;
+    const DOING: &'static str = Requeue::DOING;
+    const WRITES: bool = true;
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        commands(&self.0, &[], Mode::KeepsDelays)
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(BroughtBack { answers: answers(rows)?, due_in: each(rows, |row| wait(row, "due_in"))? })
+    }
+
+    fn should_retry(&self, back: &Self::Output) -> bool {
+        self.0.should_retry(&back.answers)
+    }
+
+    fn is_batch(&self) -> bool {
+        !self.0.patient
+    }
+
+    fn announce(&self, back: &Self::Output, news: &mut News) {
+        for ((_, answer), due_in) in back.answers.iter().zip(&back.due_in) {
+            if let Touched::Outcome(_, Some(kind)) = answer {
+                news.add_job(kind, due_in.unwrap_or(0.0));
+            }
+        }
+    }
+}
+
 impl Operation for RequeueFrom {
     type Output = Answers;
     const TEXT: Text = Requeue::TEXT;
@@ -89,7 +139,7 @@ impl Operation for RequeueFrom {
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        commands(&self.touch, &self.forgotten, self.is_dry_run)
+        commands(&self.touch, &self.forgotten, if self.is_dry_run { Mode::DryRun } else { Mode::DueNow })
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

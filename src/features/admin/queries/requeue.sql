@@ -6,16 +6,17 @@
 --   $5 entries bigint[] (of its journal, to forget)  $6 marks json[] (for each, the object {"forgotten": …} that a replay reads)
 --   $7 is_bulk bool (the statement is a part of a call for all jobs that match, the newest first)
 --   $8 is_dry_run bool (only answer, and change nothing)
+--   $9 keeps_delays bool (a job that was cancelled during its delay, or during a pause that its handler had returned, keeps its due time)
 -- Of several jobs with one key, the one with the newest task comes back. It may have ended again before a later part of the call, or a later
 -- call, finds an older job. So `once` remembers it, under its dedup key behind a control character, which no once key has. That row expires two
 -- years after the task, so its time also says how new the task is.
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
--- Rows: one per id: job, kind, answer
+-- Rows: one per id: job, kind, due_in float8 (NULL: no delay is kept), answer
 --   0 requeued   1 not finished   2 not there
 --   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, or is newer and comes back with this call
 --   4 busy: another transaction holds the row or its key, or has just changed it; try again later
 --   5 not touched, because of its status or its runs
--- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey, journal_pkey.
+-- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey, journal_pkey, journal_run.
 -- Writes live, once, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
@@ -54,10 +55,16 @@ fit AS MATERIALIZED (
     same_unique_key AS (PARTITION BY r.kind, r.unique_key, r.rival ORDER BY r.remembered_until DESC, r.id DESC)),
 gone AS (
   DELETE FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id AND NOT $8::bool)) RETURNING f.*),
+delayed AS MATERIALIZED (
+  SELECT g.id, g.visible_at AS due_at FROM gone g
+  WHERE $9::bool AND g.status = {status.cancelled} AND g.visible_at > clock_timestamp() AND isfinite(g.visible_at) AND coalesce((
+    SELECT e.event = {event.paused} AND coalesce(e.waits, '[]') = '[]' FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = g.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1), true)),
 back AS (
   INSERT INTO {schema}.live (id, created_at, visible_at, state, run_count, priority, carry, {kept_columns})
-  SELECT id, created_at, clock_timestamp(), {ready}, run_count, priority, CASE WHEN status > {status.completed} THEN carry END, {kept_columns}
-  FROM gone),
+  SELECT id, created_at, coalesce(due_at, clock_timestamp()), CASE WHEN due_at IS NULL THEN {ready} ELSE {state.scheduled} END,
+    run_count, priority, CASE WHEN status > {status.completed} THEN carry END, {kept_columns}
+  FROM gone LEFT JOIN delayed USING (id)),
 keyed AS (
   INSERT INTO {schema}.once (kind, key, job_id, expires_at)
   SELECT g.kind, g.unique_key, g.id, clock_timestamp() FROM gone g WHERE g.unique_key IS NOT NULL
@@ -95,7 +102,7 @@ noted AS (
   ORDER BY g.id, e.nth
   -- Rows that were written by hand may have an entry for the run already. It stays.
   ON CONFLICT DO NOTHING)
-SELECT a.id AS job, f.kind,
+SELECT a.id AS job, f.kind, extract(epoch FROM d.due_at - clock_timestamp())::float8 AS due_in,
   CASE WHEN h.heir = h.id THEN {requeue.requeued}
        WHEN h.heir IS NOT NULL THEN {requeue.conflict}
        WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count) THEN {requeue.busy}
@@ -105,4 +112,5 @@ SELECT a.id AS job, f.kind,
   h.heir AS other
 FROM asked a
 LEFT JOIN fit h ON h.id = a.id
+LEFT JOIN delayed d ON d.id = a.id
 LEFT JOIN LATERAL (SELECT f.* FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) f ON true

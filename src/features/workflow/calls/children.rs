@@ -25,8 +25,11 @@ pub(crate) async fn children<'a, T: Task>(
         let ends = ends(step, name, || new_jobs(name, tasks), or_cancel).await?;
         if ends.wait {
             step.cancel(if ends.has_dead { ends.rest } else { Vec::new() }).await?;
-            let or_dead = or_cancel && !ends.has_dead;
-            return Ok(Standing::Blocked(vec![Wait { or_dead, ..Wait::new(Cause::Children, name, Limit::Never) }]));
+            return Ok(Standing::Blocked(vec![Wait {
+                or_dead: or_cancel && !ends.has_dead,
+                has_cancelled: or_cancel && ends.has_dead,
+                ..Wait::new(Cause::Children, name, Limit::Never)
+            }]));
         }
         store_ends(step, name, &ends.jobs).await?;
         let since = last_end(&ends.jobs);
