@@ -33,7 +33,7 @@ enum Inner {
 /// Enqueues jobs, one after the other.
 pub(crate) enum Source {
     Reference(Box<Reference>),
-    Front(Producer),
+    Front(Box<Producer>),
 }
 
 /// A job, and the time just before it was enqueued.
@@ -72,7 +72,7 @@ impl<'a> Party<'a> {
     pub(crate) fn source(&self) -> Result<Source> {
         Ok(match &self.inner {
             Inner::Reference(_) => Source::Reference(Box::new(Reference::connect(self.server)?)),
-            Inner::Front { front, database, .. } => Source::Front(front.queue(database)?),
+            Inner::Front { front, database, .. } => Source::Front(Box::new(front.queue(database)?)),
         })
     }
 

@@ -110,7 +110,7 @@ impl Step {
         self.look_ahead();
         let state = &mut *self.steps.state();
         let ending = &mut state.ending;
-        for mut wait in waits.into_iter().chain(state.scheduler.take_blocked().into_iter().flatten()) {
+        for mut wait in waits.into_iter().chain(state.scheduler.take_blocked().flatten()) {
             // A signal of `first_of` may have timed out in another wait. That would wake the job at once, so it waits for the next one.
             if state.past.signals.has_timed_out(&wait) {
                 wait.nth += 1;

@@ -23,9 +23,11 @@ impl Operation for JobOfKey {
     }
 }
 
+#[cfg(any(feature = "async", test))]
 #[derive(Clone, Debug)]
 pub(crate) struct UseToken(pub(crate) String);
 
+#[cfg(any(feature = "async", test))]
 impl Operation for UseToken {
     /// `false` means that it was used before.
     type Output = bool;
