@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 use sqlx::PgTransaction;
 use tokio_postgres::Client;
-use venturi::r#async::{BatchHandler, Handler, Queue, Worker, migrate};
+use venturi::r#async::{BatchHandler, Handler, Queue, Steps, Worker, migrate};
 use venturi::{Batch, BatchJob, CancellationToken, Context, Database, Limits, Outcome, Submit, Task, TaskError};
 use venturi_queue_sqlx::Sqlx;
 
