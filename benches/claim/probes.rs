@@ -77,10 +77,13 @@ impl Probe {
             Self::Claim { .. } | Self::ClaimFrom { .. } => include_str!("../../tests/snapshots/claim.sql"),
             Self::Stale { .. } => include_str!("../../src/worker/recovery/queries/stale.sql"),
             Self::Promote { .. } => include_str!("../../tests/snapshots/promote.sql"),
-            Self::NextWork => include_str!("../../tests/snapshots/next_work.sql"),
+            Self::NextWork => include_str!("../../src/worker/queries/next_work.sql"),
             Self::DueSchedules => include_str!("../../src/features/schedule/queries/due_schedules.sql"),
         };
-        text.replace("{schema}", schema).replace("\"venturi\"", schema).replace("{state.claimed}", "2")
+        text.replace("{schema}", schema)
+            .replace("\"venturi\"", schema)
+            .replace("{state.scheduled}", "1")
+            .replace("{state.claimed}", "2")
     }
 
     /// The parameters, in the order of their numbers in the text.
@@ -91,17 +94,7 @@ impl Probe {
             Self::Stale { look_back } => vec![Box::new(look_back), Box::new(PASS), Box::new(WORKER)],
             Self::Promote { look_back } => vec![Box::new(kinds.to_vec()), Box::new(look_back), Box::new(PASS)],
             Self::DueSchedules => vec![Box::new(PASS), Box::new(Vec::<String>::new())],
-            Self::NextWork => vec![
-                Box::new(kinds.to_vec()),
-                Box::new(WORKER),
-                Box::new(BOUNDED),
-                Box::new(HORIZON),
-                Box::new(kinds.to_vec()),
-                Box::new(Vec::<i64>::new()),
-                Box::new(true),
-                Box::new(true),
-                Box::new(true),
-            ],
+            Self::NextWork => vec![Box::new(kinds.to_vec()), Box::new(WORKER), Box::new(BOUNDED), Box::new(HORIZON)],
         }
     }
 }
@@ -162,7 +155,8 @@ impl Prepared {
         let statement = client.prepare(&probe.text(&schema))?;
         let rows = match probe {
             Probe::Claim { want } | Probe::ClaimFrom { want } => {
-                Some(if situation.has_own { usize::try_from(want)? } else { 0 })
+                // The first row has no job.
+                Some(1 + if situation.has_own { usize::try_from(want)? } else { 0 })
             }
             _ => None,
         };

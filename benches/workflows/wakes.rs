@@ -19,7 +19,7 @@ use crate::support::server::Server;
 use crate::support::{Result, process, session};
 use crate::{SCHEMA, Settings};
 
-const NEXT_WORK: &str = include_str!("../../tests/snapshots/next_work.sql");
+const NEXT_WORK: &str = include_str!("../../src/worker/queries/next_work.sql");
 const WAKE: &str = include_str!("../../src/handler/queries/wake.sql");
 
 /// The children of one parent.
@@ -112,8 +112,9 @@ pub(crate) fn run(server: &Server, settings: &Settings) -> Result<Vec<Value>> {
 impl Checker {
     fn new(server: &Server) -> Result<Self> {
         let mut client = session::open(server)?;
-        let mut prepare = |text: &str| client.prepare(&text.replace("{schema}", SCHEMA).replace("\"venturi\"", SCHEMA));
-        let (next_work, wake) = (prepare(NEXT_WORK)?, prepare(WAKE)?);
+        let mut prepare = |text: &str| client.prepare(&text.replace("{schema}", SCHEMA));
+        let next_work = prepare(&NEXT_WORK.replace("{state.scheduled}", "1").replace("{state.claimed}", "2"))?;
+        let wake = prepare(WAKE)?;
         let backend = client.query_one("SELECT pg_backend_pid()", &[])?.try_get(0)?;
         Ok(Self { client, next_work, wake, backend: server.pid().map(|_| backend) })
     }
@@ -135,12 +136,9 @@ impl Checker {
 
     /// True if the table has rows. The times are the default ones of a worker.
     fn poll(&mut self) -> Result<bool> {
-        let (kinds, skip) = (vec!["parent", "work"], Vec::<i64>::new());
+        let kinds = vec!["parent", "work"];
         let (look_back, horizon) = (40.0_f64, 30.0_f64);
-        let row = self.client.query_one(
-            &self.next_work,
-            &[&kinds, &"bench", &look_back, &horizon, &kinds, &skip, &true, &true, &true],
-        )?;
+        let row = self.client.query_one(&self.next_work, &[&kinds, &"bench", &look_back, &horizon])?;
         Ok(row.try_get("wakes")?)
     }
 

@@ -283,7 +283,9 @@ impl QueueEngine {
             });
         }
         let notifies = wakes && self.settings.notify;
-        if notifies {
+        if notifies && effect == Effect::Inserted {
+            self.news.add_named(&job.kind, id, due_in);
+        } else if notifies {
             self.news.add_job(&job.kind, due_in);
         }
         notifies

@@ -440,6 +440,7 @@ impl QueueEngine {
             QueuePurpose::Look(look) => self.looked(now, &look, reply.take::<ReadEnds>()?),
             QueuePurpose::Wake => {
                 let woken = reply.take::<Wake>()?;
+                woken.jobs.iter().for_each(|(job, kind)| self.news.add_named(kind, *job, 0.0));
                 woken.kinds.iter().for_each(|kind| self.news.add_job(kind, 0.0));
                 self.news.cancelled.extend(woken.cancelled);
             }

@@ -324,7 +324,7 @@ fn ready_and_scheduled_jobs_of_one_insert_are_announced_apart() {
     let jobs = vec![job("a", 0.0), job("a", 2.0), job("b", 1.5)];
     queue.tell(QueueInput::Call(1, Request::Enqueue(NewJobs::new(jobs))));
     queue.store();
-    for payload in ["v1;a;0", "v1;a,b;1500"] {
+    for payload in ["v1;a;0;job=1", "v1;a,b;1500"] {
         assert!(queue.answers.is_empty(), "the program may end when it has its result");
         assert_eq!(notified(&queue), payload);
         queue.reply(Reply::new::<Notify>(true));

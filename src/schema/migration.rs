@@ -279,6 +279,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0038_keep_late_signals.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 39,
+        name: "claim_by_id",
+        sql: include_str!("../../migrations/0039_claim_by_id.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

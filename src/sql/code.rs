@@ -120,6 +120,12 @@ groups! {
         AGAIN = 3,
     }
 
+    /// Why the function `claim_named` has left a job.
+    left: i32 {
+        LOCKED = 0,
+        NEEDS_SEARCH = 1,
+        NEEDS_LANES = 2,
+    }
     /// The answers of the function `wake_jobs`.
     wake: i32 {
         MAY_START = 0,

@@ -13,6 +13,8 @@ use crate::time::seconds;
 pub(crate) struct News {
     /// Kinds with new jobs that are ready.
     ready: BTreeSet<String>,
+    /// The ID of that job, if there is only one.
+    only_job: Option<i64>,
     /// Kinds with new jobs that are scheduled, and the seconds until the first of them is due.
     due: BTreeMap<String, f64>,
     /// Running jobs that a caller has asked to end.
@@ -32,8 +34,18 @@ impl News {
             && !self.has_left_wakes
     }
 
+    /// Adds a job that workers can claim by its ID, if it is the only ready one.
+    pub(crate) fn add_named(&mut self, kind: &str, job: i64, due_in: f64) {
+        let is_first = self.ready.is_empty() && due_in <= 0.0;
+        self.add_job(kind, due_in);
+        if is_first {
+            self.only_job = Some(job);
+        }
+    }
+
     pub(crate) fn add_job(&mut self, kind: &str, due_in: f64) {
         if due_in <= 0.0 {
+            self.only_job = None;
             if !self.ready.contains(kind) {
                 self.ready.insert(kind.to_owned());
             }
@@ -57,6 +69,10 @@ impl News {
         };
         let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
         let cancelled: Vec<i64> = take(&mut self.cancelled).into_iter().collect();
-        Notify::new(channel, &kinds, due_in, &cancelled)
+        let mut notify = Notify::new(channel, &kinds, due_in, &cancelled);
+        if let Some(job) = self.only_job.take() {
+            notify.payload = notification::with_job(&notify.payload, job);
+        }
+        notify
     }
 }

@@ -16,11 +16,12 @@
 //!
 //! `;wake=17` names a job of these kinds that has a row in the table `wake`. With `;wakes`, a worker that stops leaves some rows there to the others.
 //!
-//! `;job=17` names the only new job. Then one worker looks for it first (`src/worker/notify/first_look.rs`). It tells the others
-//! `v1;*;3153600000000;first=resize,send_email;taken=17`, or `full=` instead of `first=` if it has no more room.
+//! `;job=17` names the only new job, which the worker whose turn it is claims at once (`src/worker/turns.rs`). With `;left=17,18`, a worker
+//! names jobs that it could not start, and with `;passed=17,18` jobs that it has no slot for. `;peers` says that a worker has begun or
+//! ceased to take turns.
 //!
-//! `;commits=1` counts transactions that have enqueued jobs. If they are frequent, one worker sends their notifications for them, and
-//! says so with `;relay=` and its number (`src/worker/notify/relay.rs`).
+//! `;commits=1` counts transactions that have enqueued jobs. If they are frequent, a worker opens the outbox, and says so with `;relay=`
+//! and a number (`src/worker/notify/outbox.rs`).
 
 use std::time::{Duration, SystemTime};
 
@@ -46,19 +47,19 @@ const WAKE: &str = "wake=";
 /// Says that a worker has left rows in the table `wake`.
 const WAKES: &str = "wakes";
 
-/// Begins the part that names jobs that a worker has taken.
-const TAKEN: &str = "taken=";
+/// Begins the part that names jobs that a worker could not start.
+const LEFT: &str = "left=";
 
-/// Begins the kinds for which that worker looks first.
-const FIRST: &str = "first=";
+/// Begins the part that names jobs for which a worker has no slot.
+const PASSED: &str = "passed=";
 
-/// The same, if the worker has no more room.
-const FULL: &str = "full=";
+/// Says that a worker has begun or ceased to take turns.
+const PEERS: &str = "peers";
 
 /// Begins the number of transactions that the notification stands for.
 const COMMITS: &str = "commits=";
 
-/// Begins the number of the worker that relays.
+/// Says that the outbox is in use. Only workers of schema 37 read the number behind it.
 const RELAY: &str = "relay=";
 
 /// Instead of kinds that are too many or cannot be written.
@@ -87,11 +88,13 @@ pub(crate) enum CancelledJobs {
     These(Vec<i64>),
 }
 
-/// Says if the worker that looks first can take more jobs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Room {
-    Some,
-    Full,
+/// The workers that claim a named job at once. The others check it with their next call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Claimant {
+    /// The one whose rank the ID gives.
+    ByRank,
+    None,
+    All,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -108,16 +111,14 @@ pub(crate) struct Notification {
     pub(crate) wake: Option<i64>,
     /// A worker has left rows in the table `wake`.
     pub(crate) wakes: bool,
-    /// The only new job.
-    pub(crate) job: Option<i64>,
-    /// Jobs that a worker has taken.
-    pub(crate) taken: Vec<i64>,
-    /// The kinds for which that worker looks first, if it has room.
-    pub(crate) looks: Option<(Room, Vec<String>)>,
+    /// All jobs that it is about, if it names them.
+    pub(crate) jobs: Option<(Claimant, Vec<i64>)>,
+    /// A worker has begun or ceased to take turns.
+    pub(crate) peers: bool,
     /// How many transactions of applications have enqueued jobs.
     pub(crate) commits: usize,
-    /// The worker that has sent their notifications.
-    pub(crate) relay: Option<i64>,
+    /// The outbox is in use.
+    pub(crate) relay: bool,
 }
 
 impl Notification {
@@ -134,11 +135,10 @@ impl Notification {
             schedules: false,
             wake: None,
             wakes: false,
-            job: None,
-            taken: Vec::new(),
-            looks: None,
+            jobs: None,
+            peers: false,
             commits: 0,
-            relay: None,
+            relay: false,
         }
     }
 
@@ -177,20 +177,28 @@ pub(crate) fn encode_all(kinds: &[&str], due_in: Duration, cancelled: &[i64]) ->
 }
 
 /// The same text, with the only new job, as `notify.sql` writes it.
-#[cfg(test)]
 pub(crate) fn with_job(text: &str, job: i64) -> String {
-    format!("{text};{JOB}{job}")
+    with_jobs(text, Claimant::ByRank, &[job])
 }
 
-/// The text that says that a worker of these kinds has taken these jobs. `None` if the kinds can't be written.
-pub(crate) fn encode_taken(kinds: &[&str], room: Room, taken: &[i64]) -> Option<String> {
-    let names = kinds.join(",");
-    if kinds.is_empty() || !kinds.iter().copied().all(is_plain) || names.len() > MAX_BYTES - TIME_BYTES {
-        return None;
+/// The same text, with the jobs that it is about, unless they are too many.
+pub(crate) fn with_jobs(text: &str, claimant: Claimant, jobs: &[i64]) -> String {
+    let ids: Vec<String> = jobs.iter().map(i64::to_string).collect();
+    let named = format!("{text};{}{}", part_for(claimant), ids.join(","));
+    if named.len() < MAX_BYTES { named } else { text.to_owned() }
+}
+
+fn part_for(claimant: Claimant) -> &'static str {
+    match claimant {
+        Claimant::ByRank => JOB,
+        Claimant::None => LEFT,
+        Claimant::All => PASSED,
     }
-    let looks = if room == Room::Some { FIRST } else { FULL };
-    let taken: Vec<String> = taken.iter().map(i64::to_string).collect();
-    Some(format!("{};{looks}{names};{TAKEN}{}", encode(&[], NEVER), taken.join(",")))
+}
+
+/// The text that says only that a worker has begun or ceased to take turns.
+pub(crate) fn encode_peers() -> String {
+    format!("{};{PEERS}", encode(&[], NEVER))
 }
 
 /// The text that says only that a worker has left rows in the table `wake`.
@@ -227,18 +235,17 @@ fn parts(text: &str) -> Option<Notification> {
     let due_in = Duration::from_millis(parts.next()?.parse().ok()?).min(MAX_DELAY);
     let part = |name| parts.clone().find_map(|part| part.strip_prefix(name));
     let cancelled = part(CANCEL).map_or(CancelledJobs::These(Vec::new()), cancelled);
-    let looks = |name, room| Some((room, part(name)?.split(',').map(str::to_owned).collect()));
+    let jobs = |claimant| Some((claimant, ids(part(part_for(claimant))?)?));
     Some(Notification {
         due_at: part(AT).and_then(instant),
         cancelled,
         schedules: parts.clone().any(|part| part == SCHEDULES),
         wake: part(WAKE).and_then(|job| job.parse().ok()),
         wakes: parts.clone().any(|part| part == WAKES),
-        job: part(JOB).and_then(|job| job.parse().ok()),
-        taken: part(TAKEN).and_then(ids).unwrap_or_default(),
-        looks: looks(FIRST, Room::Some).or_else(|| looks(FULL, Room::Full)),
+        jobs: [Claimant::ByRank, Claimant::None, Claimant::All].into_iter().find_map(jobs),
+        peers: parts.clone().any(|part| part == PEERS),
         commits: part(COMMITS).and_then(|count| count.parse().ok()).unwrap_or(0),
-        relay: part(RELAY).and_then(|sender| sender.parse().ok()),
+        relay: part(RELAY).is_some(),
         ..Notification::about(kinds, due_in)
     })
 }
@@ -347,18 +354,13 @@ mod tests {
     }
 
     #[test]
-    fn a_single_job_is_named_and_whoever_has_taken_it() {
-        let text = with_job(&encode(&["a"], Duration::ZERO), 17);
-        assert_eq!(text, "v1;a;0;job=17");
-        assert_eq!((parse(&text).job, parse("v1;a;0;job=x").job), (Some(17), None));
-        let text = encode_taken(&["a", "b"], Room::Some, &[17, 18]).unwrap();
-        assert_eq!(text, "v1;*;3153600000000;first=a,b;taken=17,18");
-        let told = parse(&text);
-        assert!(!told.is_about_jobs());
-        assert_eq!((told.looks, told.taken), (Some((Room::Some, vec!["a".into(), "b".into()])), vec![17, 18]));
-        let text = encode_taken(&["a"], Room::Full, &[17]).unwrap();
-        assert_eq!(parse(&text).looks, Some((Room::Full, vec!["a".into()])));
-        assert_eq!(encode_taken(&["a;b"], Room::Some, &[17]), None);
+    fn jobs_are_named_unless_they_are_too_many() {
+        assert_eq!(with_job("v1;a;0", 17), "v1;a;0;job=17");
+        for claimant in [Claimant::ByRank, Claimant::None, Claimant::All] {
+            assert_eq!(parse(&with_jobs("v1;a;0", claimant, &[17, 18])).jobs, Some((claimant, vec![17, 18])));
+        }
+        assert_eq!(parse("v1;a;0;job=x"), some(&["a"], 0));
+        assert_eq!(with_jobs("v1;a;0", Claimant::All, &[i64::MAX; 500]), "v1;a;0");
     }
 
     #[test]

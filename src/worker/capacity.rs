@@ -57,10 +57,13 @@ impl<'a> Capacity<'a> {
         Self { kinds, free: jobs, class: Class::Batch(index) }
     }
 
-    /// The same slots for the kinds that fit. If none does, all stay, because a claim needs a kind.
+    /// The same slots for the kinds that fit.
     pub(super) fn only(&self, fits: impl Fn(usize) -> bool) -> Self {
-        let kinds: Vec<_> = self.kinds.iter().filter(|kind| fits(kind.index)).cloned().collect();
-        if kinds.is_empty() { self.clone() } else { Self { kinds, ..*self } }
+        Self { kinds: self.kinds.iter().filter(|kind| fits(kind.index)).cloned().collect(), ..*self }
+    }
+
+    pub(super) fn indexes(&self) -> impl Iterator<Item = usize> {
+        self.kinds.iter().map(|kind| kind.index)
     }
 
     /// True if a claim for so many jobs has to count the names of a kind together.

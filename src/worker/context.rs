@@ -1,5 +1,6 @@
 //! The parts of the worker that a duty may read.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -10,8 +11,12 @@ use super::notice::{Announcement, Notice, Outbox};
 use super::runs::Runs;
 use super::shutdown::Shutdown;
 use super::timer::Timer;
+use super::turns::Ranks;
 use crate::sql::notification::ALL;
 use crate::time::{later, seconds};
+
+/// More jobs than this are for all workers at once.
+const FEW_JOBS: usize = 16;
 
 /// Only the engine has it mutably.
 pub(crate) struct WorkerContext {
@@ -19,6 +24,7 @@ pub(crate) struct WorkerContext {
     pub(crate) rules: Rc<Rules>,
     pub(crate) connections: Connections,
     pub(crate) runs: Runs,
+    pub(crate) ranks: Ranks,
     pub(crate) shutdown: Shutdown,
     pub(crate) out: Outbox,
 }
@@ -27,7 +33,15 @@ impl WorkerContext {
     pub(super) fn new(rules: Rules, now: Instant) -> Self {
         let (rules, out) = (Rc::new(rules), Outbox::default());
         let (runs, shutdown) = (Runs::new(&rules, &out), Shutdown::new(&rules, &out));
-        Self { now, connections: Connections::new(&rules, &out, now), runs, shutdown, rules, out }
+        Self {
+            now,
+            connections: Connections::new(&rules, &out, now),
+            runs,
+            ranks: Ranks::default(),
+            shutdown,
+            rules,
+            out,
+        }
     }
 
     pub(crate) fn after(&self, wait: Duration) -> Instant {
@@ -66,6 +80,19 @@ impl WorkerContext {
 
     pub(crate) fn hears_notifications(&self) -> bool {
         self.connections.listens() && self.connections.is_up(Link::Watch)
+    }
+
+    /// This worker has made these jobs ready. It claims a few by their IDs, and tells all workers of the others.
+    pub(crate) fn made_ready(&self, jobs: &[(i64, String)]) {
+        let are_few = jobs.len() <= FEW_JOBS;
+        let mut others: BTreeSet<&str> = BTreeSet::new();
+        for (job, name) in jobs {
+            match self.rules.kind_index(name) {
+                Some(kind) if are_few => self.out.notice(Notice::MadeReady(kind, *job)),
+                _ => _ = others.insert(name),
+            }
+        }
+        others.into_iter().for_each(|name| self.announce(name, 0.0));
     }
 
     /// Tells all workers, this one too, that a job of this kind is due after `delay` seconds.

@@ -10,8 +10,8 @@ use super::exchange::Exchanger;
 use super::health::{Ping, SchemaCheck};
 use super::lease::{reconcile::Reconciler, renew::Renewer};
 use super::notice::{Admission, Directive, Notice};
-use super::notify::relay::Relay;
 use super::notify::{Notifier, subscription::Subscription};
+use super::notify::{outbox::OutboxBeats, peers::Peers};
 use super::runs::{cancellations::Cancelling, stall::StallDetector};
 use super::status::HealthStatus;
 use super::{Input, Link, Output, Rules};
@@ -71,7 +71,8 @@ impl Engine {
             Scheduled::new(Subscription::default()),
             Scheduled::new(Cancelling::default()),
             Scheduled::new(Notifier::default()),
-            Scheduled::new(Relay::default()),
+            Scheduled::new(Peers::default()),
+            Scheduled::new(OutboxBeats::default()),
             Scheduled::new(StallDetector::default()),
         ];
         others.extend(features(&cx));
@@ -241,6 +242,7 @@ impl Engine {
                         cx.out.notice(Notice::Rescan);
                     }
                 }
+                Directive::Rank(ranks) => cx.ranks = ranks,
                 Directive::Start(jobs) => cx.runs.start(cx.now, jobs),
                 Directive::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),
                 Directive::StartBatch(kind) => cx.runs.start_batch(cx.now, kind),

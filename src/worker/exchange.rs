@@ -52,18 +52,12 @@ impl Duty for Exchanger {
         if let Some(search) = self.claimer.find_rejected(cx) {
             return Some(Call::new(search, |it: &mut Self, cx, _, reply| it.claimer.found_rejected(cx, reply)));
         }
-        if let Some(slice) = self.claimer.slice(cx) {
-            let at = cx.now;
-            return Some(Call::new(slice, move |it: &mut Self, cx, sent, reply| {
-                it.claimer.counted(cx, at, sent, reply)
-            }));
-        }
         if let Some(question) = self.ask_for_batch(cx) {
             return Some(question);
         }
-        // A busy worker always has results, and new jobs arrive during each slow search. So the poll can't wait for a pause.
-        let polls_first = (!self.settler.is_empty() || self.claimer.searches_slowly()) && self.claimer.poll_is_due(cx);
-        let exchange = if polls_first { None } else { self.exchange(cx, link) };
+        // A busy worker always has an exchange to send, so the poll can't wait for a pause.
+        let waits = self.claimer.poll().is_due(cx) || self.claimer.lets_results_wait(cx);
+        let exchange = if waits { None } else { self.exchange(cx, link) };
         exchange.or_else(|| self.poll(cx)).or_else(|| self.find_leftovers(cx)).or_else(|| self.ask_for_batch(cx))
     }
 
@@ -139,14 +133,16 @@ impl Exchanger {
             && config.drain.is_none()
             && config.shared_slots.is_none()
             && cx.rules.kinds.iter().all(|kind| kind.cap.is_none() && kind.reserved == 0 && kind.batch.is_none())
-            && self.claimer.has_plain_backlog()
+            && self.claimer.has_plain_backlog(cx)
             && !self.settler.goes_alone()
             && !self.reconcile_waits
     }
 
     fn poll(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
-        let (poll, sent_at) = (self.claimer.poll(cx)?, cx.now);
-        Some(Call::new(poll, move |it: &mut Self, cx, sent, reply| it.claimer.polled(cx, sent_at, sent, reply)))
+        let (poll, sent_at) = (self.claimer.poll().start(cx)?, cx.now);
+        Some(Call::new(poll, move |it: &mut Self, cx, sent, reply| {
+            it.claimer.poll().answered(cx, sent_at, sent, reply)
+        }))
     }
 
     fn ask_for_batch(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
@@ -155,9 +151,8 @@ impl Exchanger {
             return None;
         }
         let (kind, question) = self.claimer.ask_for_batch(cx)?;
-        let sent_at = cx.now;
-        Some(Call::new(question, move |it: &mut Self, cx, _, reply| {
-            it.claimer.heard_of_batch(cx, kind, sent_at, reply)
+        Some(Call::new(question, move |it: &mut Self, cx, sent, reply| {
+            it.claimer.heard_of_batch(cx, kind, sent, reply)
         }))
     }
 
@@ -171,6 +166,9 @@ impl Exchanger {
         let is_split = cx.connections.is_up(Link::Second) && self.second_helps(cx);
         let most = if is_split { cx.rules.config.concurrency.div_ceil(2) } else { usize::MAX };
         let settle = self.settler.batch(cx, link, most);
+        if let (Some(settle), Link::Work) = (&settle, link) {
+            self.claimer.settling(cx, &self.settler.kinds_of(&settle.rows));
+        }
         let mut claim = match &settle {
             Some(_) if self.settler.goes_alone() => None,
             settle => self.claimer.claim(cx, link, settle.as_ref().map_or(&[], |settle| &settle.rows)),
@@ -199,6 +197,7 @@ impl Exchanger {
         self.is_exchanging &= link != Link::Work;
         let reply = reply.map_err(|fault| self.failed(cx, link, sent, fault))?;
         let rows = sent.settle.as_ref().map_or(&[][..], |settle| &settle.rows);
+        self.claimer.settled(cx, link, &self.settler.kinds_of(rows));
         self.settler.settled(cx, sent_at, rows, reply.settled);
         if let Some((claim, claimed)) = sent.claim.as_ref().zip(reply.claim) {
             self.settler.gather(cx, sent_at);
@@ -211,7 +210,7 @@ impl Exchanger {
     fn failed(&mut self, cx: &WorkerContext, link: Link, sent: &SettleAndClaim, fault: &Fault) -> Resend {
         let is_rejected = fault.kind == FaultKind::Statement;
         if let Some(claim) = &sent.claim {
-            self.claimer.failed(link, claim, Some(fault).filter(|_| is_rejected && sent.settle.is_none()));
+            self.claimer.failed(cx, link, claim, Some(fault).filter(|_| is_rejected && sent.settle.is_none()));
             if !cx.connections.is_up(link) {
                 cx.out.notice(Notice::ClaimInDoubt);
             }
@@ -219,7 +218,7 @@ impl Exchanger {
         if let Some(settle) = &sent.settle {
             self.settler.failed(cx, &settle.rows, Some(fault).filter(|_| is_rejected && sent.claim.is_none()));
         }
-        let can_shrink = sent.claim.as_ref().is_none_or(|claim| claim.want > 1);
+        let can_shrink = sent.claim.as_ref().is_none_or(|claim| claim.want > 1 || claim.named.is_some());
         if is_rejected && can_shrink { Resend::In(Duration::ZERO) } else { Resend::WithBackoff }
     }
 }

@@ -34,6 +34,7 @@ mod shutdown;
 pub(crate) mod shutdown_report;
 pub(crate) mod status;
 pub(crate) mod timer;
+pub(crate) mod turns;
 
 #[cfg(test)]
 pub(crate) mod tests;

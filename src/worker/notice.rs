@@ -6,15 +6,17 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use super::queries::next_work::WorkAhead;
+use super::queries::relay::OutboxState;
 use super::runs::result::RunResult;
 use super::runs::run::RowState;
 use super::shutdown_report::LeftReason;
+use super::turns::Ranks;
 use super::{Link, Output};
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
-use crate::sql::notification::CancelledJobs;
+use crate::sql::notification::{CancelledJobs, Claimant};
 
 /// A message for all duties.
 #[derive(Debug)]
@@ -33,8 +35,16 @@ pub(crate) enum Notice {
     /// These running jobs may have been cancelled.
     CancelRequested(CancelledJobs),
     SchedulesChanged,
-    /// Transactions have enqueued jobs. With the worker that has sent their notifications, unless they did it themselves.
-    Commits(usize, Option<i64>),
+    /// A worker has begun or ceased to take turns.
+    PeersChanged,
+    /// A transaction has enqueued jobs, and has sent their notification itself.
+    Committed,
+    Outbox(OutboxState),
+    /// It is this worker's turn to empty the outbox.
+    Beat,
+    /// A claim does that.
+    BeatTaken,
+    BeatFailed,
     /// Other workers should hear of this.
     Announce(Announcement),
 
@@ -42,10 +52,10 @@ pub(crate) enum Notice {
     Claimable,
     /// The same for the kind with this index.
     Ready(usize),
-    /// The same, because this job was enqueued.
-    NewJob(usize, i64),
-    /// New jobs may fill all slots, so their claim must also see the urgent jobs that were left to others or not announced yet.
-    SeveralJobs,
+    /// All workers have heard that this job of that kind is ready.
+    Named(usize, i64, Claimant),
+    /// This worker has made that job ready, so no other claims it at once.
+    MadeReady(usize, i64),
     /// A job for this worker will be due at this time.
     DueAt(Instant),
     /// The wait of this job may be over.
@@ -107,6 +117,8 @@ pub(crate) enum Outage {
 #[derive(Debug)]
 pub(crate) enum Announcement {
     Ready(String),
+    /// A ready job, with the names of its kind.
+    Job(Vec<&'static str>, i64, Claimant),
     Due(String, Instant),
     /// Jobs of an unknown kind are ready.
     Any,
@@ -151,6 +163,7 @@ pub(super) enum Directive {
     Notice(Notice),
     /// The result of a check of the schema.
     Admit(Admission),
+    Rank(Ranks),
     Start(Vec<ClaimedJob>),
     /// Jobs that were claimed for open batches.
     Fill(Vec<ClaimedJob>),

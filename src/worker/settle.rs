@@ -22,6 +22,7 @@ use crate::connection::fault::Fault;
 use crate::job::backoff::Retry;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
+use crate::sql::notification::Claimant;
 use crate::text;
 use crate::worker::prelude::*;
 
@@ -124,6 +125,11 @@ impl Settler {
     /// The runs whose results are not answered yet.
     pub(super) fn runs(&self) -> impl Iterator<Item = RunId> {
         self.pending.keys().copied()
+    }
+
+    /// The kinds of these results, which are not answered yet.
+    pub(super) fn kinds_of(&self, rows: &[Settlement]) -> BTreeSet<usize> {
+        rows.iter().filter_map(|row| self.pending.get(&row.id)?.result.kind).collect()
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -279,7 +285,7 @@ fn completed_itself(cx: &WorkerContext, mut result: Box<RunResult>) {
 fn stored(cx: &WorkerContext, result: Box<RunResult>, row: RowState) {
     let Settlement { id, outcome, delay, .. } = result.settlement;
     let is_pending = matches!(outcome, JournalEvent::Retried | JournalEvent::Paused | JournalEvent::Released);
-    if let Some(rule) = cx.rules.kind(result.kind) {
+    if let Some((index, rule)) = result.kind.zip(cx.rules.kind(result.kind)) {
         let (job, run, kind) = (id.job_id(), id.run_count(), rule.kind);
         let ran = cx.runs.get(id).and_then(|run| run.ran).unwrap_or_default();
         cx.out.observe(match result.counts_as {
@@ -288,7 +294,12 @@ fn stored(cx: &WorkerContext, result: Box<RunResult>, row: RowState) {
             _ => Event::Settled { job, run, kind, outcome, ran, error: result.settlement.error() },
         });
         // We don't know under which name the job is stored.
-        rule.names().filter(|_| is_pending).for_each(|name| cx.announce(name, delay));
+        if outcome == JournalEvent::Retried && delay <= 0.0 {
+            cx.out.notice(Notice::Announce(Announcement::Job(rule.names().collect(), id.job, Claimant::None)));
+            cx.out.notice(Notice::MadeReady(index, id.job));
+        } else if is_pending {
+            rule.names().for_each(|name| cx.announce(name, delay));
+        }
     } else if is_pending {
         // It got its event when the row was found.
         cx.out.notice(Notice::Announce(Announcement::Any));

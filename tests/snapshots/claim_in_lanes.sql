@@ -10,9 +10,26 @@
 SELECT c.*,
   -- It is no field of claim_row, because a change of that type would fail the prepared claims of running workers.
   CASE WHEN c.failure_count > 0 THEN (SELECT l.batch_limit FROM "venturi".live l WHERE l.id = c.id) END AS batch_limit,
-  -- The kinds that have limits, in the first row only.
+  -- In the first row only:
+  --   limited_kinds   the kinds that have limits or cool down
+  --   places          for each of them, how many of its jobs may run at once. 1 if lanes or other names have rules, too. NULL: any number
+  --   gaps            for each of them, the seconds between two starts under its rate in all, unless lanes have one. Only beside `free_in`
+  --   waiting_kinds   those that `free_in` and `busy` are about (NULL: all)
   CASE WHEN c.id IS NULL THEN ARRAY(
-    SELECT p.kind FROM "venturi".kind_state p WHERE p.needs = 1 AND array_position($3::text[] || ''::text, p.kind) > 0 ORDER BY p.kind) END AS limited_kinds,
+    SELECT p.kind FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS limited_kinds,
+  CASE WHEN c.id IS NULL THEN ARRAY(
+    SELECT CASE WHEN p.names IS NOT NULL THEN 1 ELSE (
+      -- The kind itself has two rows at most.
+      SELECT min(CASE WHEN l.lane > '' OR l.ordered OR l.per_lane IS NOT NULL THEN 1 ELSE l.in_all END)
+      FROM (SELECT l.* FROM "venturi".limits l WHERE l.kind = p.kind LIMIT 3) l) END
+    FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS places,
+  CASE WHEN c.free_in IS NOT NULL THEN ARRAY(
+    SELECT (
+      SELECT max(greatest(l.kind_period, 0.000001) / l.kind_starts) FROM "venturi".limits l
+      WHERE l.kind = p.kind AND l.lane = '' AND l.kind_starts > 0 AND l.lane_starts IS NULL)
+    FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS gaps,
+  CASE WHEN (c.busy OR c.free_in IS NOT NULL) AND cardinality($3::text[]) > 1
+       THEN "venturi".waiting_kinds(($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool), c.reached) END AS waiting_kinds,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()

@@ -2,12 +2,7 @@
 -- claim: take up to `want` ready jobs of the given kinds, in the order of priority, created_at and id.
 -- Paused kinds are left alone, and kinds that need more than this code knows. A suspect is a job that was lost with its worker twice
 -- in a row or before its last attempt, or whose batch has panicked. It may be the cause, so a worker runs one of them at a time.
--- Rows: the claimed jobs, in no order, each with
---   looked bigint       candidates read. If looked > rows < want, other workers took some first: ask again with twice the spare
---                       rows, and then with claim_locking.
---   stale bool          the lease of another worker has run out, so stale.sql will find something
---   looked_for float8   seconds until the rows were found and locked
---   has_lanes bool      NULL beside a job. A row without one says if some of the kinds have limits or ready jobs in lanes
+-- Rows: the first has no job, but the columns of parts/seen.sql. The others are the claimed jobs, in no order, each with
 --   suspect bool        this job is one
 --   batch_limit int     the most jobs in its batch. NULL: any number
 --   too_late bool       this job should have started earlier, so it must not start any more
@@ -19,8 +14,10 @@ WITH
 -- Jobs in lanes or with limits may be more urgent. So a claim takes nothing when it finds the first ones.
 --   $12 finds_lanes bool
 lanes AS MATERIALIZED (
-  SELECT $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
-                        OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS found),
+  SELECT clock_timestamp() AS began, ARRAY(
+    (SELECT w.kind FROM "venturi".live w WHERE $12::bool AND w.state = -1 AND w.kind = ANY ($3::text[]) AND w.lane > '' LIMIT 1)
+    UNION ALL
+    SELECT p.kind FROM "venturi".kind_state p WHERE $12::bool AND p.kind = ANY ($3::text[]) AND p.needs = 1) AS kinds),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)
@@ -31,10 +28,10 @@ lanes AS MATERIALIZED (
 --   $10 suspect bool        whether to take a suspect
 --   $11 past int            how many of the first rows to leave to another claim of this worker
 candidates AS MATERIALIZED (
-  SELECT c.*, k.began
+  SELECT c.*
   FROM (
-    -- The kinds that may be claimed now, and when the search through them began.
-    SELECT u.*, (SELECT clock_timestamp()) AS began
+    -- The kinds that may be claimed now.
+    SELECT u.*
     FROM unnest($3::text[], $4::int[]) WITH ORDINALITY u (kind, room, nth)
     WHERE u.kind <> ALL (
       -- The kinds whose jobs this worker leaves alone: they are paused, or need more than its code knows. An array, so that the
@@ -51,7 +48,7 @@ candidates AS MATERIALIZED (
     FROM generate_series($5::int, CASE WHEN $14::bigint[] = '{}' THEN $5::int ELSE 2 END) p (priority)
     CROSS JOIN LATERAL (
       SELECT r.ctid AS tid, r.priority, r.created_at, r.id, r.losses FROM "venturi".live r
-      WHERE r.state = 0 AND r.kind = k.kind AND r.priority <= CASE WHEN $14::bigint[] = '{}' THEN 32767 ELSE p.priority END
+      WHERE r.state = 0 AND r.kind = k.kind AND r.priority <= CASE WHEN $14::bigint[] = '{}' OR p.priority = 2 THEN 32767 ELSE p.priority END
         AND (r.priority, r.created_at, r.id) >= (
           p.priority - num_nulls(($13::timestamptz[])[3 * k.nth - 2 + p.priority]),
           coalesce(($13::timestamptz[])[3 * k.nth - 2 + p.priority], 'infinity'),
@@ -68,10 +65,8 @@ candidates AS MATERIALIZED (
       LIMIT least(k.room, $6::int + $7::int + $11::int) FOR NO KEY UPDATE OF r SKIP LOCKED) h
     LIMIT least(k.room, $6::int + $7::int + $11::int)) c
   ORDER BY c.priority, c.created_at, c.id
-  LIMIT CASE WHEN (TABLE lanes) THEN 0 ELSE $6::int + $7::int END OFFSET $11::int),
+  LIMIT CASE WHEN (SELECT l.kinds <> '{}' FROM lanes l) THEN 0 ELSE $6::int + $7::int END OFFSET $11::int),
 taken AS (
-  -- Claims as many candidates as the worker wants, and of the suspects one at most.
-  --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
   -- Claims the locked rows, and returns their jobs.
   --   $1 worker text          unique for each start of a worker
   --   $2 leases float8[]      seconds, one per kind
@@ -91,12 +86,25 @@ taken AS (
   RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
     j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, CASE WHEN j.failure_count > 0 THEN j.batch_limit END AS batch_limit,
     j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
-    coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
-    (SELECT count(*) FROM candidates) AS looked,
-    (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
-    (SELECT EXISTS (
-      SELECT 1 FROM "venturi".live s
-      WHERE s.state = 2 AND s.claim_expires_at < now()
-        AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
-        AND s.claimed_by <> $1::text)) AS stale)
-SELECT t.*, nullif(l.found, false) AS has_lanes FROM lanes l LEFT JOIN taken t ON true WHERE l.found OR t.id IS NOT NULL
+    coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload)
+SELECT t.*,
+  -- What a search has seen. The server computes the columns in this order.
+  --   lane_kinds text[]   the kinds with limits, and one with ready jobs in lanes. If there are any, it has taken nothing
+  --   looked bigint       candidates read. If it has fewer jobs than that and than it wants, other transactions hold the rest
+  --   looked_for float8   seconds until the candidates were found
+  --   oldest timestamptz  the age of the oldest one
+  --   at timestamptz      it has seen all that was committed by then
+  --   stale bool          the lease of another worker has run out within the last $8 seconds, so stale.sql will find something
+  (SELECT l.kinds FROM lanes l) AS lane_kinds,
+  (SELECT count(*) FROM candidates) AS looked,
+  (SELECT date_part('epoch', clock_timestamp() - l.began) FROM lanes l) AS looked_for,
+  (SELECT min(c.created_at) FROM candidates c) AS oldest,
+  now() AS at,
+  (SELECT EXISTS (
+    SELECT 1 FROM "venturi".live s
+    WHERE s.state = 2 AND s.claim_expires_at < now()
+      AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
+      AND s.claimed_by <> $1::text)) AS stale
+FROM (SELECT) one LEFT JOIN taken t ON false
+UNION ALL
+SELECT t.*, NULL, NULL, NULL, NULL, NULL, NULL FROM taken t

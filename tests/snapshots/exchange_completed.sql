@@ -1,7 +1,7 @@
 -- exchange_completed: a variant of this:
 -- exchange: settle runs that all completed, and claim, in one statement, which needs no BEGIN and no COMMIT around it.
 -- The parameters are those of the claim, and behind them those of the settlement without the worker, which both have.
--- Rows: the first has ids and runs as settle_completed, and has_lanes; the others are those of claim.
+-- Rows: those of claim. The first also has ids and runs as settle_completed.
 -- Locks: as settle_completed and claim; never waits.  Index: as these.
 WITH
 -- Stores the jobs that a worker has completed.
@@ -33,8 +33,10 @@ done AS (
 -- Jobs in lanes or with limits may be more urgent. So a claim takes nothing when it finds the first ones.
 --   $12 finds_lanes bool
 lanes AS MATERIALIZED (
-  SELECT $12::bool AND (EXISTS (SELECT FROM "venturi".live w WHERE w.state = -1 AND w.kind = ANY ($3::text[]))
-                        OR EXISTS (SELECT FROM "venturi".kind_state p WHERE p.kind = ANY ($3::text[]) AND p.needs = 1)) AS found),
+  SELECT clock_timestamp() AS began, ARRAY(
+    (SELECT w.kind FROM "venturi".live w WHERE $12::bool AND w.state = -1 AND w.kind = ANY ($3::text[]) AND w.lane > '' LIMIT 1)
+    UNION ALL
+    SELECT p.kind FROM "venturi".kind_state p WHERE $12::bool AND p.kind = ANY ($3::text[]) AND p.needs = 1) AS kinds),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)
@@ -45,14 +47,14 @@ lanes AS MATERIALIZED (
 --   $10 suspect bool        whether to take a suspect
 --   $11 past int            how many of the first rows to leave to another claim of this worker
 candidates AS MATERIALIZED (
-  SELECT c.*, k.began
+  SELECT c.*
   FROM (
     -- No more kinds than rows are needed: those whose first rows come first. Each of them has a row that comes before all rows of the
     -- others. For 16 jobs among 100 kinds of 100 rows each this takes 1.05 ms instead of 1.45 ms.
     SELECT k.*
     FROM (
-      -- The kinds that may be claimed now, and when the search through them began.
-      SELECT u.*, (SELECT clock_timestamp()) AS began
+      -- The kinds that may be claimed now.
+      SELECT u.*
       FROM unnest($3::text[], $4::int[]) WITH ORDINALITY u (kind, room, nth)
       WHERE u.kind <> ALL (
         -- The kinds whose jobs this worker leaves alone: they are paused, or need more than its code knows. An array, so that the
@@ -69,7 +71,7 @@ candidates AS MATERIALIZED (
       FROM generate_series($5::int, CASE WHEN $14::bigint[] = '{}' THEN $5::int ELSE 2 END) p (priority)
       CROSS JOIN LATERAL (
         SELECT r.ctid AS tid, r.priority, r.created_at, r.id, r.losses FROM "venturi".live r
-        WHERE r.state = 0 AND r.kind = k.kind AND r.priority <= CASE WHEN $14::bigint[] = '{}' THEN 32767 ELSE p.priority END
+        WHERE r.state = 0 AND r.kind = k.kind AND r.priority <= CASE WHEN $14::bigint[] = '{}' OR p.priority = 2 THEN 32767 ELSE p.priority END
           AND (r.priority, r.created_at, r.id) >= (
             p.priority - num_nulls(($13::timestamptz[])[3 * k.nth - 2 + p.priority]),
             coalesce(($13::timestamptz[])[3 * k.nth - 2 + p.priority], 'infinity'),
@@ -99,7 +101,7 @@ candidates AS MATERIALIZED (
     FROM generate_series($5::int, CASE WHEN $14::bigint[] = '{}' THEN $5::int ELSE 2 END) p (priority)
     CROSS JOIN LATERAL (
       SELECT r.ctid AS tid, r.priority, r.created_at, r.id, r.losses FROM "venturi".live r
-      WHERE r.state = 0 AND r.kind = k.kind AND r.priority <= CASE WHEN $14::bigint[] = '{}' THEN 32767 ELSE p.priority END
+      WHERE r.state = 0 AND r.kind = k.kind AND r.priority <= CASE WHEN $14::bigint[] = '{}' OR p.priority = 2 THEN 32767 ELSE p.priority END
         AND (r.priority, r.created_at, r.id) >= (
           p.priority - num_nulls(($13::timestamptz[])[3 * k.nth - 2 + p.priority]),
           coalesce(($13::timestamptz[])[3 * k.nth - 2 + p.priority], 'infinity'),
@@ -116,10 +118,8 @@ candidates AS MATERIALIZED (
       LIMIT least(k.room, $6::int + $7::int + $11::int)) h
     LIMIT least(k.room, $6::int + $7::int + $11::int)) c
   ORDER BY c.priority, c.created_at, c.id
-  LIMIT CASE WHEN (TABLE lanes) THEN 0 ELSE $6::int + $7::int END OFFSET $11::int),
+  LIMIT CASE WHEN (SELECT l.kinds <> '{}' FROM lanes l) THEN 0 ELSE $6::int + $7::int END OFFSET $11::int),
 taken AS (
-  -- Claims as many candidates as the worker wants, and of the suspects one at most.
-  --   $8 look_back float8     seconds: how far behind now() an expired lease may lie to count as stale
   -- Claims the locked rows, and returns their jobs.
   --   $1 worker text          unique for each start of a worker
   --   $2 leases float8[]      seconds, one per kind
@@ -154,16 +154,26 @@ taken AS (
   RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
     j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, CASE WHEN j.failure_count > 0 THEN j.batch_limit END AS batch_limit,
     j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
-    coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload,
-    (SELECT count(*) FROM candidates) AS looked,
-    (SELECT extract(epoch FROM clock_timestamp() - min(began))::float8 FROM candidates) AS looked_for,
-    (SELECT EXISTS (
-      SELECT 1 FROM "venturi".live s
-      WHERE s.state = 2 AND s.claim_expires_at < now()
-        AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
-        AND s.claimed_by <> $1::text)) AS stale)
-SELECT d.ids, d.runs, t.*, (TABLE lanes) AS has_lanes
+    coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload)
+SELECT d.ids, d.runs, t.*,
+  -- What a search has seen. The server computes the columns in this order.
+  --   lane_kinds text[]   the kinds with limits, and one with ready jobs in lanes. If there are any, it has taken nothing
+  --   looked bigint       candidates read. If it has fewer jobs than that and than it wants, other transactions hold the rest
+  --   looked_for float8   seconds until the candidates were found
+  --   oldest timestamptz  the age of the oldest one
+  --   at timestamptz      it has seen all that was committed by then
+  --   stale bool          the lease of another worker has run out within the last $8 seconds, so stale.sql will find something
+  (SELECT l.kinds FROM lanes l) AS lane_kinds,
+  (SELECT count(*) FROM candidates) AS looked,
+  (SELECT date_part('epoch', clock_timestamp() - l.began) FROM lanes l) AS looked_for,
+  (SELECT min(c.created_at) FROM candidates c) AS oldest,
+  now() AS at,
+  (SELECT EXISTS (
+    SELECT 1 FROM "venturi".live s
+    WHERE s.state = 2 AND s.claim_expires_at < now()
+      AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
+      AND s.claimed_by <> $1::text)) AS stale
 FROM (SELECT array_agg(id) AS ids, array_agg(run_count) AS runs FROM done) d
 LEFT JOIN taken t ON false
 UNION ALL
-SELECT NULL, NULL, t.*, NULL FROM taken t
+SELECT NULL, NULL, t.*, NULL, NULL, NULL, NULL, NULL, NULL FROM taken t

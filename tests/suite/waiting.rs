@@ -186,7 +186,7 @@ pub(crate) fn no_notification_is_sent_for_a_kind_that_no_worker_runs(front: &dyn
     let first = eventually("the worker was told of its own", || {
         let mut notifications = bystander.notifications();
         let heard = notifications.timeout_iter(50 * MS).next().expect("the session lives");
-        heard.map(|it| it.payload().to_owned())
+        heard.map(|it| it.payload().to_owned()).filter(|it| !it.ends_with(";peers"))
     });
     assert!(first.starts_with("v1;plain;0;job="), "no notification came before it: {first}");
 }

@@ -1,7 +1,7 @@
 -- Notifications for jobs that are enqueued in a transaction of the application.
 --
 -- NOTIFY holds one lock of the whole server until its commit is on disk, so such commits share no flush. While they are frequent, a
--- worker opens the outbox for a second at a time. Transactions then store their notifications, and the worker sends them.
+-- worker opens the outbox for a second at a time. Transactions then store their notifications, and workers take them in turns.
 -- No transaction relies on another one, so a rollback or a long transaction delays no other job.
 
 -- The key of an advisory lock of this schema's outbox.
@@ -46,60 +46,88 @@ BEGIN
 END
 $venturi_announce_jobs$;
 
--- Sends the notifications in the outbox, and tells the other workers that `sender` relays.
---   extends   keep the outbox open for another second
--- Returns 'open', 'closing' while transactions that have used the outbox have not ended, or 'over'.
--- It does not wait for the disk, because after a crash each worker looks for jobs anyway.
-CREATE OR REPLACE FUNCTION {schema}.relay_news(sender bigint, extends boolean) RETURNS text
+-- Empties the outbox, and keeps it open while 20 transactions a second use it. The caller has to claim the jobs or to send their news.
+--   opens    open it for a second, however few have used it
+-- Returns
+--   state    'open', 'closing' while transactions that have used the outbox have not ended, or 'over'. NULL: another worker is at it
+--   renewed  it is open for another second
+CREATE OR REPLACE FUNCTION {schema}.take_news(
+  opens boolean, OUT state text, OUT renewed boolean, OUT commits int, OUT jobs bigint[], OUT news text[])
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
-SET lock_timeout = '1s'
-AS $venturi_relay_news$
+SET lock_timeout = '250ms'
+AS $venturi_take_news$
+#variable_conflict use_variable
 DECLARE
-  channel CONSTANT text := (current_schemas(false))[2];
+  enough  CONSTANT int := 20;
   latest  record;
   remains interval;
   is_open boolean;
-  renews  boolean;
   ends    boolean := false;
   seen    txid_snapshot;
-  sent    record;
 BEGIN
   IF NOT session_may_insert('turn') THEN
     RAISE EXCEPTION 'venturi: only the role of a worker may relay notifications' USING ERRCODE = '42501';
   ELSIF NOT pg_try_advisory_xact_lock(outbox_key('relay')) THEN
-    RETURN 'closing';
+    RETURN;
   END IF;
   SELECT r.* INTO latest FROM relay r ORDER BY r.open_until DESC LIMIT 1;
-  IF NOT extends AND latest.is_over IS NOT FALSE THEN
-    RETURN 'over';
+  IF NOT opens AND latest.is_over IS NOT FALSE THEN
+    state := 'over';
+    RETURN;
   END IF;
-  PERFORM set_config('synchronous_commit', 'off', true);
   remains := latest.open_until - clock_timestamp();
   is_open := latest.is_over IS FALSE AND remains BETWEEN '0' AND '2 s';
-  renews  := extends AND (NOT is_open OR remains < '0.75 s');
-  IF NOT extends AND NOT is_open THEN
+  IF NOT opens AND NOT is_open THEN
     ends := pg_try_advisory_xact_lock(outbox_key('write'));
   END IF;
 
-  -- The bounds step over deleted rows that an old snapshot keeps. Many jobs are for all workers at once, so they are not named.
+  -- The bounds step over deleted rows that an old snapshot keeps.
   seen := txid_current_snapshot();
   WITH taken AS (
     DELETE FROM outbox o WHERE o.ctid = ANY (ARRAY(
       SELECT n.ctid FROM outbox n WHERE n.xid >= coalesce(latest.next_xid, 0)
       UNION ALL SELECT n.ctid FROM outbox n WHERE n.xid = ANY (latest.open_xids)))
     RETURNING o.*)
-  SELECT count(DISTINCT t.xid) AS commits,
-    count(pg_notify(channel, concat(t.news, CASE WHEN (SELECT count(*) FROM taken) <= 16 THEN ';job=' || t.job END)))
-  INTO sent FROM taken t;
+  SELECT count(*) FILTER (WHERE t.nth = 1), array_agg(t.job), array_agg(t.news) INTO commits, jobs, news FROM taken t;
 
-  IF renews OR ends THEN
+  renewed := CASE WHEN is_open THEN remains < '0.75 s' AND (opens OR latest.commits + commits >= enough) ELSE opens END;
+  IF renewed OR ends THEN
     DELETE FROM relay r WHERE r.open_until = latest.open_until;
     INSERT INTO relay VALUES (clock_timestamp() + interval '1 s', txid_snapshot_xmax(seen), ends, ARRAY(SELECT txid_snapshot_xip(seen)));
+  ELSIF commits > 0 AND latest.commits < enough THEN
+    UPDATE relay r SET commits = r.commits + commits WHERE r.open_until = latest.open_until;
   END IF;
-  IF renews OR sent.commits > 0 THEN
-    PERFORM pg_notify(channel, format('v1;*;3153600000000;relay=%s;commits=%s', coalesce(sender, 0), sent.commits));
+  state := CASE WHEN ends THEN 'over' WHEN opens OR is_open THEN 'open' ELSE 'closing' END;
+END
+$venturi_take_news$;
+
+-- Sends what take_news has returned, except for the jobs in `kept`. Many jobs are for all workers at once, so they are not named.
+CREATE OR REPLACE FUNCTION {schema}.send_news(jobs bigint[], news text[], kept bigint[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_send_news$
+BEGIN
+  PERFORM pg_notify((current_schemas(false))[2], concat(n.news, CASE WHEN count(*) OVER () <= 16 THEN ';job=' || n.job END))
+  FROM unnest(jobs, news) n (job, news) WHERE (n.job = ANY (kept)) IS NOT TRUE;
+END
+$venturi_send_news$;
+
+-- Sends all notifications in the outbox, and says that it is in use. Workers of schema 37 then leave it to `sender`.
+--   extends   as `opens` in take_news
+-- Returns the state of the outbox, or 'open' while another worker is at it.
+-- It does not wait for the disk, because after a crash each worker looks for jobs anyway.
+CREATE OR REPLACE FUNCTION {schema}.relay_news(sender bigint, extends boolean) RETURNS text
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_relay_news$
+DECLARE
+  taken CONSTANT record := take_news(extends);
+BEGIN
+  PERFORM set_config('synchronous_commit', 'off', true);
+  IF taken.renewed OR taken.news IS NOT NULL THEN
+    PERFORM send_news(taken.jobs, taken.news, '{}');
+    PERFORM pg_notify((current_schemas(false))[2], format('v1;*;3153600000000;relay=%s;commits=%s', coalesce(sender, 0), taken.commits));
   END IF;
-  RETURN CASE WHEN ends THEN 'over' WHEN extends OR is_open THEN 'open' ELSE 'closing' END;
+  RETURN coalesce(taken.state, 'open');
 END
 $venturi_relay_news$;

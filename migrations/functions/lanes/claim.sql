@@ -146,6 +146,12 @@ BEGIN
     free_in := date_part('epoch', survey.opens_at) - date_part('epoch', began);
   END IF;
 
+  IF survey.queues = '{}' AND changed.lanes = '{}' THEN
+    tids := '{}';
+    at   := began;
+    RETURN;
+  END IF;
+
   queue := CASE WHEN changed.lanes = '{}' THEN only_queue(survey.queues) END;
   IF queue.first_job IS NULL AND survey.room[queue.place] > 0 THEN
     at      := clock_timestamp();

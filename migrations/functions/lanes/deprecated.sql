@@ -66,3 +66,13 @@ AS $venturi_mark_undone$ BEGIN END $venturi_mark_undone$;
 CREATE OR REPLACE FUNCTION {schema}.lock_cooldowns(all_names text[]) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_lock_cooldowns$ BEGIN END $venturi_lock_cooldowns$;
+
+-- Workers of schema 37 ask this way.
+CREATE OR REPLACE FUNCTION {schema}.batch_due(kinds text[], size int, linger double precision, OUT due timestamptz, OUT has_rate boolean)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_batch_due$
+BEGIN
+  SELECT b.due, b.has_rate INTO due, has_rate FROM next_batch(kinds, size, linger, '-infinity') b;
+END
+$venturi_batch_due$;

@@ -52,6 +52,17 @@ BEGIN
 END
 $venturi_survey_queues$;
 
+-- The kinds in which a claim has left work, so that the worker tries only those again. An empty name stands for shared lanes.
+--   start   as claim_by_turns has returned it
+CREATE OR REPLACE FUNCTION {schema}.waiting_kinds(claim {schema}.claim_request, start text) RETURNS text[]
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_waiting_kinds$
+BEGIN
+  RETURN ARRAY(SELECT q.kind FROM survey_queues(claim, split_part(start, '/', 1)::claim_cursor, clock_timestamp()) s, unnest(s.queues) q);
+END
+$venturi_waiting_kinds$;
+
 -- Looks for the oldest lane of each queue in the next 500 turns, and keeps it in the cursor. Each slot pays for 10 turns, and the
 -- next search waits until the last one is paid. So short rounds are searched by each claim, and long ones once in 50 slots.
 CREATE OR REPLACE FUNCTION {schema}.find_old_lanes(

@@ -162,7 +162,7 @@ $venturi_resume_jobs$;
 
 -- Does what the rows of `wake` ask for: those of these jobs, and with `after` those of the next jobs behind that id.
 -- Rows, by answer:
---   may_start         jobs of `kind` may start
+--   may_start         the job may start. Without one, any job of `kind` may
 --   ask_again         ask for the job again. `kind` is empty if a child of it was cancelled, because older workers would reject a new answer
 --   cancel_requested  the job's run was asked to end
 --   next_page         `job` is the next `after`
@@ -199,7 +199,7 @@ BEGIN
     RETURN QUERY
     SELECT r.* FROM cancel_jobs(wanted.ids, true, true, wanted.cancelled_by, true) c
     CROSS JOIN LATERAL (
-      SELECT c.job, {wake.may_start}, c.held_up WHERE c.answer = {cancel.cancelled} AND c.held_up IS NOT NULL
+      SELECT NULL::bigint, {wake.may_start}, c.held_up WHERE c.answer = {cancel.cancelled} AND c.held_up IS NOT NULL
       UNION ALL SELECT c.parent, {wake.ask_again}, '' WHERE c.parent IS NOT NULL
       UNION ALL SELECT c.job, CASE c.answer WHEN {cancel.requested} THEN {wake.cancel_requested} ELSE {wake.ask_again} END, NULL
         WHERE c.answer IN ({cancel.requested}, {cancel.busy_descendant}, {cancel.has_descendants_left})) r;

@@ -190,8 +190,8 @@ impl Scheduler {
         }
         for FiredJob { schedule, job, kind } in jobs {
             // The server notifies workers, but this one may not listen.
-            if cx.rules.kind_index(&kind).is_some() {
-                cx.out.notice(Notice::Claimable);
+            if let Some(kind) = cx.rules.kind_index(&kind) {
+                cx.out.notice(Notice::Ready(kind));
             }
             cx.out.observe(Event::ScheduleFired { schedule, job, kind });
         }

@@ -14,7 +14,9 @@ pub(crate) struct Wake {
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Woken {
-    /// Jobs of these kinds may start.
+    /// The IDs and kinds of the jobs that are ready now.
+    pub(crate) jobs: Vec<(i64, String)>,
+    /// Other jobs of these kinds may start.
     pub(crate) kinds: Vec<String>,
     /// Jobs to ask for again, mostly because they are locked.
     pub(crate) again: Vec<i64>,
@@ -63,7 +65,10 @@ fn woken(rows: &[Row]) -> Result<Woken, ReadError> {
     let mut woken = Woken::default();
     for row in rows {
         match get::<i32>(row, "answer")? {
-            code::wake::MAY_START => woken.kinds.push(get(row, "kind")?),
+            code::wake::MAY_START => match get(row, "job")? {
+                Some(job) => woken.jobs.push((job, get(row, "kind")?)),
+                None => woken.kinds.push(get(row, "kind")?),
+            },
             code::wake::ASK_AGAIN => {
                 woken.again.push(get(row, "job")?);
                 woken.has_progressed |= get::<Option<&str>>(row, "kind")?.is_some();

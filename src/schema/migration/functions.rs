@@ -7,6 +7,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/enqueue/keyed.sql"),
     include_str!("../../../migrations/functions/enqueue/enqueue.sql"),
     include_str!("../../../migrations/functions/enqueue/duplicates.sql"),
+    include_str!("../../../migrations/functions/claim_named.sql"),
     include_str!("../../../migrations/functions/completion.sql"),
     include_str!("../../../migrations/functions/schedules.sql"),
     include_str!("../../../migrations/functions/repair.sql"),

@@ -12,6 +12,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("journal_entries", 10),
     ("live", 34),
     ("kind_state", 37),
+    ("relay", 39),
     ("finished", 26),
     ("journal", 18),
     ("once", 37),

@@ -5,10 +5,12 @@ use crate::schema::migration::MIGRATIONS;
 
 /// Workers listen on the coordinator, and hold their locks there. The others of these only need the catalogues or a sequence,
 /// or call a function that passes its work on.
-const FOR_COORDINATOR: [&str; 7] = ["check", "interest", "inventory", "listen", "notify", "reserve", "signal_inside"];
+const FOR_COORDINATOR: [&str; 8] =
+    ["check", "interest", "inventory", "listen", "notify", "reserve", "signal_inside", "take_turns"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 16] = [
+const WRITES: [&str; 17] = [
+    "claim_named(",
     "insert_job(",
     "relay_news(",
     "delete_locked(",

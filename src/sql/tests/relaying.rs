@@ -6,8 +6,8 @@ use super::notifying::{heard, listener};
 use super::*;
 use crate::sql::notification::parse;
 
-fn relay(db: &mut Db, extends: bool) -> OutboxState {
-    db.ask(RelayNews { sender: 7, extends })
+fn relay(db: &mut Db, opens: bool) -> OutboxState {
+    db.ask(RelayNews { opens })
 }
 
 /// An open transaction whose notification is in the outbox. On a busy machine, the outbox may close before it comes.
@@ -71,4 +71,57 @@ fn an_import_counts_as_one_commit_and_sends_few_notifications() {
     let all = heard(&mut db, &mut listener);
     assert_eq!(all.len(), 17);
     assert_eq!(all.iter().map(|text| parse(text).commits).sum::<usize>(), 1);
+}
+
+#[test]
+fn a_beat_claims_its_jobs_and_notifies_only_of_those_that_it_has_no_slot_for() {
+    let mut db = Db::new();
+    db.run("INSERT INTO {schema}.limits (kind, in_all) VALUES ('b', 1)");
+    let mut listener = listener(&db);
+    for mut open in ["a", "b", "foreign", "a"].map(|kind| in_outbox(&mut db, "BEGIN", kind)) {
+        open.batch_execute("COMMIT").unwrap();
+    }
+    let reply = db.claim(Claim { want: 2, ..by_id(&[], true) });
+    assert!(reply.jobs.len() == 1 && reply.outbox.is_some());
+    let left = Vec::from_iter(reply.left.iter().map(|job| (&*job.kind, job.reason, job.is_untold)));
+    assert_eq!(left, [("b", LeftAs::NeedsLanes, true), ("a", LeftAs::NeedsSearch, false)]);
+    let mut told = kinds(&mut db, &mut listener);
+    told.sort();
+    assert_eq!(told, ["a", "foreign"]);
+}
+
+#[test]
+fn twenty_commits_keep_the_outbox_open_without_a_notification() {
+    let mut db = Db::new();
+    let mut listener = listener(&db);
+    relay(&mut db, true);
+    heard(&mut db, &mut listener);
+    for (before, after) in [(18, 19), (19, 0)] {
+        until("a beat finds the outbox open", || {
+            db.run("INSERT INTO {schema}.outbox SELECT txid_current(), 1, {schema}.enqueue('a', notify => false), 'v1;a;0'");
+            db.run(&format!(
+                "UPDATE {{schema}}.relay SET open_until = now() + '0.7 s', is_over = false, commits = {before}"
+            ));
+            db.claim(by_id(&[], true)).outbox == Some(OutboxState::Open)
+        });
+        assert_eq!(db.value::<i32>("SELECT commits FROM {schema}.relay"), after, "a renewal begins a new count");
+    }
+    assert_eq!(heard(&mut db, &mut listener), [""; 0]);
+}
+
+#[test]
+fn a_worker_takes_turns_until_it_says_otherwise_or_its_session_ends() {
+    let mut db = Db::new();
+    let name = db.schema.as_str().to_owned();
+    let sql = db
+        .render("INSERT INTO {schema}.worker (name, version, kinds, expires_at) VALUES ($1, '', '{a}', now() + '1 h')");
+    db.client.execute(&sql, &[&name]).unwrap();
+    let has_turns = |db: &mut Db| db.ask(ListPeers(ME.into()))[0].takes_turns;
+    let mut other = session();
+    for takes_turns in [true, false, true] {
+        ask(&mut other, &db.texts, &TakeTurns { worker: name.as_str().into(), takes_turns, channel: name.clone() });
+        assert_eq!(has_turns(&mut db), takes_turns);
+    }
+    drop(other);
+    until("the lock is gone", || !has_turns(&mut db));
 }

@@ -60,11 +60,12 @@ pub(crate) use crate::worker::queries::any_startable::*;
 pub(crate) use crate::worker::queries::batch_due::BatchDue;
 pub(crate) use crate::worker::queries::cancellations::*;
 pub(crate) use crate::worker::queries::claim::*;
+pub(crate) use crate::worker::queries::claim_reply::*;
 pub(crate) use crate::worker::queries::exchange::*;
 pub(crate) use crate::worker::queries::next_ready::*;
 pub(crate) use crate::worker::queries::next_work::*;
 pub(crate) use crate::worker::queries::own_claims::*;
-pub(crate) use crate::worker::queries::ready_in_slice::*;
+pub(crate) use crate::worker::queries::peers::*;
 pub(crate) use crate::worker::queries::relay::*;
 pub(crate) use crate::worker::queries::renew::*;
 pub(crate) use crate::worker::queries::settle::*;
@@ -91,7 +92,8 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         .into(),
         SettleAndClaim { settle: None, claim: Some(claim(ME)) }.into(),
         settlement(ME, vec![bare(id, JournalEvent::Completed)]).into(),
-        SettleAndClaim { settle: None, claim: Some(Claim { is_short: true, ..claim(ME) }) }.into(),
+        SettleAndClaim { settle: None, claim: Some(by_id(&[1, 2], true)) }.into(),
+        both(false, by_id(&[3], false)).into(),
         both(false, claim(ME)).into(),
         both(true, claim(ME)).into(),
         both(false, Claim { bounds: Some(bounds()), ..claim(ME) }).into(),
@@ -181,8 +183,9 @@ fn inquiries() -> Vec<AnyStatement> {
         TakeInventory.into(),
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: false }.into(),
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: true }.into(),
-        ReadyInSlice { kinds: vec!["a"], skip: vec![1], suspect: true, until: None, width: Some(1.0), most: 9 }.into(),
-        BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1) }.into(),
+        ListPeers(ME.into()).into(),
+        TakeTurns { worker: ME.into(), takes_turns: true, channel: "channel".to_owned() }.into(),
+        BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1), since: None, named: vec![1] }.into(),
         FirstReady(1).into(),
         EstimateHistory.into(),
         Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
@@ -309,7 +312,7 @@ fn workflows() -> Vec<AnyStatement> {
             .into(),
         Replay(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
             .into(),
-        RelayNews { sender: 1, extends: false }.into(),
+        RelayNews { opens: false }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
         StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into(), began_at: None }.into(),
         ReadChildren { parent: 1, first: 1, last: 2, after: 0, rest: true }.into(),
@@ -369,20 +372,12 @@ pub(crate) fn enqueue(rows: Vec<NewJob>) -> Enqueue {
     Enqueue { calls: vec![NewJobs::new(rows)], channel: None }
 }
 
-/// By a worker with room for all of its kinds.
 pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
-    let (kinds, open) = (kinds.to_vec(), kinds.to_vec());
-    NextWork {
-        finds_lanes: true,
-        finds_wakes: true,
-        kinds,
-        open,
-        worker: worker.into(),
-        look_back: ALWAYS,
-        horizon: 1_000.0,
-        skip: Vec::new(),
-        suspect: true,
-    }
+    NextWork { kinds: kinds.to_vec(), worker: worker.into(), look_back: ALWAYS, horizon: 1_000.0 }
+}
+
+pub(crate) fn by_id(ids: &[i64], is_beat: bool) -> Claim {
+    Claim { named: Some(Named { ids: ids.to_vec(), is_beat }), ..claim(ME) }
 }
 
 /// All that there is of the kinds "a" and "b".
@@ -401,10 +396,10 @@ pub(crate) fn claim(worker: &str) -> Claim {
         bounds: None,
         round: None,
         finds_lanes: false,
-        is_short: false,
+        named: None,
         past_locked: false,
         passes_busy: false,
-        reads_locking: false,
+        sharers: Vec::new(),
         suspect: true,
     }
 }

@@ -1,196 +1,211 @@
-//! Decides when claims go through lanes.
+//! Knows which kinds have lanes or limits, and when those that are held back are tried again.
 //!
-//! Such a claim also obeys the limits of kinds. It costs the server more than others, so a worker only makes one if there may be
-//! something to take. That is after news of such a kind, when a rate allows the next start, and when a job has ended that counted for a
-//! limit. It makes more as long as they meet work in lanes, and one in each `poll_max`.
+//! A search through lanes costs the server more than a plain one. So it is made only if such a kind may have work.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use super::Searched;
 use super::contention::RETRY_LOCKED;
-use super::demand::Demand;
-use super::respite::Respite;
-use super::start::FULL_SEARCH_EVERY;
-use super::vacancies::Vacancies;
-use crate::job::journal::JournalEvent;
-use crate::time::{seconds, sooner};
+use crate::time::{later, seconds, sooner};
+use crate::worker::capacity::Capacity;
+use crate::worker::kinds::KindRule;
 use crate::worker::prelude::*;
-use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply, Round};
-use crate::worker::runs::result::CountsAs;
+use crate::worker::queries::claim::{Claim, Round};
+use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
+use crate::worker::queries::lane_cursor::{JobBounds, LaneCursor};
+use crate::worker::turns::BEAT;
 
 /// The time until lanes are tried again that other transactions had locked. It doubles each time.
 const RETRY: Duration = Duration::from_millis(2);
 
-/// While claims fill all slots, the least time between two full searches that are slow.
-const FULL_SEARCH_IN_BACKLOG: Duration = Duration::from_millis(200);
+/// A rate makes up for claims that are up to this late (`debt_of` in `rates.sql`).
+const CATCH_UP: Duration = Duration::from_millis(100);
 
-/// How long claims go on with one backlog without a survey, unless the worker hears of other work.
+/// The beat of the fleet under a high rate. One may be missed without a loss.
+const RATE_BEAT: Duration = Duration::from_millis(40);
+
+/// How long a worker delivers a rate by itself, after others have missed their beats. They may be frozen, killed or at their caps.
+const STANDS_IN_FOR: Duration = Duration::from_secs(10);
+
+/// How long claims go on with one backlog without a survey of all queues, unless the worker hears of other work.
 const SURVEY_LASTS: Duration = Duration::from_millis(100);
 
 /// The same for a worker that hears no notifications.
 const SURVEY_LASTS_UNNOTIFIED: Duration = Duration::from_millis(20);
 
-/// So long may a search take for each kind on a busy server, although there are no deleted rows.
-const SURVEY_OF_A_KIND: Duration = Duration::from_micros(200);
-
 /// The least and the most by which a search is widened.
-const SPARE: (i32, i32) = (4, 4_096);
+const MIN_SPARE: i32 = 4;
+const MAX_SPARE: i32 = 4_096;
 
-/// Only a worker has this whose kinds have lanes or limits.
+#[derive(Default)]
 pub(super) struct Lanes {
-    pub(super) demand: Demand,
-    pub(super) vacancies: Vacancies,
-    /// Since the last claim was sent, something has happened that only a survey would see.
-    needs_survey: bool,
-    /// Where the last claim has ended.
-    cursor: Option<String>,
-    /// Claims begin at the cursor until then, because full searches were slow.
-    bounded: Timer,
-    /// The same, for as long as claims are full and no new job is announced.
-    backlog: Timer,
-    pub(super) respite: Respite,
-    /// The time of the last full search. A single slow one may be the fault of a lock or of a busy machine.
-    full_took: Duration,
-    /// The last claim began there, so a full search has to follow.
-    may_have_missed: bool,
-    /// It grows while claims only meet blocked lanes or late jobs.
+    /// The kinds that have limits, or have had jobs in lanes since the last poll.
+    pub(super) kinds: BTreeSet<usize>,
+    /// The kinds that had limits at their last search, with [`LanesReply::places`].
+    limited: BTreeMap<usize, Option<i32>>,
+    /// The kinds whose last run has taken several beats.
+    slow: BTreeSet<usize>,
+    /// The kinds that have had jobs in shared lanes, where other kinds may wait.
+    pub(super) sharing: BTreeSet<usize>,
+    /// The kinds that a rate or a cooldown has held back at their last search.
+    held_back: BTreeSet<usize>,
+    /// By kind: the jobs that searches have got since one has last run out of them.
+    started: BTreeMap<usize, usize>,
+    /// By kind: until when this worker does not rely on the beats of others.
+    stands_in: BTreeMap<usize, Timer>,
+    /// Since the last search was sent, something has happened that only a survey would see.
+    pub(super) needs_survey: bool,
+    cursor: LaneCursor,
+    /// It grows while searches only meet blocked lanes or late jobs.
     spare: i32,
-    backoff: Duration,
-    /// A rate allows the next start, or locks may be gone.
-    retry: Timer,
+    backoff: Option<Duration>,
 }
 
 impl Lanes {
-    pub(super) fn new() -> Self {
-        let (vacancies, cursor, bounded, backlog, may_have_missed, spare, retry) = Default::default();
-        Self {
-            demand: Demand::Wanted,
-            vacancies,
-            needs_survey: true,
-            cursor,
-            bounded,
-            backlog,
-            respite: Respite::default(),
-            full_took: Duration::ZERO,
-            may_have_missed,
-            spare,
-            backoff: RETRY,
-            retry,
+    /// True if the end of a job of this kind may let another one start.
+    pub(super) fn counts(&self, kind: usize) -> bool {
+        self.places(kind).is_some() || self.sharing.contains(&kind)
+    }
+
+    pub(super) fn is_held_back(&self, kind: usize) -> bool {
+        self.held_back.contains(&kind)
+    }
+
+    fn places(&self, kind: usize) -> Option<u32> {
+        self.limited.get(&kind)?.map(i32::unsigned_abs)
+    }
+
+    pub(super) fn run_took(&mut self, kind: usize, took: Duration) {
+        _ = if took >= 2 * BEAT { self.slow.insert(kind) } else { self.slow.remove(&kind) };
+    }
+
+    /// When to search after the end of a job that [counts](Self::counts). If each worker has several under one limit, the beats of the
+    /// fleet keep that limit in use, and workers don't queue for its lock.
+    pub(super) fn after_end(&self, cx: &WorkerContext, kind: usize) -> Instant {
+        let rank = cx.ranks.of_kind(kind);
+        let places = self.places(kind).unwrap_or(0);
+        if rank.is_alone() || places < 2 * rank.workers() || !self.slow.contains(&kind) {
+            return cx.now;
         }
+        // The outbox comes first, because it may ask for the same search.
+        let beat = later(rank.next_beat(cx, BEAT, cx.now), BEAT / 4);
+        // Only workers with such jobs search, so one that has most of them has to stand in for the others.
+        let running = u32::try_from(cx.runs.of_kind(kind)).unwrap_or(u32::MAX).max(1);
+        beat.min(cx.after(BEAT * places / running * 3 / 2))
     }
 
-    pub(super) fn search_fully(&mut self) {
-        self.bounded.stop();
+    pub(super) fn are_needed(&self, capacity: &Capacity<'_>, jobs: usize) -> bool {
+        capacity.shares_room(jobs) || capacity.indexes().any(|kind| self.kinds.contains(&kind))
     }
 
-    /// There may be a new job in a lane.
-    pub(super) fn wake(&mut self) {
-        self.demand.raise();
-        self.note_news();
-    }
-
-    /// There may be a new job that competes with those in lanes.
-    pub(super) fn note_news(&mut self) {
-        self.backlog.stop();
-        self.needs_survey = true;
-    }
-
-    pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
-        self.vacancies.on_notice(cx, notice);
-        // An exchange only checks the lanes of the jobs that it completes.
-        if let Notice::Stored(result) = notice {
-            self.needs_survey |=
-                result.counts_as != CountsAs::Settled || result.settlement.outcome != JournalEvent::Completed;
-        }
-    }
-
-    /// The next full search waits for all of these.
-    fn rests(&self) -> [Timer; 3] {
-        [self.bounded, self.backlog, Timer::at(self.respite.end())]
-    }
-
-    /// Never in a drain, whose order must not depend on the machine's load.
-    fn is_bounded(&self, cx: &WorkerContext) -> bool {
-        !cx.shutdown.stops_by_itself() && cx.soonest(self.rests()).is_some()
-    }
-
-    pub(super) fn may_have_missed(&self) -> bool {
-        self.may_have_missed
-    }
-
-    pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        let timers = [self.retry].into_iter().chain(self.rests().into_iter().filter(|_| self.may_have_missed));
-        let for_jobs = cx.soonest(timers).filter(|_| cx.can_start_jobs());
-        sooner(self.vacancies.deadline(cx), for_jobs)
-    }
-
-    /// Returns the kinds that have capacity again.
-    pub(super) fn tick(&mut self, cx: &WorkerContext) -> BTreeSet<usize> {
-        let searches = !self.is_bounded(cx) && std::mem::take(&mut self.may_have_missed);
-        if self.retry.take(cx.now) || searches {
-            cx.out.notice(Notice::Claimable);
-        }
-        self.vacancies.tick(cx)
+    /// Otherwise one job in a lane would send all later searches of its kind through lanes.
+    pub(super) fn forget_unlimited(&mut self) {
+        self.kinds.retain(|kind| self.limited.contains_key(kind));
     }
 
     /// Lets this claim go through lanes.
-    pub(super) fn send(&mut self, cx: &WorkerContext, claim: &mut Claim) {
-        self.demand = Demand::InFlight;
-        let bounded = self.is_bounded(cx);
-        if !bounded {
-            self.respite.search_sent();
-        }
-        // The cursor has a place for each name, so each claim has all of them.
-        let mut asked = std::mem::take(&mut claim.kinds).into_iter().zip(std::mem::take(&mut claim.room)).peekable();
-        claim.leases.clear();
-        for (name, rule) in cx.rules.kinds.iter().flat_map(|rule| rule.names().map(move |name| (name, rule))) {
-            claim.kinds.push(name);
-            claim.leases.push(rule.lease.as_secs_f64());
-            claim.room.push(asked.next_if(|(kind, _)| *kind == name).map_or(0, |(_, room)| room));
-        }
-        claim.spare = self.spare;
-        let survey_lasts = if std::mem::take(&mut self.needs_survey) {
+    pub(super) fn apply(&mut self, cx: &WorkerContext, claim: &mut Claim, kinds: &[Searched]) {
+        let survey_lasts = if std::mem::take(&mut self.needs_survey) || cx.shutdown.stops_by_itself() {
             Duration::ZERO
         } else if cx.hears_notifications() {
             SURVEY_LASTS
         } else {
             SURVEY_LASTS_UNNOTIFIED
         };
-        let sharers =
-            cx.rules.kinds.iter().filter(|rule| rule.shares_room()).flat_map(|rule| rule.formerly).copied().collect();
+        let mut bounds: Vec<(&str, Option<JobBounds>)> = Vec::new();
+        for it in kinds {
+            let times = it.reach.starts().map(|starts| starts.map(|start| start.map(|(at, _)| at)));
+            bounds.extend(names(cx, it.kind).map(|name| (name, times)));
+        }
         let mut lingers = Vec::new();
         for rule in &cx.rules.kinds {
             lingers.extend(rule.names().filter_map(|name| Some((name, rule.lingering_batch()?))));
         }
-        claim.round =
-            Some(Round { cursor: self.cursor.clone(), bounded, survey_lasts, favour: None, sharers, lingers });
+        claim.spare = self.spare;
+        claim.round = Some(Round {
+            cursor: Some(self.cursor.write(&bounds)),
+            bounded: true,
+            survey_lasts,
+            favour: None,
+            lingers,
+        });
     }
 
-    pub(super) fn claimed(&mut self, cx: &WorkerContext, sent: &Claim, reply: &ClaimReply, seen: LanesReply) {
-        self.demand.ended(seen.served && reply.size() >= sent.size() || seen.more);
-        let has_seen_all = reply.size() < sent.size() && !self.demand.is_wanted();
-        self.vacancies.claimed(cx, &reply.jobs, &seen, has_seen_all);
-        self.may_have_missed = sent.round.as_ref().is_some_and(|round| round.bounded);
-        if !self.may_have_missed {
-            let earlier = std::mem::replace(&mut self.full_took, seen.took.map(seconds).unwrap_or_default());
-            let rest = self.full_took.min(earlier).saturating_mul(FULL_SEARCH_EVERY);
-            let usual = SURVEY_OF_A_KIND.saturating_mul(u32::try_from(sent.kinds.len()).unwrap_or(u32::MAX));
-            self.respite.searched(cx.now, self.full_took.min(earlier).saturating_sub(usual));
-            self.bounded.set(cx.after(rest));
-            self.backlog.set(seen.took.map(|_| cx.after(FULL_SEARCH_IN_BACKLOG)));
+    pub(super) fn searched(&mut self, cx: &WorkerContext, sent: &Claim, reply: &ClaimReply, seen: &LanesReply) {
+        for kind in indexes(cx, &sent.kinds) {
+            self.limited.remove(&kind);
         }
-        if reply.size() < sent.size() {
-            self.backlog.stop();
+        self.limited.extend(indexes(cx, &seen.limited).zip(seen.places.iter().copied()));
+        self.kinds.extend(self.limited.keys());
+        for job in &reply.jobs {
+            let Some(kind) = cx.rules.kind_index(&job.kind) else { continue };
+            *self.started.entry(kind).or_default() += 1;
+            self.kinds.extend(job.lane.as_deref().is_some_and(|lane| !lane.is_empty()).then_some(kind));
+            self.sharing.extend(job.shares_lane().then_some(kind));
         }
+        self.cursor.read(&sent.kinds, seen.cursor.as_deref().unwrap_or_default());
         let is_fruitless = reply.jobs.iter().all(|job| job.expired) && (seen.more || seen.busy || reply.size() > 0);
-        self.spare = if is_fruitless { (2 * self.spare).clamp(SPARE.0, SPARE.1) } else { 0 };
-        let waits = seen.busy.then_some(self.backoff).into_iter().chain(seen.free_in.map(seconds));
-        self.retry.set_sooner(waits.min().map(|wait| cx.after(wait)));
-        if seen.busy {
-            self.backoff = (2 * self.backoff).min(RETRY_LOCKED);
-        } else {
-            self.backoff = RETRY;
-        }
-        self.cursor = seen.cursor;
+        self.spare = if is_fruitless { (2 * self.spare).clamp(MIN_SPARE, MAX_SPARE) } else { 0 };
+        self.backoff = seen.busy.then(|| self.backoff.map_or(RETRY, |last| (2 * last).min(RETRY_LOCKED)));
     }
+
+    /// Where the last search has seen the first jobs of this kind, under any of its names.
+    pub(super) fn job_bounds(&self, cx: &WorkerContext, kind: usize) -> JobBounds {
+        std::array::from_fn(|priority| {
+            names(cx, kind).map(|name| *self.cursor.job_bounds(name).get(priority)?).min()?
+        })
+    }
+
+    /// When to include a kind again that had no work in lanes, while other kinds have filled all slots. Without limits, it may still have
+    /// jobs without a lane.
+    pub(super) fn rejoins_at(&self, cx: &WorkerContext, kind: usize) -> Option<Instant> {
+        (!self.limited.contains_key(&kind)).then(|| cx.after(SURVEY_LASTS))
+    }
+
+    /// When to try the jobs of this kind again that the last search has left.
+    pub(super) fn retry_at(&mut self, cx: &WorkerContext, kind: usize, seen: &LanesReply) -> Option<Instant> {
+        let jobs = self.started.remove(&kind).unwrap_or(0);
+        let was_held_back = self.held_back.remove(&kind);
+        if seen.waiting.as_ref().is_some_and(|names| indexes(cx, names).all(|it| it != kind)) {
+            return None;
+        }
+        let free_at = seen.free_in.map(seconds).map(|wait| {
+            self.held_back.insert(kind);
+            // Other workers may not know of the job yet.
+            if was_held_back {
+                self.next_turn(cx, kind, wait, may_have_lost_starts(cx, kind, jobs, seen))
+            } else {
+                cx.after(wait)
+            }
+        });
+        sooner(free_at, self.backoff.map(|wait| cx.after(wait)))
+    }
+
+    fn next_turn(&mut self, cx: &WorkerContext, kind: usize, wait: Duration, was_late: bool) -> Instant {
+        let rank = cx.ranks.of_kind(kind);
+        let free_at = cx.after(wait);
+        let turn = if wait < BEAT { rank.next_beat(cx, RATE_BEAT, free_at) } else { rank.in_turn(cx, BEAT, free_at) };
+        let stands_in = self.stands_in.entry(kind).or_default();
+        if was_late {
+            stands_in.set(cx.after(STANDS_IN_FOR));
+        }
+        if stands_in.is_running(cx.now) { turn.min(later(free_at, CATCH_UP * 2 / 3)) } else { turn }
+    }
+}
+
+/// True if so many jobs may be all that a rate makes up for. Under the rates of lanes, any number may be.
+fn may_have_lost_starts(cx: &WorkerContext, kind: usize, jobs: usize, seen: &LanesReply) -> bool {
+    let gap = indexes(cx, &seen.limited).zip(&seen.gaps).find_map(|(of, gap)| gap.filter(|_| of == kind));
+    let starts = u32::try_from(jobs).unwrap_or(u32::MAX);
+    jobs > 0 && gap.is_none_or(|gap| seconds(gap).saturating_mul(starts) >= CATCH_UP)
+}
+
+fn names(cx: &WorkerContext, kind: usize) -> impl Iterator<Item = &'static str> {
+    cx.rules.kind(kind).into_iter().flat_map(KindRule::names)
+}
+
+/// The kinds of this worker that have these names.
+pub(super) fn indexes(cx: &WorkerContext, names: &[impl AsRef<str>]) -> impl Iterator<Item = usize> {
+    names.iter().filter_map(|name| cx.rules.kind_index(name.as_ref()))
 }

@@ -104,7 +104,7 @@ impl PriorityTurns {
 
     /// Decides the limits of a claim for `free` slots.
     ///
-    /// After a claim that came back short there is no floor, because no job was left waiting for a slot.
+    /// After a partial claim there is no floor, because no job was left waiting for a slot.
     pub(crate) fn turn(&mut self, free: u32, previous_claim_was_full: bool) -> Turn {
         let ahead = self.ahead(free);
         let turn = if free == 0 || !previous_claim_was_full {
@@ -188,7 +188,7 @@ impl PriorityTurns {
             (low, end / ratio - start / ratio - low)
         };
         self.widest = self.widest.max(n);
-        // While claims come back short, no floor is used, so these numbers would grow for days. Then they would all be
+        // While claims are partial, no floor is used, so these numbers would grow for days. Then they would all be
         // paid at once, and High would have to wait. A full claim needs no more than its own size. The second one is
         // for slots that are saved while the other priority gets its turn.
         let most = i64::from(self.widest) * 2;
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn no_floor_is_used_after_a_short_claim_or_without_a_free_slot() {
+    fn no_floor_is_used_after_a_partial_claim_or_without_a_free_slot() {
         let mut turns = PriorityTurns::new(Some(2), 0);
         turns.claimed(8, Floor::None);
         assert_eq!(turns.turn(1, false).floor, Floor::None);

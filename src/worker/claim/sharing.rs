@@ -9,7 +9,7 @@ use crate::worker::timer::Timer;
 use crate::worker::{Link, Rules};
 
 /// How long others leave slots to this worker while it waits for the server. A healthy server replies earlier.
-const PATIENCE: Duration = Duration::from_millis(20);
+const TIMEOUT: Duration = Duration::from_millis(20);
 
 pub(super) struct Sharing {
     membership: Membership,
@@ -29,8 +29,8 @@ impl Sharing {
     }
 
     /// When it expires, other workers no longer leave slots to this one.
-    pub(super) fn patience(cx: &WorkerContext) -> Timer {
-        Timer::at(cx.connections.busy_since(Link::Work).map(|since| later(since, PATIENCE)))
+    pub(super) fn timeout(cx: &WorkerContext) -> Timer {
+        Timer::at(cx.connections.busy_since(Link::Work).map(|since| later(since, TIMEOUT)))
     }
 
     pub(super) fn handler_stopped(&mut self) {
@@ -58,7 +58,7 @@ impl Sharing {
         let wanted = match capacity {
             Some(slots) if cx.connections.is_idle(Link::Work) => slots,
             // The slots of the results in flight will be free.
-            Some(_) if Self::patience(cx).is_running(cx.now) => self.most.saturating_sub(taken),
+            Some(_) if Self::timeout(cx).is_running(cx.now) => self.most.saturating_sub(taken),
             _ => 0,
         };
         let hung = if cx.runs.all_hang(cx.now) { cx.runs.handlers() } else { 0 };

@@ -2,19 +2,18 @@
 //!
 //! A worker that makes jobs claimable tells the others. It sends one notification for everything since the last one.
 
-pub(super) mod first_look;
-pub(super) mod relay;
+pub(super) mod outbox;
+pub(super) mod peers;
 pub(super) mod subscription;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::take;
 use std::time::{Duration, Instant};
 
-use crate::sql::notification::{self, Kinds};
+use crate::sql::notification::{self, Claimant, Kinds};
 use crate::sql::notify::Notify;
 use crate::worker::prelude::*;
-
-use first_look::FirstLook;
+use crate::worker::queries::relay::OutboxState;
 
 /// How many of our own notifications are remembered, to recognise them when they come back.
 const MAX_ECHOES: usize = 64;
@@ -24,7 +23,6 @@ pub(super) struct Notifier {
     unsent: Unsent,
     /// Our latest notifications, which may still come back.
     echoes: VecDeque<String>,
-    first_look: FirstLook,
 }
 
 impl Duty for Notifier {
@@ -36,16 +34,12 @@ impl Duty for Notifier {
     }
 
     fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
-        let notify = self.unsent.next(cx.now, &cx.rules.channel).or_else(|| self.first_look.next(cx))?;
+        let notify = self.unsent.next(cx.now, &cx.rules.channel)?;
         self.echoes.push_back(notify.payload.clone());
         if self.echoes.len() > MAX_ECHOES {
             self.echoes.pop_front();
         }
         Some(Call::new(notify, Self::sent).delaying_stop())
-    }
-
-    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        self.first_look.deadline(cx)
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
@@ -54,13 +48,8 @@ impl Duty for Notifier {
             Notice::Announce(announcement) => self.unsent.add(announcement),
             // A notification that was sent before LISTEN does not come back.
             Notice::Rescan => self.echoes.clear(),
-            Notice::SeveralJobs => self.first_look.take_over(cx),
-            _ => self.first_look.on_notice(notice),
+            _ => {}
         }
-    }
-
-    fn tick(&mut self, cx: &WorkerContext) {
-        self.first_look.tick(cx);
     }
 
     fn delays_stop(&self, cx: &WorkerContext) -> bool {
@@ -75,13 +64,17 @@ impl Notifier {
     }
 
     fn heard(&mut self, cx: &WorkerContext, payload: &str) {
-        let (is_ours, news) = (self.is_echo(payload), notification::parse(payload));
-        self.first_look.heard(cx, &news, is_ours);
-        if is_ours {
+        if self.is_echo(payload) {
             return;
         }
-        if news.commits > 0 || news.relay.is_some() {
-            cx.out.notice(Notice::Commits(news.commits, news.relay));
+        let news = notification::parse(payload);
+        if news.relay {
+            cx.out.notice(Notice::Outbox(OutboxState::Open));
+        } else if news.commits > 0 {
+            cx.out.notice(Notice::Committed);
+        }
+        if news.peers {
+            cx.out.notice(Notice::PeersChanged);
         }
         if news.schedules {
             cx.out.notice(Notice::SchedulesChanged);
@@ -89,34 +82,33 @@ impl Notifier {
         if news.wakes {
             cx.out.notice(Notice::WakesLeft);
         }
-        match (&news.kinds, news.job) {
-            (Kinds::Some(kinds), _) if kinds.iter().all(|kind| cx.rules.kind_index(kind).is_none()) => {}
+        let kinds: BTreeSet<usize> = match &news.kinds {
+            Kinds::Some(names) => names.iter().filter_map(|name| cx.rules.kind_index(name)).collect(),
+            Kinds::All => (0..cx.rules.kinds.len()).collect(),
+        };
+        match &news.jobs {
+            _ if kinds.is_empty() => {}
             _ if !news.is_about_jobs() => news.wake.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job))),
             _ if !news.due_in.is_zero() => cx.out.notice(Notice::DueAt(cx.connections.clock().due_here(cx.now, &news))),
-            (Kinds::Some(kinds), Some(job)) if self.first_look.leaves_to_others(cx, job, kinds) => {}
-            (Kinds::Some(kinds), job) => {
-                if job.is_none() {
-                    cx.out.notice(Notice::SeveralJobs);
-                }
-                for kind in kinds.iter().filter_map(|name| cx.rules.kind_index(name)) {
-                    cx.out.notice(job.map_or(Notice::Ready(kind), |job| Notice::NewJob(kind, job)));
+            // It may stand for a notification that has failed, also for one of a due time.
+            _ if news.kinds == Kinds::All => {
+                [Notice::Claimable, Notice::PollWanted].into_iter().for_each(|it| cx.out.notice(it))
+            }
+            Some((claimant, jobs)) => {
+                for kind in kinds {
+                    jobs.iter().for_each(|job| cx.out.notice(Notice::Named(kind, *job, *claimant)));
                 }
             }
-            (Kinds::All, _) => cx.out.notice(Notice::Claimable),
+            None => kinds.into_iter().for_each(|kind| cx.out.notice(Notice::Ready(kind))),
         }
         cx.out.notice(Notice::CancelRequested(news.cancelled));
     }
 
     fn sent(&mut self, cx: &WorkerContext, sent: &Notify, reply: Replied<'_, Notify>) -> Handled {
         // If no other worker listens for these kinds, the server has sent nothing. So this notification does not come back.
-        if !matches!(reply, Ok(true)) {
-            let is_echo = self.is_echo(&sent.payload);
-            if notification::parse(&sent.payload).looks.is_some() {
-                self.first_look.is_alone(cx);
-            } else if !is_echo {
-                // Another worker's notification had the same text, and we took it for ours.
-                self.heard(cx, &sent.payload);
-            }
+        if !matches!(reply, Ok(true)) && !self.is_echo(&sent.payload) {
+            // Another worker's notification had the same text, and we took it for ours.
+            self.heard(cx, &sent.payload);
         }
         // It is not sent again, because workers also poll. But the next one is for all kinds.
         self.unsent.any |= reply.is_err();
@@ -134,6 +126,8 @@ impl Notifier {
 #[derive(Default, PartialEq)]
 struct Unsent {
     ready: BTreeSet<String>,
+    /// By the names of their kind.
+    jobs: BTreeMap<(Vec<&'static str>, Claimant), Vec<i64>>,
     /// Kinds with jobs for later, and when the first of them is due.
     due: BTreeMap<String, Instant>,
     any: bool,
@@ -145,6 +139,9 @@ impl Unsent {
     fn add(&mut self, announcement: &Announcement) {
         match announcement {
             Announcement::Ready(kind) => _ = self.ready.insert(kind.clone()),
+            Announcement::Job(names, job, claimant) => {
+                self.jobs.entry((names.clone(), *claimant)).or_default().push(*job)
+            }
             Announcement::Due(kind, at) => {
                 self.due.entry(kind.clone()).and_modify(|first| *first = *at.min(first)).or_insert(*at);
             }
@@ -162,13 +159,18 @@ impl Unsent {
             Some(Notify { payload: notification::encode_wakes(), ..tell(Vec::new(), notification::NEVER)? })
         } else if take(&mut self.any) {
             self.ready.clear();
+            self.jobs.clear();
             tell(Vec::new(), Duration::ZERO)
         } else if !self.ready.is_empty() {
             tell(take(&mut self.ready).iter().map(String::as_str).collect(), Duration::ZERO)
-        } else {
+        } else if let Some(first) = self.due.values().min() {
             // Zero would say that the jobs are ready, and then no other worker would promote them.
-            let due_in = self.due.values().min()?.saturating_duration_since(now).max(Duration::from_millis(1));
+            let due_in = first.saturating_duration_since(now).max(Duration::from_millis(1));
             tell(take(&mut self.due).keys().map(String::as_str).collect(), due_in)
+        } else {
+            let ((names, claimant), jobs) = self.jobs.pop_first()?;
+            let notify = tell(names, Duration::ZERO)?;
+            Some(Notify { payload: notification::with_jobs(&notify.payload, claimant, &jobs), ..notify })
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Decides when to scan for due jobs.
 //!
-//! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is.
+//! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is. Workers take turns, so only
+//!    one of them scans at that very time.
 //! 2. While this worker has enough to do, scan at most twice a second. Each scan may notify other workers.
 //! 3. Usually look back only to the previous scan (`src/worker/look_back.rs`).
 //! 4. Claim the promoted jobs, or tell the others. Their own scans find nothing, so they make no claim.
@@ -11,11 +12,11 @@ use std::time::{Duration, Instant};
 
 use crate::job::lost_claim::{PASS, UNBOUNDED};
 use crate::time::seconds;
-use crate::worker::capacity::Capacity;
 use crate::worker::claim::contention::RETRY_LOCKED;
 use crate::worker::look_back::{LookBack, SLOW};
 use crate::worker::prelude::*;
 use crate::worker::promotion::queries::Promote;
+use crate::worker::turns::SLOW_BEAT;
 
 /// The shortest time between two scans of a busy worker.
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);
@@ -32,8 +33,6 @@ pub(crate) struct Promotion {
     due_since_query: Timer,
     /// There may be jobs that are ready already.
     has_backlog: bool,
-    /// Only this worker may know of some of them.
-    has_untold: bool,
     interval: Timer,
     look_back: LookBack,
 }
@@ -64,17 +63,15 @@ impl Duty for Promotion {
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match *notice {
             Notice::Claimable => self.has_backlog = true,
-            Notice::Ready(kind) | Notice::NewJob(kind, _) => self.has_backlog |= !cx.rules.lingers(kind),
-            Notice::Claimed { may_be_more, .. } => {
-                self.has_backlog = may_be_more;
-                self.has_untold &= may_be_more;
-            }
+            Notice::Ready(kind) => self.has_backlog |= !cx.rules.lingers(kind),
+            Notice::Claimed { may_be_more, .. } => self.has_backlog = may_be_more,
             Notice::Rescan => self.rescan(),
             Notice::DueAt(at) => {
-                self.next_due.set_sooner(at);
-                self.due_since_query.set_sooner(at);
+                let turn = in_turn(cx, at);
+                self.next_due.set_sooner(turn);
+                self.due_since_query.set_sooner(turn);
                 // After a long transaction, the job may be far overdue. If full scans are slow, a later one finds it.
-                if self.look_back.unbounded_takes <= SLOW {
+                if at <= cx.now && self.look_back.unbounded_takes <= SLOW {
                     self.look_back.search_everything();
                 }
             }
@@ -92,9 +89,6 @@ impl Duty for Promotion {
     fn tick(&mut self, cx: &WorkerContext) {
         self.due_since_query.take(cx.now);
         self.is_caught_up &= !self.next_due.take(cx.now);
-        if self.has_untold && !cx.is_running() {
-            self.tell_others(cx);
-        }
     }
 
     fn may_find_jobs(&self, _: &WorkerContext) -> bool {
@@ -109,15 +103,17 @@ impl Promotion {
         self.look_back.search_everything();
     }
 
-    /// After a lost reply, the kinds of the promoted jobs are unknown.
-    fn tell_others(&mut self, cx: &WorkerContext) {
-        self.has_untold = false;
-        cx.rules.names().iter().for_each(|kind| cx.announce(kind, 0.0));
+    /// After a lost reply, jobs of any kind may be ready.
+    fn failed(&mut self, cx: &WorkerContext) {
+        self.rescan();
+        if !cx.connections.is_up(Self::LINK) {
+            cx.rules.names().iter().for_each(|kind| cx.announce(kind, 0.0));
+        }
     }
 
     fn learn(&mut self, cx: &WorkerContext, next_due: Option<f64>) {
         self.next_due = self.due_since_query;
-        self.next_due.set_sooner(next_due.map(|due| cx.after(seconds(due))));
+        self.next_due.set_sooner(next_due.map(|due| in_turn(cx, cx.after(seconds(due)))));
     }
 
     fn promoted(
@@ -127,8 +123,7 @@ impl Promotion {
         sent: &Promote,
         reply: Replied<'_, Promote>,
     ) -> Handled {
-        self.has_untold |= !reply.as_ref().is_ok_and(|reply| reply.promoted == 0);
-        let reply = reply.inspect_err(|_| self.rescan())?;
+        let reply = reply.inspect_err(|_| self.failed(cx))?;
         if sent.look_back >= UNBOUNDED && reply.promoted <= FEW.into() {
             self.look_back.unbounded_takes = cx.on_server(Self::LINK, sent_at);
         }
@@ -137,21 +132,13 @@ impl Promotion {
             self.look_back.search_everything();
             self.next_due.set_sooner(if reply.promoted > 0 { cx.now } else { cx.after(RETRY_LOCKED) });
         }
-        if let Ok(jobs @ 1..) = usize::try_from(reply.promoted) {
-            for kind in reply.kinds.iter().filter_map(|name| cx.rules.kind_index(name)) {
-                cx.out.notice(Notice::Ready(kind));
-            }
-            if jobs > 1 {
-                cx.out.notice(Notice::SeveralJobs);
-            }
-            let open = Capacity::new(cx, &[], cx.usable_slots()).kinds;
-            let may_lack_capacity = open.iter().filter(|kind| kind.slots >= jobs).count() < cx.rules.kinds.len();
-            // This worker does not claim a job whose earlier run still goes on here.
-            let may_skip_some = cx.runs.zombies().next().is_some();
-            if may_lack_capacity || may_skip_some {
-                self.tell_others(cx);
-            }
-        }
+        cx.made_ready(&reply.jobs);
         Ok(())
     }
+}
+
+/// When this worker scans for a job that is due at this time, whichever of its kinds the job has.
+fn in_turn(cx: &WorkerContext, due: Instant) -> Instant {
+    let ranks = (0..cx.rules.kinds.len()).map(|kind| cx.ranks.of_kind(kind));
+    ranks.map(|rank| rank.in_turn(cx, SLOW_BEAT, due.max(cx.now))).min().unwrap_or(due)
 }

@@ -1,16 +1,20 @@
 //! Asking when the next batch of a kind with a linger is due.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
+use crate::sql::param::Stamp;
 use crate::sql::prelude::*;
 use crate::time;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct BatchDue {
     pub(crate) names: Vec<&'static str>,
     /// So many jobs fill a batch.
     pub(crate) size: usize,
     pub(crate) linger: Duration,
+    /// Read no older jobs, unless one of the `named` ones is older.
+    pub(crate) since: Option<SystemTime>,
+    pub(crate) named: Vec<i64>,
 }
 
 #[derive(Debug)]
@@ -18,6 +22,9 @@ pub(crate) struct NextBatch {
     /// `None` means that no job may start until something changes.
     pub(crate) due_in: Option<Duration>,
     pub(crate) has_rate: bool,
+    /// No job that the question could see is older.
+    pub(crate) oldest: Option<SystemTime>,
+    pub(crate) took: Duration,
 }
 
 impl Operation for BatchDue {
@@ -25,12 +32,23 @@ impl Operation for BatchDue {
     const TEXT: Text = sql!("batch_due");
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.names), param(i32::try_from(self.size).unwrap_or(i32::MAX)), param(self.linger.as_secs_f64())]
+        vec![
+            param(&self.names),
+            param(i32::try_from(self.size).unwrap_or(i32::MAX)),
+            param(self.linger.as_secs_f64()),
+            param(self.since.map(Stamp::from)),
+            param(&self.named),
+        ]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;
         let due_in: Option<f64> = get(row, "due_in")?;
-        Ok(NextBatch { due_in: due_in.map(time::seconds), has_rate: get(row, "has_rate")? })
+        Ok(NextBatch {
+            due_in: due_in.map(time::seconds),
+            has_rate: get(row, "has_rate")?,
+            oldest: get(row, "oldest")?,
+            took: time::seconds(get(row, "looked_for")?),
+        })
     }
 }

@@ -3,33 +3,28 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use log::Level;
 use serde_json::{Value, json};
 
 use crate::job::batch::Batch;
-use crate::job::claimed::ClaimedJob;
-use crate::job::id::RunId;
-use crate::panic_boundary::log_safely;
 use crate::sql::param::Stamp;
 use crate::sql::prelude::*;
 use crate::sql::text::with_part;
 
-pub(super) const CLAIM: Text = Text::new("claim", || claim(Look::Plain));
-pub(super) const CLAIM_LOCKING: Text = Text::new("claim_locking", || claim(Look::Locking));
+pub(super) const CLAIM: Text = Text::new("claim", || claim(Method::Plain));
+pub(super) const CLAIM_LOCKING: Text = Text::new("claim_locking", || claim(Method::Locking));
 pub(super) const CLAIM_IN_LANES: Text =
-    Text::new("claim_in_lanes", || Look::InLanes.fill(include_str!("claim_in_lanes.sql")));
-const CLAIM_SHORT: Text = Text::new("claim_short", || {
-    let sql = with_part(include_str!("claim_short.sql"), "{mark_claimed}", include_str!("parts/mark_claimed.sql"));
-    with_part(&sql, "{locked}", include_str!("parts/lock_seen.sql"))
-});
+    Text::new("claim_in_lanes", || Method::InLanes.fill(include_str!("claim_in_lanes.sql")));
+const CLAIM_NAMED: Text = Text::new("claim_named", || Method::Named.fill(include_str!("claim_named.sql")));
 
-fn claim(look: Look) -> String {
-    look.fill(include_str!("claim.sql"))
+fn claim(method: Method) -> String {
+    method.fill(include_str!("claim.sql"))
 }
 
 /// How a claim looks for ready jobs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Look {
+pub(super) enum Method {
+    /// By their IDs.
+    Named,
     /// It reads candidates, and then locks the first ones.
     Plain,
     /// It locks rows as it reads them.
@@ -45,13 +40,17 @@ const ROWS: &str = "$6::int + $7::int + $11::int";
 const ALLOWED: &str =
     "SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)";
 
-impl Look {
+impl Method {
     /// How many parameters such a claim has.
     pub(super) fn params(self) -> usize {
-        if self == Self::InLanes { 16 } else { 15 }
+        match self {
+            Self::Named => 9,
+            Self::Plain | Self::Locking => 15,
+            Self::InLanes => 16,
+        }
     }
 
-    /// Puts the parts of this look into a template.
+    /// Puts the parts of this method into a template.
     pub(super) fn fill(self, template: &str) -> String {
         let head =
             |depth: &str, lock: &str| include_str!("parts/head.sql").replace("{depth}", depth).replace("{lock}", lock);
@@ -68,7 +67,7 @@ impl Look {
             ("{candidates}", include_str!("parts/candidates.sql")),
             ("{kinds}", &kinds),
             ("{head}", &head(ROWS, lock)),
-            ("{take}", include_str!("parts/take.sql")),
+            ("{seen}", include_str!("parts/seen.sql")),
             ("{mark_claimed}", include_str!("parts/mark_claimed.sql")),
             ("{locked}", &locked),
             ("{is_free}", include_str!("parts/is_free.sql")),
@@ -81,7 +80,7 @@ impl Look {
 }
 
 /// Up to `want` jobs of these kinds. `kinds`, `leases` and `room` belong together.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Claim {
     pub(crate) worker: Arc<str>,
     pub(crate) kinds: Vec<&'static str>,
@@ -89,6 +88,8 @@ pub(crate) struct Claim {
     pub(crate) leases: Vec<f64>,
     /// How many more of each kind the worker may take.
     pub(crate) room: Vec<i32>,
+    /// Names that share the room of the name before them. A plain search can't count them together.
+    pub(crate) sharers: Vec<&'static str>,
     /// The code of the most urgent priority to take; 0 takes all.
     pub(crate) floor: i32,
     pub(crate) want: i32,
@@ -104,32 +105,36 @@ pub(crate) struct Claim {
     pub(crate) suspect: bool,
     /// Where to begin. `None` means at the beginning.
     pub(crate) bounds: Option<Bounds>,
-    /// Look past all rows that other transactions have locked. Not together with `bounds`.
+    /// Lock rows while reading them, so that locked ones hide no others. The reply does not tell if there were any.
     pub(crate) past_locked: bool,
     /// Pass over the rows that other workers are claiming. The reply does not tell if there were any.
     pub(crate) passes_busy: bool,
-    /// Lock rows while reading them, so that locked ones hide no others. The reply does not tell if there were any.
-    pub(crate) reads_locking: bool,
     /// Go through lanes.
     pub(crate) round: Option<Round>,
     /// Find out if claims have to go through lanes. If so, take nothing.
     pub(crate) finds_lanes: bool,
-    /// Take all ready jobs, or decline. Only for a claim that [may be short](Self::may_be_short).
-    pub(crate) is_short: bool,
+    /// Take only these jobs, without a search.
+    pub(crate) named: Option<Named>,
+}
+
+/// The jobs of a claim by ID.
+#[derive(Clone, Debug)]
+pub(crate) struct Named {
+    pub(crate) ids: Vec<i64>,
+    /// Also those in the outbox.
+    pub(crate) is_beat: bool,
 }
 
 /// Where a round through the lanes begins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Round {
-    /// From the reply to the last claim of the same kinds.
+    /// As `lane_cursor.rs` writes it.
     pub(crate) cursor: Option<String>,
     /// Begin to read at the cursor. The claim may then miss jobs.
     pub(crate) bounded: bool,
     /// So long after a survey of all queues, a bounded claim may go on with the only backlog.
     pub(crate) survey_lasts: Duration,
     pub(crate) favour: Option<Favour>,
-    /// Names that share the room of the name before them.
-    pub(crate) sharers: Vec<&'static str>,
     /// The names whose batches linger. A rate saves its starts for them.
     pub(crate) lingers: Vec<(&'static str, Batch)>,
 }
@@ -158,18 +163,6 @@ pub(crate) struct Bounds {
     pub(crate) ids: Vec<i64>,
 }
 
-impl ClaimReply {
-    /// How many rows were claimed.
-    pub(crate) fn size(&self) -> usize {
-        self.jobs.len() + self.malformed.len()
-    }
-
-    /// True if the claim has seen jobs that it did not get.
-    pub(crate) fn saw_more(&self) -> bool {
-        self.looked > u64::try_from(self.size()).unwrap_or(u64::MAX) || self.lanes.as_ref().is_some_and(|it| it.more)
-    }
-}
-
 impl Claim {
     /// How many jobs it is for.
     pub(crate) fn size(&self) -> usize {
@@ -178,34 +171,24 @@ impl Claim {
 
     /// True if it locks rows as it reads them. For one kind, that locks no more than it takes.
     pub(crate) fn locks_at_once(&self) -> bool {
-        self.past_locked || self.reads_locking || self.passes_busy && self.kinds.len() == 1
+        self.past_locked || self.passes_busy && self.kinds.len() == 1
     }
 
-    /// True if it asks for nothing that `claim_short.sql` leaves out.
-    pub(crate) fn may_be_short(&self) -> bool {
-        let reads_all = self.floor == 0 && self.past == 0 && self.bounds.is_none() && !self.passes_busy;
-        reads_all && self.look() == Look::Plain && self.look_back <= 0.0
-    }
-
-    /// How many jobs the worker can take, whichever of the kinds they have.
-    pub(crate) fn room_for_any_kind(&self) -> i32 {
-        self.room.iter().copied().fold(self.want, i32::min)
-    }
-
-    pub(super) fn look(&self) -> Look {
+    pub(super) fn method(&self) -> Method {
         match self.round {
-            Some(_) => Look::InLanes,
-            None if self.locks_at_once() => Look::Locking,
-            None => Look::Plain,
+            Some(_) => Method::InLanes,
+            None if self.named.is_some() => Method::Named,
+            None if self.locks_at_once() => Method::Locking,
+            None => Method::Plain,
         }
     }
 
     pub(super) fn text(&self) -> Text {
-        match self.look() {
-            Look::Plain if self.is_short => CLAIM_SHORT,
-            Look::Plain => CLAIM,
-            Look::Locking => CLAIM_LOCKING,
-            Look::InLanes => CLAIM_IN_LANES,
+        match self.method() {
+            Method::Named => CLAIM_NAMED,
+            Method::Plain => CLAIM,
+            Method::Locking => CLAIM_LOCKING,
+            Method::InLanes => CLAIM_IN_LANES,
         }
     }
 
@@ -213,7 +196,7 @@ impl Claim {
     pub(crate) fn rooms(&self) -> Vec<i32> {
         let (mut rooms, mut owner) = (self.room.clone(), 0);
         for ((nth, name), room) in (1..).zip(&self.kinds).zip(&mut rooms) {
-            if *room > 0 && self.round.as_ref().is_some_and(|round| round.sharers.contains(name)) {
+            if *room > 0 && matches!(self.method(), Method::Named | Method::InLanes) && self.sharers.contains(name) {
                 *room = -owner;
             } else {
                 owner = nth;
@@ -227,18 +210,24 @@ impl Claim {
             self.kinds.len() == self.leases.len() && self.kinds.len() == self.room.len(),
             "each kind has its lease and its room"
         );
-        let (spare, past) = if self.look() == Look::Locking { (0, 0) } else { (self.spare, self.past) };
+        let (spare, past) = if self.method() == Method::Locking { (0, 0) } else { (self.spare, self.past) };
         let mut params = vec![
             param(&*self.worker),
             param(self.leases.iter().copied().map(seconds).collect::<Vec<_>>()),
             param(&self.kinds),
+            param(self.rooms()),
         ];
-        if self.is_short {
-            params.extend([param(self.room_for_any_kind()), param(&self.skip)]);
+        if let Some(named) = &self.named {
+            params.extend([
+                param(self.want),
+                param(&named.ids),
+                param(&self.skip),
+                param(look_back(self.look_back)),
+                param(named.is_beat),
+            ]);
             return params;
         }
         params.extend([
-            param(self.rooms()),
             param(self.floor),
             param(self.want),
             param(spare),
@@ -268,130 +257,4 @@ impl Claim {
         ]);
         params
     }
-}
-
-/// The claimed jobs, and what the claim has seen.
-#[derive(Debug, Default)]
-pub(crate) struct ClaimReply {
-    /// By priority, age and id.
-    pub(crate) jobs: Vec<ClaimedJob>,
-    pub(crate) malformed: Vec<Malformed>,
-    /// How many candidates the server read; 0 when nothing was claimed.
-    pub(crate) looked: u64,
-    /// A claim of another worker has run out. `false` when nothing was claimed, whatever is the case.
-    pub(crate) stale: bool,
-    /// How many seconds the server needed to find the rows. `None` when nothing was claimed.
-    pub(crate) looked_for: Option<f64>,
-    /// The answer to `finds_lanes`.
-    pub(crate) has_lanes: bool,
-    /// A short claim has left the choice to a full one.
-    pub(crate) is_declined: bool,
-    /// Only a claim through lanes has this.
-    pub(crate) lanes: Option<LanesReply>,
-}
-
-/// The lanes and limits that a claim has seen.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct LanesReply {
-    /// Seconds until a claim may find more.
-    pub(crate) free_in: Option<f64>,
-    /// It is short, and another one should follow at once.
-    pub(crate) more: bool,
-    /// It is short, because other transactions hold lanes or jobs.
-    pub(crate) busy: bool,
-    /// The kinds that have limits.
-    pub(crate) limited: Vec<String>,
-    /// It has met work in kinds with lanes or limits.
-    pub(crate) served: bool,
-    /// Kinds whose workers should hear of new turns.
-    pub(crate) wakes: Vec<String>,
-    /// Seconds of the search, if deleted rows have made it slow.
-    pub(crate) took: Option<f64>,
-    /// All work of the kinds is in the lanes of one kind and priority.
-    pub(crate) one_backlog: bool,
-    pub(crate) cursor: Option<String>,
-}
-
-/// A claimed row that no handler can take.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Malformed {
-    pub(crate) id: RunId,
-    pub(crate) kind: String,
-    pub(crate) why: String,
-    pub(crate) failure_count: i32,
-}
-
-impl ClaimReply {
-    /// Never fails, because the rows are claimed whether they can be read or not.
-    pub(super) fn read(claim: &Claim, rows: &[Row]) -> Self {
-        let mut reply = Self::default();
-        // It has what the claim has seen. In a claim through lanes, it has no job.
-        let Some(first) = rows.first() else { return reply };
-        if claim.is_short && matches!(get::<Option<i64>>(first, "id"), Ok(None)) {
-            return Self { is_declined: get(first, "declined").unwrap_or(true), ..reply };
-        }
-        reply.stale = get(first, "stale").unwrap_or(false);
-        if claim.round.is_some() {
-            reply.lanes = lanes(first).ok();
-        } else if let Ok(Some(has_lanes)) = get(first, "has_lanes") {
-            return Self { has_lanes, ..reply };
-        } else {
-            reply.looked_for = get(first, "looked_for").ok();
-            reply.looked = count(first, "looked").unwrap_or(0);
-        }
-        rows.iter().skip(claim.round.is_some().into()).for_each(|row| reply.add(row));
-        reply.jobs.sort_by_key(|job| (job.priority, job.created_at, job.id));
-        reply
-    }
-
-    fn add(&mut self, row: &Row) {
-        match run_id(row).map(|id| (id, claimed_job(id, row))) {
-            Ok((_, Ok(job))) => self.jobs.push(job),
-            Ok((id, Err(error))) => self.malformed.push(malformed(id, row, error)),
-            Err(error) => log_safely(
-                Level::Warn,
-                format_args!("a claimed row is left to recovery, because its ID cannot be read: {error}"),
-            ),
-        }
-    }
-}
-
-fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
-    let cursor: Option<String> = get(row, "reached")?;
-    Ok(LanesReply {
-        free_in: wait(row, "free_in")?,
-        more: get(row, "more")?,
-        limited: get(row, "limited_kinds")?,
-        served: get(row, "served")?,
-        busy: get(row, "busy")?,
-        wakes: get::<Option<_>>(row, "wakes")?.unwrap_or_default(),
-        took: get(row, "took")?,
-        one_backlog: cursor.as_ref().is_some_and(|cursor| cursor.contains('/')),
-        cursor,
-    })
-}
-
-fn claimed_job(id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
-    Ok(ClaimedJob {
-        id,
-        kind: get(row, "kind")?,
-        priority: priority(get::<i16>(row, "priority")?.into())?,
-        created_at: get(row, "created_at")?,
-        visible_at: get(row, "visible_at")?,
-        claimed_at: get(row, "claimed_at")?,
-        failure_count: get(row, "failure_count")?,
-        suspect: get(row, "suspect")?,
-        expired: get(row, "too_late")?,
-        batch_limit: get::<Option<i32>>(row, "batch_limit")?.and_then(|jobs| usize::try_from(jobs).ok()),
-        payload: payload(row, "payload")?,
-        carry: json(row, "carry")?,
-        trace: get::<Option<&str>>(row, "trace")?.map(Arc::from),
-        lane: get::<Option<&str>>(row, "lane")?.map(Arc::from),
-        parent: get(row, "parent")?,
-    })
-}
-
-fn malformed(id: RunId, row: &Row, error: ReadError) -> Malformed {
-    let kind = get(row, "kind").unwrap_or_default();
-    Malformed { id, kind, why: error.0, failure_count: get(row, "failure_count").unwrap_or_default() }
 }

@@ -1,12 +1,7 @@
 -- claim: take up to `want` ready jobs of the given kinds, in the order of priority, created_at and id.
 -- Paused kinds are left alone, and kinds that need more than this code knows. A suspect is a job that was lost with its worker twice
 -- in a row or before its last attempt, or whose batch has panicked. It may be the cause, so a worker runs one of them at a time.
--- Rows: the claimed jobs, in no order, each with
---   looked bigint       candidates read. If looked > rows < want, other workers took some first: ask again with twice the spare
---                       rows, and then with claim_locking.
---   stale bool          the lease of another worker has run out, so stale.sql will find something
---   looked_for float8   seconds until the rows were found and locked
---   has_lanes bool      NULL beside a job. A row without one says if some of the kinds have limits or ready jobs in lanes
+-- Rows: the first has no job, but the columns of parts/seen.sql. The others are the claimed jobs, in no order, each with
 --   suspect bool        this job is one
 --   batch_limit int     the most jobs in its batch. NULL: any number
 --   too_late bool       this job should have started earlier, so it must not start any more
@@ -17,5 +12,9 @@
 WITH
 {candidates},
 taken AS (
-  {take})
-SELECT t.*, nullif(l.found, false) AS has_lanes FROM lanes l LEFT JOIN taken t ON true WHERE l.found OR t.id IS NOT NULL
+  {mark_claimed})
+SELECT t.*,
+  {seen}
+FROM (SELECT) one LEFT JOIN taken t ON false
+UNION ALL
+SELECT t.*, NULL, NULL, NULL, NULL, NULL, NULL FROM taken t

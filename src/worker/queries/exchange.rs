@@ -5,20 +5,26 @@ use std::time::SystemTime;
 use crate::job::id::RunId;
 use crate::sql::prelude::*;
 use crate::sql::text::with_part;
-use crate::worker::queries::claim::{CLAIM, Claim, ClaimReply, Look};
+use crate::worker::queries::claim::{CLAIM, Claim, Method};
+use crate::worker::queries::claim_reply::ClaimReply;
 use crate::worker::queries::settle::{COMPLETED, DISCARDED, Settle, Settled, accepted, brief, settled};
 
-const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Look::Plain));
-const EXCHANGE_LOCKING: Text = Text::new("exchange_locking", || exchange(COMPLETED, Look::Locking));
-const EXCHANGE_LOCKING_DISCARDED: Text = Text::new("exchange_locking_discarded", || exchange(DISCARDED, Look::Locking));
-const EXCHANGE_IN_LANES: Text = Text::new("exchange_in_lanes", || exchange(COMPLETED, Look::InLanes));
+const EXCHANGE_NAMED: Text = Text::new("exchange_named", || exchange(COMPLETED, Method::Named));
+const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Method::Plain));
+const EXCHANGE_LOCKING: Text = Text::new("exchange_locking", || exchange(COMPLETED, Method::Locking));
+const EXCHANGE_LOCKING_DISCARDED: Text =
+    Text::new("exchange_locking_discarded", || exchange(DISCARDED, Method::Locking));
+const EXCHANGE_IN_LANES: Text = Text::new("exchange_in_lanes", || exchange(COMPLETED, Method::InLanes));
 const EXCHANGE_IN_LANES_DISCARDED: Text =
-    Text::new("exchange_in_lanes_discarded", || exchange(DISCARDED, Look::InLanes));
+    Text::new("exchange_in_lanes_discarded", || exchange(DISCARDED, Method::InLanes));
 
-fn exchange(settle: &str, look: Look) -> String {
-    let template =
-        if look == Look::InLanes { include_str!("exchange_in_lanes.sql") } else { include_str!("exchange.sql") };
-    with_part(&look.fill(template), "{settled}", &behind(&brief(settle), look.params()))
+fn exchange(settle: &str, method: Method) -> String {
+    let template = match method {
+        Method::Named => include_str!("exchange_named.sql"),
+        Method::Plain | Method::Locking => include_str!("exchange.sql"),
+        Method::InLanes => include_str!("exchange_in_lanes.sql"),
+    };
+    with_part(&method.fill(template), "{settled}", &behind(&brief(settle), method.params()))
 }
 
 /// The text with its parameters from the second on behind this many others. The first one, the worker, is the same.
@@ -50,14 +56,15 @@ pub(crate) struct Exchanged {
 /// One statement for both. A brief settlement makes no job ready, so the claim misses nothing.
 /// Rarer pairs are two statements in one round trip.
 fn in_one(settle: &Settle, claim: &Claim) -> Option<Text> {
-    match (claim.look(), settle.discard) {
-        _ if !settle.brief || claim.is_short => None,
-        (Look::Plain, false) => Some(EXCHANGE_COMPLETED),
-        (Look::Plain, true) => None,
-        (Look::Locking, false) => Some(EXCHANGE_LOCKING),
-        (Look::Locking, true) => Some(EXCHANGE_LOCKING_DISCARDED),
-        (Look::InLanes, false) => Some(EXCHANGE_IN_LANES),
-        (Look::InLanes, true) => Some(EXCHANGE_IN_LANES_DISCARDED),
+    match (claim.method(), settle.discard) {
+        _ if !settle.brief => None,
+        (Method::Named, false) => Some(EXCHANGE_NAMED),
+        (Method::Plain, false) => Some(EXCHANGE_COMPLETED),
+        (Method::Named | Method::Plain, true) => None,
+        (Method::Locking, false) => Some(EXCHANGE_LOCKING),
+        (Method::Locking, true) => Some(EXCHANGE_LOCKING_DISCARDED),
+        (Method::InLanes, false) => Some(EXCHANGE_IN_LANES),
+        (Method::InLanes, true) => Some(EXCHANGE_IN_LANES_DISCARDED),
     }
 }
 
@@ -80,10 +87,7 @@ impl Operation for SettleAndClaim {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let (settled, claimed) = match (&self.settle, &self.claim) {
-            (Some(_), Some(claim)) if claim.round.is_some() || rows.len() == 1 => {
-                (rows.get(..1).unwrap_or_default(), rows)
-            }
-            (Some(_), Some(_)) => rows.split_at(rows.len().min(1)),
+            (Some(_), Some(_)) => (rows.get(..1).unwrap_or_default(), rows),
             (Some(_), None) => (rows, [].as_slice()),
             (None, _) => ([].as_slice(), rows),
         };
@@ -102,6 +106,8 @@ impl Operation for SettleAndClaim {
     fn name(&self) -> &'static str {
         let is_bounded = self.claim.as_ref().is_some_and(|claim| claim.bounds.is_some());
         match (&self.settle, &self.claim) {
+            (Some(_), Some(Claim { named: Some(_), .. })) => "exchange_named",
+            (None, Some(Claim { named: Some(_), .. })) => "claim_named",
             (Some(_), Some(_)) if is_bounded => "exchange_from",
             (Some(_), Some(_)) => "exchange",
             (Some(_), None) => "settle",

@@ -4,10 +4,8 @@ use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(crate) struct RelayNews {
-    /// Tells this worker's notifications from those of others.
-    pub(crate) sender: i64,
-    /// Keep the outbox open for another second.
-    pub(crate) extends: bool,
+    /// Open the outbox for a second, however few transactions have used it.
+    pub(crate) opens: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,20 +16,26 @@ pub(crate) enum OutboxState {
     Over,
 }
 
+impl OutboxState {
+    pub(super) fn parse(word: &str) -> Self {
+        match word {
+            "open" => Self::Open,
+            "over" => Self::Over,
+            _ => Self::Closing,
+        }
+    }
+}
+
 impl Operation for RelayNews {
     type Output = OutboxState;
     const TEXT: Text = sql!("relay");
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(self.sender), param(self.extends)]
+        vec![param(self.opens)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(match get(only(rows)?, "outbox")? {
-            "open" => OutboxState::Open,
-            "over" => OutboxState::Over,
-            _ => OutboxState::Closing,
-        })
+        Ok(OutboxState::parse(get(only(rows)?, "outbox")?))
     }
 }

@@ -285,6 +285,7 @@ impl Requests {
 
 /// Tells all workers of the jobs that a statement has woken or cancelled.
 pub(crate) fn announce(cx: &WorkerContext, woken: &Woken) {
+    cx.made_ready(&woken.jobs);
     woken.kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
     for job in &woken.cancelled {
         cx.out.notice(Notice::Announce(Announcement::Cancelled(*job)));

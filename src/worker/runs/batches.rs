@@ -1,7 +1,7 @@
 //! Gathers runs into batches. The runs of a batch share one slot and one call of the handler.
 //!
 //! A job from an ordinary claim joins the open batch of its kind, or opens one in the slot that it was claimed for. Further claims
-//! fill that batch (`claim/filling.rs`). Until it starts, its runs are renewed like others, but the driver does not know them.
+//! fill that batch (`claim/batches.rs`). Until it starts, its runs are renewed like others, but the driver does not know them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
@@ -48,7 +48,6 @@ pub(crate) struct OpenBatch {
     pub(crate) room: usize,
     /// The size of the kind's batches, or the smallest limit of its jobs.
     most: usize,
-    pub(crate) opened_at: Instant,
     /// When its last job came.
     pub(crate) grown_at: Instant,
 }
@@ -213,8 +212,7 @@ impl Runs {
         self.insert(now, kind, &job, Some(id));
         let sizes = self.batches.sizes.entry(kind).or_insert(Sizes { mean: bytes, largest: bytes });
         sizes.learn(bytes);
-        let empty =
-            || OpenBatch { id, jobs: Vec::new(), bytes: 0, room: 0, most: limits.jobs, opened_at: now, grown_at: now };
+        let empty = || OpenBatch { id, jobs: Vec::new(), bytes: 0, room: 0, most: limits.jobs, grown_at: now };
         let open = self.batches.open.entry(kind).or_insert_with(empty);
         open.most = open.most_with(&job);
         open.jobs.push((job, now));

@@ -129,11 +129,6 @@ impl Runs {
         self.of_job(job).next().is_some()
     }
 
-    /// False if its runs have lost the job. The ID may then belong to a new one.
-    pub(super) fn has_claim(&self, job: i64) -> bool {
-        self.of_job(job).any(|(_, run)| run.row != RowState::Gone)
-    }
-
     fn of_job(&self, job: i64) -> impl Iterator<Item = (RunId, &Run)> {
         self.runs
             .range(RunId { job, run: i32::MIN }..=RunId { job, run: i32::MAX })
@@ -316,15 +311,7 @@ impl Runs {
         }
         if run.superseded || run.suspect || self.has_job(id.job) {
             self.out.notice(Notice::Claimable);
-        } else if self.may_have_lacked_room(run.kind) {
-            self.out.notice(Notice::Ready(run.kind));
         }
-    }
-
-    /// True if a claim may have come back short although jobs of this kind were waiting.
-    fn may_have_lacked_room(&self, kind: usize) -> bool {
-        let several_reserve = || self.rules.kinds.iter().filter(|rule| rule.reserved > 0).count() > 1;
-        self.rules.kind(kind).is_some_and(|rule| rule.cap.is_some() || rule.reserved > 0 && several_reserve())
     }
 
     /// Stops handlers that take too long.

@@ -13,7 +13,7 @@ use crate::job::wait::Wait;
 use crate::limits::MAX_DELAY;
 use crate::text;
 use crate::worker::Rules;
-use crate::worker::queries::claim::Malformed;
+use crate::worker::queries::claim_reply::Malformed;
 use crate::worker::queries::settle::{RetryTerms, Settlement};
 use crate::worker::settings::{DecodePolicy, PanicPolicy};
 

@@ -47,14 +47,14 @@ fn results_and_claims_share_their_exchanges() {
 }
 
 #[test]
-fn an_idle_worker_asks_at_most_three_times_in_poll_max() {
+fn an_idle_worker_asks_at_most_four_times_in_poll_max() {
     let mut world = World::new(1);
     let node = world.add(config(4), vec![kind("a"), kind("b")]);
     world.run_until(S(5));
     let before = world.nodes[node].statements.len();
     world.run_until(S(305));
     let asked = world.nodes[node].statements.len() - before;
-    assert!((10..=30).contains(&asked), "{asked} statements in ten times poll_max");
+    assert!((10..=40).contains(&asked), "{asked} statements in ten times poll_max");
 }
 
 #[test]
@@ -222,17 +222,6 @@ fn a_quick_search_always_starts_at_the_first_row() {
     world.run_until(S(10));
     assert!(world.all_finished());
     assert_eq!(world.nodes[node].sent("claim_from") + world.nodes[node].sent("exchange_from"), 0);
-}
-
-#[test]
-fn a_bounded_search_that_costs_more_than_a_full_one_is_hardly_used() {
-    let (mut world, node) = beside_an_old_snapshot(0.001);
-    world.server.bounded_look = 0.003;
-    world.run_until(S(60));
-    assert!(world.all_finished());
-    let sent = |name| world.nodes[node].sent(name);
-    let (full, bounded) = (sent("claim") + sent("exchange"), sent("claim_from") + sent("exchange_from"));
-    assert!(bounded > 0 && bounded * 3 < full, "{bounded} bounded beside {full} full looks");
 }
 
 #[test]

@@ -182,6 +182,6 @@ fn a_job_that_is_pending_again_is_announced_only_if_another_worker_is_interested
         let before = world.notified;
         world.run_until(S(2));
         let news = (world.nodes[node].sent("notify"), world.notified - before);
-        assert_eq!(news, (2, 2 * told), "that it has the job, and later that it is pending: {others}");
+        assert_eq!(news, (1, told), "{others}");
     }
 }

@@ -19,7 +19,8 @@ use crate::job::task::Priority;
 use crate::sql::notify::ShowInterest;
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::worker::engine::Engine;
-use crate::worker::queries::claim::{Claim, ClaimReply};
+use crate::worker::queries::claim::Claim;
+use crate::worker::queries::claim_reply::ClaimReply;
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::renew::Renew;
@@ -163,10 +164,8 @@ impl Server {
         } else if statement.is::<NextWork>() {
             let at = SystemTime::UNIX_EPOCH;
             Reply::new::<NextWork>(WorkAhead {
-                ready: true,
                 due: false,
                 stale: false,
-                lanes: false,
                 wakes: false,
                 next_due: None,
                 next_expiry: None,
@@ -183,16 +182,7 @@ impl Server {
 
     fn claim(&mut self, claim: &Claim) -> ClaimReply {
         let jobs = self.jobs(usize::try_from(claim.want).unwrap());
-        ClaimReply {
-            looked: jobs.len() as u64,
-            jobs,
-            malformed: Vec::new(),
-            stale: false,
-            looked_for: Some(0.0005),
-            is_declined: false,
-            has_lanes: false,
-            lanes: None,
-        }
+        ClaimReply { looked: jobs.len() as u64, jobs, looked_for: Some(0.0005), ..ClaimReply::default() }
     }
 
     fn jobs(&mut self, count: usize) -> Vec<ClaimedJob> {

@@ -611,7 +611,7 @@ fn a_job_that_is_ready_again_during_its_earlier_run_is_not_claimed_over_and_over
     world.server.live.get_mut(&job).unwrap().state = State::Ready;
     let worker = world.nodes[node].name.clone();
     world.server.journal.push(Entry { id: RunId { job, run: 1 }, by: worker, what: "stale-recovered" });
-    world.enqueue("a", Priority::Normal, Duration::ZERO);
+    world.announce("a", Duration::ZERO);
     world.run_until(S(2));
     assert!(world.server.live[&job].run_count <= 3, "{} runs", world.server.live[&job].run_count);
     assert_eq!(world.nodes[node].events(|event| matches!(event, Event::ClaimLost { .. })), 1);

@@ -1,11 +1,12 @@
 //! A model of the database without SQL. It does what the heads of the SQL files say.
 
-mod claiming;
+pub(crate) mod claiming;
 mod control;
 mod keyed;
 pub(crate) mod lanes;
 mod lingering;
 mod live;
+mod named;
 pub(crate) mod schedules;
 mod settling;
 pub(crate) mod snapshot;
@@ -34,6 +35,7 @@ use crate::worker::queries::claim::Round;
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::own_claims::OwnClaims;
+use crate::worker::queries::peers::{ListPeers, TakeTurns};
 use crate::worker::queries::relay::{OutboxState, RelayNews};
 use crate::worker::queries::renew::Renew;
 use crate::worker::recovery::queries::{Recover, Stale};
@@ -136,6 +138,8 @@ pub(crate) struct Server {
     pub(crate) kind_needs: BTreeMap<String, i32>,
     pub(crate) claims: Vec<(Duration, RunId, String, Priority)>,
     pub(crate) rounds: Vec<Round>,
+    /// The jobs that the next beat finds in the outbox.
+    pub(crate) relayed: Vec<i64>,
     /// How many seconds a claim needs that starts at the first row.
     pub(crate) full_look: f64,
     /// How many seconds a claim needs that starts at the last known row.
@@ -313,6 +317,10 @@ impl Server {
             Reply::new::<ShowInterest>(Vec::new())
         } else if statement.is::<RelayNews>() {
             Reply::new::<RelayNews>(OutboxState::Over)
+        } else if statement.is::<ListPeers>() {
+            Reply::new::<ListPeers>(Vec::new())
+        } else if statement.is::<TakeTurns>() {
+            Reply::new::<TakeTurns>(())
         } else if statement.is::<Listen>() {
             Reply::new::<Listen>(())
         } else if let Some(ReserveIds(count)) = statement.get() {
@@ -365,7 +373,7 @@ impl Server {
                 woken.again.push(*id);
             } else if can_go_on && row.state == State::Scheduled {
                 (row.state, row.visible) = (State::Ready, now);
-                woken.kinds.push(row.kind.to_owned());
+                woken.jobs.push((*id, row.kind.to_owned()));
             }
         }
         woken
@@ -381,23 +389,21 @@ impl Server {
     fn promote(&mut self, promote: &Promote) -> Reply {
         let most = usize::try_from(promote.most).unwrap();
         let mut promoted = 0;
-        let mut kinds = Vec::new();
+        let mut jobs = Vec::new();
         for kind in &promote.kinds {
             let mut due: Vec<(Duration, i64)> =
                 self.due(kind, promote.look_back).filter(|(_, id)| !self.locked.contains(id)).collect();
             due.sort_unstable();
-            if !due.is_empty() {
-                kinds.push(kind.to_string());
-            }
             for (_, id) in due.into_iter().take(most) {
                 let version = self.next_version();
                 let row = self.live.get_mut(&id).unwrap();
                 (row.state, row.version) = (State::Ready, version);
                 promoted += 1;
+                jobs.push((id, kind.to_string()));
             }
         }
         let more_due = promote.kinds.iter().any(|kind| self.due(kind, promote.look_back).next().is_some());
-        Reply::new::<Promote>(Promoted { promoted, kinds, more_due, next_due: self.next_due(&promote.kinds) })
+        Reply::new::<Promote>(Promoted { promoted, jobs, more_due, next_due: self.next_due(&promote.kinds) })
     }
 
     /// The due jobs of a kind that a search finds which looks back this many seconds.
@@ -421,7 +427,6 @@ impl Server {
 
     fn next_work(&self, asked: &NextWork) -> WorkAhead {
         let loose = || self.live.loose().map(|(_, row)| row);
-        let mut ready = asked.open.iter().flat_map(|kind| self.ready(kind, 0, &asked.skip));
         let expiry = |row: &Row| match &row.state {
             State::Claimed { by, expires } if *by != *asked.worker && *expires >= self.now => {
                 Some(seconds_to(*expires, self.now)).filter(|seconds| *seconds <= asked.horizon)
@@ -430,9 +435,7 @@ impl Server {
         };
         let is_scheduled = |id| self.live.get(id).is_some_and(|row| row.state == State::Scheduled);
         WorkAhead {
-            ready: ready.any(|(_, row)| (asked.suspect || row.losses < 2) && !self.needs_lanes(row)),
-            lanes: asked.finds_lanes && self.has_lanes(&asked.kinds),
-            wakes: asked.finds_wakes && self.waiting.intersection(&self.signalled).any(is_scheduled),
+            wakes: self.waiting.intersection(&self.signalled).any(is_scheduled),
             due: loose().any(|row| asked.kinds.contains(&row.kind) && self.is_due(row, asked.look_back)),
             stale: self.any_stale(&asked.worker, asked.look_back),
             next_due: self.next_due(&asked.kinds),

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::events::observer::Event;
+use crate::handler::report::RunEnd;
 use crate::job::batch::Batch;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
@@ -18,45 +19,37 @@ fn service(workers: usize, slots: usize) -> World {
         world.add(config(slots), vec![kind("a"), kind("b"), kind("c"), limited]);
     }
     world.run_until(ms(1_000));
-    // The first job decides which worker looks first.
-    world.commit_job("a");
-    world.run_until(ms(1_200));
     world
 }
 
-/// The claims of all workers for one job, and the number of all their statements.
+/// The searches of all workers for one job, and the number of all their statements.
 fn cost(world: &mut World, kind: &'static str, lane: Option<&str>) -> (Vec<(usize, bool)>, usize) {
     for node in &mut world.nodes {
-        node.claims.clear();
+        node.searches.clear();
         node.statements.clear();
     }
     let job = world.server.enqueue_new(&NewJob { lane: lane.map(str::to_owned), ..new_job(kind) }).id;
     world.announce_job(kind, job);
     world.run_until(world.time + ms(200));
     assert!(world.all_finished());
-    let claims = world.nodes.iter().flat_map(|node| node.claims.clone()).collect();
+    let claims = world.nodes.iter().flat_map(|node| node.searches.clone()).collect();
     (claims, world.nodes.iter().map(|node| node.sent_for_jobs()).sum())
 }
 
-/// The three statements are the claim, the message to the other workers, and the result.
 #[test]
-fn a_plain_job_costs_one_claim_for_its_kind_and_a_job_in_a_lane_no_more_statements() {
-    let mut world = service(8, 16);
-    for kind in ["a", "b"] {
-        assert_eq!(cost(&mut world, kind, None), (vec![(1, false)], 3));
-        // The statement that stores its result also checks its lane.
-        assert_eq!(cost(&mut world, "limited", Some("x")), (vec![(4, true); 2], 3));
-    }
+fn a_plain_job_needs_no_search_and_a_job_in_a_lane_only_searches_of_its_kind() {
+    let mut world = service(1, 16);
+    assert_eq!(cost(&mut world, "a", None), (vec![], 2));
+    // The statement that stores its result also checks its lane.
+    assert_eq!(cost(&mut world, "limited", Some("x")), (vec![(1, true); 2], 3));
+    assert_eq!(cost(&mut service(8, 16), "limited", Some("x")).0, [(1, true); 2]);
 }
 
 #[test]
-fn the_first_job_of_a_kind_in_a_lane_needs_no_poll_and_the_kind_is_plain_again_after_one() {
+fn the_first_job_of_a_kind_in_a_lane_needs_no_poll_and_makes_no_other_job_dearer() {
     let mut world = service(1, 16);
-    // The short statement declines, and the next claim finds the lane.
-    assert_eq!(cost(&mut world, "b", Some("x")).0, [(1, false), (1, false), (4, true)]);
-    assert_eq!(cost(&mut world, "b", Some("x")).0, [(4, true)]);
-    world.run_until(ms(31_000));
-    assert_eq!(cost(&mut world, "b", None).0, [(1, false)]);
+    assert_eq!(cost(&mut world, "b", Some("x")).0, [(1, true)]);
+    assert_eq!(cost(&mut world, "b", None).0, []);
 }
 
 #[test]
@@ -65,7 +58,7 @@ fn priority_and_age_decide_among_the_kinds_that_have_news() {
     let jobs = [("c", Priority::Normal), ("a", Priority::Normal), ("b", Priority::High)];
     let [older, younger, urgent] = jobs.map(|(kind, priority)| world.enqueue(kind, priority, Duration::ZERO));
     world.run_until(ms(2_000));
-    let order: Vec<i64> = world.server.claims.iter().skip(1).map(|claim| claim.1.job).collect();
+    let order: Vec<i64> = world.server.claims.iter().map(|claim| claim.1.job).collect();
     assert_eq!(order, [urgent, older, younger]);
 }
 
@@ -84,8 +77,8 @@ fn a_steady_stream_of_one_kind_hides_no_unannounced_job_from_the_poll() {
 fn a_bulk_overtakes_no_urgent_job_that_was_left_to_another_worker_or_not_announced_yet() {
     for (kind, is_announced) in [("b", false), ("b", true), ("limited", true)] {
         let mut world = service(2, 2);
-        let first = world.nodes.iter().position(|node| node.sent("settle") > 0).unwrap();
-        world.freeze(first);
+        // It has the turn for the first job.
+        world.freeze(1);
         world.behave(|_, _| Behaviour::takes(ms(10_000)));
         let urgent = world.server.enqueue_new(&NewJob { priority: Priority::High, ..new_job(kind) }).id;
         if is_announced {
@@ -98,13 +91,13 @@ fn a_bulk_overtakes_no_urgent_job_that_was_left_to_another_worker_or_not_announc
 }
 
 #[test]
-fn a_delayed_plain_job_needs_no_claim_through_lanes() {
+fn a_delayed_plain_job_needs_no_search() {
     let mut world = service(1, 16);
-    world.nodes[0].claims.clear();
+    world.nodes[0].searches.clear();
     world.enqueue("b", Priority::Normal, ms(500));
     world.run_until(ms(3_000));
     assert!(world.all_finished());
-    assert_eq!(world.nodes[0].claims, [(1, false)]);
+    assert_eq!(world.nodes[0].searches, []);
 }
 
 #[test]
@@ -112,16 +105,13 @@ fn beside_a_dump_single_jobs_need_few_full_searches_and_an_old_job_still_starts_
     for kind in ["a", "limited"] {
         let mut world = service(1, 16);
         (world.server.full_look, world.server.bounded_look) = (0.005, 0.0001);
-        let searches = |world: &World| match kind {
-            "a" => world.nodes[0].sent("claim"),
-            _ => world.server.rounds.iter().filter(|round| !round.bounded).count(),
-        };
+        let searches = |world: &World| world.nodes[0].full_scans;
         let before = searches(&world);
         for _ in 0..60 {
             world.commit_job(kind);
             world.run_until(world.time + ms(200));
         }
-        assert!(searches(&world) <= before + 8, "{kind}: {}", searches(&world));
+        assert!(searches(&world) <= before + 1, "{kind}: {}", searches(&world));
 
         let of_long_transaction = world.server.enqueue_new(&new_job(kind)).id;
         world.server.live.get_mut(&of_long_transaction).unwrap().created -= ms(3_000);
@@ -141,4 +131,75 @@ fn a_slow_moment_splits_no_batch_whose_rest_would_linger_again() {
     world.take_server_away(ms(300));
     world.run_until(ms(9_000));
     assert!(matches!(world.batches[..], [(_, 30)]), "{:?}", world.batches);
+}
+
+fn lingering() -> KindRule {
+    KindRule { batch: Some(Batch::up_to(100).linger(ms(2_000))), ..kind("lingers") }
+}
+
+#[test]
+fn beside_a_dump_retries_and_batches_cause_no_full_scans() {
+    let mut world = World::new(1);
+    (world.server.full_look, world.server.bounded_look) = (0.005, 0.0001);
+    world.behave(|_, id| match (id.job % 20, id.run) {
+        (0, 1) => {
+            Behaviour { end: RunEnd::Failed { message: "no".into(), permanent: false }, ..Behaviour::takes(ms(50)) }
+        }
+        _ => Behaviour::takes(ms(50)),
+    });
+    for _ in 0..4 {
+        let limited = KindRule { limits: Limits::none().in_all(40), ..kind("limited") };
+        let backoff = crate::job::backoff::Backoff::new(ms(1_000), ms(1_000));
+        world.add(config(16), [kind("a"), limited, lingering()].map(|rule| KindRule { backoff, ..rule }).into());
+    }
+    let scans = |world: &World| world.nodes.iter().map(|node| node.full_scans).sum::<usize>();
+    world.run_until(ms(1_000));
+    let before = scans(&world);
+    for name in ["a", "limited", "lingers"].repeat(400) {
+        world.commit_job(name);
+        world.run_until(world.time + ms(20));
+    }
+    world.run_until(ms(29_900));
+    assert!(world.entries("retried") == 60 && world.entries("completed") > 1_190);
+    assert!(scans(&world) <= before + 8, "only for the first batch of each worker: {}", scans(&world) - before);
+}
+
+#[test]
+fn a_job_that_lingers_is_on_time_although_the_worker_that_has_promoted_it_fills_up() {
+    for delay in [1_030, 1_130] {
+        let mut world = World::new(1);
+        world.behave(|_, _| Behaviour::takes(ms(100_000)));
+        world.add(config(1), vec![lingering(), kind("a")]);
+        world.add(config(16), vec![lingering()]);
+        world.run_until(ms(1_000));
+        world.enqueue("lingers", Priority::Normal, ms(delay));
+        world.at(ms(2_500), |world| world.enqueue_many("a", 1));
+        world.run_until(ms(1_000 + delay + 2_000 + 155));
+        assert_eq!(world.batches.len(), 1, "{delay}");
+    }
+}
+
+#[test]
+fn a_backlog_overtakes_an_unannounced_urgent_job_with_a_limit_for_a_second_at_most() {
+    let mut world = service(1, 4);
+    world.behave(|_, _| Behaviour::takes(ms(50)));
+    world.enqueue_many("a", 1_000);
+    world.run_until(ms(3_300));
+    let urgent = world.server.enqueue_new(&NewJob { priority: Priority::High, ..new_job("limited") }).id;
+    world.run_until(ms(4_500));
+    assert!(world.server.finished.contains_key(&urgent));
+}
+
+#[test]
+fn idle_workers_do_not_tear_a_lingering_batch_apart() {
+    let mut world = World::new(1);
+    for _ in 0..8 {
+        world.add(config(16), vec![lingering()]);
+    }
+    for nth in 0..600 {
+        world.run_until(ms(1_000 + 33 * nth));
+        world.commit_job("lingers");
+    }
+    world.run_until(ms(25_000));
+    assert!(world.all_finished() && world.batches.len() <= 11, "{:?}", world.batches);
 }

@@ -43,11 +43,12 @@ use crate::worker::kinds::KindRule;
 use crate::worker::promotion::queries::Promote;
 use crate::worker::queries::any_startable::AnyStartable;
 use crate::worker::queries::cancellations::Cancellations;
+use crate::worker::queries::claim::Claim;
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::queries::next_work::NextWork;
 use crate::worker::queries::own_claims::OwnClaims;
-use crate::worker::queries::ready_in_slice::ReadyInSlice;
+use crate::worker::queries::peers::{ListPeers, TakeTurns};
 use crate::worker::recovery::queries::Stale;
 use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
@@ -56,6 +57,7 @@ use crate::worker::{Input, Link, Output, Rules};
 
 use tokio_postgres::error::SqlState;
 
+use super::server::claiming::is_full_scan;
 use super::server::{Server, State, new_job};
 use audit::Audit;
 use handlers::Handler;
@@ -83,8 +85,11 @@ const LOOK: Duration = Duration::from_millis(10);
 
 /// True for a claim through lanes that is no full search.
 pub(super) fn begins_at_cursor(statement: &AnyStatement) -> bool {
-    let round = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref()?.round.as_ref());
-    round.is_some_and(|round| round.bounded)
+    claim_of(statement).is_some_and(|claim| claim.round.is_some() && !is_full_scan(claim))
+}
+
+pub(super) fn claim_of(statement: &AnyStatement) -> Option<&Claim> {
+    statement.get::<SettleAndClaim>()?.claim.as_ref()
 }
 
 pub(super) fn ms(n: u64) -> Duration {
@@ -171,8 +176,9 @@ pub(super) struct Node {
     unsure: bool,
     wake_at: Option<Instant>,
     pub(super) statements: Vec<(Duration, &'static str)>,
-    /// For each claim: how many names it has, and whether it goes through lanes.
-    pub(super) claims: Vec<(usize, bool)>,
+    /// For each search: how many names it has, and whether it goes through lanes.
+    pub(super) searches: Vec<(usize, bool)>,
+    pub(super) full_scans: usize,
     pub(super) events: Vec<Event>,
     pub(super) cancels: Vec<(Duration, RunId, CancelReason)>,
     /// The states of the shutdown: when each began, and how many futures and threads were running.
@@ -199,7 +205,7 @@ impl Node {
 
     /// How many statements it has sent, without those that come once in a while, whatever happens.
     pub(super) fn sent_for_jobs(&self) -> usize {
-        let others = ["cleanup_once", "add_throughput", "wake", "check_setup", "relay"];
+        let others = ["cleanup_once", "add_throughput", "wake", "check_setup", "relay", "take_turns", "peers"];
         self.statements.len() - others.into_iter().map(|name| self.sent(name)).sum::<usize>()
     }
 }
@@ -349,7 +355,8 @@ impl World {
             retries_beside_threads: false,
             wake_at: None,
             statements: Vec::new(),
-            claims: Vec::new(),
+            searches: Vec::new(),
+            full_scans: 0,
             events: Vec::new(),
             cancels: Vec::new(),
             states: Vec::new(),
@@ -612,15 +619,15 @@ impl World {
 
     fn send(&mut self, node: usize, link: Link, id: StatementId, statement: AnyStatement, lock_wait: LockWait) {
         self.nodes[node].statements.push((self.time, statement.name()));
-        if let Some(SettleAndClaim { claim: Some(claim), .. }) = statement.get() {
-            self.nodes[node].claims.push((claim.kinds.len(), claim.round.is_some()));
+        match claim_of(&statement) {
+            Some(Claim { named: Some(named), .. }) => self.count(if named.is_beat { "beats" } else { "claims by ID" }),
+            Some(claim) => {
+                self.nodes[node].searches.push((claim.kinds.len(), claim.round.is_some()));
+                self.nodes[node].full_scans += usize::from(is_full_scan(claim));
+            }
+            None => {}
         }
-        // Slices have their own pace, which `slices.rs` tests.
-        if statement.is::<ReadyInSlice>() {
-            self.count("slices of searches")
-        } else {
-            self.audit_rate(node)
-        }
+        self.audit_rate(node);
         let epoch = self.nodes[node].connected.get(&link).copied();
         let Some(epoch) = epoch.filter(|_| !self.hung) else { return };
         let transfer = self.transfer(node, &statement);
@@ -660,15 +667,13 @@ impl World {
 
     /// How long the statement steps over deleted rows.
     fn search_time(&self, statement: &AnyStatement) -> Duration {
-        let is_unbounded =
-            statement.get::<NextWork>().is_some_and(|poll| !poll.open.is_empty() || poll.look_back >= UNBOUNDED)
-                || statement.get::<Promote>().is_some_and(|scan| scan.look_back >= UNBOUNDED)
-                || statement.get::<CleanupBatch>().is_some_and(|batch| batch.from.is_infinite());
-        match statement.get::<ReadyInSlice>() {
-            None if begins_at_cursor(statement) => Duration::ZERO,
-            Some(slice) => Duration::from_secs_f64(self.server.time_of_slice(slice)).min(self.full_searches_take),
-            None if is_unbounded || matches!(statement.name(), "claim" | "exchange") => self.full_searches_take,
-            None => Duration::ZERO,
+        let is_unbounded = statement.get::<NextWork>().is_some_and(|poll| poll.look_back >= UNBOUNDED)
+            || statement.get::<Promote>().is_some_and(|scan| scan.look_back >= UNBOUNDED)
+            || statement.get::<CleanupBatch>().is_some_and(|batch| batch.from.is_infinite());
+        if is_unbounded || claim_of(statement).is_some_and(is_full_scan) {
+            self.full_searches_take
+        } else {
+            Duration::ZERO
         }
     }
 
@@ -862,7 +867,8 @@ fn writes(statement: &AnyStatement) -> bool {
         || statement.is::<AnyStartable>()
         || statement.is::<Cancellations>()
         || statement.is::<NextReady>()
-        || statement.is::<ReadyInSlice>()
+        || statement.is::<ListPeers>()
+        || statement.is::<TakeTurns>()
         || statement.is::<FindDueSchedules>()
         || statement.is::<CleanupBatch>()
         || statement.is::<CleanupOnce>()

@@ -153,8 +153,6 @@ impl Setup {
         macro_rules! worker {
             ($front:ident) => {{
                 let worker = $front::Worker::builder(api).database(database).concurrency(4).poll_max(HOUR);
-                // The turn of a priority may cut a claim short, and on a busy machine its batch then starts before the next one.
-                let worker = worker.priority_ratio(None);
                 let worker = worker.backstop(Some(self.attempts)).backoff(self.backoff).jitter(self.jitter);
                 let worker = match self.batch {
                     Some(batch) => worker.register_batch::<Row>(batch),

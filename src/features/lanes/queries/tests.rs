@@ -133,14 +133,9 @@ fn a_claim_without_lanes_leaves_limited_kinds_and_jobs_in_lanes_alone() {
     let mut db = Db::new();
     db.enqueue(vec![in_lane("x"), job("a"), job("b")]);
     db.limit("b", "", Limits::none().in_all(1));
-    let ahead = |db: &mut Db| {
-        let ahead = db.ask(survey_of(&["a", "b"], ME));
-        (ahead.ready, ahead.lanes)
-    };
-    assert_eq!(ahead(&mut db), (true, true));
+    assert_eq!(db.claim(Claim { finds_lanes: true, ..claim(ME) }).lane_kinds, ["a", "b"]);
     let kinds: Vec<String> = db.claim(claim(ME)).jobs.into_iter().map(|job| job.kind).collect();
     assert_eq!(kinds, ["a"]);
-    assert_eq!(ahead(&mut db), (false, true));
     db.ask(ResetLimits { kind: "b".into(), lane: String::new() });
     assert_eq!(db.claim(claim(ME)).jobs.len(), 1, "without limits it is an ordinary kind again");
 }
@@ -455,6 +450,6 @@ fn a_claim_that_finds_the_first_lane_says_so_and_takes_nothing() {
     let exchanged = db.ask(SettleAndClaim { claim: Some(claim.clone()), ..exchange });
     assert_eq!(exchanged.settled.len(), 1);
     for reply in [exchanged.claim.unwrap(), db.claim(claim)] {
-        assert!(reply.has_lanes && reply.size() == 0, "{reply:?}");
+        assert!(!reply.lane_kinds.is_empty() && reply.size() == 0, "{reply:?}");
     }
 }

@@ -96,21 +96,19 @@ fn claimed(reply: &ClaimReply) -> Vec<Line> {
         );
         line(text, [since_1970(job.created_at), since_1970(job.visible_at)])
     };
-    let ClaimReply { malformed, looked, stale, looked_for, .. } = reply;
-    let rest = format!("looked at {looked}, stale: {stale}, timed: {}, malformed: {malformed:?}", looked_for.is_some());
-    reply
-        .jobs
-        .iter()
-        .enumerate()
-        .map(one)
-        .chain([plain(rest), plain(format!("declined: {}", reply.is_declined))])
-        .collect()
+    let ClaimReply { malformed, looked, stale, looked_for, left, .. } = reply;
+    let left = Vec::from_iter(left.iter().map(|job| (job.id, job.reason)));
+    let rest = format!(
+        "looked at {looked}, stale: {stale}, timed: {}, malformed: {malformed:?}, left: {left:?}",
+        looked_for.is_some()
+    );
+    reply.jobs.iter().enumerate().map(one).chain([plain(rest)]).collect()
 }
 
 fn surveyed(seen: WorkAhead) -> Line {
-    let WorkAhead { ready, due, stale, next_due, next_expiry, .. } = seen;
+    let WorkAhead { due, stale, next_due, next_expiry, .. } = seen;
     let (has_due, has_expiry) = (next_due.is_some(), next_expiry.is_some());
-    let text = format!("ready: {ready}, due: {due}, stale: {stale}, next due: {has_due}, next expiry: {has_expiry}");
+    let text = format!("due: {due}, stale: {stale}, next due: {has_due}, next expiry: {has_expiry}");
     line(text, next_due.into_iter().chain(next_expiry))
 }
 

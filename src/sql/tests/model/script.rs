@@ -53,10 +53,8 @@ pub(super) enum Step {
     NextWork {
         worker: u8,
         kinds: u8,
-        open: u8,
         look_back: u64,
         horizon: u64,
-        skip: Vec<u8>,
     },
     Stale {
         worker: u8,
@@ -415,9 +413,8 @@ impl Author {
 
     fn survey(&mut self, worker: u8) -> Step {
         let kinds = self.kinds();
-        let open = kinds & self.dice.pick(&[0, 1, 3, 3]);
         let horizon = if self.dice.one_in(3) { UNIT * self.dice.roll(3) } else { ALWAYS };
-        Step::NextWork { worker, kinds, open, look_back: self.look_back(), horizon, skip: self.few() }
+        Step::NextWork { worker, kinds, look_back: self.look_back(), horizon }
     }
 
     fn recovery(&mut self) -> Recovery {

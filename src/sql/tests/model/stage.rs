@@ -333,14 +333,14 @@ impl Stage<'_> {
             finds_lanes: true,
             past_locked: it.past_locked && bounds.is_none(),
             passes_busy: it.passes_busy,
-            reads_locking: false,
+            sharers: Vec::new(),
             suspect: true,
-            is_short: false,
+            named: None,
             bounds,
             kinds,
         };
-        let short = Claim { is_short: true, look_back: 0.0, ..claim.clone() };
-        if short.may_be_short() && it.want >= 3 { short } else { claim }
+        let named = Named { ids: self.model.live.keys().copied().filter(|id| id % 3 > 0).collect(), is_beat: false };
+        Claim { named: (it.want >= 3 && !it.passes_busy && it.floor == 0).then_some(named), ..claim }
     }
 
     fn complete(&mut self, number: u8, run: Run) -> Outcome {
@@ -374,16 +374,11 @@ impl Stage<'_> {
                 let runs = self.runs(*worker, runs.iter().copied());
                 OwnClaims { worker: self::worker(*worker), runs }.into()
             }
-            Step::NextWork { worker, kinds: bits, open, look_back, horizon, skip } => NextWork {
-                finds_lanes: true,
-                finds_wakes: false,
+            Step::NextWork { worker, kinds: bits, look_back, horizon } => NextWork {
                 kinds: kinds(*bits),
                 worker: self::worker(*worker),
                 look_back: seconds(*look_back),
                 horizon: seconds(*horizon),
-                open: kinds(*open),
-                skip: self.jobs(skip),
-                suspect: true,
             }
             .into(),
             other => panic!("{other:?}"),

@@ -14,8 +14,8 @@ pub(crate) struct Promote {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Promoted {
     pub(crate) promoted: u64,
-    /// The kinds of those jobs.
-    pub(crate) kinds: Vec<String>,
+    /// Their IDs and kinds.
+    pub(crate) jobs: Vec<(i64, String)>,
     pub(crate) more_due: bool,
     /// Seconds from now.
     pub(crate) next_due: Option<f64>,
@@ -34,7 +34,7 @@ impl Operation for Promote {
         let row = only(rows)?;
         Ok(Promoted {
             promoted: count(row, "promoted")?,
-            kinds: get(row, "kinds")?,
+            jobs: std::iter::zip(get::<Vec<i64>>(row, "ids")?, get::<Vec<String>>(row, "kinds")?).collect(),
             more_due: get(row, "more_due")?,
             next_due: wait(row, "next_due")?,
         })

@@ -8,7 +8,7 @@ SELECT h.*
 FROM generate_series($5::int, CASE WHEN $14::bigint[] = '{}' THEN $5::int ELSE 2 END) p (priority)
 CROSS JOIN LATERAL (
   SELECT r.ctid AS tid, r.priority, r.created_at, r.id, r.losses FROM {schema}.live r
-  WHERE r.state = {state.ready} AND r.kind = k.kind AND r.priority <= CASE WHEN $14::bigint[] = '{}' THEN 32767 ELSE p.priority END
+  WHERE r.state = {state.ready} AND r.kind = k.kind AND r.priority <= CASE WHEN $14::bigint[] = '{}' OR p.priority = 2 THEN 32767 ELSE p.priority END
     AND (r.priority, r.created_at, r.id) >= (
       p.priority - num_nulls(($13::timestamptz[])[3 * k.nth - 2 + p.priority]),
       coalesce(($13::timestamptz[])[3 * k.nth - 2 + p.priority], 'infinity'),

@@ -1,5 +1,5 @@
--- The kinds that may be claimed now, and when the search through them began.
-SELECT u.*, (SELECT clock_timestamp()) AS began
+-- The kinds that may be claimed now.
+SELECT u.*
 FROM unnest($3::text[], $4::int[]) WITH ORDINALITY u (kind, room, nth)
 WHERE u.kind <> ALL (
   {closed_kinds})

@@ -80,12 +80,11 @@ fn a_worker_skips_kinds_that_need_more_than_it_knows() {
         "INSERT INTO {{schema}}.kind_state (kind, needs) VALUES ('a', {KNOWN_NEEDS}), ('b', {})",
         KNOWN_NEEDS + 1
     ));
-    let is_ready = |db: &mut Db, kind| db.ask(survey_of(&[kind], ME)).ready;
-    assert!(is_ready(&mut db, "a") && !is_ready(&mut db, "b"), "a worker would look for it again and again");
     let next =
         |kind: &str| NextReady { kinds: vec![kind.into()], floor: 0, skip: Vec::new(), suspect: true, in_lanes: false };
     assert!(db.ask(next("b")).is_empty());
     assert_eq!(ids(&db.claim(claim(ME))), [ours]);
+    assert!(!db.claim(claim(ME)).saw_more(), "a worker would look for it again and again");
     // Pausing a kind and resuming it forgets nothing.
     db.ask(PauseKind("b".into()));
     db.ask(ResumeKind("b".into()));
@@ -152,7 +151,7 @@ fn a_claim_in_a_backlog_locks_no_row_that_was_claimed_after_its_snapshot() {
             db.run(&format!("SELECT pg_advisory_unlock({key})"));
             claiming.join().unwrap()
         });
-        assert_eq!(claimed.iter().map(|row| row.get("id")).collect::<Vec<i64>>(), all[10..12], "{kinds}");
+        assert_eq!(claimed.iter().skip(1).map(|row| row.get("id")).collect::<Vec<i64>>(), all[10..12], "{kinds}");
         db.run("SELECT FROM {schema}.live WHERE state = 2 FOR UPDATE NOWAIT");
     }
 }
@@ -173,7 +172,7 @@ fn a_claim_in_a_backlog_takes_rows_whose_locks_have_ended() {
 #[test]
 fn a_claim_says_how_long_it_looked() {
     let mut db = Db::new();
-    assert_eq!(db.claim(claim(ME)).looked_for, None);
+    assert!(db.claim(claim(ME)).looked_for.is_some(), "also without a job");
     db.enqueue_one("a");
     let seconds = db.claim(claim(ME)).looked_for.unwrap();
     assert!((0.0..10.0).contains(&seconds), "{seconds}");
@@ -365,49 +364,57 @@ fn drain(texts: &Texts, worker: usize) -> Vec<i64> {
         let reply = ask(&mut client, texts, &SettleAndClaim { settle: None, claim: Some(claim) });
         let reply = reply.claim.unwrap();
         taken.extend(ids(&reply));
-        let survey = NextWork { look_back: 1.0, ..survey_of(&["a"], &worker) };
-        if reply.jobs.is_empty() && !ask(&mut client, texts, &survey).ready {
+        if reply.looked == 0 {
             return taken;
         }
     }
 }
 
-fn short(want: i32) -> Claim {
-    Claim { want, is_short: true, ..claim(ME) }
+fn left(reply: &ClaimReply) -> Vec<(i64, LeftAs)> {
+    reply.left.iter().map(|job| (job.id, job.reason)).collect()
 }
 
 #[test]
-fn a_short_claim_takes_all_jobs_that_are_not_skipped_or_locked() {
+fn a_claim_by_id_takes_the_named_jobs_that_are_not_skipped_or_locked() {
     let mut db = Db::new();
-    let empty = db.claim(short(3));
-    assert!(!empty.is_declined && empty.size() == 0);
-    let [first, second, skipped, locked, _] = ["b", "a", "a", "a", "c"].map(|kind| db.enqueue_one(kind));
+    let [first, second, skipped, locked, foreign, _] = ["b", "a", "a", "a", "c", "a"].map(|kind| db.enqueue_one(kind));
     let mut other = session();
     other
         .batch_execute(&format!("BEGIN; SELECT FROM {}.live WHERE id = {locked} FOR UPDATE", db.schema.quoted()))
         .unwrap();
-    let reply = db.claim(Claim { skip: vec![skipped], ..short(3) });
+    let reply =
+        db.claim(Claim { skip: vec![skipped], ..by_id(&[second, first, first, skipped, locked, foreign, -5], false) });
     assert_eq!(ids(&reply), [first, second]);
-    assert!(reply.saw_more() && reply.looked_for.is_some() && !reply.is_declined);
+    assert_eq!(left(&reply), [(skipped, LeftAs::NeedsSearch), (locked, LeftAs::Locked)]);
+    assert_eq!(db.claim(by_id(&[first], false)).size(), 0);
 }
 
 #[test]
-fn a_short_claim_takes_nothing_if_it_would_have_to_choose() {
+fn a_claim_by_id_obeys_each_rule_or_leaves_the_job_to_a_search() {
     let cases = [
-        ("SELECT", short(1)),
-        ("SELECT", Claim { room: vec![1, 9], ..short(9) }),
-        ("UPDATE {schema}.live SET losses = 2", short(9)),
-        ("INSERT INTO {schema}.kind_state (kind, paused_at) VALUES ('a', now())", short(9)),
-        ("INSERT INTO {schema}.limits (kind, in_all) VALUES ('a', 1)", short(9)),
-        ("SELECT {schema}.enqueue('b', '1', lane => 'x')", short(9)),
+        ("UPDATE {schema}.live SET losses = 2", Some(LeftAs::NeedsSearch)),
+        ("UPDATE {schema}.live SET state = 1", None),
+        ("INSERT INTO {schema}.kind_state (kind, paused_at) VALUES ('a', now())", None),
+        ("INSERT INTO {schema}.kind_state (kind, needs) VALUES ('a', 2)", None),
+        ("INSERT INTO {schema}.limits (kind, in_all) VALUES ('a', 1)", Some(LeftAs::NeedsLanes)),
+        ("UPDATE {schema}.live SET state = -1, lane = 'x'", Some(LeftAs::NeedsLanes)),
     ];
-    for (cause, claim) in cases {
+    for (cause, reason) in cases {
         let mut db = Db::new();
-        db.enqueue(vec![job("a"), job("a")]);
+        let job = db.enqueue_one("a");
         db.run(cause);
-        assert!(db.claim(claim).is_declined, "{cause}");
-        assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.live WHERE state = 2"), 0, "{cause}");
+        let reply = db.claim(by_id(&[job], false));
+        assert_eq!((reply.size(), left(&reply).pop()), (0, reason.map(|reason| (job, reason))), "{cause}");
     }
+}
+
+#[test]
+fn a_claim_by_id_gives_a_cap_that_names_share_to_the_most_urgent_job() {
+    let mut db = Db::new();
+    let [older, urgent] = ["a", "b"].map(|kind| db.enqueue_one(kind));
+    db.run("UPDATE {schema}.live SET priority = 0 WHERE kind = 'b'");
+    let reply = db.claim(Claim { room: vec![1, 1], sharers: vec!["b"], ..by_id(&[older, urgent], false) });
+    assert_eq!((ids(&reply), left(&reply)), (vec![urgent], vec![(older, LeftAs::NeedsSearch)]));
 }
 
 #[test]
@@ -416,10 +423,10 @@ fn the_buffers_of_a_plain_claim_do_not_depend_on_the_jobs_and_limits_of_other_ki
     let buffers = |db: &mut Db| {
         let fetched = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class \
                        WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
-        db.enqueue_one("a");
+        let claim = Some(by_id(&[db.enqueue_one("a")], false));
         db.run("BEGIN");
         let before = db.value::<i64>(fetched);
-        let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim: Some(short(16)) });
+        let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
         assert_eq!(reply.unwrap().claim.unwrap().jobs.len(), 1);
         let after = db.value::<i64>(fetched);
         db.run("COMMIT");

@@ -45,31 +45,3 @@ fn a_bounded_claim_does_not_read_what_an_old_snapshot_keeps_in_the_index() {
     assert!(whole > 300, "the snapshot keeps them: {whole}");
     assert!(bounded.iter().all(|it| *it < 60), "{bounded:?} blocks beside {whole}");
 }
-
-#[test]
-fn a_slice_and_a_claim_of_its_jobs_read_only_the_deleted_rows_of_that_slice() {
-    let mut db = Db::new();
-    let mut old = session();
-    old.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1").unwrap();
-    db.run(
-        "INSERT INTO {schema}.live (kind, payload, created_at)
-         SELECT 'a', '1', '2020-01-01'::timestamptz + n * interval '1 s' FROM generate_series(1, 30000) n",
-    );
-    db.run("DELETE FROM {schema}.live WHERE created_at <> '2020-01-01 04:00:30'");
-    let mut blocks = |text, arguments: &str| {
-        db.client.batch_execute(&format!("DEALLOCATE ALL; PREPARE it AS {}", db.texts.sql(named(text)))).unwrap();
-        let mut trial = db.client.transaction().unwrap();
-        let plan =
-            trial.query(&format!("EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) EXECUTE it({arguments})"), &[]).unwrap();
-        let hits = plan.iter().find_map(|line| line.get::<_, &str>(0).split_once("shared hit=")).unwrap().1;
-        hits.split(' ').next().unwrap().parse::<u64>().unwrap()
-    };
-    let whole = blocks("ready_in_slice", "'{a}', '{}', true, NULL, NULL, 9");
-    let slice = blocks("ready_in_slice", "'{a}', '{}', true, '2020-01-01 04:01', 60, 9");
-    let aimed =
-        "'w', '{60}', '{a}', '{1}', 0, 16, 4, 1, '{}', true, 0, true, '{NULL,2020-01-01 04:00,NULL}', '{0,0,0}', true";
-    let claims = ["claim", "claim_locking"].map(|text| blocks(text, aimed));
-    old.batch_execute("COMMIT").unwrap();
-    assert!(whole > 400, "the snapshot keeps them: {whole}");
-    assert!(slice < 30 && claims.iter().all(|it| *it < 70), "{slice} and {claims:?} blocks beside {whole}");
-}

@@ -13,11 +13,7 @@ fn survey(db: &mut Db, look_back: f64) -> WorkAhead {
 }
 
 fn survey_to(db: &mut Db, look_back: f64, horizon: f64) -> WorkAhead {
-    survey_but(db, look_back, horizon, &[])
-}
-
-fn survey_but(db: &mut Db, look_back: f64, horizon: f64, skip: &[i64]) -> WorkAhead {
-    let survey = NextWork { look_back, horizon, skip: skip.to_vec(), ..survey_of(&["a", "b"], ME) };
+    let survey = NextWork { look_back, horizon, ..survey_of(&["a", "b"], ME) };
     db.ask(survey)
 }
 
@@ -83,14 +79,14 @@ fn a_survey_tells_what_is_there_and_when_more_will_be() {
     db.claimed_one(OTHER);
     db.enqueue(vec![NewJob { delay: 200.0, ..job("b") }]);
     let seen = survey(&mut db, ALWAYS);
-    assert!(!seen.ready && !seen.due && !seen.stale, "{seen:?}");
+    assert!(!seen.due && !seen.stale, "{seen:?}");
     assert!(seen.next_due.is_some_and(about(200.0)) && seen.next_expiry.is_some_and(about(60.0)), "{seen:?}");
     assert_eq!(survey_to(&mut db, ALWAYS, 30.0).next_expiry, None, "the next survey comes before");
     db.expire();
     db.enqueue_one("b");
     due(&mut db, 1, 5);
     let seen = survey(&mut db, ALWAYS);
-    assert!(seen.ready && seen.due && seen.stale && seen.next_expiry.is_none(), "{seen:?}");
+    assert!(seen.due && seen.stale && seen.next_expiry.is_none(), "{seen:?}");
     assert!(!survey(&mut db, 1.0).stale);
 }
 
@@ -103,16 +99,6 @@ fn a_job_parked_for_ever_disturbs_nobody() {
     assert_eq!(survey(&mut db, ALWAYS).next_due, None);
     db.enqueue(vec![NewJob { delay: 100.0, ..job("a") }]);
     assert!(survey(&mut db, ALWAYS).next_due.is_some_and(about(100.0)));
-}
-
-#[test]
-fn a_survey_does_not_call_ready_what_its_worker_may_not_take() {
-    let mut db = Db::new();
-    let id = db.enqueue_one("a");
-    assert!(!survey_but(&mut db, ALWAYS, 100.0, &[id]).ready, "or the worker would ask for it again and again");
-    assert!(survey(&mut db, ALWAYS).ready);
-    db.enqueue_one("b");
-    assert!(survey_but(&mut db, ALWAYS, 100.0, &[id]).ready);
 }
 
 #[test]
@@ -132,41 +118,4 @@ fn answers_tell_the_servers_time() {
         let told = db.ask(AnyStatement::clone(&statement)).server_time().unwrap();
         assert!((before..=clock(&mut db)).contains(&told), "{statement:?}");
     }
-}
-
-#[test]
-fn slices_count_each_ready_job_once_by_kind_and_priority() {
-    let mut db = Db::new();
-    let ids = db.enqueue(vec![job("a"), job("a"), job("a"), job("b"), job("b"), job("b"), job("b"), job("c")]);
-    let changes = [
-        "created_at = 'infinity'",
-        "priority = 0",
-        "created_at = now() - interval '90 s', priority = 2",
-        "created_at = now() - interval '90 s'",
-        "created_at = now() - interval '90 s', losses = 2",
-        "created_at = '-infinity'",
-    ];
-    for (id, change) in ids.iter().zip(changes) {
-        db.run(&format!("UPDATE {{schema}}.live SET {change} WHERE id = {id}"));
-    }
-    let first = ReadyInSlice {
-        kinds: vec!["b", "a"],
-        skip: Vec::new(),
-        suspect: true,
-        until: None,
-        width: Some(60.0),
-        most: 9,
-    };
-    let newest = db.ask(first.clone());
-    assert_eq!(newest.jobs, [0, 1, 0, 1, 1, 0]);
-    let second = ReadyInSlice { until: newest.begins, ..first };
-    let middle = db.ask(second.clone());
-    assert_eq!(middle.jobs, [0, 2, 0, 0, 0, 1]);
-    let oldest = db.ask(ReadyInSlice { until: middle.begins, width: None, ..second.clone() });
-    assert_eq!((oldest.jobs, oldest.begins), (vec![0, 1, 0, 0, 0, 0], None));
-
-    assert_eq!(db.ask(ReadyInSlice { suspect: false, skip: vec![ids[2]], ..second.clone() }).jobs, [0, 1, 0, 0, 0, 0]);
-    assert_eq!(db.ask(ReadyInSlice { most: 1, ..second.clone() }).jobs, [0, 1, 0, 0, 0, 1]);
-    db.run("INSERT INTO {schema}.kind_state (kind, paused_at) VALUES ('b', now())");
-    assert_eq!(db.ask(second).jobs, [0, 0, 0, 0, 0, 1]);
 }

@@ -10,12 +10,13 @@ use crate::job::lost_claim::{ClaimRecovery, LostClaim};
 use crate::job::task::Priority;
 use crate::sql::statement::AnyStatement;
 use crate::sql::text::KNOWN_NEEDS;
-use crate::worker::queries::claim::{Claim, ClaimReply, LanesReply};
+use crate::worker::queries::claim::Claim;
+use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
-use crate::worker::queries::ready_in_slice::{ReadyInSlice, Slice};
 use crate::worker::recovery::queries::{Recover, Recovered, Stale};
 
+use super::lanes::job_bounds;
 use super::{Entry, Flaw, Row, Server, State, json, seconds_to};
 
 /// Returns true if a claim with bounds skips this row.
@@ -26,9 +27,19 @@ fn is_behind(claim: &Claim, kind: &str, id: i64, row: &Row) -> bool {
     bounds.created_at[place].is_some_and(|at| (SystemTime::UNIX_EPOCH + row.created, id) < (at, bounds.ids[place]))
 }
 
+/// Returns true if the claim reads some kind from the beginning.
+pub(crate) fn is_full_scan(claim: &Claim) -> bool {
+    match (&claim.round, &claim.bounds) {
+        (Some(_), _) => claim.kinds.iter().any(|kind| job_bounds(claim, kind) == [None; 3]),
+        (None, Some(bounds)) => bounds.created_at.chunks(3).any(|of_kind| of_kind == [None; 3]),
+        (None, None) => claim.named.is_none(),
+    }
+}
+
 /// The jobs that a claim takes.
 struct Chosen {
     looked: u64,
+    oldest: Option<SystemTime>,
     jobs: Vec<i64>,
     lanes: Option<LanesReply>,
 }
@@ -37,49 +48,30 @@ impl Server {
     pub(super) fn claim(&mut self, claim: &Claim) -> ClaimReply {
         self.rounds.extend(claim.round.clone());
         self.live.queue_ready();
-        if self.declines(claim) {
-            return ClaimReply { is_declined: true, ..ClaimReply::default() };
-        }
-        if claim.round.is_none() && claim.finds_lanes && self.has_lanes(&claim.kinds) {
-            return ClaimReply { has_lanes: true, ..ClaimReply::default() };
-        }
-        let Chosen { looked, jobs, lanes } = self.choose(claim);
-        let worker = claim.worker.to_string();
-        let jobs: Vec<_> = jobs.into_iter().map(|id| self.take(id, &worker, claim)).collect();
-        if jobs.is_empty() {
-            // These facts come with each row, so a reply without rows has none.
-            return ClaimReply { jobs, lanes, ..ClaimReply::default() };
-        }
-        let looked_for = Some(if claim.bounds.is_some() { self.bounded_look } else { self.full_look });
-        let stale = self.any_stale(&worker, claim.look_back);
+        let mut reply = ClaimReply { stale: self.any_stale(&claim.worker, claim.look_back), ..ClaimReply::default() };
         if claim.look_back > 0.0 {
             self.glances.push((self.now, claim.look_back));
         }
+        if let Some(named) = &claim.named {
+            reply.left = self.choose_named(claim, named).1;
+        } else if claim.round.is_none() {
+            reply.at = Some(self.clock());
+            reply.looked_for = Some(if is_full_scan(claim) { self.full_look } else { self.bounded_look });
+            let lane_kinds = claim.kinds.iter().filter(|kind| claim.finds_lanes && self.has_lanes(&[kind]));
+            reply.lane_kinds = lane_kinds.map(ToString::to_string).collect();
+            if !reply.lane_kinds.is_empty() {
+                return reply;
+            }
+        }
+        let Chosen { looked, oldest, jobs, lanes } = self.choose(claim);
+        let jobs: Vec<_> = jobs.into_iter().map(|id| self.take(id, &claim.worker, claim)).collect();
         let lanes = lanes.map(|lanes| {
             let used_up = jobs.iter().filter_map(|job| self.free_in(&job.kind, job.lane.as_deref()?));
-            LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), ..lanes }
+            let waiting = claim.kinds.iter().filter(|kind| self.ready(kind, 0, &claim.skip).next().is_some());
+            let waiting = Some(waiting.map(ToString::to_string).collect());
+            LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), waiting, ..lanes }
         });
-        ClaimReply {
-            jobs,
-            malformed: Vec::new(),
-            looked,
-            stale,
-            looked_for,
-            has_lanes: false,
-            is_declined: false,
-            lanes,
-        }
-    }
-
-    fn declines(&self, claim: &Claim) -> bool {
-        if !claim.is_short {
-            return false;
-        }
-        let ready: Vec<_> = claim.kinds.iter().flat_map(|kind| self.ready(kind, 0, &claim.skip)).collect();
-        ready.len() > usize::try_from(claim.room_for_any_kind()).unwrap()
-            || ready.iter().any(|(_, row)| row.losses > 1)
-            || self.has_lanes(&claim.kinds)
-            || !claim.kinds.iter().all(|kind| self.is_open(kind))
+        ClaimReply { jobs, looked, oldest, lanes, ..reply }
     }
 
     /// The server refuses this statement if it cannot return one of the rows.
@@ -105,12 +97,12 @@ impl Server {
     }
 
     fn choose(&self, claim: &Claim) -> Chosen {
-        if self.declines(claim) {
-            return Chosen { looked: 0, jobs: Vec::new(), lanes: None };
+        if let Some(named) = &claim.named {
+            return Chosen { oldest: None, looked: 0, jobs: self.choose_named(claim, named).0, lanes: None };
         }
         if let Some(round) = &claim.round {
             let (jobs, lanes) = self.choose_in_lanes(claim, round);
-            return Chosen { looked: u64::try_from(jobs.len()).unwrap(), jobs, lanes: Some(lanes) };
+            return Chosen { oldest: None, looked: u64::try_from(jobs.len()).unwrap(), jobs, lanes: Some(lanes) };
         }
         let (spare, past) = if claim.locks_at_once() { (0, 0) } else { (claim.spare, claim.past) };
         let depth = claim.want + spare + past;
@@ -123,13 +115,14 @@ impl Server {
         seen.truncate(usize::try_from(depth).unwrap());
         seen.drain(..seen.len().min(usize::try_from(past).unwrap()));
         let looked = u64::try_from(seen.len()).unwrap();
+        let oldest = seen.iter().map(|(_, age, _)| SystemTime::UNIX_EPOCH + *age).min();
         let mut jobs: Vec<i64> = seen.into_iter().map(|(_, _, id)| id).collect();
         let is_suspect = |id: &i64| self.live[id].losses > 1;
         let suspect = jobs.iter().copied().filter(is_suspect).min();
         jobs.retain(|id| Some(*id) == suspect || !is_suspect(id));
         jobs.retain(|id| !self.locked.contains(id));
         jobs.truncate(usize::try_from(claim.want).unwrap());
-        Chosen { looked, jobs, lanes: None }
+        Chosen { looked, oldest, jobs, lanes: None }
     }
 
     /// The first rows of a kind that the claim sees.
@@ -176,34 +169,6 @@ impl Server {
         let ready = ready.filter(|(_, row)| search.in_lanes || !self.needs_lanes(row));
         let free = ready.filter(|(id, row)| !self.locked.contains(id) && (search.suspect || row.losses < 2));
         free.map(|(id, row)| (row.priority, row.created, id)).min().map(|(_, _, id)| id)
-    }
-
-    pub(super) fn ready_in_slice(&self, asked: &ReadyInSlice) -> Slice {
-        let begins = self.begin_of(asked);
-        let is_seen = |row: &Row| {
-            let at = SystemTime::UNIX_EPOCH + row.created;
-            let is_inside = begins.is_none_or(|begins| begins <= at) && asked.until.is_none_or(|until| at < until);
-            is_inside && !self.needs_lanes(row) && (asked.suspect || row.losses < 2)
-        };
-        let count = |kind, priority| {
-            let rows =
-                self.ready(kind, 0, &asked.skip).filter(|(_, row)| row.priority.code() == priority && is_seen(row));
-            i32::try_from(rows.count()).unwrap().min(asked.most)
-        };
-        let jobs = asked.kinds.iter().flat_map(|kind| [0, 1, 2].map(|priority| count(kind, priority))).collect();
-        Slice { jobs, begins, took: self.time_of_slice(asked) }
-    }
-
-    fn begin_of(&self, asked: &ReadyInSlice) -> Option<SystemTime> {
-        asked.width.map(|width| asked.until.unwrap_or(self.clock()) - Duration::from_secs_f64(width))
-    }
-
-    /// Seconds. Each second since the start has equally many deleted rows.
-    pub(crate) fn time_of_slice(&self, asked: &ReadyInSlice) -> f64 {
-        let since_start = |at: SystemTime| at.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        let begins = self.begin_of(asked).map(since_start).unwrap_or_default();
-        let width = asked.until.map_or(self.now, since_start).saturating_sub(begins);
-        self.bounded_look + self.full_look * width.as_secs_f64() / self.now.as_secs_f64().max(1.0)
     }
 
     fn take(&mut self, id: i64, worker: &str, claim: &Claim) -> ClaimedJob {

@@ -23,7 +23,6 @@ use crate::worker::queries::any_startable::AnyStartable;
 use crate::worker::queries::batch_due::BatchDue;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::next_ready::NextReady;
-use crate::worker::queries::ready_in_slice::ReadyInSlice;
 
 use super::{Row, Server, State, seconds_to};
 
@@ -106,8 +105,6 @@ impl Server {
             Reply::new::<BatchDue>(self.batch_due(asked))
         } else if let Some(search) = inquiry.get::<NextReady>() {
             Reply::new::<NextReady>(self.next_ready(search).into_iter().collect())
-        } else if let Some(asked) = inquiry.get::<ReadyInSlice>() {
-            Reply::new::<ReadyInSlice>(self.ready_in_slice(asked))
         } else {
             panic!("not modelled: {inquiry:?}")
         }

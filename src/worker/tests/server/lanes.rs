@@ -6,8 +6,11 @@ use std::time::Duration;
 use crate::job::limits::{Limits, Rate};
 use crate::job::task::Priority;
 use crate::worker::queries::any_startable::AnyStartable;
-use crate::worker::queries::claim::{Claim, LanesReply, Round};
+use crate::worker::queries::claim::{Claim, Round};
+use crate::worker::queries::claim_reply::LanesReply;
+use crate::worker::queries::lane_cursor::{JobBounds, LaneCursor};
 
+use super::claiming::is_full_scan;
 use super::{Row, Server, State};
 
 /// The ready jobs of a lane, the oldest first.
@@ -21,6 +24,19 @@ pub(crate) struct LanesModel {
     pub(crate) limits: BTreeMap<Place, Limits>,
     /// When the next job may start under a rate.
     next_start: BTreeMap<Place, Duration>,
+    /// By kind: the lane that has had the last turn.
+    reached: BTreeMap<String, String>,
+}
+
+/// Where a claim through lanes begins to read the jobs of this kind that have no lane.
+pub(super) fn job_bounds(claim: &Claim, kind: &str) -> JobBounds {
+    let mut cursor = LaneCursor::default();
+    cursor.read(&claim.kinds, claim.round.as_ref().and_then(|it| it.cursor.as_deref()).unwrap_or_default());
+    cursor.job_bounds(kind)
+}
+
+fn is_laneless(row: &Row) -> bool {
+    row.lane.as_deref().is_none_or(str::is_empty)
 }
 
 fn gap(rate: Rate) -> Duration {
@@ -107,8 +123,6 @@ impl Server {
     pub(super) fn choose_in_lanes(&self, claim: &Claim, round: &Round) -> (Vec<i64>, LanesReply) {
         let want = usize::try_from(claim.want).unwrap();
         let (mut found, mut free_at) = (Vec::new(), Vec::new());
-        let mut reached: BTreeMap<usize, String> =
-            serde_json::from_str(round.cursor.as_deref().unwrap_or("{}")).unwrap();
         for ((nth, kind), room) in claim.kinds.iter().enumerate().zip(&claim.room) {
             if !self.is_open(kind) {
                 continue;
@@ -122,7 +136,7 @@ impl Server {
                 let lanes = &mut by_priority[usize::from(priority.code().unsigned_abs())];
                 // The round begins behind the lane where the last one ended.
                 let mut order: Vec<&str> = lanes.keys().copied().collect();
-                let after = reached.get(&nth).cloned().unwrap_or_default();
+                let after = self.lanes.reached.get(*kind).cloned().unwrap_or_default();
                 order.sort_by_key(|lane| (*lane <= after.as_str(), *lane));
                 let mut rooms: Vec<usize> = order.iter().map(|lane| self.room(kind, lane, &mut free_at)).collect();
                 let (mut jobs, mut ages) = (Vec::new(), Vec::new());
@@ -160,20 +174,54 @@ impl Server {
         let is_asked_for = |id| self.live.get(id).is_some_and(|row: &Row| row.state == State::Ready && has_room(row));
         let busy = found.len() < want && self.locked.iter().any(is_asked_for);
         found.truncate(want);
-        let in_lanes = found.iter().filter(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
-        in_lanes.for_each(|(_, _, (nth, lane, _))| _ = reached.insert(*nth, lane.clone()));
         let free_in = free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64());
-        let cursor = serde_json::to_string(&reached).ok();
+        let is_slow = self.full_look > 0.001;
+        let cursor = is_slow.then(|| self.cursor_after(claim));
+        let places_of = |kind: &&str| {
+            let limits = self.lanes.limits.iter().filter(|((of, _), _)| of == kind);
+            let is_by_lane = |lane: &str, it: &Limits| !lane.is_empty() || it.ordered || it.per_lane.is_some();
+            limits
+                .filter_map(|((_, lane), it)| if is_by_lane(lane, it) { Some(1) } else { it.in_all?.try_into().ok() })
+                .min()
+        };
+        let places = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(places_of).collect();
         let limited = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(ToString::to_string).collect();
         let jobs = found.into_iter().map(|(_, _, (_, _, id))| id).collect();
-        let took = Some(self.full_look).filter(|took| *took > 0.001 && !round.bounded);
-        (jobs, LanesReply { free_in, busy, limited, served, cursor, took, ..LanesReply::default() })
+        let took = is_slow.then(|| if is_full_scan(claim) { self.full_look } else { self.bounded_look });
+        (jobs, LanesReply { free_in, busy, limited, places, served, cursor, took, ..LanesReply::default() })
+    }
+
+    /// Like `advance_cursor`, for the jobs without a lane.
+    fn cursor_after(&self, claim: &Claim) -> String {
+        let mut bounds = Vec::new();
+        for kind in &claim.kinds {
+            let mut firsts = [self.now.saturating_sub(Duration::from_millis(50)); 3];
+            for (_, row) in self.behind_cursor(claim, kind, 0).filter(|(_, row)| is_laneless(row)) {
+                let first = &mut firsts[usize::from(row.priority.code().unsigned_abs())];
+                *first = row.created.min(*first);
+            }
+            bounds.extend(firsts.map(|first| first.as_secs_f64().to_string()));
+        }
+        format!("(,,,\"{{{}}}\",,,,)", bounds.join(","))
+    }
+
+    fn behind_cursor<'a>(
+        &'a self,
+        claim: &'a Claim,
+        kind: &'a str,
+        floor: i32,
+    ) -> impl Iterator<Item = (i64, &'a Row)> {
+        let bounds = job_bounds(claim, kind);
+        self.ready(kind, floor, &claim.skip).filter(move |(_, row)| {
+            !is_laneless(row)
+                || bounds[usize::from(row.priority.code().unsigned_abs())] <= Some(std::time::UNIX_EPOCH + row.created)
+        })
     }
 
     fn ready_in_lanes<'a>(&'a self, claim: &'a Claim, kind: &'a str) -> [BTreeMap<&'a str, Ready>; 3] {
         let mut tiers: [BTreeMap<&str, Ready>; 3] = Default::default();
         let is_free = |id: &i64, row: &Row| !self.locked.contains(id) && (claim.suspect || row.losses < 2);
-        for (id, row) in self.ready(kind, claim.floor, &claim.skip).filter(|(id, row)| is_free(id, row)) {
+        for (id, row) in self.behind_cursor(claim, kind, claim.floor).filter(|(id, row)| is_free(id, row)) {
             let lanes = &mut tiers[usize::from(row.priority.code().unsigned_abs())];
             lanes.entry(row.lane.as_deref().unwrap_or_default()).or_default().push((row.created, id));
         }
@@ -191,6 +239,7 @@ impl Server {
 
     /// A job of this kind and lane starts now.
     pub(super) fn count_start(&mut self, kind: &str, lane: &str) {
+        self.lanes.reached.insert(kind.to_owned(), lane.to_owned());
         for of in [lane, ""] {
             let own = (kind.to_owned(), of.to_owned());
             let limits =

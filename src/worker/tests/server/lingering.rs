@@ -1,5 +1,7 @@
 //! When a batch is due, like the SQL function `batch_due`, but without lanes and rates.
 
+use std::time::{Duration, UNIX_EPOCH};
+
 use super::{Row, Server};
 use crate::worker::queries::batch_due::{BatchDue, NextBatch};
 
@@ -8,12 +10,23 @@ impl Server {
         let in_all = self.lanes.limits.get(&(asked.names[0].to_owned(), String::new())).and_then(|it| it.in_all);
         let enough = in_all.map_or(asked.size, |most| asked.size.min(most as usize));
         let ready = asked.names.iter().flat_map(|name| self.ready(name, 0, &[]));
-        let rows: Vec<&Row> = ready.map(|(_, row)| row).take(enough).collect();
+        let age = |row: &Row| Some(UNIX_EPOCH + row.created);
+        let named = asked.named.iter().filter_map(|id| self.live.get(id));
+        let since = named.map(age).fold(asked.since, Option::min);
+        let mut rows: Vec<&Row> = ready.map(|(_, row)| row).filter(|row| age(row) >= since).collect();
+        let oldest = rows.iter().map(|row| age(row)).fold(Some(self.clock()), Option::min);
+        let took = Duration::from_secs_f64(if since.is_none() { self.full_look } else { self.bounded_look });
+        rows.truncate(enough);
         let due = |row: &&Row| match row.start_by {
             _ if rows.len() == enough || row.losses > 1 => self.now,
             Some(deadline) => row.visible + asked.linger.min(deadline.saturating_sub(row.visible) / 2),
             None => row.visible + asked.linger,
         };
-        NextBatch { due_in: rows.iter().map(due).min().map(|at| at.saturating_sub(self.now)), has_rate: false }
+        NextBatch {
+            due_in: rows.iter().map(due).min().map(|at| at.saturating_sub(self.now)),
+            has_rate: false,
+            oldest,
+            took,
+        }
     }
 }

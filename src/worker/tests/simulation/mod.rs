@@ -82,11 +82,12 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
 const MANY: u64 = 2_000;
 
 /// All of these must happen in one of [`MANY`] stories. Otherwise the stories test less than they seem to.
-const EXPECTED: [&str; 34] = [
+const EXPECTED: [&str; 35] = [
     "claims forgotten",
     "ends forgotten",
     "batches",
-    "slices of searches",
+    "beats",
+    "claims by ID",
     "completed",
     "dead",
     "cancelled",

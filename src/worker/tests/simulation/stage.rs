@@ -20,6 +20,7 @@ use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::queue::queries::keyed::{Decision, KeyedAnswer, KeyedJob, Stance};
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::relay::RelayNews;
 use crate::worker::tests::seeds::Figures;
 use crate::worker::tests::server::{self, Flaw, json};
 use crate::worker::tests::world::clock::Clock;
@@ -312,8 +313,15 @@ fn crowd(world: &mut World, jobs: u32, delay: u64, time: u64) {
 fn enqueued(world: &mut World, cast: &Rc<RefCell<Cast>>, job: Job, id: i64, tell: bool) {
     let mut cast = cast.borrow_mut();
     cast.jobs.insert(job.job, id);
-    if tell {
-        world.announce(job.kind(), job.delay());
+    match job.job % 8 {
+        _ if !tell => {}
+        way if way >= 6 || !job.delay().is_zero() => world.announce(job.kind(), job.delay()),
+        way => {
+            if way == 0 {
+                world.relay(&RelayNews { opens: true });
+            }
+            world.announce_with_commit(job.kind(), id);
+        }
     }
     cast.plays.entry(id).or_insert(job);
 }

@@ -6,11 +6,13 @@ use std::time::Duration;
 use crate::sql::notification;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{AnyStatement, Reply};
+use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::peers::{ListPeers, Peer, TakeTurns};
 use crate::worker::queries::relay::{OutboxState, RelayNews};
 use crate::worker::tests::server::new_job;
 use crate::worker::{Input, Link};
 
-use super::{Happening, TRIP, World};
+use super::{Happening, TRIP, World, claim_of};
 
 /// The channel of all nodes.
 pub(super) const CHANNEL: &str = "venturi";
@@ -20,6 +22,7 @@ pub(super) const CHANNEL: &str = "venturi";
 pub(super) struct Session {
     epoch: u64,
     listening: bool,
+    takes_turns: bool,
     interest: BTreeSet<i64>,
 }
 
@@ -27,7 +30,8 @@ pub(super) struct Session {
 #[derive(Debug, Default)]
 pub(super) struct Outbox {
     open_until: Duration,
-    news: Vec<String>,
+    commits: usize,
+    news: Vec<(i64, String)>,
 }
 
 impl World {
@@ -41,12 +45,27 @@ impl World {
             Some(Reply::new::<ShowInterest>(refused))
         } else if let Some(round) = statement.get() {
             Some(Reply::new::<RelayNews>(self.relay(round)))
+        } else if claim_of(statement).and_then(|claim| claim.named.as_ref()).is_some_and(|named| named.is_beat) {
+            Some(self.beat(statement))
+        } else if let Some(TakeTurns { takes_turns, .. }) = statement.get() {
+            self.in_session(node, epoch, |session| session.takes_turns = *takes_turns);
+            self.deliver(&notification::encode_peers());
+            Some(Reply::new::<TakeTurns>(()))
+        } else if statement.is::<ListPeers>() {
+            let others = (0..self.nodes.len()).filter(|other| *other != node);
+            Some(Reply::new::<ListPeers>(others.filter_map(|other| self.peer(other)).collect()))
         } else if statement.is::<Listen>() {
             self.in_session(node, epoch, |session| session.listening = true);
             Some(Reply::new::<Listen>(()))
         } else {
             None
         }
+    }
+
+    fn peer(&self, node: usize) -> Option<Peer> {
+        let name = self.nodes[node].name.clone();
+        let kinds = self.server.workers.get(&name)?.iter().cloned().collect();
+        Some(Peer { name, kinds, takes_turns: self.heard_by(node).is_some_and(|session| session.takes_turns) })
     }
 
     /// Nothing happens if the session has ended.
@@ -82,31 +101,66 @@ impl World {
     /// A transaction enqueues a job. Returns true if it has sent the notification itself.
     pub(in crate::worker::tests) fn commit_job(&mut self, kind: &'static str) -> bool {
         let job = self.server.enqueue_new(&new_job(kind)).id;
+        self.announce_with_commit(kind, job)
+    }
+
+    /// Works like `announce_jobs`.
+    pub(in crate::worker::tests) fn announce_with_commit(&mut self, kind: &str, job: i64) -> bool {
         let news = notification::with_job(&notification::encode(&[kind], Duration::ZERO), job);
         let notifies = self.time >= self.outbox.open_until;
         if notifies {
             self.broadcast(&format!("{news};commits=1"))
         } else {
-            self.outbox.news.push(news)
+            self.outbox.news.push((job, news))
         }
         notifies
     }
 
-    /// Works like `relay_news`.
-    fn relay(&mut self, round: &RelayNews) -> OutboxState {
-        let renews = round.extends && self.outbox.open_until < self.time + Duration::from_millis(750);
+    /// Works like `take_news`. Also returns whether the outbox is open for another second.
+    fn take_news(&mut self, opens: bool) -> (Vec<(i64, String)>, bool) {
+        let it = &mut self.outbox;
+        it.commits += it.news.len();
+        let is_busy = self.time < it.open_until && it.commits >= 20;
+        let renews = (opens || is_busy) && it.open_until < self.time + Duration::from_millis(750);
         if renews {
-            self.outbox.open_until = self.time + Duration::from_secs(1);
+            (it.open_until, it.commits) = (self.time + Duration::from_secs(1), 0);
         }
-        let taken = std::mem::take(&mut self.outbox.news);
-        for news in &taken {
+        (std::mem::take(&mut it.news), renews)
+    }
+
+    fn outbox_state(&self) -> OutboxState {
+        if self.time < self.outbox.open_until { OutboxState::Open } else { OutboxState::Over }
+    }
+
+    /// Works like `relay_news`.
+    pub(in crate::worker::tests) fn relay(&mut self, round: &RelayNews) -> OutboxState {
+        let (taken, renews) = self.take_news(round.opens);
+        for (_, news) in &taken {
             self.broadcast(news);
         }
         if renews || !taken.is_empty() {
             let no_jobs = notification::encode(&[], notification::NEVER);
-            self.broadcast(&format!("{no_jobs};relay={};commits={}", round.sender, taken.len()));
+            self.broadcast(&format!("{no_jobs};relay=0;commits={}", taken.len()));
         }
-        if self.time < self.outbox.open_until { OutboxState::Open } else { OutboxState::Over }
+        self.outbox_state()
+    }
+
+    /// Works like `claim_named` at a beat.
+    fn beat(&mut self, statement: &AnyStatement) -> Reply {
+        let (taken, _) = self.take_news(false);
+        self.server.relayed = taken.iter().map(|(job, _)| *job).collect();
+        let mut exchanged = self.server.execute(statement).take::<SettleAndClaim>().unwrap();
+        self.server.relayed.clear();
+        let reply = exchanged.claim.as_mut().unwrap();
+        reply.outbox = Some(self.outbox_state());
+        for (job, news) in taken {
+            if !reply.jobs.iter().any(|it| it.id.job == job)
+                && !reply.left.iter().any(|it| it.id == job && it.is_untold)
+            {
+                self.broadcast(&news);
+            }
+        }
+        Reply::new::<SettleAndClaim>(exchanged)
     }
 
     /// Works like `notify.sql`. Returns false if the notification was not sent.
@@ -123,6 +177,10 @@ impl World {
     /// Sends a notification to all workers that listen.
     pub(in crate::worker::tests) fn broadcast(&mut self, payload: &str) {
         self.notified += 1;
+        self.deliver(payload);
+    }
+
+    fn deliver(&mut self, payload: &str) {
         for node in 0..self.nodes.len() {
             let listening = self.heard_by(node).is_some_and(|session| session.listening);
             if listening && !self.chance(self.faults.notification_lost) {

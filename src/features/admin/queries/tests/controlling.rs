@@ -256,12 +256,10 @@ fn jobs_of_a_paused_kind_are_not_claimed_and_not_told_of_as_ready() {
     assert!(!switch(&mut db, PauseKind("a".into())), "it is paused already");
     let reply = db.claim(claim(ME));
     assert_eq!(self::ids(&reply), [ids[1]]);
-    let survey = survey_of(&["a", "b"], ME);
-    assert!(!db.ask(survey.clone()).ready, "or a worker would ask for ever");
+    assert!(!reply.saw_more(), "or a worker would ask for ever");
     assert!(db.ask(ListPausedKinds).len() == 1);
     assert!(switch(&mut db, ResumeKind("a".into())));
     assert!(!switch(&mut db, ResumeKind("a".into())));
-    assert!(db.ask(survey).ready);
     assert_eq!(self::ids(&db.claim(claim(ME))), [ids[0]]);
 }
 

@@ -9,15 +9,16 @@ use std::time::SystemTime;
 use super::priority_turns::Floor;
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::context::WorkerContext;
-use crate::worker::queries::claim::{Claim, ClaimReply, Favour};
+use crate::worker::queries::claim::{Claim, Favour};
+use crate::worker::queries::claim_reply::ClaimReply;
 
-pub(super) struct Favours {
+pub(super) struct Boosts {
     /// `None` means strict priority.
     ratio: Option<u64>,
     /// The number of the next draw. A draw decides which priorities a claim favours.
     draws: u64,
     slots_stay_free: bool,
-    /// Full claims that have begun batches since the last short claim.
+    /// Full claims that have begun batches since the last partial claim.
     batches_begun: usize,
     /// By the server's clock.
     last_start: Option<SystemTime>,
@@ -27,7 +28,7 @@ pub(super) struct Favours {
     short_batches: BTreeSet<usize>,
 }
 
-impl Favours {
+impl Boosts {
     /// `phase` is random, so that workers that start only a few jobs keep the shares together.
     pub(super) fn new(ratio: Option<u32>, phase: u64) -> Self {
         let ratio = ratio.filter(|ratio| *ratio >= 2).map(u64::from);
@@ -62,7 +63,7 @@ impl Favours {
         self.draw(capacity.class).filter(|_| held_back > 0).inspect(|_| self.advance())
     }
 
-    /// A short claim shows that slots stay free, unless a floor has kept jobs out of it.
+    /// A partial claim shows that slots stay free, unless a floor has kept jobs out of it.
     pub(super) fn slots_claimed(&mut self, floor: Floor, is_full: bool) {
         self.slots_stay_free = !is_full && (self.slots_stay_free || floor.is_none());
         if !is_full {
@@ -121,9 +122,9 @@ mod tests {
     #[test]
     fn each_of_the_lanes_that_end_their_jobs_in_turn_gets_the_promised_shares() {
         for lanes in 1..=32 {
-            let mut favours = Favours::new(Some(4), 0);
-            favours.slots_claimed(Floor::None, false);
-            let all = std::iter::from_fn(|| favours.draw(Class::FreeSlots).inspect(|_| favours.advance()));
+            let mut boosts = Boosts::new(Some(4), 0);
+            boosts.slots_claimed(Floor::None, false);
+            let all = std::iter::from_fn(|| boosts.draw(Class::FreeSlots).inspect(|_| boosts.advance()));
             let draws: Vec<Floor> = all.step_by(lanes).take(1_600).collect();
             for (floor, wanted) in [(Floor::Normal, 300), (Floor::Low, 100)] {
                 let found = draws.iter().filter(|it| **it == floor).count();
@@ -135,10 +136,10 @@ mod tests {
     #[test]
     fn nothing_is_drawn_under_strict_priority_or_while_slots_are_scarce() {
         for (ratio, is_full) in [(None, false), (Some(1), false), (Some(4), true)] {
-            let mut favours = Favours::new(ratio, 0);
-            favours.slots_claimed(Floor::None, is_full);
-            favours.slots_claimed(Floor::Low, false);
-            assert_eq!(favours.draw(Class::FreeSlots), None);
+            let mut boosts = Boosts::new(ratio, 0);
+            boosts.slots_claimed(Floor::None, is_full);
+            boosts.slots_claimed(Floor::Low, false);
+            assert_eq!(boosts.draw(Class::FreeSlots), None);
         }
     }
 }

@@ -1,6 +1,5 @@
-//! Full searches in slices, beside a snapshot that has been held for long.
+//! Searches beside a snapshot that has been held for long.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use test_support::dice::Dice;
@@ -10,6 +9,7 @@ use super::world::{Behaviour, World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::job::batch::Batch;
 use crate::job::filter::Cleanup;
+use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::worker::drain::Drain;
@@ -37,7 +37,7 @@ fn busy(config: Config) -> World {
     let mut world = held(1);
     world.add(config, vec![kind("a")]);
     for nth in 0..1_500 {
-        world.at(ms(20 * nth), |world| world.enqueue_many("a", 1));
+        world.at(ms(20 * nth), |world| _ = world.enqueue("a", Priority::Normal, Duration::ZERO));
     }
     world
 }
@@ -67,17 +67,28 @@ fn full_searches(world: &World, since: Duration) -> usize {
 }
 
 #[test]
-fn new_jobs_wait_for_no_full_search_and_an_idle_worker_rests() {
-    let mut world = busy(Config { poll_max: S(12), ..config(16) });
+fn named_jobs_of_any_age_need_no_search() {
+    let mut world = busy(Config { poll_max: S(1_000), ..config(16) });
+    for nth in 0..60 {
+        world.at(S(8) + ms(333 * nth), move |world| {
+            let id = world.enqueue("a", Priority::Normal, ms(nth % 2 * 500));
+            world.server.live.get_mut(&id).unwrap().created -= S(2 + nth * nth / 4);
+        });
+    }
     world.run_until(S(40));
-    let [new, _] = waits(&world, S(8));
-    assert!(new < ms(50), "{new:?}");
-    let before = world.nodes[0].sent("ready_in_slice");
-    world.run_until(S(40 + 120));
-    let slices = world.nodes[0].sent("ready_in_slice") - before;
-    assert!((100..900).contains(&slices), "{slices} slices, with one search for each poll");
+    assert!(waits(&world, S(8)).iter().all(|wait| *wait < ms(5)), "{:?}", waits(&world, S(8)));
     assert_eq!(full_searches(&world, S(8)), 0);
-    world.assert_sound();
+}
+
+#[test]
+fn an_old_backlog_is_claimed_from_the_beginning() {
+    let mut world = busy(Config { poll_max: S(1_000), ..config(4) });
+    come_back(&mut world, S(15), S(500), 300);
+    world.at(S(15), |world| world.announce("a", Duration::ZERO));
+    world.run_until(S(40));
+    let [_, old] = waits(&world, S(8));
+    assert!(old < 14 * SEARCH, "{old:?}");
+    assert!((1..=7).contains(&full_searches(&world, S(8))));
 }
 
 #[test]
@@ -88,8 +99,9 @@ fn few_polls_look_back_without_a_bound_and_those_find_what_is_long_overdue() {
         world.server.live.get_mut(&id).unwrap().visible -= S(500);
     });
     world.run_until(S(10) + 250 * SEARCH);
-    let [new, _] = waits(&world, S(8));
-    assert!(new < ms(50), "{new:?}");
+    assert!(world.all_finished());
+    let is_slow = |pair: &&[(Duration, &str)]| pair[0].1 == "next_work" && pair[1].0 - pair[0].0 >= SEARCH;
+    assert!(world.nodes[0].statements.windows(2).filter(is_slow).count() <= 5);
 }
 
 #[test]
@@ -101,29 +113,6 @@ fn few_rounds_of_a_slow_cleanup_begin_at_the_oldest_job() {
     let from_oldest = world.server.sweeps.iter().filter(|(_, batch)| batch.from.is_infinite()).count();
     assert!((3..=5).contains(&from_oldest), "{from_oldest} of {}", world.server.sweeps.len());
     assert_eq!((world.server.finished.len(), world.server.discarded.len()), (0, 150));
-}
-
-#[test]
-fn a_few_old_jobs_wait_for_one_search_and_delay_no_others() {
-    let mut world = busy(config(4));
-    for nth in 0..60 {
-        come_back(&mut world, S(8) + ms(333 * nth), S(2 + nth * nth / 4), 1 + nth as usize % 7);
-    }
-    world.run_until(S(40));
-    let [new, old] = waits(&world, S(8));
-    assert!(new < ms(50) && old > SEARCH && old < 12 * SEARCH, "{new:?}, {old:?}");
-    assert_eq!(full_searches(&world, S(8)), 0);
-    world.assert_sound();
-}
-
-#[test]
-fn an_old_backlog_is_claimed_from_the_beginning() {
-    let mut world = busy(config(4));
-    come_back(&mut world, S(15), S(500), 300);
-    world.run_until(S(40));
-    let [_, old] = waits(&world, S(8));
-    assert!(old < 14 * SEARCH, "{old:?}");
-    assert!((1..=3).contains(&full_searches(&world, S(8))));
 }
 
 #[test]
@@ -172,11 +161,11 @@ fn claims_step_over_the_deleted_rows_of_kinds_and_priorities_that_have_no_jobs()
     let mut world = held(1);
     world.enqueue_many("b", 1);
     world.add(config(16), vec![kind("a"), kind("b")]);
-    (0..500).for_each(|nth| world.at(ms(20 * nth), |world| world.enqueue_many("b", 1)));
-    world.run_until(S(3));
+    (0..300).for_each(|nth| world.at(ms(50 * nth), |world| world.enqueue_many("b", 1)));
+    world.run_until(S(8));
     world.refuses = |statement| {
         let bounds = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref()?.bounds.as_ref());
-        bounds.is_some_and(|bounds| bounds.created_at.contains(&None))
+        bounds.is_some_and(|bounds| bounds.created_at.len() > 3 && bounds.created_at[..3].contains(&None))
     };
     world.run_until(S(20));
     assert_eq!(world.nodes[0].events(|event| matches!(event, Event::StatementFailed { .. })), 0);
@@ -210,7 +199,7 @@ fn a_new_worker_finds_lanes_soon_and_then_makes_few_slow_polls() {
 
 #[test]
 fn delayed_jobs_cause_few_scans_without_a_bound() {
-    let mut world = busy(config(16));
+    let mut world = busy(Config { poll_max: S(1_000), ..config(16) });
     (0..100).for_each(|nth| world.at(ms(200 * nth), |world| _ = world.enqueue("a", Priority::Normal, S(2))));
     world.run_until(S(40));
     let [new, _] = waits(&world, S(8));
@@ -237,27 +226,7 @@ fn a_worker_that_hears_nothing_finds_new_jobs_with_each_poll() {
     world.at(S(10), |world| world.faults.notification_lost = 1_000);
     world.run_until(S(40));
     let [new, _] = waits(&world, S(8));
-    assert!(new > ms(100) && new < ms(600), "{new:?}");
-}
-
-#[test]
-fn a_worker_that_loses_each_job_to_others_learns_how_slow_searches_are_and_where_to_start() {
-    let mut world = held(1);
-    world.add(config(16), vec![kind("a")]);
-    for nth in 0..1_500 {
-        world.at(ms(20 * nth), |world| {
-            let id = world.enqueue("a", Priority::Normal, Duration::ZERO);
-            world.server.live.remove(&id);
-        });
-    }
-    world.run_until(S(10));
-    world.refuses = |statement| {
-        let claim = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref());
-        claim.is_some_and(|claim| claim.bounds.as_ref().is_none_or(|bounds| bounds.created_at.contains(&None)))
-    };
-    world.run_until(S(30));
-    assert_eq!(world.nodes[0].events(|event| matches!(event, Event::StatementFailed { .. })), 0);
-    assert!(world.nodes[0].sent("claim_from") > 500);
+    assert!(new > ms(100) && new < ms(600) + SEARCH, "{new:?}");
 }
 
 #[test]
@@ -285,38 +254,18 @@ fn an_old_urgent_job_does_not_wait_until_younger_ones_have_found_slots() {
 }
 
 #[test]
-fn slices_end_after_the_vacuum() {
-    let mut world = busy(config(16));
-    world.run_until(S(15));
-    (world.server.full_look, world.full_searches_take) = (0.0001, Duration::ZERO);
-    world.run_until(S(17));
-    let slices = world.nodes[0].sent("ready_in_slice");
-    world.run_until(S(40));
-    assert!(slices > 0 && world.nodes[0].sent("ready_in_slice") == slices && world.all_finished());
-}
-
-#[test]
-fn a_slice_that_fails_is_replaced_by_a_full_search() {
-    let mut world = busy(config(4));
-    world.refuses = |statement| statement.name() == "ready_in_slice";
-    come_back(&mut world, S(15), S(500), 1);
-    world.run_until(S(60));
-    assert!(world.nodes[0].sent("ready_in_slice") > 0 && waits(&world, S(8))[1] < 14 * SEARCH);
-}
-
-#[test]
 fn no_job_is_left_behind_whatever_the_kinds_and_workers_are() {
-    let mut sent = BTreeMap::new();
     for seed in 0..12 {
         let (mut world, mut dice) = (held(seed), Dice::scrambled(seed));
         let takes = ms(dice.pick(&[1, 10, 40]));
         world.behave(move |_, _| Behaviour::takes(takes));
         for _ in 0..=dice.roll(3) {
-            let special = match dice.roll(5) {
+            let special = match dice.roll(6) {
                 0 => KindRule { cap: Some(1), ..kind("b") },
                 1 => KindRule { reserved: 1, ..kind("b") },
                 2 => KindRule { batch: Some(Batch::up_to(5).linger(ms(30))), ..kind("b") },
                 3 => KindRule { formerly: &["slow"], ..kind("b") },
+                4 => KindRule { limits: Limits::none().in_all(2), ..kind("b") },
                 _ => kind("b"),
             };
             // No poll comes to the rescue.
@@ -338,13 +287,12 @@ fn no_job_is_left_behind_whatever_the_kinds_and_workers_are() {
         }
         world.run_until(S(55));
         assert!(world.all_finished(), "seed {seed}: {} jobs are left", world.server.live.len());
-        let statements = |world: &World| world.nodes.iter().map(|it| it.sent("ready_in_slice")).sum::<usize>();
+        let statements =
+            |world: &World| world.nodes.iter().map(|it| it.searches.len() + it.sent("claim_named")).sum::<usize>();
         world.run_until(S(70));
         let before = statements(&world);
         world.run_until(S(90));
         assert_eq!(statements(&world), before, "seed {seed}: the workers rest");
-        sent.insert(seed, before);
         world.assert_sound();
     }
-    assert!(sent.values().all(|slices| *slices > 0), "{sent:?}");
 }

@@ -1,0 +1,96 @@
+//! Tells the other workers of work that they leave to this one, or don't know of, if this worker does not start it.
+//!
+//! That is a job which it has taken from the outbox or made ready, or whose turn it has. It is also a kind whose limit it has freed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use crate::sql::notification::Claimant;
+use crate::worker::kinds::KindRule;
+use crate::worker::prelude::*;
+
+/// How long a worker with a free slot keeps a job to itself. A limit may hold it back, and another worker may free that.
+const KEEPS_JOB: Duration = Duration::from_millis(100);
+
+/// The same for a kind, whose next job may wait for a rate.
+const KEEPS_KIND: Duration = Duration::from_secs(1);
+
+/// The least time between two notifications of kinds, because each lets all their workers search.
+const ANNOUNCE_EVERY: Duration = Duration::from_millis(100);
+
+#[derive(Default)]
+pub(super) struct Handover {
+    jobs: BTreeMap<i64, Kept>,
+    kinds: BTreeMap<usize, Timer>,
+    unsent: BTreeSet<String>,
+    announced: Timer,
+}
+
+struct Kept {
+    kind: usize,
+    until: Timer,
+    is_untold: bool,
+}
+
+impl Handover {
+    pub(super) fn keep_job(&mut self, cx: &WorkerContext, kind: usize, job: i64, is_untold: bool) {
+        self.jobs.insert(job, Kept { kind, until: Timer::at(cx.after(KEEPS_JOB)), is_untold });
+    }
+
+    pub(super) fn has_job(&self, job: i64) -> bool {
+        self.jobs.contains_key(&job)
+    }
+
+    pub(super) fn forget_job(&mut self, job: i64) {
+        self.jobs.remove(&job);
+    }
+
+    pub(super) fn keep_kind(&mut self, cx: &WorkerContext, kind: usize) {
+        self.kinds.entry(kind).or_default().set_sooner(cx.after(KEEPS_KIND));
+    }
+
+    pub(super) fn forget_kind(&mut self, kind: usize) {
+        self.kinds.remove(&kind);
+    }
+
+    pub(super) fn announce(&mut self, name: &str) {
+        self.unsent.insert(name.to_owned());
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.jobs.is_empty() && self.kinds.is_empty() && self.unsent.is_empty()
+    }
+
+    pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
+        let kept = self.jobs.values().map(|it| it.until).chain(self.kinds.values().copied());
+        cx.soonest(kept.chain(self.unsent.first().map(|_| self.announced)))
+    }
+
+    /// `open` are the kinds for which this worker has a slot, and `skipped` the jobs that it must not claim.
+    pub(super) fn tick(&mut self, cx: &WorkerContext, open: &[usize], skipped: &[i64]) {
+        let names = |kind: usize| cx.rules.kind(kind).into_iter().flat_map(KindRule::names);
+        self.jobs.retain(|job, kept| {
+            let claimant = match open.contains(&kept.kind) && !skipped.contains(job) {
+                true if kept.until.is_running(cx.now) => return true,
+                true if !kept.is_untold => return false,
+                true => Claimant::None,
+                false => Claimant::All,
+            };
+            cx.out.notice(Notice::Announce(Announcement::Job(names(kept.kind).collect(), *job, claimant)));
+            false
+        });
+        self.kinds.retain(|kind, until| {
+            let keeps = open.contains(kind) && until.is_running(cx.now);
+            if !keeps {
+                self.unsent.extend(names(*kind).map(str::to_owned));
+            }
+            keeps
+        });
+        if !self.announced.is_running(cx.now) || !cx.is_running() {
+            for name in std::mem::take(&mut self.unsent) {
+                self.announced.set(cx.after(ANNOUNCE_EVERY));
+                cx.out.notice(Notice::Announce(Announcement::Ready(name)));
+            }
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! Turns notices, the ends of jobs and the time into the states of kinds.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use super::{Claimer, Last};
+use crate::job::journal::JournalEvent;
+use crate::sql::notification::{ALL, Claimant};
+use crate::worker::capacity::Capacity;
+use crate::worker::kinds::KindRule;
+use crate::worker::notice::{Stop, Stopped};
+use crate::worker::notify::outbox::CLAIM_WITHIN;
+use crate::worker::prelude::*;
+use crate::worker::queries::relay::OutboxState;
+use crate::worker::queries::settle::Settlement;
+use crate::worker::runs::result::CountsAs;
+use crate::worker::turns::{BEAT, SLOW_BEAT};
+
+/// A result that frees a limit waits for this part of its run at most, so that the limit stays in use.
+const WAITING_PART: u32 = 10;
+
+impl Claimer {
+    pub(in crate::worker) fn tick(&mut self, cx: &WorkerContext) {
+        let polls = self.poll.tick(cx);
+        if polls {
+            self.lanes.forget_unlimited();
+        }
+        if self.quarantine.release(cx) || polls {
+            self.expect_any_job(cx);
+        }
+        if !self.handover.is_empty() {
+            let free = if cx.is_running() { cx.usable_slots().max(self.claiming()) } else { 0 };
+            self.handover.tick(
+                cx,
+                &Vec::from_iter(Capacity::new(cx, &[], free).indexes()),
+                &Vec::from_iter(self.skipped(cx)),
+            );
+        }
+        self.leftovers.tick(cx);
+        self.start_late_batches(cx);
+    }
+
+    pub(in crate::worker) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
+        self.poll.on_notice(cx, notice);
+        self.leftovers.on_notice(cx, notice);
+        match *notice {
+            Notice::Named(kind, job, claimant) => self.hear_of(cx, kind, job, claimant),
+            Notice::MadeReady(kind, job) => {
+                self.handover.keep_job(cx, kind, job, true);
+                self.name(cx, kind, job, cx.now);
+                if !cx.hears_notifications() || cx.shutdown.stops_by_itself() {
+                    self.expect_any_job(cx);
+                }
+            }
+            Notice::Ready(kind) if cx.hears_notifications() => {
+                self.expect_jobs_of(cx, kind);
+                // These jobs may fill all slots, while more urgent ones are still in the outbox.
+                if !self.lingering.holds(kind) {
+                    self.search_plain_kinds(cx);
+                }
+            }
+            Notice::Ready(_) | Notice::Claimable => self.expect_any_job(cx),
+            Notice::Rescan => {
+                self.scans.end_pause();
+                self.expect_any_job(cx);
+            }
+            Notice::Beat => self.beat.set(cx.after(CLAIM_WITHIN)),
+            Notice::Outbox(state) => self.is_outbox_open = state == OutboxState::Open,
+            Notice::Declared(kind) => {
+                self.undeclared.remove(&kind);
+                if cx.rules.kind(kind).is_some_and(|rule| !rule.limits.is_none()) {
+                    self.use_lanes(kind);
+                }
+            }
+            Notice::Cooling(ref kinds) => {
+                for kind in std::mem::replace(&mut self.cooling, kinds.clone()).difference(kinds) {
+                    self.expect_jobs_of(cx, *kind);
+                }
+            }
+            // An exchange only checks the lanes of the jobs that it completes.
+            Notice::Stored(ref result) => {
+                self.lanes.needs_survey |=
+                    result.counts_as != CountsAs::Settled || result.settlement.outcome != JournalEvent::Completed;
+            }
+            Notice::HandlerStopped(ref run) => self.handler_stopped(cx, run),
+            _ => {}
+        }
+    }
+
+    pub(in crate::worker) fn run_ended(&mut self, result: &Settlement) {
+        self.yielding.run_ended(result);
+    }
+
+    /// Results of these kinds are about to be sent. The same exchange claims the jobs that they have held back.
+    pub(in crate::worker) fn settling(&mut self, cx: &WorkerContext, kinds: &BTreeSet<usize>) {
+        self.results.stop();
+        let shares = !self.lanes.sharing.is_disjoint(kinds);
+        self.lanes.kinds.extend(self.lanes.sharing.intersection(kinds));
+        let competes = shares || matches!(self.last, Last::Full);
+        if self.rescan.take(cx.now) {
+            self.expect_any_job(cx);
+        }
+        for kind in 0..cx.rules.kinds.len() {
+            if shares || kinds.contains(&kind) && self.lanes.counts(kind) {
+                self.readiness.search_at(kind, if competes { cx.now } else { self.lanes.after_end(cx, kind) });
+            }
+        }
+    }
+
+    /// These results are stored. If the same exchange has a claim, its reply comes next.
+    pub(in crate::worker) fn settled(&mut self, cx: &WorkerContext, link: Link, kinds: &BTreeSet<usize>) {
+        if link == Link::Second {
+            self.settling(cx, kinds);
+        }
+        for &kind in kinds {
+            let is_searched = link == Link::Work && self.is_searching(kind);
+            // Only a search tells which kinds wait in a shared lane. A worker that stops may be the last one with a former name.
+            if self.lanes.counts(kind) && !is_searched && (self.lanes.sharing.contains(&kind) || !cx.is_running()) {
+                self.handover.announce(ALL);
+            } else if !cx.is_running() {
+                // Without claims it doesn't learn of new limits, for which the job may have counted.
+                cx.rules.kind(kind).into_iter().flat_map(KindRule::names).for_each(|name| self.handover.announce(name));
+            } else if self.lanes.counts(kind) {
+                self.handover.keep_kind(cx, kind);
+            }
+        }
+    }
+
+    fn hear_of(&mut self, cx: &WorkerContext, kind: usize, job: i64, claimant: Claimant) {
+        let rank = cx.ranks.of_kind(kind);
+        let is_ours = claimant == Claimant::ByRank && rank.owns(job);
+        if is_ours && !rank.is_alone() {
+            self.handover.keep_job(cx, kind, job, false);
+        }
+        let at_once = is_ours || claimant == Claimant::All || rank.is_alone();
+        self.name(cx, kind, job, if at_once { cx.now } else { rank.next_beat(cx, SLOW_BEAT, cx.now) });
+    }
+
+    fn handler_stopped(&mut self, cx: &WorkerContext, run: &Stopped) {
+        self.lanes.run_took(run.kind, cx.since(run.started_at));
+        let wait = match run.how {
+            Stop::Succeeded(ran) if self.is_outbox_open && self.lanes.counts(run.kind) => BEAT.min(ran / WAITING_PART),
+            Stop::Succeeded(_) if self.is_outbox_open => BEAT,
+            _ => Duration::ZERO,
+        };
+        self.results.set_sooner(cx.after(wait));
+        self.boosts.handler_stopped(cx, run.kind);
+        self.throttle.handler_stopped(cx, run.how);
+        self.sharing.iter_mut().for_each(super::Sharing::handler_stopped);
+    }
+
+    pub(super) fn name(&mut self, cx: &WorkerContext, kind: usize, job: i64, due: Instant) {
+        self.lanes.needs_survey = true;
+        if !self.readiness.name(kind, job, self.lingering.next_question(cx, kind).unwrap_or(due)) {
+            self.expect_jobs_of(cx, kind);
+        }
+    }
+
+    /// This kind may have any number of jobs, of any age.
+    pub(super) fn expect_jobs_of(&mut self, cx: &WorkerContext, kind: usize) {
+        self.lanes.needs_survey = true;
+        self.scans.owe_full(kind);
+        self.lingering.scans.owe_full(kind);
+        self.readiness.search_at(kind, self.lingering.next_question(cx, kind).unwrap_or(cx.now));
+    }
+
+    pub(super) fn expect_any_job(&mut self, cx: &WorkerContext) {
+        (0..cx.rules.kinds.len()).for_each(|kind| self.expect_jobs_of(cx, kind));
+    }
+
+    /// Lets priority and age also count for jobs that this worker has not heard of, where that is cheap. Reserved slots would
+    /// cost a claim of their own.
+    pub(super) fn search_plain_kinds(&mut self, cx: &WorkerContext) {
+        for (kind, rule) in cx.rules.kinds.iter().enumerate() {
+            if rule.reserved == 0 && !self.lanes.kinds.contains(&kind) && !self.lingering.holds(kind) {
+                self.readiness.search_at(kind, cx.now);
+            }
+        }
+    }
+
+    pub(super) fn use_lanes(&mut self, kind: usize) {
+        self.lanes.kinds.insert(kind);
+        self.priorities.shuffle();
+    }
+}

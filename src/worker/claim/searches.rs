@@ -1,0 +1,190 @@
+//! Learns from the reply to a search when each of its kinds is searched again, and from where.
+
+use std::time::Duration;
+
+use super::lanes::indexes;
+use super::priority_turns::Floor;
+use super::readiness::State;
+use super::{Claimer, Last, Scope, Searched};
+use crate::job::claimed::ClaimedJob;
+use crate::time::{seconds, sooner};
+use crate::worker::capacity::Class;
+use crate::worker::prelude::*;
+use crate::worker::queries::claim::Claim;
+use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
+
+/// How often a lasting backlog lets all kinds be scanned in full. They may have urgent jobs that nobody has announced.
+const RESCAN_EVERY: Duration = Duration::from_secs(1);
+
+/// What a search means for all its kinds.
+#[derive(Clone, Copy)]
+struct SearchEnd {
+    is_full: bool,
+    /// The time until the next search, if this one has left out some priorities or jobs, or may have left locked ones.
+    again_in: Option<Duration>,
+    /// It may have passed over jobs that it does not report.
+    is_inexact: bool,
+    took: Option<Duration>,
+}
+
+impl Claimer {
+    /// Returns the kinds whose open batches can get no more jobs.
+    pub(super) fn searched(
+        &mut self,
+        cx: &WorkerContext,
+        scope: &Scope,
+        sent: &Claim,
+        reply: &ClaimReply,
+    ) -> Vec<usize> {
+        if !reply.lane_kinds.is_empty() {
+            indexes(cx, &reply.lane_kinds).for_each(|kind| self.use_lanes(kind));
+            scope.kinds.iter().for_each(|it| self.expect_jobs_of(cx, it.kind));
+            return Vec::new();
+        }
+        let (took, locked) = match &reply.lanes {
+            Some(seen) => (self.searched_lanes(cx, scope, sent, reply, seen), None),
+            None => (reply.looked_for.map(seconds), self.contention.searched(sent, reply)),
+        };
+        let is_narrow = !scope.floor.is_none() || scope.yielded;
+        let end = SearchEnd {
+            is_full: reply.size() >= scope.want,
+            again_in: if is_narrow { Some(Duration::ZERO) } else { locked },
+            is_inexact: is_narrow
+                || took.is_none()
+                || sent.passes_busy
+                || sent.past_locked
+                || scope.class.batch().is_some(),
+            took: took.filter(|_| scope.floor.is_none()),
+        };
+        self.count_turn(cx, scope, sent, reply);
+        if !end.is_full {
+            self.batch_floor = Floor::None;
+            if scope.floor.is_none() && scope.yielded {
+                self.yielding.0.clear();
+            }
+        }
+        let exhausted = scope.kinds.iter().filter(|it| !self.learn_of_kind(cx, it, scope, reply, end));
+        let exhausted: Vec<usize> = exhausted.map(|it| it.kind).collect();
+        if exhausted.len() < scope.kinds.len() {
+            self.rescan.set_sooner(cx.after(RESCAN_EVERY));
+        } else if (0..cx.rules.kinds.len()).all(|kind| self.readiness.state(kind, cx.now) != State::Backlog) {
+            self.rescan.stop();
+        }
+        exhausted
+    }
+
+    /// Returns the time of its survey, unless it has gone on with a backlog instead.
+    fn searched_lanes(
+        &mut self,
+        cx: &WorkerContext,
+        scope: &Scope,
+        sent: &Claim,
+        reply: &ClaimReply,
+        seen: &LanesReply,
+    ) -> Option<Duration> {
+        self.lanes.searched(cx, sent, reply, seen);
+        seen.wakes.iter().for_each(|name| self.handover.announce(name));
+        for kind in indexes(cx, &seen.wakes).filter(|kind| scope.kinds.iter().all(|it| it.kind != *kind)) {
+            self.expect_jobs_of(cx, kind);
+        }
+        if seen.one_backlog {
+            // A claim for a lower priority would come back empty.
+            self.priorities.forgive();
+        }
+        seen.took.map(seconds).or((!seen.one_backlog).then_some(Duration::ZERO))
+    }
+
+    /// Sets the next search of a kind and its bounds. Returns true if more of its jobs may start now.
+    fn learn_of_kind(
+        &mut self,
+        cx: &WorkerContext,
+        it: &Searched,
+        scope: &Scope,
+        reply: &ClaimReply,
+        end: SearchEnd,
+    ) -> bool {
+        let kind = it.kind;
+        let is_of_kind = |name: &str| cx.rules.kind(kind).is_some_and(|rule| rule.names().any(|it| it == name));
+        let jobs: Vec<&ClaimedJob> = reply.jobs.iter().filter(|job| is_of_kind(&job.kind)).collect();
+        let is_at_cap = jobs.len() + reply.malformed.len() >= it.slots;
+        let mut is_cut = is_at_cap || end.is_full;
+        let mut retry_at = end.again_in.map(|wait| cx.after(wait));
+        if let Some(took) = end.took {
+            self.scans.took(kind, it.reach, scope.kinds.len(), took, cx.now);
+        }
+        if end.is_inexact {
+            self.scans.owe(kind);
+        }
+        if let Some(seen) = &reply.lanes {
+            let pauses = is_cut && !seen.served && jobs.is_empty() && self.lanes.kinds.contains(&kind);
+            is_cut = seen.more || is_cut && !pauses;
+            if !is_cut && retry_at.is_none() {
+                retry_at =
+                    sooner(self.lanes.retry_at(cx, kind, seen), self.lanes.rejoins_at(cx, kind).filter(|_| pauses));
+            }
+            self.scans.set(kind, self.lanes.job_bounds(cx, kind));
+        } else {
+            let last = if is_at_cap { jobs.last().copied() } else { reply.jobs.last().filter(|_| end.is_full) };
+            if reply.saw_more() && !end.is_full {
+                self.scans.lower(kind, reply.oldest);
+            } else {
+                self.scans.advance(kind, reply, scope.floor.code(), &jobs, last);
+            }
+            if is_cut || reply.saw_more() {
+                self.scans.owe(kind);
+            }
+        }
+        let may_be_more = is_cut || end.again_in == Some(Duration::ZERO);
+        self.lingering.searched(kind, &jobs, may_be_more);
+        self.keep_named(cx, it, &jobs, may_be_more);
+
+        // A claim for a batch takes no suspect, so another one has to follow.
+        if may_be_more || scope.class.batch().is_some() {
+            self.readiness.search_at(kind, cx.now);
+        } else {
+            let owed_at = self.scans.owed_at(kind, cx.now).filter(|_| end.again_in.is_none());
+            self.readiness.search_at(kind, sooner(retry_at, owed_at));
+        }
+        if !may_be_more && retry_at.is_none() {
+            self.handover.forget_kind(kind);
+        }
+        may_be_more
+    }
+
+    /// The named jobs that a search has not got may lie before its bounds.
+    fn keep_named(&mut self, cx: &WorkerContext, it: &Searched, got: &[&ClaimedJob], may_be_more: bool) {
+        let mut missing = it.named.iter().filter(|named| got.iter().all(|job| job.id.job != **named));
+        if it.reach.starts().is_some() {
+            missing.for_each(|job| self.name(cx, it.kind, *job, it.named_due.after(cx.now).unwrap_or(cx.now)));
+        } else if may_be_more && missing.next().is_some() {
+            // A full scan that has stopped early has not seen all priorities.
+            self.expect_jobs_of(cx, it.kind);
+        }
+    }
+
+    /// Counts the jobs for the shares of the priorities.
+    fn count_turn(&mut self, cx: &WorkerContext, scope: &Scope, sent: &Claim, reply: &ClaimReply) {
+        match scope.class {
+            Class::Batch(kind) => return self.boosts.batch_claimed(cx, kind, sent, reply),
+            Class::Reserved => return,
+            Class::FreeSlots => {}
+        }
+        let got = reply.size();
+        let is_full = got >= scope.want;
+        let mut rules = reply.jobs.iter().filter_map(|job| cx.rules.kind(cx.rules.kind_index(&job.kind)));
+        if is_full && rules.any(|rule| rule.batch.is_some()) {
+            self.boosts.batch_begun(cx.rules.config.concurrency);
+        } else {
+            self.boosts.slots_claimed(scope.floor, is_full);
+        }
+        if !scope.is_drawn {
+            self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.floor);
+        }
+        // Jobs were left waiting, so less urgent ones need their turns.
+        let has_left_jobs = is_full || got > 0 && reply.lanes.as_ref().is_some_and(|seen| seen.more);
+        self.last = if has_left_jobs { Last::Full } else { Last::Partial };
+        if is_full {
+            self.search_plain_kinds(cx);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! Opens the outbox while the application's transactions are frequent, and has it emptied at each beat of this worker.
+//!
+//! `migrations/functions/enqueue/relay.sql` has the outbox. Usually a claim empties it, and takes the jobs. If the worker can't send
+//! one in time, this duty sends the notifications instead.
+
+use std::collections::VecDeque;
+use std::time::{Duration, Instant};
+
+use crate::worker::prelude::*;
+use crate::worker::queries::relay::{OutboxState, RelayNews};
+use crate::worker::turns::BEAT;
+
+/// The outbox opens if so many commits have come within this time, which means 40 a second.
+const OPENING_COMMITS: usize = 20;
+const OPENS_WITHIN: Duration = Duration::from_millis(500);
+
+/// How long a beat waits for a claim. Meanwhile the next workers take the jobs.
+pub(in crate::worker) const CLAIM_WITHIN: Duration = Duration::from_millis(50);
+
+/// The beat of the fleet while only long transactions are left.
+const CLOSING_BEAT: Duration = Duration::from_millis(250);
+
+#[derive(Default)]
+pub(in crate::worker) struct OutboxBeats {
+    /// When this worker has heard of the latest commits that have notified by themselves.
+    commits: VecDeque<Instant>,
+    beat: Timer,
+    relay: Timer,
+}
+
+impl Duty for OutboxBeats {
+    const LINK: Link = Link::Watch;
+    /// `take_news` sets its own `lock_timeout`, which saves a transaction block in each round.
+    const LOCK_WAIT: LockWait = LockWait::Long;
+
+    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+        (takes_part(cx) && self.relay.take(cx.now))
+            .then(|| Call::new(RelayNews { opens: self.is_busy(cx) }, Self::relayed))
+    }
+
+    fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
+        cx.soonest([self.beat, self.relay]).filter(|_| takes_part(cx))
+    }
+
+    fn tick(&mut self, cx: &WorkerContext) {
+        if takes_part(cx) && self.beat.take(cx.now) {
+            self.relay.set_sooner(cx.after(CLAIM_WITHIN));
+            cx.out.notice(Notice::Beat);
+        }
+    }
+
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
+        let next_beat = |span| cx.ranks.in_fleet.next_beat(cx, span, cx.now);
+        match *notice {
+            // A worker that is gone may have left the outbox open.
+            Notice::Rescan | Notice::BeatFailed => self.relay.set(cx.now),
+            Notice::BeatTaken => self.relay.stop(),
+            Notice::Outbox(OutboxState::Open) => self.beat.set_sooner(next_beat(BEAT)),
+            Notice::Outbox(OutboxState::Closing) => self.relay.set_sooner(next_beat(CLOSING_BEAT)),
+            Notice::Committed => {
+                self.commits.push_front(cx.now);
+                self.commits.truncate(OPENING_COMMITS);
+                if self.is_busy(cx) {
+                    self.relay.set_sooner(next_beat(BEAT));
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl OutboxBeats {
+    fn relayed(&mut self, cx: &WorkerContext, _: &RelayNews, reply: Replied<'_, RelayNews>) -> Handled {
+        cx.out.notice(Notice::Outbox(reply.inspect_err(|_| self.relay.set(cx.now))?));
+        Ok(())
+    }
+
+    fn is_busy(&self, cx: &WorkerContext) -> bool {
+        self.commits.get(OPENING_COMMITS - 1).is_some_and(|first| cx.since(*first) <= OPENS_WITHIN)
+    }
+}
+
+fn takes_part(cx: &WorkerContext) -> bool {
+    cx.is_running() && cx.hears_notifications() && !cx.shutdown.stops_by_itself()
+}

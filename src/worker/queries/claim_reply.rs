@@ -1,0 +1,204 @@
+//! Reading the reply to a claim.
+
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use log::Level;
+
+use super::claim::{Claim, Method};
+use super::lane_cursor::BEFORE_BACKLOG;
+use super::relay::OutboxState;
+use crate::job::claimed::ClaimedJob;
+use crate::job::id::RunId;
+use crate::panic_boundary::log_safely;
+use crate::sql::prelude::*;
+
+/// The claimed jobs, and what the claim has seen.
+#[derive(Debug, Default)]
+pub(crate) struct ClaimReply {
+    /// By priority, age and id.
+    pub(crate) jobs: Vec<ClaimedJob>,
+    pub(crate) malformed: Vec<Malformed>,
+    /// A claim of another worker has run out.
+    pub(crate) stale: bool,
+    /// How many candidates a plain search has read.
+    pub(crate) looked: u64,
+    /// How many seconds it needed to find them.
+    pub(crate) looked_for: Option<f64>,
+    /// The age of the oldest one.
+    pub(crate) oldest: Option<SystemTime>,
+    /// It has seen all jobs that were committed by then.
+    pub(crate) at: Option<SystemTime>,
+    /// The answer to `finds_lanes`: at least one of the kinds that need them, if there are any.
+    pub(crate) lane_kinds: Vec<String>,
+    /// The ready jobs that a claim by ID has not taken.
+    pub(crate) left: Vec<LeftJob>,
+    /// Only a beat has this.
+    pub(crate) outbox: Option<OutboxState>,
+    /// Only a claim through lanes has this.
+    pub(crate) lanes: Option<LanesReply>,
+}
+
+#[derive(Debug)]
+pub(crate) struct LeftJob {
+    pub(crate) id: i64,
+    pub(crate) kind: String,
+    /// `None` if it is infinite.
+    pub(crate) created_at: Option<SystemTime>,
+    pub(crate) reason: LeftAs,
+    /// It was in the outbox, and no other worker has heard of it.
+    pub(crate) is_untold: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum LeftAs {
+    Locked,
+    /// There was no slot for it, or it is a suspect.
+    NeedsSearch,
+    NeedsLanes,
+}
+
+/// The lanes and limits that a claim has seen.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct LanesReply {
+    /// Seconds until a claim may find more.
+    pub(crate) free_in: Option<f64>,
+    /// It is partial, and another one should follow at once.
+    pub(crate) more: bool,
+    /// It is partial, because other transactions hold lanes or jobs.
+    pub(crate) busy: bool,
+    /// The kinds that have limits.
+    pub(crate) limited: Vec<String>,
+    /// For each of them, as `parts/limited_kinds.sql` says. `None` means that the end of a job lets no other one start.
+    pub(crate) places: Vec<Option<i32>>,
+    /// For each of them, the seconds between two starts under its rate in all. Empty without `free_in`.
+    pub(crate) gaps: Vec<Option<f64>>,
+    /// The kinds that `free_in` and `busy` are about. `None` means all.
+    pub(crate) waiting: Option<Vec<String>>,
+    /// It has met work in kinds with lanes or limits.
+    pub(crate) served: bool,
+    /// Kinds whose workers should hear of new turns.
+    pub(crate) wakes: Vec<String>,
+    /// Seconds of the search, if deleted rows have made it slow.
+    pub(crate) took: Option<f64>,
+    /// All work of the kinds is in the lanes of one kind and priority.
+    pub(crate) one_backlog: bool,
+    pub(crate) cursor: Option<String>,
+}
+
+/// A claimed row that no handler can take.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Malformed {
+    pub(crate) id: RunId,
+    pub(crate) kind: String,
+    pub(crate) why: String,
+    pub(crate) failure_count: i32,
+}
+
+impl ClaimReply {
+    /// How many rows were claimed.
+    pub(crate) fn size(&self) -> usize {
+        self.jobs.len() + self.malformed.len()
+    }
+
+    /// True if the claim has seen jobs that it did not get.
+    pub(crate) fn saw_more(&self) -> bool {
+        self.looked > u64::try_from(self.size()).unwrap_or(u64::MAX) || self.lanes.as_ref().is_some_and(|it| it.more)
+    }
+
+    /// Never fails, because the rows are claimed whether they can be read or not.
+    pub(super) fn read(claim: &Claim, rows: &[Row]) -> Self {
+        let mut reply = Self::default();
+        let Some((first, jobs)) = rows.split_first() else { return reply };
+        reply.stale = get(first, "stale").unwrap_or(false);
+        match claim.method() {
+            Method::Named => reply.outbox = get(first, "outbox_state").ok().map(OutboxState::parse),
+            Method::InLanes => reply.lanes = lanes(first).ok(),
+            Method::Plain | Method::Locking => {
+                reply.looked = count(first, "looked").unwrap_or(0);
+                reply.looked_for = get(first, "looked_for").ok();
+                reply.oldest = get(first, "oldest").ok();
+                reply.at = get(first, "at").ok();
+                reply.lane_kinds = get(first, "lane_kinds").unwrap_or_default();
+            }
+        }
+        for row in jobs {
+            match claim.named.as_ref().and_then(|_| get(row, "left_as").unwrap_or(None)) {
+                Some(reason) => reply.left.extend(left_job(row, reason)),
+                None => reply.add(row),
+            }
+        }
+        reply.jobs.sort_by_key(|job| (job.priority, job.created_at, job.id));
+        reply
+    }
+
+    fn add(&mut self, row: &Row) {
+        match run_id(row).map(|id| (id, claimed_job(id, row))) {
+            Ok((_, Ok(job))) => self.jobs.push(job),
+            Ok((id, Err(error))) => self.malformed.push(malformed(id, row, error)),
+            Err(error) => log_safely(
+                Level::Warn,
+                format_args!("a claimed row is left to recovery, because its ID cannot be read: {error}"),
+            ),
+        }
+    }
+}
+
+fn left_job(row: &Row, reason: i32) -> Result<LeftJob, ReadError> {
+    Ok(LeftJob {
+        id: get(row, "id")?,
+        kind: get(row, "kind")?,
+        created_at: get(row, "created_at")?,
+        reason: match reason {
+            code::left::LOCKED => LeftAs::Locked,
+            code::left::NEEDS_LANES => LeftAs::NeedsLanes,
+            _ => LeftAs::NeedsSearch,
+        },
+        is_untold: get(row, "is_untold")?,
+    })
+}
+
+fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
+    let cursor: Option<String> = get(row, "reached")?;
+    let waiting: Option<Vec<String>> = get(row, "waiting_kinds")?;
+    Ok(LanesReply {
+        free_in: wait(row, "free_in")?,
+        more: get(row, "more")?,
+        limited: get(row, "limited_kinds")?,
+        places: get(row, "places")?,
+        gaps: get::<Option<_>>(row, "gaps")?.unwrap_or_default(),
+        // The empty name stands for shared lanes, in which any kind may wait.
+        waiting: waiting.filter(|kinds| !kinds.iter().any(String::is_empty)),
+        served: get(row, "served")?,
+        busy: get(row, "busy")?,
+        wakes: get::<Option<_>>(row, "wakes")?.unwrap_or_default(),
+        took: get(row, "took")?,
+        one_backlog: cursor.as_ref().is_some_and(|cursor| cursor.contains(BEFORE_BACKLOG)),
+        cursor,
+    })
+}
+
+fn claimed_job(id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
+    Ok(ClaimedJob {
+        id,
+        kind: get(row, "kind")?,
+        priority: priority(get::<i16>(row, "priority")?.into())?,
+        created_at: get(row, "created_at")?,
+        visible_at: get(row, "visible_at")?,
+        claimed_at: get(row, "claimed_at")?,
+        failure_count: get(row, "failure_count")?,
+        suspect: get(row, "suspect")?,
+        expired: get(row, "too_late")?,
+        batch_limit: get::<Option<i32>>(row, "batch_limit")?.and_then(|jobs| usize::try_from(jobs).ok()),
+        payload: payload(row, "payload")?,
+        carry: json(row, "carry")?,
+        trace: get::<Option<&str>>(row, "trace")?.map(Arc::from),
+        lane: get::<Option<&str>>(row, "lane")?.map(Arc::from),
+        parent: get(row, "parent")?,
+    })
+}
+
+fn malformed(id: RunId, row: &Row, error: ReadError) -> Malformed {
+    let kind = get(row, "kind").unwrap_or_default();
+    Malformed { id, kind, why: error.0, failure_count: get(row, "failure_count").unwrap_or_default() }
+}

@@ -1,0 +1,46 @@
+//! Claims by ID, like the SQL function `claim_named`.
+
+use std::time::SystemTime;
+
+use super::{Flaw, Server, State};
+use crate::worker::queries::claim::{Claim, Named};
+use crate::worker::queries::claim_reply::{LeftAs, LeftJob};
+
+impl Server {
+    /// The jobs that such a claim takes, and those that it leaves.
+    pub(super) fn choose_named(&self, claim: &Claim, named: &Named) -> (Vec<i64>, Vec<LeftJob>) {
+        let rows = named.ids.iter().chain(&self.relayed).filter_map(|id| self.live.get_key_value(id));
+        let mut rows = Vec::from_iter(rows.filter(|(_, row)| row.state == State::Ready));
+        rows.sort_by_key(|(id, row)| (row.priority, row.created, **id));
+        rows.dedup_by_key(|(id, _)| **id);
+        let (mut want, mut rooms, mut jobs, mut left) = (claim.want, claim.rooms(), Vec::new(), Vec::new());
+        for (&id, row) in rows {
+            let needs = self.kind_needs.get(row.kind).copied().unwrap_or(0);
+            let is_open = needs <= 1 && !self.paused_kinds.contains(row.kind);
+            let Some(nth) = claim.kinds.iter().position(|kind| is_open && *kind == row.kind) else { continue };
+            let own = usize::try_from(-rooms[nth] - 1).unwrap_or(nth);
+            let fits = want > 0 && (rooms[own] > 0 || self.flaw == Some(Flaw::NoRoom)) && !claim.skip.contains(&id);
+            let reason = if self.needs_lanes(row) || needs == 1 {
+                Some(LeftAs::NeedsLanes)
+            } else if row.losses > 1 || !fits {
+                Some(LeftAs::NeedsSearch)
+            } else {
+                self.locked.contains(&id).then_some(LeftAs::Locked)
+            };
+            let is_kept = fits && reason != Some(LeftAs::Locked);
+            want -= i32::from(is_kept);
+            rooms[own] -= i32::from(is_kept && rooms[own] > 0);
+            match reason {
+                None => jobs.push(id),
+                Some(reason) => left.push(LeftJob {
+                    id,
+                    kind: row.kind.to_owned(),
+                    created_at: Some(SystemTime::UNIX_EPOCH + row.created),
+                    reason,
+                    is_untold: is_kept && self.relayed.contains(&id),
+                }),
+            }
+        }
+        (jobs, left)
+    }
+}

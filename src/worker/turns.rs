@@ -1,0 +1,93 @@
+//! Says whose turn it is, so that workers don't race for the same jobs.
+//!
+//! The server's clock is divided into equal spans, which go to the workers in the order of their ranks. A wrong rank costs only time,
+//! because locks decide who gets a job.
+
+use std::time::{Duration, Instant};
+
+use super::Rules;
+use super::context::WorkerContext;
+use super::queries::peers::Peer;
+use crate::time::later;
+
+/// The span for work that is always there: the outbox, and jobs behind a rate.
+pub(crate) const BEAT: Duration = Duration::from_millis(20);
+
+/// The span for work that another worker has probably done.
+pub(crate) const SLOW_BEAT: Duration = Duration::from_millis(100);
+
+/// The position of this worker among some workers.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Rank {
+    before: u32,
+    others: u32,
+}
+
+/// A worker that knows of no others has all turns.
+#[derive(Debug, Default)]
+pub(crate) struct Ranks {
+    pub(crate) in_fleet: Rank,
+    by_kind: Vec<Rank>,
+}
+
+impl Ranks {
+    pub(super) fn new(rules: &Rules, peers: &[Peer]) -> Self {
+        let by_kind = rules.kinds.iter().map(|rule| {
+            Rank::among(&rules.worker, peers.iter().filter(|peer| peer.kinds.iter().any(|name| name == rule.kind)))
+        });
+        Self { in_fleet: Rank::among(&rules.worker, peers.iter()), by_kind: by_kind.collect() }
+    }
+
+    pub(crate) fn of_kind(&self, kind: usize) -> Rank {
+        self.by_kind.get(kind).copied().unwrap_or_default()
+    }
+}
+
+impl Rank {
+    fn among<'a>(worker: &str, peers: impl Iterator<Item = &'a Peer>) -> Self {
+        let mut rank = Self::default();
+        for peer in peers {
+            rank.before += u32::from(*peer.name < *worker);
+            rank.others += 1;
+        }
+        rank
+    }
+
+    pub(crate) fn workers(self) -> u32 {
+        self.others + 1
+    }
+
+    pub(crate) fn is_alone(self) -> bool {
+        self.others == 0
+    }
+
+    /// True if this worker claims that new job at once.
+    pub(crate) fn owns(self, job: i64) -> bool {
+        job.rem_euclid(self.workers().into()) == i64::from(self.before)
+    }
+
+    /// When the first span of this worker after `at` begins.
+    pub(crate) fn next_beat(self, cx: &WorkerContext, span: Duration, at: Instant) -> Instant {
+        let period = span * self.workers();
+        let shifted = later(at, period - span * self.before);
+        later(at, cx.connections.clock().until_multiple_of(period, shifted))
+    }
+
+    /// The next time for something that each worker does once in this period, so that they don't all do it at once.
+    pub(crate) fn once_in(self, cx: &WorkerContext, period: Duration) -> Instant {
+        let span = period / self.workers();
+        self.next_beat(cx, span, cx.after(span)).min(cx.after(period))
+    }
+
+    /// As [`in_turn`](Self::in_turn), for work of several calls. It leaves the second half of its span to the next worker's beat.
+    pub(crate) fn early_in_turn(self, cx: &WorkerContext, span: Duration, at: Instant) -> Instant {
+        let next = self.next_beat(cx, span, at);
+        if self.is_alone() || next > later(at, span * self.others + span / 2) { at } else { next }
+    }
+
+    /// `at` itself if it lies in a span of this worker, or else the next beat. So one worker is on time, and the others follow one by one.
+    pub(crate) fn in_turn(self, cx: &WorkerContext, span: Duration, at: Instant) -> Instant {
+        let next = self.next_beat(cx, span, at);
+        if next > later(at, span * self.others) { at } else { next }
+    }
+}
