@@ -190,6 +190,11 @@ impl Rules {
         self.kinds.iter().flat_map(KindRule::names).collect()
     }
 
+    /// The current and former names of one kind.
+    pub(crate) fn names_of(&self, kind: usize) -> impl Iterator<Item = &'static str> {
+        self.kind(kind).into_iter().flat_map(KindRule::names)
+    }
+
     pub(crate) fn policy_of(&self, kind: Option<usize>) -> Policy {
         let (rule, Config { backstop, backoff, jitter, .. }) = (self.kind(kind), &self.config);
         Policy {

@@ -1,12 +1,12 @@
-//! Tells the other workers of work that they leave to this one, or don't know of, if this worker does not start it.
+//! Announces work that this worker is responsible for, but does not start.
 //!
-//! That is a job which it has taken from the outbox or made ready, or whose turn it has. It is also a kind whose limit it has freed.
+//! It is responsible for a job that it has taken from the outbox or made ready, or that falls to its rank. It is also responsible for
+//! the next job under a limit that it has freed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use crate::sql::notification::Claimant;
-use crate::worker::kinds::KindRule;
 use crate::worker::prelude::*;
 
 /// How long a worker with a free slot keeps a job to itself. A limit may hold it back, and another worker may free that.
@@ -68,7 +68,6 @@ impl Handover {
 
     /// `open` are the kinds for which this worker has a slot, and `skipped` the jobs that it must not claim.
     pub(super) fn tick(&mut self, cx: &WorkerContext, open: &[usize], skipped: &[i64]) {
-        let names = |kind: usize| cx.rules.kind(kind).into_iter().flat_map(KindRule::names);
         self.jobs.retain(|job, kept| {
             let claimant = match open.contains(&kept.kind) && !skipped.contains(job) {
                 true if kept.until.is_running(cx.now) => return true,
@@ -76,13 +75,13 @@ impl Handover {
                 true => Claimant::None,
                 false => Claimant::All,
             };
-            cx.out.notice(Notice::Announce(Announcement::Job(names(kept.kind).collect(), *job, claimant)));
+            cx.out.notice(Notice::Announce(Announcement::Job(cx.rules.names_of(kept.kind).collect(), *job, claimant)));
             false
         });
         self.kinds.retain(|kind, until| {
             let keeps = open.contains(kind) && until.is_running(cx.now);
             if !keeps {
-                self.unsent.extend(names(*kind).map(str::to_owned));
+                self.unsent.extend(cx.rules.names_of(*kind).map(str::to_owned));
             }
             keeps
         });

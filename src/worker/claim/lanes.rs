@@ -9,7 +9,6 @@ use super::Searched;
 use super::contention::RETRY_LOCKED;
 use crate::time::{later, seconds, sooner};
 use crate::worker::capacity::Capacity;
-use crate::worker::kinds::KindRule;
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Claim, Round};
 use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
@@ -116,7 +115,7 @@ impl Lanes {
         let mut bounds: Vec<(&str, Option<JobBounds>)> = Vec::new();
         for it in kinds {
             let times = it.reach.starts().map(|starts| starts.map(|start| start.map(|(at, _)| at)));
-            bounds.extend(names(cx, it.kind).map(|name| (name, times)));
+            bounds.extend(cx.rules.names_of(it.kind).map(|name| (name, times)));
         }
         let mut lingers = Vec::new();
         for rule in &cx.rules.kinds {
@@ -153,7 +152,7 @@ impl Lanes {
     /// Where the last search has seen the first jobs of this kind, under any of its names.
     pub(super) fn job_bounds(&self, cx: &WorkerContext, kind: usize) -> JobBounds {
         std::array::from_fn(|priority| {
-            names(cx, kind).map(|name| *self.cursor.job_bounds(name).get(priority)?).min()?
+            cx.rules.names_of(kind).map(|name| *self.cursor.job_bounds(name).get(priority)?).min()?
         })
     }
 
@@ -172,10 +171,10 @@ impl Lanes {
         }
         let free_at = seen.free_in.map(seconds).map(|wait| {
             self.held_back.insert(kind);
-            // Other workers may not know of the job yet.
             if was_held_back {
                 self.next_turn(cx, kind, wait, may_have_lost_starts(cx, kind, jobs, seen))
             } else {
+                // Other workers may not know of the job yet.
                 cx.after(wait)
             }
         });
@@ -194,15 +193,11 @@ impl Lanes {
     }
 }
 
-/// True if so many jobs may be all that a rate makes up for. Under the rates of lanes, any number may be.
+/// True if these jobs have used up the rate's `CATCH_UP`. The rates of lanes are unknown here, so there one job is enough.
 fn may_have_lost_starts(cx: &WorkerContext, kind: usize, jobs: usize, seen: &LanesReply) -> bool {
     let gap = indexes(cx, &seen.limited).zip(&seen.gaps).find_map(|(of, gap)| gap.filter(|_| of == kind));
     let starts = u32::try_from(jobs).unwrap_or(u32::MAX);
     jobs > 0 && gap.is_none_or(|gap| seconds(gap).saturating_mul(starts) >= CATCH_UP)
-}
-
-fn names(cx: &WorkerContext, kind: usize) -> impl Iterator<Item = &'static str> {
-    cx.rules.kind(kind).into_iter().flat_map(KindRule::names)
 }
 
 /// The kinds of this worker that have these names.

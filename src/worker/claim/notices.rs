@@ -7,7 +7,6 @@ use super::{Claimer, Last};
 use crate::job::journal::JournalEvent;
 use crate::sql::notification::{ALL, Claimant};
 use crate::worker::capacity::Capacity;
-use crate::worker::kinds::KindRule;
 use crate::worker::notice::{Stop, Stopped};
 use crate::worker::notify::outbox::CLAIM_WITHIN;
 use crate::worker::prelude::*;
@@ -119,7 +118,7 @@ impl Claimer {
                 self.handover.announce(ALL);
             } else if !cx.is_running() {
                 // Without claims it doesn't learn of new limits, for which the job may have counted.
-                cx.rules.kind(kind).into_iter().flat_map(KindRule::names).for_each(|name| self.handover.announce(name));
+                cx.rules.names_of(kind).for_each(|name| self.handover.announce(name));
             } else if self.lanes.counts(kind) {
                 self.handover.keep_kind(cx, kind);
             }

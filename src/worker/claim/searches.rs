@@ -104,7 +104,7 @@ impl Claimer {
         end: SearchEnd,
     ) -> bool {
         let kind = it.kind;
-        let is_of_kind = |name: &str| cx.rules.kind(kind).is_some_and(|rule| rule.names().any(|it| it == name));
+        let is_of_kind = |name: &str| cx.rules.names_of(kind).any(|it| it == name);
         let jobs: Vec<&ClaimedJob> = reply.jobs.iter().filter(|job| is_of_kind(&job.kind)).collect();
         let is_at_cap = jobs.len() + reply.malformed.len() >= it.slots;
         let mut is_cut = is_at_cap || end.is_full;
