@@ -1,7 +1,7 @@
 -- claim_in_lanes: take up to `want` ready jobs, where some kinds have lanes or limits. migrations/functions/lanes/claim.sql does it.
---   $7 spare int  $11 start text  $12 bounded bool  $13 survey_lasts float8   as in claim_request and claim_by_turns
---   $14 floor int  $15 passed_at timestamptz   as in claim_favour
---   $16 lingers text   as rate_in_claim reads it. The claim takes its worker from `s`, so the setting is made first
+--   $7 spare int  $11 start text  $12 survey_lasts float8   as in claim_request and claim_by_turns
+--   $13 floor int  $14 passed_at timestamptz   as in claim_favour
+--   $15 lingers text   as rate_in_claim reads it. The claim takes its worker from `s`, so the setting is made first
 --   $1 worker text  $2 leases float8[]  $3 kinds text[]  $4 room int[]  $5 floor int  $6 want int  $8 look_back float8
 --   $9 skip bigint[]  $10 suspect bool   as claim.sql. Names may share a room, as place_of_room says
 -- Rows: those of claim_by_turns, with `batch_limit` and `stale` as in claim.sql.
@@ -14,7 +14,7 @@ SELECT c.*,
   --   limited_kinds   the kinds that have limits or cool down
   --   places          for each of them, how many of its jobs may run at once. 1 if lanes or other names have rules, too. NULL: any number
   --   gaps            for each of them, the seconds between two starts under its rate in all, unless lanes have one. Only beside `free_in`
-  --   waiting_kinds   those that `free_in` and `busy` are about (NULL: all)
+  --   waiting_kinds   those that `free_in` and `busy` are about, or that a limit in all may hold back (NULL: all)
   CASE WHEN c.id IS NULL THEN ARRAY(
     SELECT p.kind FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS limited_kinds,
   CASE WHEN c.id IS NULL THEN ARRAY(
@@ -29,12 +29,14 @@ SELECT c.*,
       WHERE l.kind = p.kind AND l.lane = '' AND l.kind_starts > 0 AND l.lane_starts IS NULL)
     FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS gaps,
   CASE WHEN (c.busy OR c.free_in IS NOT NULL) AND cardinality($3::text[]) > 1
+         OR c.served AND NOT c.more AND count(*) OVER () <= $6::int
+           AND EXISTS (SELECT FROM "venturi".limits l WHERE l.kind = ANY ($3::text[]) AND l.lane = '' AND l.in_all > 1)
        THEN "venturi".waiting_kinds(($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool), c.reached) END AS waiting_kinds,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()
       AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
       AND s.claimed_by <> $1::text)) AS stale
-FROM (SELECT $1::text AS worker, set_config('venturi.lingers', $16::text, true)) s,
+FROM (SELECT $1::text AS worker, set_config('venturi.lingers', $15::text, true)) s,
   "venturi".claim_by_turns(s.worker, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
-                          $11::text, $12::bool, NULL, NULL, $13::float8, ($14::int, $15::timestamptz)) c
+                          $11::text, $11::text IS NOT NULL, NULL, NULL, $12::float8, ($13::int, $14::timestamptz)) c

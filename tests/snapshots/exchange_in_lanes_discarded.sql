@@ -1,6 +1,6 @@
 -- exchange_in_lanes_discarded: a variant of this:
 -- exchange_in_lanes: settle runs that all completed, and claim through lanes, in one statement.
---   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13 $14 $15 $16   as claim_in_lanes. Those of the settlement follow, without the worker.
+--   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13 $14 $15   as claim_in_lanes. Those of the settlement follow, without the worker.
 -- Rows: those of claim_in_lanes. The first also has ids and runs as settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.  Index: as these.
 -- Trap: the setting keeps the trigger job_removed from storing changes, because the claim gets the lanes. It has to be made before
@@ -11,11 +11,11 @@ done AS (
   DELETE FROM "venturi".live j
   WHERE j.ctid = ANY (
     -- The rows that worker $1 has claimed for these runs.
-    --   $17 ids bigint[] ascending   $18 runs int[] (run_count as claimed)
+    --   $16 ids bigint[] ascending   $17 runs int[] (run_count as claimed)
     -- ARRAY(...) makes the server lock once. It then looks all rows up together, so it asks for the table's size once, not for each.
     ARRAY(
       SELECT l.ctid
-      FROM unnest($17::bigint[], $18::int[]) r (id, run_count)
+      FROM unnest($16::bigint[], $17::int[]) r (id, run_count)
       CROSS JOIN LATERAL (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
@@ -32,7 +32,7 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
   --   limited_kinds   the kinds that have limits or cool down
   --   places          for each of them, how many of its jobs may run at once. 1 if lanes or other names have rules, too. NULL: any number
   --   gaps            for each of them, the seconds between two starts under its rate in all, unless lanes have one. Only beside `free_in`
-  --   waiting_kinds   those that `free_in` and `busy` are about (NULL: all)
+  --   waiting_kinds   those that `free_in` and `busy` are about, or that a limit in all may hold back (NULL: all)
   CASE WHEN c.id IS NULL THEN ARRAY(
     SELECT p.kind FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS limited_kinds,
   CASE WHEN c.id IS NULL THEN ARRAY(
@@ -47,6 +47,8 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
       WHERE l.kind = p.kind AND l.lane = '' AND l.kind_starts > 0 AND l.lane_starts IS NULL)
     FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS gaps,
   CASE WHEN (c.busy OR c.free_in IS NOT NULL) AND cardinality($3::text[]) > 1
+         OR c.served AND NOT c.more AND count(*) OVER () <= $6::int
+           AND EXISTS (SELECT FROM "venturi".limits l WHERE l.kind = ANY ($3::text[]) AND l.lane = '' AND l.in_all > 1)
        THEN "venturi".waiting_kinds(($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool), c.reached) END AS waiting_kinds,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
@@ -54,8 +56,8 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
       AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
       AND s.claimed_by <> $1::text)) AS stale
 FROM (
-  SELECT set_config('venturi.lingers', $16::text, true), array_agg(id) AS ids, array_agg(run_count) AS runs,
+  SELECT set_config('venturi.lingers', $15::text, true), array_agg(id) AS ids, array_agg(run_count) AS runs,
     array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes
   FROM done WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') d,
   "venturi".claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
-                          $11::text, $12::bool, d.kinds, d.lanes, $13::float8, ($14::int, $15::timestamptz)) c
+                          $11::text, $11::text IS NOT NULL, d.kinds, d.lanes, $12::float8, ($13::int, $14::timestamptz)) c

@@ -1,32 +1,32 @@
 -- exchange_named: settle runs that all completed, and claim jobs by their IDs, in one statement.
---   $1 $2 $3 $4 $5 $6 $7 $8 $9   as claim_named. Those of the settlement follow, without the worker.
+--   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10   as claim_named. Those of the settlement follow, without the worker.
 -- Rows: those of claim_named. The first also has ids and runs as settle_completed.
 -- Locks: as settle_completed and claim_named.  Index: as these.
 WITH
 -- Stores the jobs that a worker has completed.
---   $12 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
---   $13 notes text[]     $14 attachments json[]   in the order of $12
+--   $13 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
+--   $14 notes text[]     $15 attachments json[]   in the order of $13
 gone AS (
   DELETE FROM "venturi".live j
   WHERE j.ctid = ANY (
     -- The rows that worker $1 has claimed for these runs.
-    --   $10 ids bigint[] ascending   $11 runs int[] (run_count as claimed)
+    --   $11 ids bigint[] ascending   $12 runs int[] (run_count as claimed)
     -- ARRAY(...) makes the server lock once. It then looks all rows up together, so it asks for the table's size once, not for each.
     ARRAY(
       SELECT l.ctid
-      FROM unnest($10::bigint[], $11::int[]) r (id, run_count)
+      FROM unnest($11::bigint[], $12::int[]) r (id, run_count)
       CROSS JOIN LATERAL (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
         FOR UPDATE SKIP LOCKED) l))
   RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, claimed_at, carry, kind, dedup_key, payload, trace, lane, parent, unique_key,
-    array_position($12::bigint[], id) AS noted),
+    array_position($13::bigint[], id) AS noted),
 -- Not parts/finish.sql: its care for rows that were written by hand costs the server 5 % more in each of these settlements.
 done AS (
   INSERT INTO "venturi".finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome,
     claimed_by, claimed_at, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key)
   SELECT id, created_at, visible_at, run_count, failure_count, priority, 3, 3,
-    claimed_by, claimed_at, carry, ($13::text[])[noted], ($14::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key
+    claimed_by, claimed_at, carry, ($14::text[])[noted], ($15::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key
   FROM gone
   RETURNING id, run_count, kind, lane)
 SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
@@ -36,4 +36,4 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
       AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
       AND s.claimed_by <> $1::text)) AS stale
 FROM (SELECT array_agg(id) AS ids, array_agg(run_count) AS runs FROM done) d,
-  "venturi".claim_named($1::text, $2::float8[], $3::text[], $4::int[], $5::int, $6::bigint[], $7::bigint[], $9::bool) c
+  "venturi".claim_named($1::text, $2::float8[], $3::text[], $4::int[], $5::int, $6::bigint[], $7::bigint[], $9::bool, $10::text[]) c

@@ -1,7 +1,7 @@
 -- promote: make scheduled jobs ready when they are due, and say when the next one is due.
 --   $1 kinds text[]  $2 look_back float8 seconds (as stale.sql)  $3 most int  rows per kind and pass
--- Rows: one: promoted bigint (> 0: notify)
---   ids bigint[], kinds text[]   those jobs
+-- Rows: one:
+--   ids bigint[], kinds text[]   the jobs that are ready now
 --   more_due bool      a due job is left: above the limit (ask again at once), or locked by another transaction (within 1 s)
 --   next_due float8    seconds from now until the next one is due (NULL: none)
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no later ones.
@@ -27,8 +27,7 @@ astray AS (
   WHERE j.id = ANY (ARRAY(
     SELECT s.id FROM "venturi".live s, generate_series(1, (SELECT 1)) in_order
     WHERE s.state = 0 AND s.lane > '' ORDER BY s.id LIMIT $3::int FOR NO KEY UPDATE OF s SKIP LOCKED)))
-SELECT (SELECT count(*) FROM promoted) AS promoted,
-       ARRAY(SELECT p.id FROM promoted p) AS ids, ARRAY(SELECT p.kind FROM promoted p) AS kinds,
+SELECT ARRAY(SELECT p.id FROM promoted p) AS ids, ARRAY(SELECT p.kind FROM promoted p) AS kinds,
        EXISTS (
          SELECT 1 FROM unnest($1::text[]) k (kind)
          CROSS JOIN LATERAL (

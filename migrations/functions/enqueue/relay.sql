@@ -102,12 +102,13 @@ BEGIN
 END
 $venturi_take_news$;
 
--- Sends what take_news has returned, except for the jobs in `kept`. Many jobs are for all workers at once, so they are not named.
+-- Sends what take_news has returned, except for the jobs in `kept`. Jobs without IDs make all workers search, so the jobs of
+-- a few missed beats keep theirs.
 CREATE OR REPLACE FUNCTION {schema}.send_news(jobs bigint[], news text[], kept bigint[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_send_news$
 BEGIN
-  PERFORM pg_notify((current_schemas(false))[2], concat(n.news, CASE WHEN count(*) OVER () <= 16 THEN ';job=' || n.job END))
+  PERFORM pg_notify((current_schemas(false))[2], concat(n.news, CASE WHEN count(*) OVER () <= 128 THEN ';job=' || n.job END))
   FROM unnest(jobs, news) n (job, news) WHERE (n.job = ANY (kept)) IS NOT TRUE;
 END
 $venturi_send_news$;

@@ -77,7 +77,8 @@ BEGIN
   has_rest := false;
   FOREACH queue IN ARRAY queues LOOP
     has_rest := has_rest OR queue.first_change IS NOT NULL;
-    CONTINUE WHEN coalesce(queue.first_turn, queue.first_job) IS NULL;
+    -- A job that has come during this claim will be announced. Otherwise a steady stream would never let the searches end.
+    CONTINUE WHEN queue.first_turn IS NULL AND (queue.first_job NOT BETWEEN statement_timestamp() AND clock_timestamp()) IS NOT TRUE;
     kind := kinds[(queue.place + 2) / 3];
     jobs := (SELECT count(*) FROM unnest(taken) t
              WHERE place_of_room(claim.room, (t.place + 2) / 3) = place_of_room(claim.room, (queue.place + 2) / 3));

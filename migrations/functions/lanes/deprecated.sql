@@ -73,6 +73,6 @@ LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_batch_due$
 BEGIN
-  SELECT b.due, b.has_rate INTO due, has_rate FROM next_batch(kinds, size, linger, '-infinity') b;
+  SELECT b.due, b.has_rate INTO due, has_rate FROM next_batch(kinds, size, linger, NULL) b;
 END
 $venturi_batch_due$;

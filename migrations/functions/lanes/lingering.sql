@@ -2,39 +2,44 @@
 -- These functions only read. An answer that is too early costs a smaller batch, because the claim checks all rules itself.
 
 -- The first ready jobs of one name and priority, at most `size`: of a lane, of all lanes (NULL), or without a lane ('').
---   since    it reads no older jobs, and so steps over the deleted rows that an old snapshot keeps
---   due      when the first of them has lingered. A suspect runs alone, so it does not linger
---   urgent   when the first of them has used half of the time to its deadline
---   oldest   no job since `since` is older
-CREATE OR REPLACE FUNCTION {schema}.lingering_from(
-  since timestamptz, of_kind text, of_priority int, of_lane text, size int, linger double precision)
-RETURNS TABLE (jobs int, due timestamptz, urgent timestamptz, oldest timestamptz)
+CREATE OR REPLACE FUNCTION {schema}.first_ready_jobs(of_kind text, of_priority int, of_lane text, size int)
+RETURNS TABLE (id bigint, state smallint, created_at timestamptz, visible_at timestamptz, start_by timestamptz, losses smallint)
 LANGUAGE sql STABLE
-AS $venturi_lingering_from$
-  SELECT count(*)::int, min(j.visible_at + make_interval(secs => CASE WHEN j.losses < 2 THEN linger ELSE 0 END)),
-    min(j.visible_at + (j.start_by - j.visible_at) / 2) FILTER (WHERE isfinite(j.visible_at) AND isfinite(j.start_by)),
-    CASE WHEN size = 0 OR of_lane IS NULL AND count(*) = size THEN since ELSE min(j.created_at) END
-  FROM (
-    (SELECT j.created_at, j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
-     WHERE of_lane = '' AND j.state = {state.ready} AND j.kind = of_kind AND j.priority = of_priority AND j.created_at >= since
-     ORDER BY j.created_at, j.id LIMIT size)
-    UNION ALL
-    (SELECT j.created_at, j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
-     WHERE of_lane IS NULL AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority AND j.created_at >= since
-     ORDER BY j.lane, j.created_at, j.id LIMIT size)
-    UNION ALL
-    (SELECT j.created_at, j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
-     WHERE of_lane > '' AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
-       AND j.created_at >= since
-     ORDER BY j.created_at, j.id LIMIT size)) j
-$venturi_lingering_from$;
+AS $venturi_first_ready_jobs$
+  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
+   WHERE of_lane = '' AND j.state = {state.ready} AND j.kind = of_kind AND j.priority = of_priority
+   ORDER BY j.created_at, j.id LIMIT size)
+  UNION ALL
+  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
+   WHERE of_lane IS NULL AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority
+   ORDER BY j.lane, j.created_at, j.id LIMIT size)
+  UNION ALL
+  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
+   WHERE of_lane > '' AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
+   ORDER BY j.created_at, j.id LIMIT size)
+$venturi_first_ready_jobs$;
 
--- The same for jobs of any age.
+-- When a job has lingered. A suspect runs alone, so it does not linger.
+CREATE OR REPLACE FUNCTION {schema}.lingered_at(visible_at timestamptz, losses smallint, linger double precision) RETURNS timestamptz
+LANGUAGE sql STABLE
+AS $venturi_lingered_at$
+  SELECT visible_at + make_interval(secs => CASE WHEN losses < 2 THEN linger ELSE 0 END)
+$venturi_lingered_at$;
+
+-- When a job has used half of the time to its deadline.
+CREATE OR REPLACE FUNCTION {schema}.urgent_at(visible_at timestamptz, start_by timestamptz) RETURNS timestamptz
+LANGUAGE sql STABLE
+AS $venturi_urgent_at$
+  SELECT CASE WHEN isfinite(visible_at) AND isfinite(start_by) THEN visible_at + (start_by - visible_at) / 2 END
+$venturi_urgent_at$;
+
+-- Counts the jobs of first_ready_jobs, and says when the first of them has lingered and when the first is urgent.
 CREATE OR REPLACE FUNCTION {schema}.lingering_jobs(of_kind text, of_priority int, of_lane text, size int, linger double precision)
 RETURNS TABLE (jobs int, due timestamptz, urgent timestamptz)
 LANGUAGE sql STABLE
 AS $venturi_lingering_jobs$
-  SELECT j.jobs, j.due, j.urgent FROM lingering_from('-infinity', of_kind, of_priority, of_lane, size, linger) j
+  SELECT count(*)::int, min(lingered_at(j.visible_at, j.losses, linger)), min(urgent_at(j.visible_at, j.start_by))
+  FROM first_ready_jobs(of_kind, of_priority, of_lane, size) j
 $venturi_lingering_jobs$;
 
 -- How many of so many waiting jobs a rate lets start now, and when it has saved enough starts for their batch.
@@ -129,10 +134,14 @@ $venturi_lingering_in_all_lanes$;
 
 -- When a worker should claim the next batch of a kind, or ask again. NULL: no job of the kind may start until something changes.
 --   kinds     the names that the worker has for the kind
+--   ids       read only these jobs, and so none of the deleted rows that an old snapshot keeps. NULL: search the kind
+-- Also returns
 --   has_rate  a rate may hold back the next batch, even in a backlog
---   since, oldest   as in lingering_from
+--   oldest    the age of the first ready job without a lane
+--   ready     the ready jobs, for the next call. NULL: there are too many
 CREATE OR REPLACE FUNCTION {schema}.next_batch(
-  kinds text[], size int, linger double precision, since timestamptz, OUT due timestamptz, OUT has_rate boolean, OUT oldest timestamptz)
+  kinds text[], size int, linger double precision, ids bigint[],
+  OUT due timestamptz, OUT has_rate boolean, OUT oldest timestamptz, OUT ready bigint[])
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_next_batch$
@@ -152,10 +161,20 @@ BEGIN
   has_rate := coalesce(rule.kind_starts, rule.lane_starts) IS NOT NULL;
   enough   := least(size, rule.in_all, CASE WHEN pace.starts IS NOT NULL THEN burst_of_batches(pace, size, linger) END);
 
-  SELECT sum(w.jobs), min(w.due), min(w.urgent), bool_or(w.jobs > 0 AND l.lane IS NULL), min(w.oldest)
-  INTO waiting, due, urgent, in_lanes, oldest
-  FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority), unnest('{"",NULL}'::text[]) l (lane),
-    lingering_from(since, k.kind, p.priority, l.lane, enough, linger) w;
+  SELECT count(*), min(lingered_at(j.visible_at, j.losses, linger)), min(urgent_at(j.visible_at, j.start_by)),
+    bool_or(j.state = {state.ready_in_lane}), min(j.created_at) FILTER (WHERE j.state = {state.ready}), coalesce(array_agg(j.id), '{}')
+  INTO waiting, due, urgent, in_lanes, oldest, ready
+  FROM (
+    SELECT j.* FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority), unnest('{"",NULL}'::text[]) l (lane),
+      first_ready_jobs(k.kind, p.priority, l.lane, enough) j
+    WHERE ids IS NULL
+    UNION ALL
+    SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j
+    WHERE j.id = ANY (ids) AND j.state + 0 IN ({state.ready}, {state.ready_in_lane}) AND array_position(kinds, j.kind) > 0
+      AND j.priority + 0 BETWEEN 0 AND 2) j;
+  IF ids IS NULL AND waiting >= enough OR waiting / 2 > size THEN
+    ready := NULL;
+  END IF;
   -- Lanes can only make the batch later, so they are read when it would be due without them.
   IF in_lanes AND (waiting >= enough OR least(due, urgent) <= at)
       AND (EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.needs = 1)

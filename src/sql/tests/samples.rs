@@ -185,7 +185,7 @@ fn inquiries() -> Vec<AnyStatement> {
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: true }.into(),
         ListPeers(ME.into()).into(),
         TakeTurns { worker: ME.into(), takes_turns: true, channel: "channel".to_owned() }.into(),
-        BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1), since: None, named: vec![1] }.into(),
+        BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1), ids: Some(vec![1]) }.into(),
         FirstReady(1).into(),
         EstimateHistory.into(),
         Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
@@ -377,7 +377,7 @@ pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
 }
 
 pub(crate) fn by_id(ids: &[i64], is_beat: bool) -> Claim {
-    Claim { named: Some(Named { ids: ids.to_vec(), is_beat }), ..claim(ME) }
+    Claim { named: Some(Named { ids: ids.to_vec(), is_beat, unblocked: Vec::new() }), ..claim(ME) }
 }
 
 /// All that there is of the kinds "a" and "b".

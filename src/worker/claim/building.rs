@@ -26,8 +26,9 @@ impl Claimer {
             [] => Occasion::None,
             _ => Occasion::Results,
         };
+        let is_scarce = matches!(self.last, Last::Full) || self.backlog.is_running(cx.now);
         let plan_for = |it: &Self, free: usize| {
-            plan(&it.readiness, it.open_batches(cx), it.capacity(cx, &ending, free), occasion, cx.now)
+            plan(&it.readiness, it.open_batches(cx), it.capacity(cx, &ending, free), is_scarce, occasion, cx.now)
         };
         let free = if self.takes_jobs(cx) { cx.runs.free_slots_after(ending.len()) } else { 0 };
         let mut next = plan_for(self, free.min(cx.shutdown.claims_left()));
@@ -49,7 +50,9 @@ impl Claimer {
             cx.out.notice(Notice::BeatTaken);
         }
         let ids = slots.indexes().flat_map(|kind| self.readiness.take_named(kind)).collect();
-        let claim = Claim { named: Some(Named { ids, is_beat }), ..self.statement(cx, slots) };
+        let unblocked = slots.kinds.iter().filter(|it| self.limits.of(it.index).is_unblocked());
+        let unblocked = unblocked.map(|it| it.rule.kind).collect();
+        let claim = Claim { named: Some(Named { ids, is_beat, unblocked }), ..self.statement(cx, slots) };
         self.in_flight = Some(self.scope(&claim, slots));
         claim
     }
@@ -79,7 +82,7 @@ impl Claimer {
             let reach = self.scans.begin(open.index, cx.now);
             scope.kinds.push(Searched { kind: open.index, slots: open.slots, reach, named, named_due });
         }
-        if self.lanes.are_needed(capacity, claim.size()) {
+        if capacity.shares_room(claim.size()) || capacity.indexes().any(|kind| self.limits.of(kind).uses_lanes) {
             self.lanes.apply(cx, &mut claim, &scope.kinds);
         } else {
             claim.bounds = bounds(capacity, &Vec::from_iter(scope.kinds.iter().map(|it| it.reach.starts())));

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use crate::sql::notification::Claimant;
+use crate::time::later;
 use crate::worker::prelude::*;
 
 /// How long a worker with a free slot keeps a job to itself. A limit may hold it back, and another worker may free that.
@@ -15,13 +16,17 @@ const KEEPS_JOB: Duration = Duration::from_millis(100);
 /// The same for a kind, whose next job may wait for a rate.
 const KEEPS_KIND: Duration = Duration::from_secs(1);
 
+/// How long a worker without a free slot keeps a kind. In a stream of jobs, it is full only for a moment.
+const FULL_KEEPS_KIND: Duration = Duration::from_millis(60);
+
 /// The least time between two notifications of kinds, because each lets all their workers search.
 const ANNOUNCE_EVERY: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
 pub(super) struct Handover {
     jobs: BTreeMap<i64, Kept>,
-    kinds: BTreeMap<usize, Timer>,
+    /// With the time since when they are kept.
+    kinds: BTreeMap<usize, Instant>,
     unsent: BTreeSet<String>,
     announced: Timer,
 }
@@ -46,7 +51,7 @@ impl Handover {
     }
 
     pub(super) fn keep_kind(&mut self, cx: &WorkerContext, kind: usize) {
-        self.kinds.entry(kind).or_default().set_sooner(cx.after(KEEPS_KIND));
+        self.kinds.entry(kind).or_insert(cx.now);
     }
 
     pub(super) fn forget_kind(&mut self, kind: usize) {
@@ -62,7 +67,9 @@ impl Handover {
     }
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        let kept = self.jobs.values().map(|it| it.until).chain(self.kinds.values().copied());
+        let kinds =
+            self.kinds.values().flat_map(|since| [FULL_KEEPS_KIND, KEEPS_KIND].map(|it| Timer::at(later(*since, it))));
+        let kept = self.jobs.values().map(|it| it.until).chain(kinds);
         cx.soonest(kept.chain(self.unsent.first().map(|_| self.announced)))
     }
 
@@ -78,8 +85,9 @@ impl Handover {
             cx.out.notice(Notice::Announce(Announcement::Job(cx.rules.names_of(kept.kind).collect(), *job, claimant)));
             false
         });
-        self.kinds.retain(|kind, until| {
-            let keeps = open.contains(kind) && until.is_running(cx.now);
+        self.kinds.retain(|kind, since| {
+            let keeps =
+                cx.is_running() && cx.since(*since) < if open.contains(kind) { KEEPS_KIND } else { FULL_KEEPS_KIND };
             if !keeps {
                 self.unsent.extend(cx.rules.names_of(*kind).map(str::to_owned));
             }

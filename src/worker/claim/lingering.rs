@@ -2,31 +2,34 @@
 //!
 //! So a job that lingers is pending. It takes no slot, a crash costs it nothing, and pauses, cooldowns and dedup keys reach it.
 //! Instead of a claim, the worker asks the server when the batch is due (`batch_due.sql`). Workers ask in turns, so one gets all of it.
+//! While the worker knows the IDs of all waiting jobs, a question reads only those.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use super::scans::{Reach, Scans, committed_by};
-use super::{Claimer, Last};
+use super::scans::PAUSE_FACTOR;
+use super::{Claimer, Last, Searched};
 use crate::job::batch::Batch;
 use crate::job::claimed::ClaimedJob;
-use crate::time::sooner;
 use crate::worker::Rules;
 use crate::worker::capacity::Capacity;
 use crate::worker::prelude::*;
 use crate::worker::queries::batch_due::BatchDue;
 use crate::worker::turns::SLOW_BEAT;
 
+/// The longest pause after a slow search. That may be the fault of a lock.
+const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+
 pub(super) struct Lingering {
     kinds: BTreeMap<usize, Linger>,
-    /// Questions also read the jobs in lanes, so they have bounds of their own.
-    pub(super) scans: Scans,
 }
 
 struct Linger {
     batch: Batch,
     is_due: bool,
     has_rate: bool,
+    /// The jobs that may wait, beyond those that are named. `None` if only a search can tell.
+    known: Option<Vec<i64>>,
     /// Until then, news causes no further question.
     asked: Timer,
     /// It has asked since the exchange last had its turn. So questions can't starve results and claims.
@@ -41,10 +44,17 @@ impl Lingering {
             let Some(batch) = rule.lingering_batch() else { continue };
             kinds.insert(
                 kind,
-                Linger { batch, is_due: false, has_rate: false, asked: Timer::default(), has_asked: false },
+                Linger {
+                    batch,
+                    is_due: false,
+                    has_rate: false,
+                    known: None,
+                    asked: Timer::default(),
+                    has_asked: false,
+                },
             );
         }
-        Self { kinds, scans: Scans::new(rules) }
+        Self { kinds }
     }
 
     /// True if this kind is left out of the claims for free slots.
@@ -67,9 +77,17 @@ impl Lingering {
         });
     }
 
+    /// This kind may have jobs that nobody has named.
+    pub(super) fn forget_jobs(&mut self, kind: usize) {
+        self.kinds.entry(kind).and_modify(|linger| linger.known = None);
+    }
+
     /// A search has got these jobs of the kind.
-    pub(super) fn searched(&mut self, kind: usize, jobs: &[&ClaimedJob], may_be_more: bool) {
-        let Some(linger) = self.kinds.get_mut(&kind) else { return };
+    pub(super) fn searched(&mut self, it: &Searched, jobs: &[&ClaimedJob], may_be_more: bool) {
+        let Some(linger) = self.kinds.get_mut(&it.kind) else { return };
+        linger.known.iter_mut().for_each(|known| known.extend(&it.named));
+        // A backlog asks no question that would shorten the list.
+        linger.known.take_if(|known| known.len() / 4 > linger.batch.jobs);
         // A backlog needs no question for each batch.
         let is_old = |waited: Duration| waited >= linger.batch.linger && !linger.has_rate;
         linger.is_due = may_be_more && jobs.iter().map(|job| job.waited()).min().map_or(linger.is_due, is_old);
@@ -88,12 +106,12 @@ impl Claimer {
         };
         linger.has_asked = true;
         linger.asked.set(cx.after(SLOW_BEAT.min(linger.batch.linger)));
+        let (named, _) = self.readiness.take_all(kind);
         let question = BatchDue {
             names: cx.rules.kind(kind)?.names().collect(),
             size: cx.runs.full_batch(kind, linger.batch),
             linger: linger.batch.linger,
-            since: self.lingering.scans.begin(kind, cx.now).starts().and_then(|[start, ..]| start).map(|(at, _)| at),
-            named: self.readiness.take_all(kind).0,
+            ids: linger.known.replace(Vec::new()).map(|known| [known, named].concat()),
         };
         Some((kind, question))
     }
@@ -114,15 +132,14 @@ impl Claimer {
         };
         linger.is_due = next.due_in == Some(Duration::ZERO);
         linger.has_rate = next.has_rate;
-        let scans = &mut self.lingering.scans;
-        if sent.since.is_none() {
-            scans.took(kind, Reach::Full, 1, next.took, cx.now);
+        // News without IDs may have come meanwhile.
+        linger.known = linger.known.take().and(next.ready);
+        if sent.ids.is_none() {
+            let pause = next.took.saturating_mul(PAUSE_FACTOR).min(LONGEST_PAUSE).min(linger.batch.linger);
+            linger.asked.set(linger.asked.after(cx.now).max(Some(cx.after(pause))));
         }
-        scans.set(kind, [next.oldest.and_then(committed_by).max(sent.since.min(next.oldest)); 3]);
         self.scans.lower(kind, next.oldest);
-
-        let again_at = sooner(next.due_in.map(|wait| cx.after(wait)), scans.owed_at(kind, cx.now));
-        match again_at {
+        match next.due_in.map(|wait| cx.after(wait)) {
             _ if linger.is_due => self.readiness.search_at(kind, cx.now),
             Some(at) => self.readiness.search_at(kind, cx.ranks.of_kind(kind).early_in_turn(cx, SLOW_BEAT, at)),
             None => self.handover.forget_kind(kind),

@@ -10,6 +10,7 @@ pub(crate) mod contention;
 mod handover;
 mod lanes;
 mod leftovers;
+mod limits;
 mod lingering;
 mod notices;
 mod plan;
@@ -37,6 +38,7 @@ use contention::Contention;
 use handover::Handover;
 use lanes::Lanes;
 use leftovers::Leftovers;
+use limits::KindLimits;
 use lingering::Lingering;
 use poll::Poll;
 use priority_turns::{Floor, PriorityTurns};
@@ -50,6 +52,7 @@ pub(super) struct Claimer {
     readiness: Readiness,
     scans: Scans,
     lanes: Lanes,
+    limits: KindLimits,
     lingering: Lingering,
     handover: Handover,
     poll: Poll,
@@ -59,6 +62,8 @@ pub(super) struct Claimer {
     is_outbox_open: bool,
     /// Runs while results wait for a call that is needed anyway.
     results: Timer,
+    /// Runs while there are signs of a backlog: news without IDs, or a job that has waited long.
+    backlog: Timer,
     /// When the next results of a lasting backlog bring a full scan.
     rescan: Timer,
     /// The claim of the work connection.
@@ -128,6 +133,7 @@ impl Claimer {
             readiness: Readiness::new(rules.kinds.len(), cx.now),
             scans: Scans::new(rules),
             lanes: Lanes::default(),
+            limits: KindLimits::new(rules.kinds.len()),
             lingering: Lingering::new(rules),
             handover: Handover::default(),
             poll: Poll::new(cx),
@@ -135,6 +141,7 @@ impl Claimer {
             beat: Timer::default(),
             is_outbox_open: false,
             results: Timer::default(),
+            backlog: Timer::default(),
             rescan: Timer::default(),
             in_flight: None,
             last: Last::Partial,
@@ -158,8 +165,9 @@ impl Claimer {
 
     /// True if there are more jobs than slots, and no claim needs a special limit.
     pub(super) fn has_plain_backlog(&self, cx: &WorkerContext) -> bool {
+        let mut in_lanes = (0..cx.rules.kinds.len()).filter(|kind| self.limits.of(*kind).uses_lanes);
         matches!(self.last, Last::Full)
-            && !self.lanes.kinds.iter().any(|kind| self.readiness.is_due(*kind, cx.now) || self.is_searching(*kind))
+            && !in_lanes.any(|kind| self.readiness.is_due(kind, cx.now) || self.is_searching(kind))
             && self.contention.is_none()
             && self.yielding.0.is_empty()
             && !self.priorities.is_behind()

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use super::{Claimer, Last};
+use super::Claimer;
+use super::readiness::State;
+use super::searches::BACKLOG_AGE;
 use crate::job::journal::JournalEvent;
 use crate::sql::notification::{ALL, Claimant};
 use crate::worker::capacity::Capacity;
@@ -22,7 +24,7 @@ impl Claimer {
     pub(in crate::worker) fn tick(&mut self, cx: &WorkerContext) {
         let polls = self.poll.tick(cx);
         if polls {
-            self.lanes.forget_unlimited();
+            self.limits.forget_unlimited();
         }
         if self.quarantine.release(cx) || polls {
             self.expect_any_job(cx);
@@ -54,7 +56,7 @@ impl Claimer {
             Notice::Ready(kind) if cx.hears_notifications() => {
                 self.expect_jobs_of(cx, kind);
                 // These jobs may fill all slots, while more urgent ones are still in the outbox.
-                if !self.lingering.holds(kind) {
+                if !self.lingering.holds(kind) && !self.limits.of(kind).is_paced(cx, kind) {
                     self.search_plain_kinds(cx);
                 }
             }
@@ -93,15 +95,19 @@ impl Claimer {
     /// Results of these kinds are about to be sent. The same exchange claims the jobs that they have held back.
     pub(in crate::worker) fn settling(&mut self, cx: &WorkerContext, kinds: &BTreeSet<usize>) {
         self.results.stop();
-        let shares = !self.lanes.sharing.is_disjoint(kinds);
-        self.lanes.kinds.extend(self.lanes.sharing.intersection(kinds));
-        let competes = shares || matches!(self.last, Last::Full);
+        let mut shares = false;
+        for &kind in kinds {
+            if self.limits.of(kind).shares_lanes {
+                self.limits.use_lanes(kind);
+                shares = true;
+            }
+        }
         if self.rescan.take(cx.now) {
             self.expect_any_job(cx);
         }
         for kind in 0..cx.rules.kinds.len() {
-            if shares || kinds.contains(&kind) && self.lanes.counts(kind) {
-                self.readiness.search_at(kind, if competes { cx.now } else { self.lanes.after_end(cx, kind) });
+            if shares || kinds.contains(&kind) && self.may_free_job(cx, kind) {
+                self.readiness.search_at(kind, self.limits.of(kind).refill_at(cx, kind));
             }
         }
     }
@@ -113,16 +119,26 @@ impl Claimer {
         }
         for &kind in kinds {
             let is_searched = link == Link::Work && self.is_searching(kind);
+            let limit = self.limits.of(kind);
             // Only a search tells which kinds wait in a shared lane. A worker that stops may be the last one with a former name.
-            if self.lanes.counts(kind) && !is_searched && (self.lanes.sharing.contains(&kind) || !cx.is_running()) {
+            if limit.counts() && !is_searched && (limit.shares_lanes || !cx.is_running()) {
                 self.handover.announce(ALL);
             } else if !cx.is_running() {
                 // Without claims it doesn't learn of new limits, for which the job may have counted.
                 cx.rules.names_of(kind).for_each(|name| self.handover.announce(name));
-            } else if self.lanes.counts(kind) {
+            } else if limit.counts() && is_searched || self.may_free_job(cx, kind) {
                 self.handover.keep_kind(cx, kind);
             }
         }
+    }
+
+    /// True if the end of a job of this kind may let another one start. All workers hear of a job that a limit holds back.
+    fn may_free_job(&self, cx: &WorkerContext, kind: usize) -> bool {
+        let limit = self.limits.of(kind);
+        let knows_all_jobs = self.readiness.state(kind, cx.now) == State::Idle
+            && cx.hears_notifications()
+            && !cx.shutdown.stops_by_itself();
+        limit.may_hold_back() || limit.counts() && !knows_all_jobs
     }
 
     fn hear_of(&mut self, cx: &WorkerContext, kind: usize, job: i64, claimant: Claimant) {
@@ -136,9 +152,11 @@ impl Claimer {
     }
 
     fn handler_stopped(&mut self, cx: &WorkerContext, run: &Stopped) {
-        self.lanes.run_took(run.kind, cx.since(run.started_at));
+        self.limits.run_took(run.kind, cx.since(run.started_at));
         let wait = match run.how {
-            Stop::Succeeded(ran) if self.is_outbox_open && self.lanes.counts(run.kind) => BEAT.min(ran / WAITING_PART),
+            Stop::Succeeded(ran) if self.is_outbox_open && self.limits.of(run.kind).may_hold_back() => {
+                BEAT.min(ran / WAITING_PART)
+            }
             Stop::Succeeded(_) if self.is_outbox_open => BEAT,
             _ => Duration::ZERO,
         };
@@ -159,8 +177,13 @@ impl Claimer {
     pub(super) fn expect_jobs_of(&mut self, cx: &WorkerContext, kind: usize) {
         self.lanes.needs_survey = true;
         self.scans.owe_full(kind);
-        self.lingering.scans.owe_full(kind);
-        self.readiness.search_at(kind, self.lingering.next_question(cx, kind).unwrap_or(cx.now));
+        self.lingering.forget_jobs(kind);
+        let turn = self.limits.of(kind).is_paced(cx, kind).then(|| cx.ranks.of_kind(kind).in_turn(cx, BEAT, cx.now));
+        let later = self.lingering.next_question(cx, kind).or(turn);
+        if later.is_none() {
+            self.backlog.set(cx.after(BACKLOG_AGE));
+        }
+        self.readiness.search_at(kind, later.unwrap_or(cx.now));
     }
 
     pub(super) fn expect_any_job(&mut self, cx: &WorkerContext) {
@@ -171,14 +194,14 @@ impl Claimer {
     /// cost a claim of their own.
     pub(super) fn search_plain_kinds(&mut self, cx: &WorkerContext) {
         for (kind, rule) in cx.rules.kinds.iter().enumerate() {
-            if rule.reserved == 0 && !self.lanes.kinds.contains(&kind) && !self.lingering.holds(kind) {
+            if rule.reserved == 0 && !self.limits.of(kind).uses_lanes && !self.lingering.holds(kind) {
                 self.readiness.search_at(kind, cx.now);
             }
         }
     }
 
     pub(super) fn use_lanes(&mut self, kind: usize) {
-        self.lanes.kinds.insert(kind);
+        self.limits.use_lanes(kind);
         self.priorities.shuffle();
     }
 }

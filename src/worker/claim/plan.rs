@@ -25,10 +25,12 @@ pub(super) enum Occasion {
     Beat,
 }
 
+/// `is_scarce` says that the slots may not suffice for all jobs.
 pub(super) fn plan<'a>(
     readiness: &Readiness,
     open_batches: Vec<Capacity<'a>>,
     slots: Capacity<'a>,
+    is_scarce: bool,
     occasion: Occasion,
     now: Instant,
 ) -> Plan<'a> {
@@ -39,8 +41,11 @@ pub(super) fn plan<'a>(
         return Plan::Fill(batch);
     }
     if slots.indexes().any(has_backlog) {
-        // Named jobs compete with the backlog by priority and age.
-        return Plan::Search(slots.only(|kind| has_backlog(kind) || has_named(kind)), slots.slots());
+        // Named jobs compete with the backlog by priority and age. While slots suffice, those of other workers are left to them.
+        return Plan::Search(
+            slots.only(|kind| readiness.is_due(kind, now) || is_scarce && has_named(kind)),
+            slots.slots(),
+        );
     }
     let is_worth_it = match occasion {
         Occasion::None => slots.indexes().any(|kind| readiness.is_due(kind, now)),

@@ -34,7 +34,7 @@ impl Claimer {
         let scope = self.in_flight.take_if(|_| link == Link::Work);
         let fills = scope.as_ref().is_some_and(|scope| scope.class.batch().is_some());
         let exhausted = match scope {
-            Some(_) if sent.named.is_some() => self.claimed_by_id(cx, &reply),
+            Some(_) if sent.named.is_some() => self.claimed_by_id(cx, sent_at, &reply),
             Some(scope) => self.searched(cx, &scope, sent, &reply),
             None => {
                 self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), Floor::None);
@@ -58,7 +58,7 @@ impl Claimer {
     }
 
     /// Returns the kinds whose open batches can get no more jobs.
-    fn claimed_by_id(&mut self, cx: &WorkerContext, reply: &ClaimReply) -> Vec<usize> {
+    fn claimed_by_id(&mut self, cx: &WorkerContext, sent_at: Instant, reply: &ClaimReply) -> Vec<usize> {
         if let Some(state) = reply.outbox {
             cx.out.notice(Notice::Outbox(state));
         }
@@ -74,12 +74,15 @@ impl Claimer {
             if job.is_untold {
                 self.handover.keep_job(cx, kind, job.id, true);
             }
+            let turn = cx.ranks.of_kind(kind).in_turn(cx, SLOW_BEAT, sent_at);
+            if turn > cx.now && !self.handover.has_job(job.id) {
+                // It is another worker's job, and that may be searching just now.
+                self.name(cx, kind, job.id, turn);
+                continue;
+            }
             self.lanes.needs_survey = true;
             self.scans.lower(kind, job.created_at);
-            // The worker whose turn it was has probably found it held back, too.
-            let can_wait = self.lanes.is_held_back(kind) && !self.handover.has_job(job.id);
-            self.readiness
-                .search_at(kind, if can_wait { cx.ranks.of_kind(kind).in_turn(cx, SLOW_BEAT, cx.now) } else { cx.now });
+            self.readiness.search_at(kind, cx.now);
         }
         let kinds = reply.jobs.iter().filter_map(|job| cx.rules.kind_index(&job.kind));
         kinds.filter(|kind| self.readiness.state(*kind, cx.now) != State::Backlog).collect()

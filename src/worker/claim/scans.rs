@@ -21,7 +21,7 @@ const SLOW: Duration = Duration::from_micros(150);
 const SLOW_FOR_EACH_KIND: Duration = Duration::from_micros(50);
 
 /// The pause after a slow full scan, as a multiple of its time.
-const PAUSE_FACTOR: u32 = 10;
+pub(super) const PAUSE_FACTOR: u32 = 10;
 
 /// A bound stays this far behind the time of its search, because transactions don't commit in the order of their jobs.
 const LATE_COMMITS: Duration = Duration::from_millis(250);
@@ -156,7 +156,7 @@ impl Scans {
             *start = match last.map(|last| (last.priority.cmp(&priority), *first.unwrap_or(&last))) {
                 Some((Ordering::Less, _)) => break,
                 Some((Ordering::Equal, job)) => Some((job.created_at, job.id.job)),
-                _ => from(reply.at.and_then(committed_by)),
+                _ => from(reply.at.and_then(|at| at.checked_sub(LATE_COMMITS))),
             };
             if !scan.is_owed {
                 *checked = if reply.saw_more() { from(reply.oldest).max(*checked).min(*start) } else { *start };
@@ -167,9 +167,4 @@ impl Scans {
 
 fn from(created_at: Option<SystemTime>) -> Option<(SystemTime, i64)> {
     created_at.map(|at| (at, i64::MIN))
-}
-
-/// Most jobs that are older than the result were committed by this time.
-pub(super) fn committed_by(at: SystemTime) -> Option<SystemTime> {
-    at.checked_sub(LATE_COMMITS)
 }

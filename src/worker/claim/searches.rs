@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use super::lanes::indexes;
+use super::lanes::{SURVEY_LASTS, indexes};
+use super::limits::has_left_jobs;
 use super::priority_turns::Floor;
 use super::readiness::State;
 use super::{Claimer, Last, Scope, Searched};
@@ -16,6 +17,12 @@ use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
 /// How often a lasting backlog lets all kinds be scanned in full. They may have urgent jobs that nobody has announced.
 const RESCAN_EVERY: Duration = Duration::from_secs(1);
 
+/// A job that has waited this long is a sign of a backlog. Younger ones may only wait in the outbox for the next beat.
+pub(super) const BACKLOG_AGE: Duration = Duration::from_millis(100);
+
+/// The pause after a search that only such jobs have filled. Otherwise they would fill each next one, too, and searches would never end.
+const STREAM_PAUSE: Duration = Duration::from_millis(40);
+
 /// What a search means for all its kinds.
 #[derive(Clone, Copy)]
 struct SearchEnd {
@@ -25,6 +32,8 @@ struct SearchEnd {
     /// It may have passed over jobs that it does not report.
     is_inexact: bool,
     took: Option<Duration>,
+    /// The jobs that it has left for lack of slots are probably those of the outbox.
+    is_stream: bool,
 }
 
 impl Claimer {
@@ -41,8 +50,12 @@ impl Claimer {
             scope.kinds.iter().for_each(|it| self.expect_jobs_of(cx, it.kind));
             return Vec::new();
         }
+        let is_stream = !self.note_backlog(cx, reply) && self.is_outbox_open && scope.class.batch().is_none();
         let (took, locked) = match &reply.lanes {
-            Some(seen) => (self.searched_lanes(cx, scope, sent, reply, seen), None),
+            Some(seen) => {
+                self.lanes.searched(sent, reply, seen);
+                (self.searched_lanes(cx, scope, seen, is_stream), None)
+            }
             None => (reply.looked_for.map(seconds), self.contention.searched(sent, reply)),
         };
         let is_narrow = !scope.floor.is_none() || scope.yielded;
@@ -55,8 +68,12 @@ impl Claimer {
                 || sent.past_locked
                 || scope.class.batch().is_some(),
             took: took.filter(|_| scope.floor.is_none()),
+            is_stream,
         };
         self.count_turn(cx, scope, sent, reply);
+        if end.is_full && !end.is_stream && scope.class == Class::FreeSlots {
+            self.search_plain_kinds(cx);
+        }
         if !end.is_full {
             self.batch_floor = Floor::None;
             if scope.floor.is_none() && scope.yielded {
@@ -73,19 +90,34 @@ impl Claimer {
         exhausted
     }
 
+    /// Returns true if there are signs of a backlog that no limit explains.
+    fn note_backlog(&mut self, cx: &WorkerContext, reply: &ClaimReply) -> bool {
+        let old_jobs = reply.jobs.iter().filter(|job| job.waited() >= BACKLOG_AGE);
+        let mut kinds = old_jobs.filter_map(|job| cx.rules.kind_index(&job.kind));
+        if kinds.any(|kind| !self.limits.of(kind).is_paced(cx, kind)) {
+            self.backlog.set(cx.after(BACKLOG_AGE));
+        }
+        self.backlog.is_running(cx.now)
+    }
+
     /// Returns the time of its survey, unless it has gone on with a backlog instead.
     fn searched_lanes(
         &mut self,
         cx: &WorkerContext,
         scope: &Scope,
-        sent: &Claim,
-        reply: &ClaimReply,
         seen: &LanesReply,
+        is_stream: bool,
     ) -> Option<Duration> {
-        self.lanes.searched(cx, sent, reply, seen);
-        seen.wakes.iter().for_each(|name| self.handover.announce(name));
-        for kind in indexes(cx, &seen.wakes).filter(|kind| scope.kinds.iter().all(|it| it.kind != *kind)) {
-            self.expect_jobs_of(cx, kind);
+        for name in &seen.wakes {
+            let kind = cx.rules.kind_index(name);
+            let is_searched = scope.kinds.iter().any(|it| Some(it.kind) == kind);
+            match kind {
+                Some(kind) if is_searched && is_stream => self.handover.keep_kind(cx, kind),
+                _ => self.handover.announce(name),
+            }
+            if let Some(kind) = kind.filter(|_| !is_searched) {
+                self.expect_jobs_of(cx, kind);
+            }
         }
         if seen.one_backlog {
             // A claim for a lower priority would come back empty.
@@ -116,11 +148,16 @@ impl Claimer {
             self.scans.owe(kind);
         }
         if let Some(seen) = &reply.lanes {
-            let pauses = is_cut && !seen.served && jobs.is_empty() && self.lanes.kinds.contains(&kind);
+            let free_at = self.limits.searched(cx, kind, &jobs, is_cut, seen);
+            let limit = self.limits.of(kind);
+            // Other kinds have filled all slots, and it had no work in lanes. Without limits, it may still have jobs without a lane.
+            let pauses = is_cut && !seen.served && jobs.is_empty() && limit.uses_lanes;
             is_cut = seen.more || is_cut && !pauses;
             if !is_cut && retry_at.is_none() {
-                retry_at =
-                    sooner(self.lanes.retry_at(cx, kind, seen), self.lanes.rejoins_at(cx, kind).filter(|_| pauses));
+                let backoff = self.lanes.backoff.filter(|_| has_left_jobs(cx, kind, seen));
+                let pause = (pauses && !limit.is_limited).then_some(SURVEY_LASTS);
+                let wait = backoff.into_iter().chain(pause).min();
+                retry_at = sooner(free_at, wait.map(|wait| cx.after(wait).max(limit.refill_at(cx, kind))));
             }
             self.scans.set(kind, self.lanes.job_bounds(cx, kind));
         } else {
@@ -135,11 +172,13 @@ impl Claimer {
             }
         }
         let may_be_more = is_cut || end.again_in == Some(Duration::ZERO);
-        self.lingering.searched(kind, &jobs, may_be_more);
+        self.lingering.searched(it, &jobs, may_be_more);
         self.keep_named(cx, it, &jobs, may_be_more);
 
-        // A claim for a batch takes no suspect, so another one has to follow.
-        if may_be_more || scope.class.batch().is_some() {
+        if is_cut && end.is_stream && end.again_in.is_none() {
+            self.readiness.search_at(kind, cx.after(STREAM_PAUSE));
+        } else if may_be_more || scope.class.batch().is_some() {
+            // A claim for a batch takes no suspect, so another one has to follow.
             self.readiness.search_at(kind, cx.now);
         } else {
             let owed_at = self.scans.owed_at(kind, cx.now).filter(|_| end.again_in.is_none());
@@ -158,7 +197,8 @@ impl Claimer {
             missing.for_each(|job| self.name(cx, it.kind, *job, it.named_due.after(cx.now).unwrap_or(cx.now)));
         } else if may_be_more && missing.next().is_some() {
             // A full scan that has stopped early has not seen all priorities.
-            self.expect_jobs_of(cx, it.kind);
+            self.lanes.needs_survey = true;
+            self.scans.owe_full(it.kind);
         }
     }
 
@@ -183,8 +223,5 @@ impl Claimer {
         // Jobs were left waiting, so less urgent ones need their turns.
         let has_left_jobs = is_full || got > 0 && reply.lanes.as_ref().is_some_and(|seen| seen.more);
         self.last = if has_left_jobs { Last::Full } else { Last::Partial };
-        if is_full {
-            self.search_plain_kinds(cx);
-        }
     }
 }

@@ -22,7 +22,7 @@ use crate::worker::turns::SLOW_BEAT;
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A scan that promotes more jobs than this may be slow without any deleted rows.
-const FEW: u16 = 100;
+const FEW: usize = 100;
 
 #[derive(Default)]
 pub(crate) struct Promotion {
@@ -124,13 +124,13 @@ impl Promotion {
         reply: Replied<'_, Promote>,
     ) -> Handled {
         let reply = reply.inspect_err(|_| self.failed(cx))?;
-        if sent.look_back >= UNBOUNDED && reply.promoted <= FEW.into() {
+        if sent.look_back >= UNBOUNDED && reply.jobs.len() <= FEW {
             self.look_back.unbounded_takes = cx.on_server(Self::LINK, sent_at);
         }
         self.learn(cx, reply.next_due);
         if reply.more_due {
             self.look_back.search_everything();
-            self.next_due.set_sooner(if reply.promoted > 0 { cx.now } else { cx.after(RETRY_LOCKED) });
+            self.next_due.set_sooner(if reply.jobs.is_empty() { cx.after(RETRY_LOCKED) } else { cx.now });
         }
         cx.made_ready(&reply.jobs);
         Ok(())

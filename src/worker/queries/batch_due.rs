@@ -2,7 +2,6 @@
 
 use std::time::{Duration, SystemTime};
 
-use crate::sql::param::Stamp;
 use crate::sql::prelude::*;
 use crate::time;
 
@@ -12,9 +11,8 @@ pub(crate) struct BatchDue {
     /// So many jobs fill a batch.
     pub(crate) size: usize,
     pub(crate) linger: Duration,
-    /// Read no older jobs, unless one of the `named` ones is older.
-    pub(crate) since: Option<SystemTime>,
-    pub(crate) named: Vec<i64>,
+    /// Read only these jobs. `None` means a search.
+    pub(crate) ids: Option<Vec<i64>>,
 }
 
 #[derive(Debug)]
@@ -22,7 +20,9 @@ pub(crate) struct NextBatch {
     /// `None` means that no job may start until something changes.
     pub(crate) due_in: Option<Duration>,
     pub(crate) has_rate: bool,
-    /// No job that the question could see is older.
+    /// The jobs that wait. `None` if there are too many.
+    pub(crate) ready: Option<Vec<i64>>,
+    /// No job without a lane that the question could see is older.
     pub(crate) oldest: Option<SystemTime>,
     pub(crate) took: Duration,
 }
@@ -36,8 +36,7 @@ impl Operation for BatchDue {
             param(&self.names),
             param(i32::try_from(self.size).unwrap_or(i32::MAX)),
             param(self.linger.as_secs_f64()),
-            param(self.since.map(Stamp::from)),
-            param(&self.named),
+            param(self.ids.clone()),
         ]
     }
 
@@ -47,6 +46,7 @@ impl Operation for BatchDue {
         Ok(NextBatch {
             due_in: due_in.map(time::seconds),
             has_rate: get(row, "has_rate")?,
+            ready: get(row, "ready")?,
             oldest: get(row, "oldest")?,
             took: time::seconds(get(row, "looked_for")?),
         })

@@ -1,11 +1,8 @@
 -- batch_due: when is the next batch of a kind with a linger due? migrations/functions/lanes/lingering.sql has the rules.
---   $1 names text[]  $2 size int  $3 linger float8 (seconds)
---   $4 since timestamptz   read no older jobs (NULL: all),   $5 ids bigint[]   unless one of these is older
--- Rows: one: due_in float8 (seconds; NULL: no job may start), has_rate bool, looked_for float8 (the seconds that it took),
---   oldest timestamptz   no job that it could see is older (NULL: unknown)
+--   $1 names text[]  $2 size int  $3 linger float8 (seconds)  $4 ids bigint[]   as in next_batch
+-- Rows: one: due_in float8 (seconds; NULL: no job may start), has_rate bool, ready bigint[], looked_for float8 (the seconds that it took),
+--   oldest timestamptz   no job without a lane that it could see is older (NULL: unknown)
 -- Locks: none.  Index: live_pkey, live_ready, live_lanes, turn_due, lane_change_pkey, and the keys of kind_state, limits and lane.
-SELECT date_part('epoch', b.due) - date_part('epoch', clock_timestamp()) AS due_in, b.has_rate,
+SELECT date_part('epoch', b.due) - date_part('epoch', clock_timestamp()) AS due_in, b.has_rate, b.ready,
   nullif(least(b.oldest, now()), '-infinity') AS oldest, date_part('epoch', clock_timestamp() - statement_timestamp()) AS looked_for
-FROM {schema}.next_batch($1::text[], $2::int, $3::float8, least(
-  coalesce($4::timestamptz, '-infinity'),
-  (SELECT min(j.created_at) FROM {schema}.live j WHERE j.id = ANY ($5::bigint[]) AND j.state + 0 <= {state.ready}))) b
+FROM {schema}.next_batch($1::text[], $2::int, $3::float8, $4::bigint[]) b

@@ -44,9 +44,8 @@ impl Method {
     /// How many parameters such a claim has.
     pub(super) fn params(self) -> usize {
         match self {
-            Self::Named => 9,
-            Self::Plain | Self::Locking => 15,
-            Self::InLanes => 16,
+            Self::Named => 10,
+            Self::Plain | Self::Locking | Self::InLanes => 15,
         }
     }
 
@@ -123,16 +122,16 @@ pub(crate) struct Named {
     pub(crate) ids: Vec<i64>,
     /// Also those in the outbox.
     pub(crate) is_beat: bool,
+    /// The kinds with limits in which no other job is known to wait. Only their jobs may start without a search.
+    pub(crate) unblocked: Vec<&'static str>,
 }
 
 /// Where a round through the lanes begins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Round {
-    /// As `lane_cursor.rs` writes it.
+    /// As `lane_cursor.rs` writes it. The claim begins to read there, and may then miss jobs.
     pub(crate) cursor: Option<String>,
-    /// Begin to read at the cursor. The claim may then miss jobs.
-    pub(crate) bounded: bool,
-    /// So long after a survey of all queues, a bounded claim may go on with the only backlog.
+    /// So long after a survey of all queues, a claim with a cursor may go on with the only backlog.
     pub(crate) survey_lasts: Duration,
     pub(crate) favour: Option<Favour>,
     /// The names whose batches linger. A rate saves its starts for them.
@@ -224,6 +223,7 @@ impl Claim {
                 param(&self.skip),
                 param(look_back(self.look_back)),
                 param(named.is_beat),
+                param(&named.unblocked),
             ]);
             return params;
         }
@@ -238,7 +238,6 @@ impl Claim {
         if let Some(round) = &self.round {
             params.extend([
                 param(round.cursor.as_deref()),
-                param(round.bounded),
                 param(round.survey_lasts.as_secs_f64()),
                 param(round.favour.map(|it| it.floor)),
                 param(round.favour.map(|it| Stamp::from(it.passed_at))),

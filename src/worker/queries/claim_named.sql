@@ -1,9 +1,10 @@
 -- claim_named: take jobs by their IDs. migrations/functions/claim_named.sql does it.
 --   $1 worker text  $2 leases float8[]  $3 kinds text[]  $4 room int[]  $5 want int  $6 ids bigint[]  $7 skip bigint[]
---   $8 look_back float8   as in parts/seen.sql   $9 is_beat bool
+--   $8 look_back float8   as in parts/seen.sql   $9 is_beat bool  $10 unblocked text[]
 -- Rows: those of the function, with `stale`.
--- Locks: FOR NO KEY UPDATE SKIP LOCKED, and advisory ones for the outbox; never waits for them.
--- Index: live_pkey, then TIDs; kind_state_pkey; live_lease (one probe); relay_pkey, outbox_pkey; payload_pkey for large payloads only.
+-- Locks: FOR NO KEY UPDATE SKIP LOCKED, and advisory ones for the outbox and for limits; waits only as list_runs does.
+-- Index: live_pkey, then TIDs; kind_state_pkey; live_lease (one probe); relay_pkey, outbox_pkey; payload_pkey for large payloads only;
+--   live_begun and the keys of limits, run_list and rate_state for kinds with limits only.
 SELECT c.*,
   {stale}
-FROM {schema}.claim_named($1::text, $2::float8[], $3::text[], $4::int[], $5::int, $6::bigint[], $7::bigint[], $9::bool) c
+FROM {schema}.claim_named($1::text, $2::float8[], $3::text[], $4::int[], $5::int, $6::bigint[], $7::bigint[], $9::bool, $10::text[]) c

@@ -73,7 +73,7 @@ pub(crate) struct LanesReply {
     pub(crate) places: Vec<Option<i32>>,
     /// For each of them, the seconds between two starts under its rate in all. Empty without `free_in`.
     pub(crate) gaps: Vec<Option<f64>>,
-    /// The kinds that `free_in` and `busy` are about. `None` means all.
+    /// The kinds in which it has left work. `None` if that is not known.
     pub(crate) waiting: Option<Vec<String>>,
     /// It has met work in kinds with lanes or limits.
     pub(crate) served: bool,

@@ -388,7 +388,6 @@ impl Server {
 
     fn promote(&mut self, promote: &Promote) -> Reply {
         let most = usize::try_from(promote.most).unwrap();
-        let mut promoted = 0;
         let mut jobs = Vec::new();
         for kind in &promote.kinds {
             let mut due: Vec<(Duration, i64)> =
@@ -398,12 +397,11 @@ impl Server {
                 let version = self.next_version();
                 let row = self.live.get_mut(&id).unwrap();
                 (row.state, row.version) = (State::Ready, version);
-                promoted += 1;
                 jobs.push((id, kind.to_string()));
             }
         }
         let more_due = promote.kinds.iter().any(|kind| self.due(kind, promote.look_back).next().is_some());
-        Reply::new::<Promote>(Promoted { promoted, jobs, more_due, next_due: self.next_due(&promote.kinds) })
+        Reply::new::<Promote>(Promoted { jobs, more_due, next_due: self.next_due(&promote.kinds) })
     }
 
     /// The due jobs of a kind that a search finds which looks back this many seconds.

@@ -203,3 +203,111 @@ fn idle_workers_do_not_tear_a_lingering_batch_apart() {
     world.run_until(ms(25_000));
     assert!(world.all_finished() && world.batches.len() <= 11, "{:?}", world.batches);
 }
+
+fn fleet_under(limits: &Limits) -> World {
+    let mut world = World::new(1);
+    for _ in 0..8 {
+        world.add(config(16), vec![kind("a"), KindRule { limits: limits.clone(), ..kind("limited") }]);
+    }
+    world.run_until(ms(1_000));
+    world
+}
+
+#[test]
+fn a_job_under_a_limit_that_has_room_needs_no_search() {
+    for limits in [Limits::none().in_all(40), Limits::none().rate_in_all(100, ms(1_000))] {
+        assert_eq!(cost(&mut fleet_under(&limits), "limited", None).0, [], "{limits}");
+    }
+}
+
+#[test]
+fn a_single_job_that_a_limit_holds_back_starts_soon_after_the_end_of_any_other() {
+    for (is_outbox_open, ends_after) in [false, true].into_iter().flat_map(|it| [10, 60, 150, 900].map(|ms| (it, ms))) {
+        let mut world = fleet_under(&Limits::none().in_all(2));
+        let mut limited = 0;
+        for tick in 0..500 {
+            if is_outbox_open {
+                world.commit_job("a");
+            }
+            // The first run ends that long after the third job has come.
+            let takes = [1_000 + ends_after, 100_000, 100_000];
+            if [100, 150, 200].contains(&tick) {
+                let takes = ms(takes[limited]);
+                world.behave(move |kind, _| Behaviour::takes(if kind == "a" { ms(1) } else { takes }));
+                world.commit_job("limited");
+                limited += 1;
+            }
+            world.run_until(world.time + ms(10));
+        }
+        let is_limited = |id: i64| world.server.live.get(&id).is_some_and(|row| row.kind == "limited");
+        let last = world.server.claims.iter().rfind(|claim| is_limited(claim.1.job)).unwrap().0;
+        assert!((ms(3_000 + ends_after)..ms(3_250 + ends_after)).contains(&last), "{is_outbox_open}: {last:?}");
+    }
+}
+
+#[test]
+fn workers_take_turns_under_a_rate_again_soon_after_a_slow_moment() {
+    let mut world = fleet_under(&Limits::none().rate_in_all(100, ms(1_000)).burst(10));
+    world.enqueue_many("limited", 2_000);
+    world.take_server_away(ms(300));
+    world.run_until(ms(6_000));
+    let searches = |world: &World| world.nodes.iter().map(|node| node.searches.len()).sum::<usize>();
+    let (before, starts) = (searches(&world), world.starts.len());
+    world.run_until(ms(10_000));
+    let (searches, starts) = (searches(&world) - before, world.starts.len() - starts);
+    assert!(searches <= 110 && starts >= 360, "{searches} searches for {starts} starts");
+}
+
+#[test]
+fn searches_end_soon_after_a_bulk_although_the_outbox_always_has_jobs() {
+    let mut world = World::new(1);
+    world.latency = ms(5);
+    world.behave(|_, id| Behaviour::takes(ms(id.job.unsigned_abs() * 37 % 200)));
+    for _ in 0..8 {
+        world.add(config(16), vec![kind("a"), kind("b")]);
+    }
+    let mut searches = 0;
+    for tick in 0..5_000 {
+        world.run_until(ms(1_000 + 2 * tick));
+        world.commit_job("a");
+        match tick % 1_000 {
+            500 => world.enqueue_many("b", 20),
+            600 => world.nodes.iter_mut().for_each(|node| node.searches.clear()),
+            999 => searches += world.nodes.iter().map(|node| node.searches.len()).sum::<usize>(),
+            _ => {}
+        }
+    }
+    assert!(searches < 150, "{searches} searches for 2,000 jobs");
+}
+
+#[test]
+fn a_lane_that_waits_for_its_rate_does_not_slow_a_backlog_of_its_kind_while_the_outbox_is_open() {
+    let mut world = World::new(1);
+    world.behave(|_, _| Behaviour::takes(ms(1)));
+    let limited = KindRule { limits: Limits::none().rate_per_lane(1, ms(3_600_000)), ..kind("limited") };
+    world.add(config(4), vec![kind("a"), limited]);
+    for tick in 0..200 {
+        world.run_until(ms(1_000 + 10 * tick));
+        world.commit_job("a");
+        if tick == 100 {
+            for _ in 0..2 {
+                world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job("limited") });
+            }
+            world.enqueue_many("limited", 1_000);
+        }
+    }
+    assert!(world.server.live.len() < 10, "{}", world.server.live.len());
+}
+
+#[test]
+fn a_job_in_a_lane_that_is_left_to_a_frozen_worker_starts_although_the_server_is_far_away() {
+    let mut world = service(3, 16);
+    world.freeze(1);
+    world.latency = ms(120);
+    for _ in 0..3 {
+        let job = world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job("b") }).id;
+        world.announce_job("b", job);
+        world.run_until(world.time + ms(2_000));
+        assert!(world.all_finished(), "{job}");
+    }
+}

@@ -248,6 +248,8 @@ pub(super) struct World {
     pub(super) cut_off: bool,
     /// Until this time the network loses everything, but no connection ends.
     pub(super) silent_until: Duration,
+    /// Each statement takes so much longer.
+    pub(super) latency: Duration,
     pub(super) nodes: Vec<Node>,
     behaviour: Box<dyn Fn(&str, RunId) -> Behaviour>,
     pub(super) faults: Faults,
@@ -299,6 +301,7 @@ impl World {
             unreachable: BTreeSet::new(),
             cut_off: false,
             silent_until: Duration::ZERO,
+            latency: Duration::ZERO,
             nodes: Vec::new(),
             behaviour: Box::new(|_, _| Behaviour::takes(ms(1))),
             faults: Faults::default(),
@@ -645,7 +648,7 @@ impl World {
         if mishap.is_some() {
             self.trouble(node, slow);
         }
-        let slow = slow.max(self.silence());
+        let slow = slow.max(self.silence()) + self.latency;
         if (self.refuses)(&statement) || matches!(mishap, Some(Mishap::Refused)) || self.chance(self.faults.refused) {
             self.schedule(TRIP + slow, Happening::Tell(node, Input::Reply(id, Err(refused()))));
             return;

@@ -4,6 +4,7 @@
 mod backlog;
 mod deployments;
 mod floods;
+mod named;
 mod names;
 mod order;
 mod rates;
@@ -15,6 +16,7 @@ use std::time::{Duration, Instant};
 
 use crate::job::info::WaitsFor;
 use crate::sql::tests::*;
+use crate::worker::queries::lane_cursor::LaneCursor;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -28,11 +30,20 @@ fn of_both() -> Claim {
 }
 
 fn from(cursor: Option<String>, want: i32) -> Claim {
-    Claim {
-        want,
-        round: Some(Round { cursor, bounded: true, survey_lasts: SECOND / 50, ..Round::default() }),
-        ..in_lanes(ME)
-    }
+    Claim { want, round: Some(Round { cursor, survey_lasts: SECOND / 50, ..Round::default() }), ..in_lanes(ME) }
+}
+
+/// A full search of these kinds, which keeps what the last one has learned about the round.
+fn round_after(cursor: Option<String>, kinds: &[&'static str]) -> Round {
+    let mut known = LaneCursor::default();
+    known.read(kinds, &cursor.unwrap_or_default());
+    let unbounded = Vec::from_iter(kinds.iter().map(|kind| (*kind, None)));
+    Round { cursor: Some(known.write(&unbounded)), ..Round::default() }
+}
+
+/// A claim by ID of a worker that knows of no waiting job in the kind "a".
+fn unblocked(ids: &[i64]) -> Claim {
+    Claim { named: Some(Named { ids: ids.to_vec(), is_beat: false, unblocked: vec!["a"] }), ..claim(ME) }
 }
 
 impl Db {

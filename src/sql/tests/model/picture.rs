@@ -54,7 +54,8 @@ pub(super) fn answer(reply: &Reply) -> Vec<Line> {
         rows.iter().map(without_time).collect()
     } else if let Some(rows) = reply.get::<Recover>() {
         rows.iter().map(|row| plain(format!("{row:?}"))).collect()
-    } else if let Some(Promoted { promoted, more_due, next_due, .. }) = reply.get::<Promote>() {
+    } else if let Some(Promoted { jobs, more_due, next_due }) = reply.get::<Promote>() {
+        let promoted = jobs.len();
         vec![line(format!("promoted {promoted}, more due: {more_due}, next: {}", next_due.is_some()), *next_due)]
     } else if let Some(seen) = reply.get::<NextWork>() {
         vec![surveyed(*seen)]
@@ -220,7 +221,7 @@ pub(super) fn sorts(statement: &AnyStatement, reply: &Reply) -> Vec<&'static str
         rows.iter().map(|(_, asked)| if *asked { "renewed, asked to end" } else { "renewed" }).collect()
     } else if let Some(rows) = reply.get::<OwnClaims>() {
         rows.iter().map(|(_, done)| if *done { "held, completed" } else { "held" }).collect()
-    } else if let Some(Promoted { promoted: 1.., more_due, .. }) = reply.get::<Promote>() {
+    } else if let Some(Promoted { more_due, .. }) = reply.get::<Promote>().filter(|it| !it.jobs.is_empty()) {
         vec![if *more_due { "promoted some" } else { "promoted all" }]
     } else if let Some(stored) = reply.get::<Checkpoint>().filter(|_| statement.is::<Checkpoint>()) {
         vec![if *stored { "checkpoint" } else { "checkpoint refused" }]

@@ -339,7 +339,8 @@ impl Stage<'_> {
             bounds,
             kinds,
         };
-        let named = Named { ids: self.model.live.keys().copied().filter(|id| id % 3 > 0).collect(), is_beat: false };
+        let ids = self.model.live.keys().copied().filter(|id| id % 3 > 0).collect();
+        let named = Named { ids, is_beat: false, unblocked: claim.kinds.clone() };
         Claim { named: (it.want >= 3 && !it.passes_busy && it.floor == 0).then_some(named), ..claim }
     }
 

@@ -13,7 +13,6 @@ pub(crate) struct Promote {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Promoted {
-    pub(crate) promoted: u64,
     /// Their IDs and kinds.
     pub(crate) jobs: Vec<(i64, String)>,
     pub(crate) more_due: bool,
@@ -33,7 +32,6 @@ impl Operation for Promote {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;
         Ok(Promoted {
-            promoted: count(row, "promoted")?,
             jobs: std::iter::zip(get::<Vec<i64>>(row, "ids")?, get::<Vec<String>>(row, "kinds")?).collect(),
             more_due: get(row, "more_due")?,
             next_due: wait(row, "next_due")?,

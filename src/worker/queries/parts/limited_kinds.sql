@@ -2,7 +2,7 @@
 --   limited_kinds   the kinds that have limits or cool down
 --   places          for each of them, how many of its jobs may run at once. 1 if lanes or other names have rules, too. NULL: any number
 --   gaps            for each of them, the seconds between two starts under its rate in all, unless lanes have one. Only beside `free_in`
---   waiting_kinds   those that `free_in` and `busy` are about (NULL: all)
+--   waiting_kinds   those that `free_in` and `busy` are about, or that a limit in all may hold back (NULL: all)
 CASE WHEN c.id IS NULL THEN ARRAY(
   SELECT p.kind FROM {schema}.kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS limited_kinds,
 CASE WHEN c.id IS NULL THEN ARRAY(
@@ -17,4 +17,6 @@ CASE WHEN c.free_in IS NOT NULL THEN ARRAY(
     WHERE l.kind = p.kind AND l.lane = '' AND l.kind_starts > 0 AND l.lane_starts IS NULL)
   FROM {schema}.kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS gaps,
 CASE WHEN (c.busy OR c.free_in IS NOT NULL) AND cardinality($3::text[]) > 1
+       OR c.served AND NOT c.more AND count(*) OVER () <= $6::int
+         AND EXISTS (SELECT FROM {schema}.limits l WHERE l.kind = ANY ($3::text[]) AND l.lane = '' AND l.in_all > 1)
      THEN {schema}.waiting_kinds(($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool), c.reached) END AS waiting_kinds

@@ -174,12 +174,13 @@ impl Server {
     fn take(&mut self, id: i64, worker: &str, claim: &Claim) -> ClaimedJob {
         let (now, at) = (self.now, self.clock());
         let version = self.next_version();
+        let is_counted = claim.round.is_some() || claim.named.is_some() && self.has_limits(self.live[&id].kind);
         let row = self.live.get_mut(&id).unwrap();
         let kind = claim.kinds.iter().position(|kind| *kind == row.kind).unwrap();
         row.run_count += 1;
         row.version = version;
         row.claimed = now;
-        row.lane = row.lane.take().or(claim.round.is_some().then(String::new));
+        row.lane = row.lane.take().or(is_counted.then(String::new));
         row.state =
             State::Claimed { by: worker.to_owned(), expires: now + Duration::from_secs_f64(claim.leases[kind]) };
         let id = RunId { job: id, run: row.run_count };

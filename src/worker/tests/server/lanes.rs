@@ -100,7 +100,7 @@ impl Server {
         places.min(starts)
     }
 
-    fn room_in_kind(&self, kind: &str, free_at: &mut Vec<Duration>) -> usize {
+    pub(super) fn room_in_kind(&self, kind: &str, free_at: &mut Vec<Duration>) -> usize {
         let place = (kind.to_owned(), String::new());
         let Some(limits) = self.lanes.limits.get(&place) else { return usize::MAX };
         let places =
@@ -161,7 +161,14 @@ impl Server {
             })
         };
         found.sort_by_key(|(priority, age, _)| (!is_favoured(*priority, *age), *priority, *age));
-        let served = found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id]));
+        let mut limited_jobs = claim
+            .kinds
+            .iter()
+            .filter(|kind| self.has_limits(kind))
+            .flat_map(|kind| self.behind_cursor(claim, kind, claim.floor).map(|(_, row)| row));
+        let is_seen = |row: &Row| self.room(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new()) > 0;
+        let served =
+            found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id])) || limited_jobs.any(is_seen);
         let mut rooms = claim.rooms();
         found.retain(|(_, _, (nth, ..))| {
             let place = usize::try_from(-rooms[*nth] - 1).unwrap_or(*nth);
@@ -185,10 +192,14 @@ impl Server {
                 .min()
         };
         let places = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(places_of).collect();
+        let gap_of = |kind: &&str| self.lanes.limits.get(&((*kind).to_owned(), String::new()))?.rate_in_all.map(gap);
+        let gaps =
+            claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(|kind| Some(gap_of(kind)?.as_secs_f64()));
+        let gaps = gaps.collect();
         let limited = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(ToString::to_string).collect();
         let jobs = found.into_iter().map(|(_, _, (_, _, id))| id).collect();
         let took = is_slow.then(|| if is_full_scan(claim) { self.full_look } else { self.bounded_look });
-        (jobs, LanesReply { free_in, busy, limited, places, served, cursor, took, ..LanesReply::default() })
+        (jobs, LanesReply { free_in, busy, limited, places, gaps, served, cursor, took, ..LanesReply::default() })
     }
 
     /// Like `advance_cursor`, for the jobs without a lane.

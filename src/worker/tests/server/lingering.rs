@@ -11,11 +11,11 @@ impl Server {
         let enough = in_all.map_or(asked.size, |most| asked.size.min(most as usize));
         let ready = asked.names.iter().flat_map(|name| self.ready(name, 0, &[]));
         let age = |row: &Row| Some(UNIX_EPOCH + row.created);
-        let named = asked.named.iter().filter_map(|id| self.live.get(id));
-        let since = named.map(age).fold(asked.since, Option::min);
-        let mut rows: Vec<&Row> = ready.map(|(_, row)| row).filter(|row| age(row) >= since).collect();
+        let ready = ready.filter(|(id, _)| asked.ids.as_ref().is_none_or(|ids| ids.contains(id)));
+        let (ids, mut rows): (Vec<i64>, Vec<&Row>) = ready.unzip();
         let oldest = rows.iter().map(|row| age(row)).fold(Some(self.clock()), Option::min);
-        let took = Duration::from_secs_f64(if since.is_none() { self.full_look } else { self.bounded_look });
+        let took = Duration::from_secs_f64(if asked.ids.is_none() { self.full_look } else { self.bounded_look });
+        let are_too_many = asked.ids.is_none() && ids.len() >= enough || ids.len() / 2 > asked.size;
         rows.truncate(enough);
         let due = |row: &&Row| match row.start_by {
             _ if rows.len() == enough || row.losses > 1 => self.now,
@@ -25,6 +25,7 @@ impl Server {
         NextBatch {
             due_in: rows.iter().map(due).min().map(|at| at.saturating_sub(self.now)),
             has_rate: false,
+            ready: (!are_too_many).then_some(ids),
             oldest,
             took,
         }

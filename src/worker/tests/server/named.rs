@@ -14,13 +14,19 @@ impl Server {
         rows.sort_by_key(|(id, row)| (row.priority, row.created, **id));
         rows.dedup_by_key(|(id, _)| **id);
         let (mut want, mut rooms, mut jobs, mut left) = (claim.want, claim.rooms(), Vec::new(), Vec::new());
+        let mut unblocked = named.unblocked.clone();
         for (&id, row) in rows {
             let needs = self.kind_needs.get(row.kind).copied().unwrap_or(0);
             let is_open = needs <= 1 && !self.paused_kinds.contains(row.kind);
             let Some(nth) = claim.kinds.iter().position(|kind| is_open && *kind == row.kind) else { continue };
             let own = usize::try_from(-rooms[nth] - 1).unwrap_or(nth);
             let fits = want > 0 && (rooms[own] > 0 || self.flaw == Some(Flaw::NoRoom)) && !claim.skip.contains(&id);
-            let reason = if self.needs_lanes(row) || needs == 1 {
+            let is_limited = self.has_limits(row.kind) || needs == 1;
+            let taken = jobs.iter().filter(|id| self.live[*id].kind == row.kind).count();
+            let has_room = unblocked.contains(&row.kind) && self.room_in_kind(row.kind, &mut Vec::new()) > taken;
+            let is_plain = fits && row.losses < 2 && row.start_by.is_none_or(|at| at >= self.now);
+            let reason = if row.lane.as_deref() > Some("") || is_limited && !(has_room && is_plain) {
+                unblocked.retain(|kind| *kind != row.kind);
                 Some(LeftAs::NeedsLanes)
             } else if row.losses > 1 || !fits {
                 Some(LeftAs::NeedsSearch)

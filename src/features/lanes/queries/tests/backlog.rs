@@ -115,10 +115,8 @@ fn the_worker_decides_how_long_a_survey_lasts() {
         db.run("UPDATE {schema}.turn SET due = now() - interval '1 s'");
         let cursor = db.claim(Claim { want: 1, ..in_lanes(ME) }).lanes.unwrap().cursor;
         let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..job("a") }]);
-        let reply = db.claim(Claim {
-            round: Some(Round { cursor, bounded: true, survey_lasts, ..Round::default() }),
-            ..from(None, 1)
-        });
+        let reply =
+            db.claim(Claim { round: Some(Round { cursor, survey_lasts, ..Round::default() }), ..from(None, 1) });
         assert_eq!((reply.jobs.len(), ids(&reply) == urgent), (1, sees_urgent));
     }
 }

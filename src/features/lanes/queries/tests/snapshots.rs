@@ -3,6 +3,9 @@
 use super::turns::first_cursor;
 use super::*;
 
+const FETCHED: &str = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class \
+                       WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
+
 /// A server of its own, because the transactions of other tests would keep row versions, too.
 struct Dump {
     db: Db,
@@ -25,16 +28,14 @@ impl Dump {
 
     /// Claims and completes two jobs at a time, and renews the other leases. Returns the buffers of the claims for each job.
     fn work(&mut self, claims: i64) -> i64 {
-        let fetched = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class \
-                       WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
         let db = &mut self.db;
         let mut buffers = 0;
         for nth in 0..claims {
             let claim = Some(Claim { look_back: 0.0, leases: vec![3_600.0], ..from(self.cursor.take(), 2) });
             db.run("BEGIN");
-            buffers -= db.value::<i64>(fetched);
+            buffers -= db.value::<i64>(FETCHED);
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
-            buffers += db.value::<i64>(fetched);
+            buffers += db.value::<i64>(FETCHED);
             db.run("COMMIT");
             let reply = reply.unwrap().claim.unwrap();
             assert_eq!(reply.jobs.len(), 2);
@@ -45,6 +46,25 @@ impl Dump {
             }
         }
         buffers / (2 * claims)
+    }
+
+    /// Leaves the dead rows of so many jobs of the kind "a", in this state and lane.
+    fn leave_dead_rows(&mut self, jobs: usize, state: i16, lane: &str) {
+        self.db.run(&format!(
+            "INSERT INTO {{schema}}.live (kind, state, lane, priority, payload, created_at, visible_at)
+               SELECT 'a', {state}, {lane}, 1, '{{}}', clock_timestamp(), now() FROM generate_series(1, {jobs}) n;
+             DELETE FROM {{schema}}.live WHERE created_at >= now()"
+        ));
+    }
+
+    /// The buffers of a statement whose effects are undone, and its reply.
+    fn buffers<S: Operation>(&mut self, statement: &S) -> (i64, S::Output) {
+        self.db.run("BEGIN");
+        let before = self.db.value::<i64>(FETCHED);
+        let reply = ask_inside(&mut self.db.client, &self.db.texts, statement).unwrap();
+        let buffers = self.db.value::<i64>(FETCHED) - before;
+        self.db.run("ROLLBACK");
+        (buffers, reply)
     }
 
     fn has_list(&mut self) -> bool {
@@ -89,6 +109,40 @@ fn the_buffers_under_the_rate_of_a_kind_stay_flat() {
 #[test]
 fn the_buffers_under_the_rate_of_a_lane_stay_flat() {
     assert_flat(Limits::none().rate_per_lane(100_000, SECOND).burst(100), |nth| in_lane(&(nth % 2).to_string()));
+}
+
+#[test]
+fn an_old_job_with_a_limit_is_claimed_without_reading_the_dead_rows_behind_it() {
+    let mut dump = Dump::begin(Limits::none().in_all(4).rate_in_all(100, SECOND));
+    let old = dump.db.enqueue_one("a");
+    dump.leave_dead_rows(30_000, 0, "NULL");
+    let (buffers, reply) = dump.buffers(&SettleAndClaim { settle: None, claim: Some(unblocked(&[old])) });
+    assert_eq!(ids(&reply.claim.unwrap()), [old]);
+    let (of_search, _) = dump.buffers(&SettleAndClaim { settle: None, claim: Some(in_lanes(ME)) });
+    assert!(5 * buffers < of_search, "{buffers} buffers by ID, and {of_search} in a search");
+}
+
+#[test]
+fn a_question_for_a_lingering_batch_reads_no_dead_rows_once_its_jobs_are_known() {
+    let mut dump = Dump::begin(Limits::none().in_all(400));
+    let jobs = dump.db.enqueue(vec![job("a"), in_lane("1")]);
+    dump.leave_dead_rows(10_000, 0, "NULL");
+    dump.leave_dead_rows(10_000, -1, "n % 100");
+    let search = BatchDue { names: vec!["a"], size: 100, linger: 3_600 * SECOND, ids: None };
+    let (of_search, found) = dump.buffers(&search);
+    let (by_id, again) = dump.buffers(&BatchDue { ids: found.ready, ..search });
+    assert_eq!((again.ready, again.oldest), (Some(jobs), found.oldest));
+    assert!(again.due_in > Some(3_000 * SECOND) && again.due_in <= found.due_in);
+    assert!(by_id < 30 && of_search > 300, "{by_id} buffers by ID, and {of_search} in a search");
+}
+
+#[test]
+fn a_run_list_has_the_jobs_that_were_claimed_by_id() {
+    let mut dump = with_list(|_| job("a"));
+    let job = dump.db.value::<i64>("SELECT max(id) FROM {schema}.live");
+    assert_eq!(ids(&dump.db.claim(unblocked(&[job]))), [job]);
+    assert!(dump.has_list());
+    assert_eq!((dump.db.start().len(), dump.db.start().len()), (2, 0));
 }
 
 /// Leaves a kind with `in_all(4)`, a run list, one running job and many ready ones.

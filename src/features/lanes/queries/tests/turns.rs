@@ -147,7 +147,7 @@ fn jobs_without_a_lane_get_one_turn_in_each_round() {
     db.enqueue([job("a"), in_lane("x"), in_lane("y")].into_iter().flat_map(|job| vec![job; 3]).collect());
     let mut cursor = None;
     for expected in ["", "x", "y"].repeat(3) {
-        let reply = db.claim(Claim { want: 1, round: Some(Round { cursor, ..Round::default() }), ..in_lanes(ME) });
+        let reply = db.claim(Claim { want: 1, round: Some(round_after(cursor, &["a"])), ..in_lanes(ME) });
         assert_eq!(reply.jobs[0].lane.as_deref(), Some(expected));
         cursor = reply.lanes.unwrap().cursor;
     }
@@ -441,7 +441,7 @@ fn many_young_lanes_put_no_old_one_behind_another_kind_for_a_worker_with_a_curso
     db.enqueue((0..200).map(|nth| in_lane(&(nth % 100).to_string())).collect());
     let (mut cursor, mut lanes) = (None, Vec::new());
     for _ in 0..120 {
-        let reply = db.claim(Claim { want: 1, round: Some(Round { cursor, ..Round::default() }), ..of_both() });
+        let reply = db.claim(Claim { want: 1, round: Some(round_after(cursor, &["a", "b"])), ..of_both() });
         lanes.extend(reply.jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()));
         cursor = reply.lanes.unwrap().cursor;
     }
@@ -469,7 +469,7 @@ fn a_choice_between_queues_reads_few_turns_for_each_job() {
         db.run("BEGIN");
         let (before, mut cursor) = (db.value::<i64>(read), None);
         for _ in 0..100 {
-            let round = Some(Round { cursor, ..Round::default() });
+            let round = Some(round_after(cursor, &["a", "b"]));
             let claim = Some(Claim { want, room: vec![1, 1], round, ..of_both() });
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
             let reply = reply.unwrap().claim.unwrap();
@@ -507,7 +507,7 @@ fn suspects_keep_their_round_and_their_priority_beside_locked_ones() {
     other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live WHERE lane = 'locked' FOR UPDATE")).unwrap();
     let mut cursor = None;
     for expected in ["", "x", "y"].repeat(3) {
-        let round = Some(Round { cursor, ..Round::default() });
+        let round = Some(round_after(cursor, &["a"]));
         let reply = db.claim(Claim { round, suspect: true, ..in_lanes(ME) });
         let jobs: Vec<_> = reply.jobs.iter().map(|job| (job.lane.as_deref().unwrap(), job.priority)).collect();
         assert_eq!(jobs, [(expected, Priority::Normal)]);
