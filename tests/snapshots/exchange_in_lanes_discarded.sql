@@ -33,6 +33,7 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
   --   places          for each of them, how many of its jobs may run at once. 1 if lanes or other names have rules, too. NULL: any number
   --   gaps            for each of them, the seconds between two starts under its rate in all, unless lanes have one. Only beside `free_in`
   --   waiting_kinds   those that `free_in` and `busy` are about, or that a limit in all may hold back (NULL: all)
+  -- Trap: a subquery costs its setup in each claim, even if it does not run. So those that a backlog does not need are in functions.
   CASE WHEN c.id IS NULL THEN ARRAY(
     SELECT p.kind FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS limited_kinds,
   CASE WHEN c.id IS NULL THEN ARRAY(
@@ -41,14 +42,9 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
       SELECT min(CASE WHEN l.lane > '' OR l.ordered OR l.per_lane IS NOT NULL THEN 1 ELSE l.in_all END)
       FROM (SELECT l.* FROM "venturi".limits l WHERE l.kind = p.kind LIMIT 3) l) END
     FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS places,
-  CASE WHEN c.free_in IS NOT NULL THEN ARRAY(
-    SELECT (
-      SELECT max(greatest(l.kind_period, 0.000001) / l.kind_starts) FROM "venturi".limits l
-      WHERE l.kind = p.kind AND l.lane = '' AND l.kind_starts > 0 AND l.lane_starts IS NULL)
-    FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS gaps,
+  CASE WHEN c.free_in IS NOT NULL THEN "venturi".gaps_between_starts($3::text[]) END AS gaps,
   CASE WHEN (c.busy OR c.free_in IS NOT NULL) AND cardinality($3::text[]) > 1
-         OR c.served AND NOT c.more AND count(*) OVER () <= $6::int
-           AND EXISTS (SELECT FROM "venturi".limits l WHERE l.kind = ANY ($3::text[]) AND l.lane = '' AND l.in_all > 1)
+         OR c.served AND NOT c.more AND c.run_count < $6::int AND "venturi".has_limit_in_all($3::text[])
        THEN "venturi".waiting_kinds(($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool), c.reached) END AS waiting_kinds,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s

@@ -264,7 +264,7 @@ BEGIN
 END
 $venturi_serve_lanes$;
 
--- Claims jobs for a worker. The first row has what choose_by_turns returns, and each other one has a job.
+-- Claims jobs for a worker. The first row has what choose_by_turns returns, and as `run_count` the number of jobs. Each other one has a job.
 --   leases     seconds, one for each kind
 --   start      `reached` of the last claim: its cursor, and after two slashes perhaps its backlog.
 --   bounded    begin to read there
@@ -317,6 +317,7 @@ BEGIN
     seen.took    := choice.took;
     seen.reached := choice.reached::text || coalesce('//' || choice.backlog::text, '');
   END IF;
+  seen.run_count := cardinality(tids);
   RETURN NEXT seen;
   IF tids <> '{}' THEN
     RETURN QUERY

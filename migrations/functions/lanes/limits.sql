@@ -33,6 +33,16 @@ AS $venturi_limits_of$
   ORDER BY l.declared LIMIT 1
 $venturi_limits_of$;
 
+-- True if one of these kinds lets several jobs run at once, but not any number.
+CREATE OR REPLACE FUNCTION {schema}.has_limit_in_all(kinds text[]) RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_has_limit_in_all$
+BEGIN
+  RETURN EXISTS (SELECT FROM limits l WHERE l.kind = ANY (kinds) AND l.lane = '' AND l.in_all > 1);
+END
+$venturi_has_limit_in_all$;
+
 -- The limits of a lane: its own, or else those that its kind gives each lane.
 CREATE OR REPLACE FUNCTION {schema}.rules_of_lane(names text[], of_lane text)
 RETURNS TABLE (most int, rate {schema}.rate, ordered boolean, stops boolean)

@@ -29,6 +29,21 @@ BEGIN
 END
 $venturi_strictest_rate$;
 
+-- For each of these kinds that has limits, in the order of their names: the seconds between two starts under its rate in all.
+-- NULL if it has none, or if its lanes have a rate.
+CREATE OR REPLACE FUNCTION {schema}.gaps_between_starts(kinds text[]) RETURNS double precision[]
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_gaps_between_starts$
+BEGIN
+  RETURN ARRAY(
+    SELECT (
+      SELECT max(greatest(l.kind_period, 0.000001) / l.kind_starts) FROM limits l
+      WHERE l.kind = s.kind AND l.lane = '' AND l.kind_starts > 0 AND l.lane_starts IS NULL)
+    FROM kind_state s WHERE s.needs = 1 AND s.kind = ANY (kinds) ORDER BY s.kind);
+END
+$venturi_gaps_between_starts$;
+
 -- The starts that one name has stored for a lane. Those from before version 36 are in the table `lane`, and have no TID here.
 CREATE OR REPLACE FUNCTION {schema}.stored_starts(of_kind text, of_lane text)
 RETURNS TABLE (tid tid, debt double precision, memory double precision, times timestamptz[], starts int[])
