@@ -184,6 +184,13 @@ impl Server {
         let free_in = free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64());
         let is_slow = self.full_look > 0.001;
         let cursor = is_slow.then(|| self.cursor_after(claim));
+        let jobs = found.into_iter().map(|(_, _, (_, _, id))| id).collect();
+        let took = is_slow.then(|| if is_full_scan(claim) { self.full_look } else { self.bounded_look });
+        (jobs, LanesReply { free_in, busy, served, cursor, took, ..self.limited_kinds(claim) })
+    }
+
+    /// Like `parts/limited_kinds.sql`.
+    fn limited_kinds(&self, claim: &Claim) -> LanesReply {
         let places_of = |kind: &&str| {
             let limits = self.lanes.limits.iter().filter(|((of, _), _)| of == kind);
             let is_by_lane = |lane: &str, it: &Limits| !lane.is_empty() || it.ordered || it.per_lane.is_some();
@@ -197,9 +204,7 @@ impl Server {
             claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(|kind| Some(gap_of(kind)?.as_secs_f64()));
         let gaps = gaps.collect();
         let limited = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(ToString::to_string).collect();
-        let jobs = found.into_iter().map(|(_, _, (_, _, id))| id).collect();
-        let took = is_slow.then(|| if is_full_scan(claim) { self.full_look } else { self.bounded_look });
-        (jobs, LanesReply { free_in, busy, limited, places, gaps, served, cursor, took, ..LanesReply::default() })
+        LanesReply { limited, places, gaps, ..LanesReply::default() }
     }
 
     /// Like `advance_cursor`, for the jobs without a lane.
