@@ -81,6 +81,10 @@ impl Sizes {
 }
 
 impl Batches {
+    pub(super) fn has(&self, batch: RunId) -> bool {
+        self.members.contains_key(&batch)
+    }
+
     /// Returns true if the run is the first of its batch.
     pub(super) fn join(&mut self, batch: RunId, id: RunId) -> bool {
         let members = self.members.entry(batch).or_default();

@@ -176,8 +176,8 @@ impl Runs {
         let (id, index) = (job.id, self.rules.kind_index(&job.kind));
         let release = |why| RunResult::released(id, index, why);
         let result = match index {
-            // The writes of the first run would pass the fence of this one.
-            _ if self.runs.contains_key(&id) => {
+            // The writes of the first run would pass the fence of this one. Or its batch, which has its ID, would take this one in.
+            _ if self.runs.contains_key(&id) || self.batches.has(id) => {
                 if self.get(id).is_some_and(|run| matches!(run.row, RowState::Claimed | RowState::Completed)) {
                     self.claim_lost(now, id);
                 }

@@ -161,3 +161,8 @@ fn short_jobs_beside_a_locked_row_in_a_lane_cause_no_busy_loop() {
     script.retain(|step| !matches!(step.action, script::Action::LoseCommits { .. }));
     outcome(&script, None).unwrap_or_else(|why| panic!("{why}"));
 }
+
+#[test]
+fn a_claim_that_a_failover_repeats_does_not_join_the_batch_of_its_first_run() {
+    try_seeds(84_004_662, 1, false).unwrap_or_else(|failed| panic!("{failed}"));
+}
