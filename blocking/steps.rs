@@ -234,7 +234,7 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`sleep`](Self::sleep). [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the value is no `T`. A pushed signal then keeps its
-    /// place, so each run fails until the code can read it. For senders that may make mistakes, read a `serde_json::Value`.
+    /// place, so each run fails until the code can read it, or until `set_signal_aside` of a queue takes it out of the series.
     fn next_signal<T: DeserializeOwned>(
         &self,
         name: &str,
@@ -242,6 +242,22 @@ pub trait Steps {
         timeout: Duration,
     ) -> Result<Option<T>, TaskError> {
         unimplemented("next_signal", (name, signal, timeout))
+    }
+
+    /// As [`next_signal`](Self::next_signal), but `None` also means that the series is closed. Make it the last wait for a signal.
+    ///
+    /// Each pushed signal is then either returned, even if it has come after the timeout, or its sender gets
+    /// [`SignalOutcome::AlreadyFinished`](crate::SignalOutcome::AlreadyFinished). With a timeout of zero, it never pauses the job.
+    ///
+    /// # Errors
+    /// As [`next_signal`](Self::next_signal).
+    fn next_signal_or_close<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        signal: &str,
+        timeout: Duration,
+    ) -> Result<Option<T>, TaskError> {
+        unimplemented("next_signal_or_close", (name, signal, timeout))
     }
 
     /// Marks a point at which a new version of the handler differs. It is `false` for a job that had passed this point under the old code.
@@ -389,6 +405,15 @@ impl<C> Steps for Context<C> {
         timeout: Duration,
     ) -> Result<Option<T>, TaskError> {
         block_on(signal_waits::next_signal(&self.steps_for(name)?.begin_wait(name)?, signal, timeout))
+    }
+
+    fn next_signal_or_close<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        signal: &str,
+        timeout: Duration,
+    ) -> Result<Option<T>, TaskError> {
+        block_on(signal_waits::next_signal_or_close(&self.steps_for(name)?.begin_wait(name)?, signal, timeout))
     }
 
     fn changed(&self, name: &str) -> Result<bool, TaskError> {

@@ -138,7 +138,13 @@ impl Command {
     pub(crate) fn is_about_one(&self) -> bool {
         match self {
             Self::Enqueue(_)
-            | Self::Jobs(Jobs::Show { .. } | Jobs::Follow(_) | Jobs::Signal { .. } | Jobs::SignalKey { .. }) => true,
+            | Self::Jobs(
+                Jobs::Show { .. }
+                | Jobs::Follow(_)
+                | Jobs::Signal { .. }
+                | Jobs::SignalKey { .. }
+                | Jobs::SetAside { .. },
+            ) => true,
             Self::Jobs(
                 Jobs::Cancel(target)
                 | Jobs::Retry(target)
@@ -300,6 +306,15 @@ pub(crate) enum Jobs {
         value: String,
         #[command(flatten)]
         series: Series,
+    },
+    /// Takes one unread signal out of its series, for example a value that the job can't decode. `jobs show` has the numbers.
+    SetAside {
+        /// The job ID.
+        id: i64,
+        /// The name of the signal.
+        name: String,
+        /// Its number among the signals of that name.
+        number: u32,
     },
     /// Runs a job now that waits for its due time or its next try, or with --all every job that fits.
     ///

@@ -47,6 +47,9 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         Jobs::SignalKey { kind, key, name, value, series } => {
             queues.each(|queue| workflows::signal_key(queue, kind, key, &Signal { name, value, series }, json))
         }
+        Jobs::SetAside { id, name, number } => {
+            queues.each(|queue| workflows::set_aside(queue, *id, name, *number, json))
+        }
         Jobs::Cancel(target) => match target.id {
             Some(id) => queues.each(|queue| cancel(queue, id, json)),
             None => cancel_all(queues, target, json),
@@ -220,7 +223,7 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
         past.spans.extend(page.spans);
         past.next = page.next;
     }
-    let unread = if job.status.is_finished() { queue.unread_signals(id)? } else { Vec::new() };
+    let unread = queue.unread_signals(id)?;
     let items = queue.recent_output(id, output::NEWEST_ITEMS)?;
     if !json {
         return Ok((show::job(&job, &past) + &workflows::unread(&unread) + &output::latest(&items)).into());

@@ -4,7 +4,8 @@ use serde_json::json;
 use serde_json::value::RawValue;
 use venturi::blocking::Queue;
 use venturi::{
-    JobId, JobInfo, JobStatus, Recipient, RequeueOptions, RequeuedWorkflow, SignalOutcome, UnreadSignal, WaitsFor,
+    JobId, JobInfo, JobStatus, PendingState, Recipient, RequeueOptions, RequeuedWorkflow, SignalOutcome, UnreadSignal,
+    WaitsFor,
 };
 
 use crate::answer::{Answer, answer};
@@ -14,8 +15,13 @@ use crate::jobs::{became, has_ended, no_such};
 use crate::json::Json;
 use crate::retries::check_requeued;
 
+const TAKES_NONE: &str = "has already ended, or has closed this series";
+
 const NOT_NEEDED: &str =
     "the job has this signal already, or has stopped waiting for it; a late signal stays for a later wait";
+
+/// The text about a job names so many of its unread signals.
+const MOST_UNREAD: usize = 20;
 
 /// A signal as the command line has it.
 pub(crate) struct Signal<'a> {
@@ -43,7 +49,7 @@ pub(crate) fn signal(queue: &Queue, id: i64, signal: &Signal<'_>, json: bool) ->
             became(id, "sent", &format!("sent{}", but.unwrap_or_default()), json)
         }
         SignalOutcome::NotNeeded => became(id, "not_needed", NOT_NEEDED, json),
-        SignalOutcome::AlreadyFinished => Err(has_ended(id)),
+        SignalOutcome::AlreadyFinished => Err(Failure::Failed(format!("job {id} {TAKES_NONE}"))),
         _ => Err(no_such(id)),
     }
 }
@@ -70,7 +76,7 @@ pub(crate) fn signal_key(
     let (outcome, said) = match signal.send(queue, Recipient::raw_key(kind, key))? {
         SignalOutcome::Sent => ("sent", "sent"),
         SignalOutcome::NotNeeded => ("not_needed", NOT_NEEDED),
-        SignalOutcome::AlreadyFinished => return Err(Failure::Failed(format!("the {job} has already ended"))),
+        SignalOutcome::AlreadyFinished => return Err(Failure::Failed(format!("the {job} {TAKES_NONE}"))),
         _ => return Err(Failure::Failed(format!("there is no {job}"))),
     };
     answer(json, || json!({ "kind": kind, "key": key, "outcome": outcome }), || said.to_owned())
@@ -81,18 +87,32 @@ fn value_of(signal: &str) -> Result<Box<RawValue>, Failure> {
         .map_err(|error| Failure::Usage(format!("the value is no JSON: {error}; put text into quotes: '\"yes\"'")))
 }
 
-/// The end of the text about a job that has ended.
+/// The end of the text about a job.
 pub(crate) fn unread(signals: &[UnreadSignal]) -> String {
     if signals.is_empty() {
         return String::new();
     }
-    let names: Vec<String> = signals.iter().map(|signal| signal.name.clone()).collect();
-    format!("\n\nsignals that it has not read: {}", quoted(&names))
+    let listed = signals.iter().take(MOST_UNREAD).map(|signal| format!("{:?} {}", signal.name, signal.number));
+    let more = (signals.len() > MOST_UNREAD).then(|| format!("and {} more", signals.len() - MOST_UNREAD));
+    format!("\n\nsignals that it has not read: {}", Vec::from_iter(listed.chain(more)).join(", "))
 }
 
 pub(crate) fn unread_json(signal: &UnreadSignal) -> Json {
     let value = signal.value::<Box<RawValue>>().ok();
-    Json::from(json!({ "name": signal.name })).with("value", Json::stored(value.as_deref().map(RawValue::get)))
+    let value = Json::stored(value.as_deref().map(RawValue::get));
+    Json::from(json!({ "name": signal.name, "number": signal.number })).with("value", value)
+}
+
+pub(crate) fn set_aside(queue: &Queue, id: i64, name: &str, number: u32, json: bool) -> Result<Answer, Failure> {
+    let job = queue.job(JobId::from(id))?.ok_or_else(|| no_such(id))?;
+    if !queue.set_signal_aside(job.id, name, number)? {
+        let what =
+            format!("job {id} has no unread signal {name:?} with the number {number}; `jobs show {id}` lists them");
+        return Err(Failure::Failed(what));
+    }
+    let has_failed = job.status == JobStatus::Dead || job.pending_state == Some(PendingState::Retrying);
+    let hint = if has_failed { format!("; to let the job go on now, run `jobs retry {id}`") } else { String::new() };
+    became(id, "set_aside", &format!("set aside{hint}"), json)
 }
 
 pub(crate) fn replay(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {

@@ -98,7 +98,12 @@ impl Options {
                 let limits: Expr = option.value()?.parse()?;
                 self.methods.push(quote! { fn limits() -> ::venturi::Limits { #limits } });
             }
-            "attempts" => self.methods.push(retries::attempts(&option.value()?.parse()?)?),
+            "attempts" | "attempts_in_a_row"
+                if self.given.iter().any(|it| it.starts_with("attempts") && *it != name) =>
+            {
+                return Err(option.error("a task has either attempts or attempts_in_a_row; remove one"));
+            }
+            "attempts" | "attempts_in_a_row" => self.methods.push(retries::attempts(&name, &option.value()?.parse()?)?),
             "backoff" => self.methods.push(retries::backoff(option.value()?)?),
             "on_dead" | "on_dead_or_cancelled" if self.given.iter().any(|it| it.starts_with("on_dead")) => {
                 return Err(option.error("a task has one follow-up; remove one"));
@@ -119,8 +124,8 @@ impl Options {
                 });
             }
             _ => {
-                let known = "kind, attempts, backoff, carry, dedup_key, formerly, lane, lease, limits, on_dead, \
-                             on_dead_or_cancelled, priority, result and timeout";
+                let known = "kind, attempts, attempts_in_a_row, backoff, carry, dedup_key, formerly, lane, lease, \
+                             limits, on_dead, on_dead_or_cancelled, priority, result and timeout";
                 return Err(option.error(format!("unknown option; there are {known}")));
             }
         }

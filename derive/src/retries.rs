@@ -11,11 +11,12 @@ use crate::duration;
 /// The limit of `Backoff::delays`.
 const MAX_DELAYS: usize = 16;
 
-pub(crate) fn attempts(attempts: &Expr) -> Result<TokenStream> {
+pub(crate) fn attempts(method: &str, attempts: &Expr) -> Result<TokenStream> {
     if matches!(attempts, Expr::Lit(ExprLit { lit: Lit::Int(number), .. }) if number.base10_digits() == "0") {
         return Err(syn::Error::new_spanned(attempts, "the first run is an attempt, too; write 1 for no retries"));
     }
-    Ok(quote! { fn attempts() -> ::core::option::Option<u32> { ::core::option::Option::Some(#attempts) } })
+    let method = quote::format_ident!("{method}");
+    Ok(quote! { fn #method() -> ::core::option::Option<u32> { ::core::option::Option::Some(#attempts) } })
 }
 
 /// A range of durations, a list of them, one duration, or any expression of the type `Backoff`.

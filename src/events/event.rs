@@ -236,6 +236,19 @@ pub enum Event {
         /// The number of children.
         count: usize,
     },
+    /// A job has completed, although it has not read all its signals. `Queue::unread_signals` lists them, unless the worker discards
+    /// completed jobs.
+    #[non_exhaustive]
+    SignalsUnread {
+        /// The job.
+        job: JobId,
+        /// The number of its last run.
+        run: u32,
+        /// The kind of the job.
+        kind: &'static str,
+        /// The number of signals.
+        count: u64,
+    },
     /// A schedule has no jobs, or not those that this worker expects.
     #[non_exhaustive]
     ScheduleProblem {
@@ -368,6 +381,7 @@ impl Event {
             | Self::StepStored { job, .. }
             | Self::AttemptFailed { job, .. }
             | Self::ChildrenEnqueued { job, .. }
+            | Self::SignalsUnread { job, .. }
             | Self::SpawnerLost { job, .. }
             | Self::SlotsTaken { job, .. }
             | Self::Orphan { job, .. }
@@ -384,6 +398,7 @@ impl Event {
             | Self::StepStored { run, .. }
             | Self::AttemptFailed { run, .. }
             | Self::ChildrenEnqueued { run, .. }
+            | Self::SignalsUnread { run, .. }
             | Self::Settled { run, .. }
             | Self::Expired { run, .. }
             | Self::ClaimLost { run, .. }
@@ -410,6 +425,7 @@ impl Event {
             | Self::StepStored { kind, .. }
             | Self::AttemptFailed { kind, .. }
             | Self::ChildrenEnqueued { kind, .. }
+            | Self::SignalsUnread { kind, .. }
             | Self::Settled { kind, .. }
             | Self::Expired { kind, .. }
             | Self::ClaimLost { kind, .. }
@@ -434,6 +450,7 @@ impl Event {
             Self::StepStored { .. } => "step_stored",
             Self::AttemptFailed { .. } => "attempt_failed",
             Self::ChildrenEnqueued { .. } => "children_enqueued",
+            Self::SignalsUnread { .. } => "signals_unread",
             Self::ScheduleProblem { .. } => "schedule_problem",
             Self::Enqueued { .. } => "enqueued",
             Self::Merged { .. } => "merged",

@@ -63,6 +63,7 @@ impl Event {
             Self::Released { reason, .. } if *reason != "shutdown_timeout" => Level::Info,
             Self::ClaimLost { .. }
             | Self::Overruled { .. }
+            | Self::SignalsUnread { .. }
             | Self::Released { .. }
             | Self::Recovered { .. }
             | Self::Degraded { .. }
@@ -164,6 +165,9 @@ impl fmt::Display for Event {
             }
             Self::ChildrenEnqueued { job, run, kind, child_kind, count } => {
                 write!(f, "job {job} ({kind}), run {run}: {count} children ({}) enqueued", OneLine(child_kind))
+            }
+            Self::SignalsUnread { job, run, kind, count } => {
+                write!(f, "job {job} ({kind}), run {run}: completed without reading {count} of its signals")
             }
             Self::ScheduleProblem { schedule, problem } => {
                 write!(f, "schedule {}: {}", OneLine(schedule), OneLine(problem))
@@ -287,6 +291,7 @@ impl Source for EventFields<'_> {
                 pair("child_kind", Some(child_kind.as_str().into()))?;
                 pair("count", Some((*count).into()))
             }
+            Event::SignalsUnread { count, .. } => pair("count", Some((*count).into())),
             Event::ScheduleProblem { schedule, problem } => {
                 pair("schedule", Some(schedule.as_str().into()))?;
                 pair("problem", Some(problem.as_str().into()))
@@ -380,6 +385,7 @@ pub(crate) mod tests {
             Event::StepStored { job, run, kind, step: "charge".to_owned() },
             Event::AttemptFailed { job, run, kind, step: "charge".to_owned(), attempt: 1, error: "a\nb".to_owned() },
             Event::ChildrenEnqueued { job, run, kind, child_kind: "page".to_owned(), count: 2 },
+            Event::SignalsUnread { job, run, kind, count: 2 },
         ]
     }
 

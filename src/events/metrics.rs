@@ -212,6 +212,7 @@ impl Observer for Metrics {
             Event::Settled { kind, outcome, ran, .. } => self.settled(kind, *outcome, *ran),
             Event::StepStored { kind, .. } => self.series.count(STEPS, &[Label::new("kind", *kind)], 1),
             Event::AttemptFailed { kind, .. } => self.series.count(FAILED_ATTEMPTS, &[Label::new("kind", *kind)], 1),
+            Event::SignalsUnread { kind, count, .. } => self.series.count(UNREAD, &[Label::new("kind", *kind)], *count),
             Event::Expired { kind, .. } => self.series.count(EXPIRED, &[Label::new("kind", *kind)], 1),
             Event::Released { kind, reason, .. } => {
                 self.series.count(RELEASED, &[Label::new("kind", *kind), Label::new("reason", *reason)], 1);

@@ -2,6 +2,7 @@
 
 mod cooldown;
 mod output;
+mod successor;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,7 +19,7 @@ use crate::handler::middleware::{Layers, RunInfo};
 use crate::handler::outcome::TaskError;
 use crate::handler::output::RunOutput;
 use crate::handler::queries::Complete;
-use crate::handler::report::{Hold, ReportGuard};
+use crate::handler::report::{Hold, ReportGuard, Successor};
 use crate::handler::request::{Answer, HandlerRequest, SendRequest, ask};
 use crate::handler::steps::{RunSteps, SharedSteps, Step};
 use crate::job::claimed::JobFacts;
@@ -111,6 +112,8 @@ pub struct Context<C> {
     pub(crate) has_sent_attachment: bool,
     /// The handler has tried to complete the job outside of a transaction. So its effects are committed, and a retry would repeat them.
     pub(crate) must_not_retry: bool,
+    /// The handler has called `continue_as`.
+    pub(super) successor: Option<Box<Successor>>,
     /// Only a handler that has steps needs this.
     steps: Arc<OnceLock<RunSteps>>,
     /// Only a handler that writes progress or output needs this.
@@ -129,6 +132,7 @@ impl<C> Context<C> {
             completed_by: None,
             has_sent_attachment: false,
             must_not_retry: false,
+            successor: None,
             steps: Arc::default(),
             output: OnceLock::new(),
             steps_of_batch: None,
@@ -161,7 +165,7 @@ impl<C> Context<C> {
         self.facts.id.run_count()
     }
 
-    /// The number of failures before this run.
+    /// The number of failures before this run. With [`attempts_in_a_row`](crate::Task::attempts_in_a_row), only those since the last new step or pause count.
     #[must_use]
     pub fn failure_count(&self) -> u32 {
         self.facts.failures()
@@ -174,7 +178,8 @@ impl<C> Context<C> {
     /// task a [follow-up](crate::FollowUp).
     #[must_use]
     pub fn is_last_attempt(&self) -> bool {
-        self.policy().is_last_attempt(self.facts.failure_count)
+        let is_reset = self.may_reset_failures() && self.steps().is_some_and(RunSteps::has_progressed);
+        self.policy().is_last_attempt(if is_reset { 0 } else { self.facts.failure_count })
     }
 
     /// The job's [lane](crate::Lane), as [`JobInfo::lane`](crate::JobInfo) names it.
@@ -321,6 +326,11 @@ impl<C> Context<C> {
         self.worker.info.0.policies.get(self.facts.kind).copied().unwrap_or_default()
     }
 
+    /// `true` when a new step would reset the failures of the job.
+    pub(super) fn may_reset_failures(&self) -> bool {
+        self.facts.failure_count > 0 && self.policy().in_a_row
+    }
+
     /// Returns the statement that completes the job in the handler's own transaction.
     ///
     /// From now on, that transaction may hold the lock of the job's row, or may have deleted it.
@@ -331,6 +341,11 @@ impl<C> Context<C> {
         if self.steps().is_some_and(RunSteps::pauses) {
             let what = format!("{COMPLETING}: a wait has ended this run; roll back, and return the error of the wait");
             return Err(Error::new(ErrorKind::ClaimLost, what));
+        }
+        if self.successor.is_some() {
+            let what =
+                format!("{COMPLETING}: continue_as completes it already; write with step_in or step_via instead");
+            return Err(Error::new(ErrorKind::Config, what));
         }
         self.completed_by = Some(method);
         self.has_sent_attachment = false;

@@ -17,20 +17,24 @@ pub(crate) fn outcome<C>(
     mut result: Result<Outcome, TaskError>,
 ) -> impl Future<Output = Result<Outcome, TaskError>> + use<C> {
     let (steps, crasher, completes_itself) = (context.steps().cloned(), context.crasher(), context.completes_itself());
+    let (may_reset_failures, continues) = (context.may_reset_failures(), context.successor.is_some());
     async move {
         if let Some(steps) = steps {
             result = steps.outcome(result);
             if let Ok(Outcome::Completed { .. }) = result {
                 steps.report_unasked();
-                if !completes_itself {
+                if !completes_itself || continues {
                     check_commits(&steps, true).await?;
                 }
+            } else if result.is_err() && may_reset_failures && !steps.has_progressed() {
+                // This only finds out whether a step in a transaction was committed. The handler's error stays.
+                _ = check_commits(&steps, false).await;
             }
         }
         if let Some(crasher) = crasher {
-            crasher.pass(Moment::BeforeResult(in_words(&result)));
-            if let Ok(Outcome::Pause { .. }) = result {
-                crasher.pass(Moment::AfterResult(in_words(&result)));
+            crasher.pass(Moment::BeforeResult(in_words(&result, continues)));
+            if result.as_ref().is_ok_and(|outcome| continues || matches!(outcome, Outcome::Pause { .. })) {
+                crasher.pass(Moment::AfterResult(in_words(&result, continues)));
             }
         }
         result
@@ -62,8 +66,9 @@ pub(crate) async fn check_commits(steps: &RunSteps, completes: bool) -> Result<(
     steps.judge_commits(found, None, completes)
 }
 
-fn in_words(result: &Result<Outcome, TaskError>) -> String {
+fn in_words(result: &Result<Outcome, TaskError>, continues: bool) -> String {
     match result {
+        Ok(Outcome::Completed { .. }) if continues => "handover".to_owned(),
         Ok(Outcome::Completed { .. }) => "completion".to_owned(),
         Ok(Outcome::Pause { note: Some(note), .. }) => format!("pause ({note})"),
         Ok(Outcome::Pause { note: None, .. }) => "pause".to_owned(),

@@ -27,6 +27,15 @@ pub(crate) struct RunReport {
     pub(crate) waits: Box<[Wait]>,
     /// Its error is that of a whole batch, so another job may be the cause.
     pub(crate) has_shared_error: bool,
+    /// It counts only if the run has completed.
+    pub(crate) successor: Option<Box<Successor>>,
+}
+
+/// The task with which a job continues as a new one.
+#[derive(Clone, Debug)]
+pub(crate) struct Successor {
+    pub(crate) kind: &'static str,
+    pub(crate) payload: Json,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -78,6 +87,7 @@ impl RunReport {
             has_children: false,
             waits: Box::default(),
             has_shared_error: false,
+            successor: None,
         }
     }
 

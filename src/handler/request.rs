@@ -45,6 +45,8 @@ pub(crate) enum HandlerRequest {
     CheckClaim { in_transaction: bool, last_step: Option<Arc<str>>, sender: AnswerSender<Verdict> },
     /// Store the result of a step.
     StoreStep(StoreStep),
+    /// The job has failed before, and this run has stored its first new step.
+    Progressed,
     /// Enqueue the children of a step.
     StoreChildren {
         name: Arc<str>,

@@ -50,8 +50,8 @@ pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Ou
     let mut report = RunReport::new(match result {
         Ok(Outcome::Completed { note }) => match context.completed_by {
             // The row is already written, so a note comes too late.
-            Some(method) => RunEnd::CompletedItself(method),
-            None => RunEnd::Completed { note },
+            Some(method) if context.successor.is_none() => RunEnd::CompletedItself(method),
+            _ => RunEnd::Completed { note },
         },
         Ok(Outcome::Pause { resume_in, note }) => RunEnd::Paused { resume_in, note },
         Err(error) => match failed(with_verdict(error, context)) {
@@ -60,6 +60,7 @@ pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Ou
         },
     });
     report.attachment = attachment;
+    report.successor = context.successor.take();
     if let Some(steps) = context.steps() {
         report.has_children = steps.has_children();
         (report.waits, report.degraded) = steps.take_waits();

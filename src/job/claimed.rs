@@ -62,6 +62,7 @@ pub(crate) struct JobFacts {
     pub(crate) failure_count: i32,
     pub(crate) trace: Option<Arc<str>>,
     pub(crate) lane: Option<Arc<str>>,
+    pub(crate) parent: Option<i64>,
 }
 
 impl JobFacts {
@@ -76,6 +77,7 @@ impl JobFacts {
             failure_count: job.failure_count,
             trace: job.trace.clone(),
             lane: job.lane.clone().filter(|lane| !lane.is_empty()),
+            parent: job.parent,
         }
     }
 

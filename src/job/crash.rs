@@ -24,7 +24,7 @@ pub(crate) enum Moment {
     BeforeCompletion(&'static str),
     /// With the result in words.
     BeforeResult(String),
-    /// Only a test across versions has it, for pauses. The run is not interrupted, but its worker stops after it.
+    /// Only a test across versions has it, for pauses and handovers. The run is not interrupted, but its worker stops after it.
     AfterResult(String),
 }
 

@@ -17,6 +17,8 @@ pub(crate) struct LostClaim {
     pub(crate) kind: String,
     /// Failures before this one. The lost claim counts as one more.
     pub(crate) failure_count: i32,
+    /// The lost run has reset the failures, so the row has more than these.
+    pub(crate) resets: bool,
     pub(crate) claimed_by: String,
     /// By the server's clock.
     pub(crate) found_at: SystemTime,
@@ -31,6 +33,8 @@ pub(crate) struct ClaimRecovery {
     /// The worker that had the job when the lost claim was found.
     pub(crate) claimed_by: String,
     pub(crate) dead: bool,
+    /// As in [`LostClaim`].
+    pub(crate) resets: bool,
     /// It has one attempt left, which it must not spend beside the job that may have ended its worker.
     pub(crate) suspect: bool,
     /// Seconds until the next run.
@@ -45,6 +49,7 @@ pub(crate) fn decide(row: LostClaim, own: Option<Policy>, seed: Option<i64>) -> 
         id: row.id,
         claimed_by: row.claimed_by,
         dead: delay.is_none(),
+        resets: row.resets,
         suspect: policy.is_last_attempt(row.failure_count.saturating_add(1)),
         delay: delay.unwrap_or_default().as_secs_f64(),
     }

@@ -12,6 +12,8 @@ pub(crate) const DEFAULT_BACKSTOP: Option<u32> = Some(20);
 pub(crate) struct Policy {
     /// `None` means that a job is never dead for its failures.
     pub(crate) attempts: Option<u32>,
+    /// A run that stores a new step or pauses resets the failures.
+    pub(crate) in_a_row: bool,
     pub(crate) backoff: Backoff,
     pub(crate) jitter: f64,
     pub(crate) follow_up: Option<FollowUp>,
@@ -19,7 +21,13 @@ pub(crate) struct Policy {
 
 impl Default for Policy {
     fn default() -> Self {
-        Self { attempts: DEFAULT_BACKSTOP, backoff: Backoff::default(), jitter: DEFAULT_JITTER, follow_up: None }
+        Self {
+            attempts: DEFAULT_BACKSTOP,
+            in_a_row: false,
+            backoff: Backoff::default(),
+            jitter: DEFAULT_JITTER,
+            follow_up: None,
+        }
     }
 }
 

@@ -123,9 +123,18 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
 
     /// After this many failures a job is dead. Errors, panics, timeouts and crashes all count. Default: the worker's backstop, 20.
     ///
-    /// 0 counts as 1. Pauses and shutdowns are no failures. A workflow has these attempts for all its steps together.
+    /// 0 counts as 1. Pauses and shutdowns are no failures. A workflow has these attempts for all its steps together, so give it
+    /// [`attempts_in_a_row`](Self::attempts_in_a_row).
     #[doc(alias = "max attempts", alias = "retries")]
     fn attempts() -> Option<u32> {
+        None
+    }
+
+    /// As [`attempts`](Self::attempts), but only failures in a row count. Set it instead of that. Default: none.
+    ///
+    /// A run that stores a new step or pauses resets the count and the backoff. Use it for workflows and pollers, which would otherwise
+    /// die of failures that they have long got over.
+    fn attempts_in_a_row() -> Option<u32> {
         None
     }
 

@@ -532,6 +532,7 @@ fn expired_claims_are_recovered_pass_by_pass_with_their_failures_counted() {
     let mut queue = TestQueue::ready();
     queue.tell(QueueInput::Call(1, Request::RecoverStale));
     let stale = |failure_count| LostClaim {
+        resets: false,
         id: RunId { job: 7, run: 1 },
         kind: "a".into(),
         failure_count,

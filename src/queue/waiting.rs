@@ -94,7 +94,8 @@ impl Waiter {
         }
         match ends.ended.get(&job) {
             Some(JobEnd::Known(end)) => return Some(Response::Ended(end.clone())),
-            // The next look for it is due at once.
+            // In these two cases, the next look is due at once.
+            Some(JobEnd::Continued(successor)) => (self.request.job, self.created_at) = (*successor, None),
             Some(JobEnd::TooLarge) => {}
             None => self.looked = Some(now),
         }

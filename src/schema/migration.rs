@@ -285,6 +285,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0039_claim_by_id.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 40,
+        name: "continue_workflows",
+        sql: include_str!("../../migrations/0040_continue_workflows.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

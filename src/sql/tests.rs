@@ -143,7 +143,7 @@ impl Db {
 
     pub(crate) fn settle(&mut self, worker: &str, rows: Vec<Settlement>) -> Vec<(RunId, Settled)> {
         match self.ask(settlement(worker, rows)) {
-            Exchanged { settled, claim: None } => settled,
+            Exchanged { settled, claim: None, .. } => settled,
             other => panic!("{other:?}"),
         }
     }

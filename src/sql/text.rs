@@ -17,7 +17,7 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 12] = [
+const PARTS: [(&str, &str); 13] = [
     ("{orphaned_output}", include_str!("parts/orphaned_output.sql")),
     ("{listed}", include_str!("parts/listed.sql")),
     ("{last_run}", include_str!("parts/last_run.sql")),
@@ -25,6 +25,7 @@ const PARTS: [(&str, &str); 12] = [
     ("{deletable}", include_str!("parts/deletable.sql")),
     ("{finish}", include_str!("parts/finish.sql")),
     ("{deleted}", include_str!("parts/deleted.sql")),
+    ("{unread}", include_str!("parts/unread.sql")),
     ("{sized}", include_str!("parts/sized.sql")),
     ("{kept_columns}", include_str!("parts/kept_columns.sql")),
     ("{closed_kinds}", include_str!("parts/closed_kinds.sql")),

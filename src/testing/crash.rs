@@ -7,19 +7,25 @@ use futures_lite::future::block_on;
 
 use super::across::Across;
 use super::schema::TestSchema;
+use super::statements;
 use crate::connection::database::Database;
 use crate::error::Error;
 use crate::handler::outcome::TaskError;
 use crate::job::crash::{Crashes, Point};
+use crate::job::filter::JobFilter;
+use crate::job::info::{JobInfo, JobStatus};
 use crate::panic_boundary::GuardedFuture;
 
 /// Many jobs and runs may come to the same point. Later visits seldom show anything new.
 const VISITS: usize = 3;
 
+/// A failure names so many dead jobs, the oldest first.
+const MOST_DEAD_JOBS: usize = 10;
+
 /// Plays a scenario once for each point at which a worker can die, to find effects that a handler repeats or loses.
 ///
 /// The scenario enqueues jobs, runs workers on the given schema, and checks the effects. Its first play records the points: before and
-/// after each step and commit, and before each result. Each further play gets a new schema, and one run is interrupted at one point.
+/// after each step and commit, and before each result and handover. Each further play gets a new schema, and one run is interrupted at one point.
 /// Its handler unwinds, so open transactions roll back. The crash counts as a failure, and the job runs again at once if it has an
 /// attempt left.
 ///
@@ -75,7 +81,7 @@ pub struct CrashReport {
 pub struct CrashFailure {
     /// Where a run was interrupted. `None` means that the scenario has failed without a crash.
     pub point: Option<String>,
-    /// The error of the scenario, or the message of its panic.
+    /// The error of the scenario, or the message of its panic. A line follows for each dead job, with its error.
     pub message: String,
 }
 
@@ -167,7 +173,10 @@ impl CrashTest {
             Ok(schema) => {
                 let play = async { scenario(&schema).await.map_err(|error| error.to_string()) };
                 let play = Box::pin(play);
-                GuardedFuture::new(|| play).await.and_then(|result| result)
+                match GuardedFuture::new(|| play).await.and_then(|result| result) {
+                    Ok(()) => Ok(()),
+                    Err(message) => Err(message + &dead_jobs(&schema).await),
+                }
             }
             Err(error) => Err(error.to_string()),
         };
@@ -175,6 +184,21 @@ impl CrashTest {
         let point = crashes.target().filter(|point| passed.contains(point)).map(Point::to_string);
         result.map(|()| passed).map_err(|message| CrashFailure { point, message })
     }
+}
+
+/// A line for each dead job, with its error. That is often why a scenario has failed, and the schema is dropped afterwards.
+async fn dead_jobs(schema: &TestSchema) -> String {
+    let dead = JobFilter::new().status(JobStatus::Dead).without_content();
+    let dead = statements::jobs(&schema.database(), dead).await.unwrap_or_default();
+    let describe = |job: &JobInfo| {
+        let error = job.note.as_deref().unwrap_or("it has no error");
+        format!("\njob {} ({}) is dead: {}", job.id, job.kind, error)
+    };
+    let mut lines: String = dead.iter().rev().take(MOST_DEAD_JOBS).map(describe).collect();
+    if dead.len() > MOST_DEAD_JOBS {
+        lines += &format!("\nand {} more are dead", dead.len() - MOST_DEAD_JOBS);
+    }
+    lines
 }
 
 impl fmt::Display for CrashFailure {

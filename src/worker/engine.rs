@@ -247,6 +247,7 @@ impl Engine {
                 Directive::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),
                 Directive::StartBatch(kind) => cx.runs.start_batch(cx.now, kind),
                 Directive::Cancel(id) => cx.runs.cancel(id),
+                Directive::Progressed(id) => cx.runs.progressed(id),
                 Directive::Settle(result) => self.duties.exchanger.duty.settle(result),
                 Directive::Orphan(id) => self.duties.exchanger.duty.release_orphan(cx, id),
                 Directive::Row(id, row) => cx.runs.set_row(id, row),

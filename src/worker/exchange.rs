@@ -198,6 +198,7 @@ impl Exchanger {
         let reply = reply.map_err(|fault| self.failed(cx, link, sent, fault))?;
         let rows = sent.settle.as_ref().map_or(&[][..], |settle| &settle.rows);
         self.claimer.settled(cx, link, &self.settler.kinds_of(rows));
+        self.settler.warn_of_unread(cx, rows, &reply.unread);
         self.settler.settled(cx, sent_at, rows, reply.settled);
         if let Some((claim, claimed)) = sent.claim.as_ref().zip(reply.claim) {
             self.settler.gather(cx, sent_at);

@@ -26,6 +26,8 @@ pub(crate) struct KindRule {
     pub(crate) backoff: Backoff,
     /// `None` means the worker's backstop.
     pub(crate) attempts: Option<u32>,
+    /// Only failures in a row count for its attempts.
+    pub(crate) in_a_row: bool,
     pub(crate) follow_up: Option<FollowUp>,
     /// How many jobs of this kind may run at the same time. `None` means no limit besides the worker's slots.
     pub(crate) cap: Option<usize>,
@@ -124,6 +126,7 @@ struct Policies {
     timeout: Option<Duration>,
     backoff: Option<Backoff>,
     attempts: Option<u32>,
+    attempts_in_a_row: Option<u32>,
     follow_up: Option<FollowUp>,
     limits: Limits,
 }
@@ -145,6 +148,7 @@ impl<R> Registry<R> {
                 timeout: T::timeout(),
                 backoff: T::backoff(),
                 attempts: T::attempts(),
+                attempts_in_a_row: T::attempts_in_a_row(),
                 follow_up: T::follow_up(),
                 limits: T::limits(),
             },
@@ -204,6 +208,10 @@ impl<R> Entry<R> {
             )
         })?;
         policies.limits.check(self.kind, None)?;
+        if policies.attempts.is_some() && policies.attempts_in_a_row.is_some() {
+            let what = format!("{} has both `attempts` and `attempts_in_a_row`; remove one", self.type_name);
+            return Err(Error::new(ErrorKind::Config, what));
+        }
         if let Some(FollowUp { kind, fits, .. }) = policies.follow_up {
             check_kind(kind)?;
             if names(self.kind, self.formerly).any(|name| name == kind) {
@@ -224,7 +232,8 @@ impl<R> Entry<R> {
             lease: config.clamp_lease(policies.lease.unwrap_or(config.lease)),
             timeout: policies.timeout.or(config.timeout),
             backoff: policies.backoff.unwrap_or(config.backoff),
-            attempts: policies.attempts,
+            attempts: policies.attempts.or(policies.attempts_in_a_row),
+            in_a_row: policies.attempts_in_a_row.is_some(),
             follow_up: policies.follow_up,
             cap: if let Share::AtMost(most) = self.share { Some(most.max(1)) } else { None },
             reserved: if let Share::AtLeast(slots) = self.share { slots } else { 0 },

@@ -199,6 +199,7 @@ impl Rules {
         let (rule, Config { backstop, backoff, jitter, .. }) = (self.kind(kind), &self.config);
         Policy {
             attempts: rule.and_then(|rule| rule.attempts).or(*backstop),
+            in_a_row: rule.is_some_and(|rule| rule.in_a_row),
             backoff: rule.map_or(*backoff, |rule| rule.backoff),
             jitter: *jitter,
             follow_up: rule.and_then(|rule| rule.follow_up),

@@ -171,6 +171,8 @@ pub(super) enum Directive {
     StartBatch(usize),
     /// Someone has asked to cancel the job of this run.
     Cancel(RunId),
+    /// This run has stored a new step.
+    Progressed(RunId),
     Settle(Box<RunResult>),
     /// The server has a claim in this worker's name that has no run.
     Orphan(RunId),

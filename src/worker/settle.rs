@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::error::SqlState;
 
 use super::notice::Directive;
-use super::queries::settle::{Settle, Settled, Settlement};
+use super::queries::settle::{Settle, Settled, Settlement, UnreadCounts};
 use super::runs::result::{CountsAs, RunResult};
 use super::runs::run::RowState;
 use super::shutdown_report::LeftReason;
@@ -75,7 +75,14 @@ enum Attempt {
 impl Unsettled {
     /// For such results a brief reply is enough, which lists only the accepted ones.
     fn is_simple(&self) -> bool {
-        self.attempt == Attempt::First && self.result.settlement.outcome == JournalEvent::Completed
+        let Settlement { outcome, successor, .. } = &self.result.settlement;
+        self.attempt == Attempt::First && *outcome == JournalEvent::Completed && successor.is_none()
+    }
+
+    /// Only results of one group share a statement. That either keeps all its jobs or none. And a handover changes the rows of the
+    /// job's children, so it must not settle them as well.
+    fn group(&self) -> (bool, bool) {
+        (self.result.kept, self.result.settlement.successor.is_some())
     }
 
     fn can_go(&self, now: Instant, link: Link) -> bool {
@@ -176,18 +183,27 @@ impl Settler {
 
     /// The results that the next statement of this connection carries, at most `most`.
     pub(super) fn batch(&mut self, cx: &WorkerContext, link: Link, most: usize) -> Option<Settle> {
-        // The first result decides whether the jobs of all stay.
-        let (mut rows, mut brief, mut kept) = (Vec::new(), true, None);
+        let (mut rows, mut brief, mut group) = (Vec::new(), true, None);
         let ready = self.pending.values_mut().filter(|it| it.can_go(cx.now, link));
         let ready = ready.filter(|it| !self.with_output.contains(&it.result.settlement.id));
-        let alike = ready.filter(|it| *kept.get_or_insert(it.result.kept) == it.result.kept);
+        let alike = ready.filter(|it| *group.get_or_insert(it.group()) == it.group());
         for it in alike.take(self.size.get().min(most)) {
             brief &= it.is_simple();
             it.attempt = Attempt::InFlight;
             rows.push(it.result.settlement.clone());
         }
-        let discard = !kept? && cx.rules.config.discard_completed;
+        let (kept, _) = group?;
+        let discard = !kept && cx.rules.config.discard_completed;
         Some(Settle { worker: cx.rules.worker.clone(), rows, brief, discard })
+    }
+
+    /// Call it before [`settled`](Self::settled), which forgets the kinds of the results.
+    pub(super) fn warn_of_unread(&self, cx: &WorkerContext, sent: &[Settlement], unread: &UnreadCounts) {
+        for Settlement { id, .. } in sent {
+            let Some(&count) = unread.get(&id.job) else { continue };
+            let kind = cx.rules.kind_name(self.pending.get(id).and_then(|it| it.result.kind));
+            cx.out.observe(Event::SignalsUnread { job: id.job_id(), run: id.run_count(), kind, count });
+        }
     }
 
     pub(super) fn settled(
@@ -299,6 +315,8 @@ fn stored(cx: &WorkerContext, result: Box<RunResult>, row: RowState) {
             cx.out.notice(Notice::MadeReady(index, id.job));
         } else if is_pending {
             rule.names().for_each(|name| cx.announce(name, delay));
+        } else if outcome == JournalEvent::Completed && result.settlement.successor.is_some() {
+            cx.announce(kind, 0.0);
         }
     } else if is_pending {
         // It got its event when the row was found.

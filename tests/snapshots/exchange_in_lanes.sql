@@ -1,6 +1,6 @@
 -- exchange_in_lanes: settle runs that all completed, and claim through lanes, in one statement.
 --   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13 $14 $15   as claim_in_lanes. Those of the settlement follow, without the worker.
--- Rows: those of claim_in_lanes. The first also has ids and runs as settle_completed.
+-- Rows: those of claim_in_lanes. The first also has ids, runs and unread as settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.  Index: as these.
 -- Trap: the setting keeps the trigger job_removed from storing changes, because the claim gets the lanes. It has to be made before
 --   `done` is read. The statements of the function see what this one has written by then.
@@ -31,7 +31,7 @@ done AS (
     claimed_by, claimed_at, carry, ($19::text[])[noted], ($20::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key
   FROM gone
   RETURNING id, run_count, kind, lane)
-SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
+SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, c.*,
   -- It is no field of claim_row, because a change of that type would fail the prepared claims of running workers.
   CASE WHEN c.failure_count > 0 THEN (SELECT l.batch_limit FROM "venturi".live l WHERE l.id = c.id) END AS batch_limit,
   -- In the first row only:
@@ -59,7 +59,11 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
       AND s.claimed_by <> $1::text)) AS stale
 FROM (
   SELECT set_config('venturi.lingers', $15::text, true), array_agg(id) AS ids, array_agg(run_count) AS runs,
-    array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes
+    array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes,
+    -- An aggregate over the completed jobs `done`: bigint[], as the function count_unread has it. It has to be read before their journals
+    -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
+    CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
+         THEN "venturi".count_unread(array_agg(done.id)) END AS unread
   FROM done WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') d,
   "venturi".claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
                           $11::text, $11::text IS NOT NULL, d.kinds, d.lanes, $12::float8, ($13::int, $14::timestamptz)) c

@@ -1,6 +1,6 @@
 -- exchange_named: settle runs that all completed, and claim jobs by their IDs, in one statement.
 --   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10   as claim_named. Those of the settlement follow, without the worker.
--- Rows: those of claim_named. The first also has ids and runs as settle_completed.
+-- Rows: those of claim_named. The first also has ids, runs and unread as settle_completed.
 -- Locks: as settle_completed and claim_named.  Index: as these.
 WITH
 -- Stores the jobs that a worker has completed.
@@ -29,11 +29,17 @@ done AS (
     claimed_by, claimed_at, carry, ($14::text[])[noted], ($15::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key
   FROM gone
   RETURNING id, run_count, kind, lane)
-SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, c.*,
+SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, c.*,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()
       AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
       AND s.claimed_by <> $1::text)) AS stale
-FROM (SELECT array_agg(id) AS ids, array_agg(run_count) AS runs FROM done) d,
+FROM (
+  SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
+    -- An aggregate over the completed jobs `done`: bigint[], as the function count_unread has it. It has to be read before their journals
+    -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
+    CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
+         THEN "venturi".count_unread(array_agg(done.id)) END AS unread
+  FROM done) d,
   "venturi".claim_named($1::text, $2::float8[], $3::text[], $4::int[], $5::int, $6::bigint[], $7::bigint[], $9::bool, $10::text[]) c

@@ -10,8 +10,10 @@
 --   $13 deferred bool[]     its error has named the delay, so no duplicate ends it
 --   $14 batch_limits int[]  the most jobs in its next batch (6, 7; NULL: any number)
 --   $15 spared bool[]       the retry does not count as a failure
--- A job that someone asked to cancel ends as cancelled, unless its run has completed.
--- Rows: one per run of the input: job, run, answer
+--   $16 resets bool[]       the earlier failures no longer count (6, 7, 8)
+--   $17 next_kinds text[]  $18 next_payloads json[]   the successor of a completed job (NULL: none). None of its children may be in the input.
+-- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
+-- Rows: one per run of the input: job, run, unread (of all completed jobs, as parts/unread.sql), answer
 --   0 accepted
 --   1 refused: the claim is not this worker's any more, and its result was never stored
 --   2 busy: this worker still has the claim, but another transaction holds the row; try again later
@@ -28,18 +30,24 @@
 -- well. Such a job fails no other, because of least(), greatest() and ON CONFLICT. The older entry stays. If finished has the id
 -- already, the result goes to the journal.
 WITH result AS MATERIALIZED (
-  SELECT * FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
-                       $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[])
-    r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared)),
-held AS MATERIALIZED (
-  SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted, r.waits, r.suspect, r.deferred, r.batch_limit,
+  SELECT r.*, r.outcome > 3 OR r.next_kind IS NOT NULL AS obeys_cancel
+  FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
+              $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[])
+    r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared, resets, next_kind,
+       next_payload)),
+locked AS MATERIALIZED (
+  SELECT l.ctid AS tid, r.*,
          (r.outcome = 6 AND NOT r.spared)::int AS failed,
-         CASE WHEN r.outcome > 3 AND l.cancel_requested_at IS NOT NULL THEN 5 ELSE r.outcome END AS event
+         CASE WHEN r.obeys_cancel AND l.cancel_requested_at IS NOT NULL THEN 5 ELSE r.outcome END AS event
   FROM result r
   CROSS JOIN LATERAL (
     SELECT l.ctid, l.* FROM "venturi".live l
     WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
     FOR UPDATE SKIP LOCKED) l),
+held AS MATERIALIZED (
+  SELECT l.* FROM locked l
+  WHERE CASE WHEN l.next_kind IS NOT NULL AND l.event = 3
+             THEN "venturi".hand_over(l.id, l.next_kind, l.next_payload, $9::bool) ELSE true END),
 gone AS (
   DELETE FROM "venturi".live j USING held h WHERE h.event <= 5 AND j.ctid = h.tid
   RETURNING j.*, h.event AS status, h.event AS outcome, (h.event = 4)::int AS failed,
@@ -71,7 +79,7 @@ back AS (
   UPDATE "venturi".live j SET
     state            = CASE WHEN h.event < 8 AND h.delay > 0 THEN 1 ELSE CASE WHEN lane > '' THEN -1 ELSE 0 END END,
     visible_at       = clock_timestamp() + make_interval(secs => CASE WHEN h.event < 8 THEN h.delay ELSE 0 END),
-    failure_count    = greatest(least(j.failure_count, j.run_count - h.failed), 0) + h.failed,
+    failure_count    = CASE WHEN h.resets THEN 0 ELSE greatest(least(j.failure_count, j.run_count - h.failed), 0) END + h.failed,
     carry            = CASE WHEN h.event < 8 THEN coalesce(h.carry, j.carry) ELSE j.carry END,
     losses           = CASE WHEN h.suspect THEN greatest(j.losses, 2) WHEN h.event < 8 THEN 0 ELSE j.losses END,
     deferred_run     = CASE WHEN h.deferred THEN j.run_count END,
@@ -88,24 +96,34 @@ noted AS (
   UNION ALL
   SELECT id, greatest(run_count, 0), status, $1::text, claimed_at, note, attachment, NULL FROM gone
   WHERE (status > 3 OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
-  ON CONFLICT DO NOTHING)
-SELECT r.id AS job, r.run_count AS run, coalesce(
-  CASE WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone WHERE status = 5) THEN 5
-       WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN 0
-       WHEN EXISTS (
-         SELECT 1 FROM "venturi".live l
-         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2 OFFSET 0) THEN 2
-  END,
-  (SELECT CASE WHEN f.outcome = 5 AND r.outcome > 3 THEN 5
-               WHEN f.outcome = r.outcome THEN 3
-               WHEN f.outcome = 3 THEN 4 END
-   FROM "venturi".finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text),
-  (SELECT CASE WHEN e.event = 5 AND r.outcome > 3 THEN 5
-               WHEN e.event = r.outcome THEN 3
-               WHEN e.event = 3 THEN 4 END
-   FROM "venturi".journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text),
-  -- Nothing is left of a job that was discarded.
-  CASE WHEN $9::bool AND r.outcome = 3 AND NOT EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = r.id OFFSET 0)
-         AND NOT EXISTS (SELECT 1 FROM "venturi".finished f WHERE f.id = r.id OFFSET 0) THEN 3 END,
-  1)::smallint AS answer
-FROM result r
+  ON CONFLICT DO NOTHING),
+answered AS MATERIALIZED (
+  SELECT r.id, r.run_count, r.outcome, coalesce(
+    CASE WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone WHERE status = 5) THEN 5
+         WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN 0
+         WHEN EXISTS (
+           SELECT 1 FROM "venturi".live l
+           WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2 OFFSET 0) THEN 2
+    END,
+    (SELECT CASE WHEN f.outcome = 5 AND r.obeys_cancel THEN 5
+                 WHEN f.outcome = r.outcome THEN 3
+                 WHEN f.outcome = 3 THEN 4 END
+     FROM "venturi".finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text),
+    (SELECT CASE WHEN e.event = 5 AND r.obeys_cancel THEN 5
+                 WHEN e.event = r.outcome THEN 3
+                 WHEN e.event = 3 THEN 4 END
+     FROM "venturi".journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text),
+    -- Nothing is left of a job that was discarded.
+    CASE WHEN $9::bool AND r.outcome = 3 AND NOT EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = r.id OFFSET 0)
+           AND NOT EXISTS (SELECT 1 FROM "venturi".finished f WHERE f.id = r.id OFFSET 0) THEN 3 END,
+    1)::smallint AS answer
+  FROM result r)
+SELECT a.id AS job, a.run_count AS run, a.answer, (
+  SELECT
+    -- An aggregate over the completed jobs `done`: bigint[], as the function count_unread has it. It has to be read before their journals
+    -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
+    CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
+         THEN "venturi".count_unread(array_agg(done.id)) END
+  FROM answered done
+  WHERE done.answer = 4 OR done.outcome = 3 AND done.answer IN (0, 3)) AS unread
+FROM answered a

@@ -2,8 +2,9 @@
 --   $1 worker text
 -- Rows: one: ids, runs of the accepted results; NULL if there are none. Ask settle about the others, with the same results.
 --   One row, because a row for each job would cost more to send and to read than the rest of the answer.
+--   It also has unread, as settle.
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits.
--- Index: live_pkey, then TIDs.  Writes finished.
+-- Index: live_pkey, then TIDs; journal_pkey.  Writes finished.
 WITH
 -- Stores the jobs that a worker has completed.
 --   $4 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
@@ -31,4 +32,9 @@ done AS (
     claimed_by, claimed_at, carry, ($5::text[])[noted], ($6::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key
   FROM gone
   RETURNING id, run_count, kind, lane)
-SELECT array_agg(id) AS ids, array_agg(run_count) AS runs FROM done
+SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
+  -- An aggregate over the completed jobs `done`: bigint[], as the function count_unread has it. It has to be read before their journals
+  -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
+  CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
+       THEN "venturi".count_unread(array_agg(done.id)) END AS unread
+FROM done

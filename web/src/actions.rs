@@ -123,7 +123,7 @@ pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value, push
     let done = match outcome {
         SignalOutcome::Sent => "signalled",
         SignalOutcome::NotNeeded => "not_needed",
-        SignalOutcome::AlreadyFinished => "ended",
+        SignalOutcome::AlreadyFinished => "takes_none",
         _ => return Err(Failure::no_job(id)),
     };
     visit.note(&format!("sent the signal {name:?} to job {id} ({done})"));
@@ -139,11 +139,25 @@ pub(crate) async fn signal_by_key(visit: Visit, Form(form): Form<signal_key::Fie
     let done = match sent.map_err(|error| again(error.into()))? {
         SignalOutcome::Sent => "signalled_key",
         SignalOutcome::NotNeeded => "not_needed",
-        SignalOutcome::AlreadyFinished => "ended",
+        SignalOutcome::AlreadyFinished => "takes_none",
         _ => return Err(again(Failure::new(StatusCode::NOT_FOUND, format!("There is no {job}.")))),
     };
     visit.note(&format!("sent the signal {name:?} to the {job} ({done})"));
     Ok(Redirect::to(&format!("signal_key?done={done}")))
+}
+
+#[derive(Deserialize)]
+pub(crate) struct SetAside {
+    id: String,
+    name: String,
+    number: u32,
+}
+
+pub(crate) async fn set_aside(visit: Visit, Form(SetAside { id, name, number }): Form<SetAside>) -> Done {
+    let id = id_of(&id)?;
+    let done = if visit.queue().set_signal_aside(id, &name, number).await? { "set_aside" } else { "not_unread" };
+    visit.note(&format!("asked to set the signal {name:?} {number} of job {id} aside ({done})"));
+    Ok(Redirect::to(&format!("job?id={id}&done={done}")))
 }
 
 fn value_of(signal: &str) -> Result<Box<RawValue>, Failure> {

@@ -141,6 +141,7 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/kind", post(actions::change_kind))
         .route("/lane", post(actions::resume_lane))
         .route("/signal", post(actions::signal))
+        .route("/set_aside", post(actions::set_aside))
         .route("/signal_key", get(pages::signal_key::show).post(actions::signal_by_key))
         .layer(from_fn_with_state(queue.clone(), once::guard));
     framed(pages.with_state(Arc::new(Site { queue, name })), frame)

@@ -29,7 +29,10 @@ fn row(access: &Access, span: &Span) -> Markup {
         span.result.as_deref().filter(|it| access.shows_payloads() && (*it != "null" || span.kind == SpanKind::Signal));
     html! {
         tr class=(span.kind.as_str()) {
-            th scope="row" { (span) @if let Some(worker) = &span.claimed_by { " " small { "on " (worker) } } }
+            th scope="row" {
+                @if let Some(job) = span.other_job { a href={ "job?id=" (job) } { (span) } } @else { (span) }
+                @if let Some(worker) = &span.claimed_by { " " small { "on " (worker) } }
+            }
             td.status { (badge(span.outcome())) }
             td { (when_known(span.began_at)) }
             td.number data-label="Took" {

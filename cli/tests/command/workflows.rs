@@ -108,9 +108,12 @@ fn a_dead_workflow_takes_pushed_signals_and_shows_the_unread_ones() {
     let push = || place.venturi(&["jobs", "signal", "11", "message", "3", "--push", "--signal-id", "evt"]).out;
     assert_eq!(push(), "sent, but the job is dead, and gets it only after a requeue\n");
     assert!(push().starts_with("the job has this signal already"));
-    assert_eq!(fact(&place, "11", "signals that it has not read:"), r#""message", "message""#);
+    assert_eq!(fact(&place, "11", "signals that it has not read:"), r#""message" 2, "message" 3"#);
     let unread = &place.venturi(&["jobs", "show", "11", "--json"]).json()["unread_signals"];
-    assert_eq!(*unread, json!([{ "name": "message", "value": 2 }, { "name": "message", "value": 3 }]));
+    assert_eq!(
+        *unread,
+        json!([{ "name": "message", "number": 2, "value": 2 }, { "name": "message", "number": 3, "value": 3 }])
+    );
 }
 
 #[test]
@@ -135,4 +138,14 @@ fn a_replay_takes_only_waiting_workflows_and_ends_no_sleep() {
     assert_eq!(place.venturi(&["jobs", "replay", "5", "--json"]).json()["outcome"], "not_waiting");
     assert_eq!(place.venturi(&["jobs", "replay", "--all", "--yes"]).out, "1 ready for a replay, 0 skipped\n");
     assert_eq!(place.value::<i64>("SELECT count(*) FROM {schema}.journal WHERE event = 13"), 0);
+}
+
+#[test]
+fn an_unread_signal_is_set_aside_once() {
+    let place = dead_import("aside");
+    let set_aside = || place.venturi(&["jobs", "set-aside", "11", "message", "2"]);
+    assert_eq!(set_aside().out, "set aside; to let the job go on now, run `jobs retry 11`\n");
+    assert!(set_aside().err.contains("job 11 has no unread signal \"message\" with the number 2"));
+    let shown = place.venturi(&["jobs", "show", "11"]).out;
+    assert!(shown.contains("set-aside") && !shown.contains("has not read"), "{shown}");
 }

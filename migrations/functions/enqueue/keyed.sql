@@ -104,7 +104,7 @@ DECLARE
   at          timestamptz;
   due         timestamptz;
   deadline    timestamptz;
-  is_recent   boolean;
+  is_taken    boolean;
   failures    int := 0;
   passed      bigint[];
   large       CONSTANT boolean := octet_length(enqueue_keyed.payload::text) > 1024;
@@ -186,9 +186,12 @@ BEGIN
     END LOOP;
 
     IF enqueue_keyed.once_key IS NOT NULL THEN
-      SELECT o.job_id, o.expires_at > clock_timestamp() AND o.is_over IS NULL INTO id, is_recent FROM once o
+      -- One statement, so that key and job are seen on the same side of a handover.
+      SELECT o.job_id,
+             o.expires_at > clock_timestamp() AND o.is_over IS NULL OR holds_key(o.job_id, enqueue_keyed.once_key, enqueue_keyed.until_ended)
+        INTO id, is_taken FROM once o
         WHERE o.kind = (enqueue_keyed.kind COLLATE "C") AND o.key = (enqueue_keyed.once_key COLLATE "C");
-      IF FOUND AND (is_recent OR holds_key(id, enqueue_keyed.once_key, enqueue_keyed.until_ended)) THEN
+      IF is_taken THEN
         answer := 'repeated';
         due_in := 0;
         wakes  := false;

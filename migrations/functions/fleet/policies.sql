@@ -31,16 +31,16 @@ BEGIN
     DELETE FROM policy p WHERE p.kind = ANY (all_names);
     RETURN;
   END IF;
-  INSERT INTO policy (kind, attempts, delays, least_delay, jitter, follow_up, on_cancel)
-  SELECT n.name, r.attempts, r.delays, r.least_delay, r.jitter, r.follow_up, r.on_cancel FROM unnest(all_names) n (name)
+  INSERT INTO policy (kind, attempts, delays, least_delay, jitter, follow_up, on_cancel, in_a_row)
+  SELECT n.name, r.attempts, r.delays, r.least_delay, r.jitter, r.follow_up, r.on_cancel, r.in_a_row FROM unnest(all_names) n (name)
   WHERE NOT EXISTS (
     SELECT FROM policy p WHERE p.kind = n.name AND NOT p.is_in_doubt
-      AND (p.attempts, p.delays, p.least_delay, p.jitter, p.follow_up, p.on_cancel)
-        IS NOT DISTINCT FROM (r.attempts, r.delays, r.least_delay, r.jitter, r.follow_up, r.on_cancel)
+      AND (p.attempts, p.delays, p.least_delay, p.jitter, p.follow_up, p.on_cancel, p.in_a_row)
+        IS NOT DISTINCT FROM (r.attempts, r.delays, r.least_delay, r.jitter, r.follow_up, r.on_cancel, r.in_a_row)
     OFFSET 0)
   ON CONFLICT (kind) DO UPDATE
   SET attempts = r.attempts, delays = r.delays, least_delay = r.least_delay, jitter = r.jitter, follow_up = r.follow_up, on_cancel = r.on_cancel,
-    is_in_doubt = false;
+    in_a_row = r.in_a_row, is_in_doubt = false;
 END
 $venturi_store_policy$;
 

@@ -2,13 +2,15 @@
 --
 -- The signals of one name are numbered from 1 without a gap, and none is ever changed. Each is an entry with the event `signal`:
 --   note         `signal_note` of its name and number. The unique index journal_step makes concurrent senders take turns.
---   attachment   its value. NULL means that a wait has timed out before this number was sent.
+--   attachment   its value. NULL means that a wait has timed out before this number was sent. With `part_of`, that wait has closed
+--                the series, and no further signal is stored.
 --   part_of      the name, if it was pushed. Each pushed signal is delivered. Of the others, only the first readable one is.
 --   claimed_at   its time, if it came too late for a wait, and no later wait for its name had begun
 --   waits        '[]' since schema 33. Older workers did not record which signals they read.
 -- These entries with the event `step` belong to them:
 --   NAME (taken)        the wait `signal` is over
 --   NOTE (unreadable)   a run has failed because it could not decode this value
+--   NOTE (set aside)    an operator has made the waits pass over this value
 --   NAME (id "ID")      a sender has pushed a signal with this ID
 
 -- The note of the nth signal of a name. The first signal has the plain name, where workers of schema 31 look for it.
@@ -52,6 +54,15 @@ BEGIN
 END
 $venturi_count_signals$;
 
+-- True if an operator has set this signal aside.
+CREATE OR REPLACE FUNCTION {schema}.is_set_aside(job bigint, name text, nth int) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_is_set_aside$
+BEGIN
+  RETURN (named_entry(job, signal_note(name, nth) || ' (set aside)', false)).id IS NOT NULL;
+END
+$venturi_is_set_aside$;
+
 -- The waits for this signal in the job's last pause. `timeout` is NULL in a `first_of`, or if the time is not known.
 CREATE OR REPLACE FUNCTION {schema}.signal_waits(job bigint, name text) RETURNS TABLE (timeout timestamptz, is_in_first_of boolean)
 LANGUAGE plpgsql STABLE
@@ -92,8 +103,10 @@ BEGIN
     RETURN NULL;
   END IF;
   SELECT bool_or(e.is_pushed OR e.value::text = value::text) AS makes_it_needless, bool_or(e.value IS NULL) AS has_timeout INTO earlier
-    FROM generate_series(1, stored) n (nth), named_entry(job, signal_note(name, n.nth), true) e;
-  counts := last.value IS NULL OR (named_entry(job, signal_note(name, stored) || ' (unreadable)', false)).id IS NOT NULL;
+    FROM generate_series(1, stored) n (nth), named_entry(job, signal_note(name, n.nth), true) e
+    WHERE NOT is_set_aside(job, name, n.nth);
+  counts := last.value IS NULL OR is_set_aside(job, name, stored)
+    OR (named_entry(job, signal_note(name, stored) || ' (unreadable)', false)).id IS NOT NULL;
   IF earlier.makes_it_needless OR NOT counts AND stored >= most_kept THEN
     RETURN NULL;
   END IF;

@@ -17,7 +17,7 @@ BEGIN
 END
 $venturi_hold_dead_job$;
 
--- Adds a signal to the journal of a job that is locked. Returns 'sent' or 'not needed'.
+-- Adds a signal to the journal of a job that is locked. Returns 'sent', 'not needed', or 'already finished' if the series is closed.
 CREATE OR REPLACE FUNCTION {schema}.add_signal(job bigint, run int, name text, value json, is_pushed boolean, signal_id text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 AS $venturi_add_signal$
@@ -27,16 +27,14 @@ DECLARE
   answer   text;
   is_value boolean;
 BEGIN
-  IF signal_id IS NOT NULL THEN
-    INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of)
-      VALUES (job, run, {event.step}, clock_timestamp(), format('%s (id %s)', name, to_json(signal_id)), '{"sent":true}', name)
-      ON CONFLICT (job_id, note, (event = {event.signal})) WHERE event > {event.before_steps} DO NOTHING;
-    IF NOT FOUND THEN
-      RETURN 'not needed';
-    END IF;
-  END IF;
   LOOP
     stored := count_signals(job, name);
+    -- After the count: another sender with this ID is either seen here, or has taken the next number.
+    IF signal_id IS NOT NULL AND (named_entry(job, signal_id_note(name, signal_id), false)).id IS NOT NULL THEN
+      RETURN 'not needed';
+    ELSIF stored > 0 AND (SELECT e.is_pushed AND e.value IS NULL FROM named_entry(job, signal_note(name, stored), true) e) THEN
+      RETURN 'already finished';
+    END IF;
     answer := CASE WHEN is_pushed OR stored = 0 THEN 'sent' ELSE answer_to_repeated_signal(job, name, value, stored) END;
     IF answer IS NULL THEN
       RETURN 'not needed';
@@ -46,10 +44,13 @@ BEGIN
       VALUES (job, run, {event.signal}, clock_timestamp(), signal_note(name, stored + 1), value, CASE WHEN is_pushed THEN name END, '[]',
               CASE answer WHEN 'too late' THEN clock_timestamp() END)
       ON CONFLICT (job_id, note, (event = {event.signal})) WHERE event > {event.before_steps} DO NOTHING RETURNING e.attachment IS NOT NULL INTO is_value;
-    IF is_value THEN
-      RETURN CASE answer WHEN 'sent' THEN 'sent' ELSE 'not needed' END;
-    END IF;
+    EXIT WHEN is_value;
   END LOOP;
+  IF signal_id IS NOT NULL THEN
+    INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of)
+      VALUES (job, run, {event.step}, clock_timestamp(), signal_id_note(name, signal_id), '{"sent":true}', name);
+  END IF;
+  RETURN CASE answer WHEN 'sent' THEN 'sent' ELSE 'not needed' END;
 END
 $venturi_add_signal$;
 
@@ -68,14 +69,18 @@ SET jit = off
 AS $venturi_store_signal$
 #variable_conflict use_variable
 DECLARE
-  runs int;
+  runs   int;
+  looked bigint;
+  looks  int;
 BEGIN
-  job := coalesce(id, (
-    SELECT o.job_id FROM unnest(kinds) WITH ORDINALITY k (kind, nth)
-    CROSS JOIN LATERAL (SELECT o.job_id FROM once o WHERE o.kind = k.kind COLLATE "C" AND o.key = key COLLATE "C" OFFSET 0) o
-    ORDER BY k.nth LIMIT 1));
-  -- The job may move between the two tables meanwhile, as it dies or is requeued.
-  FOR look IN 1..3 LOOP
+  -- Meanwhile, the job may move between the two tables as it dies or is requeued, and its key may pass to a successor.
+  LOOP
+    job := coalesce(id, (
+      SELECT o.job_id FROM unnest(kinds) WITH ORDINALITY k (kind, nth)
+      CROSS JOIN LATERAL (SELECT o.job_id FROM once o WHERE o.kind = k.kind COLLATE "C" AND o.key = key COLLATE "C" OFFSET 0) o
+      ORDER BY k.nth LIMIT 1));
+    looks  := CASE WHEN job = looked THEN looks + 1 ELSE 1 END;
+    looked := job;
     SELECT l.kind, l.run_count INTO kind, runs FROM live l WHERE l.id = job FOR KEY SHARE;
     IF FOUND AND EXISTS (SELECT FROM finished f WHERE f.id = job) THEN
       -- The signals of the finished job would count for the new one.
@@ -83,12 +88,15 @@ BEGIN
         USING ERRCODE = '55000';
     END IF;
     runs := coalesce(runs, hold_dead_job(job));
-    IF runs IS NOT NULL THEN
-      answer := add_signal(job, greatest(runs, 0), name, value, is_pushed, signal_id);
-      RETURN;
-    END IF;
+    EXIT WHEN runs IS NOT NULL OR job IS NULL OR looks = 3;
   END LOOP;
-  answer := coalesce((SELECT 'already finished' FROM finished f WHERE f.id = job), 'not found');
+  IF signal_id IS NOT NULL AND is_signal_id_remembered(job, kinds, key, signal_id_note(name, signal_id)) THEN
+    answer := 'not needed';
+  ELSIF runs IS NOT NULL THEN
+    answer := add_signal(job, greatest(runs, 0), name, value, is_pushed, signal_id);
+  ELSE
+    answer := coalesce((SELECT 'already finished' FROM finished f WHERE f.id = job), 'not found');
+  END IF;
 END
 $venturi_store_signal$;
 

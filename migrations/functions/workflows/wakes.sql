@@ -86,6 +86,9 @@ BEGIN
       NEW.attachment := NULL;
     END IF;
     PERFORM note_wake(NEW.job_id);
+  ELSIF NEW.part_of IS NOT NULL THEN
+    -- A wait closes its series. Senders turn to the next job with its key.
+    PERFORM remember_signal_ids(NEW.job_id, NEW.part_of);
   END IF;
   RETURN NEW;
 END

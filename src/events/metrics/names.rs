@@ -10,6 +10,7 @@ pub(super) const STARTED: &str = "venturi_runs_started_total";
 pub(super) const SETTLED: &str = "venturi_runs_settled_total";
 pub(super) const STEPS: &str = "venturi_steps_total";
 pub(super) const FAILED_ATTEMPTS: &str = "venturi_step_attempts_failed_total";
+pub(super) const UNREAD: &str = "venturi_signals_unread_total";
 pub(super) const EXPIRED: &str = "venturi_jobs_expired_total";
 pub(super) const RELEASED: &str = "venturi_runs_released_total";
 pub(super) const WAIT: &str = "venturi_wait_seconds";
@@ -36,6 +37,7 @@ const COUNTERS: &[(&str, &str)] = &[
     (STARTED, "Runs that were handed to their handlers."),
     (STEPS, "Steps whose result was stored."),
     (FAILED_ATTEMPTS, "Attempts of steps that have failed."),
+    (UNREAD, "Signals that their jobs had not read when they completed."),
     (SETTLED, "Runs whose result was stored."),
     (RELEASED, "Jobs that were given back without a failure."),
     (INCIDENTS, "Events that should not happen, by name."),

@@ -51,7 +51,7 @@ pub(super) fn start_worker(series: &Series, kinds: &[&'static str]) {
 fn start_kind(series: &Series, kind: &'static str) {
     let kind = || Label::new("kind", kind);
     series.add_to_gauge(RUNS, &[kind()], 0.0);
-    for name in [ENQUEUED, STARTED, STEPS, FAILED_ATTEMPTS, EXPIRED] {
+    for name in [ENQUEUED, STARTED, STEPS, FAILED_ATTEMPTS, UNREAD, EXPIRED] {
         series.count(name, &[kind()], 0);
     }
     for outcome in OUTCOMES {

@@ -4,11 +4,16 @@ use std::fmt;
 use std::ops::Range;
 use std::time::{Duration, SystemTime};
 
+use serde::Deserialize;
+
 use crate::job::filter::Cursor;
+use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
 use crate::job::wait::Wait;
 
 const BEGINS_AGAIN: &str = "the job begins again, so any earlier steps and signals are deleted";
+
+const CONTINUED: &str = "continued";
 
 const TOO_LATE: &str = "it came after the timeout, so only a later wait for this name gets it";
 
@@ -63,12 +68,16 @@ pub enum SpanKind {
     FailedAttempt,
     /// A step that has enqueued children. The note says how many.
     Children,
-    /// A signal that has come, in time or too late, or a wait for one that has timed out.
+    /// A signal that has come, in time or too late, or that was set aside. Or a wait for one that has timed out or closed its series.
     Signal,
     /// The time from a pause or a failure until the next run is claimed.
     Wait,
     /// Something that a caller did, such as a requeue, or the end of a job whose lease has expired.
     Event,
+    /// A call of `changed`. The outcome is its answer.
+    Changed,
+    /// The job has continued as [another one](Span::other_job), or is the successor of that.
+    Handover,
 }
 
 /// A run, a step, a wait or an event. It is displayed as its title, such as `step "charge"`.
@@ -95,7 +104,21 @@ pub struct Span {
     pub note: Option<String>,
     /// The first 2,000 characters of the JSON of a step's result, a signal's value or a run's attachment.
     pub result: Option<String>,
+    /// The job on the other side of a handover. It may have been deleted.
+    pub other_job: Option<JobId>,
     waits: Vec<Wait>,
+    /// The outcome, if the other fields don't tell it.
+    outcome: Option<&'static str>,
+}
+
+/// What an entry of venturi's own says, if it is worth a span.
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct Mark {
+    changed: Option<bool>,
+    successor: Option<i64>,
+    predecessor: Option<i64>,
+    /// Who has done it. It may be empty.
+    set_aside: Option<String>,
 }
 
 /// An entry of the journal, or the run that goes on, with the times around it.
@@ -113,6 +136,7 @@ pub(crate) struct Entry {
     /// The step that venturi has written it for.
     pub(super) part_of: Option<String>,
     pub(super) error: Option<String>,
+    pub(super) mark: Mark,
     /// Only the entry of a step has its own beginning here.
     pub(super) step_began: Option<SystemTime>,
     /// A signal has come after the timeout of its wait.
@@ -139,7 +163,7 @@ pub(super) fn spans(entries: &[Entry], page: Range<usize>) -> Vec<Span> {
         if page.contains(&nth) {
             let later = entries.get(nth + 1..).unwrap_or_default();
             let end = entry.ended_as.or_else(|| entry.end_before_requeue(entries, later.first()));
-            spans.extend(entry.span(step_began, event_before));
+            spans.extend(entry.marked().or_else(|| entry.span(step_began, event_before)));
             spans.extend(end.map(|end| Span { event: Some(end), ..entry.instant(SpanKind::Event) }));
             spans.extend(entry.wait(later).filter(|_| end.is_none()));
         }
@@ -161,12 +185,32 @@ impl Entry {
             claimed_by: None,
             note: None,
             result: None,
+            other_job: None,
             waits: Vec::new(),
+            outcome: None,
         }
     }
 
     fn since(&self, kind: SpanKind, began_at: Option<SystemTime>) -> Span {
         Span { began_at, duration: between(began_at, Some(self.at)), ..self.instant(kind) }
+    }
+
+    /// The span of an entry that venturi has written for a marker, a handover or a series.
+    fn marked(&self) -> Option<Span> {
+        let named = |kind, outcome| Span { name: self.part_of.clone(), outcome: Some(outcome), ..self.instant(kind) };
+        let handover =
+            |job, outcome| Span { name: None, other_job: Some(JobId(job)), ..named(SpanKind::Handover, outcome) };
+        let closes_series = self.event == Some(JournalEvent::Signal) && self.part_of.is_some() && self.result.is_none();
+        Some(match &self.mark {
+            Mark { changed: Some(answer), .. } => named(SpanKind::Changed, if *answer { "true" } else { "false" }),
+            Mark { successor: Some(job), .. } => handover(*job, CONTINUED),
+            Mark { predecessor: Some(job), .. } => handover(*job, "begun"),
+            Mark { set_aside: Some(by), .. } => {
+                Span { note: Some(by.clone()).filter(|by| !by.is_empty()), ..named(SpanKind::Signal, "set-aside") }
+            }
+            _ if closes_series => named(SpanKind::Signal, "closed"),
+            _ => return None,
+        })
     }
 
     fn span(&self, step_began: Option<SystemTime>, event_before: Option<JournalEvent>) -> Option<Span> {
@@ -186,7 +230,8 @@ impl Entry {
             }
             Some(JournalEvent::Signal) => {
                 let remark = self.is_too_late.then(|| TOO_LATE.to_owned());
-                Span { name: note, note: remark, result, ..self.instant(SpanKind::Signal) }
+                let outcome = self.is_too_late.then_some("too-late");
+                Span { name: note, note: remark, result, outcome, ..self.instant(SpanKind::Signal) }
             }
             Some(JournalEvent::Requeued) if event_before == Some(JournalEvent::Completed) => {
                 let note = Some(note.map_or(BEGINS_AGAIN.to_owned(), |by| format!("{by}; {BEGINS_AGAIN}")));
@@ -241,6 +286,8 @@ impl SpanKind {
             Self::Signal => "signal",
             Self::Wait => "wait",
             Self::Event => "event",
+            Self::Changed => "changed",
+            Self::Handover => "handover",
         }
     }
 }
@@ -249,21 +296,24 @@ impl Span {
     /// How it has ended, as a word such as `retried`, or that it is in progress.
     #[must_use]
     pub fn outcome(&self) -> &'static str {
-        match self.kind {
+        self.outcome.unwrap_or(match self.kind {
             SpanKind::Run | SpanKind::Event => self.event.map_or("running", JournalEvent::as_str),
-            SpanKind::Step | SpanKind::Children => "done",
+            SpanKind::Step | SpanKind::Children | SpanKind::Changed | SpanKind::Handover => "done",
             SpanKind::FailedAttempt => "failed",
-            SpanKind::Signal if self.note.as_deref() == Some(TOO_LATE) => "too-late",
             SpanKind::Signal if self.result.is_some() => "sent",
             SpanKind::Signal => "timed-out",
             SpanKind::Wait if self.is_open => "waiting",
             SpanKind::Wait => "over",
-        }
+        })
     }
 }
 
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(job) = self.other_job {
+            let direction = if self.outcome == Some(CONTINUED) { "to" } else { "from" };
+            return write!(f, "handover {direction} job {job}");
+        }
         let waits = Vec::from_iter(self.waits.iter().map(|it| format!("{} {:?}", it.cause.as_str(), it.name)));
         match (self.kind, &self.name) {
             (SpanKind::Run, _) => write!(f, "run {}", self.run_count),

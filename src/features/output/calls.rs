@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 
 use crate::driver::queue::QueueHandle;
 use crate::error::Error;
-use crate::features::keys::calls::job_id;
+use crate::features::keys::calls::{job_id, leads_to};
 use crate::features::workflow::recipient::Recipient;
 use crate::job::ended::{Ended, KindCheck};
 use crate::job::id::JobId;
@@ -85,9 +85,9 @@ impl<R: DeserializeOwned> Follower<R> {
         Poll::Ready(self.unread.pop_front())
     }
 
-    fn learn(&mut self, job: JobId, JobNews { page, created_at, end }: JobNews) {
+    fn learn(&mut self, job: JobId, JobNews { page, created_at, end, successor }: JobNews) {
         self.job = job.into();
-        let end = end.or_else(|| self.is_last_page(&page).then_some(Ended::Late(job)));
+        let end = end.or_else(|| (successor.is_none() && self.is_last_page(&page)).then_some(Ended::Late(job)));
         self.seen.cursor = OutputCursor { job: Some(job.get()), position: self.seen.cursor.position_in(job.get()) };
         self.unread.extend(updates(page.rows, &mut self.seen.cursor.position).into_iter().map(Ok));
         if let Some(progress) = page.progress.filter(|_| page.progress != self.seen.progress) {
@@ -96,6 +96,8 @@ impl<R: DeserializeOwned> Follower<R> {
         self.seen = Followed { progress: page.progress, created_at, has_caught_up: !page.has_more, ..self.seen };
         if let Some(end) = end {
             self.end(end.decode().map_err(|error| error.waiting_for(job)));
+        } else if let Some(successor) = successor {
+            (self.job, self.seen) = (successor.into(), Followed::default());
         }
     }
 
@@ -119,7 +121,13 @@ async fn read(
     seen: Followed,
     until: Instant,
 ) -> Result<Option<(JobId, JobNews)>, Error> {
-    let Some(job) = job_id(&queue, job).await? else { return Ok(None) };
+    let Some(mut job) = job_id(&queue, job).await? else { return Ok(None) };
+    // A reader that resumes may have stopped on the other side of a handover.
+    if let Some(last_read) = seen.cursor.job.map(JobId).filter(|last_read| *last_read != job) {
+        if leads_to(&queue, last_read, job).await? || leads_to(&queue, job, last_read).await? {
+            job = last_read;
+        }
+    }
     Ok(Some((job, queue.news_of(job, check_kind, seen, until).await?)))
 }
 

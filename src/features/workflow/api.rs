@@ -87,7 +87,8 @@ impl crate::r#async::Queue {
     /// `id` is your own ID of this signal, such as that of a webhook's event. If the job has one with the same name and ID, the result is
     /// [`SignalOutcome::NotNeeded`]. So a call that has an ID can be repeated. Without one, each call adds a signal.
     ///
-    /// A job may end before it has read all. [`unread_signals`](Self::unread_signals) lists those.
+    /// A job whose last wait is `Steps::next_signal_or_close` reads each signal that was sent. Any other job may end before it has read all,
+    /// and [`unread_signals`](Self::unread_signals) lists those.
     ///
     /// # Errors
     /// As [`signal_to`](Self::signal_to). An ID has the limits of a name.
@@ -136,6 +137,17 @@ impl crate::r#async::Queue {
     /// As [`job`](Self::job).
     pub async fn unread_signals(&self, id: JobId) -> Result<Vec<UnreadSignal>, Error> {
         repairs::unread_signals(&self.handle, id).await
+    }
+
+    /// Takes one unread signal out of its series, for example a value that the job can't decode. It stays in the timeline.
+    ///
+    /// `name` and `number` are those of an [`UnreadSignal`]. Returns `false` if the job has no such unread signal. The job goes on with
+    /// the next signal in its next run. To have that run now, [retry](Self::retry) the job.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) while the job runs.
+    pub async fn set_signal_aside(&self, id: JobId, name: &str, number: u32) -> Result<bool, Error> {
+        repairs::set_signal_aside(&self.handle, id, name, number).await
     }
 
     /// As [`requeue`](Self::requeue) for a dead or cancelled job, together with its dead children, or from an earlier step.
@@ -239,7 +251,8 @@ impl crate::blocking::Queue {
     /// `id` is your own ID of this signal, such as that of a webhook's event. If the job has one with the same name and ID, the result is
     /// [`SignalOutcome::NotNeeded`]. So a call that has an ID can be repeated. Without one, each call adds a signal.
     ///
-    /// A job may end before it has read all. [`unread_signals`](Self::unread_signals) lists those.
+    /// A job whose last wait is `Steps::next_signal_or_close` reads each signal that was sent. Any other job may end before it has read all,
+    /// and [`unread_signals`](Self::unread_signals) lists those.
     ///
     /// # Errors
     /// As [`signal_to`](Self::signal_to). An ID has the limits of a name.
@@ -288,6 +301,17 @@ impl crate::blocking::Queue {
     /// As [`job`](Self::job).
     pub fn unread_signals(&self, id: JobId) -> Result<Vec<UnreadSignal>, Error> {
         block_on(repairs::unread_signals(&self.handle, id))
+    }
+
+    /// Takes one unread signal out of its series, for example a value that the job can't decode. It stays in the timeline.
+    ///
+    /// `name` and `number` are those of an [`UnreadSignal`]. Returns `false` if the job has no such unread signal. The job goes on with
+    /// the next signal in its next run. To have that run now, [retry](Self::retry) the job.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) while the job runs.
+    pub fn set_signal_aside(&self, id: JobId, name: &str, number: u32) -> Result<bool, Error> {
+        block_on(repairs::set_signal_aside(&self.handle, id, name, number))
     }
 
     /// As [`requeue`](Self::requeue) for a dead or cancelled job, together with its dead children, or from an earlier step.

@@ -6,5 +6,6 @@
 mod api;
 pub(crate) mod calls;
 pub(super) mod duty;
+pub(crate) mod queries;
 pub(crate) mod recipient;
 pub(crate) mod requeue;

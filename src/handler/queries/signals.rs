@@ -31,7 +31,7 @@ pub enum SignalOutcome {
     ///
     /// For a pushed signal, it means that one with the same name and ID was sent before.
     NotNeeded,
-    /// The job had completed or was cancelled before. Nothing was changed.
+    /// The job had completed or was cancelled before, or it has closed the series of this name. Nothing was changed.
     AlreadyFinished,
     /// There is no such job.
     NotFound,

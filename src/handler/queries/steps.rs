@@ -41,6 +41,8 @@ pub(crate) struct StepEntry {
     /// `None` means that the job has stopped waiting for this signal.
     pub(crate) result: Option<Json>,
     pub(crate) at: SystemTime,
+    /// Of a step, an attempt or children: when the work began, if that is known.
+    pub(crate) began_at: Option<SystemTime>,
     pub(crate) part_of: Option<String>,
     pub(crate) waits: Vec<Wait>,
     /// A signal of schema 33 or later. Only of those does the journal say whether they were read.
@@ -70,6 +72,7 @@ pub(super) fn step_entry(row: &Row) -> Result<StepEntry, ReadError> {
         name: get::<Option<String>>(row, "name")?.unwrap_or_default(),
         result: json(row, "result")?,
         at: get(row, "at")?,
+        began_at: get(row, "began_at")?,
         part_of: get(row, "part_of")?,
         waits: waits(row, get(row, "at")?)?,
         is_tracked: json(row, "waits")?.is_some(),

@@ -93,7 +93,8 @@ fn an_open_completion_keeps_nobody_waiting() {
     let renew = Renew { worker: ME.into(), rows: vec![(open, 60.0), (free, 60.0)] };
     assert!(matches!(db.ask(renew), (rows, _) if rows == [(free, false)]));
     assert_eq!(db.settle_one(ME, bare(open, JournalEvent::Retried)), Settled::Busy);
-    let recovery = ClaimRecovery { id: open, claimed_by: ME.into(), dead: false, suspect: false, delay: 0.0 };
+    let recovery =
+        ClaimRecovery { resets: false, id: open, claimed_by: ME.into(), dead: false, suspect: false, delay: 0.0 };
     assert!(db.ask(Recover { rows: vec![recovery] }).is_empty());
     transaction.commit().unwrap();
     assert_eq!(db.job(open.job).status, "completed");

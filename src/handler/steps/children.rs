@@ -73,6 +73,7 @@ impl Step {
         let Some(stored) = self.earlier(answer)? else { return Ok(Range::default()) };
         let range = range(name, &stored)?;
         self.steps.state().past.add_own_children(name, stored);
+        self.steps.note_progress();
         Ok(range)
     }
 

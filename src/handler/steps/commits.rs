@@ -51,6 +51,28 @@ impl Commits {
         self.has_new = true;
     }
 
+    fn judge(&mut self, found: Vec<FoundStep>, own: Option<i64>, completes: bool) -> Result<(), Error> {
+        for FoundStep { name, is_there, is_open } in found {
+            let is_own = own.is_some() && self.steps.get(&*name).map(|writer| writer.xid) == own;
+            if !is_there && (completes || is_own || !is_open) {
+                let why = if self.committed.contains_key(&*name) {
+                    "the server has lost its commit"
+                } else {
+                    "the transaction was not committed"
+                };
+                let method = self.methods.get(&*name).unwrap_or(&"a step");
+                let what = format!("the handler called {method} for {name:?} and continued, but {why}");
+                return Err(Error::new(ErrorKind::Conflict, what));
+            } else if !is_open && !is_own {
+                if let Some((name, writer)) = self.steps.remove_entry(&*name) {
+                    self.set_last_durable(&name);
+                    self.committed.insert(name, writer);
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Forgets this step, and the later ones of its transaction.
     fn forget_rolled_back(&mut self, name: &str) {
         let Some(xid) = self.steps.get(name).map(|writer| writer.xid) else { return };
@@ -102,26 +124,14 @@ impl RunSteps {
 
     /// A step may begin beside an open transaction, which may still be committed. The job can't complete beside one.
     pub(crate) fn judge_commits(&self, found: Vec<FoundStep>, own: Option<i64>, completes: bool) -> Result<(), Error> {
-        let commits = &mut self.state().commits;
-        for FoundStep { name, is_there, is_open } in found {
-            let is_own = own.is_some() && commits.steps.get(&*name).map(|writer| writer.xid) == own;
-            if !is_there && (completes || is_own || !is_open) {
-                let why = if commits.committed.contains_key(&*name) {
-                    "the server has lost its commit"
-                } else {
-                    "the transaction was not committed"
-                };
-                let method = commits.methods.get(&*name).unwrap_or(&"a step");
-                let what = format!("the handler called {method} for {name:?} and continued, but {why}");
-                return Err(Error::new(ErrorKind::Conflict, what));
-            } else if !is_open && !is_own {
-                if let Some((name, writer)) = commits.steps.remove_entry(&*name) {
-                    commits.set_last_durable(&name);
-                    commits.committed.insert(name, writer);
-                }
-            }
+        let mut state = self.state();
+        let judged = state.commits.judge(found, own, completes);
+        let has_committed = !state.commits.committed.is_empty();
+        drop(state);
+        if has_committed {
+            self.note_progress();
         }
-        Ok(())
+        judged
     }
 }
 

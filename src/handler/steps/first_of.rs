@@ -40,6 +40,8 @@ pub struct FirstOf<'a, R> {
     pub(crate) children: Vec<Children<'a, R>>,
     pub(crate) deadline: Option<(Timing, R)>,
     pub(crate) cancels_losers: bool,
+    /// Its only signal wins even after the deadline, and its timeout closes that series.
+    pub(crate) closes_series: bool,
 }
 
 pub(crate) struct AwaitedSignal<'a, R> {
@@ -59,7 +61,7 @@ pub(crate) struct Children<'a, R> {
 impl<'a, R> FirstOf<'a, R> {
     /// Creates one without any wait. Add at least one.
     pub fn new() -> Self {
-        Self { signals: Vec::new(), children: Vec::new(), deadline: None, cancels_losers: false }
+        Self { signals: Vec::new(), children: Vec::new(), deadline: None, cancels_losers: false, closes_series: false }
     }
 
     /// Adds the next signal of this name that no wait has taken. If it loses, a later wait can still get it.

@@ -75,6 +75,8 @@ pub(crate) struct State {
     visits: Visits,
     /// This run has checked whether a stored place is still ahead of it.
     has_looked_ahead: bool,
+    /// This run has stored a step, and that is committed.
+    has_progressed: bool,
     admission: Admission,
     commits: Commits,
     scheduler: StepScheduler,
@@ -120,6 +122,18 @@ impl RunSteps {
 
     pub(crate) fn has_children(&self) -> bool {
         self.state().names.has_children()
+    }
+
+    pub(crate) fn has_progressed(&self) -> bool {
+        self.state().has_progressed
+    }
+
+    /// A step of this run is committed. The worker hears of the first one now, because the run may end without a report of its own.
+    fn note_progress(&self) {
+        let is_first = !std::mem::replace(&mut self.state().has_progressed, true);
+        if is_first && self.0.facts.failure_count > 0 {
+            (self.0.send_request)(self.0.facts.id, HandlerRequest::Progressed);
+        }
     }
 
     pub(crate) fn ask<T>(&self, request: impl FnOnce(AnswerSender<T>) -> HandlerRequest) -> Answer<T> {
@@ -176,6 +190,7 @@ impl Step {
     pub(crate) fn mark_stored(&self) {
         self.keep_name(Use::Stored);
         self.steps.state().commits.set_last_durable(&self.name);
+        self.steps.note_progress();
     }
 
     /// Keeps the name of this step taken after its end.
@@ -219,6 +234,11 @@ impl Step {
             began_at: None,
             last_step: None,
         }
+    }
+
+    /// The same, if no signal of this name may follow.
+    pub(crate) fn closing(&self, name: &str, nth: u32) -> StepResult {
+        StepResult { part_of: Some(name.into()), ..self.timeout(&signals::note(name, nth)) }
     }
 
     /// An entry that belongs to the step with this name.

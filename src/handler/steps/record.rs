@@ -1,6 +1,7 @@
-//! The journal of a job as an operator's call sees it: its unread signals, its children, and what a requeue from a step forgets.
+//! The journal of a job as an operator's call sees it: its children, and what a requeue from a step forgets.
 
 use std::collections::BTreeSet;
+use std::time::SystemTime;
 
 use super::children::Range;
 use super::part::Part;
@@ -10,7 +11,6 @@ use super::winner::Winner;
 use crate::error::{Error, ErrorKind};
 use crate::handler::queries::steps::Forgotten;
 use crate::handler::queries::steps::StepEntry;
-use crate::handler::steps::unread::UnreadSignal;
 use crate::job::journal::JournalEvent;
 use crate::job::wait::{Cause, Wait};
 
@@ -46,12 +46,6 @@ impl Record {
         Self(entries.split_off(last_end.map_or(0, |end| end + 1)))
     }
 
-    pub(crate) fn unread_signals(&self) -> Vec<UnreadSignal> {
-        let past = Past::of(self.0.iter().cloned());
-        let signals = self.0.iter().filter(|it| it.event == JournalEvent::Signal);
-        signals.filter_map(|it| past.signals.unread(it)).collect()
-    }
-
     pub(crate) fn children(&self) -> Vec<ChildrenStep> {
         let past = Past::of(self.0.iter().cloned());
         let last = self.0.iter().rfind(|it| !places(it).is_empty());
@@ -69,16 +63,20 @@ impl Record {
         self.0.iter().filter_map(describe).collect()
     }
 
-    /// Removes the step and all later ones from this record.
+    /// Removes the step and all later ones from this record, apart from those that have run beside it.
     pub(crate) fn cut(&mut self, step: &str, keeps_signals: bool) -> Result<Cut, Error> {
-        let first = self.first_entry_of(step).ok_or_else(|| self.unknown(step))?;
+        let names = self.names_of(step);
+        let is_own = |entry: &StepEntry| places(entry).iter().any(|place| names.contains(place));
+        let first = self.0.iter().position(is_own).ok_or_else(|| self.unknown(step))?;
+        let beside = self.steps_beside(&names, self.0.iter().filter(|it| is_own(it)).map(|it| it.at).max());
         let later = self.0.get(first..).unwrap_or_default();
+        let stays = |entry: &StepEntry| step_of(entry).is_some_and(|step| beside.contains(step));
         let series: BTreeSet<&str> = self.0.iter().filter_map(series_of).collect();
         let mut cut = Cut::default();
         let mut seen = BTreeSet::new();
         // The signals of these names go as a whole, so that the next one is the first.
         let mut emptied = BTreeSet::new();
-        for entry in later.iter().filter(|it| is_written_by_runs(it) && late_receipt(it).is_none()) {
+        for entry in later.iter().filter(|it| is_written_by_runs(it) && late_receipt(it).is_none() && !stays(it)) {
             let mut stays_taken = None;
             if let Some((name, nth)) = taken_by(entry).filter(|_| !keeps_signals) {
                 cut.signals.push(name.clone());
@@ -90,7 +88,8 @@ impl Record {
             }
             cut.entries.push(forget(entry, stays_taken)?);
             cut.children.extend(range(entry));
-            cut.steps.extend(places(entry).into_iter().filter(|it| seen.insert(*it)).map(str::to_owned));
+            let steps = places(entry).into_iter().filter(|it| !beside.contains(*it) && seen.insert(*it));
+            cut.steps.extend(steps.map(str::to_owned));
         }
         if !keeps_signals {
             let names = self.read_by_older_workers(later).into_iter().chain(self.only_too_late(later));
@@ -103,19 +102,33 @@ impl Record {
         for entry in self.signal_entries(first, &emptied) {
             cut.entries.push(forget(entry, None)?);
         }
-        self.0.truncate(first);
+        let later = self.0.split_off(first);
+        self.0.extend(later.into_iter().filter(stays));
         Ok(cut)
     }
 
     /// A `first_of` begins with its children, which have names of their own.
-    fn first_entry_of(&self, step: &str) -> Option<usize> {
+    fn names_of<'a>(&'a self, step: &'a str) -> BTreeSet<&'a str> {
         let waits = self.0.iter().flat_map(|it| &it.waits);
         let children = waits.filter(|it| it.cause == Cause::Children && it.step() == step).map(|it| it.name.as_str());
-        let names: BTreeSet<&str> = children.chain([step]).collect();
-        self.0.iter().position(|it| places(it).iter().any(|place| names.contains(place)))
+        children.chain([step]).collect()
     }
 
-    /// All signals of the `emptied` names, the timeouts from the entry `first` on, and the late receipts for either.
+    /// The steps that began before the step with these names had `ended`, with all that is in their work. They can't depend on its result.
+    ///
+    /// That is not true of a step around it, which began earlier, too.
+    fn steps_beside(&self, names: &BTreeSet<&str>, ended: Option<SystemTime>) -> BTreeSet<String> {
+        let past = Past::of(self.0.iter().cloned());
+        let around = |step: &str| Vec::from_iter(past.places.around(step).map(String::as_str));
+        let outer: BTreeSet<&str> = names.iter().flat_map(|name| around(name)).collect();
+        let is_within =
+            |step: &str, of: &BTreeSet<&str>| of.contains(step) || around(step).iter().any(|it| of.contains(it));
+        let early = self.0.iter().filter(|it| it.began_at.is_some() && it.began_at < ended).flat_map(places);
+        let beside: BTreeSet<&str> = early.filter(|step| !outer.contains(step) && !is_within(step, names)).collect();
+        self.0.iter().filter_map(step_of).filter(|step| is_within(step, &beside)).map(str::to_owned).collect()
+    }
+
+    /// All signals of the `emptied` names with their marks, the timeouts from the entry `first` on, and the late receipts for either.
     fn signal_entries(&self, first: usize, emptied: &BTreeSet<String>) -> Vec<&StepEntry> {
         let mut found = Vec::new();
         let mut names = BTreeSet::new();
@@ -128,6 +141,9 @@ impl Record {
             }
         }
         found.extend(self.0.iter().filter(|it| late_receipt(it).is_some_and(|name| names.contains(name))));
+        let is_emptied =
+            |it: &&StepEntry| matches!(part(it), Some(Part::Forgotten(Some((name, _)))) if emptied.contains(&name));
+        found.extend(self.0.iter().filter(is_emptied));
         found
     }
 
@@ -209,6 +225,12 @@ fn places(entry: &StepEntry) -> Vec<&str> {
         }
         _ => Vec::new(),
     }
+}
+
+/// The step or the children that an entry is about.
+fn step_of(entry: &StepEntry) -> Option<&str> {
+    let is_of_step = matches!(entry.event, JournalEvent::Step | JournalEvent::Children);
+    is_of_step.then(|| entry.part_of.as_deref().unwrap_or(&entry.name))
 }
 
 /// False for signals, their senders' IDs, requeues, and entries that are forgotten already.

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use super::Step;
+use super::{Part, Step};
 use crate::error::Error;
 use crate::handler::queries::steps::StepEntry;
 use crate::handler::request::{Answer, HandlerRequest};
-use crate::handler::steps::unread::UnreadSignal;
+use crate::job::journal::JournalEvent;
 use crate::job::wait::{Cause, Wait};
 use crate::text::Json;
 
@@ -24,7 +24,7 @@ pub(super) struct Signals {
     results: BTreeMap<String, Option<u32>>,
     /// The notes of those for which a run has failed.
     unreadable: BTreeSet<String>,
-    /// The notes of pushed ones that a requeue has forgotten.
+    /// The notes of pushed ones that a requeue has forgotten, and of those that an operator has set aside.
     forgotten: BTreeSet<String>,
     /// The waits that have chosen a signal, and take it in their turn. A wait may be dropped before its turn, as in `select!`.
     reserved: BTreeMap<Arc<str>, (String, u32)>,
@@ -72,7 +72,12 @@ pub(super) fn name_and_number(entry: &StepEntry) -> (&str, u32) {
 }
 
 impl Signal {
-    pub(crate) fn of(entry: &StepEntry) -> Self {
+    /// True if a wait has closed the series with this entry.
+    pub(crate) fn closes_series(&self) -> bool {
+        self.is_pushed && self.value.is_none()
+    }
+
+    fn of(entry: &StepEntry) -> Self {
         Self { value: entry.result.clone(), at: entry.at, is_pushed: entry.part_of.is_some(), entry: None }
     }
 }
@@ -109,16 +114,6 @@ impl Signals {
 
     pub(super) fn has_timed_out(&self, wait: &Wait) -> bool {
         wait.cause == Cause::Signal && self.known.get(&note(&wait.name, wait.nth)).is_some_and(|it| it.value.is_none())
-    }
-
-    /// `None` means that a wait has taken this signal, or that another one of its name has counted instead.
-    pub(super) fn unread(&self, entry: &StepEntry) -> Option<UnreadSignal> {
-        let (name, nth) = name_and_number(entry);
-        let last_taken = self.last_taken.get(name).copied().unwrap_or(0);
-        let is_unread = if entry.part_of.is_some() { nth > last_taken } else { last_taken == 0 };
-        let value =
-            entry.result.clone().filter(|_| is_unread && entry.is_tracked && !self.forgotten.contains(&entry.name))?;
-        Some(UnreadSignal { name: name.to_owned(), sent_at: entry.at, value })
     }
 
     /// The number of the signal after which a wait looks for its own.
@@ -187,6 +182,15 @@ impl Step {
     /// Asks for signals that may have come since the journal was read.
     pub(crate) fn find_signals(&self, notes: Vec<String>) -> Answer<Vec<StepEntry>> {
         self.steps.ask(|sender| HandlerRequest::Signals { notes, sender })
+    }
+
+    /// Takes an entry of the answer to that question: a signal, or the mark that sets it aside.
+    pub(crate) fn learn_found(&self, entry: &StepEntry) {
+        if entry.event == JournalEvent::Signal {
+            self.learn_signal(entry.name.clone(), Signal::of(entry));
+        } else if let Some(Part::Forgotten(Some((name, nth)))) = entry.result.as_ref().and_then(Part::decode) {
+            self.steps.state().past.signals.forget(&name, nth);
+        }
     }
 
     pub(crate) fn learn_signal(&self, note: String, signal: Signal) {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::connection::batch_size::PORTION;
 use crate::job::ended::Ended;
+use crate::job::id::JobId;
 use crate::job::info::JobStatus;
 use crate::queue::queries::output::{OutputPage, Reader};
 use crate::sql::prelude::*;
@@ -16,6 +17,8 @@ pub(crate) struct ReadEnds(pub(crate) BTreeSet<i64>);
 #[derive(Clone, Debug)]
 pub(crate) enum JobEnd {
     Known(Ended<Option<Json>>),
+    /// Callers go on with its successor.
+    Continued(JobId),
     /// Its note and attachment did not fit into the answer. Ask again.
     TooLarge,
 }
@@ -59,7 +62,9 @@ impl Operation for ReadEnds {
 }
 
 fn end(row: &Row) -> Result<JobEnd, ReadError> {
-    if !get::<bool>(row, "has_room")? {
+    if let Some(successor) = get(row, "successor")? {
+        return Ok(JobEnd::Continued(successor));
+    } else if !get::<bool>(row, "has_room")? {
         return Ok(JobEnd::TooLarge);
     }
     let Some(code) = get::<Option<i16>>(row, "status")? else { return Ok(JobEnd::Known(Ended::Gone)) };

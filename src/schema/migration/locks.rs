@@ -22,7 +22,8 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("turn", 30),
     ("shared_rule", 35),
     ("worker", 35),
-    ("declaration", 16),
+    ("declaration", 40),
+    ("policy", 40),
     ("schedule", 12),
     ("throughput", 18),
 ];

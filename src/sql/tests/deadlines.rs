@@ -97,7 +97,8 @@ fn a_lost_claim_keeps_its_deadline_only_if_it_came_too_late() {
         }
         let (run, _) = db.claim_late();
         db.expire();
-        let row = ClaimRecovery { id: run, claimed_by: ME.into(), dead: false, suspect: false, delay: 0.0 };
+        let row =
+            ClaimRecovery { resets: false, id: run, claimed_by: ME.into(), dead: false, suspect: false, delay: 0.0 };
         db.ask(Recover { rows: vec![row] });
         assert_eq!(db.claim_late().1, late);
         db.run("DELETE FROM {schema}.live");

@@ -58,7 +58,7 @@ fn absurd_counts_do_not_keep_others_from_being_recovered() {
         db.expire();
         let stale = db.ask(Stale { worker: OTHER.into(), look_back: ALWAYS, most: 10 });
         assert!(stale.len() == 5, "{stale:?}");
-        let row = |id| ClaimRecovery { id, claimed_by: ME.into(), dead, suspect: false, delay: 0.0 };
+        let row = |id| ClaimRecovery { resets: false, id, claimed_by: ME.into(), dead, suspect: false, delay: 0.0 };
         let rows = db.ask(Recover { rows: runs.into_iter().map(row).collect() });
         assert_eq!(rows.len(), 5, "{rows:?}");
         assert_eq!(db.job(good).status, if dead { "dead" } else { "pending" });

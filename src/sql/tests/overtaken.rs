@@ -73,8 +73,17 @@ fn no_statement_fails_or_drops_a_cancel_because_its_job_changes_at_that_moment()
         |id| RunNow(touch(id)).into(),
         |id| Renew { worker: ME.into(), rows: vec![(id, 60.0)] }.into(),
         |id| {
-            Recover { rows: vec![ClaimRecovery { id, claimed_by: ME.into(), dead: false, suspect: false, delay: 0.0 }] }
-                .into()
+            Recover {
+                rows: vec![ClaimRecovery {
+                    resets: false,
+                    id,
+                    claimed_by: ME.into(),
+                    dead: false,
+                    suspect: false,
+                    delay: 0.0,
+                }],
+            }
+            .into()
         },
         |id| settlement(ME, vec![bare(id, JournalEvent::Retried)]).into(),
     ];

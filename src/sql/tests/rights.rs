@@ -155,7 +155,8 @@ fn a_producer_needs_no_more_than_the_page_says() {
     let id = produce(&mut db);
     control(&mut db, id);
     db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 });
-    let row = ClaimRecovery { id: run, claimed_by: OTHER.into(), dead: false, suspect: false, delay: 0.0 };
+    let row =
+        ClaimRecovery { resets: false, id: run, claimed_by: OTHER.into(), dead: false, suspect: false, delay: 0.0 };
     assert!(db.ask(Recover { rows: vec![row] }).len() == 1);
     end(&mut db, &["producer"]);
 }
@@ -191,7 +192,8 @@ fn a_worker_needs_no_more_than_the_page_says() {
     let complete = Complete { worker: ME.into(), id: runs[6], note: None, attachment: None };
     ask_inside(&mut db.client, &db.texts, &complete).unwrap();
     db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 });
-    let row = ClaimRecovery { id: lost, claimed_by: OTHER.into(), dead: true, suspect: false, delay: 0.0 };
+    let row =
+        ClaimRecovery { resets: false, id: lost, claimed_by: OTHER.into(), dead: true, suspect: false, delay: 0.0 };
     assert!(db.ask(Recover { rows: vec![row] }).len() == 1);
     clean(&mut db, JobStatus::Completed);
     clean(&mut db, JobStatus::Dead);

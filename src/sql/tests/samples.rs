@@ -44,6 +44,7 @@ pub(crate) use crate::features::output::queries::*;
 pub(crate) use crate::features::retention::queries::*;
 pub(crate) use crate::features::schedule::queries::*;
 pub(crate) use crate::features::throughput::queries::*;
+pub(crate) use crate::features::workflow::queries::*;
 pub(crate) use crate::handler::queries::*;
 pub(crate) use crate::handler::queries::{children::*, claims::*, signals::*, steps::*, wake::*};
 pub(crate) use crate::queue::queries::ends::*;
@@ -79,6 +80,8 @@ pub(crate) const ALWAYS: f64 = 1e9;
 pub(crate) fn samples() -> Vec<AnyStatement> {
     let id = RunId { job: 1, run: 1 };
     let worker: Arc<str> = ME.into();
+    let recovery =
+        ClaimRecovery { id, claimed_by: OTHER.into(), dead: false, resets: true, suspect: false, delay: 1.0 };
     vec![
         SettleAndClaim {
             settle: Some(Settle {
@@ -109,8 +112,7 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         brief(vec![bare(id, JournalEvent::Completed)], true).into(),
         SettleAndClaim { settle: None, claim: Some(Claim { bounds: Some(bounds()), ..claim(ME) }) }.into(),
         Stale { worker: worker.clone(), look_back: 1.0, most: 1 }.into(),
-        Recover { rows: vec![ClaimRecovery { id, claimed_by: OTHER.into(), dead: false, suspect: false, delay: 1.0 }] }
-            .into(),
+        Recover { rows: vec![recovery] }.into(),
         Promote { kinds: vec!["a"], look_back: 1.0, most: 1 }.into(),
         survey_of(&["a"], ME).into(),
         Renew { worker: worker.clone(), rows: vec![(id, 60.0)] }.into(),
@@ -317,6 +319,9 @@ fn workflows() -> Vec<AnyStatement> {
         StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into(), began_at: None }.into(),
         ReadChildren { parent: 1, first: 1, last: 2, after: 0, rest: true }.into(),
         ForgetChildren(vec![1]).into(),
+        ReadUnread { job: 1, after: 0 }.into(),
+        SetSignalAside { job: 1, name: "t".into(), nth: 1, by: None }.into(),
+        Successors { job: 1, most: 5 }.into(),
     ]
 }
 
@@ -451,6 +456,7 @@ pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         retry: Default::default(),
         suspect: false,
         waits: Vec::new(),
+        successor: None,
     }
 }
 

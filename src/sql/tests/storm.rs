@@ -113,6 +113,7 @@ impl<'a> Worker<'a> {
     fn recover(&mut self) {
         let rows = self.ask(Stale { worker: "nobody".into(), look_back: ALWAYS, most: 10 });
         let rows = rows.into_iter().map(|row| ClaimRecovery {
+            resets: false,
             id: row.id,
             claimed_by: row.claimed_by,
             dead: row.failure_count >= 8,
@@ -138,7 +139,7 @@ impl<'a> Worker<'a> {
             let told = |row: &&Settlement| !answered.iter().any(|(id, _)| *id == row.id);
             settle(rows.iter().filter(told).cloned().collect(), false)
         };
-        let Exchanged { mut settled, claim: Some(claimed) } = self.ask(exchange) else { panic!() };
+        let Exchanged { mut settled, claim: Some(claimed), .. } = self.ask(exchange) else { panic!() };
         if brief {
             // What became of the others is asked in full.
             let rest = SettleAndClaim { settle: Some(rest(&settled)), claim: None };

@@ -7,7 +7,9 @@ use crate::sql::prelude::*;
 use crate::sql::text::with_part;
 use crate::worker::queries::claim::{CLAIM, Claim, Method};
 use crate::worker::queries::claim_reply::ClaimReply;
-use crate::worker::queries::settle::{COMPLETED, DISCARDED, Settle, Settled, accepted, brief, settled};
+use crate::worker::queries::settle::{
+    COMPLETED, DISCARDED, Settle, Settled, UnreadCounts, accepted, brief, settled, unread,
+};
 
 const EXCHANGE_NAMED: Text = Text::new("exchange_named", || exchange(COMPLETED, Method::Named));
 const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Method::Plain));
@@ -50,6 +52,7 @@ pub(crate) struct SettleAndClaim {
 #[derive(Debug)]
 pub(crate) struct Exchanged {
     pub(crate) settled: Vec<(RunId, Settled)>,
+    pub(crate) unread: UnreadCounts,
     pub(crate) claim: Option<ClaimReply>,
 }
 
@@ -129,6 +132,7 @@ impl SettleAndClaim {
             Some(_) => each(settled_rows, settled)?,
         };
         let claim = self.claim.as_ref().map(|claim| ClaimReply::read(claim, claimed));
-        Ok(Exchanged { settled, claim })
+        let unread = settled_rows.first().map(unread).transpose()?.unwrap_or_default();
+        Ok(Exchanged { settled, unread, claim })
     }
 }

@@ -1,9 +1,11 @@
 //! Settling finished runs.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use tokio_postgres::types::Json as AsJson;
 
+use crate::handler::report::Successor;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
 use crate::job::wait::Wait;
@@ -55,6 +57,8 @@ pub(crate) struct Settlement {
     /// The waits of a paused job.
     pub(crate) waits: Vec<Wait>,
     pub(crate) retry: RetryTerms,
+    /// The job as which a completed one continues.
+    pub(crate) successor: Option<Box<Successor>>,
 }
 
 /// How a failed job is retried, apart from its delay.
@@ -66,6 +70,8 @@ pub(crate) struct RetryTerms {
     pub(crate) batch_limit: Option<usize>,
     /// The failure does not count. It would be the job's last one, and another job of its batch may be the cause.
     pub(crate) is_spared: bool,
+    /// The earlier failures no longer count. This also holds for a job that has paused or was released.
+    pub(crate) resets: bool,
 }
 
 impl Settlement {
@@ -84,7 +90,11 @@ impl Settlement {
     pub(crate) fn escape(&mut self) -> bool {
         let note = self.note.as_deref().and_then(text::escaped);
         let [attachment, carry] = [&self.attachment, &self.carry].map(|it| it.as_ref().and_then(text::escaped_json));
-        let has_changed = note.is_some() || attachment.is_some() || carry.is_some();
+        let payload = self.successor.as_ref().and_then(|it| text::escaped_json(&it.payload));
+        let has_changed = note.is_some() || attachment.is_some() || carry.is_some() || payload.is_some();
+        if let Some((successor, payload)) = self.successor.as_mut().zip(payload) {
+            successor.payload = payload;
+        }
         self.note = note.or(self.note.take());
         self.attachment = attachment.or(self.attachment.take());
         self.carry = carry.or(self.carry.take());
@@ -129,6 +139,9 @@ impl Settle {
             params.push(column(&rows, |row| row.retry.is_deferred));
             params.push(column(&rows, |row| row.retry.batch_limit.and_then(|jobs| i32::try_from(jobs).ok())));
             params.push(column(&rows, |row| row.retry.is_spared));
+            params.push(column(&rows, |row| row.retry.resets));
+            params.push(column(&rows, |row| row.successor.as_ref().map(|it| it.kind)));
+            params.push(column(&rows, |row| row.successor.as_ref().map(|it| AsJson(&*it.payload))));
         }
         params
     }
@@ -150,6 +163,9 @@ pub(crate) enum Settled {
     Cancelled,
 }
 
+/// By job.
+pub(crate) type UnreadCounts = BTreeMap<i64, u64>;
+
 /// Reads the row of a brief settlement, which names nothing else.
 pub(super) fn accepted(row: &Row) -> Result<Vec<(RunId, Settled)>, ReadError> {
     let (ids, runs): (Option<Vec<i64>>, Option<Vec<i32>>) = (get(row, "ids")?, get(row, "runs")?);
@@ -158,6 +174,16 @@ pub(super) fn accepted(row: &Row) -> Result<Vec<(RunId, Settled)>, ReadError> {
         return Err(ReadError::new(format!("{} jobs and {} runs were accepted", ids.len(), runs.len())));
     }
     Ok(ids.into_iter().zip(runs).map(|(job, run)| (RunId { job, run }, Settled::Accepted)).collect())
+}
+
+/// The number of unread signals of each completed job that has some. The first row of any settlement has them.
+pub(super) fn unread(row: &Row) -> Result<UnreadCounts, ReadError> {
+    let pairs = get::<Option<Vec<i64>>>(row, "unread")?.unwrap_or_default();
+    let pairs = pairs.chunks(2).map(|pair| match *pair {
+        [job, signals] => Ok((job, signals.unsigned_abs())),
+        _ => Err(ReadError::new("a job without its number of unread signals")),
+    });
+    pairs.collect()
 }
 
 pub(super) fn settled(row: &Row) -> Result<(RunId, Settled), ReadError> {

@@ -10,8 +10,10 @@
 --   $13 deferred bool[]     its error has named the delay, so no duplicate ends it
 --   $14 batch_limits int[]  the most jobs in its next batch (6, 7; NULL: any number)
 --   $15 spared bool[]       the retry does not count as a failure
--- A job that someone asked to cancel ends as cancelled, unless its run has completed.
--- Rows: one per run of the input: job, run, answer
+--   $16 resets bool[]       the earlier failures no longer count (6, 7, 8)
+--   $17 next_kinds text[]  $18 next_payloads json[]   the successor of a completed job (NULL: none). None of its children may be in the input.
+-- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
+-- Rows: one per run of the input: job, run, unread (of all completed jobs, as parts/unread.sql), answer
 --   0 accepted
 --   1 refused: the claim is not this worker's any more, and its result was never stored
 --   2 busy: this worker still has the claim, but another transaction holds the row; try again later
@@ -28,18 +30,24 @@
 -- well. Such a job fails no other, because of least(), greatest() and ON CONFLICT. The older entry stays. If finished has the id
 -- already, the result goes to the journal.
 WITH result AS MATERIALIZED (
-  SELECT * FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
-                       $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[])
-    r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared)),
-held AS MATERIALIZED (
-  SELECT l.ctid AS tid, r.delay, r.note, r.attachment, r.carry, r.unstarted, r.waits, r.suspect, r.deferred, r.batch_limit,
+  SELECT r.*, r.outcome > {event.completed} OR r.next_kind IS NOT NULL AS obeys_cancel
+  FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
+              $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[])
+    r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared, resets, next_kind,
+       next_payload)),
+locked AS MATERIALIZED (
+  SELECT l.ctid AS tid, r.*,
          (r.outcome = {event.retried} AND NOT r.spared)::int AS failed,
-         CASE WHEN r.outcome > {event.completed} AND l.cancel_requested_at IS NOT NULL THEN {event.cancelled} ELSE r.outcome END AS event
+         CASE WHEN r.obeys_cancel AND l.cancel_requested_at IS NOT NULL THEN {event.cancelled} ELSE r.outcome END AS event
   FROM result r
   CROSS JOIN LATERAL (
     SELECT l.ctid, l.* FROM {schema}.live l
     WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
     FOR UPDATE SKIP LOCKED) l),
+held AS MATERIALIZED (
+  SELECT l.* FROM locked l
+  WHERE CASE WHEN l.next_kind IS NOT NULL AND l.event = {event.completed}
+             THEN {schema}.hand_over(l.id, l.next_kind, l.next_payload, $9::bool) ELSE true END),
 gone AS (
   DELETE FROM {schema}.live j USING held h WHERE h.event <= {event.cancelled} AND j.ctid = h.tid
   RETURNING j.*, h.event AS status, h.event AS outcome, (h.event = {event.dead})::int AS failed,
@@ -57,7 +65,7 @@ back AS (
   UPDATE {schema}.live j SET
     state            = CASE WHEN h.event < {event.released} AND h.delay > 0 THEN {state.scheduled} ELSE {ready} END,
     visible_at       = clock_timestamp() + make_interval(secs => CASE WHEN h.event < {event.released} THEN h.delay ELSE 0 END),
-    failure_count    = greatest(least(j.failure_count, j.run_count - h.failed), 0) + h.failed,
+    failure_count    = CASE WHEN h.resets THEN 0 ELSE greatest(least(j.failure_count, j.run_count - h.failed), 0) END + h.failed,
     carry            = CASE WHEN h.event < {event.released} THEN coalesce(h.carry, j.carry) ELSE j.carry END,
     losses           = CASE WHEN h.suspect THEN greatest(j.losses, 2) WHEN h.event < {event.released} THEN 0 ELSE j.losses END,
     deferred_run     = CASE WHEN h.deferred THEN j.run_count END,
@@ -74,24 +82,31 @@ noted AS (
   UNION ALL
   SELECT id, greatest(run_count, 0), status, $1::text, claimed_at, note, attachment, NULL FROM gone
   WHERE (status > {status.completed} OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
-  ON CONFLICT DO NOTHING)
-SELECT r.id AS job, r.run_count AS run, coalesce(
-  CASE WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone WHERE status = {status.cancelled}) THEN {settle.cancelled}
-       WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN {settle.accepted}
-       WHEN EXISTS (
-         SELECT 1 FROM {schema}.live l
-         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed} OFFSET 0) THEN {settle.busy}
-  END,
-  (SELECT CASE WHEN f.outcome = {event.cancelled} AND r.outcome > {event.completed} THEN {settle.cancelled}
-               WHEN f.outcome = r.outcome THEN {settle.landed}
-               WHEN f.outcome = {event.completed} THEN {settle.completed} END
-   FROM {schema}.finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text),
-  (SELECT CASE WHEN e.event = {event.cancelled} AND r.outcome > {event.completed} THEN {settle.cancelled}
-               WHEN e.event = r.outcome THEN {settle.landed}
-               WHEN e.event = {event.completed} THEN {settle.completed} END
-   FROM {schema}.journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text),
-  -- Nothing is left of a job that was discarded.
-  CASE WHEN $9::bool AND r.outcome = {event.completed} AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = r.id OFFSET 0)
-         AND NOT EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = r.id OFFSET 0) THEN {settle.landed} END,
-  {settle.refused})::smallint AS answer
-FROM result r
+  ON CONFLICT DO NOTHING),
+answered AS MATERIALIZED (
+  SELECT r.id, r.run_count, r.outcome, coalesce(
+    CASE WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone WHERE status = {status.cancelled}) THEN {settle.cancelled}
+         WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN {settle.accepted}
+         WHEN EXISTS (
+           SELECT 1 FROM {schema}.live l
+           WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed} OFFSET 0) THEN {settle.busy}
+    END,
+    (SELECT CASE WHEN f.outcome = {event.cancelled} AND r.obeys_cancel THEN {settle.cancelled}
+                 WHEN f.outcome = r.outcome THEN {settle.landed}
+                 WHEN f.outcome = {event.completed} THEN {settle.completed} END
+     FROM {schema}.finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text),
+    (SELECT CASE WHEN e.event = {event.cancelled} AND r.obeys_cancel THEN {settle.cancelled}
+                 WHEN e.event = r.outcome THEN {settle.landed}
+                 WHEN e.event = {event.completed} THEN {settle.completed} END
+     FROM {schema}.journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text),
+    -- Nothing is left of a job that was discarded.
+    CASE WHEN $9::bool AND r.outcome = {event.completed} AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = r.id OFFSET 0)
+           AND NOT EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = r.id OFFSET 0) THEN {settle.landed} END,
+    {settle.refused})::smallint AS answer
+  FROM result r)
+SELECT a.id AS job, a.run_count AS run, a.answer, (
+  SELECT
+    {unread}
+  FROM answered done
+  WHERE done.answer = {settle.completed} OR done.outcome = {event.completed} AND done.answer IN ({settle.accepted}, {settle.landed})) AS unread
+FROM answered a

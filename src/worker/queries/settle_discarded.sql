@@ -5,4 +5,6 @@
 -- Index: live_pkey, then TIDs; payload_pkey for large payloads only; journal_pkey.
 WITH
 {discarded}
-SELECT array_agg(id) AS ids, array_agg(run_count) AS runs FROM done
+SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
+  {unread} AS unread
+FROM done

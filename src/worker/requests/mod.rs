@@ -23,6 +23,7 @@ use crate::job::id::RunId;
 use crate::job::info::JobInfo;
 use crate::sql::Operation;
 use crate::sql::notification::CancelledJobs;
+use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
 
 /// The most steps that one statement stores, and the bytes after which it takes no more.
@@ -93,6 +94,10 @@ impl Duty for Requests {
             }
             HandlerRequest::StoreStep(step) => {
                 self.add_step(step);
+                return None;
+            }
+            HandlerRequest::Progressed => {
+                cx.out.direct(Directive::Progressed(id));
                 return None;
             }
             HandlerRequest::Checkpoint { carry, sender } => checkpoint(Checkpoint { worker, id, carry }, sender),

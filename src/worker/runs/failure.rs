@@ -35,5 +35,5 @@ pub(super) fn next_attempt(
         Some(call) if is_spared || call.is_halved && after.is_none() => Some(call.jobs.div_ceil(2)),
         _ => run.batch_limit,
     };
-    Some((delay, RetryTerms { is_deferred: after.is_some(), batch_limit, is_spared }))
+    Some((delay, RetryTerms { is_deferred: after.is_some(), batch_limit, is_spared, ..RetryTerms::default() }))
 }

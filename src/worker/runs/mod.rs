@@ -231,6 +231,13 @@ impl Runs {
         }
     }
 
+    /// The run has stored a new step.
+    pub(super) fn progressed(&mut self, id: RunId) {
+        if let Some(run) = self.runs.get_mut(&id).filter(|run| self.rules.policy_of(Some(run.kind)).in_a_row) {
+            (run.failure_count, run.has_reset_failures) = (0, true);
+        }
+    }
+
     fn stop(&mut self, id: RunId) {
         let Some(run) = self.runs.get_mut(&id) else { return };
         run.handler = if run.row == RowState::Unsettled { HandlerState::StoppedLate } else { HandlerState::Stopped };

@@ -78,26 +78,28 @@ impl RunResult {
             _ => CountsAs::Settled,
         };
         let kept = run.parent.is_some() && rules.config.discard_completed;
-        Box::new(Self { kept, ..Self::of_run(run, of_report(rules, id, run, report), counts_as) })
+        Box::new(Self { kept, ..Self::of_run(rules, run, of_report(rules, id, run, report), counts_as) })
     }
 
     pub(super) fn timed_out(rules: &Rules, id: RunId, run: &Run) -> Box<Self> {
-        Box::new(Self::of_run(run, of_timeout(rules, id, run), CountsAs::TimedOut))
+        Box::new(Self::of_run(rules, run, of_timeout(rules, id, run), CountsAs::TimedOut))
     }
 
-    fn of_run(run: &Run, settlement: Settlement, counts_as: CountsAs) -> Self {
+    fn of_run(rules: &Rules, run: &Run, mut settlement: Settlement, counts_as: CountsAs) -> Self {
+        let pauses = settlement.outcome == JournalEvent::Paused;
+        settlement.retry.resets = run.has_reset_failures || pauses && rules.policy_of(Some(run.kind)).in_a_row;
         Self { settlement, kind: Some(run.kind), counts_as, kept: false, parent: run.parent }
     }
 }
 
 /// The result to store for a run that has ended like this.
 fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settlement {
-    let RunReport { end, carry, attachment, degraded, waits, .. } = report;
+    let RunReport { end, carry, attachment, degraded, waits, successor, .. } = report;
     let note = |text: Option<String>| join_notes(text, degraded.clone());
     let retried = |text: String| of_failure(rules, id, run, None, note(Some(text)));
     match end {
         RunEnd::Completed { note: text } => {
-            Settlement { attachment, note: note(text), ..bare(id, JournalEvent::Completed) }
+            Settlement { attachment, successor, note: note(text), ..bare(id, JournalEvent::Completed) }
         }
         // This applies only if the handler's transaction was not committed.
         RunEnd::CompletedItself(method) => {
@@ -175,6 +177,7 @@ fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         suspect: false,
         waits: Vec::new(),
         retry: RetryTerms::default(),
+        successor: None,
     }
 }
 

@@ -19,6 +19,8 @@ pub(crate) struct Run {
     pub(super) failed_call: Option<FailedCall>,
     /// Failures before this run.
     pub(super) failure_count: i32,
+    /// It has stored a new step, and its kind counts only failures in a row.
+    pub(super) has_reset_failures: bool,
     /// The job may have ended a worker, or made its batch panic.
     pub(super) suspect: bool,
     /// The job that waits for the end of this one.
@@ -97,6 +99,7 @@ impl Run {
             batch_limit: job.batch_limit,
             failed_call: None,
             failure_count: job.failure_count,
+            has_reset_failures: false,
             suspect: job.suspect,
             parent: job.parent,
             has_children: false,

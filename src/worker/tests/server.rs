@@ -277,6 +277,7 @@ impl Server {
     pub(crate) fn execute(&mut self, statement: &AnyStatement) -> Reply {
         if let Some(SettleAndClaim { settle, claim }) = statement.get() {
             Reply::new::<SettleAndClaim>(Exchanged {
+                unread: Default::default(),
                 settled: settle.as_ref().map(|settle| self.settle(settle)).unwrap_or_default(),
                 claim: claim.as_ref().map(|claim| self.claim(claim)),
             })

@@ -104,6 +104,7 @@ pub(super) fn kind(name: &'static str) -> KindRule {
         timeout: None,
         backoff: Backoff::default(),
         attempts: None,
+        in_a_row: false,
         follow_up: None,
         cap: None,
         reserved: 0,

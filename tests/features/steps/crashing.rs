@@ -79,3 +79,9 @@ fn a_scenario_without_jobs_or_with_an_error_of_its_own_fails() {
     let failure = smol::block_on(test.run_async(async |_| Err("no bank".into()))).expect_err("it fails");
     assert_eq!(failure.to_string(), "the scenario fails without a crash: no bank");
 }
+
+#[test]
+fn a_failure_has_the_errors_of_dead_jobs() {
+    let failure = crash(Front::Threads, true, &[Op::DieUntil("never".to_owned())]).expect_err("it fails");
+    assert!(failure.to_string().ends_with("\njob 1 (flow) is dead: it dies"), "{failure}");
+}

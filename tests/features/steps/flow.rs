@@ -75,6 +75,14 @@ pub(super) enum Op {
     Import(Vec<Flow>, bool),
     /// As `Repeat`, and each transaction also attaches its round and completes the job.
     RepeatToTheEnd(usize),
+    ContinueAs(Flow),
+    /// Notes the next "message", or closes that series after this time.
+    LastMessage(String, Duration),
+    Emit(String),
+    /// Fails in the runs with these numbers.
+    FailIn(Vec<u32>),
+    /// Fails after a step whose transaction it has rolled back.
+    RollBack,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -282,6 +290,19 @@ macro_rules! handler {
                                     transaction.commit()$($await)*?;
                                 }
                             }
+                        }
+                        Op::ContinueAs(next) => return context.continue_as(next),
+                        Op::LastMessage(wait, timeout) => {
+                            notes.note(format!("{:?}", context.next_signal_or_close::<i32>(wait, "message", *timeout)$($await)*?));
+                        }
+                        Op::Emit(item) => context.emit(item),
+                        Op::FailIn(runs) if runs.contains(&context.run_count()) => return Err("it fails".into()),
+                        Op::FailIn(_) => {}
+                        Op::RollBack => {
+                            $transaction!(transaction, notes);
+                            context.step_in(&$($mut)? transaction, name, $work!(_, Ok(())))$($await)*?;
+                            transaction.rollback()$($await)*?;
+                            return Err("it fails".into());
                         }
                         Op::Stall => {
                             notes.note("held");

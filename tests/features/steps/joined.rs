@@ -6,7 +6,7 @@ use futures_lite::future::{or, try_zip, zip};
 use futures_util::future::try_join_all;
 use venturi::JournalEvent::{Completed, Dead, Paused, Retried};
 use venturi::r#async::Steps;
-use venturi::{Attempts, Context, FirstOf};
+use venturi::{Attempts, CancellationToken, Context, FirstOf, RequeueOptions};
 
 use super::*;
 
@@ -40,6 +40,8 @@ pub(super) enum Joined {
     TwoTimeouts,
     /// A step begins while the winner of two signals is being stored.
     LateStepAndSignals,
+    /// Within a step, "charge" has one of its own, and ends after "draft" beside it. Then "publish" follows, and the job dies.
+    ChargeAndDraft,
 }
 
 /// Stays pending for longer than a wait that asks the server nothing.
@@ -66,6 +68,19 @@ async fn late_step_and_signals(context: &Context<()>, notes: &Notes) -> Result<(
     };
     let wait = or(context.signal::<i32>("a", DAY), context.signal::<i32>("b", DAY));
     try_zip(late, async { wait.await.map(|_| notes.note("wait")) }).await.map(drop)
+}
+
+async fn charge_and_draft(context: &Context<()>, notes: &Notes) -> Result<(), TaskError> {
+    let noted = |name: &'static str| context.step(name, move || async move { Ok(notes.note(name)) });
+    let stored = CancellationToken::new();
+    let charge = context.step("charge", || async {
+        stored.cancelled().await;
+        noted("capture").await
+    });
+    let draft = async { noted("draft").await.map(|_| stored.cancel()) };
+    context.step("order", || async { try_zip(charge, draft).await.map(drop) }).await?;
+    noted("publish").await?;
+    Err(TaskError::permanent("it dies"))
 }
 
 impl venturi::r#async::Handler<&'static Notes> for Joined {
@@ -111,6 +126,7 @@ impl venturi::r#async::Handler<&'static Notes> for Joined {
             | Self::TwoTimeouts => winner = self.race(context, notes).await?,
             Self::FailingStepBeforeSleep => zip(async { mail.await.and(nap("a").await) }, fail()).await.0?,
             Self::LateStepAndSignals => late_step_and_signals(context, notes).await?,
+            Self::ChargeAndDraft => charge_and_draft(context, notes).await?,
             Self::SleepBesideUnpolledStep => {
                 let mut mail = pin!(
                     context.step("mail", || async { Ok((notes.note("mail"), std::future::pending::<()>().await).0) })
@@ -316,4 +332,14 @@ fn a_late_signal_does_not_move_the_timeout_of_its_wait() {
     }
     place.work();
     assert_eq!(place.take_notes(), ["a"]);
+}
+
+#[test]
+fn a_requeue_from_a_step_keeps_the_step_beside_it_but_not_the_one_around_it() {
+    let place = Place::new(Front::Futures);
+    let job = place.queue.enqueue(Joined::ChargeAndDraft).expect("enqueued").id;
+    assert_eq!((place.work(), place.take_notes()), (vec![Dead], names(["draft", "capture", "publish"]).to_vec()));
+    let done = place.queue.requeue_workflow(job, RequeueOptions::new().from_step("draft")).expect("an answer");
+    assert_eq!(done.forgotten_steps, ["draft", "order", "publish"]);
+    assert_eq!((place.work(), place.take_notes()), (vec![Dead], names(["draft", "publish"]).to_vec()));
 }

@@ -6,11 +6,14 @@ mod blocked_calls;
 mod crashing;
 mod family;
 mod flow;
+mod handovers;
+mod in_a_row;
 mod interrupted;
 mod isolation;
 mod joined;
 mod late_signals;
 mod locked;
+mod long_chat;
 mod names;
 mod repairs;
 mod restored;
@@ -18,6 +21,7 @@ mod results;
 mod retrying;
 mod series;
 mod signals;
+mod unread;
 mod versions;
 mod waits;
 
@@ -268,6 +272,7 @@ impl Place {
                     .register::<Plan>()
                     .register::<Measure>()
                     .register::<flow::Flow>()
+                    .register::<in_a_row::Patient>()
                     .concurrency(1);
                 worker
                     .priority_ratio(None)
@@ -282,6 +287,7 @@ impl Place {
                     .register::<Plan>()
                     .register::<Measure>()
                     .register::<flow::Flow>()
+                    .register::<in_a_row::Patient>()
                     .register::<joined::Joined>()
                     .concurrency(1);
                 worker.priority_ratio(None).backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain().await

@@ -236,3 +236,17 @@ fn the_test_across_versions_finds_a_renamed_charge_and_changed_types_without_any
     let waits = across::<FIRST, RENAMES_THE_SIGNAL>(Front::Threads, "", false).expect_err("it fails");
     assert!(waits.message.contains("has not ended (waits for signal: reviewed)"), "{waits}");
 }
+
+#[test]
+fn the_timeline_shows_the_answers_of_markers() {
+    both(|place| {
+        let job = place.start(&[step("charge"), Op::Nap(DAY)]);
+        place.work();
+        let [scan, mail] = ["scan", "mail"].map(|name| Op::Mark(name.to_owned()));
+        place.deploy(job, &[scan, Op::Nap(DAY), mail]);
+        place.pass(2 * DAY);
+        place.work();
+        let markers = place.spans(job).into_iter().filter(|span| span.starts_with("changed"));
+        assert_eq!(Vec::from_iter(markers), ["changed \"scan\": false", "changed \"mail\": true"]);
+    });
+}

@@ -2,6 +2,7 @@
 
 use axum::extract::Query;
 use maud::{Markup, html};
+use serde_json::value::RawValue;
 use venturi::{ChildCounts, JobId, JobInfo, JobStatus, PendingState, UnreadSignal, WaitsFor};
 
 use super::{button, notice, question, repair};
@@ -19,6 +20,10 @@ use crate::timeline::timeline;
 use crate::visit::Visit;
 use crate::which::Which;
 
+/// The page lists so many unread signals, with so many characters of each value.
+const MOST_UNREAD: usize = 20;
+const LONGEST_VALUE: usize = 80;
+
 #[derive(serde::Deserialize)]
 pub(crate) struct Asked {
     #[serde(default)]
@@ -34,7 +39,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let job = visit.queue().job(id).await?.ok_or_else(|| Failure::no_job(id))?;
     let after = asked.after.as_deref().map(str::parse).transpose()?;
     let past = visit.queue().timeline(id, after).await?;
-    let unread = if job.status.is_finished() { visit.queue().unread_signals(id).await? } else { Vec::new() };
+    let unread = visit.queue().unread_signals(id).await?;
     let items =
         if visit.access.shows_payloads() { visit.queue().recent_output(id, NEWEST_ITEMS).await? } else { Vec::new() };
     let body = html! {
@@ -43,7 +48,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
         (actions(&visit.access, &job, past.children))
         (signals(&visit.access, &job))
         (repair::from_step(&visit.access, &job, &past.spans))
-        (unread_signals(&unread))
+        (unread_signals(&visit.access, &job, &unread))
         (output(id, &items, asked.output))
         section {
             h2 { "Timeline" }
@@ -182,16 +187,42 @@ pub(crate) fn signal_form(id: JobId, seen: Seen, name: &str, value: &str) -> Mar
     }
 }
 
-/// The timeline has their values.
-fn unread_signals(signals: &[UnreadSignal]) -> Markup {
+fn unread_signals(access: &Access, job: &JobInfo, signals: &[UnreadSignal]) -> Markup {
+    // A run may have read them already, and a completed job never will.
+    let may_set_aside = !matches!(job.status, JobStatus::Claimed | JobStatus::Completed);
     html! {
         @if !signals.is_empty() {
             section {
                 h2 { "Signals that it has not read" }
-                ul { @for signal in signals { li { code { (signal.name) } ", sent " (when(signal.sent_at)) } } }
+                ul.unread {
+                    @for signal in signals.iter().take(MOST_UNREAD) {
+                        li {
+                            p {
+                                code { (signal.name) } " " (signal.number) ", sent " (when(signal.sent_at))
+                                @if access.shows_payloads() { ": " code { (beginning_of(signal)) } }
+                            }
+                            @if may_set_aside { (set_aside(access, job, signal)) }
+                        }
+                    }
+                }
+                @if signals.len() > MOST_UNREAD { p { "And " (signals.len() - MOST_UNREAD) " more." } }
             }
         }
     }
+}
+
+/// The timeline has more of its value.
+fn beginning_of(signal: &UnreadSignal) -> String {
+    let value = signal.value::<Box<RawValue>>().map(|json| json.get().to_owned()).unwrap_or_default();
+    let more = if value.chars().nth(LONGEST_VALUE).is_some() { "…" } else { "" };
+    value.chars().take(LONGEST_VALUE).chain(more.chars()).collect()
+}
+
+fn set_aside(access: &Access, job: &JobInfo, signal: &UnreadSignal) -> Markup {
+    let (id, number) = (job.id.to_string(), signal.number.to_string());
+    let fields = [("id", &*id), ("name", &signal.name), ("number", &number)];
+    let explanation = "The job will never get this signal. It stays in the timeline.";
+    question(access, "Set aside", explanation, button(access, "set_aside", &fields, "Set it aside"))
 }
 
 fn actions(access: &Access, job: &JobInfo, children: ChildCounts) -> Markup {

@@ -90,6 +90,9 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "not_needed" => {
             "The job has this signal already, or has stopped waiting for it. A late signal stays for a later wait."
         }
+        "takes_none" => "The job has already ended, or has closed this series. The signal was not stored.",
+        "set_aside" => "The signal is set aside. If the job has failed, retry it.",
+        "not_unread" => "The signal was read or set aside meanwhile, so nothing was changed.",
         "requeued" => "The job is pending again.",
         "requeued_family" => "The job is pending again, together with its failed children.",
         "requeued_without" => {

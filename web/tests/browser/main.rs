@@ -73,6 +73,8 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("", &[], "Delete them for good", "1 deleted"),
     ("jobs", &[], "Replay…", "Replay the waiting workflows"),
     ("", &[], "Replay them", "0 ready for a replay"),
+    ("job?id=11", &[], "Set aside…", "The job will never get this signal."),
+    ("", &[], "Set it aside", "The signal is set aside."),
     ("job?id=11", &[("step", "pages")], "Preview", "The effects of the forgotten steps happen again."),
     ("job?id=11", &[], "Preview the retry…", "Children that run again"),
     ("", &[], "Requeue it", "The job is pending again."),

@@ -2,7 +2,7 @@
 --   $1 parent bigint  $2 most int   how many rows of each table to read
 --   $3 examined int                 how many of the oldest unfinished children to check for failures and cooldowns
 -- Rows: one: total, unfinished, completed, dead, cancelled, retrying, cooling_down bigint, cools_until timestamptz, is_exact bool.
--- Locks: none.  Index: live_children, finished_children, journal_pkey, journal_run, kind_state_pkey, lane_pkey.
+-- Locks: none.  Index: live_children, finished_children, journal_pkey, journal_run, journal_step, kind_state_pkey, lane_pkey.
 -- The journal also counts deleted children. A requeue of a completed job forgets its earlier ones, although they may still be there.
 WITH pending AS MATERIALIZED (
   SELECT l.* FROM (
@@ -28,7 +28,12 @@ SELECT (SELECT count(*) FROM retrying) AS retrying,
   count(*) FILTER (WHERE c.status = {status.pending}) AS unfinished, count(*) FILTER (WHERE c.status = {status.completed}) AS completed,
   count(*) FILTER (WHERE c.status = {status.dead}) AS dead, count(*) FILTER (WHERE c.status = {status.cancelled}) AS cancelled,
   greatest(count(*) FILTER (WHERE c.status = {status.pending}), count(*) FILTER (WHERE c.status > {status.pending})) < $2::int AS is_exact,
-  greatest(count(*), (SELECT j.children FROM {schema}.jobs j WHERE j.id = $1::bigint LIMIT 1)) AS total
+  greatest(count(*), (SELECT j.children FROM {schema}.jobs j WHERE j.id = $1::bigint LIMIT 1) - coalesce((
+    -- Its successor has these.
+    SELECT (e.attachment ->> 'children')::bigint FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = $1::bigint AND e.note BETWEEN 'continue_as (successor)' AND 'continue_as (successor)' AND e.event > {event.before_steps}
+      AND (e.event = {event.signal}) = false AND e.part_of IS NOT NULL
+    ORDER BY e.note LIMIT 1), 0)) AS total
 FROM (
   (SELECT {status.pending} AS status FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
    WHERE l.parent BETWEEN $1::bigint AND $1::bigint ORDER BY l.parent, l.id LIMIT $2::int)

@@ -30,6 +30,9 @@ run AS MATERIALIZED (
 SELECT e.entry, e.run_no, e.event, e.at, e.claimed_by, left(e.note, 2000) AS note, e.waits, e.part_of,
   CASE WHEN e.part_of IS NULL OR e.event = {event.signal} OR e.attachment::text ^@ '{"forgotten"' THEN left(e.attachment::text, 2000) END AS result,
   CASE WHEN e.part_of IS NOT NULL AND e.attachment::text ^@ '{"failed"' THEN left(e.attachment -> 'failed' ->> 2, 2000) END AS error,
+  CASE WHEN e.part_of IS NOT NULL AND e.event = {event.step}
+    AND (e.attachment::text ^@ ANY (ARRAY['{"changed"', '{"successor"', '{"predecessor"']) OR e.note = e.part_of || ' (set aside)')
+    THEN left(e.attachment::text, 2000) END AS mark,
   e.claimed_at IS NOT NULL AND e.event = {event.signal} AS is_too_late,
   e.claimed_at AS step_began, CASE WHEN e.entry IS NULL THEN nullif(j.status, j.outcome) END AS ended_as,
   own.claimed_at AS run_began, CASE WHEN e.run_no < j.run_count THEN next.claimed_at ELSE j.at END AS wait_ended,

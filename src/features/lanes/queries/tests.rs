@@ -323,6 +323,7 @@ fn the_lane_is_kept_in_all_ways_to_enqueue_and_after_each_end() {
     let lost = db.rows("SELECT id, run_count FROM {schema}.live WHERE state = 2");
     let rows = lost.iter().map(|row| RunId { job: row.get(0), run: row.get(1) });
     let rows = rows.map(|id| crate::job::lost_claim::ClaimRecovery {
+        resets: false,
         id,
         claimed_by: ME.into(),
         dead: false,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use super::children::{ends, last_end, store_ends};
-use super::signal_waits::{find_next, report_unreadable, taken_signal};
+use super::signal_waits::{close_if_empty, find_next, report_unreadable, taken_signal};
 use super::steps::store_part;
 use super::waits::{Receipt, Standing, store_winner, wait};
 use crate::error::{Error, ErrorKind};
@@ -14,7 +14,7 @@ use crate::handler::steps::signals::{Next, Signal, Wanted};
 use crate::handler::steps::winner::Winner;
 use crate::handler::steps::{Part, Step, check_name};
 use crate::job::wait::{Cause, Limit, Wait};
-use crate::text::Json;
+use crate::text::{self, Json};
 
 /// How the signals of a `first_of` stand.
 struct Arrivals<'a, R> {
@@ -65,7 +65,7 @@ fn check_names<R>(step: &Step, waits: &FirstOf<'_, R>) -> Result<(), Error> {
 }
 
 async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, TaskError> {
-    let FirstOf { signals, children, deadline, cancels_losers } = waits;
+    let FirstOf { signals, children, deadline, cancels_losers, closes_series } = waits;
     let mut blocked = Vec::new();
     let mut losers = Vec::new();
     let mut ended = Vec::new();
@@ -78,6 +78,12 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
             ended.push((last_end(&ends.jobs), name, ends.jobs, then));
         }
     }
+    let deadline = deadline.map(|(timing, result)| (step.end(Cause::Timeout, timing), result));
+    if let Some(last) =
+        signals.first().filter(|_| closes_series && deadline.as_ref().is_some_and(|(end, _)| end.is_now()))
+    {
+        close_if_empty(step, &last.name, last.fits).await?;
+    }
     let Arrivals { first: came, missing, unreadable } = arrivals(step, signals).await?;
     let ended = ended.into_iter().min_by_key(|it| it.0);
     let first = ended.iter().map(|it| it.0).chain(came.iter().map(|it| it.at)).min();
@@ -86,7 +92,7 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
             report_unreadable(step, &name, values).await?;
         }
     }
-    let deadline = deadline.map(|(timing, result)| (step.end(Cause::Timeout, timing), result));
+    let deadline = deadline.filter(|_| !closes_series || came.is_none());
     // The losers are cancelled before the winner is stored, because a replay cancels nothing. Their ends are too late to win.
     match (deadline, came, ended) {
         (Some((end, result)), ..) if first.map_or(end.is_now(), |first| end.at.is_some_and(|at| at < first)) => {
@@ -96,7 +102,7 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
         }
         (_, Some(Arrival { awaited: AwaitedSignal { name, read, .. }, nth, value, at }), _) if first == Some(at) => {
             step.reserve_signal(&name, nth);
-            let result = step.decoded(read(&value))?;
+            let result = step.decoded(read(&value).map_err(|error| blocks_series(error, nth)))?;
             step.cancel(losers).await?;
             Ok(Standing::Takes(result, at, Receipt::FirstOf(Winner { cause: Cause::Signal, name, nth })))
         }
@@ -130,6 +136,15 @@ async fn arrivals<'a, R>(step: &Step, signals: Vec<AwaitedSignal<'a, R>>) -> Res
         }
     }
     Ok(arrivals)
+}
+
+/// Names the remedy for a pushed value that the wait can't decode. It has passed over other values.
+fn blocks_series(error: Error, nth: u32) -> Error {
+    let what = format!(
+        "{}; deploy code that reads it, or set the unread signal with the number {nth} aside",
+        text::chain(&error)
+    );
+    Error::new(error.kind(), what)
 }
 
 /// One of the waits of this `first_of`.

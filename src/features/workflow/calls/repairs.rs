@@ -6,7 +6,9 @@ use crate::features::admin::calls::{has_changed, read_expected};
 use crate::features::admin::outcomes::RequeueOutcome;
 use crate::features::admin::queries::requeue::RequeueFrom;
 use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::features::workflow::queries::{ReadUnread, SetSignalAside};
 use crate::features::workflow::requeue::{RequeueOptions, RequeuedWorkflow};
+use crate::handler::steps::check_name;
 use crate::handler::steps::children::Range;
 use crate::handler::steps::record::Cut;
 use crate::handler::steps::unread::UnreadSignal;
@@ -15,7 +17,26 @@ use crate::job::info::JobStatus;
 use crate::queue::runner::{Runner, unexpected_answer};
 
 pub(crate) async fn unread_signals(queue: &impl Runner, id: JobId) -> Result<Vec<UnreadSignal>, Error> {
-    Ok(record(queue, id).await?.unread_signals())
+    let mut signals = Vec::new();
+    let mut next = Some(0);
+    while let Some(after) = next {
+        let page = queue.run(ReadUnread { job: id.get(), after }).await?;
+        signals.extend(page.signals);
+        next = page.next;
+    }
+    Ok(signals)
+}
+
+pub(crate) async fn set_signal_aside(queue: &impl Runner, id: JobId, name: &str, number: u32) -> Result<bool, Error> {
+    check_name(name)?;
+    let Ok(nth) = i32::try_from(number) else { return Ok(false) };
+    let by = queue.user().map(|user| user.to_string());
+    queue.run(SetSignalAside { job: id.get(), name: name.to_owned(), nth, by }).await?.ok_or_else(|| {
+        let what = format!(
+            "setting a signal aside: job {id} is running, and may have read the signal; try again when the run has ended"
+        );
+        Error::new(ErrorKind::Conflict, what)
+    })
 }
 
 pub(crate) async fn requeue_workflow(

@@ -1,4 +1,4 @@
-//! `signal` and `next_signal`, and how a wait finds its signal.
+//! `signal`, `next_signal` and `next_signal_or_close`, and how a wait finds its signal.
 
 use std::time::{Duration, SystemTime};
 
@@ -23,6 +23,26 @@ pub(crate) async fn next_signal<T: DeserializeOwned>(
     timeout: Duration,
 ) -> Result<Option<T>, TaskError> {
     first_of(step, FirstOf::new().signal(name, Some).timeout(timeout, None)).await
+}
+
+pub(crate) async fn next_signal_or_close<T: DeserializeOwned>(
+    step: &Step,
+    name: &str,
+    timeout: Duration,
+) -> Result<Option<T>, TaskError> {
+    first_of(step, FirstOf { closes_series: true, ..FirstOf::new().signal(name, Some).timeout(timeout, None) }).await
+}
+
+/// Closes a series, unless it has another signal. The closing entry takes the next number, so either it or a sender comes first.
+pub(super) async fn close_if_empty(step: &Step, name: &str, fits: Fits) -> Result<(), Error> {
+    loop {
+        let next = find_next(step, &[(name, fits)], Wanted::Untaken).await?.pop();
+        let Next { nth, signal, .. } = next.ok_or_else(|| Error::defect("a wait has lost its signal"))?;
+        if signal.is_some() || step.signal(name, nth - 1).is_some_and(|last| last.closes_series()) {
+            return Ok(());
+        }
+        step.earlier(step.store(step.closing(name, nth)).await?)?;
+    }
 }
 
 pub(crate) async fn signal<T: DeserializeOwned>(step: &Step, timeout: Duration) -> Result<Option<T>, TaskError> {
@@ -105,7 +125,7 @@ pub(super) async fn find_next(step: &Step, names: &[(&str, Fits)], wanted: Wante
         }
         asked = missing;
         for entry in step.find_signals(asked.clone()).await? {
-            step.learn_signal(entry.name.clone(), Signal::of(&entry));
+            step.learn_found(&entry);
         }
     }
 }

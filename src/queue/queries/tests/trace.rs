@@ -37,7 +37,7 @@ impl Db {
 
     fn recover_one(&mut self, id: RunId, dead: bool) {
         self.expire();
-        let row = ClaimRecovery { id, claimed_by: ME.into(), dead, suspect: false, delay: 0.0 };
+        let row = ClaimRecovery { resets: false, id, claimed_by: ME.into(), dead, suspect: false, delay: 0.0 };
         let rows = self.ask(Recover { rows: vec![row] });
         assert_eq!(rows.len(), 1);
     }

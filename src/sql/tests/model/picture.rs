@@ -43,7 +43,7 @@ fn all(lines: &[Line]) -> String {
 
 /// What an answer says.
 pub(super) fn answer(reply: &Reply) -> Vec<Line> {
-    if let Some(Exchanged { settled, claim }) = reply.get::<SettleAndClaim>() {
+    if let Some(Exchanged { settled, claim, .. }) = reply.get::<SettleAndClaim>() {
         let settled = settled.iter().map(|(id, answer)| plain(format!("settled {id} {answer:?}")));
         settled.chain(claim.iter().flat_map(claimed)).collect()
     } else if let Some(rows) = reply.get::<Stale>() {
@@ -195,7 +195,7 @@ fn job(id: i64, row: &ModelRow, state: &str, asked: bool, times: [Option<Duratio
 
 /// What an answer is an example of.
 pub(super) fn sorts(statement: &AnyStatement, reply: &Reply) -> Vec<&'static str> {
-    if let Some(Exchanged { settled, claim }) = reply.get::<SettleAndClaim>() {
+    if let Some(Exchanged { settled, claim, .. }) = reply.get::<SettleAndClaim>() {
         let jobs = claim.iter().flat_map(|claim| &claim.jobs);
         let jobs = jobs.map(|job| if job.expired { "claimed too late" } else { "claimed" });
         settled.iter().map(|(_, answer)| settled_sort(*answer)).chain(jobs).collect()

@@ -300,6 +300,7 @@ impl Stage<'_> {
                 is_deferred: result.unstarted,
                 batch_limit: result.carry.is_some().then_some(7),
                 is_spared: result.suspect,
+                resets: result.unstarted,
             },
             suspect: result.suspect,
             ..bare(id, ending(result.end))
@@ -418,7 +419,14 @@ impl Stage<'_> {
         let row = |it: &script::Recovery| {
             let (id, by) = claims.get(usize::from(it.claim) % claims.len().max(1))?.clone();
             let claimed_by = if it.wrong { "somebody else".to_owned() } else { by };
-            Some(ClaimRecovery { id, claimed_by, dead: it.dead, suspect: id.job % 2 == 0, delay: seconds(it.delay) })
+            Some(ClaimRecovery {
+                resets: false,
+                id,
+                claimed_by,
+                dead: it.dead,
+                suspect: id.job % 2 == 0,
+                delay: seconds(it.delay),
+            })
         };
         let rows = rows.iter().filter_map(row).filter(|row| jobs.insert(row.id.job)).collect();
         self.both(&Recover { rows }.into())

@@ -178,7 +178,8 @@ fn a_result_of_a_claim_that_was_recovered_is_refused_not_landed() {
             db.request_cancel(run.job);
         }
         db.expire();
-        let rows = vec![ClaimRecovery { id: run, claimed_by: ME.into(), dead, suspect: false, delay: 50.0 }];
+        let rows =
+            vec![ClaimRecovery { resets: false, id: run, claimed_by: ME.into(), dead, suspect: false, delay: 50.0 }];
         let rows = db.ask(Recover { rows });
         assert_eq!(rows.len(), 1);
         for ending in [JournalEvent::Completed, JournalEvent::Dead, JournalEvent::Cancelled, JournalEvent::Retried] {
@@ -249,7 +250,7 @@ fn an_exchange_settles_and_claims_in_one_transaction() {
         claim: Some(claim(ME)),
     };
     assert_eq!((exchange.name(), exchange.commands().len()), ("exchange", 2));
-    let Exchanged { settled, claim: Some(claimed) } = db.ask(exchange) else { panic!() };
+    let Exchanged { settled, claim: Some(claimed), .. } = db.ask(exchange) else { panic!() };
     assert_eq!(settled, [(run, Settled::Accepted)]);
     let claimed: Vec<RunId> = claimed.jobs.iter().map(|job| job.id).collect();
     assert_eq!(
@@ -356,7 +357,7 @@ fn a_brief_settlement_and_a_claim_are_one_statement_that_tells_them_apart() {
                 }),
             };
             assert_eq!(exchange.commands().len(), if discard { 2 } else { 1 });
-            let Exchanged { settled, claim: Some(claimed) } = db.ask(exchange) else { panic!() };
+            let Exchanged { settled, claim: Some(claimed), .. } = db.ask(exchange) else { panic!() };
             assert_eq!(settled, [(ours, Settled::Accepted)]);
             assert_eq!((ids(&claimed), claimed.malformed.len()), (next[..2].to_vec(), 0));
             assert!(claimed.looked == 3 && claimed.looked_for.is_some_and(|took| (0.0..1.0).contains(&took)));

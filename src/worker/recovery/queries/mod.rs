@@ -49,6 +49,7 @@ fn stale_row(row: &Row) -> Result<LostClaim, ReadError> {
         id: run_id(row)?,
         kind: get(row, "kind")?,
         failure_count: get(row, "failure_count")?,
+        resets: get(row, "resets")?,
         claimed_by: get(row, "claimed_by")?,
         found_at: get(row, "at")?,
         policy: policy(row)?,
@@ -61,7 +62,7 @@ fn policy(row: &Row) -> Result<Policy, ReadError> {
         attempts: get::<Option<i32>>(row, "attempts")?.map(i32::unsigned_abs),
         backoff: Backoff::stored(time::seconds(delay), time::seconds(get(row, "least_delay")?)),
         jitter: get(row, "jitter")?,
-        follow_up: None,
+        ..Policy::default()
     })
 }
 
@@ -101,6 +102,7 @@ impl Operation for Recover {
             column(&rows, |row| row.dead),
             column(&rows, |row| seconds(row.delay)),
             column(&rows, |row| row.suspect),
+            column(&rows, |row| row.resets),
         ]
     }
 

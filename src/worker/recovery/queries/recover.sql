@@ -3,6 +3,7 @@
 --   $4 dead bool[]         end it: it has no attempt left
 --   $5 delay float8[]      seconds until it may run again (0: ready at once)
 --   $6 suspects bool[]     the job becomes a suspect, even after its first loss
+--   $7 resets bool[]       its earlier failures no longer count
 -- Rows: the jobs that were still as found, still expired and not locked: id, run_count, kind, delay;
 --   vacated text    the kind for whose limits it counted; '*' in a shared lane, or if it has several names
 --   parent bigint   the job that may go on, because this one has ended. wake.sql has to follow when this is committed.
@@ -13,11 +14,12 @@
 -- A job that was claimed too late keeps its deadline, because no handler has begun.
 -- least(), greatest() and ON CONFLICT are for rows that were written by hand, as in settle.
 WITH held AS MATERIALIZED (
-  SELECT l.id, l.claimed_by, v.delay, v.suspect,
+  SELECT l.id, l.claimed_by, v.delay, v.suspect, v.resets,
          CASE WHEN l.cancel_requested_at IS NOT NULL THEN {status.cancelled} WHEN v.dead THEN {status.dead} END AS status,
          format('lease expired at %s, held by %s',
                 to_char(l.claim_expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'), l.claimed_by) AS note
-  FROM unnest($1::bigint[], $2::int[], $3::text[], $4::bool[], $5::float8[], $6::bool[]) v (id, run_count, claimed_by, dead, delay, suspect)
+  FROM unnest($1::bigint[], $2::int[], $3::text[], $4::bool[], $5::float8[], $6::bool[], $7::bool[])
+    v (id, run_count, claimed_by, dead, delay, suspect, resets)
   CROSS JOIN LATERAL (
     SELECT l.* FROM {schema}.live l
     WHERE l.id = v.id AND l.run_count = v.run_count AND l.claimed_by = v.claimed_by
@@ -34,7 +36,7 @@ back AS (
   UPDATE {schema}.live j SET
     state            = CASE WHEN h.delay > 0 THEN {state.scheduled} ELSE {ready} END,
     visible_at       = clock_timestamp() + make_interval(secs => h.delay),
-    failure_count    = greatest(least(j.failure_count, greatest(j.run_count, 1) - 1), 0) + 1,
+    failure_count    = CASE WHEN h.resets THEN 0 ELSE greatest(least(j.failure_count, greatest(j.run_count, 1) - 1), 0) END + 1,
     losses           = greatest(least(j.losses, 32766), h.suspect::int) + 1,
     start_by         = CASE WHEN j.start_by < j.claimed_at THEN j.start_by END,
     claimed_by       = NULL,

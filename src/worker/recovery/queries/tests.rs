@@ -14,7 +14,7 @@ fn recover(db: &mut Db, rows: Vec<ClaimRecovery>) -> Vec<Recovered> {
 }
 
 fn decided(id: RunId) -> ClaimRecovery {
-    ClaimRecovery { id, claimed_by: OTHER.into(), dead: false, suspect: false, delay: 0.0 }
+    ClaimRecovery { resets: false, id, claimed_by: OTHER.into(), dead: false, suspect: false, delay: 0.0 }
 }
 
 #[test]

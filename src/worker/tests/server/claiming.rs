@@ -232,6 +232,7 @@ impl Server {
             .collect();
         rows.sort_by_key(|(id, _, (expires, _))| (*expires, *id));
         let found = |(id, row, (_, by)): (i64, &Row, (Duration, &str))| LostClaim {
+            resets: false,
             id: RunId { job: id, run: row.run_count },
             kind: row.kind.to_owned(),
             failure_count: row.failures,

@@ -81,6 +81,9 @@ impl Server {
         let (now, version) = (self.now, self.next_version());
         let row = self.live.get_mut(&it.id.job).unwrap();
         let delay = if outcome == JournalEvent::Released { 0.0 } else { it.delay };
+        if it.retry.resets {
+            row.failures = 0;
+        }
         row.failures += i32::from(outcome == JournalEvent::Retried && !it.retry.is_spared);
         row.deferred_run = it.retry.is_deferred.then_some(row.run_count);
         row.state = if delay > 0.0 { State::Scheduled } else { State::Ready };

@@ -138,6 +138,7 @@ fn a_lane_that_is_freed_under_one_name_wakes_the_workers_of_the_others() {
     let id = db.start()[0];
     db.expire();
     let rows = vec![crate::job::lost_claim::ClaimRecovery {
+        resets: false,
         id,
         claimed_by: ME.into(),
         dead: false,

@@ -1,0 +1,109 @@
+-- A job that continues as a new one, its successor. The journal of each has an entry with the ID of the other.
+
+-- The row in `once` that names the successor of a job that was deleted at its handover. Callers that wait for the job need it.
+CREATE OR REPLACE FUNCTION {schema}.successor_key(job bigint) RETURNS text
+LANGUAGE sql IMMUTABLE
+AS $venturi_successor_key$
+  SELECT chr(1) || 'after ' || job::text
+$venturi_successor_key$;
+
+-- The job as which this one has continued. NULL means that there is none.
+CREATE OR REPLACE FUNCTION {schema}.successor_of(job bigint) RETURNS bigint
+LANGUAGE plpgsql STABLE STRICT
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+AS $venturi_successor_of$
+BEGIN
+  RETURN coalesce(
+    (SELECT (e.attachment ->> 'successor')::bigint FROM journal e, generate_series(1, (SELECT 1)) in_order
+     WHERE e.job_id = job AND e.note BETWEEN 'continue_as (successor)' AND 'continue_as (successor)' AND e.event > {event.before_steps}
+       AND (e.event = {event.signal}) = false AND e.part_of IS NOT NULL
+     ORDER BY e.note LIMIT 1),
+    (SELECT o.job_id FROM once o WHERE o.kind = '' AND o.key = successor_key(job)));
+END
+$venturi_successor_of$;
+
+-- Locks the other rows that a handover changes: the job's once keys and its unfinished children. Returns false if one is busy.
+CREATE OR REPLACE FUNCTION {schema}.lock_for_handover(job bigint) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_lock_for_handover$
+BEGIN
+  RETURN (SELECT count(*) FROM once o WHERE o.job_id = job)
+       = (SELECT count(*) FROM (SELECT FROM once o WHERE o.job_id = job FOR UPDATE SKIP LOCKED) locked)
+     AND (SELECT count(*) FROM live c WHERE c.parent = job AND c.cancel_requested_at IS NULL)
+       = (SELECT count(*) FROM (SELECT FROM live c WHERE c.parent = job AND c.cancel_requested_at IS NULL FOR NO KEY UPDATE SKIP LOCKED) locked);
+END
+$venturi_lock_for_handover$;
+
+-- Gives the once keys of a job to its successor, with the IDs of its signals.
+CREATE OR REPLACE FUNCTION {schema}.pass_on_keys(job bigint, successor bigint, next_kind text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_pass_on_keys$
+BEGIN
+  -- The kind was renamed. Senders find the successor under either name, whichever version of the code they have.
+  INSERT INTO once (kind, key, job_id, expires_at, is_over)
+  SELECT next_kind, o.key, job, o.expires_at, o.is_over FROM once o
+  WHERE o.job_id = job AND ascii(o.key) > 1 AND o.kind <> next_kind COLLATE "C"
+  ON CONFLICT DO NOTHING;
+  PERFORM remember_signal_ids(job, NULL);
+  UPDATE once o SET job_id = successor WHERE o.job_id = job AND ascii(o.key) > 1;
+END
+$venturi_pass_on_keys$;
+
+-- Copies the unread signals of a job to its successor. They keep their order and their times, and are numbered from 1.
+CREATE OR REPLACE FUNCTION {schema}.pass_on_signals(job bigint, successor bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_pass_on_signals$
+BEGIN
+  INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of, waits)
+  SELECT successor, 0, {event.signal}, e.at, signal_note(u.name, u.new_nth::int), e.attachment, e.part_of, '[]'
+  FROM (SELECT u.*, row_number() OVER (PARTITION BY u.name ORDER BY u.nth) AS new_nth FROM unread_signals(job) u) u
+  CROSS JOIN LATERAL (SELECT e.* FROM journal e WHERE e.job_id = job AND e.id = u.entry OFFSET 0) e
+  ORDER BY u.entry;
+END
+$venturi_pass_on_signals$;
+
+-- Stores the successor of a job. The caller has locked the job FOR UPDATE under the fence of its claim, so no signal is on its way.
+-- It then completes the job, or deletes it if `is_discarded`. Returns false, and changes nothing, if another row is busy.
+CREATE OR REPLACE FUNCTION {schema}.hand_over(job bigint, next_kind text, next_payload json, is_discarded boolean) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_hand_over$
+DECLARE
+  is_large  CONSTANT boolean := octet_length(next_payload::text) > 1024;
+  ending    record;
+  successor bigint;
+  adopted   bigint;
+BEGIN
+  IF NOT lock_for_handover(job) THEN
+    RETURN false;
+  END IF;
+  SELECT l.run_count, l.priority, nullif(l.lane, '') AS lane, l.trace, l.unique_key INTO STRICT ending FROM live l WHERE l.id = job;
+  INSERT INTO live AS j (state, lane, kind, priority, payload, trace, unique_key)
+    VALUES (CASE WHEN ending.lane IS NULL THEN {state.ready} ELSE {state.ready_in_lane} END, ending.lane, next_kind, ending.priority,
+            CASE WHEN NOT is_large THEN next_payload END, ending.trace, ending.unique_key)
+    RETURNING j.id INTO successor;
+  IF is_large THEN
+    INSERT INTO payload (job_id, body) VALUES (successor, next_payload);
+  END IF;
+  INSERT INTO journal (job_id, run_no, event, note, attachment, part_of)
+    VALUES (successor, 0, {event.step}, 'continue_as (predecessor)', json_build_object('predecessor', job), 'continue_as');
+  PERFORM pass_on_keys(job, successor, next_kind);
+  PERFORM pass_on_signals(job, successor);
+  -- So that a cancel of the successor reaches them.
+  UPDATE live c SET parent = successor WHERE c.parent = job AND c.cancel_requested_at IS NULL;
+  GET DIAGNOSTICS adopted = ROW_COUNT;
+  IF is_discarded THEN
+    INSERT INTO once (kind, key, job_id, expires_at) VALUES ('', successor_key(job), successor, now() + interval '1 day') ON CONFLICT DO NOTHING;
+  ELSE
+    INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of)
+      VALUES (job, ending.run_count, {event.step}, clock_timestamp(), 'continue_as (successor)',
+              json_build_object('successor', successor, 'children', adopted), 'continue_as')
+      ON CONFLICT DO NOTHING;
+  END IF;
+  RETURN true;
+END
+$venturi_hand_over$;

@@ -1,0 +1,53 @@
+-- The IDs that senders give to pushed signals. The journal of a job has those of its own signals.
+--
+-- When a job hands over or closes a series, its IDs must also count for the next job with its once key. A copy in that job's journal
+-- would make each replay longer than the last. So they become rows of `once` without a job, which workers delete when they expire.
+
+-- The note of the entry for an ID.
+CREATE OR REPLACE FUNCTION {schema}.signal_id_note(name text, signal_id text) RETURNS text
+LANGUAGE sql STABLE
+AS $venturi_signal_id_note$
+  SELECT format('%s (id %s)', name, to_json(signal_id))
+$venturi_signal_id_note$;
+
+-- The key in `once` for such an entry. No once key and no dedup key has a control character, so none can meet it.
+CREATE OR REPLACE FUNCTION {schema}.signal_id_key(once_key text, note text) RETURNS text
+LANGUAGE sql STABLE
+AS $venturi_signal_id_key$
+  SELECT chr(1) || chr(1) || encode(sha256(convert_to(once_key || chr(1) || note, 'UTF8')), 'base64')
+$venturi_signal_id_key$;
+
+-- Remembers the IDs of a job's signals under each of its once keys. `series` is their name. NULL means all names.
+CREATE OR REPLACE FUNCTION {schema}.remember_signal_ids(job bigint, series text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_remember_signal_ids$
+DECLARE
+  -- Webhooks are repeated for some days, and by hand for up to a month.
+  period CONSTANT interval := '30 days';
+BEGIN
+  INSERT INTO once (kind, key, job_id, expires_at)
+  SELECT o.kind, signal_id_key(o.key, e.note), 0, now() + period
+  FROM once o
+  CROSS JOIN LATERAL (
+    SELECT e.note FROM journal e
+    WHERE e.job_id = job AND e.event + 0 = {event.step} AND e.part_of = coalesce(series, e.part_of)
+      AND CASE WHEN e.note ^@ (e.part_of || ' (id "') THEN e.attachment::text = '{"sent":true}' END
+    OFFSET 0) e
+  WHERE o.job_id = job AND ascii(o.key) > 1
+  ON CONFLICT DO NOTHING;
+END
+$venturi_remember_signal_ids$;
+
+-- True if an earlier job has had a signal with this ID, under the given once key or else under one of this job.
+CREATE OR REPLACE FUNCTION {schema}.is_signal_id_remembered(job bigint, kinds text[], once_key text, id_note text) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_is_signal_id_remembered$
+BEGIN
+  RETURN EXISTS (
+    SELECT FROM (
+      SELECT k.kind COLLATE "C", once_key COLLATE "C" FROM unnest(kinds) k (kind) WHERE once_key IS NOT NULL
+      UNION ALL
+      SELECT o.kind, o.key FROM once o WHERE o.job_id = job AND once_key IS NULL) k (kind, key)
+    CROSS JOIN LATERAL (SELECT FROM once r WHERE r.kind = k.kind AND r.key = signal_id_key(k.key, id_note) OFFSET 0) r);
+END
+$venturi_is_signal_id_remembered$;

@@ -1,0 +1,238 @@
+//! Jobs that continue as new ones.
+
+use test_support::wait::until;
+use venturi::JournalEvent::{Cancelled, Completed, Dead, Paused};
+use venturi::testing::CrashTest;
+use venturi::{Attaches, Effect, Ended, OutputCursor, Priority, Recipient, Submit, Update};
+
+use super::flow::{Flow, Op, message, step};
+use super::*;
+
+const KEY: &str = "chat-7";
+
+impl Attaches for Flow {
+    type Attachment = i32;
+}
+
+fn then(ops: &[Op]) -> Op {
+    Op::ContinueAs(Flow(ops.to_vec()))
+}
+
+impl Place {
+    pub(super) fn start_keyed(&self, ops: &[Op]) -> JobId {
+        self.queue.enqueue(Submit::new(Flow(ops.to_vec())).once_until_ended(KEY)).expect("enqueued").id
+    }
+
+    pub(super) fn push_by_key(&self, value: i32, id: &str) -> SignalOutcome {
+        self.queue.push_signal(Recipient::key::<Flow>(KEY), "message", &value, Some(id)).expect("an answer")
+    }
+
+    fn holder(&self) -> JobInfo {
+        self.queue.job_by_key::<Flow>(KEY).expect("an answer").expect("a job has the key")
+    }
+
+    /// The title and the outcome of each span.
+    pub(super) fn spans(&self, job: JobId) -> Vec<String> {
+        let spans = self.queue.timeline(job, None).expect("a timeline").spans;
+        spans.iter().map(|span| format!("{span}: {}", span.outcome())).collect()
+    }
+}
+
+#[test]
+fn the_successor_has_the_key_the_lane_the_priority_and_the_trace() {
+    both(|place| {
+        let task = Flow(vec![step("a"), then(&[step("a"), Op::Careless("x".repeat(2_000)), Op::Nap(DAY)])]);
+        let submit = || Submit::new(&task).once_until_ended(KEY).lane("acme").priority(Priority::High).trace("t-1");
+        let first = place.queue.enqueue(submit()).expect("enqueued").id;
+        assert_eq!(place.work(), [Completed, Paused]);
+        assert_eq!(place.take_notes()[..2], ["a", "a"], "its journal is empty");
+        let next = place.holder();
+        assert_eq!(
+            (next.lane.as_deref(), next.priority, next.trace.as_deref()),
+            (Some("acme"), Priority::High, Some("t-1"))
+        );
+        let again = place.queue.enqueue(submit()).expect("an answer");
+        assert_eq!((again.id, again.effect), (next.id, Effect::Repeated));
+        assert!(place.spans(first).contains(&format!("handover to job {}: continued", next.id)));
+        assert_eq!(place.spans(next.id)[0], format!("handover from job {first}: begun"));
+    });
+}
+
+#[test]
+fn unread_signals_go_along_in_order_and_a_repeated_event_counts_once() {
+    both(|place| {
+        let rest = then(&[message("a"), then(&[Op::Await("yes".to_owned()), Op::Chat])]);
+        let first = place.start_keyed(&[message("a"), rest]);
+        place.signal(first, "yes", 9);
+        for number in 1..=4 {
+            assert_eq!(place.push_by_key(number, &format!("event {number}")), SignalOutcome::Sent);
+        }
+        assert_eq!(place.work(), [Completed, Completed, Paused]);
+        assert_eq!(place.take_notes(), ["Some(1)", "Some(2)", "Some(9)", "3", "4"]);
+        assert!(place.queue.unread_signals(first).expect("an answer").is_empty());
+        for number in 1..=4 {
+            assert_eq!(place.push_by_key(number, &format!("event {number}")), SignalOutcome::NotNeeded);
+        }
+        assert_eq!(place.push(place.holder().id, "message", 1, Some("event 1")), SignalOutcome::NotNeeded);
+        assert_eq!(place.push(first, "message", 5, None), SignalOutcome::AlreadyFinished);
+        assert_eq!(place.push_by_key(5, "event 5"), SignalOutcome::Sent);
+        assert_eq!((place.work(), place.take_notes()), (vec![Paused], vec!["5".to_owned()]));
+    });
+}
+
+#[test]
+fn a_sender_that_waits_for_the_handover_reaches_the_successor() {
+    let place = Place::new(Front::Threads);
+    let first = place.start_keyed(&[]);
+    let mut client = place.session();
+    let mut handover = client.transaction().expect("a transaction");
+    let sql = format!(
+        "SELECT FROM live WHERE id = {first} FOR UPDATE; SELECT hand_over({first}, 'flow', '[]', true);
+         DELETE FROM live WHERE id = {first}"
+    );
+    handover.batch_execute(&sql).expect("an answer");
+    let pid: i32 = handover.query_one("SELECT pg_backend_pid()", &[]).expect("an answer").get(0);
+    std::thread::scope(|scope| {
+        let sender = scope.spawn(|| place.value(&format!("SELECT push_signal_key('flow', '{KEY}', 'message', '1')")));
+        let waiting = format!("SELECT count(*) FROM pg_stat_activity WHERE {pid} = ANY (pg_blocking_pids(pid))");
+        until("the sender waits", || place.value(&waiting) == "1");
+        handover.commit().expect("an answer");
+        assert_eq!(sender.join().expect("no panic"), "sent");
+    });
+    assert_eq!(place.queue.unread_signals(place.holder().id).expect("an answer").len(), 1);
+}
+
+#[test]
+fn a_handover_waits_for_a_transaction_that_sends_a_signal() {
+    both(|place| {
+        place.start_keyed(&[Op::Stall, then(&[message("a")])]);
+        std::thread::scope(|scope| {
+            let worker = scope.spawn(|| place.work());
+            place.notes.wait_for("held");
+            let mut client = place.client();
+            let mut transaction = client.transaction().expect("a transaction");
+            let sent = place.queue.push_signal_with(&mut transaction, Recipient::key::<Flow>(KEY), "message", &1, None);
+            assert_eq!(sent.expect("an answer"), SignalOutcome::Sent);
+            place.notes.note("go");
+            test_support::wait::for_a_while(Duration::from_millis(200), "the worker meets the lock");
+            transaction.commit().expect("an answer");
+            assert_eq!(worker.join().expect("no panic"), [Completed, Completed]);
+        });
+        assert_eq!(place.take_notes(), ["held", "go", "Some(1)"]);
+    });
+}
+
+#[test]
+fn a_job_that_is_cancelled_in_its_last_run_has_no_successor() {
+    both(|place| {
+        place.start_keyed(&[Op::Stall, then(&[step("never")])]);
+        std::thread::scope(|scope| {
+            let worker = scope.spawn(|| place.work());
+            place.notes.wait_for("held");
+            assert_eq!(place.queue.cancel_by_key::<Flow>(KEY).expect("an answer"), CancelOutcome::Requested);
+            place.notes.note("go");
+            assert_eq!(worker.join().expect("no panic"), [Cancelled]);
+        });
+        assert_eq!(place.statuses(), "cancelled");
+    });
+}
+
+#[test]
+fn a_cancel_by_key_reaches_the_successor_and_the_children_that_it_has_taken_over() {
+    both(|place| {
+        let first = place.start_keyed(&[Op::Race(vec![Flow(vec![Op::Nap(DAY)])], false), then(&[Op::Nap(DAY)])]);
+        place.signal(first, "yes", 1);
+        place.work();
+        assert_eq!(place.statuses(), "completed pending pending");
+        assert_eq!(place.queue.timeline(first, None).expect("a timeline").children.total, 0, "none counts as deleted");
+        assert_eq!(place.queue.cancel_by_key::<Flow>(KEY).expect("an answer"), CancelOutcome::Cancelled);
+        assert_eq!(place.statuses(), "completed cancelled cancelled");
+    });
+}
+
+#[test]
+fn a_child_is_refused_and_so_is_a_job_that_has_completed_itself() {
+    both(|place| {
+        let parent = place.start(&[Op::Spawn(vec![Flow(vec![then(&[])])])]);
+        assert_eq!(place.work(), [Paused, Dead, Completed]);
+        let error = place.value("SELECT note FROM jobs WHERE status = 'dead'");
+        assert!(error.starts_with(&format!("continue_as: this job is a child, and job {parent} ")), "{error}");
+        place.start(&[Op::CompleteIn, then(&[])]);
+        place.work();
+        assert_eq!(place.statuses(), "completed dead completed");
+    });
+}
+
+#[test]
+fn a_renamed_kind_continues_under_its_new_name_and_keeps_its_key_under_both() {
+    let place = Place::new(Front::Threads);
+    let first = place.value(&format!("SELECT enqueue('old', '[]', once_key => '{KEY}', until_ended => true)"));
+    assert_eq!(place.value(&format!("SELECT hand_over({first}, 'flow', '[]', false)")), "t");
+    let next = place.holder();
+    assert_eq!(next.kind, "flow");
+    assert_eq!(place.queue.job_by_raw_key("old", KEY).expect("an answer").map(|job| job.id), Some(next.id));
+}
+
+/// Each item as text, with its cursor, and then the end.
+fn read(updates: impl Iterator<Item = Result<Update<i32>, venturi::Error>>) -> (Vec<String>, Vec<OutputCursor>) {
+    let (mut texts, mut cursors) = (Vec::new(), Vec::new());
+    for update in updates {
+        match update.expect("an update") {
+            Update::Item(item) => {
+                texts.push(item.to_string());
+                cursors.push(item.cursor);
+            }
+            other => texts.push(format!("{other:?}")),
+        }
+    }
+    (texts, cursors)
+}
+
+#[test]
+fn waiting_and_following_go_on_with_the_successor_even_if_completed_jobs_are_discarded() {
+    for discards in [false, true] {
+        for front in [Front::Threads, Front::Futures] {
+            let place = Place::new(front);
+            let emit = |text: &str| Op::Emit(text.to_owned());
+            let last = then(&[emit("d"), Op::Attach(7), Op::CompleteIn]);
+            let first = place.start_keyed(&[emit("a"), emit("b"), then(&[emit("c"), last])]);
+            std::thread::scope(|scope| {
+                let waiter = scope.spawn(|| place.queue.wait::<Flow>(first, DAY));
+                place.work_and_observe(discards);
+                assert_eq!(waiter.join().expect("no panic").expect("an answer"), Ended::Completed(7));
+            });
+            let (texts, cursors) = read(place.queue.follow::<Flow>(first));
+            assert_eq!(texts, ["a", "b", "c", "d", "Ended(Completed(7))"]);
+            assert_eq!(
+                read(place.queue.follow_by_key::<Flow>(KEY).after(cursors[0])).0,
+                texts[1..],
+                "from an earlier job than the key's"
+            );
+            assert_eq!(read(place.queue.follow::<Flow>(first).after(cursors[2])).0, texts[3..], "from a later job");
+        }
+    }
+}
+
+#[test]
+fn a_cursor_of_another_chain_shows_none_of_its_items() {
+    let place = Place::new(Front::Threads);
+    let emit = |text: &str| Op::Emit(text.to_owned());
+    let other = place.start(&[emit("a"), emit("secret"), then(&[Op::Attach(1)])]);
+    place.start_keyed(&[emit("own"), Op::Attach(2)]);
+    place.work();
+    let (_, cursors) = read(place.queue.follow::<Flow>(other));
+    assert_eq!(read(place.queue.follow_by_key::<Flow>(KEY).after(cursors[0])).0, ["own", "Ended(Completed(2))"]);
+}
+
+#[test]
+fn a_crash_test_interrupts_the_handover() {
+    both(|place| {
+        let report = CrashTest::within(&place.schema.database()).atomic_steps().run(|schema| {
+            venturi::blocking::Queue::connect(&schema.database())?.enqueue(Flow(vec![then(&[step("charge")])]))?;
+            place.work_with(schema.database(), place.notes);
+            assert_eq!(place.take_notes(), ["charge"]);
+            Ok(())
+        });
+        assert_eq!(report.expect("it passes").crashed[0], "flow: after the handler, before its handover is stored");
+    });
+}

@@ -1,0 +1,203 @@
+//! Signals that a job might never read: closing a series, the warning at the end, and setting one aside.
+
+use std::sync::Arc;
+
+use venturi::JournalEvent::{Completed, Dead, Paused, Retried};
+use venturi::{ErrorKind, Event, Observed, RequeueOptions};
+
+use super::flow::{Flow, Op, message, step};
+use super::*;
+
+fn last(wait: &str, timeout: Duration) -> Op {
+    Op::LastMessage(wait.to_owned(), timeout)
+}
+
+impl Place {
+    /// Runs all flows that are due. Returns each job that has completed over unread signals, with their number.
+    pub(super) fn work_and_observe(&self, discards: bool) -> Vec<(JobId, u64)> {
+        let seen = Arc::new(Mutex::new(Vec::new()));
+        let unread = Arc::clone(&seen);
+        let observer = move |observed: &Observed<'_>| {
+            if let Event::SignalsUnread { job, kind: "flow", count, .. } = observed.event {
+                unread.lock().expect("no panic").push((*job, *count));
+            }
+        };
+        macro_rules! builder {
+            ($front:ident) => {{
+                let builder = venturi::$front::Worker::builder(self.notes).database(self.schema.database());
+                let builder = builder.register::<Flow>().observer(observer);
+                if discards { builder.discard_completed() } else { builder }
+            }};
+        }
+        match self.front {
+            Front::Threads => builder!(blocking).build().and_then(venturi::blocking::Worker::drain),
+            Front::Futures => tokio::runtime::Runtime::new()
+                .expect("a runtime")
+                .block_on(async { builder!(r#async).spawner(tokio::spawn).build()?.drain().await }),
+        }
+        .expect("it ends");
+        let mut seen = std::mem::take(&mut *seen.lock().expect("no panic"));
+        seen.sort();
+        seen
+    }
+
+    fn set_aside(&self, job: JobId, name: &str, number: u32) -> Result<bool, venturi::Error> {
+        match self.front {
+            Front::Threads => self.queue.set_signal_aside(job, name, number),
+            Front::Futures => futures_lite::future::block_on(async {
+                let queue = venturi::r#async::Queue::connect(&self.schema.database()).await?;
+                queue.set_signal_aside(job, name, number).await
+            }),
+        }
+    }
+}
+
+#[test]
+fn a_last_wait_takes_what_has_come_after_its_timeout_and_then_refuses_senders() {
+    both(|place| {
+        let job = place.start(&[last("a", DAY), last("b", DAY), last("c", Duration::ZERO), Op::Nap(DAY)]);
+        assert_eq!(place.work(), [Paused]);
+        place.pass(2 * DAY);
+        assert_eq!(place.push(job, "message", 1, Some("one")), SignalOutcome::Sent);
+        assert_eq!((place.work(), place.take_notes()), (vec![Paused], vec!["Some(1)".to_owned()]));
+        place.pass(2 * DAY);
+        assert_eq!((place.work(), place.take_notes()), (vec![Paused], names(["Some(1)", "None", "None"]).to_vec()));
+        for _ in 0..2 {
+            assert_eq!(place.push(job, "message", 2, Some("two")), SignalOutcome::AlreadyFinished);
+        }
+        assert_eq!(place.signal(job, "message", 2), SignalOutcome::AlreadyFinished);
+        assert_eq!(place.push(job, "message", 1, Some("one")), SignalOutcome::NotNeeded);
+        assert_eq!(place.push(job, "other", 3, None), SignalOutcome::Sent);
+        let closed = place.spans(job).into_iter().filter(|span| span == "signal \"message\": closed");
+        assert_eq!(closed.count(), 1);
+    });
+}
+
+#[test]
+fn a_message_whose_transaction_is_open_when_the_series_would_close_is_read() {
+    both(|place| {
+        let job = place.start(&[last("a", Duration::ZERO)]);
+        let mut client = place.client();
+        let mut transaction = client.transaction().expect("a transaction");
+        place.queue.push_signal_with(&mut transaction, job, "message", &1, None).expect("an answer");
+        let pid: i32 = transaction.query_one("SELECT pg_backend_pid()", &[]).expect("an answer").get(0);
+        std::thread::scope(|scope| {
+            let worker = scope.spawn(|| place.work());
+            let waiting = format!("SELECT count(*) FROM pg_stat_activity WHERE {pid} = ANY (pg_blocking_pids(pid))");
+            test_support::wait::until("the closing waits", || place.value(&waiting) == "1");
+            transaction.commit().expect("an answer");
+            assert_eq!(worker.join().expect("no panic"), [Completed]);
+        });
+        assert_eq!(place.take_notes(), ["Some(1)"]);
+    });
+}
+
+#[test]
+fn an_event_that_a_closed_chat_has_answered_does_not_count_for_the_next_one_for_a_month() {
+    both(|place| {
+        place.start_keyed(&[message("a"), last("b", Duration::ZERO)]);
+        place.push_by_key(1, "one");
+        assert_eq!(place.work(), [Completed]);
+        assert_eq!(place.push_by_key(1, "one"), SignalOutcome::NotNeeded);
+        assert_eq!(place.push_by_key(2, "two"), SignalOutcome::AlreadyFinished);
+        place.start_keyed(&[Op::Nap(99 * DAY)]);
+        assert_eq!(place.push_by_key(1, "one"), SignalOutcome::NotNeeded);
+        assert_eq!(place.push_by_key(2, "two"), SignalOutcome::Sent);
+        let days = "SELECT round(extract(epoch FROM expires_at - now()) / 86400) FROM once WHERE job_id = 0";
+        assert_eq!(place.value(days), "30");
+    });
+}
+
+#[test]
+fn each_job_that_completes_over_unread_signals_is_reported() {
+    for discards in [false, true] {
+        for front in [Front::Threads, Front::Futures] {
+            let place = Place::new(front);
+            let reads_all = [message("a"), message("b")];
+            let hands_over = [Op::ContinueAs(Flow(reads_all.to_vec()))];
+            let flows: [&[Op]; 5] = [&[], &[message("a")], &[Op::CompleteIn], &reads_all, &hands_over];
+            let jobs = flows.map(|ops| place.start(ops));
+            for job in jobs {
+                place.push(job, "message", 1, None);
+                place.push(job, "message", 2, Some("two"));
+            }
+            assert_eq!(place.work_and_observe(discards), [(jobs[0], 2), (jobs[1], 1), (jobs[2], 2)]);
+        }
+    }
+}
+
+#[test]
+fn odd_names_and_values_are_counted_and_handed_over() {
+    let place = Place::new(Front::Threads);
+    let name = r#"a "b" \ ü (signal 99999999999)"#;
+    let job = place.start(&[Op::Await(name.to_owned()), Op::ContinueAs(Flow(vec![]))]);
+    place.push(job, name, 1, None);
+    place.push(job, name, "\0", None);
+    let unread = place.work_and_observe(false);
+    let signals = place.queue.unread_signals(unread[0].0).expect("an answer");
+    let signals: Vec<_> =
+        signals.iter().map(|it| (&*it.name, it.number, it.value::<String>().expect("text"))).collect();
+    assert_eq!(signals, [(name, 1, "\0".to_owned())]);
+}
+
+#[test]
+fn a_series_goes_on_behind_a_value_that_is_set_aside() {
+    both(|place| {
+        let job = place.start(&[Op::Chat]);
+        place.push(job, "message", 1, None);
+        place.push(job, "message", "2", None);
+        place.push(job, "message", 3, None);
+        assert_eq!((place.work(), place.take_notes()), (vec![Retried; 3], vec!["1".to_owned()]));
+        assert!(
+            place.status(job).1.ends_with("set the unread signal with the number 2 aside"),
+            "{:?}",
+            place.status(job)
+        );
+        for (name, number, is_unread) in
+            [("message", 1, false), ("other", 2, false), ("message", 2, true), ("message", 2, false)]
+        {
+            assert_eq!(place.set_aside(job, name, number).expect("an answer"), is_unread, "{name} {number}");
+        }
+        let unread = place.queue.unread_signals(job).expect("an answer");
+        assert_eq!(Vec::from_iter(unread.iter().map(|it| it.number)), [3]);
+        place.queue.retry(job).expect("an answer");
+        assert_eq!((place.work(), place.take_notes()), (vec![Paused], vec!["3".to_owned()]));
+        assert!(place.spans(job).contains(&"signal \"message (signal 2)\": set-aside".to_owned()));
+    });
+}
+
+#[test]
+fn a_first_run_passes_over_it_too_and_a_running_job_is_refused() {
+    both(|place| {
+        let job = place.start(&[Op::Stall, message("a"), Op::Await("yes".to_owned())]);
+        place.push(job, "message", 1, None);
+        place.push(job, "message", 2, None);
+        place.signal(job, "yes", 3);
+        assert!(place.set_aside(job, "message", 1).expect("an answer"));
+        assert!(place.set_aside(job, "yes", 1).expect("an answer"));
+        assert_eq!(place.signal(job, "yes", 4), SignalOutcome::Sent);
+        std::thread::scope(|scope| {
+            let worker = scope.spawn(|| place.work());
+            place.notes.wait_for("held");
+            assert_eq!(place.set_aside(job, "message", 2).expect_err("it runs").kind(), ErrorKind::Conflict);
+            place.notes.note("go");
+            assert_eq!(worker.join().expect("no panic"), [Completed]);
+        });
+        assert_eq!(place.take_notes()[2..], ["Some(2)", "Some(4)"]);
+    });
+}
+
+#[test]
+fn a_requeue_that_forgets_the_signals_of_a_name_forgets_which_were_set_aside() {
+    both(|place| {
+        let job = place.start(&[step("draft"), Op::Await("yes".to_owned()), Op::DieUntil("never".to_owned())]);
+        place.signal(job, "yes", 1);
+        place.set_aside(job, "yes", 1).expect("an answer");
+        place.signal(job, "yes", 2);
+        assert_eq!(place.work(), [Dead]);
+        place.queue.requeue_workflow(job, RequeueOptions::new().from_step("draft")).expect("an answer");
+        place.take_notes();
+        assert_eq!(place.signal(job, "yes", 3), SignalOutcome::Sent);
+        assert_eq!((place.work(), place.take_notes()), (vec![Dead], names(["draft", "Some(3)"]).to_vec()));
+    });
+}

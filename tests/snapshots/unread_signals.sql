@@ -1,0 +1,20 @@
+-- unread_signals: the signals of a job that no wait has taken.
+--   $1 id bigint  $2 after bigint  the entry after which to go on (0: begin)
+--   $3 room bigint  how many bytes of values to return, at most. The first signal always comes.
+-- Rows, oldest first: entry bigint, name text, nth int, at timestamptz, value json, more bool (others did not fit).
+-- Locks: none.  Index: journal_pkey, journal_step, once_pkey.
+WITH found AS (
+  SELECT u.*, e.at, e.attachment, u.entry AS place, $3::bigint AS room, 200 + octet_length(e.attachment::text) AS bytes
+  FROM "venturi".unread_signals($1::bigint) u
+  CROSS JOIN LATERAL (SELECT e.at, e.attachment FROM "venturi".journal e WHERE e.job_id = $1::bigint AND e.id = u.entry OFFSET 0) e
+  WHERE u.entry > $2::bigint),
+-- Says which rows of `found` fit into an answer of `room` bytes. `place` is a row's place in the order, and `bytes` is what it takes
+-- (NULL: nothing). The first row with bytes always fits. Count and sum only grow, so the rows that fit are a prefix.
+sized AS (
+  SELECT f.*, count(f.bytes) OVER earlier <= 1 OR sum(f.bytes) OVER earlier <= f.room AS has_room
+  FROM found f
+  WINDOW earlier AS (ORDER BY f.place ROWS UNBOUNDED PRECEDING))
+SELECT s.entry, s.name, s.nth, s.at, s.attachment AS value, (SELECT NOT bool_and(a.has_room) FROM sized a) AS more
+FROM sized s
+WHERE s.has_room
+ORDER BY s.place
