@@ -430,7 +430,7 @@ pub(crate) mod tests {
     fn what_each_job_does_is_debug_and_what_needs_a_look_is_a_warning() {
         let levels: Vec<Level> = one_of_each().iter().map(Event::level).collect();
         let count = |level| levels.iter().filter(|it| **it == level).count();
-        assert_eq!((count(Level::Debug), count(Level::Info), count(Level::Warn)), (8, 7, 12));
+        assert_eq!((count(Level::Debug), count(Level::Info), count(Level::Warn)), (8, 7, 13));
     }
 
     #[test]

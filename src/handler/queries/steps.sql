@@ -9,11 +9,12 @@
 WITH RECURSIVE page (entry, event, name, result, at, part_of, waits, began_at, bytes) AS (
   SELECT $2::bigint, NULL::smallint, NULL::text, NULL::json, NULL::timestamptz, NULL::text, NULL::json, NULL::timestamptz, 0::bigint
   UNION ALL
-  SELECT e.id, e.event, e.note, e.result, e.at, e.part_of, e.waits::json, e.claimed_at,
+  SELECT e.id, e.event, e.note, e.result, e.at, e.part_of, e.waits::json, e.began_at,
     p.bytes + 200 + coalesce(octet_length(e.result::text), 0)
   FROM page p
   CROSS JOIN LATERAL (
-    SELECT e.id, e.event, e.note, CASE WHEN e.event > {event.before_steps} THEN e.attachment END AS result, e.at, e.part_of, e.waits, e.claimed_at
+    SELECT e.id, e.event, e.note, CASE WHEN e.event > {event.before_steps} THEN e.attachment END AS result, e.at, e.part_of, e.waits,
+      CASE WHEN e.event IN ({event.step}, {event.children}) THEN e.claimed_at END AS began_at
     FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
     WHERE e.job_id = $1::bigint AND e.id > p.entry
       AND (e.event + 0 IN ({event.completed}, {event.requeued}, {event.step}, {event.signal}, {event.children}) OR e.waits <> '[]')

@@ -76,7 +76,7 @@ fn unread_signals_go_along_in_order_and_a_repeated_event_counts_once() {
         assert_eq!(place.push(place.holder().id, "message", 1, Some("event 1")), SignalOutcome::NotNeeded);
         assert_eq!(place.push(first, "message", 5, None), SignalOutcome::AlreadyFinished);
         assert_eq!(place.push_by_key(5, "event 5"), SignalOutcome::Sent);
-        assert_eq!((place.work(), place.take_notes()), (vec![Paused], vec!["5".to_owned()]));
+        assert_eq!((place.work(), place.take_notes()), (vec![Paused], names(["Some(9)", "5"]).to_vec()));
     });
 }
 

@@ -101,28 +101,28 @@ impl venturi::r#async::Handler<Desk> for Chat {
     }
 }
 
-/// Runs a worker until it is told to stop, or without a token until nothing is due.
-fn work(front: Front, desk: Desk, stop: Option<CancellationToken>) {
+fn work(front: Front, desk: Desk, stop: CancellationToken) {
     let database = desk.database();
     match front {
         Front::Threads => {
             let worker = venturi::blocking::Worker::builder(desk).database(database).register::<Chat>();
-            let worker = worker.build().expect("a worker");
-            match stop {
-                Some(stop) => worker.run(stop).map(drop),
-                None => worker.drain().map(drop),
-            }
+            worker.build().and_then(|worker| worker.run(stop))
         }
         Front::Futures => tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
             let worker = venturi::r#async::Worker::builder(desk).database(database).register::<Chat>();
-            let worker = worker.spawner(tokio::spawn).build()?;
-            match stop {
-                Some(stop) => worker.run(stop).await.map(drop),
-                None => worker.drain().await.map(drop),
-            }
+            worker.spawner(tokio::spawn).build()?.run(stop).await
         }),
     }
     .expect("it ends");
+}
+
+/// Stops a worker, also if the test fails.
+struct StopOnDrop(CancellationToken);
+
+impl Drop for StopOnDrop {
+    fn drop(&mut self) {
+        self.0.cancel();
+    }
 }
 
 /// Not a test. The worker processes of the test beside it run this.
@@ -138,7 +138,7 @@ fn child_process() {
             stop.cancel();
         });
         let front = if is_async { Front::Futures } else { Front::Threads };
-        work(front, Desk::new(&url, &schema, SHORT), Some(stop.clone()));
+        work(front, Desk::new(&url, &schema, SHORT), stop.clone());
     });
 }
 
@@ -243,17 +243,22 @@ impl Scene {
         self.place.value(sql).parse().expect("a number")
     }
 
-    /// Sends these messages ten at a time, lets a worker answer them, and returns the rows that were read for that.
+    /// Lets a worker answer these messages, and returns the rows that were read for that. It gets ten at a time, so that the number of
+    /// its runs does not depend on its speed.
     fn measure(&self, messages: Range<i32>) -> i64 {
         let before = self.rows_read();
-        let sender = self.sender();
-        for message in messages {
-            assert!(sender.send(message));
-            while message % 10 == 9 && self.count("reply") <= message {
-                work(self.place.front, self.desk(), None);
+        std::thread::scope(|scope| {
+            let (sender, stop) = (self.sender(), StopOnDrop(CancellationToken::new()));
+            let token = stop.0.clone();
+            scope.spawn(|| work(self.place.front, self.desk(), token));
+            for first in messages.step_by(10) {
+                self.place.queue.pause_kind("chat").expect("an answer");
+                (first..first + 10).for_each(|message| assert!(sender.send(message)));
+                self.place.queue.resume_kind("chat").expect("an answer");
+                until("ten replies", || self.count("reply") == first + 10);
+                until("the chat waits", || self.count("live WHERE visible_at > now() + interval '1 hour'") == 1);
             }
-        }
-        drop(sender);
+        });
         self.rows_read() - before
     }
 
@@ -335,6 +340,8 @@ fn a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost(front: Fron
         scene.recover(&[]);
         scene.count("live WHERE state = 2") == 0
     });
+    // Other workers would remove the killed ones within minutes.
+    scene.place.value("DELETE FROM declaration; DELETE FROM worker");
     let last = scene.measure(messages - 100..messages);
 
     assert_eq!([scene.count("reply"), scene.count("(SELECT DISTINCT message FROM reply) m")], [messages; 2]);
@@ -347,7 +354,6 @@ fn a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost(front: Fron
         "{handovers} handovers, {} timeouts, {kills} kills",
         timeouts()
     );
-    eprintln!("TMP {first} {last} {handovers} {} {kills}", timeouts());
     assert!(first > 0 && 2 * last <= 3 * first, "{first} rows for the first hundred, {last} for the last");
 }
 
