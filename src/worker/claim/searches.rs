@@ -1,6 +1,6 @@
 //! Learns from the reply to a search when each of its kinds is searched again, and from where.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::lanes::{SURVEY_LASTS, indexes};
 use super::limits::has_left_jobs;
@@ -34,6 +34,15 @@ struct SearchEnd {
     took: Option<Duration>,
     /// The jobs that it has left for lack of slots are probably those of the outbox.
     is_stream: bool,
+}
+
+/// The jobs of one kind that a search may have left.
+#[derive(Clone, Copy)]
+struct Rest {
+    /// It has stopped before their end.
+    is_cut: bool,
+    /// When those may start that it has passed over.
+    retry_at: Option<Instant>,
 }
 
 impl Claimer {
@@ -139,26 +148,15 @@ impl Claimer {
         let is_of_kind = |name: &str| cx.rules.names_of(kind).any(|it| it == name);
         let jobs: Vec<&ClaimedJob> = reply.jobs.iter().filter(|job| is_of_kind(&job.kind)).collect();
         let is_at_cap = jobs.len() + reply.malformed.len() >= it.slots;
-        let mut is_cut = is_at_cap || end.is_full;
-        let mut retry_at = end.again_in.map(|wait| cx.after(wait));
         if let Some(took) = end.took {
             self.scans.took(kind, it.reach, scope.kinds.len(), took, cx.now);
         }
         if end.is_inexact {
             self.scans.owe(kind);
         }
+        let mut rest = Rest { is_cut: is_at_cap || end.is_full, retry_at: end.again_in.map(|wait| cx.after(wait)) };
         if let Some(seen) = &reply.lanes {
-            let free_at = self.limits.searched(cx, kind, &jobs, is_cut, seen);
-            let limit = self.limits.of(kind);
-            // Other kinds have filled all slots, and it had no work in lanes. Without limits, it may still have jobs without a lane.
-            let pauses = is_cut && !seen.served && jobs.is_empty() && limit.uses_lanes;
-            is_cut = seen.more || is_cut && !pauses;
-            if !is_cut && retry_at.is_none() {
-                let backoff = self.lanes.backoff.filter(|_| has_left_jobs(cx, kind, seen));
-                let pause = (pauses && !limit.is_limited).then_some(SURVEY_LASTS);
-                let wait = backoff.into_iter().chain(pause).min();
-                retry_at = sooner(free_at, wait.map(|wait| cx.after(wait).max(limit.refill_at(cx, kind))));
-            }
+            rest = self.rest_in_lanes(cx, kind, &jobs, seen, rest);
             self.scans.set(kind, self.lanes.job_bounds(cx, kind));
         } else {
             let last = if is_at_cap { jobs.last().copied() } else { reply.jobs.last().filter(|_| end.is_full) };
@@ -167,27 +165,61 @@ impl Claimer {
             } else {
                 self.scans.advance(kind, reply, scope.floor.code(), &jobs, last);
             }
-            if is_cut || reply.saw_more() {
+            if rest.is_cut || reply.saw_more() {
                 self.scans.owe(kind);
             }
         }
-        let may_be_more = is_cut || end.again_in == Some(Duration::ZERO);
+        let may_be_more = rest.is_cut || end.again_in == Some(Duration::ZERO);
         self.lingering.searched(it, &jobs, may_be_more);
         self.keep_named(cx, it, &jobs, may_be_more);
-
-        if is_cut && end.is_stream && end.again_in.is_none() {
-            self.readiness.search_at(kind, cx.after(STREAM_PAUSE));
-        } else if may_be_more || scope.class.batch().is_some() {
-            // A claim for a batch takes no suspect, so another one has to follow.
-            self.readiness.search_at(kind, cx.now);
-        } else {
-            let owed_at = self.scans.owed_at(kind, cx.now).filter(|_| end.again_in.is_none());
-            self.readiness.search_at(kind, sooner(retry_at, owed_at));
-        }
-        if !may_be_more && retry_at.is_none() {
+        // A claim for a batch takes no suspect, so another one has to follow.
+        let goes_on = may_be_more || scope.class.batch().is_some();
+        self.readiness.search_at(kind, self.next_search(cx, kind, goes_on, rest, end));
+        if !may_be_more && rest.retry_at.is_none() {
             self.handover.forget_kind(kind);
         }
         may_be_more
+    }
+
+    /// Corrects what the slots alone say about the rest of a kind, by what a claim through lanes has seen.
+    fn rest_in_lanes(
+        &mut self,
+        cx: &WorkerContext,
+        kind: usize,
+        jobs: &[&ClaimedJob],
+        seen: &LanesReply,
+        rest: Rest,
+    ) -> Rest {
+        let free_at = self.limits.searched(cx, kind, jobs, rest.is_cut, seen);
+        let limit = self.limits.of(kind);
+        // Other kinds have filled all slots, and it had no work in lanes. Without limits, it may still have jobs without a lane.
+        let pauses = rest.is_cut && !seen.served && jobs.is_empty() && limit.uses_lanes;
+        let is_cut = seen.more || rest.is_cut && !pauses;
+        if is_cut || rest.retry_at.is_some() {
+            return Rest { is_cut, ..rest };
+        }
+        let backoff = self.lanes.backoff.filter(|_| has_left_jobs(cx, kind, seen));
+        let pause = (pauses && !limit.is_limited).then_some(SURVEY_LASTS);
+        let wait = backoff.into_iter().chain(pause).min();
+        Rest { is_cut, retry_at: sooner(free_at, wait.map(|wait| cx.after(wait).max(limit.refill_at(cx, kind)))) }
+    }
+
+    /// `None` means that only news lead to another search of this kind.
+    fn next_search(
+        &self,
+        cx: &WorkerContext,
+        kind: usize,
+        goes_on: bool,
+        rest: Rest,
+        end: SearchEnd,
+    ) -> Option<Instant> {
+        if rest.is_cut && end.is_stream && end.again_in.is_none() {
+            Some(cx.after(STREAM_PAUSE))
+        } else if goes_on {
+            Some(cx.now)
+        } else {
+            sooner(rest.retry_at, self.scans.owed_at(kind, cx.now).filter(|_| end.again_in.is_none()))
+        }
     }
 
     /// The named jobs that a search has not got may lie before its bounds.
@@ -221,7 +253,7 @@ impl Claimer {
             self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.floor);
         }
         // Jobs were left waiting, so less urgent ones need their turns.
-        let has_left_jobs = is_full || got > 0 && reply.lanes.as_ref().is_some_and(|seen| seen.more);
-        self.last = if has_left_jobs { Last::Full } else { Last::Partial };
+        let others_wait = is_full || got > 0 && reply.lanes.as_ref().is_some_and(|seen| seen.more);
+        self.last = if others_wait { Last::Full } else { Last::Partial };
     }
 }
