@@ -42,8 +42,11 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
     };
     // A rename reads fewer rows for a limit than its checks do.
     let renames = history.actions.iter().filter(|(_, it)| matches!(it, Action::Rename(_))).count();
+    // Two names share the order and the stops of a lane, so each check covers both. It then reads about 30 rows instead of 12,
+    // however many lanes there are.
+    let twelfths = if history.setup.names.is_some() { 12 } else { 3 };
     let reads = units
-        + (checks * (3 + renames) / 12) as f64
+        + (checks * (twelfths + renames) / 12) as f64
         + lanes_without_runs(history)
         + requeued(history) / 2.0
         + checks_for_other_kinds(history, since);
