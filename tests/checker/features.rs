@@ -26,19 +26,21 @@ features! {
     KindAttempts 20, RetryAfter 20, FollowUps 30, Cooldowns 25, Debounce 50, UniqueKeys 50, BatchHandlers 20;
     Series 25, RepeatedTransactions 40, Versions 20, Repairs 25, FailedCalls 60, Throttling 20, StepTimeouts 40,
     FrequentCommits 15, Output 25, Retries 40;
+    Handovers 20, ClosedSeries 20, AttemptsInARow 15;
 }
 
 pub(super) type Features = BTreeSet<Feature>;
 
 /// Most faults need several features of one group. So each seed favours some groups.
 ///
-/// The last three groups have the variations and the changes to workflows, which use their own dice.
-pub(super) fn switch_on(dice: &mut Dice, variations: &mut Dice, changes: &mut Dice) -> Features {
+/// The last four groups have the variations, the changes to workflows and the long-lived jobs, which use their own dice.
+pub(super) fn switch_on(dice: &mut Dice, variations: &mut Dice, changes: &mut Dice, long_lived: &mut Dice) -> Features {
     let mut on = Features::new();
     for (place, group) in GROUPS.iter().enumerate() {
         let dice = match GROUPS.len() - place {
-            1 => &mut *changes,
-            2 | 3 => &mut *variations,
+            1 => &mut *long_lived,
+            2 => &mut *changes,
+            3 | 4 => &mut *variations,
             _ => &mut *dice,
         };
         let factor = dice.pick(&[1, 1, 3]);

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use smol::Timer;
 use venturi::{Attempts, Context, FirstOf, JobInfo, Outcome, StepFailed, Submit, Task, TaskError, r#async, blocking};
 
-use super::handler::{Recorder, SERIES, State, handle, step_or_wait};
+use super::handler::{INBOX, Recorder, SERIES, State, handle, step_or_wait};
 use super::history::Time;
 use super::server::connect;
 use super::task::{Carry, Job};
@@ -75,6 +75,7 @@ pub(super) trait Front {
     async fn sleep(run: &Run, name: &str, time: Duration) -> Tried<()>;
     async fn signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>>;
     async fn next_signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>>;
+    async fn hear<T: Value>(run: &Run, name: &str, time: Duration, or_close: bool) -> Tried<Option<T>>;
     async fn changed(run: &Run, name: &str) -> Tried<bool>;
     async fn children<T: Task>(
         run: &Run,
@@ -152,6 +153,11 @@ impl Front for Threads {
 
     async fn next_signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>> {
         blocking::Steps::next_signal(run, name, SERIES, time)
+    }
+
+    async fn hear<T: Value>(run: &Run, name: &str, time: Duration, or_close: bool) -> Tried<Option<T>> {
+        use blocking::Steps;
+        if or_close { run.next_signal_or_close(name, INBOX, time) } else { run.next_signal(name, INBOX, time) }
     }
 
     async fn changed(run: &Run, name: &str) -> Tried<bool> {
@@ -260,6 +266,15 @@ impl Front for Futures {
 
     async fn next_signal<T: Value>(run: &Run, name: &str, time: Duration) -> Tried<Option<T>> {
         r#async::Steps::next_signal(run, name, SERIES, time).await
+    }
+
+    async fn hear<T: Value>(run: &Run, name: &str, time: Duration, or_close: bool) -> Tried<Option<T>> {
+        use r#async::Steps;
+        if or_close {
+            run.next_signal_or_close(name, INBOX, time).await
+        } else {
+            run.next_signal(name, INBOX, time).await
+        }
     }
 
     async fn changed(run: &Run, name: &str) -> Tried<bool> {

@@ -13,7 +13,8 @@ use venturi::{Attempts, Backoff, CancelReason, Context, FirstOf, JobInfo, Outcom
 use super::fronts::Front;
 use super::history::{Cooldown, History, Line, Run, now};
 use super::lock;
-use super::oracle::Check;
+use super::names::Names;
+use super::oracle::{Check, may_be_told_last};
 use super::task::{Carry, Job, Origin, Payload, float, with_kind};
 use super::versions;
 use super::views::{Claim, Views};
@@ -41,6 +42,9 @@ pub(super) struct State {
 /// The name of the signals that are pushed.
 pub(super) const SERIES: &str = "series";
 
+/// The name of the messages of a conversation.
+pub(super) const INBOX: &str = "inbox";
+
 pub(super) fn signal_name(line: usize, nth: usize) -> String {
     format!("signal {nth} of line {line}")
 }
@@ -63,10 +67,10 @@ pub(super) async fn handle<F: Front>(
     let result = follow_all::<F>(context, &recorder).await;
     let error = result.as_ref().err().filter(|_| context.cancel_reason().is_none()).map(ToString::to_string);
     recorder.run(|run| (run.completes, run.error) = (run.completes || result.is_ok(), error));
-    result.map(|()| Outcome::completed())
+    result
 }
 
-async fn follow_all<F: Front>(context: &mut Context<Carry>, recorder: &Recorder<'_>) -> Result<(), TaskError> {
+async fn follow_all<F: Front>(context: &mut Context<Carry>, recorder: &Recorder<'_>) -> Result<Outcome, TaskError> {
     let (program, mut place) = (&recorder.payload.program, 0);
     let only_futures = lock(&recorder.state.history).setup.only_futures;
     while let Some(op) = program.get(place) {
@@ -81,14 +85,39 @@ async fn follow_all<F: Front>(context: &mut Context<Carry>, recorder: &Recorder<
                 recorder.reach(place + 1..next, context);
                 together::<F>(how, place + 1..next, context, recorder).await?
             }
+            Op::ContinueAs(ref program) => return continue_as(program, context, recorder),
             _ if op.is_step() || op.is_wait() => maybe_nested::<F>(place, true, context, recorder).await?,
             _ => follow::<F>(place, context, recorder).await?,
         };
+        let has_closed = matches!(op, Op::HearOrClose(_)) && value == TIMED_OUT;
         recorder.pass(place, value, context);
         recorder.run(|run| run.front = next);
+        if has_closed {
+            // Meanwhile, senders meet the closed series of a job that has not ended.
+            if context.failure_count() == 0 {
+                wait_at_gate(context, recorder).await;
+            }
+            break;
+        }
         place = next;
     }
-    Ok(())
+    Ok(Outcome::completed())
+}
+
+fn continue_as(program: &[Op], context: &mut Context<Carry>, recorder: &Recorder<'_>) -> Result<Outcome, TaskError> {
+    let payload = recorder.payload.successor(recorder.id.0, recorder.claim.life, program);
+    let result = with_kind!(
+        K = context.kind().parse::<Kind>()?,
+        match Names::of_job(context.kind()) {
+            Names::Former => context.continue_as(&Job::<K, { Names::Former as u8 }>(payload)),
+            _ => context.continue_as(&Job::<K>(payload)),
+        }
+    );
+    let is_child = recorder.payload.origin.parent().is_some();
+    if !result.as_ref().map_or_else(|error| is_child && error.is_permanent(), |_| !is_child) {
+        recorder.report(Check::Handover, format!("it is {:?}, and got {result:?}", recorder.payload.origin));
+    }
+    result
 }
 
 /// The value of a selection is that of its winner, and which line that is.
@@ -129,12 +158,8 @@ async fn follow<F: Front>(
     match &payload.program[line] {
         Op::Work(time) => _ = Timer::after(ms(*time)).await,
         // Otherwise a job under a timeout would never get past it.
-        Op::Gate if context.failure_count() == 0 => {
-            let gate = lock(&state.history).gate.clone();
-            recorder.run(|run| run.gate = Some(gate.clone()));
-            or(gate.cancelled(), context.cancelled()).await;
-            recorder.run(|run| run.gate = None);
-        }
+        Op::Gate if context.failure_count() == 0 => wait_at_gate(context, recorder).await,
+        Op::GateInRun(run) if run == number => wait_at_gate(context, recorder).await,
         Op::Fail(times) if context.failure_count() < *times => return Err(failure(context, recorder)?),
         Op::Panic if context.failure_count() == 0 => std::panic::resume_unwind(Box::new("it panics")),
         op @ (Op::CoolLane(time) | Op::CoolKind(time)) if *number == 1 && job % 4 == 0 => {
@@ -172,11 +197,18 @@ async fn follow<F: Front>(
     Ok(String::new())
 }
 
+async fn wait_at_gate(context: &Context<Carry>, recorder: &Recorder<'_>) {
+    let gate = lock(&recorder.state.history).gate.clone();
+    recorder.run(|run| run.gate = Some(gate.clone()));
+    or(gate.cancelled(), context.cancelled()).await;
+    recorder.run(|run| run.gate = None);
+}
+
 /// The error of [`Op::Fail`].
 fn failure(context: &Context<Carry>, recorder: &Recorder<'_>) -> Result<TaskError, TaskError> {
     let Recorder { state, id: (job, number), claim, .. } = recorder;
     let retries = lock(&state.history).setup.retries;
-    if context.is_last_attempt() != (retries.attempts == Some(context.failure_count() + 1)) {
+    if !may_be_told_last(&lock(&state.history), recorder.id, context.is_last_attempt()) {
         recorder.report(Check::Attempts, format!("run {number} is wrong about its last attempt"));
     }
     if retries.throttles && *number == 1 && job % 8 == 0 {
@@ -258,6 +290,10 @@ pub(super) async fn step_or_wait<F: Front>(
         Op::FirstOf(Race { series: Some(SeriesCall::NextSignal), timeout: Some(time), .. }) => {
             F::next_signal(context, name, ms(*time)).await?.map_or(TIMED_OUT.to_owned(), signal_text)
         }
+        Op::Hear(time) | Op::HearOrClose(time) => {
+            let or_close = matches!(op, Op::HearOrClose(_));
+            F::hear(context, name, ms(*time), or_close).await?.map_or(TIMED_OUT.to_owned(), signal_text)
+        }
         Op::FirstOf(race) => match F::first_of(context, name, waits(race, line, context, recorder)).await? {
             Winner::Value(value) => value,
             Winner::Children(ends) => recorder.ends(line, &ends),
@@ -324,6 +360,7 @@ impl<'a> Recorder<'a> {
             number,
             kind,
             priority: context.priority(),
+            trace: context.trace().map(str::to_owned),
             failures: context.failure_count(),
             origin: payload.origin,
             absorbed: payload.absorbed.clone(),

@@ -36,6 +36,8 @@ pub(super) struct History {
     pub(super) merged: BTreeSet<i64>,
     pub(super) calls: Vec<Call>,
     pub(super) signals: Vec<Signal>,
+    /// In the order in which they were sent. None is sent before the last one has its answer.
+    pub(super) messages: Vec<Message>,
     /// New workers have the second version of the handler.
     pub(super) is_second_version: bool,
     /// By the job, its life and the name of the line.
@@ -117,6 +119,20 @@ pub(super) struct Signal {
     pub(super) ended: Time,
 }
 
+/// An [`Action::Push`].
+#[derive(Debug)]
+pub(super) struct Message {
+    /// The first job of the conversation.
+    pub(super) conversation: i64,
+    pub(super) id: String,
+    pub(super) value: String,
+    pub(super) answer: SignalOutcome,
+    pub(super) is_rolled_back: bool,
+    /// It was refused, and after that the conversation still had an unfinished job.
+    pub(super) is_refused_early: bool,
+    pub(super) ended: Time,
+}
+
 /// The calls of `changed` before one line.
 #[derive(Debug)]
 pub(super) struct Marker {
@@ -170,6 +186,7 @@ pub(super) struct Run {
     pub(super) number: u32,
     pub(super) kind: Kind,
     pub(super) priority: Priority,
+    pub(super) trace: Option<String>,
     pub(super) failures: u32,
     pub(super) origin: Origin,
     pub(super) absorbed: Vec<Origin>,
@@ -245,6 +262,16 @@ impl History {
 
     pub(super) fn runs_of(&self, job: i64) -> impl DoubleEndedIterator<Item = &Run> {
         self.runs.range((job, 0)..=(job, u32::MAX)).map(|(_, run)| run)
+    }
+
+    /// The last run before the job has begun again.
+    pub(super) fn last_run(&self, job: i64, life: i64) -> Option<&Run> {
+        self.runs_of(job).rfind(|run| run.claim.life == life)
+    }
+
+    /// The messages that this conversation has to read.
+    pub(super) fn accepted(&self, conversation: i64) -> impl Iterator<Item = &Message> {
+        self.messages.iter().filter(move |it| it.conversation == conversation && it.counts())
     }
 
     /// The runs that share a slot with this one, and itself.
@@ -363,6 +390,11 @@ impl Run {
             && self.lines.iter().filter_map(got_it).any(is_earlier)
     }
 
+    /// True if the handler has returned a handover, which the server may not have taken.
+    pub(super) fn continues(&self) -> bool {
+        self.completes && matches!(self.stopped_at(), Some(Op::ContinueAs(_)))
+    }
+
     pub(super) fn is_settled_as(&self, outcome: JournalEvent) -> bool {
         self.settled.is_some_and(|(_, it)| it == outcome)
     }
@@ -405,6 +437,12 @@ impl Cooldown {
 }
 
 impl Signal {
+    pub(super) fn counts(&self) -> bool {
+        self.answer == SignalOutcome::Sent && !self.is_rolled_back
+    }
+}
+
+impl Message {
     pub(super) fn counts(&self) -> bool {
         self.answer == SignalOutcome::Sent && !self.is_rolled_back
     }

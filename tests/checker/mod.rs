@@ -20,6 +20,7 @@ mod workload;
 
 // Playing it
 mod batches;
+mod conversations;
 mod crew;
 mod fronts;
 mod handler;

@@ -21,6 +21,8 @@ pub(super) fn check(stage: &Stage<'_>, jobs: &[JobRow]) -> Outcomes {
         return Ok(());
     }
     let mut ended = Vec::from_iter(jobs.iter().filter(|job| job.finished.is_some()));
+    // A reader goes on with the successor, whose items do not say which job they are from.
+    ended.retain(|job| !stage.history().runs_of(job.id).any(Run::continues));
     ended.sort_by_key(|job| job.runs);
     for job in ended.into_iter().rev().take(SAMPLES) {
         let updates = follow(stage, job.id.into())?;

@@ -13,7 +13,7 @@ use super::server::Server;
 use super::stage::Stage;
 use super::worker::Worker;
 use super::workload::{Action, Caps, KINDS, Route, SOON, ScheduleCall, Status, Verb, WorkerSpec, Workload, ms};
-use super::{Outcomes, operator, producer, report, signals};
+use super::{Outcomes, conversations, operator, producer, report, signals};
 
 /// More waits than any family of jobs has in a row.
 const MOST_WAITS: usize = 100;
@@ -75,6 +75,7 @@ impl Play<'_> {
         let (last, views) = (self.stage.look(true)?, &self.stage.views);
         super::output::check(&self.stage, &last.jobs)?;
         let (effects, cost) = (views.effects()?, views.cost()?);
+        conversations::check(&self.stage, &last)?;
         let mut breaches = oracle::judge_end(&self.stage.history(), &last, &effects, since, cost);
         for breach in breaches.iter_mut().filter(|it| matches!(it.check, Check::Rows | Check::Buffers)) {
             breach.what += &views.costliest()?;
@@ -119,6 +120,7 @@ impl Play<'_> {
                     signals::send(stage, job, route)?;
                 }
             }
+            Action::Push(push) => conversations::push(stage, push)?,
             Action::Pause(kind) => operator::pause(stage, kind, true)?,
             Action::Resume(kind) => operator::pause(stage, kind, false)?,
             Action::Limit(kind, ref lane, caps) => operator::limit(stage, kind, lane, caps)?,

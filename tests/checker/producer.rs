@@ -11,7 +11,7 @@ use super::history::{Enqueue, now};
 use super::oracle::Check;
 use super::stage::Stage;
 use super::task::{Ballast, Origin, with_kind};
-use super::workload::{Batch, FORMER, KINDS, NEVER, Via, ms};
+use super::workload::{Batch, KINDS, NEVER, Via, ms};
 use crate::harness::text_only::either_way;
 
 pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
@@ -108,8 +108,8 @@ fn by_sql(stage: &Stage<'_>, batch: &Batch, origin: impl Fn(usize) -> Origin) ->
         let (payload, priority) =
             (serde_json::to_value(batch.payload(origin(nth)))?, i32::try_from(batch.priority(nth))?);
         let (lane, dedup, once) = (batch.lane(nth), batch.dedup_key(nth), batch.once_key(nth));
-        let is_former = renamed && nth % 2 == 0 && dedup.is_none() && once.is_none();
-        let (kind, delay) = (if is_former { FORMER } else { KINDS }[batch.kind], batch.delay(nth).as_secs_f64());
+        let kind = if renamed { batch.name_if_renamed(nth) } else { KINDS[batch.kind] };
+        let delay = batch.delay(nth).as_secs_f64();
         let at_most = batch.debounce(nth).map(|it| it.as_secs_f64());
         let (delay, quiet, unique) = (at_most.map_or(delay, |_| 0.0), at_most.and(Some(delay)), batch.until_ended);
         let row = block_on(client.query_one(

@@ -6,22 +6,38 @@ use venturi::{JobId, Recipient, SignalOutcome};
 use super::Outcomes;
 use super::fronts::{Queue, ask};
 use super::handler::{SERIES, Sent, signal_name, signal_text};
-use super::history::{Signal, now};
+use super::history::{Enqueue, Signal, now};
+use super::names::Names;
 use super::oracle::Check;
 use super::stage::Stage;
 use super::task::{Job, float, with_kind};
-use super::workload::{KINDS, Kind, Route, Via, signals_of};
+use super::workload::{KINDS, Kind, Route, Setup, Via, signals_of};
 use crate::harness::text_only::either_way;
 
-/// A job by its id, or by its kind and once key.
-type Address = (i64, Option<(Kind, String)>);
+/// A job by its id, or by its once key.
+pub(super) type Address = (i64, Option<Key>);
+
+#[derive(Debug)]
+pub(super) struct Key {
+    pub(super) kind: Kind,
+    /// The name of the kind under which the task was stored.
+    pub(super) name: &'static str,
+    pub(super) text: String,
+}
 
 #[derive(Clone, Copy)]
-struct Message<'a> {
-    name: &'a str,
-    value: Sent,
+pub(super) struct Content<'a> {
+    pub(super) name: &'a str,
+    pub(super) value: Sent,
     /// The ID of a pushed signal.
-    pushed_as: Option<&'a str>,
+    pub(super) pushed_as: Option<&'a str>,
+}
+
+impl Key {
+    pub(super) fn of(Enqueue { batch, nth, .. }: &Enqueue, setup: &Setup) -> Option<Self> {
+        let name = if setup.names.is_some() { batch.name_if_renamed(*nth) } else { KINDS[batch.kind] };
+        Some(Self { kind: batch.kind, name, text: batch.once_key(*nth)? })
+    }
 }
 
 /// Sends the signals of the job's program.
@@ -39,20 +55,12 @@ pub(super) fn send(stage: &mut Stage<'_>, job: i64, route: Route) -> Outcomes {
     for (line, nth) in all {
         let number = stage.history().signals.len();
         let (began, name, value) = (now(), signal_name(line, nth), (number, float((job, number))));
-        let message = if program[line].is_of_series() {
-            Message { name: SERIES, value, pushed_as: Some(&name) }
+        let content = if program[line].is_of_series() {
+            Content { name: SERIES, value, pushed_as: Some(&name) }
         } else {
-            Message { name: &name, value, pushed_as: None }
+            Content { name: &name, value, pushed_as: None }
         };
-        let answer = match (route.via, message.pushed_as) {
-            (None | Some(Via::Bulk), id @ Some(_)) => {
-                ask!(stage.queue, push_signal(recipient(&to), SERIES, &value, id))?
-            }
-            (None | Some(Via::Bulk), None) if to.1.is_none() => ask!(stage.queue, signal(job.into(), &name, &value))?,
-            (None | Some(Via::Bulk), None) => ask!(stage.queue, signal_to(recipient(&to), &name, &value))?,
-            (Some(Via::Sql), _) => by_sql(stage, &to, message)?,
-            (Some(end), _) => in_transaction(&mut stage.queue, &to, message, end == Via::Commit)?,
-        };
+        let answer = deliver(stage, &to, content, route.via)?;
         let is_rolled_back = route.via == Some(Via::Rollback);
         stage.history().signals.push(Signal {
             job,
@@ -74,21 +82,42 @@ pub(super) fn send(stage: &mut Stage<'_>, job: i64, route: Route) -> Outcomes {
     Ok(())
 }
 
-fn key_of(stage: &Stage<'_>, job: i64) -> Option<(Kind, String)> {
+pub(super) fn deliver(
+    stage: &mut Stage<'_>,
+    to: &Address,
+    content: Content<'_>,
+    via: Option<Via>,
+) -> Outcomes<SignalOutcome> {
+    let Content { name, value, pushed_as } = content;
+    Ok(match (via, pushed_as) {
+        (None | Some(Via::Bulk), Some(_)) => ask!(stage.queue, push_signal(recipient(to), name, &value, pushed_as))?,
+        (None | Some(Via::Bulk), None) if to.1.is_none() => ask!(stage.queue, signal(to.0.into(), name, &value))?,
+        (None | Some(Via::Bulk), None) => ask!(stage.queue, signal_to(recipient(to), name, &value))?,
+        (Some(Via::Sql), _) => by_sql(stage, to, content)?,
+        (Some(end), _) => in_transaction(&mut stage.queue, to, content, end == Via::Commit)?,
+    })
+}
+
+fn key_of(stage: &Stage<'_>, job: i64) -> Option<Key> {
     let history = stage.history();
     let mut tasks = history.tasks.iter().filter(|task| task.job == Some(job) && !task.batch.until_ended);
-    tasks.find_map(|task| Some((task.batch.kind, task.batch.once_key(task.nth)?)))
+    tasks.find_map(|task| Key::of(task, &history.setup))
 }
 
 fn recipient((job, key): &Address) -> Recipient {
     match key {
         None => JobId::from(*job).into(),
-        Some((kind, key)) => with_kind!(K = *kind, Recipient::key::<Job<K>>(key.clone())),
+        Some(Key { kind, name, text }) if *name == KINDS[*kind] => {
+            with_kind!(K = *kind, Recipient::key::<Job<K>>(text.clone()))
+        }
+        Some(Key { kind, text, .. }) => {
+            with_kind!(K = *kind, Recipient::key::<Job<K, { Names::Both as u8 }>>(text.clone()))
+        }
     }
 }
 
-fn in_transaction(queue: &mut Queue, to: &Address, message: Message<'_>, commits: bool) -> Outcomes<SignalOutcome> {
-    let Message { name, value, pushed_as } = message;
+fn in_transaction(queue: &mut Queue, to: &Address, content: Content<'_>, commits: bool) -> Outcomes<SignalOutcome> {
+    let Content { name, value, pushed_as } = content;
     match queue {
         Queue::Threads(queue, client) => {
             let mut transaction = client.transaction()?;
@@ -111,8 +140,8 @@ fn in_transaction(queue: &mut Queue, to: &Address, message: Message<'_>, commits
     }
 }
 
-fn by_sql(stage: &Stage<'_>, (job, key): &Address, message: Message<'_>) -> Outcomes<SignalOutcome> {
-    let Message { name, value, pushed_as } = message;
+fn by_sql(stage: &Stage<'_>, (job, key): &Address, content: Content<'_>) -> Outcomes<SignalOutcome> {
+    let Content { name, value, pushed_as } = content;
     let (client, value) = (stage.site.connect()?, serde_json::to_value(value)?);
     let notify = !stage.history().setup.silent_queue;
     let row = match (key, pushed_as) {
@@ -122,13 +151,13 @@ fn by_sql(stage: &Stage<'_>, (job, key): &Address, message: Message<'_>) -> Outc
         (None, Some(id)) => block_on(
             client.query_one("SELECT venturi.push_signal($1, $2, $3, $4, $5)", &[job, &name, &value, &id, &notify]),
         ),
-        (Some((kind, key)), None) => {
+        (Some(key), None) => {
             let sql = "SELECT venturi.signal_key($1, $2, $3, $4, $5)";
-            block_on(client.query_one(sql, &[&KINDS[*kind], key, &name, &value, &notify]))
+            block_on(client.query_one(sql, &[&key.name, &key.text, &name, &value, &notify]))
         }
-        (Some((kind, key)), Some(id)) => {
+        (Some(key), Some(id)) => {
             let sql = "SELECT venturi.push_signal_key($1, $2, $3, $4, $5, $6)";
-            block_on(client.query_one(sql, &[&KINDS[*kind], key, &name, &value, &id, &notify]))
+            block_on(client.query_one(sql, &[&key.name, &key.text, &name, &value, &id, &notify]))
         }
     }?;
     Ok(match row.get(0) {

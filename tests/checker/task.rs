@@ -50,6 +50,13 @@ pub(super) enum Origin {
     },
     /// The nth definition of the schedule.
     Schedule(usize),
+    /// What `job` has continued as, in this life.
+    Successor {
+        job: i64,
+        life: i64,
+        /// The [conversation](Self::conversation) of that job.
+        conversation: Option<i64>,
+    },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -86,7 +93,11 @@ impl<const KIND: usize, const NAMES: u8> Task for Job<KIND, NAMES> {
     }
 
     fn attempts() -> Option<u32> {
-        RETRIES.get().attempts
+        RETRIES.get().attempts.filter(|_| !RETRIES.get().in_a_row)
+    }
+
+    fn attempts_in_a_row() -> Option<u32> {
+        RETRIES.get().attempts.filter(|_| RETRIES.get().in_a_row)
     }
 
     fn follow_up() -> Option<FollowUp> {
@@ -124,6 +135,22 @@ pub(super) use with_kind;
 impl Origin {
     pub(super) fn parent(self) -> Option<i64> {
         if let Self::Child { parent, .. } = self { Some(parent) } else { None }
+    }
+
+    pub(super) fn predecessor(self) -> Option<i64> {
+        if let Self::Successor { job, .. } = self { Some(job) } else { None }
+    }
+
+    /// The first job of the chain that this job is in. A job that has completed and begins again is in none, nor are its new successors.
+    pub(super) fn conversation(self, job: i64, life: i64) -> Option<i64> {
+        (if let Self::Successor { conversation, .. } = self { conversation } else { Some(job) }).filter(|_| life == 0)
+    }
+}
+
+impl Payload {
+    pub(super) fn successor(&self, job: i64, life: i64, program: &[Op]) -> Self {
+        let origin = Origin::Successor { job, life, conversation: self.origin.conversation(job, life) };
+        Self { origin, program: program.to_vec(), nested: Vec::new(), float: float(origin), ..self.clone() }
     }
 }
 

@@ -73,6 +73,8 @@ pub(super) struct Claim {
     pub(super) stored_steps: Vec<String>,
     /// The earlier runs that have paused for a wait, and when.
     pub(super) pauses: Vec<(i32, Time)>,
+    /// How the run before this one has ended, in the words of the journal.
+    pub(super) last_end: Option<String>,
 }
 
 /// The server's work for all workers so far.
@@ -90,7 +92,8 @@ const CLAIM: &str = "
       SELECT count(*) FILTER (WHERE event = 'completed'), count(*) FILTER (WHERE event = 'requeued'),
              count(*) FILTER (WHERE event IN ('completed', 'dead', 'cancelled')), count(claimed_by),
              coalesce(array_agg(note) FILTER (WHERE event = 'step'), '{}'),
-             coalesce(array_agg(run_no) FILTER (WHERE waits), '{}'), coalesce(array_agg(at) FILTER (WHERE waits), '{}')
+             coalesce(array_agg(run_no) FILTER (WHERE waits), '{}'), coalesce(array_agg(at) FILTER (WHERE waits), '{}'),
+             min(event) FILTER (WHERE run_no = $2 - 1 AND claimed_by IS NOT NULL)
       FROM venturi.journal_entries, LATERAL (SELECT event = 'paused' AND note ~ '^(sleeps|waits for)' AS waits) w
       WHERE job_id = $1) e
     WHERE j.id = $1 AND j.run_count = $2 AND j.status = 'claimed'";
@@ -138,13 +141,14 @@ impl Views {
             at: row.get(0),
             due: row.get(1),
             lane: row.get(2),
-            name: Names::of_job(row.get(10)),
+            name: Names::of_job(row.get(11)),
             life: row.get(3),
             requeues: row.get(4),
             ends: row.get(5),
             recorded_runs: row.get(6),
             stored_steps: row.get(7),
             pauses: row.get::<_, Vec<_>>(8).into_iter().zip(row.get::<_, Vec<_>>(9)).collect(),
+            last_end: row.get(10),
         }))
     }
 
@@ -181,6 +185,15 @@ impl Views {
         let sql = "SELECT (SELECT count(*) FROM venturi.journal_entries WHERE job_id = $1 AND event = 'completed')
                    FROM venturi.jobs WHERE id = $1 AND finished_at IS NULL";
         Ok(self.query(sql, &[&job])?.first().map(|row| row.get(0)))
+    }
+
+    /// The jobs of a conversation, oldest first, and whether each is unfinished. It leaves out those that have begun again.
+    pub(super) fn conversation(&self, first: i64) -> Outcomes<Vec<(i64, bool)>> {
+        let sql = "SELECT id, finished_at IS NULL FROM venturi.jobs j
+                   WHERE kind ~ '^0*[0-9]$' AND (id = $1 OR (payload #>> '{origin,Successor,conversation}')::bigint = $1)
+                     AND NOT EXISTS (SELECT FROM venturi.journal_entries e WHERE e.job_id = j.id AND e.event = 'completed' AND e.id IS NOT NULL)
+                   ORDER BY id";
+        Ok(self.query(sql, &[&first])?.iter().map(|row| (row.get(0), row.get(1))).collect())
     }
 
     pub(super) fn waits_for(&self, jobs: &[i64]) -> Outcomes<Vec<Said>> {

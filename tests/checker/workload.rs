@@ -63,6 +63,8 @@ pub(super) struct Setup {
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Retries {
     pub(super) attempts: Option<u32>,
+    /// Only failures in a row count for these attempts.
+    pub(super) in_a_row: bool,
     /// The time in the error of [`Op::Fail`].
     pub(super) after: Option<u64>,
     /// That error is a 429 instead, for the first failure of each eighth job. The backoff is exponential.
@@ -128,6 +130,7 @@ pub(super) enum Action {
     Signal(usize),
     /// Sends signals to the nth unfinished job that asks for some, even while it runs.
     Send(Route, usize),
+    Push(Push),
     Pause(Kind),
     Resume(Kind),
     /// Sets or resets the limits of a kind, or of one lane.
@@ -191,6 +194,17 @@ pub(super) struct Route {
     pub(super) via: Option<Via>,
     /// Only the nth of the job's signals is sent, counted from 1. With 0 all are.
     pub(super) only: usize,
+}
+
+/// A message for a conversation: a task that listens, and its successors. It is sent by the task's once key.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Push {
+    /// The conversation, counted round and round from the newest.
+    pub(super) nth: usize,
+    pub(super) via: Option<Via>,
+    /// It has the ID of a message that was accepted, if there is one.
+    pub(super) repeats: bool,
 }
 
 /// There is one schedule. Its times are the full seconds.
@@ -281,6 +295,8 @@ pub(super) enum Op {
     Work(u64),
     /// Keeps its slot until the gate opens or the run is told to end. Goes on in both cases.
     Gate,
+    /// The same in the run with this number, even after failures.
+    GateInRun(u32),
     /// Fails until the job has so many failures.
     Fail(u32),
     Panic,
@@ -311,6 +327,12 @@ pub(super) enum Op {
     /// Runs the next so many lines side by side, as far as they can.
     Together(Combinator, usize),
     CompleteIn,
+    /// Waits this long for the next message of a [`Push`]. The time is at most [`SOON`].
+    Hear(u64),
+    /// The same, but a timeout closes the series. The handler then skips all other lines, and completes behind a gate.
+    HearOrClose(u64),
+    /// Hands over to a successor with this program.
+    ContinueAs(Vec<Self>),
 }
 
 /// A step with attempts.
@@ -452,6 +474,13 @@ impl Batch {
         Some(format!("{}{}", if self.until_ended { "unique " } else { "" }, self.first_once_key + key))
     }
 
+    /// The name under which this task is stored, if the kinds have former names.
+    pub(super) fn name_if_renamed(&self, nth: usize) -> &'static str {
+        // No other task has the key of a conversation, so it can't be missed under the other name.
+        let is_free = self.dedup_key(nth).is_none() && (self.once_key(nth).is_none() || listens(&self.program));
+        (if self.via == Some(Via::Sql) && nth % 2 == 0 && is_free { FORMER } else { KINDS })[self.kind]
+    }
+
     /// The bound, if this task is debounced.
     pub(super) fn debounce(&self, nth: usize) -> Option<Duration> {
         self.dedup_key(nth).filter(|_| nth >= self.undelayed).and(self.at_most).map(ms)
@@ -460,6 +489,11 @@ impl Batch {
 
 pub(super) fn is_shared(lane: &str) -> bool {
     lane.starts_with('/')
+}
+
+/// True for the program of a conversation.
+pub(super) fn listens(program: &[Op]) -> bool {
+    program.iter().any(|op| op.hears() || matches!(op, Op::ContinueAs(_)))
 }
 
 /// The line whose signal or children this one waits for.
@@ -504,9 +538,14 @@ impl Op {
     pub(super) fn timeout(&self) -> Option<u64> {
         match self {
             Self::Sleep(time) | Self::SleepUntil(time) | Self::Signal(time) => Some(*time),
+            Self::Hear(time) | Self::HearOrClose(time) => Some(*time),
             Self::FirstOf(race) => race.timeout,
             _ => None,
         }
+    }
+
+    pub(super) fn hears(&self) -> bool {
+        matches!(self, Self::Hear(_) | Self::HearOrClose(_))
     }
 
     pub(super) fn is_of_series(&self) -> bool {

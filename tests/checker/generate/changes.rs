@@ -68,7 +68,7 @@ impl Generator {
         }
     }
 
-    fn effect(&mut self) -> Op {
+    pub(super) fn effect(&mut self) -> Op {
         if self.chance(60) { Op::Step(0) } else { Op::StepIn }
     }
 
@@ -147,7 +147,7 @@ impl Generator {
         Action::Repeat(1, actions)
     }
 
-    fn pause(&mut self) -> Action {
+    pub(super) fn pause(&mut self) -> Action {
         if self.chance(40) { Action::Rest } else { Action::Wait(self.pick(&[0, 10, 50])) }
     }
 }

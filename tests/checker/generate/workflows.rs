@@ -4,7 +4,7 @@ use super::super::workload::{Action, Batch, Combinator, NEVER, Op, Race, Route, 
 use super::{CALLS, Choice, EVENTS, F, Generator, OPS};
 
 /// More than the keys of any other batch.
-const OWN_KEYS: usize = 1_000;
+pub(super) const OWN_KEYS: usize = 1_000;
 
 const STEPS: &[Choice<Op>] = &[
     (F::Workflows, |it| if it.chance(10) { Op::Prices } else { Op::SlowStep(it.pick(&[0, 20])) }),
@@ -84,7 +84,7 @@ impl Generator {
     }
 
     /// Calls for the newest jobs, or for all of the workflow's kind.
-    fn aimed_call(&mut self, batch: &Batch) -> Vec<Action> {
+    pub(super) fn aimed_call(&mut self, batch: &Batch) -> Vec<Action> {
         let lock = self.uses(F::RowLocks, 40).then(|| Action::LockRows(self.pick(&[2, 3]), self.pick(&[50, 500])));
         let mut call = |verb, status| {
             if self.chance(50) {

@@ -64,6 +64,8 @@ fn reason_to_cancel(history: &History, snapshot: &Snapshot, job: &JobRow) -> Opt
         if child.id == job.id && has_lost(history, parent, child, requeued) {
             return Some(format!("it outlives the race that it has lost in job {parent}"));
         }
+        // A successor of the parent may have taken the child over.
+        let parent = child.parent?;
         child = snapshot.job(parent)?;
         let is_cancelled = child.status == Status::Cancelled || child.cancel_requested;
         if is_cancelled && history.runs_of(parent).next_back().filter(is_later).is_some() {

@@ -6,7 +6,7 @@ use super::history::{History, Line, Run, group};
 use super::task::{Origin, float};
 use super::views::{JobRow, Snapshot};
 use super::workload::{Batch, Kind, Merging, NEVER, Op, Race, Status, Verb, ms};
-use super::{Breach, Check, Debt, LONG_PATIENCE};
+use super::{Breach, Check, Debt, LONG_PATIENCE, handovers};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     steps_keep_their_task(history, found);
@@ -123,13 +123,17 @@ fn end_has_cause(history: &History, job: &JobRow) -> Option<Breach> {
     let (check, has_cause) = match (job.status, run.and_then(Run::stopped_at)) {
         (Status::Pending | Status::Claimed, _) => (Check::EndsOnce, false),
         (Status::Completed, _) => (Check::EndHasCause, run.is_some_and(|run| run.completes)),
-        (Status::Cancelled, _) => (Check::EndHasCause, may_be_cancelled(history, job.kind, job.id, job.origin)),
+        (Status::Cancelled, _) => (
+            Check::EndHasCause,
+            may_be_cancelled(history, job.kind, job.id, job.origin) || handovers::has_cancelled_heir(history, job),
+        ),
         (Status::Dead, _) if history.setup.retries.attempts == Some(job.failures) => (Check::EndHasCause, true),
         (Status::Dead, _) if children().next().is_some() => {
             let is_deleted =
                 |batch: &Batch| history.calls.iter().any(|it| it.verb == Verb::Delete && it.kind == batch.kind);
             (Check::ChildrenKept, children().any(is_deleted))
         }
+        (Status::Dead, Some(Op::ContinueAs(_))) => (Check::EndHasCause, job.origin.parent().is_some()),
         (Status::Dead, op) => (Check::EndHasCause, op == Some(&Op::Die)),
     };
     (!has_cause).then(|| check.of(job.id, format!("it is {:?} in the end: {}", job.status, job.note)))
@@ -146,7 +150,7 @@ fn family_is_shown(history: &History, job: &JobRow) -> Option<Breach> {
         least += if job.status == Status::Completed && lines.iter().any(|it| it.passed.is_some()) { count } else { 0 };
     }
     let children = usize::try_from(job.children?).ok()?;
-    (job.parent != job.origin.parent() || !(least..=most).contains(&children))
+    (!handovers::has_right_parent(history, job) || !(least..=most).contains(&children))
         .then(|| Check::FamilyShown.of(job.id, format!("it has the parent {:?} and {children} children", job.parent)))
 }
 
@@ -156,7 +160,7 @@ fn may_be_cancelled(history: &History, kind: Kind, job: i64, origin: Origin) -> 
         || match origin {
             Origin::Producer(task) if !history.merged.contains(&job) => may_expire(&history.tasks[task].batch),
             Origin::Producer(_) => history.tasks.iter().any(|it| it.job == Some(job) && may_expire(&it.batch)),
-            Origin::Schedule(_) => false,
+            Origin::Schedule(_) | Origin::Successor { .. } => false,
             Origin::Child { parent, line, .. } => history.runs_of(parent).any(|run| {
                 let op = run.lines.get(line).map(|line| &line.op);
                 matches!(op, Some(Op::ChildrenOrCancel(_) | Op::FirstOf(Race { cancels_losers: true, .. })))

@@ -1,5 +1,6 @@
 //! The seven rules, each in its file. `steps.rs` and `waits.rs` apply them to workflows, `retries.rs` and `cooldowns.rs` to
 //! failures, `keys.rs` to debounced and unique jobs, `priorities.rs` and `shares.rs` to priorities, and `batches.rs` to batch handlers.
+//! `handovers.rs`, `messages.rs` and `in_a_row.rs` apply them to long-lived jobs.
 //! The oracle knows the documents, and shares no code with the product.
 //!
 //! A [`Breach`] is wrong however slow the machine is. A [`Debt`] is only wrong if it stays.
@@ -9,9 +10,12 @@ mod cancelled;
 mod cooldowns;
 mod cost;
 mod early;
+mod handovers;
+mod in_a_row;
 mod keys;
 mod limits;
 mod lost;
+mod messages;
 mod obstacles;
 mod priorities;
 mod repeated;
@@ -24,6 +28,8 @@ mod waits;
 use std::fmt;
 
 pub(super) use self::cost::judge_idle;
+pub(super) use self::in_a_row::may_be_told_last;
+pub(super) use self::messages::judge_unread;
 pub(super) use self::retries::judge_follow_ups;
 use super::history::{self, History, Time};
 use super::task::{self, Origin};
@@ -50,7 +56,8 @@ macro_rules! rules {
 
 rules! {
     "Nothing is lost": TaskRuns EndsOnce EndHasCause ChildrenKept RunRecorded ClaimEnds ListedOnce SignalArrives TimeHasJob
-        CarryKept MergeKept ScheduleKept SignalAnswer StepFinishes Attempts FamilyShown FollowUp OwnOutcome Answers;
+        CarryKept MergeKept ScheduleKept SignalAnswer StepFinishes Attempts FamilyShown FollowUp OwnOutcome Answers
+        Handover;
     "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
     "Nothing is early": DueTime RetryAfter Cooldown Debounce Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
     "Nothing exceeds a limit": Width Rate Slots BatchSize Paused Overlap;
@@ -91,6 +98,9 @@ pub(super) fn judge(history: &History) -> Vec<Breach> {
         batches::judge,
         steps::judge,
         waits::judge,
+        handovers::judge,
+        messages::judge,
+        in_a_row::judge,
     ];
     let mut found = Vec::new();
     rules.iter().for_each(|rule| rule(history, &mut found));
@@ -103,6 +113,7 @@ pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot) -> Vec<Brea
     repeated::judge_snapshot(history, snapshot, &mut found);
     keys::judge_snapshot(history, snapshot, &mut found);
     limits::judge_snapshot(history, snapshot, &mut found);
+    handovers::judge_snapshot(history, snapshot, &mut found);
     found
 }
 
@@ -116,6 +127,8 @@ pub(super) fn judge_end(
 ) -> Vec<Breach> {
     let mut found = judge_snapshot(history, last);
     lost::judge_end(history, last, &mut found);
+    handovers::judge_end(history, last, &mut found);
+    in_a_row::judge_end(history, last, &mut found);
     repeated::judge_effects(history, effects, &mut found);
     cost::judge_end(history, since, cost, &mut found);
     found

@@ -12,7 +12,7 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     tasks_have_one_job(history, found);
 }
 
-/// A task, a once key, a child and a time of the schedule have one job each. A rollback leaves none.
+/// A task, a once key, a child, a handover and a time of the schedule have one job each. A rollback leaves none.
 fn tasks_have_one_job(history: &History, found: &mut Vec<Breach>) {
     for task in &history.tasks {
         if let Some((job, first)) =
@@ -25,7 +25,7 @@ fn tasks_have_one_job(history: &History, found: &mut Vec<Breach>) {
     for run in history.runs.values() {
         let expected = match run.origin {
             Origin::Producer(task) => history.tasks[task].job.filter(|_| !history.tasks[task].is_dropped()),
-            Origin::Child { .. } => Some(*jobs.entry((run.origin, None)).or_insert(run.job)),
+            Origin::Child { .. } | Origin::Successor { .. } => Some(*jobs.entry((run.origin, None)).or_insert(run.job)),
             Origin::Schedule(_) => Some(*jobs.entry((run.origin, Some(run.created))).or_insert(run.job)),
         };
         if expected != Some(run.job) {

@@ -30,7 +30,11 @@ fn timeout(history: &History, visits: &[Visit<'_>]) -> Option<(Time, Time)> {
     let (first, line) = visits.first()?;
     let waiting = visits.iter().filter(|(run, line)| run.is_open(line));
     let pauses: Vec<_> = waiting.filter_map(|(run, _)| Some((run.claim.at, history.pause_of(run)?))).collect();
-    let since = if line.op.has_date() { first.created } else { pauses.first()?.1 };
+    let since = match line.op {
+        _ if line.op.has_date() => first.created,
+        Op::HearOrClose(0) => line.reached,
+        _ => pauses.first()?.1,
+    };
     // The server refuses late signals by the time that was left at the last pause. That ends later by the way of the pause.
     let known = pauses.iter().skip(1).filter(|_| matches!(line.op, Op::Signal(_)));
     let delays: Duration = known.map(|(claimed, paused)| paused.duration_since(*claimed).unwrap_or_default()).sum();
@@ -189,6 +193,7 @@ pub(super) fn causes(history: &History, snapshot: &Snapshot, job: &JobRow) -> Op
         causes.extend(line.signals.iter().map(|_| "signal").chain(op.children().map(|_| "children")));
         match op {
             Op::Sleep(_) | Op::SleepUntil(_) => causes.push("sleep"),
+            Op::Hear(_) | Op::HearOrClose(_) => causes.extend(["signal", "timeout"]),
             Op::FirstOf(race) => causes.extend(race.timeout.map(|_| "timeout")),
             _ => {}
         }
