@@ -4,7 +4,7 @@ ALTER TABLE {schema}.declaration ADD in_a_row boolean NOT NULL DEFAULT false;
 ALTER TABLE {schema}.policy ADD in_a_row boolean NOT NULL DEFAULT false;
 COMMENT ON COLUMN {schema}.policy.in_a_row IS 'True: a run that stores a new step or pauses resets the failures of its job';
 
--- A worker that hands a job over stores rows in `once`. Only workers could delete its rows.
+-- A worker that hands a job over stores rows in `once`, and moves signals in `journal`. Only workers could delete rows of `once`.
 DO LANGUAGE plpgsql $venturi_roles$
 DECLARE
   home CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');
@@ -16,6 +16,7 @@ BEGIN
     WHERE c.relnamespace = home AND c.relname = 'once' AND a.grantee <> c.relowner AND a.privilege_type = 'DELETE'
   LOOP
     EXECUTE format('GRANT INSERT ON %s.once TO %s', home, who);
+    EXECUTE format('GRANT UPDATE ON %s.journal TO %s', home, who);
   END LOOP;
 END
 $venturi_roles$;

@@ -125,5 +125,7 @@ pub(crate) fn check_requeued(id: i64, outcome: RequeueOutcome) -> Result<(), Fai
 }
 
 fn conflict(other: JobId) -> Failure {
-    Failure::Failed(format!("job {other} is pending with the same kind and dedup key, or has its unique key"))
+    Failure::Failed(format!(
+        "job {other} is pending with the same kind and dedup key, has its unique key, or is its successor"
+    ))
 }

@@ -14,6 +14,8 @@
 
 use std::time::{Duration, Instant};
 
+use tokio_postgres::error::SqlState;
+
 use super::claim::Claimer;
 use super::lease::doubt::JobsInDoubt;
 use super::queries::exchange::SettleAndClaim;
@@ -218,6 +220,9 @@ impl Exchanger {
         }
         if let Some(settle) = &sent.settle {
             self.settler.failed(cx, &settle.rows, Some(fault).filter(|_| is_rejected && sent.claim.is_none()));
+            if let ([only], None, true) = (&*settle.rows, &sent.claim, fault.code == Some(SqlState::QUERY_CANCELED)) {
+                self.settler.give_up_handover(cx, only.id, fault);
+            }
         }
         let can_shrink = sent.claim.as_ref().is_none_or(|claim| claim.want > 1 || claim.named.is_some());
         if is_rejected && can_shrink { Resend::In(Duration::ZERO) } else { Resend::WithBackoff }

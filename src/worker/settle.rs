@@ -260,6 +260,14 @@ impl Settler {
         }
     }
 
+    /// Makes a failed run of a handover that the server has rejected or that has timed out. It does nothing to other results.
+    pub(super) fn give_up_handover(&mut self, cx: &WorkerContext, id: RunId, fault: &Fault) {
+        let handover = self.pending.get_mut(&id).filter(|it| it.result.settlement.successor.is_some());
+        if let Some((it, run)) = handover.zip(cx.runs.get(id)) {
+            it.result = RunResult::failed_handover(&cx.rules, id, run, &fault.message);
+        }
+    }
+
     /// The server rejects the content of a result. Sends it without that, and if this doesn't help, later.
     fn degrade(&mut self, cx: &WorkerContext, id: RunId, fault: &Fault) {
         let Some(it) = self.pending.get_mut(&id) else { return };
@@ -267,6 +275,8 @@ impl Settler {
         // The database has another encoding than UTF-8.
         if fault.code == Some(SqlState::UNTRANSLATABLE_CHARACTER) && settlement.escape() {
             return;
+        } else if settlement.successor.is_some() {
+            return self.give_up_handover(cx, id, fault);
         }
         if let Some(retry) = &mut it.degraded {
             return it.not_before.set(cx.after(retry.next_delay()));

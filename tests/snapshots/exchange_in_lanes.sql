@@ -60,10 +60,10 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
 FROM (
   SELECT set_config('venturi.lingers', $15::text, true), array_agg(id) AS ids, array_agg(run_count) AS runs,
     array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes,
-    -- An aggregate over the completed jobs `done`: bigint[], as the function count_unread has it. It has to be read before their journals
+    -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
     -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
     CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
-         THEN "venturi".count_unread(array_agg(done.id)) END AS unread
+         THEN "venturi".conclude_signals(array_agg(done.id)) END AS unread
   FROM done WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') d,
   "venturi".claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
                           $11::text, $11::text IS NOT NULL, d.kinds, d.lanes, $12::float8, ($13::int, $14::timestamptz)) c

@@ -37,9 +37,9 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
       AND s.claimed_by <> $1::text)) AS stale
 FROM (
   SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
-    -- An aggregate over the completed jobs `done`: bigint[], as the function count_unread has it. It has to be read before their journals
+    -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
     -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
     CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
-         THEN "venturi".count_unread(array_agg(done.id)) END AS unread
+         THEN "venturi".conclude_signals(array_agg(done.id)) END AS unread
   FROM done) d,
   "venturi".claim_named($1::text, $2::float8[], $3::text[], $4::int[], $5::int, $6::bigint[], $7::bigint[], $9::bool, $10::text[]) c

@@ -44,14 +44,16 @@ locked AS MATERIALIZED (
     SELECT l.ctid, l.* FROM "venturi".live l
     WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
     FOR UPDATE SKIP LOCKED) l),
-held AS MATERIALIZED (
-  SELECT l.* FROM locked l
-  WHERE CASE WHEN l.next_kind IS NOT NULL AND l.event = 3
-             THEN "venturi".hand_over(l.id, l.next_kind, l.next_payload, $9::bool) ELSE true END),
+handed AS MATERIALIZED (
+  SELECT l.*, l.next_kind IS NOT NULL AND l.event = 3 AS continues,
+    CASE WHEN l.next_kind IS NOT NULL AND l.event = 3 THEN "venturi".hand_over(l.id, l.next_kind, l.next_payload, $9::bool) END AS successor
+  FROM locked l),
+held AS MATERIALIZED (SELECT h.* FROM handed h WHERE h.successor IS NOT NULL OR NOT h.continues),
 gone AS (
   DELETE FROM "venturi".live j USING held h WHERE h.event <= 5 AND j.ctid = h.tid
   RETURNING j.*, h.event AS status, h.event AS outcome, (h.event = 4)::int AS failed,
-    CASE h.event WHEN 4 THEN h.carry END AS new_carry, h.note, h.attachment),
+    CASE h.event WHEN 4 THEN h.carry END AS new_carry, coalesce(h.note, 'continued as job ' || h.successor) AS note, h.attachment,
+    h.continues),
 stored AS (
   -- Stores the jobs that `gone` has taken out of live. Beside their columns it has these:
   --   status, outcome      as in finished
@@ -74,7 +76,8 @@ stored AS (
 bodies AS (
   DELETE FROM "venturi".payload p WHERE $9::bool AND p.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3))),
 entries AS (
-  DELETE FROM "venturi".journal e WHERE $9::bool AND e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3))),
+  DELETE FROM "venturi".journal e
+  WHERE $9::bool AND e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = 3 AND NOT g.continues))),
 back AS (
   UPDATE "venturi".live j SET
     state            = CASE WHEN h.event < 8 AND h.delay > 0 THEN 1 ELSE CASE WHEN lane > '' THEN -1 ELSE 0 END END,
@@ -120,10 +123,10 @@ answered AS MATERIALIZED (
   FROM result r)
 SELECT a.id AS job, a.run_count AS run, a.answer, (
   SELECT
-    -- An aggregate over the completed jobs `done`: bigint[], as the function count_unread has it. It has to be read before their journals
+    -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
     -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
     CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
-         THEN "venturi".count_unread(array_agg(done.id)) END
+         THEN "venturi".conclude_signals(array_agg(done.id)) END
   FROM answered done
   WHERE done.answer = 4 OR done.outcome = 3 AND done.answer IN (0, 3)) AS unread
 FROM answered a

@@ -87,8 +87,9 @@ fn requeued(id: JobId, outcome: RequeueOutcome) -> Result<&'static str, Failure>
 }
 
 fn conflict(other: JobId) -> Failure {
-    let message =
-        format!("Job {other} is pending with the same kind and dedup key, or has its unique key. Nothing was changed.");
+    let message = format!(
+        "Job {other} is pending with the same kind and dedup key, has its unique key, or is its successor. Nothing was changed."
+    );
     Failure::new(StatusCode::CONFLICT, message)
 }
 

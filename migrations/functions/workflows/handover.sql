@@ -23,7 +23,7 @@ BEGIN
 END
 $venturi_successor_of$;
 
--- Locks the other rows that a handover changes: the job's once keys and its unfinished children. Returns false if one is busy.
+-- Locks the other rows that a handover changes: the job's once keys, its unfinished children and its schedule. Returns false if one is busy.
 CREATE OR REPLACE FUNCTION {schema}.lock_for_handover(job bigint) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 AS $venturi_lock_for_handover$
@@ -31,7 +31,9 @@ BEGIN
   RETURN (SELECT count(*) FROM once o WHERE o.job_id = job)
        = (SELECT count(*) FROM (SELECT FROM once o WHERE o.job_id = job FOR UPDATE SKIP LOCKED) locked)
      AND (SELECT count(*) FROM live c WHERE c.parent = job AND c.cancel_requested_at IS NULL)
-       = (SELECT count(*) FROM (SELECT FROM live c WHERE c.parent = job AND c.cancel_requested_at IS NULL FOR NO KEY UPDATE SKIP LOCKED) locked);
+       = (SELECT count(*) FROM (SELECT FROM live c WHERE c.parent = job AND c.cancel_requested_at IS NULL FOR NO KEY UPDATE SKIP LOCKED) locked)
+     AND (SELECT count(*) FROM schedule s WHERE job = ANY (s.earlier_jobs || s.last_job))
+       = (SELECT count(*) FROM (SELECT FROM schedule s WHERE job = ANY (s.earlier_jobs || s.last_job) FOR NO KEY UPDATE SKIP LOCKED) locked);
 END
 $venturi_lock_for_handover$;
 
@@ -45,27 +47,30 @@ BEGIN
   SELECT next_kind, o.key, job, o.expires_at, o.is_over FROM once o
   WHERE o.job_id = job AND ascii(o.key) > 1 AND o.kind <> next_kind COLLATE "C"
   ON CONFLICT DO NOTHING;
-  PERFORM remember_signal_ids(job, NULL);
+  PERFORM remember_signal_ids(job, NULL, true);
   UPDATE once o SET job_id = successor WHERE o.job_id = job AND ascii(o.key) > 1;
 END
 $venturi_pass_on_keys$;
 
--- Copies the unread signals of a job to its successor. They keep their order and their times, and are numbered from 1.
+-- Moves the unread signals of a job to its successor. They keep their order and their times, and are numbered from 1.
+-- A move writes no large value again. A plain signal that came too late stays, or it would pass for the first one of the successor.
 CREATE OR REPLACE FUNCTION {schema}.pass_on_signals(job bigint, successor bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_pass_on_signals$
 BEGIN
-  INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of, waits)
-  SELECT successor, 0, {event.signal}, e.at, signal_note(u.name, u.new_nth::int), e.attachment, e.part_of, '[]'
-  FROM (SELECT u.*, row_number() OVER (PARTITION BY u.name ORDER BY u.nth) AS new_nth FROM unread_signals(job) u) u
-  CROSS JOIN LATERAL (SELECT e.* FROM journal e WHERE e.job_id = job AND e.id = u.entry OFFSET 0) e
-  ORDER BY u.entry;
+  UPDATE journal e SET job_id = successor, run_no = 0, note = signal_note(m.name, m.nth::int)
+  FROM (
+    SELECT s.tid, u.name, row_number() OVER (PARTITION BY u.name ORDER BY u.nth) AS nth
+    FROM unread_signals(job) u
+    CROSS JOIN LATERAL (SELECT s.ctid AS tid FROM journal s WHERE s.job_id = job AND s.id = u.entry AND s.claimed_at IS NULL OFFSET 0) s) m
+  WHERE e.ctid = ANY (ARRAY[m.tid]);
 END
 $venturi_pass_on_signals$;
 
 -- Stores the successor of a job. The caller has locked the job FOR UPDATE under the fence of its claim, so no signal is on its way.
--- It then completes the job, or deletes it if `is_discarded`. Returns false, and changes nothing, if another row is busy.
-CREATE OR REPLACE FUNCTION {schema}.hand_over(job bigint, next_kind text, next_payload json, is_discarded boolean) RETURNS boolean
+-- It then completes the job, or deletes it if `is_discarded`. The journal is deleted here then, because the caller's snapshot still
+-- has the signals that were moved. Returns the successor. NULL means that another row is busy, and that nothing was changed.
+CREATE OR REPLACE FUNCTION {schema}.hand_over(job bigint, next_kind text, next_payload json, is_discarded boolean) RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
@@ -79,7 +84,7 @@ DECLARE
   adopted   bigint;
 BEGIN
   IF NOT lock_for_handover(job) THEN
-    RETURN false;
+    RETURN NULL;
   END IF;
   SELECT l.run_count, l.priority, nullif(l.lane, '') AS lane, l.trace, l.unique_key INTO STRICT ending FROM live l WHERE l.id = job;
   INSERT INTO live AS j (state, lane, kind, priority, payload, trace, unique_key)
@@ -96,7 +101,11 @@ BEGIN
   -- So that a cancel of the successor reaches them.
   UPDATE live c SET parent = successor WHERE c.parent = job AND c.cancel_requested_at IS NULL;
   GET DIAGNOSTICS adopted = ROW_COUNT;
+  -- So that it counts as an overlap.
+  UPDATE schedule s SET earlier_jobs = array_replace(s.earlier_jobs, job, successor), last_job = CASE s.last_job WHEN job THEN successor ELSE s.last_job END
+  WHERE job = ANY (s.earlier_jobs || s.last_job);
   IF is_discarded THEN
+    DELETE FROM journal e WHERE e.job_id = job;
     INSERT INTO once (kind, key, job_id, expires_at) VALUES ('', successor_key(job), successor, now() + interval '1 day') ON CONFLICT DO NOTHING;
   ELSE
     INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of)
@@ -104,6 +113,6 @@ BEGIN
               json_build_object('successor', successor, 'children', adopted), 'continue_as')
       ON CONFLICT DO NOTHING;
   END IF;
-  RETURN true;
+  RETURN successor;
 END
 $venturi_hand_over$;

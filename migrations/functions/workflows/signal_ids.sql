@@ -2,6 +2,9 @@
 --
 -- When a job hands over or closes a series, its IDs must also count for the next job with its once key. A copy in that job's journal
 -- would make each replay longer than the last. So they become rows of `once` without a job, which workers delete when they expire.
+--
+-- The IDs of any other job that completes are kept in the same way, with `is_over`. They tell a sender that its event has come before,
+-- but a later job with that key may use them again.
 
 -- The note of the entry for an ID.
 CREATE OR REPLACE FUNCTION {schema}.signal_id_note(name text, signal_id text) RETURNS text
@@ -18,15 +21,15 @@ AS $venturi_signal_id_key$
 $venturi_signal_id_key$;
 
 -- Remembers the IDs of a job's signals under each of its once keys. `series` is their name. NULL means all names.
-CREATE OR REPLACE FUNCTION {schema}.remember_signal_ids(job bigint, series text) RETURNS void
+CREATE OR REPLACE FUNCTION {schema}.remember_signal_ids(job bigint, series text, binds_next_job boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_remember_signal_ids$
 DECLARE
   -- Webhooks are repeated for some days, and by hand for up to a month.
   period CONSTANT interval := '30 days';
 BEGIN
-  INSERT INTO once (kind, key, job_id, expires_at)
-  SELECT o.kind, signal_id_key(o.key, e.note), 0, now() + period
+  INSERT INTO once AS r (kind, key, job_id, expires_at, is_over)
+  SELECT o.kind, signal_id_key(o.key, e.note), 0, now() + period, nullif(NOT binds_next_job, false)
   FROM once o
   CROSS JOIN LATERAL (
     SELECT e.note FROM journal e
@@ -34,20 +37,23 @@ BEGIN
       AND CASE WHEN e.note ^@ (e.part_of || ' (id "') THEN e.attachment::text = '{"sent":true}' END
     OFFSET 0) e
   WHERE o.job_id = job AND ascii(o.key) > 1
-  ON CONFLICT DO NOTHING;
+  ON CONFLICT (kind, key) DO UPDATE SET expires_at = excluded.expires_at, is_over = excluded.is_over WHERE r.is_over;
 END
 $venturi_remember_signal_ids$;
 
 -- True if an earlier job has had a signal with this ID, under the given once key or else under one of this job.
-CREATE OR REPLACE FUNCTION {schema}.is_signal_id_remembered(job bigint, kinds text[], once_key text, id_note text) RETURNS boolean
+-- If the job can take no signal, its own IDs count as well.
+CREATE OR REPLACE FUNCTION {schema}.is_signal_id_remembered(job bigint, takes_signals boolean, kinds text[], once_key text, id_note text)
+RETURNS boolean
 LANGUAGE plpgsql STABLE
 AS $venturi_is_signal_id_remembered$
 BEGIN
-  RETURN EXISTS (
+  RETURN NOT takes_signals AND (named_entry(job, id_note, false)).id IS NOT NULL OR EXISTS (
     SELECT FROM (
       SELECT k.kind COLLATE "C", once_key COLLATE "C" FROM unnest(kinds) k (kind) WHERE once_key IS NOT NULL
       UNION ALL
       SELECT o.kind, o.key FROM once o WHERE o.job_id = job AND once_key IS NULL) k (kind, key)
-    CROSS JOIN LATERAL (SELECT FROM once r WHERE r.kind = k.kind AND r.key = signal_id_key(k.key, id_note) OFFSET 0) r);
+    CROSS JOIN LATERAL (SELECT r.is_over FROM once r WHERE r.kind = k.kind AND r.key = signal_id_key(k.key, id_note) OFFSET 0) r
+    WHERE r.is_over IS NULL OR NOT takes_signals);
 END
 $venturi_is_signal_id_remembered$;

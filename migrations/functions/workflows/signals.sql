@@ -90,7 +90,7 @@ BEGIN
     runs := coalesce(runs, hold_dead_job(job));
     EXIT WHEN runs IS NOT NULL OR job IS NULL OR looks = 3;
   END LOOP;
-  IF signal_id IS NOT NULL AND is_signal_id_remembered(job, kinds, key, signal_id_note(name, signal_id)) THEN
+  IF signal_id IS NOT NULL AND is_signal_id_remembered(job, runs IS NOT NULL, kinds, key, signal_id_note(name, signal_id)) THEN
     answer := 'not needed';
   ELSIF runs IS NOT NULL THEN
     answer := add_signal(job, greatest(runs, 0), name, value, is_pushed, signal_id);

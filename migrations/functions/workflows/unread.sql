@@ -1,7 +1,6 @@
 -- The signals that no wait has taken. signal_rows.sql describes their rows.
 
--- The unread signals of a job. It leaves out further plain signals of a name whose first one has counted, and all signals of a job
--- that has handed them over.
+-- The unread signals of a job. It leaves out further plain signals of a name whose first one has counted.
 -- Trap: the operators of json fail on a NUL anywhere in a value. So receipts are read as text, and names are compared as JSON strings.
 CREATE OR REPLACE FUNCTION {schema}.unread_signals(job bigint) RETURNS TABLE (entry bigint, name text, nth int)
 LANGUAGE plpgsql STABLE
@@ -19,9 +18,6 @@ DECLARE
   took      CONSTANT text := '^[{]"took":[[]([0-9]{1,9}),';
   forgotten CONSTANT text := E'^[{]"forgotten" ?: ?[[]("(?:[^"\\\\]|\\\\.)*"), ?([0-9]{1,9})[]]';
 BEGIN
-  IF successor_of(job) IS NOT NULL THEN
-    RETURN;
-  END IF;
   RETURN QUERY
   WITH signals AS (
     SELECT e.id, e.part_of IS NOT NULL AS is_pushed, CASE WHEN e.note <> coalesce(e.part_of, '') THEN m.parts END AS parts, e.note
@@ -50,22 +46,32 @@ BEGIN
 END
 $venturi_unread_signals$;
 
--- For each of these jobs that has unread signals, two elements: its ID and their number.
--- It is volatile, so it sees a signal that was committed while its caller locked the job.
-CREATE OR REPLACE FUNCTION {schema}.count_unread(jobs bigint[]) RETURNS bigint[]
+-- Looks at the signals of jobs that have completed, and remembers their IDs. For each job with unread signals, it returns two elements:
+-- its ID and their number. It is volatile, so it sees a signal that was committed while its caller locked the job.
+CREATE OR REPLACE FUNCTION {schema}.conclude_signals(jobs bigint[]) RETURNS bigint[]
 LANGUAGE plpgsql VOLATILE STRICT
 SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_count_unread$
+AS $venturi_conclude_signals$
+DECLARE
+  job    bigint;
+  unread bigint;
+  counts bigint[];
 BEGIN
-  RETURN ARRAY(
-    SELECT unnest(ARRAY[j.id, u.signals])
-    FROM (
-      SELECT j.id FROM unnest(jobs) j (id)
-      WHERE EXISTS (SELECT FROM journal e WHERE e.job_id = j.id AND e.event + 0 = {event.signal} OFFSET 0) OFFSET 0) j
-    CROSS JOIN LATERAL (SELECT count(*) FROM unread_signals(j.id)) u (signals)
-    WHERE u.signals > 0);
+  FOR job IN
+    SELECT j.id FROM unnest(jobs) j (id) WHERE EXISTS (SELECT FROM journal e WHERE e.job_id = j.id AND e.event + 0 = {event.signal} OFFSET 0)
+  LOOP
+    -- A role that was made by a script for schema 37 must still complete its jobs.
+    IF has_table_privilege('once', 'INSERT') THEN
+      PERFORM remember_signal_ids(job, NULL, false);
+    END IF;
+    unread := (SELECT count(*) FROM unread_signals(job));
+    IF unread > 0 THEN
+      counts := counts || ARRAY[job, unread];
+    END IF;
+  END LOOP;
+  RETURN counts;
 END
-$venturi_count_unread$;
+$venturi_conclude_signals$;
 
 -- Marks an unread signal, so that waits pass over it. Returns false if there is no such signal.
 -- NULL means that the job is running, and may have read the signal already.

@@ -88,7 +88,7 @@ BEGIN
     PERFORM note_wake(NEW.job_id);
   ELSIF NEW.part_of IS NOT NULL THEN
     -- A wait closes its series. Senders turn to the next job with its key.
-    PERFORM remember_signal_ids(NEW.job_id, NEW.part_of);
+    PERFORM remember_signal_ids(NEW.job_id, NEW.part_of, true);
   END IF;
   RETURN NEW;
 END

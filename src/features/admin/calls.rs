@@ -14,6 +14,7 @@ use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::run_now::{Replay, RunNow};
 use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::features::keys::queries::Successors;
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
@@ -107,8 +108,35 @@ pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result
         }
         true
     };
-    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &LIVE)?, Cancel, tally).await?;
+    let scan = Scan::new(filter, &LIVE)?;
+    let statuses = scan.statuses.clone();
+    let cancel = |found| cancel_with_successors(queue, touch_all(queue, found, &statuses));
+    (done.skipped, done.next) = change_batches(queue, scan, cancel, tally).await?;
     Ok(done)
+}
+
+/// A job may have continued as a new one since it was found, and the scan does not come to that.
+async fn cancel_with_successors(
+    queue: &impl Runner,
+    mut touch: Touch,
+) -> Result<Vec<(i64, Touched<CancelOutcome>)>, Error> {
+    let mut all = Vec::new();
+    while !touch.ids.is_empty() {
+        let answers = queue.run(Cancel(touch.clone())).await?;
+        (touch.ids, touch.runs) = Default::default();
+        for (job, answer) in &answers {
+            if let Touched::Outcome(CancelOutcome::AlreadyFinished | CancelOutcome::NotFound, _) = answer {
+                touch.ids.extend(successor(queue, JobId(*job)).await?.map(JobId::get));
+            }
+        }
+        all.extend(answers);
+    }
+    Ok(all)
+}
+
+/// The job as which this one has continued.
+pub(crate) async fn successor(queue: &impl Runner, job: JobId) -> Result<Option<JobId>, Error> {
+    Ok(queue.run(Successors { job: job.get(), most: 1 }).await?.pop())
 }
 
 pub(crate) async fn requeue(queue: &impl Runner, id: JobId) -> Result<RequeueOutcome, Error> {
@@ -246,12 +274,13 @@ async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
     tally: impl FnMut(T) -> bool,
 ) -> Result<(u64, Option<Cursor>), Error> {
     let statuses = scan.statuses.clone();
-    let change_batch = |found: FoundJobs| {
-        let ids = found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable).collect();
-        let runs = found.jobs.iter().map(|job| job.run_count).collect();
-        queue.run(change(Touch { ids, statuses: statuses.clone(), runs, patient: false, by: queue.user() }))
-    };
-    change_batches(queue, scan, change_batch, tally).await
+    change_batches(queue, scan, |found| queue.run(change(touch_all(queue, found, &statuses))), tally).await
+}
+
+fn touch_all(queue: &impl Runner, found: FoundJobs, statuses: &[JobStatus]) -> Touch {
+    let ids = found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable).collect();
+    let runs = found.jobs.iter().map(|job| job.run_count).collect();
+    Touch { ids, statuses: statuses.to_vec(), runs, patient: false, by: queue.user() }
 }
 
 /// Changes the jobs that match, batch by batch. `tally` counts an outcome, and returns whether its job still matched.

@@ -81,7 +81,7 @@ pub struct CancelledAll {
 pub struct RequeuedAll {
     /// Jobs that are pending again.
     pub requeued: u64,
-    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, or has their unique key.
+    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, has their unique key, or is their successor.
     pub conflicts: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,

@@ -7,6 +7,7 @@ use super::queries::{JobOfKey, Successors};
 use crate::driver::queue::QueueHandle;
 use crate::error::Error;
 use crate::features::admin;
+use crate::features::admin::calls::successor;
 use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::find::ReadJob;
 use crate::features::workflow::recipient::{Address, Recipient, checked_key};
@@ -35,10 +36,6 @@ pub(crate) async fn leads_to(queue: &QueueHandle, mut earlier: JobId, later: Job
             None => return Ok(false),
         }
     }
-}
-
-async fn successor(queue: &QueueHandle, job: JobId) -> Result<Option<JobId>, Error> {
-    Ok(queue.run(Successors { job: job.get(), most: 1 }).await?.pop())
 }
 
 pub(super) async fn job(queue: &QueueHandle, job: Recipient) -> Result<Option<JobInfo>, Error> {

@@ -44,14 +44,16 @@ locked AS MATERIALIZED (
     SELECT l.ctid, l.* FROM {schema}.live l
     WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
     FOR UPDATE SKIP LOCKED) l),
-held AS MATERIALIZED (
-  SELECT l.* FROM locked l
-  WHERE CASE WHEN l.next_kind IS NOT NULL AND l.event = {event.completed}
-             THEN {schema}.hand_over(l.id, l.next_kind, l.next_payload, $9::bool) ELSE true END),
+handed AS MATERIALIZED (
+  SELECT l.*, l.next_kind IS NOT NULL AND l.event = {event.completed} AS continues,
+    CASE WHEN l.next_kind IS NOT NULL AND l.event = {event.completed} THEN {schema}.hand_over(l.id, l.next_kind, l.next_payload, $9::bool) END AS successor
+  FROM locked l),
+held AS MATERIALIZED (SELECT h.* FROM handed h WHERE h.successor IS NOT NULL OR NOT h.continues),
 gone AS (
   DELETE FROM {schema}.live j USING held h WHERE h.event <= {event.cancelled} AND j.ctid = h.tid
   RETURNING j.*, h.event AS status, h.event AS outcome, (h.event = {event.dead})::int AS failed,
-    CASE h.event WHEN {event.dead} THEN h.carry END AS new_carry, h.note, h.attachment),
+    CASE h.event WHEN {event.dead} THEN h.carry END AS new_carry, coalesce(h.note, 'continued as job ' || h.successor) AS note, h.attachment,
+    h.continues),
 stored AS (
   {finish}
   WHERE status > {status.completed} OR NOT $9::bool
@@ -60,7 +62,8 @@ stored AS (
 bodies AS (
   DELETE FROM {schema}.payload p WHERE $9::bool AND p.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed}))),
 entries AS (
-  DELETE FROM {schema}.journal e WHERE $9::bool AND e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed}))),
+  DELETE FROM {schema}.journal e
+  WHERE $9::bool AND e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed} AND NOT g.continues))),
 back AS (
   UPDATE {schema}.live j SET
     state            = CASE WHEN h.event < {event.released} AND h.delay > 0 THEN {state.scheduled} ELSE {ready} END,

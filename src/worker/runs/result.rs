@@ -85,6 +85,12 @@ impl RunResult {
         Box::new(Self::of_run(rules, run, of_timeout(rules, id, run), CountsAs::TimedOut))
     }
 
+    /// The server has not taken the handover of this run. As a failure of its job, it holds up no other result.
+    pub(crate) fn failed_handover(rules: &Rules, id: RunId, run: &Run, why: &str) -> Box<Self> {
+        let note = text::note(&format!("continue_as: the server has not stored the successor: {why}"));
+        Box::new(Self::of_run(rules, run, of_failure(rules, id, run, None, Some(note)), CountsAs::Settled))
+    }
+
     fn of_run(rules: &Rules, run: &Run, mut settlement: Settlement, counts_as: CountsAs) -> Self {
         let pauses = settlement.outcome == JournalEvent::Paused;
         settlement.retry.resets = run.has_reset_failures || pauses && rules.policy_of(Some(run.kind)).in_a_row;

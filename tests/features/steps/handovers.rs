@@ -1,7 +1,7 @@
 //! Jobs that continue as new ones.
 
 use test_support::wait::until;
-use venturi::JournalEvent::{Cancelled, Completed, Dead, Paused};
+use venturi::JournalEvent::{Cancelled, Completed, Dead, Paused, Retried};
 use venturi::testing::CrashTest;
 use venturi::{Attaches, Effect, Ended, OutputCursor, Priority, Recipient, Submit, Update};
 
@@ -167,9 +167,9 @@ fn a_child_is_refused_and_so_is_a_job_that_has_completed_itself() {
 fn a_renamed_kind_continues_under_its_new_name_and_keeps_its_key_under_both() {
     let place = Place::new(Front::Threads);
     let first = place.value(&format!("SELECT enqueue('old', '[]', once_key => '{KEY}', until_ended => true)"));
-    assert_eq!(place.value(&format!("SELECT hand_over({first}, 'flow', '[]', false)")), "t");
+    let successor = place.value(&format!("SELECT hand_over({first}, 'flow', '[]', false)"));
     let next = place.holder();
-    assert_eq!(next.kind, "flow");
+    assert_eq!((next.id.to_string(), &*next.kind), (successor, "flow"));
     assert_eq!(place.queue.job_by_raw_key("old", KEY).expect("an answer").map(|job| job.id), Some(next.id));
 }
 
@@ -235,4 +235,79 @@ fn a_crash_test_interrupts_the_handover() {
         });
         assert_eq!(report.expect("it passes").crashed[0], "flow: after the handler, before its handover is stored");
     });
+}
+
+#[test]
+fn a_job_that_has_handed_over_names_its_successor_and_does_not_start_over() {
+    let place = Place::new(Front::Threads);
+    let first = place.start(&[then(&[])]);
+    assert_eq!(place.work(), [Completed, Completed]);
+    let next = JobId::from(first.get() + 1);
+    assert_eq!(place.status(first), (JobStatus::Completed, format!("continued as job {next}")));
+    assert_eq!(place.queue.requeue(first).expect("an answer"), RequeueOutcome::Conflict(next));
+    assert_eq!(place.queue.requeue(next).expect("an answer"), RequeueOutcome::Requeued);
+}
+
+#[test]
+fn a_plain_signal_that_came_too_late_does_not_count_for_the_successor() {
+    both(|place| {
+        let paid = || Op::Await("paid".to_owned());
+        let first = place.start_keyed(&[paid(), then(&[paid()])]);
+        place.work();
+        place.pass(2 * DAY);
+        assert_eq!(place.signal(first, "paid", 1), SignalOutcome::NotNeeded);
+        assert_eq!(place.work_and_observe(false), [(first, 1)]);
+        assert_eq!(place.signal(place.holder().id, "paid", 2), SignalOutcome::Sent);
+        assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["None", "Some(2)"]).to_vec()));
+    });
+}
+
+#[test]
+fn a_schedule_without_overlap_waits_for_the_successor() {
+    let place = Place::new(Front::Threads);
+    let first = place.start_keyed(&[then(&[Op::Nap(DAY)])]);
+    place.value(&format!(
+        "INSERT INTO schedule (name, kind, times, overlap, paused_at, last_job) VALUES ('daily', 'flow', '@daily', false, now(), {first})"
+    ));
+    place.work();
+    assert_eq!(place.value("SELECT last_job FROM schedule"), place.holder().id.to_string());
+}
+
+#[test]
+fn a_handover_that_the_server_does_not_take_is_a_failure_of_its_job_alone() {
+    for code in ["query_canceled", "check_violation"] {
+        let place = Place::with_schema(Front::Threads, SpareSchema::fresh());
+        let first = place.start(&[then(&[])]);
+        place.start(&[]);
+        place.value(&format!(
+            "CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE {code} USING MESSAGE = 'no'; END $$;
+             CREATE TRIGGER refuse BEFORE INSERT ON live FOR EACH ROW EXECUTE FUNCTION refuse()"
+        ));
+        let mut ends = place.work();
+        ends.retain(|end| *end != Retried);
+        assert_eq!((ends, place.job(first).failure_count), (vec![Completed], 3));
+        assert!(place.status(first).1.starts_with("continue_as: the server has not stored the successor: "));
+    }
+}
+
+#[test]
+fn a_bulk_cancel_reaches_jobs_that_hand_over_meanwhile() {
+    let place = Place::with_schema(Front::Threads, SpareSchema::fresh());
+    let first = place.start(&[]);
+    let mut client = place.session();
+    let mut handover = client.transaction().expect("a transaction");
+    // Only a cancel writes this table, so the call finds the job, and then waits.
+    let sql = format!(
+        "LOCK journal IN SHARE MODE; SELECT hand_over({first}, 'flow', '[]', true); DELETE FROM live WHERE id = {first}"
+    );
+    handover.batch_execute(&sql).expect("an answer");
+    let pid: i32 = handover.query_one("SELECT pg_backend_pid()", &[]).expect("an answer").get(0);
+    std::thread::scope(|scope| {
+        let cancel = scope.spawn(|| place.queue.cancel_all(JobFilter::new().kind("flow")));
+        let waiting = format!("SELECT count(*) FROM pg_stat_activity WHERE {pid} = ANY (pg_blocking_pids(pid))");
+        until("the cancel waits", || place.value(&waiting) == "1");
+        handover.commit().expect("an answer");
+        assert_eq!(cancel.join().expect("no panic").expect("an answer").cancelled, 1);
+    });
+    assert_eq!(place.statuses(), "cancelled");
 }

@@ -102,12 +102,12 @@ fn a_requeue_that_keeps_signals_gives_a_late_one_to_the_first_wait() {
 #[test]
 fn a_signal_that_a_restore_has_lost_reaches_a_wait_whose_time_is_started_anew() {
     both(|place| {
-        for (wait, name) in [(flow::message("week"), "week"), (Op::Await("message".to_owned()), "message")] {
+        for (wait, name) in [(message("week"), "week"), (Op::Await("message".to_owned()), "message")] {
             let job = place.start(&[wait]);
             place.work();
             place.pass(2 * DAY);
             place.queue.cancel(job).expect("an answer");
-            let anew = venturi::RequeueOptions::new().from_step(name).dead_children().keep_signals();
+            let anew = RequeueOptions::new().from_step(name).dead_children().keep_signals();
             place.queue.requeue_workflow(job, anew).expect("an answer");
             assert_eq!(place.push(job, "message", 7, Some("evt")), SignalOutcome::Sent);
             place.work();

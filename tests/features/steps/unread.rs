@@ -201,3 +201,24 @@ fn a_requeue_that_forgets_the_signals_of_a_name_forgets_which_were_set_aside() {
         assert_eq!((place.work(), place.take_notes()), (vec![Dead], names(["draft", "Some(3)"]).to_vec()));
     });
 }
+
+#[test]
+fn an_event_that_is_repeated_after_its_job_is_not_needed_but_a_later_job_may_use_its_id() {
+    for discards in [false, true] {
+        let place = Place::new(Front::Threads);
+        let keyless = place.start(&[message("a")]);
+        place.push(keyless, "message", 1, Some("one"));
+        place.start_keyed(&[message("a")]);
+        place.push_by_key(1, "one");
+        place.work_and_observe(discards);
+        let by_id = place.push(keyless, "message", 1, Some("one"));
+        assert_eq!(by_id, if discards { SignalOutcome::NotFound } else { SignalOutcome::NotNeeded });
+        place.value("DELETE FROM once WHERE job_id > 0");
+        assert_eq!(
+            [place.push_by_key(1, "one"), place.push_by_key(2, "two")],
+            [SignalOutcome::NotNeeded, SignalOutcome::NotFound]
+        );
+        place.start_keyed(&[message("a")]);
+        assert_eq!(place.push_by_key(1, "one"), SignalOutcome::Sent);
+    }
+}

@@ -13,14 +13,15 @@
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
 -- Rows: one per id: job, kind, due_in float8 (NULL: no delay is kept), answer
 --   0 requeued   1 not finished   2 not there
---   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, or is newer and comes back with this call
+--   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, is its successor, or is newer and
+--     comes back with this call
 --   4 busy: another transaction holds the row or its key, or has just changed it; try again later
 --   5 not touched, because of its status or its runs
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey, journal_pkey, journal_run.
 -- Writes live, once, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT f.id, f.kind, f.dedup_key, f.unique_key, interval '17520 hours' + greatest(f.created_at, (
+  SELECT f.id, f.kind, f.dedup_key, f.unique_key, f.status, interval '17520 hours' + greatest(f.created_at, (
     SELECT max(e.at) FROM {schema}.journal e
     WHERE f.dedup_key IS NOT NULL AND e.job_id = f.id AND e.event = {event.merged} AND e.note <> 'kept')) AS remembered_until
   FROM asked a
@@ -32,6 +33,8 @@ held AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED) f),
 rivals AS MATERIALIZED (
   SELECT h.*, coalesce(
+    -- It would hand over again, and two chains would run.
+    CASE h.status WHEN {status.completed} THEN {schema}.successor_of(h.id) END,
     (SELECT o.job_id FROM {schema}.once o
      WHERE o.kind = h.kind AND o.key = h.unique_key AND o.job_id <> h.id
        AND (o.expires_at > clock_timestamp() AND o.is_over IS NULL OR EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = o.job_id OFFSET 0))),
@@ -77,7 +80,7 @@ remembered AS (
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
   DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed})) AND e.event > {event.before_steps}),
--- The documented roles may not update the journal. So an entry is deleted, and stored again in its place.
+-- Producers may not update the journal. So an entry is deleted, and stored again in its place.
 cut AS (
   DELETE FROM {schema}.journal e
   WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE cardinality($5::bigint[]) > 0)) AND e.id = ANY ($5::bigint[])
