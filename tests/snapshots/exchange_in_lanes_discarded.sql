@@ -43,7 +43,8 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
       FROM (SELECT l.* FROM "venturi".limits l WHERE l.kind = p.kind LIMIT 3) l) END
     FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS places,
   CASE WHEN c.free_in IS NOT NULL THEN "venturi".gaps_between_starts($3::text[]) END AS gaps,
-  CASE WHEN (c.busy OR c.free_in IS NOT NULL) AND cardinality($3::text[]) > 1
+  CASE WHEN c.id IS NOT NULL THEN NULL
+       WHEN (c.busy OR c.free_in IS NOT NULL) AND cardinality($3::text[]) > 1
          OR c.served AND NOT c.more AND c.run_count < $6::int AND "venturi".has_limit_in_all($3::text[])
        THEN "venturi".waiting_kinds(($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool), c.reached) END AS waiting_kinds,
   (SELECT EXISTS (
