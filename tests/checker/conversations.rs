@@ -11,7 +11,7 @@ use super::signals::{Content, Key, deliver};
 use super::stage::Stage;
 use super::task::{Origin, float};
 use super::views::{JobRow, Snapshot};
-use super::workload::{Push, Verb, Via, listens};
+use super::workload::{Push, Status, Verb, Via, listens};
 
 pub(super) fn push(stage: &mut Stage<'_>, push: Push) -> Outcomes {
     let all = conversations(&stage.history());
@@ -60,13 +60,17 @@ pub(super) fn check(stage: &Stage<'_>, last: &Snapshot) -> Outcomes {
     }
     let all = conversations(&stage.history());
     for (conversation, key) in all {
-        for (job, _) in stage.views.conversation(conversation)? {
+        let jobs = stage.views.conversation(conversation)?;
+        // Workers delete a key without a period once its last job has completed.
+        let has_no_period = stage.history().tasks.iter().any(|it| it.job == Some(conversation) && it.batch.until_ended);
+        let has_completed = jobs.iter().all(|(job, _)| last.job(*job).is_none_or(|it| it.status == Status::Completed));
+        for (job, _) in jobs {
             let Some(row) = last.job(job) else { continue };
             let unread = ask!(stage.queue, unread_signals(job.into()))?;
             let values = unread.iter().map(|it| it.value::<Sent>().map(signal_text)).collect::<Result<Vec<_>, _>>()?;
             let breach = oracle::judge_unread(&stage.history(), conversation, row, &values);
             stage.history().breaches.extend(breach);
-            let wrong = key_is_passed_on(stage, row, &key)?;
+            let wrong = key_is_passed_on(stage, row, &key, has_no_period && has_completed)?;
             stage.history().breaches.extend(wrong.map(|what| Check::Handover.of(job, what)));
         }
     }
@@ -90,7 +94,7 @@ fn handover_is_shown(stage: &Stage<'_>, job: &JobRow, last: &Snapshot) -> Outcom
 }
 
 /// The key leads to a successor or a later one, also under the name that a renamed kind has now.
-fn key_is_passed_on(stage: &Stage<'_>, job: &JobRow, key: &Key) -> Outcomes<Option<String>> {
+fn key_is_passed_on(stage: &Stage<'_>, job: &JobRow, key: &Key, may_be_gone: bool) -> Outcomes<Option<String>> {
     let history = stage.history();
     let may_be_freed = history.has_retention()
         || history.calls.iter().any(|call| call.kind == job.kind && matches!(call.verb, Verb::Delete | Verb::Requeue));
@@ -100,7 +104,7 @@ fn key_is_passed_on(stage: &Stage<'_>, job: &JobRow, key: &Key) -> Outcomes<Opti
     }
     for name in job.name.texts(job.kind).into_iter().chain([key.name]) {
         let holder = ask!(stage.queue, job_by_raw_key(name, key.text.clone()))?.map(|it: JobInfo| it.id.get());
-        if holder < Some(job.id) {
+        if holder.map_or(!may_be_gone, |holder| holder < job.id) {
             return Ok(Some(format!("under the name {name:?}, its key leads to {holder:?}")));
         }
     }
