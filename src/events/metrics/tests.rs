@@ -257,3 +257,9 @@ fn no_label_occurs_twice() {
     let metrics = Metrics::new().label("schema", "first").label("schema", "second").label("kind", "other");
     assert!(attached(metrics, "north").contains_key("venturi_runs kind=resize schema=second"));
 }
+
+#[test]
+fn each_unread_signal_counts() {
+    let kept = told(&[began(), Event::SignalsUnread { job: JobId(1), run: 1, kind: "resize", count: 3 }]);
+    assert_eq!(kept.value("venturi_signals_unread_total kind=resize"), 3.0);
+}

@@ -87,7 +87,7 @@ impl crate::r#async::Queue {
     /// `id` is your own ID of this signal, such as that of a webhook's event. If the job has one with the same name and ID, the result is
     /// [`SignalOutcome::NotNeeded`]. So a call that has an ID can be repeated. Without one, each call adds a signal.
     ///
-    /// A job whose last wait is `Steps::next_signal_or_close` reads each signal that was sent. Any other job may end before it has read all,
+    /// A job has read each signal that was sent when `Steps::next_signal_or_close` returns `None`. Otherwise it may end before it has read all,
     /// and [`unread_signals`](Self::unread_signals) lists those.
     ///
     /// # Errors
@@ -251,7 +251,7 @@ impl crate::blocking::Queue {
     /// `id` is your own ID of this signal, such as that of a webhook's event. If the job has one with the same name and ID, the result is
     /// [`SignalOutcome::NotNeeded`]. So a call that has an ID can be repeated. Without one, each call adds a signal.
     ///
-    /// A job whose last wait is `Steps::next_signal_or_close` reads each signal that was sent. Any other job may end before it has read all,
+    /// A job has read each signal that was sent when `Steps::next_signal_or_close` returns `None`. Otherwise it may end before it has read all,
     /// and [`unread_signals`](Self::unread_signals) lists those.
     ///
     /// # Errors

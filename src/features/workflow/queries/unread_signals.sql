@@ -2,7 +2,7 @@
 --   $1 id bigint  $2 after bigint  the entry after which to go on (0: begin)
 --   $3 room bigint  how many bytes of values to return, at most. The first signal always comes.
 -- Rows, oldest first: entry bigint, name text, nth int, at timestamptz, value json, more bool (others did not fit).
--- Locks: none.  Index: journal_pkey, journal_step, once_pkey.
+-- Locks: none.  Index: journal_pkey.
 WITH found AS (
   SELECT u.*, e.at, e.attachment, u.entry AS place, $3::bigint AS room, 200 + octet_length(e.attachment::text) AS bytes
   FROM {schema}.unread_signals($1::bigint) u
