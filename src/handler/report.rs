@@ -8,6 +8,7 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use crate::job::retry_after::RetryAfter;
+use crate::job::successor::Successor;
 use crate::job::wait::Wait;
 use crate::sync::Mutex;
 use crate::text::Json;
@@ -29,13 +30,6 @@ pub(crate) struct RunReport {
     pub(crate) has_shared_error: bool,
     /// It counts only if the run has completed.
     pub(crate) successor: Option<Box<Successor>>,
-}
-
-/// The task with which a job continues as a new one.
-#[derive(Clone, Debug)]
-pub(crate) struct Successor {
-    pub(crate) kind: &'static str,
-    pub(crate) payload: Json,
 }
 
 #[derive(Debug, PartialEq, Eq)]

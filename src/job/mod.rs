@@ -25,5 +25,6 @@ pub(crate) mod policy;
 pub(crate) mod retry_after;
 pub(crate) mod stats;
 pub(crate) mod submit;
+pub(crate) mod successor;
 pub(crate) mod task;
 pub(crate) mod wait;

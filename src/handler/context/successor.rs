@@ -3,8 +3,8 @@
 use super::Context;
 use crate::error::{Error, ErrorKind};
 use crate::handler::outcome::{Outcome, TaskError};
-use crate::handler::report::Successor;
 use crate::job::submit::checked_payload;
+use crate::job::successor::Successor;
 use crate::job::task::Task;
 use crate::limits::MAX_PAYLOAD;
 use crate::text::encode;

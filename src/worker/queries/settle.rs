@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use tokio_postgres::types::Json as AsJson;
 
-use crate::handler::report::Successor;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
+use crate::job::successor::Successor;
 use crate::job::wait::Wait;
 use crate::sql::prelude::*;
 use crate::sql::text::with_part;
