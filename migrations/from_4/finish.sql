@@ -18,7 +18,8 @@ BEGIN
       (ARRAY['INSERT live', 'INSERT journal', 'DELETE finished'], ARRAY['DELETE journal']),
       -- Workers
       (ARRAY['UPDATE live', 'DELETE live', 'INSERT finished', 'DELETE journal', 'SELECT kind_state'],
-       ARRAY['INSERT live', 'INSERT payload', 'INSERT,UPDATE kind_state', 'SELECT,INSERT,UPDATE schedule', 'SELECT,UPDATE,DELETE once',
+       ARRAY['INSERT live', 'INSERT payload', 'INSERT,UPDATE kind_state', 'SELECT,INSERT,UPDATE schedule',
+             'SELECT,INSERT,UPDATE,DELETE once', 'UPDATE journal',
              'SELECT,INSERT,UPDATE,DELETE limits', 'SELECT,INSERT,UPDATE,DELETE lane', 'SELECT,INSERT,UPDATE,DELETE throughput',
              'SELECT,INSERT,UPDATE,DELETE worker', 'SELECT,INSERT,UPDATE,DELETE declaration', 'SELECT,INSERT,UPDATE,DELETE policy',
              'SELECT,INSERT,UPDATE,DELETE run_list', 'SELECT,INSERT,UPDATE,DELETE rate_state',
