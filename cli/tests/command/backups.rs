@@ -21,6 +21,18 @@ const SHOP: &str = "
     -- The jobs up to this ID have completed, and were discarded.
     SELECT setval('job_id', 1000);";
 
+/// The wait of job 17 for its payment has timed out since the backup.
+const OVERDUE: &str = r#"
+    SET search_path = venturi;
+    INSERT INTO live (id, kind, payload, run_count) VALUES (17, 'order', '17', 1);
+    INSERT INTO journal (job_id, run_no, event, claimed_by, at, waits) VALUES
+      (17, 1, 7, 'ada', now() - interval '1 day', '[{"for": "signal", "name": "paid", "seconds": 3600, "in": "payment"}]')"#;
+
+/// How many waits job 17 remembers, and the values of its signals.
+const RENEWED: &str = "
+    SELECT sum(jsonb_array_length(waits)) || ' ' || string_agg(attachment::text, ' ') FILTER (WHERE event = 14)
+    FROM venturi.journal j JOIN venturi.live l ON l.id = j.job_id WHERE l.id = 17";
+
 const OWNERS: &str = "
     SELECT relowner::regrole FROM pg_class WHERE relnamespace = 'venturi'::regnamespace
     UNION SELECT proowner::regrole FROM pg_proc WHERE pronamespace = 'venturi'::regnamespace";
@@ -96,6 +108,9 @@ fn each_command_of_the_page_works_and_each_way_of_copying_keeps_all_jobs() {
 
     servers.follow("Back up", "");
     let restored = servers.copy_by("Restore");
+    Servers::psql(&restored, OVERDUE);
+    servers.follow("Send lost signals again", &restored);
+    assert_eq!(Servers::psql(&restored, RENEWED), "0 4200");
     servers.copy_by("Restore only the data");
     let moved = servers.copy_by("Move to another server");
     assert_eq!([&restored, &moved].map(|url| Servers::psql(url, OWNERS)), ["migrator"; 2]);
