@@ -58,7 +58,10 @@ DECLARE
   counts bigint[];
 BEGIN
   FOR job IN
-    SELECT j.id FROM unnest(jobs) j (id) WHERE EXISTS (SELECT FROM journal e WHERE e.job_id = j.id AND e.event + 0 = {event.signal} OFFSET 0)
+    -- Only the index journal_step has this order. It leaves out the runs, of which a job without signals may have very many.
+    SELECT j.id FROM unnest(jobs) j (id) WHERE (
+      SELECT true FROM journal e, generate_series(1, (SELECT 1)) in_order
+      WHERE e.job_id = j.id AND e.event > {event.before_steps} AND e.event + 0 = {event.signal} ORDER BY e.note LIMIT 1)
   LOOP
     -- A role that was made by a script for schema 37 must still complete its jobs.
     IF has_table_privilege('once', 'INSERT') THEN
