@@ -63,7 +63,8 @@ BEGIN
     SELECT s.tid, u.name, row_number() OVER (PARTITION BY u.name ORDER BY u.nth) AS nth
     FROM unread_signals(job) u
     CROSS JOIN LATERAL (SELECT s.ctid AS tid FROM journal s WHERE s.job_id = job AND s.id = u.entry AND s.claimed_at IS NULL OFFSET 0) s) m
-  WHERE e.ctid = ANY (ARRAY[m.tid]);
+  -- Trap: only a plain equality joins by TID. With ANY, the server reads the journals of all jobs.
+  WHERE e.ctid = m.tid;
 END
 $venturi_pass_on_signals$;
 
