@@ -79,8 +79,8 @@ impl Unsettled {
         self.attempt == Attempt::First && *outcome == JournalEvent::Completed && successor.is_none()
     }
 
-    /// Only results of one group share a statement. That either keeps all its jobs or none. And a handover changes the rows of the
-    /// job's children, so it must not settle them as well.
+    /// Whether the job is kept, and whether it hands over. Only results that agree in both share a statement: a statement keeps
+    /// all its jobs or none, and a handover changes the rows of children that another result may settle.
     fn group(&self) -> (bool, bool) {
         (self.result.kept, self.result.settlement.successor.is_some())
     }
@@ -260,7 +260,7 @@ impl Settler {
         }
     }
 
-    /// Makes a failed run of a handover that the server has rejected or that has timed out. It does nothing to other results.
+    /// Turns a handover into a failed run, after the server has rejected it or it has timed out. Other results stay as they are.
     pub(super) fn give_up_handover(&mut self, cx: &WorkerContext, id: RunId, fault: &Fault) {
         let handover = self.pending.get_mut(&id).filter(|it| it.result.settlement.successor.is_some());
         if let Some((it, run)) = handover.zip(cx.runs.get(id)) {

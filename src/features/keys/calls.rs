@@ -16,7 +16,7 @@ use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
 use crate::queue::runner::Runner;
 
-/// One statement goes through so many jobs, so that other calls need not wait for a long chain.
+/// One statement follows at most this many handovers, so that other calls need not wait for a long chain.
 const MOST_SUCCESSORS: i32 = 500;
 
 pub(crate) async fn job_id(queue: &QueueHandle, Recipient(address): Recipient) -> Result<Option<JobId>, Error> {

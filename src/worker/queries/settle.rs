@@ -163,7 +163,7 @@ pub(crate) enum Settled {
     Cancelled,
 }
 
-/// By job.
+/// The number of unread signals, by the ID of their job.
 pub(crate) type UnreadCounts = BTreeMap<i64, u64>;
 
 /// Reads the row of a brief settlement, which names nothing else.

@@ -176,7 +176,7 @@ impl Runs {
         let (id, index) = (job.id, self.rules.kind_index(&job.kind));
         let release = |why| RunResult::released(id, index, why);
         let result = match index {
-            // The writes of the first run would pass the fence of this one. Or its batch, which has its ID, would take this one in.
+            // An earlier run has this ID. Its writes would pass the fence of this one, or its batch would take this one in.
             _ if self.runs.contains_key(&id) || self.batches.has(id) => {
                 if self.get(id).is_some_and(|run| matches!(run.row, RowState::Claimed | RowState::Completed)) {
                     self.claim_lost(now, id);
