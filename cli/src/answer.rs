@@ -2,12 +2,17 @@
 
 use std::fmt;
 
-use comfy_table::{Attribute, Cell, Color, ContentArrangement, presets};
+use comfy_table::{Attribute, Cell, Color, presets};
+use unicode_width::UnicodeWidthStr;
 
 use crate::failure::Failure;
 use crate::json::Json;
-use crate::out;
 use crate::plain::plain;
+use crate::{fit, out};
+
+/// It follows the name of a paused kind.
+pub(crate) const PAUSED: &str = " (paused)";
+const SHORTENED: &str = "(shortened; add `| cat` to see all)";
 
 pub(crate) enum Answer {
     Json(Json),
@@ -54,21 +59,39 @@ impl fmt::Display for Answer {
     }
 }
 
+/// A list with one line for each row. A pipe gets all of it. A terminal gets what fits, as [`cuts`](Self::cuts) and
+/// [`drops`](Self::drops) say.
+///
 /// It always has colour, which the output removes where it is not wanted.
 pub(crate) struct Table {
     head: Vec<&'static str>,
     rows: Vec<Vec<String>>,
     /// Columns that are left out if no row has a value for them.
     optional: &'static [&'static str],
+    cuts: &'static [(&'static str, usize)],
+    drops: &'static [&'static str],
 }
 
 impl Table {
     pub(crate) fn new(head: &[&'static str], rows: impl IntoIterator<Item = Vec<String>>) -> Self {
-        Self { head: head.to_vec(), rows: rows.into_iter().collect(), optional: &[] }
+        Self { head: head.to_vec(), rows: rows.into_iter().collect(), optional: &[], cuts: &[], drops: &[] }
     }
 
     pub(crate) fn optional(self, columns: &'static [&'static str]) -> Self {
         Self { optional: columns, ..self }
+    }
+
+    /// The columns of text that a narrow terminal may cut, each with the width at which it is still useful. No other column is
+    /// ever cut.
+    pub(crate) fn cuts(self, columns: &'static [(&'static str, usize)]) -> Self {
+        debug_assert!(columns.iter().all(|(name, _)| self.head.contains(name)), "{columns:?}");
+        Self { cuts: columns, ..self }
+    }
+
+    /// The columns that go if cutting is not enough, the least useful first. After these, the others go from the right.
+    pub(crate) fn drops(self, columns: &'static [&'static str]) -> Self {
+        debug_assert!(columns.iter().all(|name| self.head.contains(name)), "{columns:?}");
+        Self { drops: columns, ..self }
     }
 
     /// Puts a column with the schema before the others.
@@ -84,31 +107,58 @@ impl Table {
         self
     }
 
-    fn shows(&self, nth: usize, name: &str) -> bool {
-        let has_value = |row: &Vec<String>| row.get(nth).is_some_and(|cell| !matches!(cell.as_str(), "" | "-"));
-        !self.optional.contains(&name) || self.rows.iter().any(has_value)
+    fn cells(&self, nth: usize) -> impl Iterator<Item = &str> {
+        self.rows.iter().filter_map(move |row| row.get(nth)).map(String::as_str)
+    }
+
+    fn has_values(&self, nth: usize) -> bool {
+        self.cells(nth).any(|cell| !matches!(cell, "" | "-"))
+    }
+
+    fn measure(&self, nth: usize, name: &str) -> fit::Column {
+        let whole = self.cells(nth).map(|cell| plain(cell).width()).fold(name.width(), usize::max);
+        let cut_to = self.cuts.iter().find(|(it, _)| *it == name).map(|(_, width)| whole.min(*width).max(name.width()));
+        let rank = self.drops.iter().position(|it| *it == name);
+        fit::Column {
+            whole,
+            useful: cut_to.unwrap_or(whole),
+            least: cut_to.map_or(whole, |_| name.width()),
+            // An empty column is the least useful one.
+            rank: rank.map(|rank| if self.has_values(nth) { rank + 1 } else { 0 }),
+        }
     }
 }
 
 impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let head = self.head.iter().copied().enumerate();
+        let head = Vec::from_iter(head.filter(|(nth, name)| !self.optional.contains(name) || self.has_values(*nth)));
+        let columns = Vec::from_iter(head.iter().map(|(nth, name)| self.measure(*nth, name)));
+        let whole = Vec::from_iter(columns.iter().map(|it| Some(it.whole)));
+        let widths = out::width().map_or_else(|| whole.clone(), |width| fit::widths(&columns, width.into()));
+        let shown = || head.iter().zip(&widths).filter_map(|((nth, name), width)| Some((*nth, *name, (*width)?)));
+
         let mut table = comfy_table::Table::new();
-        table.load_preset(presets::NOTHING).set_content_arrangement(ContentArrangement::Dynamic).enforce_styling();
-        if let Some(width) = out::width() {
-            table.set_width(width);
-        }
-        let shown: Vec<bool> = self.head.iter().enumerate().map(|(nth, name)| self.shows(nth, name)).collect();
-        let head = self.head.iter().zip(&shown).filter(|(_, shown)| **shown);
-        table.set_header(head.map(|(name, _)| Cell::new(name).add_attribute(Attribute::Bold)));
+        table.load_preset(presets::NOTHING).enforce_styling();
+        table.set_header(shown().map(|(_, name, _)| Cell::new(name).add_attribute(Attribute::Bold)));
         for row in &self.rows {
-            table.add_row(row.iter().zip(&shown).filter(|(_, shown)| **shown).map(|(text, _)| cell(text)));
+            table.add_row(shown().filter_map(|(nth, _, width)| Some(cell(row.get(nth)?, width))));
         }
-        f.write_str(&table.trim_fmt())
+        f.write_str(&table.trim_fmt())?;
+        if widths != whole && !self.rows.is_empty() {
+            write!(f, "\n {}", out::painted(out::DULL, SHORTENED))?;
+        }
+        Ok(())
     }
 }
 
-fn cell(text: &str) -> Cell {
-    let cell = Cell::new(plain(text));
+fn cell(text: &str, width: usize) -> Cell {
+    let shown = plain(text);
+    // The mark matters more than the end of the name.
+    let cell = Cell::new(match shown.strip_suffix(PAUSED).filter(|_| width > PAUSED.len()) {
+        Some(name) => fit::cut(name, width - PAUSED.len()) + PAUSED,
+        None => fit::cut(&shown, width),
+    });
     match colour(text) {
         Some(colour) => cell.fg(colour),
         None => cell,
@@ -122,7 +172,7 @@ fn colour(cell: &str) -> Option<Color> {
         "claimed" => Some(Color::Cyan),
         "dead" | "expired" => Some(Color::Red),
         "cancelled" | "retrying" => Some(Color::Yellow),
-        _ if cell.ends_with(" (paused)") => Some(Color::Yellow),
+        _ if cell.ends_with(PAUSED) => Some(Color::Yellow),
         _ => None,
     }
 }

@@ -33,5 +33,5 @@ fn list(all: &[Cooldown]) -> Table {
         let kind = if it.kind.is_empty() { "(all)" } else { &it.kind };
         vec![kind.to_owned(), it.lane.as_deref().unwrap_or("(all)").to_owned(), when(it.until)]
     };
-    Table::new(&["KIND", "LANE", "ENDS"], all.iter().map(row))
+    Table::new(&["KIND", "LANE", "ENDS"], all.iter().map(row)).cuts(&[("KIND", 16), ("LANE", 20)])
 }

@@ -40,7 +40,9 @@ pub(crate) fn failures(queue: &Queue, as_json: bool) -> Result<Answer, Failure> 
         let advice = "\n\nto retry a group: venturi jobs retry --all --kind KIND --error ERROR";
         let advice = if all.groups.is_empty() { "" } else { advice };
         let rest = if all.is_complete { "" } else { "\nthere are too many jobs to count all" };
-        let table = Table::new(&["JOBS", "STATE", "KIND", "NEWEST", "ERROR"], all.groups.iter().map(row));
+        let table = Table::new(&["JOBS", "STATE", "KIND", "NEWEST", "ERROR"], all.groups.iter().map(row))
+            .cuts(&[("KIND", 16), ("ERROR", 30)])
+            .drops(&["NEWEST"]);
         Answer::Table(table, format!("{advice}{rest}"))
     })
 }

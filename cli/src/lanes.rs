@@ -28,4 +28,6 @@ fn list(lanes: &[LaneStats]) -> Table {
         vec![it.kind.clone(), it.lane.clone(), it.ready.to_string(), it.claimed.to_string(), age(it.oldest_ready)]
     };
     Table::new(&["KIND", "LANE", "READY", "CLAIMED", "OLDEST READY"], lanes.iter().map(row))
+        .cuts(&[("KIND", 16), ("LANE", 20)])
+        .drops(&["CLAIMED", "OLDEST READY"])
 }

@@ -77,6 +77,8 @@ fn list(all: &[LimitsInfo]) -> Table {
         vec![it.kind.clone(), lane, limits, source.to_owned(), when(it.changed_at)]
     };
     Table::new(&["KIND", "LANE", "LIMITS", "FROM", "CHANGED"], all.iter().map(row))
+        .cuts(&[("KIND", 16), ("LANE", 12), ("LIMITS", 48)])
+        .drops(&["CHANGED", "FROM"])
 }
 
 fn to_json(it: &LimitsInfo) -> Value {

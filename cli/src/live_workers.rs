@@ -16,14 +16,18 @@ pub(crate) fn run(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
     let unserved = plain(&queue.unserved_kinds()?.join(", "));
     let below =
         if unserved.is_empty() { unserved } else { format!("\n\nkinds with jobs and no live worker: {unserved}") };
-    let table = Table::new(&["WORKER", "VERSION", "SLOTS", "LAST SEEN", "KINDS"], all.iter().map(row));
+    let table = Table::new(&["WORKER", "VERSION", "SLOTS", "LAST SEEN", "KINDS"], all.iter().map(row))
+        .cuts(&[("WORKER", 28), ("VERSION", 12), ("KINDS", 20)])
+        .drops(&["VERSION", "SLOTS"]);
     answer(as_json, || Value::from_iter(all.iter().map(to_json)), || Answer::Table(table, below))
 }
 
 pub(crate) fn missing(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
     let kinds = queue.unserved_kinds()?;
     let documents = || Value::from_iter(kinds.iter().map(|kind| json!({ "kind": kind })));
-    answer(as_json, documents, || Table::new(&["KIND"], kinds.iter().map(|kind| vec![kind.clone()])))
+    answer(as_json, documents, || {
+        Table::new(&["KIND"], kinds.iter().map(|kind| vec![kind.clone()])).cuts(&[("KIND", 40)])
+    })
 }
 
 fn row(it: &LiveWorker) -> Vec<String> {

@@ -7,6 +7,7 @@ mod connect;
 mod cooldowns;
 mod enqueue;
 mod failure;
+mod fit;
 mod follow;
 mod input;
 mod inspection;

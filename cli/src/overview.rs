@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use venturi::blocking::Queue;
 use venturi::{Cooldown, Error, KindStats, ScheduledCounts, Stats};
 
-use crate::answer::Table;
+use crate::answer::{PAUSED, Table};
 use crate::cooldowns;
 use crate::plain::plain;
 use crate::show::{age, instant};
@@ -36,13 +36,16 @@ impl Overview {
 
     pub(crate) fn table(&self) -> Table {
         let row = |(kind, it): (&String, &KindStats)| {
-            let name = if it.paused { format!("{kind} (paused)") } else { kind.clone() };
+            let name = if it.paused { format!("{kind}{PAUSED}") } else { kind.clone() };
             let mut row = numbers(name, it);
             row.push(self.scheduled.get(kind).map(states).unwrap_or_default());
             row
         };
         let head = [&["KIND"], NUMBERS.as_slice(), &["OF THE SCHEDULED"]].concat();
-        Table::new(&head, self.stats.kinds.iter().map(row)).optional(&["OF THE SCHEDULED"])
+        Table::new(&head, self.stats.kinds.iter().map(row))
+            .optional(&["OF THE SCHEDULED"])
+            .cuts(&[("KIND", 24), ("OF THE SCHEDULED", 24)])
+            .drops(&["OF THE SCHEDULED", "PER MINUTE", "OLDEST READY"])
     }
 
     /// The lines below the table.
@@ -95,6 +98,8 @@ pub(crate) fn sums<'a>(schemas: impl Iterator<Item = (&'a str, &'a Stats)>) -> T
     }
     let rows = sums.into_iter().chain([("all", all)]).map(|(name, it)| numbers(name.to_owned(), &it));
     Table::new(&[&["SCHEMA"], NUMBERS.as_slice()].concat(), rows)
+        .cuts(&[("SCHEMA", 24)])
+        .drops(&["PER MINUTE", "OLDEST READY"])
 }
 
 const NUMBERS: [&str; 6] = ["READY", "SCHEDULED", "CLAIMED", "DEAD", "PER MINUTE", "OLDEST READY"];

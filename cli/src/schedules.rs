@@ -100,7 +100,10 @@ fn list(schedules: &[ScheduleInfo]) -> Answer {
         it.problem.clone().into_iter().chain(warnings).map(|note| format!("\n\n{}: {}", plain(&it.name), plain(&note)))
     });
     let head = ["NAME", "KIND", "TIMES", "ZONE", "NEXT", "LAST"];
-    Answer::Table(Table::new(&head, schedules.iter().map(row)), notes.collect())
+    let table = Table::new(&head, schedules.iter().map(row))
+        .cuts(&[("NAME", 20), ("KIND", 16), ("TIMES", 20)])
+        .drops(&["LAST", "KIND", "ZONE"]);
+    Answer::Table(table, notes.collect())
 }
 
 fn to_json(it: &ScheduleInfo) -> Json {

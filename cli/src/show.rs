@@ -13,7 +13,7 @@ use crate::json::Json;
 use crate::out::{self, painted};
 use crate::plain::plain;
 use crate::when::{self, when};
-use crate::{output, timeline};
+use crate::{fit, output, timeline};
 
 pub(crate) fn pending(pending: &PendingMigrations) -> String {
     if pending.adopts {
@@ -117,7 +117,6 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
     let row = |job: &JobInfo| {
         // The note of a workflow's pause only repeats its waits.
         let note = job.error().or(job.note.as_deref().filter(|_| job.waits().next().is_none()));
-        let cut = |text: Option<&str>, most| text.unwrap_or_default().chars().take(most).collect();
         vec![
             job.id.to_string(),
             job.kind.clone(),
@@ -132,8 +131,8 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
             optional(job.claimed_at),
             job.run_count.to_string(),
             job.failure_count.to_string(),
-            cut(job.payload_preview().filter(|it| *it != "null"), 40),
-            cut(note, 80),
+            beginning(job.payload_preview().filter(|it| *it != "null"), 40),
+            beginning(note, 80),
         ]
     };
     let head = [
@@ -153,16 +152,29 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
         "PAYLOAD",
         "NOTE",
     ];
-    Table::new(&head, jobs.iter().map(row)).optional(&[
-        "KEY",
-        "LANE",
-        "PARENT",
-        "STATE",
-        "PROGRESS",
-        "WAITS FOR",
-        "CLAIMED",
-        "PAYLOAD",
-    ])
+    Table::new(&head, jobs.iter().map(row))
+        .optional(&["KEY", "LANE", "PARENT", "STATE", "PROGRESS", "WAITS FOR", "CLAIMED", "PAYLOAD"])
+        .cuts(&[("KIND", 16), ("KEY", 16), ("LANE", 10), ("WAITS FOR", 16), ("PAYLOAD", 20), ("NOTE", 20)])
+        .drops(&[
+            "CLAIMED",
+            "RUNS",
+            "PARENT",
+            "FAILURES",
+            "PAYLOAD",
+            "CREATED",
+            "WAITS FOR",
+            "STATE",
+            "LANE",
+            "PROGRESS",
+            "KEY",
+            "NOTE",
+        ])
+}
+
+/// A terminal gets an ellipsis where the rest is missing.
+fn beginning(text: Option<&str>, most: usize) -> String {
+    let text = text.unwrap_or_default();
+    if out::width().is_some() { fit::cut(&plain(text), most) } else { text.chars().take(most).collect() }
 }
 
 fn state(job: &JobInfo) -> String {
@@ -275,6 +287,8 @@ pub(crate) fn workers(workers: &[WorkerClaims]) -> Table {
         vec![it.worker.clone(), it.claims.to_string(), it.expired.to_string(), left, oldest, it.kinds.join(", ")]
     };
     Table::new(&["WORKER", "CLAIMS", "EXPIRED", "LEASE LEFT", "OLDEST RUN", "KINDS"], workers.iter().map(row))
+        .cuts(&[("WORKER", 28), ("OLDEST RUN", 24), ("KINDS", 16)])
+        .drops(&["KINDS", "EXPIRED", "LEASE LEFT"])
 }
 
 pub(crate) fn worker_json(it: &WorkerClaims) -> Value {

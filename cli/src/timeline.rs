@@ -17,7 +17,10 @@ pub(crate) fn table(spans: &[Span]) -> Table {
         let (note, result) = (span.note.clone().unwrap_or_default(), span.result.clone().unwrap_or_default());
         vec![span.to_string(), span.outcome().to_owned(), optional(span.began_at), took, note, result]
     };
-    Table::new(&["WHAT", "OUTCOME", "BEGAN", "TOOK", "NOTE", "RESULT"], spans.iter().map(row)).optional(&["RESULT"])
+    Table::new(&["WHAT", "OUTCOME", "BEGAN", "TOOK", "NOTE", "RESULT"], spans.iter().map(row))
+        .optional(&["RESULT"])
+        .cuts(&[("WHAT", 24), ("NOTE", 24), ("RESULT", 12)])
+        .drops(&["BEGAN", "RESULT", "TOOK"])
 }
 
 /// `result` is a text, because it may be cut off.

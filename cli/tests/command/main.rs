@@ -17,6 +17,7 @@ mod place;
 mod retries;
 mod schedules;
 mod schemas;
+mod tables;
 mod terminal;
 mod tls;
 mod ui;

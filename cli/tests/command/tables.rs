@@ -1,0 +1,108 @@
+//! Lists on terminals of several widths.
+
+use std::process::Command;
+
+use rexpect::session::spawn_command;
+use unicode_width::UnicodeWidthStr;
+
+use super::place::Place;
+
+const KIND: &str = "import_the_contacts_of_a_customer_from_a_csv_file";
+
+const LISTS: [&[&str]; 13] = [
+    &["jobs", "list"],
+    &["jobs", "search", "contacts"],
+    &["jobs", "show", "1"],
+    &["dead", "list"],
+    &["status"],
+    &["failures"],
+    &["limits", "list"],
+    &["lanes", "list"],
+    &["cooldowns", "list"],
+    &["schedules", "list"],
+    &["workers"],
+    &["workers", "--live"],
+    &["workers", "--missing"],
+];
+
+/// Each list has rows, and most have long ones.
+fn crowded(name: &str) -> Place {
+    let place = Place::new(name);
+    place.run(include_str!("../../../web/tests/at_work.sql"));
+    let lane = "株式会社みどり商事の東京本社と大阪支社🎉🎉🎉";
+    place.run(&format!(
+        "SELECT setval('{{schema}}.job_id', 9000000000000);
+         SELECT {{schema}}.enqueue('{KIND}', '{{\"file\": \"contacts\"}}', lane => '{lane}',
+           once_key => 'upload-' || i || '-of-the-contacts-of-january.csv', once_for => 3600) FROM generate_series(1, 3) i;
+         INSERT INTO {{schema}}.lane (kind, lane, cools_until) VALUES ('sync', '{lane}{lane}', '2099-01-31T12:00:00Z');
+         INSERT INTO {{schema}}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome,
+           kind, claimed_by, payload, note)
+         VALUES (8000000000000, now(), now(), 1, 1, 1, 4, 4, '{KIND}', 'ada', '1', repeat(E'the server has said no\\n', 9));
+         INSERT INTO {{schema}}.worker (name, version, kinds, expires_at)
+         VALUES (repeat('worker-', 9), '0.1.0', ARRAY[repeat('a_kind_', 9), 'mail'], now() + interval '1 hour')"
+    ));
+    for arguments in [
+        ["kinds", "pause", KIND].as_slice(),
+        &["limits", "set", KIND, "--per-lane", "3", "--in-all", "40", "--rate-per-lane", "100/1m burst 10"],
+        &[
+            "schedules",
+            "set",
+            "each_night_but_not_on_a_weekend",
+            KIND,
+            "--cron",
+            "30 2 * * 1-5",
+            "--zone",
+            "Europe/Berlin",
+        ],
+    ] {
+        let done = place.venturi(arguments);
+        assert_eq!(done.code, 0, "{}", done.err);
+    }
+    place
+}
+
+fn at_width(place: &Place, width: usize, arguments: &[&str]) -> String {
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &format!("stty rows 50 cols {width} && exec \"$@\""), "sh", env!("CARGO_BIN_EXE_venturi")]);
+    shell.args(["--schema", &place.schema]).args(arguments).env("DATABASE_URL", &place.url).env("NO_COLOR", "1");
+    let bytes = spawn_command(shell, Some(30_000)).and_then(|mut it| it.exp_eof()).expect("the end");
+    // rexpect makes a character of each byte.
+    String::from_utf8(bytes.chars().map(|it| u8::try_from(it).expect("a byte")).collect()).expect("text")
+}
+
+/// The title and the rows of the first table.
+fn table(shown: &str) -> Vec<&str> {
+    let is_title = |line: &str| line.starts_with(' ') && line.trim_start().starts_with(char::is_uppercase);
+    let lines = shown.lines().skip_while(|line| !is_title(line));
+    lines.take_while(|line| !line.is_empty() && !line.contains("(shortened")).collect()
+}
+
+#[test]
+fn each_row_of_each_list_takes_one_line_of_the_terminal() {
+    let place = crowded("fitting");
+    for list in LISTS {
+        let rows = table(&place.venturi(list).out).len();
+        assert!(rows > 1, "{list:?} is empty");
+        for width in [40, 80, 120] {
+            let shown = at_width(&place, width, list);
+            println!("{list:?} at {width}:\n{shown}");
+            let lines = table(&shown);
+            assert_eq!(lines.len(), rows, "{list:?} at {width}");
+            assert!(lines.iter().all(|line| line.width() <= width), "{list:?} at {width}");
+        }
+    }
+}
+
+#[test]
+fn a_terminal_keeps_what_matters_and_a_pipe_gets_all() {
+    let place = crowded("keeping");
+    let shown = at_width(&place, 80, &["jobs", "list"]);
+    for text in [" 9000000000003 ", "pending", "import_the_cont", "…", "add `| cat`"] {
+        assert!(shown.contains(text), "no {text} in {shown}");
+    }
+    assert!(!shown.contains("RUNS"), "{shown}");
+    assert!(at_width(&place, 80, &["status"]).contains("… (paused)"));
+    assert!(!at_width(&place, 200, &["lanes", "list"]).contains("shortened"));
+    let piped = place.venturi(&["jobs", "list"]).out;
+    assert!(piped.contains(KIND) && piped.contains("RUNS") && !piped.contains(['…', '|']), "{piped}");
+}
