@@ -609,7 +609,7 @@ pub(crate) struct Which {
     /// Only pending jobs in this state. Can be repeated.
     #[arg(long, value_parser = state())]
     pub(crate) state: Vec<PendingState>,
-    /// Only jobs with this dedup key.
+    /// Only jobs with this dedup key. `jobs list` also finds a once key.
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) key: Option<String>,
     /// Only jobs of this lane.

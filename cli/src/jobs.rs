@@ -34,7 +34,7 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         {
             Err(Failure::Usage("--note is empty, and each note contains that; give a text, or leave it out".to_owned()))
         }
-        Jobs::List { which, limit } => queues.each(|queue| list(queue, filter(which), *limit, json)),
+        Jobs::List { which, limit } => queues.each(|queue| list(queue, listed(which), *limit, json)),
         Jobs::Search(searched) => queues.each(|queue| inspection::search(queue, searched, json)),
         Jobs::Show { id } => queues.each(|queue| show_job(queue, *id, json)),
         Jobs::Follow(asked) => match queues.iter().next() {
@@ -184,12 +184,21 @@ fn dead(which: &WhichDead) -> JobFilter {
     which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent)
 }
 
+/// The jobs to change. `--key` means only the dedup key here, so that no script changes more jobs than its author has meant.
 pub(crate) fn filter(which: &Which) -> JobFilter {
+    which.key.iter().fold(without_key(which), JobFilter::dedup_key)
+}
+
+/// The jobs to list. `--key` finds all that the column KEY shows.
+fn listed(which: &Which) -> JobFilter {
+    which.key.iter().fold(without_key(which), JobFilter::key)
+}
+
+fn without_key(which: &Which) -> JobFilter {
     let filter = which.status.iter().fold(JobFilter::new(), |filter, status| filter.status(*status));
     let filter = which.state.iter().copied().fold(filter, JobFilter::state);
     let filter = which.error.iter().fold(filter, JobFilter::error);
     let filter = which.kind.iter().fold(filter, |filter, kind| filter.kind(kind));
-    let filter = which.key.iter().fold(filter, |filter, key| filter.dedup_key(key));
     let filter = which.lane.iter().fold(filter, |filter, lane| filter.lane(lane));
     let filter = which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent);
     which.note.iter().fold(filter, |filter, note| filter.note(note))

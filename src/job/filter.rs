@@ -29,6 +29,7 @@ pub struct JobFilter {
     pub(crate) statuses: Vec<JobStatus>,
     pub(crate) states: Vec<PendingState>,
     pub(crate) dedup_key: Option<String>,
+    pub(crate) key: Option<String>,
     pub(crate) lane: Option<String>,
     pub(crate) note: Option<String>,
     pub(crate) error: Option<String>,
@@ -77,6 +78,12 @@ impl JobFilter {
     /// Only jobs with this dedup key.
     pub fn dedup_key(mut self, key: impl Into<String>) -> Self {
         self.dedup_key = Some(key.into());
+        self
+    }
+
+    /// Only jobs with this dedup key or this [once key](JobInfo::once_key). A once key that is forgotten finds no job.
+    pub fn key(mut self, key: impl Into<String>) -> Self {
+        self.key = Some(key.into());
         self
     }
 
@@ -200,13 +207,14 @@ impl JobFilter {
     /// `true` when only the statuses narrow the choice.
     pub(crate) fn fits_all(&self) -> bool {
         let spans = self.created.is_bounded() || self.finished.is_bounded() || self.unchanged_since.is_some();
-        let texts = [&self.kind, &self.dedup_key, &self.lane, &self.note, &self.error];
+        let texts = [&self.kind, &self.dedup_key, &self.key, &self.lane, &self.note, &self.error];
         texts.iter().all(|text| text.is_none()) && self.statuses.is_empty() && self.states.is_empty() && !spans
     }
 
     pub(crate) fn check(&self) -> Result<(), Error> {
         check_text("the kind of a job filter", self.kind.as_deref())?;
         check_text("the dedup key of a job filter", self.dedup_key.as_deref())?;
+        check_text("the key of a job filter", self.key.as_deref())?;
         check_text("the lane of a job filter", self.lane.as_deref())?;
         check_text("the error of a job filter", self.error.as_deref())?;
         check_text("the note of a job filter", self.note.as_deref())

@@ -206,3 +206,20 @@ fn a_standby_is_read_from_and_takes_no_writes() {
     cluster.psql("ALTER SYSTEM SET synchronous_standby_names = ''").expect("a superuser");
     cluster.psql("SELECT pg_reload_conf()").expect("a superuser");
 }
+
+#[test]
+fn a_list_finds_each_key_that_it_shows_and_a_change_only_the_dedup_key() {
+    let place = Place::new("keys");
+    for call in [
+        ["a", "--key", "k"].as_slice(),
+        &["b", "--once", "k", "--for", "1d"],
+        &["c", "--once", "k", "--until-ended"],
+        &["b", "--once", "other", "--for", "1d"],
+    ] {
+        assert_eq!(place.venturi(&[&["enqueue"], call].concat()).code, 0);
+    }
+    let listed = place.venturi(&["jobs", "list", "--key", "k", "--json"]).json();
+    let kinds = Vec::from_iter(listed.as_array().expect("a list").iter().map(|job| &job["kind"]));
+    assert_eq!(kinds, ["c", "b", "a"]);
+    assert!(place.venturi(&["jobs", "cancel", "--all", "--key", "k", "--yes"]).out.starts_with("1 cancelled"));
+}

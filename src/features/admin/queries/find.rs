@@ -86,6 +86,7 @@ impl Operation for Find {
             param(filter.needs_a_run()),
             param(filter.with_preview),
             param(filter.unchanged_since_in_seconds()),
+            param(&filter.key),
         ]
     }
 

@@ -17,8 +17,9 @@
 --   $18 has_run bool            no job fits that has not ended a run
 --   $19 preview bool            with the beginning of the payload
 --   $20 unchanged_since float8  no job fits that has ended, or has ended a run, since then (NULL: any)
+--   $21 key text                a dedup key or a once key (NULL: any or none)
 -- Locks: none.  Index: live_pkey, or live_again with has_run; finished_pkey, or finished_failed when no completed jobs are wanted;
---   payload_pkey, journal_run.  With a parent: live_children, finished_children.
+--   payload_pkey, journal_run.  With a parent: live_children, finished_children.  With a key: once_pkey, twice for each kind.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
 -- The order is that of the ids, because a job keeps its id. So pages neither skip nor repeat a job that moves between tables.
 WITH asked (most, content, preview, room) AS (SELECT $10::int, $11::bool, $19::bool, $12::bigint),
@@ -26,6 +27,15 @@ look AS MATERIALIZED (
   SELECT j.id, j.part, j.scan,
     CASE WHEN (j.status = ANY ($1::smallint[]) AND j.kind = coalesce($3::text, j.kind)
         AND ($4::text IS NULL OR j.dedup_key = $4::text) AND ($13::text IS NULL OR j.lane = $13::text)
+        AND ($21::text IS NULL OR j.dedup_key = $21::text OR j.id = ANY (ARRAY(
+          WITH RECURSIVE with_once (kind) AS (
+            (SELECT o.kind FROM {schema}.once o ORDER BY o.kind, o.key LIMIT 1)
+            UNION ALL
+            SELECT (SELECT o.kind FROM {schema}.once o WHERE o.kind > k.kind ORDER BY o.kind, o.key LIMIT 1)
+            FROM with_once k WHERE k.kind IS NOT NULL)
+          SELECT o.job_id FROM with_once k
+          CROSS JOIN LATERAL (SELECT o.job_id FROM {schema}.once o WHERE o.kind = k.kind AND o.key = $21::text OFFSET 0) o
+          WHERE ascii($21::text) > 1)))
         AND ($5::float8 = '-Infinity' OR j.created_at >= to_timestamp($5::float8))
         AND ($6::float8 = 'Infinity' OR j.created_at < to_timestamp($6::float8))
         AND ($7::float8 = '-Infinity' OR j.finished_at >= to_timestamp($7::float8))

@@ -56,6 +56,18 @@ fn a_filter_finds_what_fits_in_either_table_newest_first() {
 }
 
 #[test]
+fn a_key_is_a_dedup_key_or_a_once_key_of_any_kind() {
+    let mut db = Db::new();
+    let calls =
+        ["'a', dedup_key => 'k'", "'b', once_key => 'k', once_for => 60", "'c', once_key => 'k', until_ended => true"];
+    let [dedup, once, unique] = calls.map(|call| db.value::<i64>(&format!("SELECT {{schema}}.enqueue({call})")));
+    db.rows("SELECT {schema}.enqueue('b', once_key => 'other', once_for => 60)");
+    assert_eq!(all(&mut db, JobFilter::new().key("k")), [unique, once, dedup]);
+    assert_eq!(all(&mut db, JobFilter::new().key("k").kind("b")), [once]);
+    assert_eq!(all(&mut db, JobFilter::new().dedup_key("k")), [dedup]);
+}
+
+#[test]
 fn an_instant_is_compared_to_the_microsecond() {
     let mut db = Db::new();
     let id = db.enqueue_one("a");
@@ -265,6 +277,7 @@ fn history_costs_what_it_returns_beside_a_million_finished_jobs() {
     );
     db.run("INSERT INTO {schema}.journal (job_id, run_no, event) SELECT i, 0, 10 FROM generate_series(1, 100000) i");
     db.run("INSERT INTO {schema}.payload (job_id, body) SELECT i, '1' FROM generate_series(1, 100000) i");
+    db.run("INSERT INTO {schema}.once (kind, key, job_id, expires_at) SELECT 'kind_' || i % 10, i, i, 'infinity' FROM generate_series(1, 20000) i");
     db.run("SELECT setval('{schema}.job_id', 1000001)");
     db.enqueue((0..1_000).map(|_| job("a")).collect());
     for analysed in [false, true] {
@@ -309,6 +322,7 @@ fn inquiries() -> Vec<(&'static str, AnyStatement, i64)> {
             2_100,
         ),
         ("a look for a rare kind", page(JobFilter::new().kind("none"), 1_000).into(), 2_100),
+        ("a look for a key", page(JobFilter::new().key("none"), 1_000).into(), 2_100),
         ("a journal", ReadJournal { job: 77, after: 0, most: 1_000 }.into(), 10),
         ("the counts", CountJobs.into(), 3_200),
         ("the paused kinds", ListPausedKinds.into(), 1),
