@@ -29,7 +29,7 @@ pub(crate) fn log_safely(level: Level, what: fmt::Arguments<'_>) {
 /// As [`log_safely`], with another target.
 pub(crate) fn log_safely_to(target: &str, level: Level, what: fmt::Arguments<'_>) {
     // If the logger panics, nothing can report it.
-    let _ = guarded(|| log::log!(target: target, level, "{what}"));
+    let _ = guarded(|| log::log!(target: target, level, "{}", text::Spelt(what)));
 }
 
 /// A value of the user whose `Drop` may panic. If it panicked while another panic unwinds, the process would end. So

@@ -20,9 +20,10 @@ pub(crate) fn plain_lines(text: &str) -> String {
     shown
 }
 
-/// Control characters, and marks that change the direction of the text after them.
+/// Control characters, separators of lines and paragraphs, and marks that change the direction of text.
 fn is_unsafe(letter: char) -> bool {
-    letter.is_control() || matches!(letter, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    letter.is_control()
+        || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 #[cfg(test)]
@@ -32,5 +33,7 @@ mod tests {
     #[test]
     fn nothing_that_a_terminal_obeys_is_shown() {
         assert_eq!(plain("a\u{1b}[31mb\u{9b}\u{202e}ö"), "a\\u{1b}[31mb\\u{9b}\\u{202e}ö");
+        assert_eq!(plain("\u{61c}\u{2028}\u{2029}"), r"\u{61c}\u{2028}\u{2029}");
+        assert_eq!(plain("👩\u{200d}👧\u{200c}"), "👩\u{200d}👧\u{200c}");
     }
 }

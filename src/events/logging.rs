@@ -1,6 +1,6 @@
 //! An event as a line of the log: its level, its message and its key-values.
 
-use std::fmt;
+use std::fmt::{self, Write};
 use std::time::Duration;
 
 use log::kv::{self, Key, Source, Value, VisitSource};
@@ -10,6 +10,7 @@ use crate::job::enqueued::Effect;
 use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;
 use crate::job::stats::KindStats;
+use crate::text::Visible;
 
 use super::observer::{Event, Observed};
 
@@ -84,6 +85,7 @@ impl Event {
 impl fmt::Display for Event {
     #[expect(clippy::too_many_lines, reason = "one arm for each event")]
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut f = Visible(f);
         match self {
             Self::WorkerStarted { worker, slots } => write!(f, "worker {worker} started, slots: {slots}"),
             Self::Claimed { count } => write!(f, "claimed {count} jobs"),
@@ -446,6 +448,13 @@ pub(crate) mod tests {
         for outcome in [JournalEvent::Completed, JournalEvent::Paused, JournalEvent::Cancelled] {
             assert_eq!(told(outcome, None).0, Level::Debug, "{outcome}");
         }
+    }
+
+    #[test]
+    fn an_error_cannot_reverse_its_line_and_its_key_value_is_unchanged() {
+        let event = settled(JournalEvent::Dead, Some("a\u{202e}b\u{2028}c"));
+        assert!(event.to_string().ends_with(r": a\u{202e}b\u{2028}c"), "{event}");
+        assert_eq!(pairs(&event)["error"], "a\u{202e}b\u{2028}c");
     }
 
     #[test]

@@ -1,7 +1,8 @@
-//! Prepares text for the database: notes, error chains and the messages of panics.
+//! Prepares text for the database and the log: notes, error chains and the messages of panics.
 #![deny(clippy::disallowed_methods)]
 
 mod finite;
+mod visible;
 
 use std::any::Any;
 use std::error::Error;
@@ -13,6 +14,7 @@ use crate::error::{self, ErrorKind};
 use crate::limits::MAX_NOTE;
 
 pub(crate) use finite::NOT_FINITE;
+pub(crate) use visible::{Spelt, Visible};
 
 /// JSON text that is never decoded or changed on its way.
 pub(crate) type Json = Box<RawValue>;

@@ -15,6 +15,7 @@ use crate::failure::Failure;
 use crate::page::Page;
 use crate::pages::search::Asked;
 use crate::places::{self, Place};
+use crate::visible;
 
 /// The pages in the navigation.
 const PAGES: [(&str, &str); 8] = [
@@ -69,7 +70,7 @@ pub(crate) async fn around(State(frame): State<Frame>, request: Request, next: N
     }
     let failure = response.extensions_mut().remove::<Failure>().map(|failure| failure.page(changes));
     if let Some(page) = failure.or_else(|| response.extensions_mut().remove()) {
-        *response.body_mut() = Body::from(frame.whole(&page, &access, &searched).into_string());
+        *response.body_mut() = Body::from(visible::page(frame.whole(&page, &access, &searched).into_string()));
         let html = HeaderValue::from_static("text/html; charset=utf-8");
         response.headers_mut().insert(header::CONTENT_TYPE, html);
         response.headers_mut().remove(header::CONTENT_LENGTH);

@@ -53,6 +53,7 @@ mod table;
 mod text;
 mod ticked;
 mod timeline;
+mod visible;
 mod visit;
 mod which;
 

@@ -83,12 +83,11 @@ fn guess_layout(texts: &[String]) -> Layout {
     if texts.iter().filter(is_token).count() * 4 > texts.len() { Layout::Joined } else { Layout::Lines }
 }
 
-/// Spells out control characters, which a browser hides and a terminal obeys after a paste, and the marks that reverse text.
+/// Spells out control characters, which a browser hides and a terminal obeys after a paste.
 fn visible(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for letter in text.replace("\r\n", "\n").chars() {
-        let is_control = letter.is_control() && !matches!(letter, '\n' | '\t');
-        if is_control || matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
+        if letter.is_control() && !matches!(letter, '\n' | '\t') {
             shown.extend(letter.escape_unicode());
         } else {
             shown.push(letter);

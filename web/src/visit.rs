@@ -9,6 +9,7 @@ use axum::http::request::Parts;
 use venturi::r#async::Queue;
 
 use crate::access::Access;
+use crate::visible;
 
 /// All requests to the pages of a queue share this.
 pub(crate) struct Site {
@@ -37,7 +38,7 @@ impl Visit {
     pub(crate) fn note(&self, what: &str) {
         let user = self.access.user().unwrap_or_default();
         let place = self.site.name.as_ref().map(|name| format!(" of {name:?}")).unwrap_or_default();
-        log::info!(target: "venturi", "{user:?} {what} in the dashboard{place}");
+        log::info!(target: "venturi", "{user:?} {} in the dashboard{place}", visible::text(what));
     }
 }
 

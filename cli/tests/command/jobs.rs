@@ -223,3 +223,20 @@ fn a_list_finds_each_key_that_it_shows_and_a_change_only_the_dedup_key() {
     assert_eq!(kinds, ["c", "b", "a"]);
     assert!(place.venturi(&["jobs", "cancel", "--all", "--key", "k", "--yes"]).out.starts_with("1 cancelled"));
 }
+
+#[test]
+fn no_text_of_a_job_rearranges_a_line_and_json_is_unchanged() {
+    let place = Place::new("reversed");
+    let (text, marks) = ("a\u{202e}\u{61c}\u{2028}b", ['\u{202e}', '\u{61c}', '\u{2028}']);
+    let payload = format!("\"{text}\"");
+    assert_eq!(place.venturi(&["enqueue", "mail", "--key", text, "--lane", text, "--payload", &payload]).code, 0);
+    place.add_dead();
+    place.run(&format!("UPDATE {{schema}}.finished SET note = '{text}'"));
+    for command in
+        [["jobs", "list"].as_slice(), &["jobs", "show", "1"], &["jobs", "show", "7"], &["lanes", "list"], &["failures"]]
+    {
+        let shown = place.venturi(command).out;
+        assert!(shown.contains(r"a\u{202e}\u{61c}") && !shown.contains(marks), "{shown}");
+    }
+    assert_eq!(place.venturi(&["jobs", "show", "1", "--json"]).json()["job"]["lane"], text);
+}

@@ -4,6 +4,7 @@
 mod at_work;
 #[path = "../shared/mod.rs"]
 mod shared;
+mod visible;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
