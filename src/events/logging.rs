@@ -104,7 +104,11 @@ impl fmt::Display for Event {
                 write!(f, "job {job} ({kind}), run {run}: started {waited:.1?} after it was due")
             }
             Self::Settled { job, run, kind, outcome, ran, error } => {
-                write!(f, "job {job} ({kind}), run {run}: {outcome} after {ran:.1?}")?;
+                write!(f, "job {job} ({kind}), run {run}: ")?;
+                match outcome {
+                    JournalEvent::Retried => write!(f, "failed after {ran:.1?}, and will be retried")?,
+                    _ => write!(f, "{outcome} after {ran:.1?}")?,
+                }
                 error.iter().try_for_each(|error| write!(f, ": {}", OneLine(error)))
             }
             Self::Expired { job, kind, .. } => {
@@ -443,7 +447,7 @@ pub(crate) mod tests {
         };
         let dead = "job 7 (resize), run 2: dead after 150.0ms: no room".to_owned();
         assert_eq!(told(JournalEvent::Dead, Some("no\nroom")), (Level::Warn, dead));
-        let retried = "job 7 (resize), run 2: retried after 150.0ms: no room".to_owned();
+        let retried = "job 7 (resize), run 2: failed after 150.0ms, and will be retried: no room".to_owned();
         assert_eq!(told(JournalEvent::Retried, Some("no room")), (Level::Info, retried));
         for outcome in [JournalEvent::Completed, JournalEvent::Paused, JournalEvent::Cancelled] {
             assert_eq!(told(outcome, None).0, Level::Debug, "{outcome}");

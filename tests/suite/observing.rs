@@ -21,7 +21,7 @@ pub(crate) fn an_observer_hears_what_became_of_each_run(front: &dyn Front) {
     let told: Vec<_> = heard.iter().map(|(_, event)| (event.name(), event.run())).collect();
     assert_eq!(told, [("started", Some(1)), ("settled", Some(1)), ("started", Some(2)), ("settled", Some(2))]);
     let retried = heard[1].1.to_string();
-    assert!(retried.contains("run 1: retried after") && retried.ends_with(": no luck"), "{heard:?}");
+    assert!(retried.contains("run 1: failed after") && retried.ends_with("will be retried: no luck"), "{heard:?}");
     assert!(heard[3].1.to_string().contains("run 2: completed after"), "{heard:?}");
     worker.stop();
 }

@@ -45,14 +45,26 @@ fn a_worker_says_that_it_has_started_when_it_can_claim_and_only_once() {
 #[test]
 fn each_failed_run_has_one_line_with_kind_job_run_and_error() {
     let ends: [(fn() -> RunEnd, Level, &str); 5] = [
-        (|| RunEnd::Failed { message: "no".into(), permanent: false }, Level::Info, "retried after 1.0ms: no"),
+        (
+            || RunEnd::Failed { message: "no".into(), permanent: false },
+            Level::Info,
+            "failed after 1.0ms, and will be retried: no",
+        ),
         (|| RunEnd::Failed { message: "no".into(), permanent: true }, Level::Warn, "dead after 1.0ms: no"),
-        (|| RunEnd::Panicked("panicked: oh".into()), Level::Info, "retried after 1.0ms: panicked: oh"),
-        (|| RunEnd::Undecodable("cannot decode".into()), Level::Info, "retried after 1.0ms: cannot decode"),
+        (
+            || RunEnd::Panicked("panicked: oh".into()),
+            Level::Info,
+            "failed after 1.0ms, and will be retried: panicked: oh",
+        ),
+        (
+            || RunEnd::Undecodable("cannot decode".into()),
+            Level::Info,
+            "failed after 1.0ms, and will be retried: cannot decode",
+        ),
         (
             || RunEnd::CompletedItself("complete_in"),
             Level::Info,
-            "retried after 1.0ms: the handler called complete_in and returned Completed, but the transaction was not \
+            "failed after 1.0ms, and will be retried: the handler called complete_in and returned Completed, but the transaction was not \
              committed",
         ),
     ];
@@ -78,7 +90,10 @@ fn a_time_out_has_one_line_and_a_thread_that_returns_later_is_no_warning() {
         let node = world.add(config(1), vec![KindRule { timeout: Some(S(2)), blocking, ..kind("a") }]);
         world.run_until(S(30));
         let lines = lines(&world, node);
-        assert_eq!(lines[0], (Level::Info, format!("job {job} (a), run 1: retried after 2.0s: timed out after 2s")));
+        assert_eq!(
+            lines[0],
+            (Level::Info, format!("job {job} (a), run 1: failed after 2.0s, and will be retried: timed out after 2s"))
+        );
         assert_eq!(lines.len(), if blocking { 2 } else { 1 }, "{lines:?}");
         assert!(lines.iter().all(|(level, _)| *level == Level::Info), "{lines:?}");
     }
