@@ -18,34 +18,37 @@ const CODES: &str = "Exit codes: 0 done; 1 it failed, or there is no such job; 2
                      the output is one JSON document on standard output, but `status --watch` and `jobs follow` print one \
                      per line.";
 
+/// The help of a command lists these options apart from its own.
+const GLOBAL: &str = "Global options";
+
 /// Shows, changes and diagnoses a venturi job queue on PostgreSQL.
 #[derive(Debug, Parser)]
 #[command(name = "venturi", version, after_help = CODES)]
 pub(crate) struct Arguments {
     /// The server, as a URL or as key=value pairs. PGHOST, PGPASSWORD, ~/.pgpass and the like fill its gaps, as for psql.
-    #[arg(long, env = "DATABASE_URL", hide_env_values = true, global = true)]
+    #[arg(long, env = "DATABASE_URL", hide_env_values = true, global = true, help_heading = GLOBAL)]
     pub(crate) database_url: Option<String>,
     /// The schema of the queue's tables. Name several to see them together, such as north,south.
-    #[arg(long, default_value = "venturi", global = true)]
+    #[arg(long, default_value = "venturi", global = true, help_heading = GLOBAL)]
     pub(crate) schema: Vec<String>,
     /// Encrypt the connection, or fail. `sslmode=require` in the URL does the same. The platform's authorities are
     /// trusted, unless sslrootcert names others. A Unix socket is never encrypted, as with libpq.
-    #[arg(long, global = true)]
+    #[arg(long, global = true, help_heading = GLOBAL)]
     pub(crate) tls: bool,
     /// Encrypt the connection, and trust only the authorities in this PEM file. libpq calls it sslrootcert.
-    #[arg(long, value_name = "FILE", global = true)]
+    #[arg(long, value_name = "FILE", global = true, help_heading = GLOBAL)]
     pub(crate) ca_file: Option<PathBuf>,
     /// Encrypt the connection, but accept any certificate. This does not stop an attacker who poses as the server.
-    #[arg(long, global = true, conflicts_with = "ca_file")]
+    #[arg(long, global = true, help_heading = GLOBAL, conflicts_with = "ca_file")]
     pub(crate) tls_no_verify: bool,
     /// The URL leads to a pooler in transaction mode. PgBouncer is noticed without this.
-    #[arg(long, global = true)]
+    #[arg(long, global = true, help_heading = GLOBAL)]
     pub(crate) pooled: bool,
     /// Print JSON. `completions`, `man`, `migrate --sql` and `ui` reject this flag.
-    #[arg(long, global = true)]
+    #[arg(long, global = true, help_heading = GLOBAL)]
     pub(crate) json: bool,
     /// Print times in UTC on a terminal, instead of "3m ago". Pipes and JSON always get exact times.
-    #[arg(long, global = true)]
+    #[arg(long, global = true, help_heading = GLOBAL)]
     pub(crate) exact_times: bool,
     #[command(subcommand)]
     pub(crate) command: Command,

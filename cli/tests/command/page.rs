@@ -18,6 +18,21 @@ fn the_page_names_every_command_of_the_help() {
     }
 }
 
+#[test]
+fn the_help_of_a_command_lists_the_global_options_behind_its_own() {
+    let help = Place::empty("options").venturi(&["help", "jobs", "list"]).out;
+    let (own, global) = help.split_once("Global options:").expect("a heading");
+    assert!(own.contains("--kind") && own.contains("--limit") && !own.contains("--schema"), "{help}");
+    assert_eq!(
+        global
+            .lines()
+            .filter(|line| line.trim_start().starts_with("--") && line.len() - line.trim_start().len() < 8)
+            .count(),
+        8,
+        "{help}"
+    );
+}
+
 /// The commands in the `sh` blocks, in order, with the exit codes that the page names.
 fn commands() -> Vec<(&'static str, Vec<i32>)> {
     let mut inside = false;
