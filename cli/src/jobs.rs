@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use venturi::blocking::Queue;
-use venturi::{CancelOutcome, DeleteOutcome, JobFilter, JobId, JobStatus, RunNowOutcome};
+use venturi::{CancelOutcome, DeleteOutcome, JobFilter, JobId, JobStatus, RunNowOutcome, WaitsFor};
 
 use crate::answer::{Answer, answer};
 use crate::args::{Dead, Jobs, Target, Which, WhichDead};
@@ -235,7 +235,10 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     let unread = queue.unread_signals(id)?;
     let items = queue.recent_output(id, output::NEWEST_ITEMS)?;
     if !json {
-        return Ok((show::job(&job, &past) + &workflows::unread(&unread) + &output::latest(&items)).into());
+        let lacks_worker = job.waits_for == Some(WaitsFor::FreeWorker) && queue.unserved_kinds()?.contains(&job.kind);
+        return Ok(
+            (show::job(&job, &past, lacks_worker) + &workflows::unread(&unread) + &output::latest(&items)).into()
+        );
     }
     let mut journal = queue.journal(id, None)?;
     while let Some(next) = journal.next {

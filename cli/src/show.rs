@@ -237,7 +237,11 @@ fn indented(text: Option<&str>) -> String {
     lines.collect::<Vec<_>>().join("\n             ")
 }
 
-pub(crate) fn job(job: &JobInfo, past: &Timeline) -> String {
+pub(crate) fn job(job: &JobInfo, past: &Timeline, lacks_worker: bool) -> String {
+    let mut wait = waits(job).or_else(|| job.waits_for.map(waits_for)).unwrap_or_else(|| "-".to_owned());
+    if lacks_worker {
+        wait += ", but no live worker serves this kind";
+    }
     let facts = [
         ("id", job.id.to_string()),
         ("kind", job.kind.clone()),
@@ -245,7 +249,7 @@ pub(crate) fn job(job: &JobInfo, past: &Timeline) -> String {
         ("status", job.status.to_string()),
         ("state", state(job)),
         ("progress", job.progress.map_or_else(|| "-".to_owned(), output::bar)),
-        ("waits for", waits(job).or_else(|| job.waits_for.map(waits_for)).unwrap_or_else(|| "-".to_owned())),
+        ("waits for", wait),
         ("parent", parent(job)),
         ("children", children(past.children)),
         ("created", when(job.created_at)),

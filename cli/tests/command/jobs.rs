@@ -240,3 +240,14 @@ fn no_text_of_a_job_rearranges_a_line_and_json_is_unchanged() {
     }
     assert_eq!(place.venturi(&["jobs", "show", "1", "--json"]).json()["job"]["lane"], text);
 }
+
+#[test]
+fn a_job_says_when_no_worker_serves_its_kind() {
+    let place = Place::new("unserved");
+    place.run(
+        "SELECT {schema}.enqueue('mial'); SELECT {schema}.enqueue('mail'); \
+         INSERT INTO {schema}.worker (name, version, kinds, expires_at) VALUES ('ada', '1', '{mail}', now() + interval '1 day')",
+    );
+    assert!(place.venturi(&["jobs", "show", "1"]).out.contains("free worker, but no live worker serves this kind\n"));
+    assert!(place.venturi(&["jobs", "show", "2"]).out.contains("free worker\n"));
+}
