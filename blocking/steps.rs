@@ -1,14 +1,14 @@
 //! Steps that a job does once, and waits that take no thread.
 
 use std::future::ready;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
+use log::Level;
 use postgres::Transaction;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::driver::block_on;
-use crate::error::{Error, ErrorKind};
 use crate::features::workflow::calls::changed::changed;
 use crate::features::workflow::calls::children::{children, results};
 use crate::features::workflow::calls::first_of::first_of;
@@ -19,9 +19,11 @@ use crate::handler::steps::attempts::{Attempts, StepFailed};
 use crate::handler::steps::first_of::FirstOf;
 use crate::handler::steps::waits::Timing;
 use crate::job::ended::Attaches;
+use crate::job::id::JobId;
 use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
+use crate::panic_boundary::log_safely;
 
 use super::session::{InTransaction, Session, borrow};
 
@@ -333,15 +335,8 @@ impl<C> Steps for Context<C> {
         T: Serialize + DeserializeOwned,
         E: Into<TaskError>,
     {
-        if attempts.timeout.is_some() {
-            let what = format!(
-                "the step {name:?} has a timeout, but a thread can't be stopped; remove `Attempts::timeout`, and give the \
-                 timeout to the client that the step calls"
-            );
-            return Err(Error::new(ErrorKind::Config, what).into());
-        }
         block_on(steps::step_with(&self.steps_for(name)?.begin_wait(name)?, attempts, || {
-            ready(work().map_err(Into::into))
+            ready(warn_if_late(self.job_id(), name, attempts.timeout, work).map_err(Into::into))
         }))
     }
 
@@ -459,4 +454,23 @@ where
         block_on(in_transaction::store(&step, method, done, context.flush_output(), &mut session))
     };
     step.returns(call())
+}
+
+/// A thread can't be stopped. So the result of a late attempt counts, because discarding it would only repeat the work.
+#[expect(clippy::disallowed_methods, reason = "only a warning depends on it")]
+fn warn_if_late<R>(job: JobId, step: &str, timeout: Option<Duration>, work: impl FnOnce() -> R) -> R {
+    let Some(timeout) = timeout else { return work() };
+    let began = Instant::now();
+    let result = work();
+    let took = began.elapsed();
+    if took > timeout {
+        log_safely(
+            Level::Warn,
+            format_args!(
+                "job {job}: the step {step:?} took {took:.1?}, and its timeout of {timeout:?} can't stop a thread; give the \
+                 timeout to the client that the step calls"
+            ),
+        );
+    }
+    result
 }

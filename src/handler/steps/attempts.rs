@@ -30,7 +30,8 @@ impl Attempts {
     ///
     /// The work may have had its effect by then, so give it an idempotency key. The timeout of the kind still limits the whole run.
     ///
-    /// Only async handlers can use it, because a thread can't be stopped. In a blocking handler, the step fails before its work begins.
+    /// A thread can't be stopped. So in a blocking handler a late attempt runs to its end, its result counts, and the log gets a warning.
+    /// To end a call that hangs there, give the timeout to the client that the step calls.
     pub fn timeout(self, time: Duration) -> Self {
         Self { timeout: Some(time), ..self }
     }

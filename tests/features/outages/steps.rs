@@ -1,6 +1,7 @@
 //! Steps that hang or get a 429.
 
 use std::future::pending;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use venturi::{Attempts, Backoff, Context, JobStatus, Outcome, Task, TaskError, r#async, blocking};
@@ -20,9 +21,12 @@ fn twice() -> Attempts {
 
 impl blocking::Handler<()> for Trip {
     fn handle(&self, context: &mut Context<()>, (): &()) -> Result<Outcome, TaskError> {
-        let attempts = if let Self::Hangs = self { twice().timeout(SECOND) } else { twice() };
-        blocking::Steps::step_with(context, "hotel", attempts, || Err::<(), _>(context.too_many_requests(Some("0"))))??;
-        Ok(Outcome::completed())
+        let book = || match self {
+            Self::Hangs => Ok("booked late".to_owned()),
+            Self::IsThrottled => Err(context.too_many_requests(Some("0"))),
+        };
+        let booked = blocking::Steps::step_with(context, "hotel", twice().timeout(Duration::ZERO), book)??;
+        Ok(Outcome::completed_with(booked))
     }
 }
 
@@ -43,7 +47,7 @@ impl r#async::Handler<()> for Trip {
 }
 
 #[test]
-fn the_timeout_of_a_step_counts_for_that_step_and_a_thread_refuses_it() {
+fn the_timeout_of_a_step_counts_for_that_step_and_a_late_thread_keeps_its_result() {
     for site in sites() {
         let id = site.queue.enqueue(Trip::Hangs).unwrap().id;
         for _ in 0..2 {
@@ -58,7 +62,7 @@ fn the_timeout_of_a_step_counts_for_that_step_and_a_thread_refuses_it() {
                 (JobStatus::Completed, 0, "2 times: timed out after 20ms")
             );
         } else {
-            assert!(job.status == JobStatus::Pending && note.contains("remove `Attempts::timeout`"), "{note}");
+            assert_eq!((job.status, job.failure_count, &*note), (JobStatus::Completed, 0, "booked late"));
         }
     }
 }
