@@ -1,6 +1,10 @@
 //! Calls user code and turns its panics into values. No other place does this.
 #![deny(clippy::disallowed_methods)]
 
+// `tests/simulation.rs` includes this file by its path, and would look for the module beside it.
+#[path = "panic_boundary/place.rs"]
+mod place;
+
 use std::any::{Any, type_name};
 use std::fmt;
 use std::mem;
@@ -12,12 +16,17 @@ use log::Level;
 
 use crate::text;
 
-/// Calls user code. If it panics, the error says "panicked: …".
+use place::Latest;
+#[cfg(any(feature = "driver", test))]
+pub(crate) use place::note_places;
+
+/// Calls user code. If it panics, the error says "panicked: …". After a worker has started, it ends like "(at src/mail.rs:7)".
 ///
 /// The values that `f` captures are dropped in here, too. With `panic = "abort"`, nothing can be caught, and the
 /// process ends.
 pub(crate) fn guarded<T>(f: impl FnOnce() -> T) -> Result<T, String> {
-    catch_unwind(AssertUnwindSafe(f)).map_err(describe)
+    let (result, latest) = Latest::during(|| catch_unwind(AssertUnwindSafe(f)));
+    result.map_err(|payload| describe(payload, latest))
 }
 
 /// Writes to the log. This works while a panic unwinds, too. The logger is the application's code, so it may panic
@@ -98,10 +107,13 @@ impl<F: Future, M: FnOnce() -> F + Unpin> Future for GuardedFuture<M, F> {
     }
 }
 
-fn describe(payload: Box<dyn Any + Send>) -> String {
-    let text = format!("panicked: {}", text::panic_text(&*payload));
+fn describe(payload: Box<dyn Any + Send>, latest: Latest) -> String {
+    let message = text::panic_text(&*payload);
     discard(payload);
-    text
+    match latest.place_of(&message) {
+        Some(place) => format!("panicked: {message} (at {place})"),
+        None => format!("panicked: {message}"),
+    }
 }
 
 /// Drops the value of a panic. Its `Drop` is user code, so it may panic, too.
@@ -120,6 +132,11 @@ mod tests {
     use log::{LevelFilter, Log, Metadata, Record};
 
     use super::*;
+
+    /// Another test may have installed the hook.
+    fn guarded<T>(f: impl FnOnce() -> T) -> Result<T, String> {
+        super::guarded(f).map_err(|text| test_support::without_place(&text))
+    }
 
     struct PanicsWhenDropped;
 
@@ -147,6 +164,27 @@ mod tests {
     fn a_panic_becomes_its_text() {
         assert_eq!(guarded(|| panic!("no such file")), Err::<(), _>("panicked: no such file".to_owned()));
         assert_eq!(guarded(|| panic!("row {}", 3)), Err::<(), _>("panicked: row 3".to_owned()));
+    }
+
+    #[test]
+    fn a_panic_names_its_own_place_although_another_one_comes_while_it_unwinds() {
+        note_places();
+        let line = line!() + 3;
+        let caught = super::guarded(|| {
+            let _on_the_way = Contained::new(PanicsWhenDropped);
+            panic!("first");
+        });
+        assert_eq!(caught, Err::<(), _>(format!("panicked: first (at {}:{line})", file!())));
+    }
+
+    #[test]
+    fn a_panic_that_no_hook_has_seen_does_not_get_the_place_of_another() {
+        note_places();
+        let caught = super::guarded(|| {
+            assert!(catch_unwind(|| panic!("handled")).is_err());
+            panic::resume_unwind(Box::new("unseen"))
+        });
+        assert_eq!(caught, Err::<(), _>("panicked: unseen".to_owned()));
     }
 
     #[test]

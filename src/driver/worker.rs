@@ -14,7 +14,7 @@ use crate::events::observer::EventSource;
 use crate::features::registry;
 use crate::handler::cancellation::{CancelHook, CancellationToken};
 use crate::handler::context::{Policies, WorkerInfo};
-use crate::panic_boundary::{Contained, log_safely};
+use crate::panic_boundary::{Contained, log_safely, note_places};
 use crate::threads::inbox::Inbox;
 use crate::threads::observers::EventSink;
 use crate::threads::pool::Pool;
@@ -103,6 +103,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
     let (own_inbox, own_outbox, own_health) = (inbox.clone(), outbox.clone(), health.clone());
     let hook = tell_shutdown(&shutdown, inbox.clone());
     let make = move || {
+        note_places();
         let woken = own_inbox.clone();
         let driver = WorkerDriver {
             pool: Pool::new(handlers.runners, handlers.state, own_inbox.clone(), rules.config.concurrency),

@@ -71,6 +71,17 @@ pub(crate) enum RunEnd {
     Discarded,
 }
 
+#[cfg(test)]
+impl RunEnd {
+    /// A panic has a place only after some test has started a worker.
+    pub(crate) fn without_place(self) -> Self {
+        match self {
+            Self::Panicked(text) => Self::Panicked(test_support::without_place(&text)),
+            other => other,
+        }
+    }
+}
+
 impl RunReport {
     pub(crate) fn new(end: RunEnd) -> Self {
         Self {

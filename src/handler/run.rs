@@ -134,6 +134,6 @@ mod tests {
 
     #[test]
     fn an_error_that_panics_when_told_and_when_dropped_does_not_end_the_process() {
-        assert_eq!(failed(TaskError::retryable(PanicsEverywhere)).unwrap_err(), "panicked: speechless");
+        assert!(failed(TaskError::retryable(PanicsEverywhere)).unwrap_err().starts_with("panicked: speechless"));
     }
 }

@@ -117,6 +117,7 @@ mod tests {
             (r#"{"error":"unsubscribed","to":"a.b+c@example.org"}"#, r##"{"error":"unsubscribed","to":"#"}"##),
             ("s3 and ec2 refuse user7", "s3 and ec2 refuse #"),
             ("注文17が見つかりません", "注文#が見つかりません"),
+            ("panicked: no row 17 (at src/mail.rs:42)", "panicked: no row # (at src/mail.rs:#)"),
             (" \n", EMPTY),
         ] {
             assert_eq!(pattern(error), expected);

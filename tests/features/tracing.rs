@@ -197,7 +197,8 @@ fn check(name: &str, drain: impl FnOnce(Database, Arc<Meeting>)) {
         let field = |key: &str| span.get(key).map(String::as_str);
         assert_eq!((field("kind"), field("job"), field("run")), (Some("work"), Some(id.as_str()), Some("1")));
         assert_eq!((field("priority"), field("parent")), (Some("high"), None));
-        assert_eq!((field("outcome"), field("error")), (Some(outcome), error), "{name}");
+        let said = field("error").map(test_support::without_place);
+        assert_eq!((field("outcome"), said.as_deref()), (Some(outcome), error), "{name}");
         assert_eq!(field("otel.status_code"), error.map(|_| "ERROR"));
     }
     assert!(tracing::Span::current().is_none(), "{name}: a span was left open");

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use test_support::without_place;
 use venturi::{Error, ErrorKind};
 
 use crate::harness::front::{Front, Handlers, Job, WorkerSpec};
@@ -18,7 +19,7 @@ fn survives(front: &dyn Front, script: Job, note: &str) {
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 2, 1));
     let first = &stage.place.journal(id)[0];
     assert_eq!(
-        (first.event.as_str(), first.note.as_deref(), first.attachment.as_deref()),
+        (first.event.as_str(), first.note.as_deref().map(without_place).as_deref(), first.attachment.as_deref()),
         ("retried", Some(note), None)
     );
     assert_eq!(stage.look(|book| book.runs[1].carry), 0, "the retry starts from the carry before the panic");
@@ -112,7 +113,8 @@ fn dies_of(front: &dyn Front, script: Job, note: &str) {
     stage.work(&WorkerSpec { backstop: Some(Some(2)), ..WorkerSpec::of(&kinds) });
     let (_, row) = stage.finish(script);
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("dead", 2, 2));
-    assert_eq!(row.note.as_deref(), Some(note));
+    let stored = row.note.as_deref().unwrap_or_default();
+    assert!(stored.starts_with(&format!("{note} (at tests/harness/")) && stored.contains(".rs:"), "{stored}");
     let another = stage.enqueue(job("another").of(Kind::Third));
     stage.place.wait_status(another, "completed");
 }

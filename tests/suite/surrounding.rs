@@ -118,9 +118,10 @@ pub(crate) fn a_panic_in_a_layer_is_the_runs_and_outer_layers_see_it(front: &dyn
         let (id, row) = stage.finish(job(tag).run(steps).run([Step::Complete]));
         assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 2, 1), "{tag}");
         let first = &stage.place.journal(id)[0];
-        assert_eq!((first.event.as_str(), first.note.as_deref()), ("retried", Some(note)), "{tag}");
+        let stored = first.note.as_deref().map(test_support::without_place);
+        assert_eq!((first.event.as_str(), stored.as_deref()), ("retried", Some(note)), "{tag}");
         assert_eq!(first.attachment, None, "{tag}");
-        let notes = stage.lab.notes();
+        let notes = Vec::from_iter(stage.lab.notes().iter().map(|note| test_support::without_place(note)));
         assert_eq!(notes[..notes.len() - 4], *seen, "{tag}");
     };
     let (outer, inner) = ("outer plain 1 0", "inner plain 1 0");

@@ -136,7 +136,7 @@ fn report_of(payload: &str, carry: Option<&str>) -> RunReport {
 }
 
 fn end_of(script: &str) -> RunEnd {
-    report_of(&format!("{script:?}"), None).end
+    report_of(&format!("{script:?}"), None).end.without_place()
 }
 
 fn panicked(text: &str) -> RunEnd {

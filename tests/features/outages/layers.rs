@@ -68,7 +68,7 @@ fn a_layer_sees_the_jobs_of_a_batch_and_all_its_errors_and_can_replace_that_of_t
         drain!(site, (), .concurrency(1).middleware(Reporting(sender)).register_batch::<Line>(Batch::up_to(3)));
         let own_error = format!("job {}: too long", jobs[1].id);
         assert_eq!(
-            Vec::from_iter(reports.try_iter()),
+            Vec::from_iter(reports.try_iter().map(|report| test_support::without_place(&report))),
             ["line 1 2 3: 503, false", &own_error, "line 4: panicked: a bug, true"]
         );
         assert_eq!(site.with_status(JobStatus::Completed), [jobs[0].id]);

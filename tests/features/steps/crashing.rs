@@ -29,7 +29,7 @@ fn it_catches_a_charge_outside_a_step_and_names_the_point() {
     for front in FRONTS {
         let failure = crash(front, true, &[Op::Careless("charge".to_owned()), step("mail")]).expect_err("it fails");
         assert_eq!(
-            failure.to_string(),
+            test_support::without_place(&failure.to_string()),
             "the scenario fails after a crash in flow: before the step \"mail\": panicked: 2 charges"
         );
     }

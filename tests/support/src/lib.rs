@@ -14,3 +14,10 @@ pub mod wait;
 pub fn size<T>(usual: T, full: T) -> T {
     if std::env::var_os("VENTURI_FULL").is_some() { full } else { usual }
 }
+
+/// A text without the place that follows the message of a panic, such as ` (at src/mail.rs:7)`.
+#[must_use]
+pub fn without_place(text: &str) -> String {
+    let parts = text.split_once(" (at ").and_then(|(before, rest)| Some((before, rest.split_once(')')?.1)));
+    parts.map_or_else(|| text.to_owned(), |(before, after)| format!("{before}{after}"))
+}
