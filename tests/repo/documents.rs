@@ -177,12 +177,12 @@ fn every_file_that_a_document_or_comment_names_is_there() {
 /// A doctest includes the document. Blocks with `ignore` are excerpts.
 #[test]
 fn every_program_in_a_document_is_compiled() {
-    let library = text("src/manual.rs");
+    let doctests = text("src/manual.rs") + &text("adapters/diesel/src/lib.rs").replace("../../../", "../");
     for document in documents() {
         let page = text(&document);
         let mut opened = page.lines().filter(|line| line.trim_start().starts_with("```rust"));
         let has_programs = opened.any(|line| !line.ends_with(",ignore"));
-        let included = library.contains(&format!("include_str!(\"../{}\")", document.display()));
+        let included = doctests.contains(&format!("include_str!(\"../{}\")", document.display()));
         assert!(included || !has_programs, "src/manual.rs does not compile what {} shows", document.display());
     }
 }

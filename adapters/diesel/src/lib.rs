@@ -139,3 +139,8 @@ impl fmt::Debug for Diesel<'_> {
         f.debug_tuple("Diesel").finish_non_exhaustive()
     }
 }
+
+/// The page of the manual, so that its examples are compiled.
+#[cfg(doctest)]
+#[doc = include_str!("../../../docs/guides/diesel.md")]
+struct Guide;
