@@ -32,10 +32,10 @@ BEGIN
   SELECT o.kind, signal_id_key(o.key, e.note), 0, now() + period, nullif(NOT binds_next_job, false)
   FROM once o
   CROSS JOIN LATERAL (
-    SELECT e.note FROM journal e
-    WHERE e.job_id = job AND e.event + 0 = {event.step} AND e.part_of = coalesce(series, e.part_of)
+    SELECT e.note FROM journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = job AND e.event > {event.before_steps} AND e.event + 0 = {event.step} AND e.part_of = coalesce(series, e.part_of)
       AND CASE WHEN e.note ^@ (e.part_of || ' (id "') THEN e.attachment::text = '{"sent":true}' END
-    OFFSET 0) e
+    ORDER BY e.note LIMIT (SELECT NULL::int)) e
   WHERE o.job_id = job AND ascii(o.key) > 1
   ON CONFLICT (kind, key) DO UPDATE SET expires_at = excluded.expires_at, is_over = excluded.is_over WHERE r.is_over;
 END

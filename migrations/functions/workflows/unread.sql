@@ -19,12 +19,16 @@ DECLARE
   forgotten CONSTANT text := E'^[{]"forgotten" ?: ?[[]("(?:[^"\\\\]|\\\\.)*"), ?([0-9]{1,9})[]]';
 BEGIN
   RETURN QUERY
-  WITH signals AS (
+  -- Only the index journal_step has this order. It leaves out the runs, of which a job may have very many.
+  WITH entries AS MATERIALIZED (
+    SELECT e.* FROM journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = job AND e.event > {event.before_steps} ORDER BY e.note LIMIT (SELECT NULL::int)),
+  signals AS (
     SELECT e.id, e.part_of IS NOT NULL AS is_pushed, CASE WHEN e.note <> coalesce(e.part_of, '') THEN m.parts END AS parts, e.note
-    FROM journal e, regexp_match(e.note COLLATE "C", numbered) m (parts)
-    WHERE e.job_id = job AND e.event + 0 = {event.signal} AND e.attachment IS NOT NULL AND e.waits IS NOT NULL),
+    FROM entries e, regexp_match(e.note COLLATE "C", numbered) m (parts)
+    WHERE e.event = {event.signal} AND e.attachment IS NOT NULL AND e.waits IS NOT NULL),
   steps AS MATERIALIZED (
-    SELECT e.part_of, left(e.attachment::text, longest) COLLATE "C" AS start FROM journal e WHERE e.job_id = job AND e.event + 0 = {event.step}),
+    SELECT e.part_of, left(e.attachment::text, longest) COLLATE "C" AS start FROM entries e WHERE e.event = {event.step}),
   facts (fact, quoted, nth, entry, is_pushed) AS (
     SELECT 'sent', to_json(coalesce(s.parts[1], s.note))::text COLLATE "C", coalesce(s.parts[2]::int, 1), s.id, s.is_pushed FROM signals s
     UNION ALL

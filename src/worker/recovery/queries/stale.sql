@@ -6,7 +6,7 @@
 --   resets   only failures in a row count for its kind, and the lost run has stored a step. Then failure_count is 0
 --   attempts, delay (after this failure), least_delay, jitter   the policy of its kind. Without a delay, it has the default one
 -- Locks: FOR UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no other claims.
--- Index: live_lease, policy_pkey; journal_pkey for such kinds.
+-- Index: live_lease, policy_pkey; journal_step for such kinds.
 SELECT s.id, s.run_count, s.kind, f.failure_count, s.claimed_by, now() AS at, r.resets,
   p.attempts, p.delays[least(greatest(f.failure_count, 0), cardinality(p.delays) - 1) + 1] AS delay, p.least_delay, p.jitter
 FROM (
@@ -19,9 +19,11 @@ FROM (
   FOR UPDATE OF s SKIP LOCKED) s
 LEFT JOIN LATERAL (SELECT * FROM {schema}.policy p WHERE p.kind = s.kind OFFSET 0) p ON true
 CROSS JOIN LATERAL (
-  SELECT CASE WHEN p.in_a_row AND s.failure_count > 0 THEN EXISTS (
-    SELECT 1 FROM {schema}.journal e
-    WHERE e.job_id = s.id AND e.run_no + 0 = s.run_count AND e.event + 0 IN ({event.step}, {event.children}) AND e.part_of IS NULL OFFSET 0)
+  SELECT CASE WHEN p.in_a_row AND s.failure_count > 0 THEN (
+    SELECT e.id FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = s.id AND e.event > {event.before_steps}
+      AND e.run_no + 0 = s.run_count AND e.event + 0 IN ({event.step}, {event.children}) AND e.part_of IS NULL
+    ORDER BY e.note LIMIT 1) IS NOT NULL
     ELSE false END AS resets
   OFFSET 0) r
 CROSS JOIN LATERAL (SELECT CASE WHEN r.resets THEN 0 ELSE s.failure_count END AS failure_count) f
