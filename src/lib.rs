@@ -197,6 +197,8 @@ pub use features::admin::outcomes::{
     CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
 };
 pub use features::doctor::{Finding, Severity};
+pub use features::erasure::erased::{Erased, Leftover};
+pub use features::erasure::options::Erasure;
 pub use features::fleet::info::{DeclaredKind, LiveWorker};
 pub use features::inspection::failures::{FailureGroup, Failures};
 pub use features::inspection::scheduled::ScheduledCounts;
@@ -210,6 +212,8 @@ pub use features::retry::outcomes::{RetriedAll, RetryOutcome};
 #[cfg(feature = "schedules")]
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleChange, ScheduleInfo};
+pub use features::throughput::histogram::Histogram;
+pub use features::throughput::timings::{KindTimings, Timing};
 pub use features::workflow::recipient::Recipient;
 pub use features::workflow::requeue::{RequeueOptions, RequeuedWorkflow};
 pub use handler::batch::BatchJob;

@@ -44,6 +44,9 @@ mod pages {
     #[doc = include_str!("../docs/guides/enqueueing.md")]
     struct Enqueueing;
 
+    #[doc = include_str!("../docs/operate/erasing.md")]
+    struct Erasing;
+
     #[doc = include_str!("../docs/guides/lanes.md")]
     struct Lanes;
 

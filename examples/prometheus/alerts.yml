@@ -5,12 +5,22 @@
 groups:
   - name: venturi
     rules:
+      # A backlog behind a limit or a cooldown does not count. A process with an older venturi reports only the second gauge.
       - alert: VenturiJobsWait
-        expr: max by (schema, kind) (venturi_oldest_ready_seconds unless venturi_kind_paused == 1) > 300
+        expr: |
+          max by (schema, kind) ((venturi_waits_for_worker_seconds or venturi_oldest_ready_seconds) unless venturi_kind_paused == 1) > 300
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: A job of {{ $labels.kind }} has been due for over five minutes.
+
+      # For a limit that is too low, or a lane that a dead job has stopped.
+      - alert: VenturiJobsHeldBack
+        expr: max by (schema, kind) (venturi_oldest_ready_seconds unless venturi_kind_paused == 1) > 6 * 3600
+        for: 5m
+        labels: { severity: info }
+        annotations:
+          summary: A job of {{ $labels.kind }} has been due for over six hours.
 
       # An empty queue needs no worker, nor do jobs in a cooldown or a stopped lane. So this stays quiet in a fleet that scales to zero.
       - alert: VenturiNoWorkers

@@ -19,7 +19,7 @@ DECLARE
   -- The others read no table.
   names  CONSTANT text := (
     SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
-    WHERE split_part(f, '(', 1) <> ALL ('{announce_wake,current_trace,demand,enqueue,gap_of_starts,is_loading_dump,is_restored,next_id,push_signal,push_signal_key,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
+    WHERE split_part(f, '(', 1) <> ALL ('{add_histograms,announce_wake,current_trace,demand,enqueue,gap_of_starts,is_loading_dump,is_restored,next_id,push_signal,push_signal_key,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
   part   record;
   piece  record;
   script text;
@@ -64,7 +64,8 @@ BEGIN
   END LOOP;
 
   EXECUTE E'CREATE OR REPLACE VIEW {schema_in_text}.jobs AS '
-    || regexp_replace(pg_catalog.pg_get_viewdef(E'{schema_in_text}.jobs'::regclass), E'\\mwaits_for\\(', 'waits_for_on_node(', 'g');
+    || regexp_replace(pg_catalog.pg_get_viewdef(E'{schema_in_text}.jobs'::regclass), E'\\m(waits_for|done_with_children|total_with_children)\\(',
+                      E'\\1_on_node(', 'g');
 
   CREATE OR REPLACE FUNCTION {schema}.command_on_node(sql text, types text, given text[]) RETURNS text LANGUAGE plpgsql
   SET search_path = pg_catalog, pg_temp

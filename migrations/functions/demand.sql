@@ -143,7 +143,9 @@ BEGIN
         SELECT s.kind, row_number() OVER () AS nth FROM schedule s
         WHERE num_nonnulls(s.paused_at) = 0 AND coalesce(s.resume_at, s.next_at, '-infinity') <= horizon) s
       WHERE kinds IS NULL OR s.nth > most_rows OR s.kind = ANY (kinds))
-    OR EXISTS (SELECT FROM throughput t WHERE t.minute >= date_trunc('minute', recently) AND (kinds IS NULL OR t.kind = ANY (kinds)))
+    OR EXISTS (
+      SELECT FROM throughput t
+      WHERE t.minute >= date_trunc('minute', recently) AND t.completed + t.retried + t.dead > 0 AND (kinds IS NULL OR t.kind = ANY (kinds)))
     -- Workers report their throughput some seconds late.
     OR EXISTS (
       SELECT FROM (

@@ -221,6 +221,16 @@ impl QueueHandle {
         ended.map_err(|error| error.waiting_for(job))
     }
 
+    /// Waits for a job of any kind. Returns `false` if it is still there, and has not ended.
+    pub(crate) async fn ends_within(&self, job: JobId, timeout: Duration) -> Result<bool, Error> {
+        let (caller, until) = (Arc::new(()), later(now(), timeout));
+        let request = WaitForEnd { job, check_kind: None, until, caller: Arc::downgrade(&caller), followed: None };
+        match self.call(Request::Wait(request)).await.map_err(|error| error.waiting_for(job))? {
+            Response::Ended(ended) => Ok(!matches!(ended, Ended::Late(_))),
+            _ => Err(has_ended()),
+        }
+    }
+
     pub(crate) fn deadline(timeout: Duration) -> Instant {
         later(now(), timeout)
     }

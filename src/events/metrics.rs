@@ -149,11 +149,9 @@ impl Metrics {
                 u32::try_from(count).unwrap_or(u32::MAX),
             );
         }
-        self.series.set_gauge(
-            OLDEST,
-            &[Label::new("kind", kind.to_owned())],
-            jobs.oldest_ready.unwrap_or_default().as_secs_f64(),
-        );
+        for (name, wait) in [(OLDEST, jobs.oldest_ready), (WORKER_WAIT, jobs.waits_for_worker)] {
+            self.series.set_gauge(name, &[Label::new("kind", kind.to_owned())], wait.unwrap_or_default().as_secs_f64());
+        }
         self.series.set_gauge(PAUSED, &[Label::new("kind", kind.to_owned())], u8::from(jobs.paused));
     }
 

@@ -4,6 +4,7 @@
 pub(crate) mod admin;
 pub(crate) mod cooldown;
 pub(crate) mod doctor;
+pub(crate) mod erasure;
 pub(crate) mod fleet;
 pub(crate) mod inspection;
 pub(crate) mod keys;

@@ -35,7 +35,7 @@ pub(crate) fn duties(cx: &WorkerContext) -> Duties {
         Scheduled::new(recovery::Recovery::new()),
         Scheduled::new(promotion::Promotion::default()),
         Scheduled::new(lanes::duty::MissingLanes::default()),
-        Scheduled::new(throughput::duty::Reporter::default()),
+        Scheduled::new(throughput::duty::Reporter::new(cx)),
         Scheduled::new(retention::duty::Retention::new(cx)),
         Scheduled::new(fleet::duty::departure::Departure::default()),
     ];

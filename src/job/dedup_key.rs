@@ -50,7 +50,7 @@ impl DedupKey {
 }
 
 /// The reason why this can't be a dedup key, a once key or a lane.
-pub(super) fn problem_of_key(key: &str) -> Option<String> {
+pub(crate) fn problem_of_key(key: &str) -> Option<String> {
     if key.is_empty() {
         Some("is empty; leave it out if the job has none".to_owned())
     } else if key.len() > MAX_KEY {

@@ -32,6 +32,8 @@ pub struct LaneStats {
     pub ready: u64,
     /// Jobs that a worker has claimed.
     pub claimed: u64,
+    /// Pending jobs whose last run has failed. Those that are due also count as ready.
+    pub retrying: u64,
     /// How long the oldest ready job has been due. `None` means that no job is ready.
     pub oldest_ready: Option<Duration>,
 }
@@ -52,6 +54,11 @@ pub struct KindStats {
     pub finished_last_minute: u64,
     /// How long the oldest ready job has been due. `None` means that no job is ready.
     pub oldest_ready: Option<Duration>,
+    /// As `oldest_ready`, but only for jobs that more workers would help. It leaves out those that a pause, a limit, a cooldown or the
+    /// order of their lane holds back. So it tells a real backlog from one by design.
+    ///
+    /// If the kind has limits or cooldowns, it looks at the first job in each of 200 lanes.
+    pub waits_for_worker: Option<Duration>,
     /// `true` when the kind is paused.
     pub paused: bool,
 }
@@ -67,6 +74,7 @@ impl Stats {
             dead: sum.dead + kind.dead,
             finished_last_minute: sum.finished_last_minute + kind.finished_last_minute,
             oldest_ready: sum.oldest_ready.max(kind.oldest_ready),
+            waits_for_worker: sum.waits_for_worker.max(kind.waits_for_worker),
             paused: sum.paused || kind.paused,
         })
     }

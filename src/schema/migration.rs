@@ -291,6 +291,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0040_continue_workflows.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 41,
+        name: "erase_lanes",
+        sql: include_str!("../../migrations/0041_erase_lanes.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

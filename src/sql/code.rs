@@ -74,6 +74,15 @@ groups! {
         OTHER_STATUS = 4,
     }
 
+    /// The answers of `erase_jobs.sql`.
+    erase: i16 {
+        GONE = 0,
+        RUNNING = 1,
+        LOCKED = 2,
+        NEEDED_BY_PARENT = 3,
+        HAS_CHILDREN = 4,
+    }
+
     /// The answers of `requeue.sql`.
     requeue: i16 {
         REQUEUED = 0,

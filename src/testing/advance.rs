@@ -69,6 +69,7 @@ mod tests {
             "shared_rule.changed_at",
             "shared_rule.cools_until",
             "throughput.minute",
+            "throughput.worker_starts",
         ];
         assert_eq!(stays.collect::<Vec<_>>(), expected);
     }

@@ -9,6 +9,7 @@ mod inspection;
 mod keys;
 mod method_names;
 mod metrics;
+mod on_call;
 mod outages;
 mod retries;
 mod schedules;

@@ -36,6 +36,7 @@ SELECT s.kind, least(sum(s.ready), $1::int)::bigint AS ready, least(sum(s.schedu
   least(sum(s.claimed), $1::int)::bigint AS claimed, least(sum(s.dead), $1::int)::bigint AS dead,
   sum(s.finished)::bigint AS finished,
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
+  (extract(epoch FROM now()) - extract(epoch FROM "venturi".needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
   now() AS at
 FROM (
   SELECT k.kind, c.jobs AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished, c.since AS ready_since, false AS paused

@@ -17,6 +17,27 @@ tests:
           - exp_labels: { severity: warning, kind: mail, schema: north }
             exp_annotations: { summary: "A job of mail has been due for over five minutes." }
 
+  - name: An import behind its limit is noticed only after hours, and a wait for a worker after minutes
+    interval: 1m
+    input_series:
+      - { series: 'venturi_oldest_ready_seconds{kind="import"}', values: 0+60x400 }
+      - { series: 'venturi_waits_for_worker_seconds{kind="import"}', values: 0+0x400 }
+      - { series: 'venturi_oldest_ready_seconds{kind="mail"}', values: 0+60x20 }
+      - { series: 'venturi_waits_for_worker_seconds{kind="mail"}', values: 0+60x20 }
+    alert_rule_test:
+      - alertname: VenturiJobsWait
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: mail }
+            exp_annotations: { summary: "A job of mail has been due for over five minutes." }
+      - { alertname: VenturiJobsWait, eval_time: 390m, exp_alerts: [] }
+      - { alertname: VenturiJobsHeldBack, eval_time: 300m, exp_alerts: [] }
+      - alertname: VenturiJobsHeldBack
+        eval_time: 390m
+        exp_alerts:
+          - exp_labels: { severity: info, kind: import }
+            exp_annotations: { summary: "A job of import has been due for over six hours." }
+
   - name: Only a schema with work misses its workers
     interval: 1m
     input_series:

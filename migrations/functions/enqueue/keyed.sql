@@ -339,10 +339,10 @@ BEGIN
   END IF;
 
   IF enqueue_keyed.once_key IS NOT NULL THEN
-    INSERT INTO once (kind, key, job_id, expires_at)
-      VALUES (enqueue_keyed.kind, enqueue_keyed.once_key, enqueue_keyed.id,
+    INSERT INTO once (kind, key, job_id, lane, expires_at)
+      VALUES (enqueue_keyed.kind, enqueue_keyed.once_key, enqueue_keyed.id, enqueue_keyed.lane,
               at + make_interval(secs => least(greatest(enqueue_keyed.once_for, 0), century)))
-      ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, expires_at = excluded.expires_at, is_over = NULL;
+      ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, lane = excluded.lane, expires_at = excluded.expires_at, is_over = NULL;
     IF enqueue_keyed.until_ended THEN
       UPDATE live j SET unique_key = enqueue_keyed.once_key WHERE j.id = enqueue_keyed.id AND j.unique_key IS NULL;
     END IF;

@@ -63,26 +63,34 @@ END
 $venturi_confirm_policies$;
 
 -- A job is dead or cancelled. A trigger stores its follow-up, so that no way to end a job can miss it, not even one of older code.
--- The payload is a `DeadJob`.
+-- The payload is a `DeadJob`. The function followed_job relies on the order of its fields.
 CREATE OR REPLACE FUNCTION {schema}.job_given_up() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_job_given_up$
 DECLARE
-  next_kind CONSTANT text := (SELECT p.follow_up FROM policy p WHERE p.kind = NEW.kind AND (NEW.status = {status.dead} OR p.on_cancel));
+  is_cancelled CONSTANT boolean := NEW.status = {status.cancelled};
+  next_kind    CONSTANT text := (SELECT p.follow_up FROM policy p WHERE p.kind = NEW.kind AND (NOT is_cancelled OR p.on_cancel));
+  task         json;
+  lanes        json;
 BEGIN
   IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
     PERFORM refuse_foreign_table();
   END IF;
-  IF next_kind IS NOT NULL AND NOT is_restored(NEW.finished_at) THEN
-    PERFORM enqueue_keyed(
-      next_kind,
-      json_build_object('job', NEW.id, 'cancelled', NEW.status = {status.cancelled}, 'error', NEW.note,
-                        'task', coalesce(NEW.payload, (SELECT p.body FROM payload p WHERE p.job_id = NEW.id))),
-      NEW.priority, 0, NULL, NULL, 'independent', '*', NULL, NULL, false, false, NEW.trace);
-    PERFORM wake_workers(next_kind);
+  IF next_kind IS NULL THEN
+    RETURN NULL;
+  ELSIF is_restored(NEW.finished_at) OR is_cancelled AND is_being_erased(NEW.id, NEW.run_count, NEW.note) THEN
+    RETURN NULL;
   END IF;
+  task  := coalesce(NEW.payload, (SELECT p.body FROM payload p WHERE p.job_id = NEW.id));
+  lanes := lanes_of_family(NEW.kind, NEW.lane, NEW.parent);
+  PERFORM enqueue_keyed(
+    next_kind,
+    CASE WHEN lanes IS NULL THEN json_build_object('job', NEW.id, 'cancelled', is_cancelled, 'error', NEW.note, 'task', task)
+         ELSE json_build_object('job', NEW.id, 'cancelled', is_cancelled, 'lanes', lanes, 'error', NEW.note, 'task', task) END,
+    NEW.priority, 0, NULL, NULL, 'independent', '*', NULL, NULL, false, false, NEW.trace);
+  PERFORM wake_workers(next_kind);
   RETURN NULL;
 END
 $venturi_job_given_up$;

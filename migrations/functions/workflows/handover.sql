@@ -43,8 +43,8 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_pass_on_keys$
 BEGIN
   -- The kind was renamed. Senders find the successor under either name, whichever version of the code they have.
-  INSERT INTO once (kind, key, job_id, expires_at, is_over)
-  SELECT next_kind, o.key, job, o.expires_at, o.is_over FROM once o
+  INSERT INTO once (kind, key, job_id, lane, expires_at, is_over)
+  SELECT next_kind, o.key, job, o.lane, o.expires_at, o.is_over FROM once o
   WHERE o.job_id = job AND ascii(o.key) > 1 AND o.kind <> next_kind COLLATE "C"
   ON CONFLICT DO NOTHING;
   PERFORM remember_signal_ids(job, NULL, true);

@@ -19,6 +19,7 @@ pub(super) const RUNS: &str = "venturi_runs";
 pub(super) const WORKERS: &str = "venturi_workers";
 pub(super) const JOBS: &str = "venturi_jobs";
 pub(super) const OLDEST: &str = "venturi_oldest_ready_seconds";
+pub(super) const WORKER_WAIT: &str = "venturi_waits_for_worker_seconds";
 pub(super) const PAUSED: &str = "venturi_kind_paused";
 pub(super) const RUNNABLE: &str = "venturi_has_runnable_jobs";
 pub(super) const COUNTED_AT: &str = "venturi_counted_timestamp_seconds";
@@ -54,6 +55,11 @@ const GAUGES: &[(&str, Unit, &str)] = &[
     (WORKERS, Unit::Count, "Workers that have started and not stopped."),
     (JOBS, Unit::Count, "Jobs in the database that are not completed or cancelled."),
     (OLDEST, Unit::Seconds, "Time for which the oldest ready job has been due."),
+    (
+        WORKER_WAIT,
+        Unit::Seconds,
+        "Time for which the oldest job has been due that no pause, limit or cooldown holds back.",
+    ),
     (PAUSED, Unit::Count, "1 if the kind is paused, and otherwise 0."),
     (RUNNABLE, Unit::Count, "1 if a job runs or could start now, and otherwise 0."),
     (COUNTED_AT, Unit::Seconds, "When the jobs in the database were last counted, as a Unix time."),

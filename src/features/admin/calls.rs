@@ -116,7 +116,7 @@ pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result
 }
 
 /// A job may have continued as a new one since it was found, and the scan does not come to that.
-async fn cancel_with_successors(
+pub(crate) async fn cancel_with_successors(
     queue: &impl Runner,
     mut touch: Touch,
 ) -> Result<Vec<(i64, Touched<CancelOutcome>)>, Error> {

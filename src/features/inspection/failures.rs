@@ -39,12 +39,14 @@ pub struct FailureGroup {
     pub newest: JobId,
     /// The beginning of that job's error.
     pub error: String,
+    /// The lanes of the jobs, each with its number of jobs. The most frequent one comes first.
+    pub lanes: Vec<(String, u64)>,
     /// The earliest next try of retrying jobs, or the latest death of dead ones.
     pub at: SystemTime,
 }
 
 impl FailureGroup {
-    /// Chooses the jobs that are in this group at the time of its use.
+    /// Chooses the jobs that are in this group at the time of its use. Add a [`lane`](JobFilter::lane) for those of one customer.
     pub fn filter(&self) -> JobFilter {
         let filter = JobFilter::new().kind(&self.kind).error(&self.pattern);
         if self.is_dead { filter.status(JobStatus::Dead) } else { filter.state(PendingState::Retrying) }
@@ -52,11 +54,21 @@ impl FailureGroup {
 
     fn add(&mut self, other: &Self) {
         self.jobs += other.jobs;
+        self.lanes.extend_from_slice(&other.lanes);
         self.at = if self.is_dead { self.at.max(other.at) } else { self.at.min(other.at) };
         if other.newest > self.newest {
             self.newest = other.newest;
             self.error.clone_from(&other.error);
         }
+    }
+
+    fn join_lanes(&mut self) {
+        let mut jobs_of: BTreeMap<String, u64> = BTreeMap::new();
+        for (lane, jobs) in self.lanes.drain(..) {
+            *jobs_of.entry(lane).or_default() += jobs;
+        }
+        self.lanes = jobs_of.into_iter().collect();
+        self.lanes.sort_by_key(|(_, jobs)| Reverse(*jobs));
     }
 }
 
@@ -69,6 +81,7 @@ impl Failures {
             groups.entry(key).and_modify(|group| group.add(&part)).or_insert(part);
         }
         let mut groups = Vec::from_iter(groups.into_values());
+        groups.iter_mut().for_each(FailureGroup::join_lanes);
         groups.sort_by_key(|group| Reverse(group.jobs));
         Self { groups, is_complete, has_all_retrying }
     }

@@ -75,9 +75,10 @@ impl crate::r#async::Queue {
         calls::resume_lane(&self.handle, kind, lane).await
     }
 
-    /// The 100 lanes with the most ready jobs, the largest first.
+    /// The 100 lanes with the most ready or retrying jobs, the largest first.
     ///
-    /// With more than about 50,000 jobs, the numbers of ready jobs are estimates from a sample.
+    /// With more than about 50,000 jobs, the numbers of ready jobs are estimates from a sample. Retrying jobs are counted
+    /// among the newest ones, as for [`failures`](Self::failures).
     ///
     /// # Errors
     /// As [`job`](Self::job).
@@ -150,9 +151,10 @@ impl crate::blocking::Queue {
         block_on(calls::resume_lane(&self.handle, kind, lane))
     }
 
-    /// The 100 lanes with the most ready jobs, the largest first.
+    /// The 100 lanes with the most ready or retrying jobs, the largest first.
     ///
-    /// With more than about 50,000 jobs, the numbers of ready jobs are estimates from a sample.
+    /// With more than about 50,000 jobs, the numbers of ready jobs are estimates from a sample. Retrying jobs are counted
+    /// among the newest ones, as for [`failures`](Self::failures).
     ///
     /// # Errors
     /// As [`job`](Self::job).

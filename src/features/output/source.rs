@@ -5,10 +5,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crate::handler::output::RunOutput;
-use crate::handler::output::buffer::OutputWrite;
+use crate::handler::output::buffer::{NewProgress, OutputWrite};
 use crate::handler::request::AnswerSender;
 use crate::job::id::RunId;
-use crate::job::output::Progress;
 use crate::limits::MAX_OUTPUT;
 use crate::worker::prelude::*;
 
@@ -22,7 +21,7 @@ pub(super) struct Source {
     unconfirmed: VecDeque<OutputWrite>,
     /// The first of them was in a statement that the server has rejected, and may be the cause.
     pub(super) goes_alone: bool,
-    progress: Option<Progress>,
+    progress: Option<NewProgress>,
     progress_rest: Timer,
     /// The items up to this number are stored without delay, and so is the progress.
     urgent_until: Option<i64>,

@@ -1,7 +1,8 @@
 //! Throughput: the methods of both `Queue`s.
 
 use crate::error::Error;
-use crate::features::throughput::queries::{ReadDailyThroughput, ReadThroughput};
+use crate::features::throughput::queries::{ReadDailyThroughput, ReadThroughput, ReadTimings};
+use crate::features::throughput::timings::KindTimings;
 use crate::job::stats::Throughput;
 use crate::queue::runner::Runner;
 
@@ -28,6 +29,24 @@ impl crate::r#async::Queue {
     pub async fn daily_throughput(&self) -> Result<Vec<Throughput>, Error> {
         self.handle.run(ReadDailyThroughput).await
     }
+
+    /// How long the runs of each kind have taken in the last hour, and how long their jobs have waited.
+    ///
+    /// Workers report them with the [`throughput`](Self::throughput). It leaves out runs that were cancelled or lost.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
+    pub async fn timings(&self) -> Result<Vec<KindTimings>, Error> {
+        self.handle.run(ReadTimings::Hour).await
+    }
+
+    /// As [`timings`](Self::timings), for the last day in half hours.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
+    pub async fn daily_timings(&self) -> Result<Vec<KindTimings>, Error> {
+        self.handle.run(ReadTimings::Day).await
+    }
 }
 
 /// Throughput.
@@ -49,5 +68,23 @@ impl crate::blocking::Queue {
     /// As [`job`](Self::job).
     pub fn daily_throughput(&self) -> Result<Vec<Throughput>, Error> {
         block_on(self.handle.run(ReadDailyThroughput))
+    }
+
+    /// How long the runs of each kind have taken in the last hour, and how long their jobs have waited.
+    ///
+    /// Workers report them with the [`throughput`](Self::throughput). It leaves out runs that were cancelled or lost.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
+    pub fn timings(&self) -> Result<Vec<KindTimings>, Error> {
+        block_on(self.handle.run(ReadTimings::Hour))
+    }
+
+    /// As [`timings`](Self::timings), for the last day in half hours.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
+    pub fn daily_timings(&self) -> Result<Vec<KindTimings>, Error> {
+        block_on(self.handle.run(ReadTimings::Day))
     }
 }

@@ -1,8 +1,8 @@
-//! Counts the runs that end, and reports them to the server for charts.
+//! Counts the runs that end and their times, and reports them to the server for charts.
 //!
 //! A report that may have been stored is not sent again. So no run counts twice, and some may be missing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use super::queries::{AddThroughput, EndedRuns};
@@ -21,13 +21,28 @@ const LOCK_RETRIES: u32 = 5;
 /// The time between these attempts. Each worker adds another part of it.
 const LOCK_PAUSE_MS: u64 = 50;
 
-#[derive(Default)]
 pub(crate) struct Reporter {
+    started_at: Instant,
+    /// The kinds that have had a run. The first report of each says when the worker has started.
+    known: BTreeSet<&'static str>,
     /// The runs that have ended since the last report.
     ended: BTreeMap<&'static str, EndedRuns>,
     due: Timer,
     again: Option<Call<Self>>,
     pause: Timer,
+}
+
+impl Reporter {
+    pub(crate) fn new(cx: &WorkerContext) -> Self {
+        Self {
+            started_at: cx.now,
+            known: BTreeSet::new(),
+            ended: BTreeMap::new(),
+            due: Timer::default(),
+            again: None,
+            pause: Timer::default(),
+        }
+    }
 }
 
 impl Duty for Reporter {
@@ -41,8 +56,10 @@ impl Duty for Reporter {
         let is_last = cx.shutdown.is_forced() || !cx.is_running() && cx.runs.is_empty();
         self.again.take().or_else(|| {
             let is_time = (self.due.take(cx.now) || is_last) && !self.ended.is_empty();
-            is_time
-                .then(|| report(AddThroughput(std::mem::take(&mut self.ended).into_values().collect()), LOCK_RETRIES))
+            is_time.then(|| {
+                let runs = std::mem::take(&mut self.ended).into_values().collect();
+                report(AddThroughput { runs, age: cx.since(self.started_at) }, LOCK_RETRIES)
+            })
         })
     }
 
@@ -57,9 +74,17 @@ impl Duty for Reporter {
             JournalEvent::Completed => |runs| runs.completed += 1,
             JournalEvent::Retried => |runs| runs.retried += 1,
             JournalEvent::Dead => |runs| runs.dead += 1,
+            JournalEvent::Paused => |_| {},
             _ => return,
         };
-        count(self.ended.entry(kind).or_insert(EndedRuns { kind, ..EndedRuns::default() }));
+        let first = || EndedRuns { kind, is_first: self.known.insert(kind), ..EndedRuns::default() };
+        let runs = self.ended.entry(kind).or_insert_with(first);
+        count(runs);
+        if let Some(run) = cx.runs.get(result.settlement.id) {
+            // A handler that has completed its job in its own transaction may still be returning.
+            runs.run_times.record(run.ran.unwrap_or_else(|| cx.since(run.started_at)));
+            runs.waits.record(run.waited);
+        }
         if !self.due.is_set() {
             self.due.set(cx.after(cx.connections.clock().until_multiple_of(EVERY, cx.now)));
         }

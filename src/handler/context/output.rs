@@ -8,17 +8,28 @@ use super::Context;
 use crate::error::{Error, ErrorKind};
 use crate::handler::outcome::TaskError;
 use crate::handler::output::OutputWriter;
-use crate::handler::output::buffer::OutputWrite;
+use crate::handler::output::buffer::{NewProgress, OutputWrite};
 use crate::handler::request::{Answer, HandlerRequest, ask};
 use crate::job::ended::Attaches;
+use crate::job::output::Progress;
 
 impl<C> Context<C> {
     /// Reports that `done` of `total` units of work are done. Pass 0 as `total` if you don't know it.
     ///
     /// Call it as often as you like, also in the work of a step. It never waits, and the worker stores the latest value twice a
     /// second. Readers get it from `Queue::follow` and in [`JobInfo::progress`](crate::JobInfo::progress).
+    ///
+    /// A parent that never calls it shows how many of its children have completed.
     pub fn progress(&self, done: u64, total: u64) {
         self.output().progress(done, total);
+    }
+
+    /// As [`progress`](Self::progress), and lets the job's children move it the rest of the way.
+    ///
+    /// After `progress_with_children(0, 600)`, readers see 100 of 600 when 10 of 60 children have completed. With 0 as `total`, each
+    /// child is one unit. It holds until the next call of `progress`.
+    pub fn progress_with_children(&self, done: u64, total: u64) {
+        self.output().set_progress(NewProgress { value: Progress { done, total }, with_children: true });
     }
 
     /// Appends a value to the job's live output, such as a log line or a token of a language model.

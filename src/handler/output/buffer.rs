@@ -30,12 +30,20 @@ pub(crate) struct NewItems {
     pub(crate) items: Vec<NewItem>,
 }
 
+/// The progress that a handler has reported.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct NewProgress {
+    pub(crate) value: Progress,
+    /// The job's children do the rest.
+    pub(crate) with_children: bool,
+}
+
 /// What one statement stores for one run.
 #[derive(Clone, Debug)]
 pub(crate) struct OutputWrite {
     pub(crate) id: RunId,
     pub(crate) items: Option<Arc<NewItems>>,
-    pub(crate) progress: Option<Progress>,
+    pub(crate) progress: Option<NewProgress>,
 }
 
 impl OutputWrite {
@@ -61,7 +69,7 @@ pub(crate) struct OutputBuffer {
     bytes: usize,
     emitted: i64,
     taken: i64,
-    progress: Option<Progress>,
+    progress: Option<NewProgress>,
     is_closed: bool,
 }
 
@@ -81,7 +89,7 @@ impl OutputBuffer {
         }
     }
 
-    pub(crate) fn set_progress(&mut self, progress: Progress) {
+    pub(crate) fn set_progress(&mut self, progress: NewProgress) {
         if !self.is_closed {
             self.progress = Some(progress);
         }
@@ -105,7 +113,7 @@ impl OutputBuffer {
         self.taken >= number
     }
 
-    pub(crate) fn take_progress(&mut self) -> Option<Progress> {
+    pub(crate) fn take_progress(&mut self) -> Option<NewProgress> {
         self.progress.take()
     }
 

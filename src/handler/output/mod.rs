@@ -18,7 +18,7 @@ use crate::panic_boundary::{guarded, log_safely};
 use crate::sync::Mutex;
 use crate::text;
 
-use buffer::{NewItem, OutputBuffer};
+use buffer::{NewItem, NewProgress, OutputBuffer};
 
 /// A run's buffer, as its handler and its worker share it.
 #[derive(Default)]
@@ -61,7 +61,11 @@ impl OutputWriter {
 
     /// As [`Context::progress`](crate::Context::progress).
     pub fn progress(&self, done: u64, total: u64) {
-        self.write(|buffer| buffer.set_progress(Progress { done, total }));
+        self.set_progress(NewProgress { value: Progress { done, total }, with_children: false });
+    }
+
+    pub(super) fn set_progress(&self, progress: NewProgress) {
+        self.write(|buffer| buffer.set_progress(progress));
     }
 
     /// As [`Context::emit`](crate::Context::emit).

@@ -84,6 +84,7 @@ fn kind_stats(row: &Row) -> Result<KindStats, ReadError> {
         dead: count(row, "dead")?,
         finished_last_minute: count(row, "finished")?,
         oldest_ready: get::<Option<f64>>(row, "waits")?.map(time::seconds),
+        waits_for_worker: get::<Option<f64>>(row, "waits_for_worker")?.map(time::seconds),
         paused: get(row, "paused")?,
     })
 }

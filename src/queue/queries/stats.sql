@@ -2,6 +2,7 @@
 -- Rows: one per kind that has any of these: kind text, ready, scheduled, claimed, dead bigint,
 --   finished bigint       ended within the last minute, with any outcome
 --   waits float8          seconds for which the longest waiting ready job has been claimable (NULL: none is ready)
+--   waits_for_worker float8   the same among the jobs that nothing else holds back
 --   paused bool
 --   at timestamptz        the instant
 --   One more row has the kind '', which no job has. So there is an instant even when there is no job.
@@ -12,6 +13,7 @@
 SELECT s.kind, sum(s.ready)::bigint AS ready, sum(s.scheduled)::bigint AS scheduled, sum(s.claimed)::bigint AS claimed,
   sum(s.dead)::bigint AS dead, sum(s.finished)::bigint AS finished,
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
+  (extract(epoch FROM now()) - extract(epoch FROM {schema}.needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
   now() AS at
 FROM (
   SELECT r.kind, count(*) AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished,

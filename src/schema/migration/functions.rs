@@ -40,7 +40,11 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/workflows/signals.sql"),
     include_str!("../../../migrations/functions/workflows/handover.sql"),
     include_str!("../../../migrations/functions/workflows/unread.sql"),
+    include_str!("../../../migrations/functions/workflows/progress.sql"),
     include_str!("../../../migrations/functions/demand.sql"),
+    include_str!("../../../migrations/functions/lanes/worker_wait.sql"),
+    include_str!("../../../migrations/functions/lanes/erasure.sql"),
+    include_str!("../../../migrations/functions/histograms.sql"),
     include_str!("../../../migrations/functions/citus.sql"),
     include_str!("../../../migrations/functions/grants.sql"),
 ];

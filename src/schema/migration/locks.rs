@@ -8,15 +8,15 @@ use crate::sql::text::render;
 /// Each table and view that a step writes or alters, with the last such step. Views come first, as in
 /// a query. The most used tables follow.
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
-    ("jobs", 37),
+    ("jobs", 41),
     ("journal_entries", 10),
     ("live", 34),
     ("kind_state", 37),
     ("relay", 39),
     ("finished", 26),
     ("journal", 18),
-    ("once", 37),
-    ("output", 38),
+    ("once", 41),
+    ("output", 41),
     ("limits", 35),
     ("lane", 35),
     ("turn", 30),
@@ -25,7 +25,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("declaration", 40),
     ("policy", 40),
     ("schedule", 12),
-    ("throughput", 18),
+    ("throughput", 41),
 ];
 
 /// The batch for a schema of this version. `None` if there is nothing to lock.

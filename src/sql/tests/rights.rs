@@ -98,6 +98,9 @@ fn read(db: &mut Db, id: i64) {
     db.ask(ListLiveWorkers);
     db.ask(ListUnservedKinds);
     db.ask(ReadDailyThroughput);
+    db.ask(ReadTimings::Hour);
+    db.ask(LaneRules(lane("x")));
+    db.ask(FindOfLane { target: lane("x"), ids: 0..i64::MAX, with_history: true, look: 10, most: 10 });
     db.ask(ListFailures(10));
     db.ask(LookUp { id: Some(id), key: "k".into() });
     db.ask(SearchJobs {
@@ -201,8 +204,8 @@ fn a_worker_needs_no_more_than_the_page_says() {
     db.ask(DeclareSchedules { schedules: [schedule("s")].into(), store });
     db.ask(FindDueSchedules { most: 1, skip: Vec::new() });
     db.ask(FireSchedules([firing("s")].into()));
-    db.ask(AddThroughput(vec![ended("a")]));
-    db.ask(AddThroughput(vec![ended("a")]));
+    db.ask(throughput(vec![ended("a")]));
+    db.ask(throughput(vec![ended("a")]));
     db.ask(cool_down(0));
     db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 100 });
     db.ask(declaration(ME, &["a", "former"], Limits::none().in_all(1)));
@@ -253,6 +256,9 @@ fn an_operator_needs_no_more_than_the_page_says() {
     db.ask(RunSchedule { name: "s".into(), at: None });
     db.ask(PauseSchedule { name: "s".into(), pause: true });
     db.ask(RemoveSchedule("s".into()));
+    db.ask(EraseSchedules(lane("x")));
+    db.ask(EraseJobs(vec![id]));
+    db.ask(ForgetLane(lane("x")));
     end(&mut db, &parts);
 }
 

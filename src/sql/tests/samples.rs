@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 
 use crate::features::fleet::info::DeclaredKind;
 use crate::features::schedule::{Missed, Overlap, Rule};
-use crate::handler::output::buffer::{NewItem, NewItems, OutputWrite};
+use crate::handler::output::buffer::{NewItem, NewItems, NewProgress, OutputWrite};
 pub(crate) use crate::job::cooldown::NewCooldown;
 use crate::job::filter::JobFilter;
 use crate::job::id::RunId;
@@ -35,6 +35,7 @@ pub(crate) use crate::features::admin::queries::touch::*;
 pub(crate) use crate::features::cooldown::queries::*;
 pub(crate) use crate::features::doctor::queries::history::EstimateHistory;
 pub(crate) use crate::features::doctor::queries::*;
+pub(crate) use crate::features::erasure::queries::*;
 pub(crate) use crate::features::fleet::queries::*;
 pub(crate) use crate::features::inspection::queries::*;
 pub(crate) use crate::features::keys::queries::*;
@@ -142,6 +143,7 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
     ]
     .into_iter()
     .chain(inquiries())
+    .chain(erasures())
     .chain(inspections())
     .chain(workflows())
     .chain(samples_inside())
@@ -232,14 +234,30 @@ fn inquiries() -> Vec<AnyStatement> {
         RemoveSchedule("s".into()).into(),
         FindDueSchedules { most: 1, skip: vec!["s".into()] }.into(),
         FireSchedules([firing("s")].into()).into(),
-        AddThroughput(vec![ended("a")]).into(),
+        throughput(vec![ended("a")]).into(),
         ReadThroughput.into(),
+        ReadTimings::Day.into(),
         CountJobsUpTo(1).into(),
         ListLanes.into(),
         cool_down(0).into(),
         LiftCooldown::new("a", Some("x")).unwrap().into(),
         ListCooldowns.into(),
     ]
+}
+
+fn erasures() -> Vec<AnyStatement> {
+    vec![
+        LaneRules(lane("x")).into(),
+        FindOfLane { target: lane("x"), ids: 0..i64::MAX, with_history: true, look: 20, most: 5 }.into(),
+        EraseJobs(vec![1]).into(),
+        EraseSchedules(lane("x")).into(),
+        ForgetLane(lane("x")).into(),
+    ]
+}
+
+/// The lane with this name in all kinds.
+pub(crate) fn lane(name: &str) -> Target {
+    Target { lane: name.into(), kinds: Vec::new() }
 }
 
 pub(crate) fn inspections() -> Vec<AnyStatement> {
@@ -365,6 +383,10 @@ pub(crate) fn json(text: &str) -> Json {
 }
 
 /// One completed run.
+pub(crate) fn throughput(runs: Vec<EndedRuns>) -> AddThroughput {
+    AddThroughput { runs, age: Duration::ZERO }
+}
+
 pub(crate) fn ended(kind: &'static str) -> EndedRuns {
     EndedRuns { kind, completed: 1, ..EndedRuns::default() }
 }
@@ -499,7 +521,8 @@ pub(crate) fn declaration(worker: &str, names: &[&'static str], limits: Limits) 
 /// These items, of which the last has this number. The progress is that number of 100.
 pub(crate) fn output(worker: &str, id: RunId, last: i64, values: &[&str]) -> StoreOutput {
     let items = values.iter().map(|value| NewItem { step: Some("s".into()), value: json(value) }).collect();
-    let progress = Some(Progress { done: last.unsigned_abs(), total: 100 });
+    let progress =
+        Some(NewProgress { value: Progress { done: last.unsigned_abs(), total: 100 }, with_children: false });
     let write = OutputWrite { id, items: Some(Arc::new(NewItems { last, items })), progress };
     StoreOutput { worker: worker.into(), writes: vec![write], is_ascii: false }
 }

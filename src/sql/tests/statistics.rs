@@ -32,7 +32,10 @@ const TABLES: [&str; 16] = [
 ];
 
 /// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs. A drain asks each lane at its end.
-const SURVEYS: [&str; 14] = [
+const SURVEYS: [&str; 17] = [
+    "erase_schedules",
+    "forget_lane",
+    "lane_rules",
     "any_startable",
     "cool_down",
     "cleanup_once",

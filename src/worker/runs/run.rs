@@ -39,7 +39,9 @@ pub(crate) struct Run {
     pub(super) last_wait: Timer,
     /// This worker no longer waits for its thread before it retries the job.
     pub(in crate::worker) is_hung: bool,
-    pub(in crate::worker) started_at: Instant,
+    /// From the job's due time to its claim.
+    pub(crate) waited: Duration,
+    pub(crate) started_at: Instant,
     /// From the start until the handler stopped or timed out. `None` before that.
     pub(crate) ran: Option<Duration>,
 }
@@ -110,6 +112,7 @@ impl Run {
             timeout: Timer::default(),
             last_wait: Timer::default(),
             is_hung: false,
+            waited: job.waited(),
             started_at: now,
             ran: None,
         }

@@ -8,7 +8,7 @@ use super::world::{Behaviour, World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::features::output::queries::StoreOutput;
 use crate::handler::output::RunOutput;
-use crate::handler::output::buffer::NewItem;
+use crate::handler::output::buffer::{NewItem, NewProgress};
 use crate::handler::request::HandlerRequest;
 use crate::job::id::RunId;
 use crate::job::output::Progress;
@@ -30,7 +30,7 @@ fn emit(world: &mut World, outputs: &[Arc<RunOutput>], total: u64) {
         for (job, output) in (1..).zip(outputs) {
             let was_empty = output.buffer.lock().is_empty();
             output.buffer.lock().push(Some(NewItem { step: None, value: json("1") }));
-            output.buffer.lock().set_progress(Progress { done, total });
+            output.buffer.lock().set_progress(NewProgress { value: Progress { done, total }, with_children: false });
             if was_empty {
                 world.tell(0, Input::Asked(RunId { job, run: 1 }, HandlerRequest::Output(Arc::clone(output))));
             }

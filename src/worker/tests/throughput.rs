@@ -32,6 +32,15 @@ fn a_busy_worker_reports_the_runs_of_each_ten_seconds_when_they_are_over() {
 }
 
 #[test]
+fn each_report_has_the_times_of_its_runs_and_only_the_first_marks_the_start() {
+    let mut world = busy(20);
+    world.run_until(S(21));
+    let reports =
+        world.server.throughput.iter().map(|(_, runs)| (runs.run_times.count(), runs.waits.count(), runs.is_first));
+    assert_eq!(Vec::from_iter(reports), [(10, 10, true), (10, 10, false)]);
+}
+
+#[test]
 fn a_worker_that_stops_reports_its_last_runs() {
     let mut world = busy(4);
     world.run_until(S(5));

@@ -21,7 +21,7 @@
 -- Writes live, once, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT f.id, f.kind, f.dedup_key, f.unique_key, f.status, interval '17520 hours' + greatest(f.created_at, (
+  SELECT f.id, f.kind, f.lane, f.dedup_key, f.unique_key, f.status, interval '17520 hours' + greatest(f.created_at, (
     SELECT max(e.at) FROM {schema}.journal e
     WHERE f.dedup_key IS NOT NULL AND e.job_id = f.id AND e.event = {event.merged} AND e.note <> 'kept')) AS remembered_until
   FROM asked a
@@ -69,14 +69,14 @@ back AS (
     run_count, priority, CASE WHEN status > {status.completed} THEN carry END, {kept_columns}
   FROM gone LEFT JOIN delayed USING (id)),
 keyed AS (
-  INSERT INTO {schema}.once (kind, key, job_id, expires_at)
-  SELECT g.kind, g.unique_key, g.id, clock_timestamp() FROM gone g WHERE g.unique_key IS NOT NULL
-  ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id),
+  INSERT INTO {schema}.once (kind, key, job_id, lane, expires_at)
+  SELECT g.kind, g.unique_key, g.id, g.lane, clock_timestamp() FROM gone g WHERE g.unique_key IS NOT NULL
+  ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, lane = excluded.lane),
 remembered AS (
-  INSERT INTO {schema}.once (kind, key, job_id, expires_at)
-  SELECT h.kind, chr(1) || h.dedup_key, h.id, h.remembered_until FROM fit h
+  INSERT INTO {schema}.once (kind, key, job_id, lane, expires_at)
+  SELECT h.kind, chr(1) || h.dedup_key, h.id, h.lane, h.remembered_until FROM fit h
   WHERE $7::bool AND NOT $8::bool AND h.heir = h.id AND h.dedup_key IS NOT NULL
-  ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, expires_at = excluded.expires_at, is_over = NULL),
+  ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, lane = excluded.lane, expires_at = excluded.expires_at, is_over = NULL),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
   DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed})) AND e.event > {event.before_steps}),

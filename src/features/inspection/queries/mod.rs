@@ -40,6 +40,7 @@ impl Operation for ListFailures {
                 is_exact,
                 newest: JobId(get(row, "newest")?),
                 error,
+                lanes: get::<Vec<String>>(row, "lanes")?.into_iter().map(|lane| (lane, 1)).collect(),
                 at: get(row, "at")?,
             });
         }

@@ -1,19 +1,34 @@
--- lanes: how many jobs of each lane are there? Only for those with the most ready jobs.
--- Rows: at most 100: kind, lane text, ready, claimed bigint,
+-- lanes: how many jobs of each lane are there? Only for those with the most ready and retrying jobs.
+-- Rows: at most 100: kind, lane text, ready, claimed, retrying bigint,
 --   waits float8   seconds for which the longest waiting ready job has been claimable (NULL: none is ready)
--- Locks: none.  Index: live_begun, all of it.
+-- Locks: none.  Index: live_begun, all of it; live_again, journal_run.
 -- It reads 1,000 pages of live, which is 8 MB. If there are more, `ready` and `waits` are estimates.
+-- For `retrying`, it reads the same jobs as the statement `failures`. So a lane with a single such job is found among millions.
 WITH sample AS MATERIALIZED (
-  SELECT least(1, 1000.0 * current_setting('block_size')::int / greatest(pg_relation_size(E'{schema_in_text}.live'), 1)) AS part)
-SELECT s.kind, s.lane, round(sum(s.ready) / (SELECT part FROM sample))::bigint AS ready, sum(s.claimed)::bigint AS claimed,
-  (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits
-FROM (
-  SELECT w.kind, w.lane, count(*) AS ready, 0 AS claimed, min(w.visible_at) AS ready_since
-  FROM {schema}.live w TABLESAMPLE system ((SELECT 100 * part FROM sample))
-  WHERE (w.state = {state.ready_in_lane} OR w.state = {state.scheduled} AND w.visible_at <= now()) AND w.lane > '' GROUP BY w.kind, w.lane
-  UNION ALL
-  SELECT c.kind, c.lane, 0, count(*), NULL
-  FROM {schema}.live c WHERE c.state = {state.claimed} AND c.run_count > 0 AND c.lane IS NOT NULL AND c.lane > '' GROUP BY c.kind, c.lane) s
-GROUP BY s.kind, s.lane
-ORDER BY sum(s.ready) DESC, sum(s.claimed) DESC, s.kind, s.lane
+  SELECT least(1, 1000.0 * current_setting('block_size')::int / greatest(pg_relation_size(E'{schema_in_text}.live'), 1)) AS part),
+waiting AS MATERIALIZED (
+  SELECT l.* FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
+    SELECT l.id, l.kind, l.lane, l.state, l.run_count, l.failure_count, l.visible_at
+    {again}
+    ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT 5000) l
+  WHERE l.lane > '' AND l.state < {state.claimed}),
+counted AS (
+  SELECT s.kind, s.lane, round(sum(s.ready) / (SELECT part FROM sample))::bigint AS ready, sum(s.claimed)::bigint AS claimed,
+    sum(s.retrying)::bigint AS retrying, (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits
+  FROM (
+    SELECT w.kind, w.lane, count(*) AS ready, 0 AS claimed, 0 AS retrying, min(w.visible_at) AS ready_since
+    FROM {schema}.live w TABLESAMPLE system ((SELECT 100 * part FROM sample))
+    WHERE (w.state = {state.ready_in_lane} OR w.state = {state.scheduled} AND w.visible_at <= now()) AND w.lane > '' GROUP BY w.kind, w.lane
+    UNION ALL
+    SELECT c.kind, c.lane, 0, count(*), 0, NULL
+    FROM {schema}.live c WHERE c.state = {state.claimed} AND c.run_count > 0 AND c.lane IS NOT NULL AND c.lane > '' GROUP BY c.kind, c.lane
+    UNION ALL
+    SELECT j.kind, j.lane, 0, 0, count(*), NULL
+    FROM waiting j CROSS JOIN LATERAL (
+      {last_run}
+      OFFSET 0) r
+    WHERE r.pending_state = 'retrying' GROUP BY j.kind, j.lane) s
+  GROUP BY s.kind, s.lane)
+SELECT c.* FROM counted c
+ORDER BY greatest(c.ready, c.retrying) DESC, c.claimed DESC, c.kind, c.lane
 LIMIT 100

@@ -191,6 +191,7 @@ impl Operation for ListLanes {
                 lane: get(row, "lane")?,
                 ready: count(row, "ready")?,
                 claimed: count(row, "claimed")?,
+                retrying: count(row, "retrying")?,
                 oldest_ready: get::<Option<f64>>(row, "waits")?.map(time::seconds),
             })
         })

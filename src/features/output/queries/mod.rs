@@ -49,9 +49,10 @@ impl Operation for StoreOutput {
             column(writes, |it| bigint(it.each_item().count())),
             column(writes, |it| self.array(it.each_item().map(|item| &item.value))),
             column(writes, |it| self.array(it.each_item().map(|item| item.step.as_deref()))),
-            column(writes, |it| Some(bigint(it.progress?.done))),
-            column(writes, |it| Some(bigint(it.progress?.total))),
+            column(writes, |it| Some(bigint(it.progress?.value.done))),
+            column(writes, |it| Some(bigint(it.progress?.value.total))),
             param(bigint(MAX_OUTPUT)),
+            column(writes, |it| it.progress.is_some_and(|progress| progress.with_children)),
         ]
     }
 

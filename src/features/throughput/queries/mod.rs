@@ -1,19 +1,31 @@
-//! How many runs end in each minute.
+//! How many runs end in each minute, and how long they take.
 
+use std::time::{Duration, SystemTime};
+
+use super::histogram::Histogram;
+use super::timings::{KindTimings, Timing};
 use crate::job::stats::Throughput;
 use crate::sql::prelude::*;
 
 /// The runs of one kind that a worker has not reported yet.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct EndedRuns {
     pub(crate) kind: &'static str,
     pub(crate) completed: i64,
     pub(crate) retried: i64,
     pub(crate) dead: i64,
+    pub(crate) run_times: Histogram,
+    pub(crate) waits: Histogram,
+    /// The worker has not reported this kind before.
+    pub(crate) is_first: bool,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct AddThroughput(pub(crate) Vec<EndedRuns>);
+pub(crate) struct AddThroughput {
+    pub(crate) runs: Vec<EndedRuns>,
+    /// The time since the worker has started.
+    pub(crate) age: Duration,
+}
 
 impl Operation for AddThroughput {
     type Output = ();
@@ -21,12 +33,16 @@ impl Operation for AddThroughput {
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        let runs: Vec<&EndedRuns> = self.0.iter().collect();
+        let runs: Vec<&EndedRuns> = self.runs.iter().collect();
         vec![
             column(&runs, |it| it.kind),
             column(&runs, |it| it.completed),
             column(&runs, |it| it.retried),
             column(&runs, |it| it.dead),
+            column(&runs, |it| it.run_times.to_column()),
+            column(&runs, |it| it.waits.to_column()),
+            column(&runs, |it| it.is_first),
+            param(self.age.as_secs_f64()),
         ]
     }
 
@@ -66,5 +82,38 @@ impl Operation for ReadDailyThroughput {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         ReadThroughput.read(rows)
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ReadTimings {
+    Hour,
+    Day,
+}
+
+impl Operation for ReadTimings {
+    type Output = Vec<KindTimings>;
+    const TEXT: Text = sql!("timings");
+    const DOING: &'static str = "reading the run times";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(matches!(self, Self::Day))]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let mut kinds: Vec<KindTimings> = Vec::new();
+        for row in rows {
+            let kind: String = get(row, "kind")?;
+            if kinds.last().is_none_or(|last| last.kind != kind) {
+                kinds.push(KindTimings::new(kind, get(row, "since")?));
+            }
+            let histogram = |name| get(row, name).map(Histogram::from_column);
+            let part =
+                Timing { since: get(row, "minute")?, run_times: histogram("run_times")?, waits: histogram("waits")? };
+            if let Some(kind) = kinds.last_mut() {
+                kind.add(part, get::<Vec<SystemTime>>(row, "worker_starts")?);
+            }
+        }
+        Ok(kinds)
     }
 }

@@ -3,5 +3,5 @@
 -- Locks: none.  Index: throughput_pkey.
 SELECT t.kind, t.minute, t.completed, t.retried, t.dead
 FROM {schema}.throughput t
-WHERE t.minute > now() - interval '1 hour'
+WHERE t.minute > now() - interval '1 hour' AND t.completed + t.retried + t.dead > 0
 ORDER BY t.kind, t.minute

@@ -34,7 +34,7 @@ impl Server {
                 locked.push(write.id);
             } else if self.live.get(&write.id.job).is_some_and(|row| row.is_of(write.id.run, worker)) {
                 self.output.extend(write.items.as_ref().map(|it| ((write.id, it.last), it.items.len())));
-                self.progress.extend(write.progress.map(|it| it.done));
+                self.progress.extend(write.progress.map(|it| it.value.done));
             }
         }
         locked
@@ -60,8 +60,8 @@ impl Server {
         } else if let Some(CoolDown(cooldowns)) = inquiry.get() {
             self.cooldowns.extend(cooldowns.iter().map(|it| self.now + it.time));
             Reply::new::<CoolDown>(())
-        } else if let Some(AddThroughput(runs)) = inquiry.get() {
-            self.throughput.extend(runs.iter().map(|runs| (self.now, *runs)));
+        } else if let Some(AddThroughput { runs, .. }) = inquiry.get() {
+            self.throughput.extend(runs.iter().map(|runs| (self.now, runs.clone())));
             Reply::new::<AddThroughput>(())
         } else if let Some(declare) = inquiry.get::<DeclareSchedules>() {
             self.declare(declare)

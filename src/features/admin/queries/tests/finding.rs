@@ -411,7 +411,7 @@ fn the_largest_lanes_come_first_also_when_only_a_sample_is_read() {
 fn the_ends_of_runs_add_up_in_their_minute() {
     let mut db = Db::new();
     for _ in 0..2 {
-        db.ask(AddThroughput(vec![EndedRuns { kind: "b", retried: 3, ..ended("b") }, ended("a")]));
+        db.ask(throughput(vec![EndedRuns { kind: "b", retried: 3, ..ended("b") }, ended("a")]));
     }
     db.run("INSERT INTO {schema}.throughput SELECT now() - h * interval '1 hour', 'a', 1, 1, 1 FROM unnest('{2,25}'::int[]) h");
     let minutes = db.ask(ReadThroughput);

@@ -1,0 +1,205 @@
+//! The steps of an erasure. `position.rs` says in which order they come.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use super::erased::{Erased, Leftover};
+use super::options::Erasure;
+use super::position::{AfterRound, Stage};
+use super::queries::{EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, LaneRules, OfLane, Target};
+use crate::driver::queue::QueueHandle;
+use crate::error::Error;
+use crate::features::admin::calls::cancel_with_successors;
+use crate::features::admin::outcomes::CancelOutcome;
+use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::job::id::JobId;
+use crate::job::info::JobStatus;
+use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
+
+/// Rows of each table that one search reads at most. That takes the server some 20 ms.
+const WINDOW: i32 = 20_000;
+
+/// After this time of waiting, the caller hears of the progress, and locked jobs are tried again.
+const WAIT_AT_ONCE: Duration = Duration::from_millis(500);
+
+/// The user whom the journal names. The SQL function `is_being_erased` knows it.
+const USER: &str = "erase_lane";
+
+pub(super) async fn erase(
+    queue: &QueueHandle,
+    erasure: Erasure,
+    mut progress: impl FnMut(&Erased) -> ControlFlow<()>,
+) -> Result<Erased, Error> {
+    erasure.check()?;
+    let Erasure { lane, kinds, is_dry, patience, so_far } = erasure;
+    let target = Target { lane, kinds };
+    let mut eraser = Eraser { queue, target, is_dry, patience, done: so_far, window: BATCH, batch: BATCH };
+    while !eraser.done.is_finished() {
+        eraser.step().await.map_err(|error| partly_done(eraser.done.total(), &error))?;
+        if progress(&eraser.done).is_break() {
+            break;
+        }
+    }
+    Ok(eraser.done)
+}
+
+struct Eraser<'a> {
+    queue: &'a QueueHandle,
+    target: Target,
+    is_dry: bool,
+    patience: Duration,
+    done: Erased,
+    /// Rows of each table that the next search reads.
+    window: i32,
+    /// Jobs that one step changes at most.
+    batch: i32,
+}
+
+impl Eraser<'_> {
+    async fn step(&mut self) -> Result<(), Error> {
+        match self.done.position.stage {
+            Stage::Begin if self.is_dry => self.count_rules().await,
+            Stage::Begin => self.erase_schedules().await,
+            Stage::Cancel | Stage::Delete => self.next_jobs().await,
+            Stage::Wait => self.wait().await,
+            Stage::Rules | Stage::Finished => self.erase_rules().await,
+        }
+    }
+
+    async fn count_rules(&mut self) -> Result<(), Error> {
+        let rules = self.queue.run(LaneRules(self.target.clone())).await?;
+        self.done.add_rules(rules);
+        self.done.position.enter(Stage::Delete);
+        Ok(())
+    }
+
+    async fn erase_schedules(&mut self) -> Result<(), Error> {
+        let rules = self.queue.run(EraseSchedules(self.target.clone())).await?;
+        self.done.add_rules(rules);
+        self.done.position.enter(Stage::Cancel);
+        Ok(())
+    }
+
+    async fn erase_rules(&mut self) -> Result<(), Error> {
+        if !self.is_dry {
+            let rules = self.queue.run(ForgetLane(self.target.clone())).await?;
+            self.done.add_rules(rules);
+        }
+        self.done.position.enter(Stage::Finished);
+        Ok(())
+    }
+
+    /// Searches the next part of the jobs, and cancels, deletes or counts those of the lane.
+    async fn next_jobs(&mut self) -> Result<(), Error> {
+        let deletes = self.done.position.stage == Stage::Delete;
+        let search = FindOfLane {
+            target: self.target.clone(),
+            ids: self.done.position.unread(),
+            with_history: deletes,
+            look: self.window,
+            most: self.batch,
+        };
+        let Some(found) = or_shrink(self.queue.run(search).await, &mut self.window, 0)? else { return Ok(()) };
+        if self.is_dry {
+            self.count(&found.jobs);
+        } else if or_shrink(self.change(&found.jobs, deletes).await, &mut self.batch, 0)?.is_none() {
+            return Ok(());
+        }
+        // Where the lane's jobs are dense, a large search would read the same rows for each batch.
+        let is_full = i32::try_from(found.jobs.len()).is_ok_and(|jobs| jobs >= self.batch);
+        self.window = if is_full { self.batch.max(self.window / 2) } else { WINDOW.min(self.window.saturating_mul(2)) };
+        self.done.position.has_read(found.floor.unwrap_or_default(), found.ids);
+        match found.floor {
+            Some(_) => {}
+            None if deletes => self.end_round(),
+            None => self.done.position.enter(Stage::Wait),
+        }
+        Ok(())
+    }
+
+    async fn change(&mut self, jobs: &[OfLane], deletes: bool) -> Result<(), Error> {
+        let unfinished: Vec<i64> = jobs.iter().filter(|job| job.is_unfinished).map(|job| job.id).collect();
+        // A job that was requeued since the last round has an old ID.
+        if let Some(oldest) = unfinished.iter().min().filter(|_| !deletes) {
+            self.done.position.delete_from(*oldest);
+        }
+        let running = self.cancel(unfinished).await?;
+        if deletes {
+            return self.delete(jobs.iter().map(|job| job.id).collect()).await;
+        }
+        let all: BTreeSet<i64> = self.done.position.running.iter().copied().chain(running).collect();
+        self.done.position.running = all.into_iter().collect();
+        Ok(())
+    }
+
+    /// Returns the jobs that have not ended by that.
+    async fn cancel(&mut self, ids: Vec<i64>) -> Result<Vec<i64>, Error> {
+        let statuses = vec![JobStatus::Pending, JobStatus::Claimed];
+        let touch = Touch { ids, statuses, runs: Vec::new(), patient: false, by: Some(USER.to_owned()) };
+        let mut running = Vec::new();
+        for (job, answer) in cancel_with_successors(self.queue, touch).await? {
+            match answer {
+                Touched::Outcome(CancelOutcome::Cancelled, _) => self.done.cancelled += 1,
+                Touched::Outcome(CancelOutcome::Requested, _) | Touched::Busy => running.push(job),
+                _ => {}
+            }
+        }
+        Ok(running)
+    }
+
+    async fn wait(&mut self) -> Result<(), Error> {
+        let position = &mut self.done.position;
+        let time = self.patience.saturating_sub(position.waited).min(WAIT_AT_ONCE);
+        let Some(first) = position.running.first().copied().filter(|_| !time.is_zero()) else {
+            position.enter(Stage::Delete);
+            return Ok(());
+        };
+        if !self.queue.ends_within(JobId(first), time).await? {
+            position.waited += time;
+        }
+        let (asked, cancelled_before) = (position.running.clone(), self.done.cancelled);
+        let running = self.cancel(asked.clone()).await?;
+        let ended = asked.iter().filter(|job| !running.contains(job)).count() as u64;
+        self.done.cancelled = self.done.cancelled.max(cancelled_before + ended);
+        self.done.position.running = running;
+        Ok(())
+    }
+
+    /// Each statement deletes the jobs that have no children, so a family takes one for each generation.
+    async fn delete(&mut self, mut ids: Vec<i64>) -> Result<(), Error> {
+        while !ids.is_empty() {
+            let fates = self.queue.run(EraseJobs(std::mem::take(&mut ids))).await?;
+            let has_deleted = fates.iter().any(|(_, fate)| matches!(fate, Fate::Gone { kind: Some(_), .. }));
+            for (job, fate) in fates {
+                match fate {
+                    Fate::Gone { kind, once_keys } => {
+                        self.done.add_job(kind, once_keys);
+                        self.done.position.note_change();
+                    }
+                    Fate::Left(Leftover::ParentOfLeftover(_)) if has_deleted => ids.push(job),
+                    Fate::Left(leftover) => self.done.leave(leftover),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, jobs: &[OfLane]) {
+        for job in jobs {
+            self.done.cancelled += u64::from(job.is_unfinished);
+            match job.foreign_parent {
+                Some(parent) => self.done.leave(Leftover::NeededByParent { job: JobId(job.id), parent: JobId(parent) }),
+                None => self.done.add_job(job.kind.clone(), job.once_keys),
+            }
+        }
+    }
+
+    fn end_round(&mut self) {
+        match self.done.position.end_round() {
+            AfterRound::Another => self.done.forget_left_jobs(),
+            AfterRound::GiveUp => self.done.leave(Leftover::NewJobs),
+            AfterRound::Done => {}
+        }
+    }
+}

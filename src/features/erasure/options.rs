@@ -1,0 +1,70 @@
+//! What to erase, and how.
+
+use std::time::Duration;
+
+use super::erased::Erased;
+use crate::error::{Error, ErrorKind};
+use crate::job::dedup_key::problem_of_key;
+use crate::job::lane::Lane;
+use crate::job::task::check_kind;
+
+/// Enough for a handler to finish what it does, and to notice the cancellation.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// The lane and the options for [`erase_lane_with`](crate::blocking::Queue::erase_lane_with).
+///
+/// ```
+/// use std::time::Duration;
+///
+/// let erasure = venturi::Erasure::of("customer-42").wait_at_most(Duration::from_secs(600));
+/// let preview = erasure.clone().dry_run();
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Erasure {
+    pub(crate) lane: String,
+    /// Empty means all.
+    pub(crate) kinds: Vec<String>,
+    pub(crate) is_dry: bool,
+    pub(crate) patience: Duration,
+    pub(crate) so_far: Erased,
+}
+
+impl Erasure {
+    /// Erases the lane with this name in all kinds.
+    pub fn of(lane: impl Into<Lane>) -> Self {
+        let lane = lane.into().as_str().to_owned();
+        Self { lane, kinds: Vec::new(), is_dry: false, patience: PATIENCE, so_far: Erased::default() }
+    }
+
+    /// Erases only the lane of this kind, because the same name means something else in others. Call it once for each kind.
+    ///
+    /// The children and follow-ups of its jobs are erased whatever their kinds are.
+    pub fn kind(mut self, kind: impl Into<String>) -> Self {
+        self.kinds.push(kind.into());
+        self
+    }
+
+    /// Changes nothing, and counts what would be erased.
+    pub fn dry_run(self) -> Self {
+        Self { is_dry: true, ..self }
+    }
+
+    /// How long to wait for running jobs, in all. The default is two minutes.
+    pub fn wait_at_most(self, patience: Duration) -> Self {
+        Self { patience, ..self }
+    }
+
+    /// Goes on where a call with the same options was ended early, and adds to its numbers.
+    pub fn after(self, so_far: Erased) -> Self {
+        Self { so_far, ..self }
+    }
+
+    /// An empty name would match the jobs without a lane, and the limits of whole kinds.
+    pub(crate) fn check(&self) -> Result<(), Error> {
+        if let Some(problem) = problem_of_key(&self.lane) {
+            return Err(Error::new(ErrorKind::Config, format!("erasing a lane: its name {problem}")));
+        }
+        self.kinds.iter().try_for_each(|kind| check_kind(kind))
+    }
+}

@@ -1,0 +1,47 @@
+//! How long the runs of each kind have taken, and how long their jobs have waited.
+
+use std::time::SystemTime;
+
+use super::histogram::Histogram;
+
+/// The run times and waits of one kind, in the last hour or day.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct KindTimings {
+    /// The kind of the jobs.
+    pub kind: String,
+    /// The runs of the whole hour or day.
+    pub whole: Timing,
+    /// Those of each minute or half hour that has any, the oldest first.
+    pub parts: Vec<Timing>,
+    /// The minutes in which workers have started that went on to run this kind, the oldest first. They show deployments.
+    pub worker_starts: Vec<SystemTime>,
+}
+
+/// The runs that have ended in a span of time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Timing {
+    /// The beginning of the span, by the database's clock.
+    pub since: SystemTime,
+    /// From a handler's start to its end, whatever the outcome was. Each run of a workflow counts by itself.
+    pub run_times: Histogram,
+    /// From a job's due time to its claim.
+    pub waits: Histogram,
+}
+
+impl KindTimings {
+    pub(super) fn new(kind: String, since: SystemTime) -> Self {
+        let whole = Timing { since, run_times: Histogram::default(), waits: Histogram::default() };
+        Self { kind, whole, parts: Vec::new(), worker_starts: Vec::new() }
+    }
+
+    pub(super) fn add(&mut self, part: Timing, worker_starts: impl IntoIterator<Item = SystemTime>) {
+        self.whole.run_times.add(&part.run_times);
+        self.whole.waits.add(&part.waits);
+        self.parts.push(part);
+        self.worker_starts.extend(worker_starts.into_iter().filter(|start| *start >= self.whole.since));
+        self.worker_starts.sort_unstable();
+        self.worker_starts.dedup();
+    }
+}

@@ -1,0 +1,286 @@
+//! How do I erase a customer?
+
+use std::ops::ControlFlow;
+use std::process::Command;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use test_support::cluster;
+use test_support::wait::until;
+use venturi::{Erased, Erasure, ErrorKind, JobFilter, JobStatus, Lane, Leftover, Limits, RawJob, Schedule, Submit};
+
+use super::site::{Does, HOUR, Import, Reports, Site, import, on_both, parent};
+
+const MARKER: &str = "erased-tenant";
+
+/// The rows of all tables, as `pg_dump` writes them.
+fn dump(site: &Site) -> Vec<String> {
+    let mut command = Command::new(cluster::find_server_binaries().unwrap().join("pg_dump"));
+    let output = command
+        .args(["--data-only", "--schema", site.schema.name(), &cluster::shared_url().unwrap()])
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect()
+}
+
+fn rows_with(site: &Site, text: &str) -> Vec<String> {
+    let mut rows = Vec::from_iter(dump(site).into_iter().filter(|row| row.contains(text)));
+    rows.sort();
+    rows
+}
+
+fn assert_no_trace(site: &Site) {
+    assert_eq!(rows_with(site, MARKER), Vec::<String>::new());
+}
+
+fn erase(site: &Site, erasure: Erasure) -> Erased {
+    ask!(site, erase_lane_with(erasure, |_| ControlFlow::Continue(()))).unwrap()
+}
+
+/// Leaves the tenant's name in each place where a service can, and returns how many jobs it has then.
+fn fill(site: &Site, tenant: &str) -> u64 {
+    let large = tenant.repeat(200);
+    let grandchildren = Does::Splits(Reports::Itself(1, 2), vec![(None, import(tenant, Does::Dies))]);
+    site.queue.set_limits("import", Some(tenant), Limits::none().per_lane(9).rate_per_lane(900, Duration::from_secs(1))).unwrap();
+    site.enqueue(tenant, parent(tenant, Reports::Nothing, [Does::Passes, Does::Dies, Does::Fails, grandchildren]));
+    site.enqueue(tenant, import(&large, Does::Dies));
+    let once = |key: &str, does| Submit::new(import(tenant, does)).lane(tenant).once(format!("{tenant} {key}"), HOUR);
+    let waiting = site.queue.enqueue(once("waits", Does::WaitsForSignal)).unwrap().id;
+    let deleted = [Does::Passes, Does::Dies].map(|does| {
+        let key = if matches!(does, Does::Passes) { "passes" } else { "dies" };
+        site.queue.enqueue(once(key, does)).unwrap().id
+    });
+    site.drain();
+    site.queue.push_signal(waiting, "other", &tenant, Some(tenant)).unwrap();
+    // The first leaves its key and its output, as a discarded job does. The second leaves its key and its follow-up.
+    site.sql(&format!("DELETE FROM finished WHERE id = {0}; DELETE FROM journal WHERE job_id = {0}", deleted[0]));
+    site.queue.delete(deleted[1]).unwrap();
+    site.enqueue(tenant, import(tenant, Does::CoolsDown));
+    site.drain();
+    site.enqueue(tenant, import(&large, Does::Passes));
+    site.queue.enqueue(Submit::new(import(tenant, Does::Passes)).lane(tenant).delay(HOUR)).unwrap();
+    let nightly =
+        Schedule::every(tenant, 1_000 * HOUR).unwrap().of(Submit::new(import(tenant, Does::Passes)).lane(tenant));
+    site.queue.set_schedule(&nightly).unwrap();
+    15
+}
+
+fn counts(it: &Erased) -> [u64; 6] {
+    [it.total(), it.cancelled, it.once_keys, it.schedules, it.limits, it.cooldowns]
+}
+
+/// What the tables of jobs have of a tenant. Workers go on writing the others, such as the turns of lanes.
+fn stored(site: &Site, tenant: &str) -> Vec<String> {
+    let tables = ["live", "finished", "journal", "payload", "output", "once", "limits", "lane"];
+    let rows = tables.map(|table| format!("SELECT t::text FROM {table} t")).join(" UNION ALL ");
+    let sql = format!(
+        "SELECT * FROM ({rows} UNION ALL SELECT name FROM schedule) r (text) WHERE strpos(text, $1) > 0 ORDER BY 1"
+    );
+    site.client().query(&sql, &[&tenant]).unwrap().iter().map(|row| row.get(0)).collect()
+}
+
+#[test]
+fn beside_running_workers_no_trace_stays_and_other_tenants_keep_all_rows() {
+    on_both(|site| {
+        fill(site, "kept-tenant");
+        let jobs = fill(site, MARKER);
+        let before = dump(site);
+        let preview = erase(site, Erasure::of(MARKER).dry_run());
+        assert_eq!(counts(&preview), [jobs, 5, 3, 1, 1, 1]);
+        assert_eq!(preview.jobs["apology"], 4);
+        assert_eq!(
+            dump(site).iter().filter(|row| row.contains(MARKER)).count(),
+            before.iter().filter(|row| row.contains(MARKER)).count()
+        );
+
+        let kept = stored(site, "kept-tenant");
+        let _workers = [site.start(4), site.start(4)];
+        let children = vec![(Some("provider".to_owned()), import(MARKER, Does::RunsUntilCancelled))];
+        site.queue.lift_cooldown("import", Some(MARKER)).unwrap();
+        site.enqueue(MARKER, import(MARKER, Does::Splits(Reports::Nothing, children)));
+        site.enqueue(MARKER, import(MARKER, Does::RunsUntilCancelled));
+        until("two jobs run for good", || {
+            let running = site.queue.jobs(JobFilter::new().status(JobStatus::Claimed)).unwrap().jobs;
+            running.len() == 2
+                && running
+                    .iter()
+                    .all(|job| job.payload::<Import>().is_ok_and(|it| matches!(it.does, Does::RunsUntilCancelled)))
+        });
+
+        let erased = ask!(site, erase_lane(MARKER)).unwrap();
+        assert!(erased.is_complete(), "{erased:?}");
+        assert_eq!(counts(&erased), [jobs + 3, 7, 3, 1, 1, 0]);
+        assert_no_trace(site);
+        assert_eq!(stored(site, "kept-tenant"), kept);
+        assert_eq!(counts(&ask!(site, erase_lane(MARKER)).unwrap()), [0; 6]);
+
+        let again = Submit::new(import("new", Does::Passes)).lane(MARKER).once(format!("{MARKER} passes"), HOUR);
+        let again = site.queue.enqueue(again).unwrap().id;
+        until("a new job with the old key has run", || site.job(again).unwrap().status == JobStatus::Completed);
+    });
+}
+
+#[test]
+fn an_erasure_that_is_interrupted_anywhere_can_begin_again_or_go_on() {
+    on_both(|site| {
+        for steps in 1.. {
+            let jobs = fill(site, MARKER);
+            let mut left = steps;
+            let stop = |_: &Erased| {
+                left -= 1;
+                if left == 0 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            };
+            let part = ask!(site, erase_lane_with(Erasure::of(MARKER), stop)).unwrap();
+            let all = if steps % 2 == 0 {
+                let sent = serde_json::from_str(&serde_json::to_string(&part).unwrap()).unwrap();
+                erase(site, Erasure::of(MARKER).after(sent)).total()
+            } else {
+                part.total() + erase(site, Erasure::of(MARKER)).total()
+            };
+            assert_eq!(all, jobs, "after {steps} steps");
+            assert_no_trace(site);
+            if part.total() > 0 {
+                break;
+            }
+        }
+    });
+}
+
+#[test]
+fn families_that_span_many_batches_go_whole_with_the_follow_ups_of_schema_37() {
+    on_both(|site| {
+        let dead = site.enqueue(MARKER, import(MARKER, Does::Dies));
+        site.drain();
+        site.sql(&format!(
+            "UPDATE finished SET payload = json_build_object('job', {dead}, 'cancelled', false, 'error', NULL, 'task', '{MARKER}')
+             WHERE kind = 'apology';
+             DELETE FROM policy;
+             INSERT INTO live (kind, payload, state, lane, parent)
+             SELECT 'part', to_json(CASE WHEN i % 3 = 0 THEN 'kept' ELSE '{MARKER}' END), 0, NULL, CASE WHEN i % 3 > 0 THEN {dead} END
+             FROM generate_series(1, 2400) i"
+        ));
+        let mut parts = 0;
+        // Each call stops after one step, as a page of the dashboard may.
+        let mut erased = Erased::default();
+        while !erased.is_finished() {
+            erased =
+                ask!(site, erase_lane_with(Erasure::of(MARKER).after(erased), |_| ControlFlow::Break(()))).unwrap();
+            parts += 1;
+        }
+        assert!(erased.is_complete() && parts > 10, "{parts} parts: {erased:?}");
+        assert_eq!((erased.total(), erased.cancelled), (1_602, 1_600));
+        assert_no_trace(site);
+        assert_eq!(site.queue.stats().unwrap().kinds["part"].ready, 800);
+    });
+}
+
+#[test]
+fn a_job_that_does_not_end_is_named_and_keeps_the_way_to_it() {
+    on_both(|site| {
+        let _worker = site.start(4);
+        let family = site.enqueue(MARKER, parent(MARKER, Reports::Nothing, [Does::Hangs]));
+        let children = || site.queue.jobs(JobFilter::new().parent(family)).unwrap().jobs;
+        until("the child has stored its step", || {
+            children().first().is_some_and(|it| !site.queue.recent_output(it.id, 1).unwrap().is_empty())
+        });
+        until("the parent waits", || site.job(family).unwrap().status == JobStatus::Pending);
+        let child = children()[0].id;
+        site.queue.enqueue(Submit::new(import(MARKER, Does::Passes)).lane(MARKER).delay(HOUR)).unwrap();
+
+        let erased = erase(site, Erasure::of(MARKER).wait_at_most(Duration::from_millis(100)));
+        assert_eq!(erased.left, [Leftover::Running(child), Leftover::ParentOfLeftover(family)]);
+        assert!(erased.is_finished() && !erased.is_complete() && erased.total() == 1, "{erased:?}");
+
+        site.may_end.store(true, Ordering::SeqCst);
+        assert!(ask!(site, erase_lane(MARKER)).unwrap().is_complete());
+        assert_no_trace(site);
+    });
+}
+
+#[test]
+fn a_parent_of_several_tenants_goes_on_and_its_child_is_erased_after_it() {
+    on_both(|site| {
+        let child = |lane: &str| (Some(lane.to_owned()), import("invoice", Does::WaitsForSignal));
+        let billing =
+            site.queue.enqueue(import("all", Does::Splits(Reports::Nothing, vec![child("1"), child("2")]))).unwrap().id;
+        site.drain();
+        let [kept, erased] = [0, 1].map(|nth| site.queue.jobs(JobFilter::new().parent(billing)).unwrap().jobs[nth].id);
+        for erasure in [Erasure::of(1).dry_run(), Erasure::of(1)] {
+            let left = erase(site, erasure).left;
+            assert!(
+                matches!(left[..], [Leftover::NeededByParent { job, parent, .. }] if (job, parent) == (erased, billing)),
+                "{left:?}"
+            );
+        }
+        site.queue.signal(kept, "paid", &"yes").unwrap();
+        site.drain();
+        assert_eq!(site.job(billing).unwrap().status, JobStatus::Completed);
+        assert!(ask!(site, erase_lane(1)).unwrap().is_complete());
+        assert_eq!([billing, kept, erased].map(|job| site.job(job).is_some()), [true, true, false]);
+    });
+}
+
+#[test]
+fn a_locked_job_and_a_schedule_of_the_code_are_named() {
+    on_both(|site| {
+        let job = site.enqueue(MARKER, import(MARKER, Does::Passes));
+        let nightly = Schedule::every("nightly", HOUR).unwrap().of(Submit::new(import("a", Does::Passes)).lane(MARKER));
+        site.queue.set_schedule(&nightly).unwrap();
+        site.sql("UPDATE schedule SET declared = 'code'");
+        let mut client = site.client();
+        client.batch_execute("BEGIN; SELECT FROM live FOR UPDATE").unwrap();
+        let erased = erase(site, Erasure::of(MARKER).wait_at_most(Duration::from_millis(10)));
+        assert_eq!(erased.left, [Leftover::DeclaredSchedule("nightly".into()), Leftover::Locked(job)]);
+        client.batch_execute("ROLLBACK").unwrap();
+        // Its lane has kept its turn.
+        site.drain();
+        assert_eq!(site.job(job).unwrap().status, JobStatus::Completed);
+    });
+}
+
+#[test]
+fn a_producer_that_goes_on_is_named_and_its_last_job_still_runs() {
+    on_both(|site| {
+        let enqueue = |_: &Erased| {
+            site.enqueue(MARKER, import(MARKER, Does::Passes));
+            ControlFlow::Continue(())
+        };
+        assert_eq!(ask!(site, erase_lane_with(Erasure::of(MARKER), enqueue)).unwrap().left, [Leftover::NewJobs]);
+        site.drain();
+        assert_eq!(site.queue.stats().unwrap().total().ready, 0);
+    });
+}
+
+#[test]
+fn only_the_named_lane_of_the_named_kinds_goes() {
+    on_both(|site| {
+        let odd = r#"a", "error" : ["import","7"]\%"#;
+        let shared = Lane::shared("tenant", 7);
+        let lanes = ["7", "77", odd, shared.as_str()];
+        site.queue.set_limits("import", None, Limits::none().per_lane(3)).unwrap();
+        let dead = lanes.map(|lane| site.enqueue(lane, import("a", Does::Dies)));
+        site.drain();
+        dead.into_iter().for_each(|job| _ = site.queue.delete(job).unwrap());
+        let other = site.queue.enqueue_raw(RawJob::new("warehouse", "1").unwrap().lane("7").unwrap()).unwrap().id;
+
+        assert_eq!(erase(site, Erasure::of("7").kind("unknown")).total(), 0);
+        for lane in lanes {
+            assert_eq!(erase(site, Erasure::of(lane).kind("import")).total(), 1, "the follow-up in {lane}");
+        }
+        assert!(site.job(other).is_some());
+        assert_eq!(site.queue.limits().unwrap().len(), 1);
+    });
+}
+
+#[test]
+fn an_empty_lane_is_an_error() {
+    on_both(|site| {
+        let job = site.queue.enqueue(import("a", Does::Passes)).unwrap().id;
+        for lane in ["", "a\0b", &"x".repeat(201)] {
+            let error = ask!(site, erase_lane(lane)).unwrap_err();
+            assert!(error.kind() == ErrorKind::Config && error.to_string().contains("its name"), "{error}");
+        }
+        assert!(site.job(job).is_some());
+    });
+}

@@ -1,0 +1,20 @@
+//! The questions of the person on call, about a service that imports files for many tenants. Each test runs on both front-ends.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_methods, reason = "a test has threads, and waits")]
+
+/// Asks the queue of the site's front-end.
+macro_rules! ask {
+    ($site:expr, $($call:tt)*) => {
+        match &$site.other {
+            Some(queue) => futures_lite::future::block_on(queue.$($call)*),
+            None => $site.queue.$($call)*,
+        }
+    };
+}
+
+mod alarms;
+mod erasure;
+mod failures;
+mod progress;
+mod site;
+mod times;

@@ -1,0 +1,189 @@
+//! The service: its tasks, its queues and its workers.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use futures_lite::future::block_on;
+use postgres::{Client, NoTls};
+use serde::{Deserialize, Serialize};
+use test_support::cluster;
+use test_support::wait::until;
+use venturi::blocking::{Handler, Steps};
+use venturi::{
+    CancellationToken, Context, DeadJob, JobId, JobInfo, Outcome, Submit, Task, TaskError, r#async, blocking,
+};
+
+use crate::harness::spare::SpareSchema;
+
+pub(super) const HOUR: Duration = Duration::from_secs(3_600);
+
+/// Each job writes its text into its payload, its output, a step and its note.
+#[derive(Clone, Serialize, Deserialize, Task)]
+#[task(kind = "import", backoff = "1h", on_dead_or_cancelled = Apology)]
+pub(super) struct Import {
+    pub(super) text: String,
+    pub(super) does: Does,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) enum Does {
+    Passes,
+    Takes(Duration),
+    Fails,
+    Dies,
+    CoolsDown,
+    WaitsForSignal,
+    /// It emits its text until it is cancelled.
+    RunsUntilCancelled,
+    /// It runs until the test lets it go.
+    Hangs,
+    /// Its children, each with its lane.
+    Splits(Reports, Vec<(Option<String>, Import)>),
+}
+
+/// What a parent says about its progress.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(super) enum Reports {
+    Nothing,
+    Itself(u64, u64),
+    WithChildren(u64, u64),
+}
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "apology")]
+struct Apology(DeadJob<Import>);
+
+type MayEnd = Arc<AtomicBool>;
+
+impl Handler<MayEnd> for Import {
+    fn handle(&self, context: &mut Context<()>, may_end: &MayEnd) -> Result<Outcome, TaskError> {
+        context.step("read", || {
+            context.emit(&self.text);
+            Ok(self.text.clone())
+        })?;
+        match &self.does {
+            Does::Passes => {}
+            Does::Takes(time) => thread::sleep(*time),
+            Does::Fails => return Err(format!("503 for {}", self.text).into()),
+            Does::Dies => return Err(TaskError::permanent(format!("400 for {}", self.text))),
+            Does::CoolsDown => context.cool_down_lane(HOUR),
+            Does::WaitsForSignal => _ = context.signal::<String>("paid", HOUR)?,
+            Does::RunsUntilCancelled => {
+                while !context.token().wait_timeout(Duration::from_millis(20)) {
+                    context.emit(&self.text);
+                }
+                return Err(self.text.as_str().into());
+            }
+            Does::Hangs => until("the test lets the job end", || may_end.load(Ordering::SeqCst)),
+            Does::Splits(reports, children) => {
+                match *reports {
+                    Reports::Nothing => {}
+                    Reports::Itself(done, total) => context.progress(done, total),
+                    Reports::WithChildren(done, total) => context.progress_with_children(done, total),
+                }
+                let submit =
+                    |(lane, child): &(Option<String>, Self)| lane.iter().fold(Submit::new(child.clone()), Submit::lane);
+                context.children("parts", children.iter().map(submit))?;
+            }
+        }
+        Ok(Outcome::completed())
+    }
+}
+
+impl Handler<MayEnd> for Apology {
+    fn handle(&self, context: &mut Context<()>, _: &MayEnd) -> Result<Outcome, TaskError> {
+        context.emit(self.0.task()?.text);
+        Ok(Outcome::completed())
+    }
+}
+
+pub(super) fn import(text: &str, does: Does) -> Import {
+    Import { text: text.to_owned(), does }
+}
+
+/// A parent whose children have no lanes.
+pub(super) fn parent(text: &str, reports: Reports, children: impl IntoIterator<Item = Does>) -> Import {
+    import(text, Does::Splits(reports, children.into_iter().map(|does| (None, import(text, does))).collect()))
+}
+
+pub(super) struct Site {
+    pub(super) schema: SpareSchema,
+    pub(super) queue: blocking::Queue,
+    /// It asks the questions, if there is one.
+    pub(super) other: Option<r#async::Queue>,
+    pub(super) may_end: MayEnd,
+}
+
+/// A worker that runs until it is dropped.
+pub(super) struct Running(CancellationToken, Option<JoinHandle<()>>);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        self.0.cancel();
+        if !thread::panicking() {
+            self.1.take().unwrap().join().unwrap();
+        }
+    }
+}
+
+pub(super) fn on_both(test: impl Fn(&Site)) {
+    for is_async in [false, true] {
+        let schema = SpareSchema::new();
+        let other = is_async.then(|| r#async::Queue::lazy(&schema.database()));
+        test(&Site { queue: blocking::Queue::lazy(&schema.database()), schema, other, may_end: MayEnd::default() });
+    }
+}
+
+impl Site {
+    /// Without a token, the worker drains the queue.
+    fn worker(&self, slots: usize, stop: Option<CancellationToken>) -> JoinHandle<()> {
+        let (database, may_end, is_async) = (self.schema.database(), Arc::clone(&self.may_end), self.other.is_some());
+        thread::spawn(move || {
+            let report = if is_async {
+                let worker = r#async::Worker::builder(may_end).database(database).concurrency(slots);
+                let worker = worker.register_blocking::<Import>().register_blocking::<Apology>().build().unwrap();
+                match stop {
+                    Some(stop) => block_on(worker.run(stop)).map(drop),
+                    None => block_on(worker.drain()).map(drop),
+                }
+            } else {
+                let worker = blocking::Worker::builder(may_end).database(database).concurrency(slots);
+                let worker = worker.register::<Import>().register::<Apology>().build().unwrap();
+                match stop {
+                    Some(stop) => worker.run(stop).map(drop),
+                    None => worker.drain().map(drop),
+                }
+            };
+            report.unwrap();
+        })
+    }
+
+    pub(super) fn drain(&self) {
+        self.worker(4, None).join().unwrap();
+    }
+
+    pub(super) fn start(&self, slots: usize) -> Running {
+        let stop = CancellationToken::new();
+        Running(stop.clone(), Some(self.worker(slots, Some(stop))))
+    }
+
+    pub(super) fn enqueue(&self, lane: &str, import: Import) -> JobId {
+        self.queue.enqueue(Submit::new(import).lane(lane)).unwrap().id
+    }
+
+    pub(super) fn job(&self, job: JobId) -> Option<JobInfo> {
+        ask!(self, job(job)).unwrap()
+    }
+
+    pub(super) fn client(&self) -> Client {
+        let mut client = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
+        client.batch_execute(&format!("SET search_path = {}", self.schema.name())).unwrap();
+        client
+    }
+
+    pub(super) fn sql(&self, sql: &str) {
+        self.client().batch_execute(sql).unwrap();
+    }
+}

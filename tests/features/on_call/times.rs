@@ -1,0 +1,47 @@
+//! What has become slow?
+
+use std::time::Duration;
+
+use super::site::{Does, HOUR, import, on_both};
+
+#[test]
+fn each_kind_has_its_run_times_and_waits_for_the_hour_and_the_day() {
+    on_both(|site| {
+        assert_eq!(ask!(site, timings()).unwrap(), []);
+        let slow = Duration::from_millis(300);
+        for does in [Does::Takes(slow), Does::Takes(slow), Does::Takes(slow), Does::Fails, Does::WaitsForSignal] {
+            site.enqueue("a", import("a", does));
+        }
+        site.sql("UPDATE live SET visible_at = now() - interval '1 hour'");
+        site.drain();
+        // A second worker adds to the same rows.
+        site.enqueue("a", import("a", Does::Takes(slow)));
+        site.drain();
+        for kinds in [ask!(site, timings()).unwrap(), ask!(site, daily_timings()).unwrap()] {
+            let [it] = kinds.as_slice() else { panic!("{kinds:?}") };
+            assert_eq!((it.kind.as_str(), it.whole.run_times.count(), it.whole.waits.count()), ("import", 6, 6));
+            assert_eq!(it.parts.iter().map(|part| part.run_times.count()).sum::<u64>(), 6);
+            assert!(it.whole.run_times.median().unwrap() >= slow.mul_f64(0.8), "{it:?}");
+            assert!((HOUR.mul_f64(0.8)..HOUR.mul_f64(1.3)).contains(&it.whole.waits.p95().unwrap()), "{it:?}");
+            assert!(!it.worker_starts.is_empty() && it.worker_starts[0] >= it.whole.since, "{it:?}");
+        }
+        for runs in [ask!(site, throughput()).unwrap(), ask!(site, daily_throughput()).unwrap()] {
+            assert_eq!(runs.iter().map(|it| it.completed + it.retried).sum::<u64>(), 5, "a pause is not counted");
+            assert!(runs.iter().all(|it| it.completed + it.retried > 0), "{runs:?}");
+        }
+    });
+}
+
+#[test]
+fn old_runs_count_only_for_the_day_and_those_of_older_workers_have_no_times() {
+    on_both(|site| {
+        site.enqueue("a", import("a", Does::Passes));
+        site.drain();
+        site.sql(
+            "UPDATE throughput SET minute = minute - interval '2 hours';
+             INSERT INTO throughput (minute, kind, completed, retried, dead) VALUES (date_trunc('minute', now()), 'import', 9, 0, 0)",
+        );
+        assert_eq!(ask!(site, timings()).unwrap(), []);
+        assert_eq!(ask!(site, daily_timings()).unwrap()[0].whole.run_times.count(), 1);
+    });
+}
