@@ -18,7 +18,7 @@ pub(crate) enum Period {
 
 impl Period {
     /// The number of bars, and the seconds of each.
-    fn bars(self) -> (usize, u64) {
+    pub(crate) fn bars(self) -> (usize, u64) {
         if self == Self::Hour { (60, 60) } else { (48, 1_800) }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::iter::Sum;
+use std::time::Duration;
 
 use maud::{Markup, html};
 use venturi::r#async::Queue;
@@ -53,6 +54,7 @@ pub(crate) fn columns() -> impl Iterator<Item = Column> {
 pub(crate) fn sums(queues: &[&Counts]) -> Markup {
     let totals = || queues.iter().map(|queue| queue.stats.total());
     let oldest = totals().filter_map(|total| total.oldest_ready).max();
+    let for_worker = totals().filter_map(|total| total.waits_for_worker).max();
     html! {
         @for group in GROUPS {
             @let sum = queues.iter().map(|queue| queue.total(group)).sum::<Count>();
@@ -60,8 +62,20 @@ pub(crate) fn sums(queues: &[&Counts]) -> Markup {
                 dt { (group.title()) } dd { (sum) }
             }
         }
-        div { dt { "Oldest ready" } dd { (oldest.map_or("–".to_owned(), age)) } }
+        div { dt { "Oldest ready" } dd { (oldest.map_or("–".to_owned(), age)) (held_back(oldest, for_worker)) } }
         div { dt { "Ended last minute" } dd { (number(totals().map(|total| total.finished_last_minute).sum())) } }
+    }
+}
+
+/// Stands behind the age of the oldest ready job, if more workers would not help that job.
+pub(crate) fn held_back(oldest: Option<Duration>, for_worker: Option<Duration>) -> Markup {
+    html! {
+        @if oldest.is_some() && for_worker < oldest {
+            " " small.held {
+                "held back"
+                @if let Some(wait) = for_worker.filter(|wait| wait.as_secs() > 0) { "; " (age(wait)) " for a worker" }
+            }
+        }
     }
 }
 
@@ -98,7 +112,7 @@ impl Counts {
         match group {
             Group::Ready => limited(stats.ready),
             Group::Running => limited(stats.claimed),
-            Group::Scheduled => Count { jobs: later.delayed, is_exact: later.is_exact },
+            Group::Scheduled => limited(stats.scheduled),
             Group::Waiting => Count { jobs: later.waiting + later.sleeping, is_exact: later.is_exact },
             Group::Retrying => {
                 // The failures include jobs that are due, but other kinds may have used up their limit.
@@ -129,7 +143,7 @@ impl Group {
         match self {
             Self::Ready => Which::of(kind, Some(JobStatus::Pending)),
             Self::Running => Which::of(kind, Some(JobStatus::Claimed)),
-            Self::Scheduled => Which::in_state(kind, PendingState::Delayed),
+            Self::Scheduled => Which::scheduled(kind),
             Self::Waiting => Which::waiting_workflows(kind),
             Self::Retrying => Which::in_state(kind, PendingState::Retrying),
             Self::Dead => Which::of(kind, Some(JobStatus::Dead)),

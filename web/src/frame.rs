@@ -18,9 +18,10 @@ use crate::places::{self, Place};
 use crate::visible;
 
 /// The pages in the navigation.
-const PAGES: [(&str, &str); 8] = [
+const PAGES: [(&str, &str); 9] = [
     ("overview", "Overview"),
     ("failures", "Failures"),
+    ("times", "Times"),
     ("jobs", "Jobs"),
     ("workers", "Workers"),
     ("limits", "Limits"),

@@ -1,7 +1,7 @@
 //! A dashboard for venturi job queues, as routes for your own [axum] application.
 //!
-//! It shows what is failing, finds jobs, and has the progress, the output and the timeline of each. It also shows workers, limits, schedules, and what the doctor finds. Operators can
-//! retry, cancel, delete and enqueue jobs, pause kinds, and change limits and schedules. It needs no JavaScript, but with it the
+//! It shows what is failing, finds jobs, and has the progress, the output and the timeline of each. It also shows run times, workers, limits, schedules, and what the doctor finds. Operators can
+//! retry, cancel, delete and enqueue jobs, pause kinds, change limits and schedules, and erase lanes. It needs no JavaScript, but with it the
 //! numbers refresh.
 //!
 //! Your application decides who may see it:
@@ -52,6 +52,7 @@ mod seen;
 mod table;
 mod text;
 mod ticked;
+mod time_chart;
 mod timeline;
 mod visible;
 mod visit;
@@ -128,6 +129,8 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/overview", get(pages::overview::show))
         .route("/jobs", get(pages::jobs::show))
         .route("/failures", get(pages::failures::show))
+        .route("/times", get(pages::times::show))
+        .route("/erase", get(pages::erase::show).post(pages::erase::erase))
         .route("/search", get(pages::search::show))
         .route("/ticked", post(ticked::change))
         .route("/job", get(pages::job::show).post(actions::change_job))

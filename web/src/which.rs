@@ -13,6 +13,9 @@ pub(crate) const STATUSES: [JobStatus; 5] =
 /// One choice for both states of a workflow that waits.
 pub(crate) const WAITING_OR_SLEEPING: &str = "waiting or sleeping";
 
+/// One choice for all states in which a job is due later.
+pub(crate) const SCHEDULED: &str = "scheduled";
+
 /// The jobs that a form or a link names. A field that was left empty means any.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
@@ -47,6 +50,10 @@ impl Which {
         Self { state: WAITING_OR_SLEEPING.to_owned(), ..Self::of(kind, None) }
     }
 
+    pub(crate) fn scheduled(kind: &str) -> Self {
+        Self { state: SCHEDULED.to_owned(), ..Self::of(kind, None) }
+    }
+
     /// The status of all these jobs. Empty means any.
     pub(crate) fn status(&self) -> &str {
         if self.status.is_empty() && !self.state.is_empty() { JobStatus::Pending.as_str() } else { &self.status }
@@ -69,6 +76,9 @@ impl Which {
         }
         if self.state == WAITING_OR_SLEEPING {
             filter = filter.state(PendingState::Waiting).state(PendingState::Sleeping);
+        } else if self.state == SCHEDULED {
+            let later = PendingState::ALL.iter().filter(|state| **state != PendingState::Ready);
+            filter = later.copied().fold(filter, JobFilter::state);
         } else if !self.state.is_empty() {
             filter = filter.state(self.state.parse()?);
         }

@@ -23,6 +23,19 @@ SELECT date_trunc('minute', now()) - i * interval '1 min', k.kind, round(k.most 
   CASE WHEN k.kind = 'charge_card' AND i BETWEEN 8 AND 24 THEN 40 + i * 7 % 30 ELSE 0 END,
   CASE WHEN k.kind = 'charge_card' AND i BETWEEN 8 AND 19 THEN 1 + i % 2 ELSE 0 END
 FROM generate_series(1, 59) i, (VALUES ('send_email', 140), ('sync_account', 60), ('charge_card', 45)) k (kind, most);
+-- Since a deployment 21 minutes ago, send_email takes four times as long.
+INSERT INTO venturi.throughput AS t (minute, kind, completed, retried, dead, run_times, waits, half_hour_run_times, half_hour_waits, worker_starts)
+SELECT m.minute, k.kind, 0, 0, 0, h.run_times, h.waits, CASE WHEN i % 30 = 0 THEN h.run_times END, CASE WHEN i % 30 = 0 THEN h.waits END,
+  CASE WHEN i = 21 THEN ARRAY[m.minute] END
+FROM generate_series(0, 1400) n, (VALUES ('send_email', 22), ('sync_account', 38), ('charge_card', 31)) k (kind, usual),
+  LATERAL (SELECT date_trunc('minute', now()) - n * interval '1 min') m (minute),
+  LATERAL (SELECT CASE WHEN m.minute = date_bin('30 min', m.minute, 'epoch') THEN 0 WHEN n = 21 THEN 21 ELSE 1 END) p (i),
+  LATERAL (SELECT array_fill(0, ARRAY[k.usual + n % 2 + CASE WHEN k.kind = 'send_email' AND n <= 21 THEN 8 ELSE 0 END]) || '{2,9,20,14,6,2,1}',
+                  array_fill(0, ARRAY[12 + n % 3]) || '{5,20,20,6,2,1}') h (run_times, waits)
+WHERE n < 60 OR i = 0
+ON CONFLICT (minute, kind) DO UPDATE
+SET (run_times, waits, half_hour_run_times, half_hour_waits, worker_starts)
+  = (excluded.run_times, excluded.waits, excluded.half_hour_run_times, excluded.half_hour_waits, excluded.worker_starts);
 INSERT INTO venturi.worker (name, version, kinds, slots, expires_at)
 VALUES ('web-1:4711:k3f', '0.1.0 (schema 18)', '{order,send_email,sync_account,webhook}', 16, now() + interval '1 hour');
 INSERT INTO venturi.declaration (kind, worker, names, per_lane)

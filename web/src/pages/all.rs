@@ -55,7 +55,11 @@ fn row(place: &Place, numbers: Numbers, period: Period) -> Markup {
                 Ok((counts, throughput)) => {
                     @let stats = &counts.stats;
                     (counts.cells(None, &link("jobs")))
-                    td { @if let Some(oldest) = stats.total().oldest_ready { (age(oldest)) } @else { (none()) } }
+                    td {
+                        @let total = stats.total();
+                        @if let Some(oldest) = total.oldest_ready { (age(oldest)) } @else { (none()) }
+                        (counts::held_back(total.oldest_ready, total.waits_for_worker))
+                    }
                     td { (Chart::of(period, stats.at, &throughput).bars()) }
                 }
                 // Its own page says what to do.

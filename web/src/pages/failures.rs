@@ -16,6 +16,9 @@ use crate::which::Which;
 
 const ON_THE_PAGE: usize = 100;
 
+/// The lanes that a group names.
+const LANES: usize = 5;
+
 pub(crate) async fn show(visit: Visit) -> Shown {
     let failures = visit.queue().failures().await?;
     let (groups, smaller) = failures.groups.split_at(failures.groups.len().min(ON_THE_PAGE));
@@ -49,12 +52,35 @@ fn row(access: &Access, group: &FailureGroup) -> Markup {
                 a href=(jobs.link("jobs")) { (group.pattern) }
                 small { "such as " a href={ "job?id=" (group.newest) } { "job " (group.newest) }
                     @if group.error != group.pattern { ": " (group.error) } }
+                (lanes(access, group, &jobs))
             }
             td { (group.kind) }
             td.status { (badge(state)) }
             td.number data-label="Jobs" { (count(group.jobs, if group.is_exact { u64::MAX } else { 0 })) }
             td { small { (at) } (when(group.at)) }
-            td { @if access.user().is_some() { a.action href={ (jobs.link("change")) "&what=" (What::Retry.name()) } { "Retry…" } } }
+            td { @if access.user().is_some() { a.action href=(retry(&jobs)) { "Retry…" } } }
         }
     }
+}
+
+fn lanes(access: &Access, group: &FailureGroup, jobs: &Which) -> Markup {
+    let (named, others) = group.lanes.split_at(group.lanes.len().min(LANES));
+    html! {
+        @if !named.is_empty() {
+            ul.lanes aria-label="Lanes" {
+                @for (lane, in_lane) in named {
+                    @let jobs = Which { lane: lane.clone(), ..jobs.clone() };
+                    li {
+                        a href=(jobs.link("jobs")) { (lane) } " " (number(*in_lane))
+                        @if access.user().is_some() { " " a href=(retry(&jobs)) aria-label={ "Retry the lane " (lane) } { "(retry…)" } }
+                    }
+                }
+                @if !others.is_empty() { li { "and " (number(others.len() as u64)) " more" } }
+            }
+        }
+    }
+}
+
+fn retry(jobs: &Which) -> String {
+    format!("{}&what={}", jobs.link("change"), What::Retry.name())
 }

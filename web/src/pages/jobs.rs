@@ -5,14 +5,14 @@ use maud::{Markup, html};
 use venturi::{JobFilter, JobPage, PendingState};
 
 use super::change::What;
-use super::{After, notice};
+use super::{After, erase, notice};
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::list::list;
 use crate::page::Page;
 use crate::part::Part;
 use crate::visit::Visit;
-use crate::which::{STATUSES, WAITING_OR_SLEEPING, Which};
+use crate::which::{SCHEDULED, STATUSES, WAITING_OR_SLEEPING, Which};
 
 const ON_A_PAGE: u32 = 50;
 
@@ -65,7 +65,7 @@ async fn find(visit: &Visit, mut filter: JobFilter) -> Result<JobPage, Failure> 
 }
 
 fn filters(which: &Which) -> Markup {
-    let states = Vec::from_iter(PendingState::ALL.iter().map(|it| it.as_str()).chain([WAITING_OR_SLEEPING]));
+    let states = Vec::from_iter(PendingState::ALL.iter().map(|it| it.as_str()).chain([WAITING_OR_SLEEPING, SCHEDULED]));
     html! {
         form.filters method="get" action="jobs" role="search" {
             label { "Kind" input name="kind" value=(which.kind); }
@@ -101,6 +101,7 @@ fn changes(which: &Which) -> Markup {
             @for what in What::ALL.into_iter().filter(|what| what.fits(which)) {
                 a.action href={ (all.link("change")) "&what=" (what.name()) } { (what.short()) "…" }
             }
+            @if !which.lane.is_empty() { a.action href=(erase::link(&which.lane)) { "Erase the lane…" } }
             @if which.status().is_empty() { p.small { "To delete jobs, choose the status of those that have ended." } }
         }
     }

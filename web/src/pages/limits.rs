@@ -36,7 +36,8 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
         @if visit.access.user().is_some() { (form(&Fields::of(&asked, &all))) }
         section {
             h2 { "Largest lanes" }
-            @if lanes.is_empty() { p.empty { "No lane has a job that is ready or running." } } @else { (largest(&visit.access, &lanes, &all)) }
+            @if lanes.is_empty() { p.empty { "No lane has a job that is ready, running or retrying." } } @else { (largest(&visit.access, &lanes, &all)) }
+            @if visit.access.user().is_some() { p { a.action href="erase" { "Erase a lane…" } } }
         }
     };
     Ok(Page { name: "limits", title: "Limits".to_owned(), refreshes: asked.kind.is_none(), body })
@@ -198,7 +199,7 @@ fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
     // Only such a lane can need it.
     let may_stop = |kind: &str| all.iter().any(|it| it.kind == kind && it.limits.on_dead == OnDead::Stop);
     html! {
-        @let columns = [Text("Kind"), Text("Lane"), Number("Ready"), Number("Running"), Text("Oldest ready"), Text("")];
+        @let columns = [Text("Kind"), Text("Lane"), Number("Ready"), Number("Running"), Number("Retrying"), Text("Oldest ready"), Text("")];
         (table(None, columns, html! {
             @for it in lanes {
                 @let jobs = Which { lane: it.lane.clone(), ..Which::of(&it.kind, None) };
@@ -207,6 +208,7 @@ fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
                     td { a href=(jobs.link("jobs")) { (it.lane) } }
                     td.number { (number(it.ready)) }
                     td.number { (number(it.claimed)) }
+                    td.number { (number(it.retrying)) }
                     td { @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) } }
                     td {
                         @if may_stop(&it.kind) {

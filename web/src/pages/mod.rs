@@ -4,6 +4,7 @@ pub(crate) mod all;
 pub(crate) mod change;
 pub(crate) mod doctor;
 pub(crate) mod enqueue;
+pub(crate) mod erase;
 pub(crate) mod failures;
 pub(crate) mod job;
 pub(crate) mod jobs;
@@ -14,6 +15,7 @@ pub(crate) mod schedule;
 pub(crate) mod schedules;
 pub(crate) mod search;
 pub(crate) mod signal_key;
+pub(crate) mod times;
 pub(crate) mod workers;
 
 use std::time::Duration;

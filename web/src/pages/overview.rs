@@ -57,8 +57,9 @@ pub(crate) async fn show(visit: Visit, Query(Asked { period, done }): Query<Aske
         }
         (all.cooldowns(&visit.access))
         p.small {
-            "Scheduled jobs were enqueued or paused for later. Waiting jobs are workflows that sleep, or wait for a signal or children. "
-            "A retrying job that is due also counts as ready. “Last minute” is the number of jobs that ended then."
+            "Scheduled jobs are all that are due later. Among them, waiting jobs are workflows that sleep, or wait for a signal or children. "
+            "A retrying job is scheduled, or ready once it is due. A job is held back by a pause, a limit or a cooldown, so more workers "
+            "would not help it. “Last minute” is the number of jobs that ended then."
         }
     };
     Ok(Page { name: "overview", title: "Overview".to_owned(), refreshes: true, body })
@@ -121,7 +122,10 @@ impl Overview {
                     @if self.cooldowns.iter().any(|it| it.kind == kind) { " " a.badge.paused href="limits" { "cooldown" } }
                 }
                 (self.counts.cells(Some(kind), "jobs"))
-                td data-label="Oldest ready" { @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) } }
+                td data-label="Oldest ready" {
+                    @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) }
+                    (counts::held_back(it.oldest_ready, it.waits_for_worker))
+                }
                 td.number data-label="Last minute" { (number(it.finished_last_minute)) }
                 td { (Chart::of(self.period, self.counts.stats.at, self.runs.get(kind).into_iter().flatten()).bars()) }
                 td {

@@ -78,6 +78,9 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("job?id=11", &[("step", "pages")], "Preview", "The effects of the forgotten steps happen again."),
     ("job?id=11", &[], "Preview the retry…", "Children that run again"),
     ("", &[], "Requeue it", "The job is pending again."),
+    ("limits", &[], "Erase a lane…", "Empty: all kinds"),
+    ("", &[("lane", "acme")], "Count its jobs", "1 of sync"),
+    ("", &[("confirmed", "acme")], "Erase it for good", "The lane is erased"),
 ];
 
 /// An element or a script if a page forgets to escape it, and a word that is too long for a line.

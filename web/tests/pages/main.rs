@@ -2,6 +2,7 @@
 #![expect(clippy::expect_used, reason = "what cannot be prepared fails the test")]
 
 mod at_work;
+mod on_call;
 #[path = "../shared/mod.rs"]
 mod shared;
 mod visible;

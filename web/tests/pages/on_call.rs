@@ -1,0 +1,83 @@
+//! The questions of the person on call: what is slow, whom a failure hits, whether a backlog is real, and how to erase a customer.
+
+use axum::http::StatusCode;
+use venturi::JobFilter;
+
+use super::at_work::has_in_order;
+use super::hidden;
+use super::shared::Place;
+
+async fn on_call(name: &str) -> Place {
+    let place = Place::new(name).await;
+    place.execute(include_str!("../on_call.sql"));
+    place
+}
+
+async fn jobs(place: &Place) -> usize {
+    place.queue.jobs(JobFilter::new()).await.expect("jobs").jobs.len()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_kind_that_has_become_slow_comes_first_and_has_charts() {
+    let place = on_call("times").await;
+    has_in_order(
+        &place.get("guest", "times").await.text,
+        &["send_email", "8.0× slower", "560ms", "604ms", "archive", "70ms"],
+    );
+    let day = place.get("guest", "times?kind=send_email&period=day").await.text;
+    has_in_order(
+        &day,
+        &[
+            "workers started",
+            "<path class=\"start\" d=\"M5",
+            "median 560ms, p95 604ms, 100 runs",
+            "Runs by their time",
+            "9,100",
+        ],
+    );
+    assert!(place.get("guest", "times?kind=none").await.text.contains("No run of this kind"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failure_names_its_lanes_and_a_backlog_behind_a_limit_is_held_back() {
+    let place = on_call("hit").await;
+    let failures = place.get("ada", "failures").await.text;
+    has_in_order(&failures, &["north</a> 2", "south</a> 1", "lane=south&amp;error=status+503&amp;what=retry"]);
+    let question = place.get("ada", "change?kind=upload&state=retrying&lane=south&error=status+503&what=retry").await;
+    assert!(question.text.contains("<strong>1</strong>"), "{}", question.text);
+    has_in_order(&place.get("ada", "limits").await.text, &["Retrying", "upload", "north", ">0<", ">0<", ">2<"]);
+    has_in_order(&place.get("ada", "overview").await.text, &["Scheduled</dt><dd>3<", "Oldest ready", "held back"]);
+    assert_eq!(place.get("ada", "jobs?state=scheduled").await.text.matches("job?id=").count(), 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lane_is_erased_only_by_an_operator_who_types_its_name() {
+    let place = on_call("erase").await;
+    let fields = |confirmed| [("lane", "north"), ("confirmed", confirmed)];
+    assert!(place.get("ada", "erase?lane=north").await.text.contains("Erase it for good"));
+    assert!(!place.get("viewer", "erase?lane=north").await.text.contains("Erase it for good"));
+    assert_eq!(place.get("ada", "erase?lane=").await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(place.get("ada", "erase?lane=north&so_far=x").await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(place.post("ada", "erase", &[]).await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(place.post("ada", "erase", &fields("south")).await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(place.post("viewer", "erase", &fields("north")).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(jobs(&place).await, 4);
+
+    // A running job makes it take several parts.
+    place.execute(
+        "UPDATE {schema}.live SET state = 2, claimed_by = 'w', claimed_at = now(), claim_expires_at = now() + interval '1 hour' WHERE id = 501",
+    );
+    let (mut page, mut has_waited) = (place.post("ada", "erase", &fields("north")).await.text, false);
+    while page.contains("Not done yet") {
+        if page.contains("waiting for running jobs to end: 1 left") {
+            place.execute("UPDATE {schema}.live SET claim_expires_at = now() WHERE id = 501");
+            place.queue.recover_stale().await.expect("it is recovered");
+            has_waited = true;
+        }
+        let so_far = hidden(&page, "so_far").replace("&quot;", "\"");
+        page = place.post("ada", "erase", &[fields("north").as_slice(), &[("so_far", &so_far)]].concat()).await.text;
+    }
+    has_in_order(&page, &["<h1>The lane is erased</h1>", "<strong>3</strong>: 1 of crawl, 2 of upload"]);
+    assert!(has_waited);
+    assert_eq!(jobs(&place).await, 1);
+}
