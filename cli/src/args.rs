@@ -84,6 +84,8 @@ pub(crate) enum Command {
     },
     /// Groups the retrying and the dead jobs by their errors.
     Failures,
+    /// Shows how long the runs of each kind take and how long their jobs wait, the kinds that have become slower first.
+    Times(Times),
     /// Lists, searches, shows, follows, signals, cancels, starts, requeues and deletes jobs.
     #[command(subcommand)]
     Jobs(Jobs),
@@ -483,7 +485,7 @@ pub(crate) enum AfterDeath {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Lanes {
-    /// Lists the 100 lanes with the most ready jobs.
+    /// Lists the 100 lanes with the most ready or retrying jobs.
     List,
     /// Resumes a lane that a dead job has stopped. The dead job stays dead.
     Resume {
@@ -491,6 +493,35 @@ pub(crate) enum Lanes {
         #[arg(allow_negative_numbers = true)]
         lane: String,
     },
+    /// Erases a customer: cancels and deletes the jobs of a lane, with all that belongs to them. It exits with 1 if something is left.
+    Erase(ErasedLane),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ErasedLane {
+    #[arg(allow_negative_numbers = true)]
+    pub(crate) lane: String,
+    /// Only the lane of this kind. Repeat it for several. Without it, the lane is erased in all kinds.
+    #[arg(long)]
+    pub(crate) kind: Vec<String>,
+    /// Change nothing, and say what would be erased.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// How long to wait for running jobs. The default is 2m.
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    pub(crate) wait: Option<Duration>,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Times {
+    /// Show each minute or half hour of this kind, and where workers have started.
+    #[arg(long)]
+    pub(crate) kind: Option<String>,
+    /// Show the last day instead of the last hour.
+    #[arg(long)]
+    pub(crate) day: bool,
 }
 
 #[derive(Debug, Subcommand)]

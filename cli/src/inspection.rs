@@ -10,6 +10,10 @@ use crate::failure::Failure;
 use crate::json::Json;
 use crate::show;
 
+/// The most frequent lanes that a group names.
+const LANES: usize = 3;
+const LANES_IN_JSON: usize = 100;
+
 const HOW_TO_ASK: &str = r#"
 
 no job matches; you can ask for:
@@ -28,23 +32,32 @@ pub(crate) fn failures(queue: &Queue, as_json: bool) -> Result<Answer, Failure> 
         json!({
             "kind": it.kind, "state": state(it), "jobs": it.jobs, "exact": it.is_exact, "pattern": it.pattern,
             "newest": it.newest.get(), "error": it.error, "at": show::instant(it.at),
+            "lanes": Value::from_iter(it.lanes.iter().take(LANES_IN_JSON).map(|(lane, jobs)| json!({ "lane": lane, "jobs": jobs }))),
         })
     };
     let row = |it: &FailureGroup| {
         let jobs = format!("{}{}", it.jobs, if it.is_exact { "" } else { "+" });
-        vec![jobs, state(it).to_owned(), it.kind.clone(), it.newest.to_string(), it.pattern.clone()]
+        vec![jobs, state(it).to_owned(), it.kind.clone(), it.newest.to_string(), it.pattern.clone(), lanes(it)]
     };
     let documents =
         || json!({ "groups": Value::from_iter(all.groups.iter().map(document)), "complete": all.is_complete });
     answer(as_json, documents, || {
-        let advice = "\n\nto retry a group: venturi jobs retry --all --kind KIND --error ERROR";
+        let advice = "\n\nto retry a group: venturi jobs retry --all --kind KIND --error ERROR\nfor one lane of it, add --lane LANE";
         let advice = if all.groups.is_empty() { "" } else { advice };
         let rest = if all.is_complete { "" } else { "\nthere are too many jobs to count all" };
-        let table = Table::new(&["JOBS", "STATE", "KIND", "NEWEST", "ERROR"], all.groups.iter().map(row))
-            .cuts(&[("KIND", 16), ("ERROR", 30)])
+        let table = Table::new(&["JOBS", "STATE", "KIND", "NEWEST", "ERROR", "LANES"], all.groups.iter().map(row))
+            .optional(&["LANES"])
+            .cuts(&[("KIND", 16), ("ERROR", 24), ("LANES", 16)])
             .drops(&["NEWEST"]);
         Answer::Table(table, format!("{advice}{rest}"))
     })
+}
+
+/// Such as `acme (20), bolt (2), core (1), 4 more`.
+fn lanes(group: &FailureGroup) -> String {
+    let (named, others) = group.lanes.split_at(group.lanes.len().min(LANES));
+    let more = (!others.is_empty()).then(|| format!("{} more", others.len()));
+    Vec::from_iter(named.iter().map(|(lane, jobs)| format!("{lane} ({jobs})")).chain(more)).join(", ")
 }
 
 pub(crate) fn search(queue: &Queue, it: &Searched, as_json: bool) -> Result<Answer, Failure> {

@@ -51,6 +51,13 @@ impl Overview {
     /// The lines below the table.
     pub(crate) fn workers_and_cooldowns(&self) -> String {
         let mut text = format!("\n\nlive workers: {}", self.live_workers);
+        for (kind, it) in self.stats.kinds.iter().filter(|(_, it)| !it.paused && it.waits_for_worker < it.oldest_ready)
+        {
+            let rest = it.waits_for_worker.map_or("no job waits for a worker".to_owned(), |wait| {
+                format!("others have waited {} for a worker", age(Some(wait)))
+            });
+            text += &format!("\nheld back by a limit or a cooldown: {}; {rest}", plain(kind));
+        }
         for cooldown in self.cooldowns.iter().take(COOLDOWNS) {
             let kind = if cooldown.kind.is_empty() { "all kinds" } else { &cooldown.kind };
             let lane = cooldown.lane.as_ref().map(|lane| format!(" in lane {lane:?}")).unwrap_or_default();
@@ -69,6 +76,7 @@ impl Overview {
                 "kind": kind, "ready": it.ready, "scheduled": it.scheduled, "claimed": it.claimed, "dead": it.dead,
                 "finished_last_minute": it.finished_last_minute,
                 "oldest_ready_seconds": it.oldest_ready.map(|age| age.as_secs_f64()), "paused": it.paused,
+                "waits_for_worker_seconds": it.waits_for_worker.map(|age| age.as_secs_f64()),
                 "scheduled_by_state": {
                     "delayed": later.delayed, "retrying": later.retrying, "sleeping": later.sleeping,
                     "waiting": later.waiting, "exact": later.is_exact,

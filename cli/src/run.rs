@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::out::raw;
 use crate::{
     cleanup, cooldowns, enqueue, inspection, jobs, kinds, lanes, limits, lines, live_workers, schedules, show, status,
-    ui,
+    times, ui,
 };
 
 /// The exit code of `doctor` when it has found an error.
@@ -49,11 +49,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
             None => enqueue::enqueue(queue, job, json),
         }),
         Command::Failures => queues()?.each(|queue| inspection::failures(queue, json)),
+        Command::Times(asked) => queues()?.each(|queue| times::run(queue, asked, json)),
         Command::Jobs(command) => jobs::on_jobs(&queues()?, command, json),
         Command::Dead(command) => jobs::on_dead_jobs(&queues()?, command, json),
         Command::Kinds(command) => queues()?.each(|queue| kinds::run(queue, command, json)),
         Command::Limits(command) => queues()?.each(|queue| limits::run(queue, command, json)),
-        Command::Lanes(command) => queues()?.each(|queue| lanes::run(queue, command, json)),
+        Command::Lanes(command) => lanes::run(&queues()?, command, json),
         Command::Cooldowns(command) => queues()?.each(|queue| cooldowns::run(queue, command, json)),
         Command::Schedules(command) => queues()?.each(|queue| schedules::run(queue, command, json)),
         Command::Cleanup(ages) => cleanup::cleanup(&queues()?, ages, json),

@@ -106,7 +106,7 @@ pub(crate) fn optional(at: Option<SystemTime>) -> String {
 pub(crate) fn lanes_json(lanes: &[LaneStats]) -> Value {
     let lane = |it: &LaneStats| {
         json!({
-            "kind": it.kind, "lane": it.lane, "ready": it.ready, "claimed": it.claimed,
+            "kind": it.kind, "lane": it.lane, "ready": it.ready, "claimed": it.claimed, "retrying": it.retrying,
             "oldest_ready_seconds": it.oldest_ready.map(|age| age.as_secs_f64()),
         })
     };

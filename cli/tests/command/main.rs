@@ -12,6 +12,7 @@ mod lanes;
 mod like_psql;
 mod lines;
 mod migrating;
+mod on_call;
 mod page;
 mod place;
 mod retries;

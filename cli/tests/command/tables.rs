@@ -9,13 +9,15 @@ use super::place::Place;
 
 const KIND: &str = "import_the_contacts_of_a_customer_from_a_csv_file";
 
-const LISTS: [&[&str]; 13] = [
+const LISTS: [&[&str]; 15] = [
     &["jobs", "list"],
     &["jobs", "search", "contacts"],
     &["jobs", "show", "1"],
     &["dead", "list"],
     &["status"],
     &["failures"],
+    &["times"],
+    &["times", "--kind", "send_email"],
     &["limits", "list"],
     &["lanes", "list"],
     &["cooldowns", "list"],
@@ -29,6 +31,7 @@ const LISTS: [&[&str]; 13] = [
 fn crowded(name: &str) -> Place {
     let place = Place::new(name);
     place.run(include_str!("../../../web/tests/at_work.sql"));
+    place.run(include_str!("../../../web/tests/on_call.sql"));
     let lane = "株式会社みどり商事の東京本社と大阪支社🎉🎉🎉";
     place.run(&format!(
         "SELECT setval('{{schema}}.job_id', 9000000000000);

@@ -1,0 +1,94 @@
+//! The questions of the person on call: what is slow, whom a failure hits, whether a backlog is real, and how to erase a customer.
+
+use serde_json::json;
+
+use super::place::Place;
+use super::terminal::{code, on_terminal};
+
+fn place(name: &str) -> Place {
+    let place = Place::new(name);
+    place.run(include_str!("../../../web/tests/on_call.sql"));
+    place
+}
+
+fn words(line: &str) -> String {
+    Vec::from_iter(line.split_whitespace()).join(" ")
+}
+
+#[test]
+fn the_kind_that_has_become_slow_comes_first_with_the_start_of_its_workers() {
+    let place = place("times");
+    let table = place.venturi(&["times"]).out;
+    let lines = Vec::from_iter(table.lines().map(words));
+    assert_eq!(lines[1], "send_email 100 560ms 604ms 8ms 9ms 8.0x slower", "{table}");
+    assert_eq!(lines[2], "archive 100 70ms 75ms 8ms 9ms", "{table}");
+    let day = place.venturi(&["times", "--day", "--kind", "send_email"]).out;
+    let marks = Vec::from_iter(day.lines().skip(1).take(2).map(|line| line.contains("workers started")));
+    assert_eq!(marks, [false, true], "{day}");
+    let document = place.venturi(&["times", "--json"]).json();
+    assert_eq!((&document[0]["kind"], &document[0]["whole"]["runs"]), (&json!("send_email"), &json!(100)));
+    assert!(place.venturi(&["times", "--kind", "none"]).out.contains("no run of this kind"));
+}
+
+#[test]
+fn a_failure_names_its_lanes_and_is_retried_for_one() {
+    let place = place("hit");
+    assert!(place.venturi(&["failures"]).out.contains("north (2), south (1)"));
+    assert_eq!(
+        place.venturi(&["failures", "--json"]).json()["groups"][0]["lanes"][1],
+        json!({ "lane": "south", "jobs": 1 })
+    );
+    let lanes = place.venturi(&["lanes", "list"]).out;
+    assert!(lanes.lines().any(|line| words(line) == "upload north 0 0 - 2"), "{lanes}");
+    let retry = ["jobs", "retry", "--all", "--kind", "upload", "--error", "status 503", "--lane", "south", "--yes"];
+    assert_eq!(place.venturi(&retry).code, 0);
+    let ready: String =
+        place.value("SELECT string_agg(lane, ',') FROM {schema}.live WHERE kind = 'upload' AND visible_at <= now()");
+    assert_eq!(ready, "south");
+}
+
+#[test]
+fn the_status_says_that_an_import_behind_its_limit_needs_no_worker() {
+    let place = place("held");
+    let status = place.venturi(&["status"]).out;
+    assert!(status.contains("held back by a limit or a cooldown: crawl; no job waits for a worker"), "{status}");
+    let kind = &place.venturi(&["status", "--json"]).json()["kinds"][0];
+    assert!(
+        kind["oldest_ready_seconds"].as_f64() > Some(3_000.0) && kind["waits_for_worker_seconds"].is_null(),
+        "{kind}"
+    );
+}
+
+#[test]
+fn a_lane_is_erased_only_after_a_yes() {
+    let place = place("erased");
+    let jobs = || place.value::<i64>("SELECT count(*) FROM {schema}.jobs");
+    let contents = "3 jobs (1 of crawl, 2 of upload; 3 unfinished), 1 limit";
+    assert_eq!(place.venturi(&["lanes", "erase", "north", "--dry-run"]).out, format!("would be erased: {contents}\n"));
+    assert_eq!(
+        place.venturi(&["lanes", "erase", "north", "--dry-run", "--kind", "upload", "--json"]).json()["jobs"],
+        2
+    );
+    for (arguments, says) in [(["north"].as_slice(), "--yes"), (&["", "--yes"], "empty")] {
+        let refused = place.venturi(&[&["lanes", "erase"], arguments].concat());
+        assert!(refused.code == 2 && refused.err.contains(says), "{}", refused.err);
+    }
+    for (answer, says, exit, left) in [("n", "nothing was done", 2, 4), ("y", "erased: 3 jobs", 0, 1)] {
+        let mut session = on_terminal(&place, &["lanes", "erase", "north"]);
+        session.exp_string(&format!("Erase the lane \"north\" for good, with {contents}? [y/N]")).expect("a question");
+        session.send_line(answer).expect("an answer");
+        session.exp_string(says).expect("the result");
+        session.exp_eof().expect("the end");
+        assert_eq!((code(session), jobs()), (exit, left));
+    }
+}
+
+#[test]
+fn an_erasure_that_leaves_a_job_names_it_and_fails() {
+    let place = place("left");
+    place.run(
+        "UPDATE {schema}.live SET state = 2, claimed_by = 'w', claimed_at = now(), claim_expires_at = 'infinity' WHERE lane = 'south'",
+    );
+    let ended = place.venturi(&["lanes", "erase", "south", "--yes", "--wait", "10ms"]);
+    assert!(ended.code == 1 && ended.out.contains("left: job 503 is still claimed"), "{}", ended.out);
+}
