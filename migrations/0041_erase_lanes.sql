@@ -1,8 +1,12 @@
--- Safe before the new code. Older workers report no times.
+-- Safe before the new code. Older workers report no times, and drop the origins of the jobs that they end.
 
--- A key and an output may outlast their job. Then only this column says whose they are.
+-- Children, follow-ups, once keys and output may outlast their job. Then only these columns say whose they are.
+ALTER TABLE {schema}.live ADD origins text[] COLLATE "C";
+ALTER TABLE {schema}.finished ADD origins text[] COLLATE "C";
 ALTER TABLE {schema}.once ADD lane text COLLATE "C";
-ALTER TABLE {schema}.output ADD lane text COLLATE "C", ADD with_children boolean NOT NULL DEFAULT false;
+ALTER TABLE {schema}.output ADD origins text[] COLLATE "C", ADD with_children boolean NOT NULL DEFAULT false;
+COMMENT ON COLUMN {schema}.live.origins IS 'The pairs of kind and lane of its ancestors, and of the jobs that it or they follow';
+COMMENT ON COLUMN {schema}.output.origins IS 'In the head row: those of its job, and the job''s own kind and lane';
 COMMENT ON COLUMN {schema}.output.with_children IS 'True: the children of the job move its progress from done to total';
 
 ALTER TABLE {schema}.throughput
@@ -96,6 +100,7 @@ BEGIN
     WHERE c.relnamespace = home AND c.relname = 'schedule' AND a.grantee <> c.relowner AND a.privilege_type = 'DELETE'
   LOOP
     EXECUTE format('GRANT SELECT, DELETE ON %1$s.once, %1$s.turn, %1$s.lane_change TO %2$s', home, who);
+    EXECUTE format('GRANT UPDATE ON %s.journal TO %s', home, who);
   END LOOP;
 END
 $venturi_roles$;

@@ -74,6 +74,9 @@ fn contents(it: &Erased) -> String {
 
 fn text(it: &Erased, erased: &str, left: &str) -> String {
     let mut lines = vec![format!("{erased}: {}", contents(it))];
+    if it.left.is_empty() && it.total() + it.once_keys + it.schedules + it.limits + it.cooldowns == 0 {
+        lines.push("nothing was found; unless the lane was erased before, check its name and any --kind".to_owned());
+    }
     lines.extend(it.left.iter().map(|leftover| format!("{left}: {}", plain(&leftover.to_string()))));
     lines.extend((it.more_left > 0).then(|| format!("{left}: {} more", it.more_left)));
     lines.join("\n")

@@ -6,6 +6,9 @@ use unicode_width::UnicodeWidthStr;
 /// Each cell has a space on both sides.
 const PADDING: usize = 2;
 
+/// More digits in a row are a name, whose beginning tells more than nothing.
+const LONGEST_NUMBER: usize = 20;
+
 #[derive(Clone, Copy)]
 pub(crate) struct Column {
     /// The width of its widest cell, or of its title.
@@ -64,8 +67,9 @@ pub(crate) fn cut(text: &str, width: usize) -> String {
     let (kept, rest) = first_too_wide.and_then(|(at, _)| text.split_at_checked(at)).unwrap_or((text, ""));
     let is_separator = |letter: char| matches!(letter, '.' | ',');
     let splits_number = rest.strip_prefix(is_separator).unwrap_or(rest).starts_with(|it: char| it.is_ascii_digit());
-    let kept =
-        if splits_number { kept.trim_end_matches(|it: char| it.is_ascii_digit() || is_separator(it)) } else { kept };
+    let before_number = kept.trim_end_matches(|it: char| it.is_ascii_digit() || is_separator(it));
+    let digits = text.bytes().skip(before_number.len()).take_while(u8::is_ascii_digit).count();
+    let kept = if splits_number && digits <= LONGEST_NUMBER { before_number } else { kept };
     format!("{kept}…")
 }
 
@@ -120,5 +124,6 @@ mod tests {
     fn a_number_in_a_text_is_whole_or_gone() {
         assert_eq!([cut("job 12345 died", 8), cut("job 12345 died", 10)], ["job …", "job 12345…"]);
         assert_eq!([6, 7, 8].map(|width| cut("pay 1,250.50", width)), ["pay …"; 3]);
+        assert_eq!(cut(&format!("tenant-{}", "0123456789".repeat(6)), 12), "tenant-0123…");
     }
 }

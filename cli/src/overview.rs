@@ -56,7 +56,7 @@ impl Overview {
             let rest = it.waits_for_worker.map_or("no job waits for a worker".to_owned(), |wait| {
                 format!("others have waited {} for a worker", age(Some(wait)))
             });
-            text += &format!("\nheld back by a limit or a cooldown: {}; {rest}", plain(kind));
+            text += &format!("\nheld back by a limit, a cooldown or its order: {}; {rest}", plain(kind));
         }
         for cooldown in self.cooldowns.iter().take(COOLDOWNS) {
             let kind = if cooldown.kind.is_empty() { "all kinds" } else { &cooldown.kind };

@@ -19,7 +19,7 @@ DECLARE
   -- The others read no table.
   names  CONSTANT text := (
     SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
-    WHERE split_part(f, '(', 1) <> ALL ('{add_histograms,announce_wake,current_trace,demand,enqueue,gap_of_starts,is_loading_dump,is_restored,next_id,push_signal,push_signal_key,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note}'));
+    WHERE split_part(f, '(', 1) <> ALL ('{add_histograms,announce_wake,current_trace,demand,enqueue,gap_of_starts,has_origin,is_loading_dump,is_restored,next_id,push_signal,push_signal_key,recheck_lanes,schedule_changed,send_signal,signal,signal_key,waits_in_note,with_origin}'));
   part   record;
   piece  record;
   script text;

@@ -64,9 +64,9 @@ delayed AS MATERIALIZED (
     SELECT e.event = 7 AND coalesce(e.waits, '[]') = '[]' FROM "venturi".journal e, generate_series(1, (SELECT 1)) in_order
     WHERE e.job_id = g.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1), true)),
 back AS (
-  INSERT INTO "venturi".live (id, created_at, visible_at, state, run_count, priority, carry, kind, dedup_key, payload, trace, lane, parent, unique_key)
+  INSERT INTO "venturi".live (id, created_at, visible_at, state, run_count, priority, carry, kind, dedup_key, payload, trace, lane, parent, unique_key, origins)
   SELECT id, created_at, coalesce(due_at, clock_timestamp()), CASE WHEN due_at IS NULL THEN CASE WHEN lane > '' THEN -1 ELSE 0 END ELSE 1 END,
-    run_count, priority, CASE WHEN status > 3 THEN carry END, kind, dedup_key, payload, trace, lane, parent, unique_key
+    run_count, priority, CASE WHEN status > 3 THEN carry END, kind, dedup_key, payload, trace, lane, parent, unique_key, origins
   FROM gone LEFT JOIN delayed USING (id)),
 keyed AS (
   INSERT INTO "venturi".once (kind, key, job_id, lane, expires_at)

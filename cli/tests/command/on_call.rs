@@ -51,7 +51,10 @@ fn a_failure_names_its_lanes_and_is_retried_for_one() {
 fn the_status_says_that_an_import_behind_its_limit_needs_no_worker() {
     let place = place("held");
     let status = place.venturi(&["status"]).out;
-    assert!(status.contains("held back by a limit or a cooldown: crawl; no job waits for a worker"), "{status}");
+    assert!(
+        status.contains("held back by a limit, a cooldown or its order: crawl; no job waits for a worker"),
+        "{status}"
+    );
     let kind = &place.venturi(&["status", "--json"]).json()["kinds"][0];
     assert!(
         kind["oldest_ready_seconds"].as_f64() > Some(3_000.0) && kind["waits_for_worker_seconds"].is_null(),
@@ -69,6 +72,7 @@ fn a_lane_is_erased_only_after_a_yes() {
         place.venturi(&["lanes", "erase", "north", "--dry-run", "--kind", "upload", "--json"]).json()["jobs"],
         2
     );
+    assert!(place.venturi(&["lanes", "erase", "north", "--kind", "uplaod", "--yes"]).out.contains("nothing was found"));
     for (arguments, says) in [(["north"].as_slice(), "--yes"), (&["", "--yes"], "empty")] {
         let refused = place.venturi(&[&["lanes", "erase"], arguments].concat());
         assert!(refused.code == 2 && refused.err.contains(says), "{}", refused.err);

@@ -63,7 +63,7 @@ END
 $venturi_confirm_policies$;
 
 -- A job is dead or cancelled. A trigger stores its follow-up, so that no way to end a job can miss it, not even one of older code.
--- The payload is a `DeadJob`. The function followed_job relies on the order of its fields.
+-- The payload is a `DeadJob`. The function followed_job relies on how it begins.
 CREATE OR REPLACE FUNCTION {schema}.job_given_up() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -72,8 +72,7 @@ AS $venturi_job_given_up$
 DECLARE
   is_cancelled CONSTANT boolean := NEW.status = {status.cancelled};
   next_kind    CONSTANT text := (SELECT p.follow_up FROM policy p WHERE p.kind = NEW.kind AND (NOT is_cancelled OR p.on_cancel));
-  task         json;
-  lanes        json;
+  next_job     bigint;
 BEGIN
   IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
     PERFORM refuse_foreign_table();
@@ -83,13 +82,14 @@ BEGIN
   ELSIF is_restored(NEW.finished_at) OR is_cancelled AND is_being_erased(NEW.id, NEW.run_count, NEW.note) THEN
     RETURN NULL;
   END IF;
-  task  := coalesce(NEW.payload, (SELECT p.body FROM payload p WHERE p.job_id = NEW.id));
-  lanes := lanes_of_family(NEW.kind, NEW.lane, NEW.parent);
-  PERFORM enqueue_keyed(
+  SELECT e.id INTO next_job FROM enqueue_keyed(
     next_kind,
-    CASE WHEN lanes IS NULL THEN json_build_object('job', NEW.id, 'cancelled', is_cancelled, 'error', NEW.note, 'task', task)
-         ELSE json_build_object('job', NEW.id, 'cancelled', is_cancelled, 'lanes', lanes, 'error', NEW.note, 'task', task) END,
-    NEW.priority, 0, NULL, NULL, 'independent', '*', NULL, NULL, false, false, NEW.trace);
+    json_build_object('job', NEW.id, 'cancelled', is_cancelled, 'error', NEW.note,
+                      'task', coalesce(NEW.payload, (SELECT p.body FROM payload p WHERE p.job_id = NEW.id))),
+    NEW.priority, 0, NULL, NULL, 'independent', '*', NULL, NULL, false, false, NEW.trace) e;
+  IF NEW.origins IS NOT NULL OR NEW.lane > '' THEN
+    UPDATE live l SET origins = with_origin(NEW.origins, NEW.kind, NEW.lane) WHERE l.id = next_job;
+  END IF;
   PERFORM wake_workers(next_kind);
   RETURN NULL;
 END

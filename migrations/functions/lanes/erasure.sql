@@ -1,82 +1,4 @@
--- Erasing a lane: which jobs belong to it, and what it leaves besides them. src/features/erasure/ has the order of the work.
---
--- A job belongs to a lane if it has that lane, or if its parent does, or the job that it follows. `kinds` limits which kinds' lanes count,
--- and NULL means all.
-
--- A job and its ancestors, as an array of `[kind, lane]`. It leaves out those without a lane. A follow-up keeps this, so it is still found when
--- its job is deleted.
-CREATE OR REPLACE FUNCTION {schema}.lanes_of_family(of_kind text, of_lane text, parent_id bigint) RETURNS json
-LANGUAGE plpgsql STABLE
-AS $venturi_lanes_of_family$
-BEGIN
-  RETURN (
-    WITH RECURSIVE family (kind, lane, parent) AS (
-      SELECT of_kind COLLATE "C", of_lane COLLATE "C", parent_id
-      UNION
-      SELECT p.kind, p.lane, p.parent FROM family c CROSS JOIN LATERAL (
-        (SELECT l.kind, l.lane, l.parent FROM live l WHERE l.id = c.parent OFFSET 0)
-        UNION ALL
-        (SELECT f.kind, f.lane, f.parent FROM finished f WHERE f.id = c.parent OFFSET 0)) p)
-    SELECT array_to_json(array_agg(DISTINCT ARRAY[f.kind, f.lane])) FROM family f WHERE f.lane > '');
-END
-$venturi_lanes_of_family$;
-
--- If this job is a follow-up: the job that it follows, and the text of its lanes. Else NULL. `inline` is its column `payload`.
--- Trap: the operators of json fail on a NUL anywhere in a value. So the payload is read as text.
-CREATE OR REPLACE FUNCTION {schema}.followed_job(job bigint, inline json, OUT id bigint, OUT lanes text)
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, {schema}, pg_temp
-SET enable_seqscan = off
-AS $venturi_followed_job$
-DECLARE
-  body  CONSTANT text COLLATE "C" := coalesce(inline, (SELECT p.body FROM payload p WHERE p.job_id = job));
-  start CONSTANT text COLLATE "C" := split_part(left(body, 10000), ', "error" : ', 1);
-BEGIN
-  IF start ^@ '{"job" : ' THEN
-    id    := substring(start FROM '^[{]"job" : ([0-9]{1,18}), "cancelled" : ');
-    lanes := CASE WHEN id IS NOT NULL THEN split_part(start, ', "lanes" : ', 2) END;
-  END IF;
-END
-$venturi_followed_job$;
-
--- True if this job belongs to the lane.
-CREATE OR REPLACE FUNCTION {schema}.belongs_to_lane(job bigint, of_lane text, kinds text[]) RETURNS boolean
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, {schema}, pg_temp
-SET enable_seqscan = off
-AS $venturi_belongs_to_lane$
-DECLARE
-  ending   CONSTANT text := ',' || to_json(of_lane) || ']';
-  seen     bigint[] := '{}';
-  it       record;
-  followed record;
-BEGIN
-  -- Parents that were written by hand may form a circle.
-  WHILE job <> ALL (seen) LOOP
-    seen := seen || job;
-    SELECT l.kind, l.lane, l.parent, l.payload INTO it FROM live l WHERE l.id = job;
-    IF NOT FOUND THEN
-      SELECT f.kind, f.lane, f.parent, f.payload INTO it FROM finished f WHERE f.id = job;
-    END IF;
-    EXIT WHEN NOT FOUND;
-    IF it.lane = of_lane AND (kinds IS NULL OR it.kind = ANY (kinds)) THEN
-      RETURN true;
-    ELSIF it.parent IS NOT NULL THEN
-      job := it.parent;
-      CONTINUE;
-    END IF;
-    EXIT WHEN it.lane > '';
-    followed := followed_job(job, it.payload);
-    IF strpos(followed.lanes, ending) > 0 AND (
-         kinds IS NULL OR EXISTS (SELECT FROM unnest(kinds) k (kind) WHERE strpos(followed.lanes, '[' || to_json(k.kind) || ending) > 0)) THEN
-      RETURN true;
-    END IF;
-    -- The follow-ups of schema 37 have no lanes, and neither has that of a follow-up.
-    job := followed.id;
-  END LOOP;
-  RETURN false;
-END
-$venturi_belongs_to_lane$;
+-- What an erasure needs besides deleting jobs. src/features/erasure/ has the order of its work, and origins.sql says which jobs it takes.
 
 -- True if an erasure has cancelled this job. It gets no follow-up then, which would run or not by chance before it is erased.
 CREATE OR REPLACE FUNCTION {schema}.is_being_erased(job bigint, run int, its_note text) RETURNS boolean
@@ -130,3 +52,43 @@ BEGIN
   DELETE FROM lane_change c WHERE c.kind = ANY (all_names) AND c.lane = of_lane AND NOT c.sweeps AND EXISTS (TABLE idle);
 END
 $venturi_forget_lane$;
+
+-- A parent's journal has a copy of how its children have ended: `Row` in src/handler/steps/children.rs. This empties the note, the trace, the
+-- lane and the result of these children there. Their statuses stay, because a requeue from a later step reads them again.
+CREATE OR REPLACE FUNCTION {schema}.blank_ends(children bigint[], parents bigint[]) RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $venturi_blank_ends$
+DECLARE
+  -- The operators of json fail on a NUL anywhere in a value, but its functions for arrays don't.
+  entry_parts CONSTANT text := '^([{]"ends":[[][0-9]+,[0-9]+,)([[].*[]])([]][}])$';
+  entry   record;
+  parts   text[];
+  page    text;
+  changed bigint := 0;
+BEGIN
+  FOR entry IN
+    SELECT e.job_id, e.id FROM (SELECT DISTINCT unnest(parents)) p (id) CROSS JOIN LATERAL (
+      SELECT e.job_id, e.id FROM journal e
+      WHERE e.job_id = p.id AND e.part_of IS NOT NULL AND left(e.attachment::text, 8) = '{"ends":' OFFSET 0) e
+    ORDER BY e.job_id, e.id
+  LOOP
+    -- The lock keeps the erasure of another lane from undoing this.
+    SELECT regexp_match(e.attachment::text COLLATE "C", entry_parts) INTO parts
+    FROM journal e WHERE e.job_id = entry.job_id AND e.id = entry.id FOR NO KEY UPDATE;
+    SELECT '[' || string_agg(CASE
+        WHEN substring(r.child::text FROM '^[[]([0-9]{1,18}),')::bigint = ANY (children) THEN (
+          SELECT '[' || string_agg(f.value::text, ',' ORDER BY f.nth) || ',null,null,null,[]]'
+          FROM json_array_elements(r.child) WITH ORDINALITY f (value, nth) WHERE f.nth <= 6)
+        ELSE r.child::text END, ',' ORDER BY r.nth) || ']'
+      INTO page FROM json_array_elements(parts[2]::json) WITH ORDINALITY r (child, nth);
+    IF page <> parts[2] THEN
+      UPDATE journal e SET attachment = (parts[1] || page || parts[3])::json WHERE e.job_id = entry.job_id AND e.id = entry.id;
+      changed := changed + 1;
+    END IF;
+  END LOOP;
+  RETURN changed;
+END
+$venturi_blank_ends$;

@@ -23,10 +23,10 @@ BEGIN
     RETURNING j.*),
   stored AS (
     INSERT INTO finished (id, created_at, visible_at, finished_at, run_count, failure_count, priority, status, outcome, claimed_by, carry,
-                          note, kind, dedup_key, payload, trace, lane, parent, unique_key)
+                          note, kind, dedup_key, payload, trace, lane, parent, unique_key, origins)
     SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, 0),
       greatest(least(failure_count, run_count), 0), greatest(least(priority, 2), 0), {status.cancelled}, {event.cancelled}, claimed_by, carry,
-      'by ' || by_user, kind, dedup_key, payload, trace, lane, parent, unique_key
+      'by ' || by_user, kind, dedup_key, payload, trace, lane, parent, unique_key, origins
     FROM gone
     ON CONFLICT DO NOTHING
     RETURNING id),

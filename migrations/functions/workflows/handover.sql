@@ -87,10 +87,10 @@ BEGIN
   IF NOT lock_for_handover(job) THEN
     RETURN NULL;
   END IF;
-  SELECT l.run_count, l.priority, nullif(l.lane, '') AS lane, l.trace, l.unique_key INTO STRICT ending FROM live l WHERE l.id = job;
-  INSERT INTO live AS j (state, lane, kind, priority, payload, trace, unique_key)
+  SELECT l.run_count, l.priority, nullif(l.lane, '') AS lane, l.trace, l.unique_key, l.origins INTO STRICT ending FROM live l WHERE l.id = job;
+  INSERT INTO live AS j (state, lane, kind, priority, payload, trace, unique_key, origins)
     VALUES (CASE WHEN ending.lane IS NULL THEN {state.ready} ELSE {state.ready_in_lane} END, ending.lane, next_kind, ending.priority,
-            CASE WHEN NOT is_large THEN next_payload END, ending.trace, ending.unique_key)
+            CASE WHEN NOT is_large THEN next_payload END, ending.trace, ending.unique_key, ending.origins)
     RETURNING j.id INTO successor;
   IF is_large THEN
     INSERT INTO payload (job_id, body) VALUES (successor, next_payload);

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::erased::{Erased, Leftover};
 use super::options::Erasure;
 use super::position::{AfterRound, Stage};
-use super::queries::{EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, LaneRules, OfLane, Target};
+use super::queries::{BlankEnds, EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, LaneRules, OfLane, Target};
 use crate::driver::queue::QueueHandle;
 use crate::error::Error;
 use crate::features::admin::calls::cancel_with_successors;
@@ -22,6 +22,9 @@ const WINDOW: i32 = 20_000;
 
 /// After this time of waiting, the caller hears of the progress, and locked jobs are tried again.
 const WAIT_AT_ONCE: Duration = Duration::from_millis(500);
+
+/// A round waits for so many jobs. One transaction may hold all rows of a lane, and the next round takes the others.
+const MOST_AWAITED: usize = 1_000;
 
 /// The user whom the journal names. The SQL function `is_being_erased` knows it.
 const USER: &str = "erase_lane";
@@ -101,10 +104,14 @@ impl Eraser<'_> {
             most: self.batch,
         };
         let Some(found) = or_shrink(self.queue.run(search).await, &mut self.window, 0)? else { return Ok(()) };
+        let free = Vec::from_iter(found.jobs.iter().filter(|job| job.needed_by_outsider().is_none()));
         if self.is_dry {
-            self.count(&found.jobs);
-        } else if or_shrink(self.change(&found.jobs, deletes).await, &mut self.batch, 0)?.is_none() {
+            self.count(&free);
+        } else if or_shrink(self.change(&free, deletes).await, &mut self.batch, 0)?.is_none() {
             return Ok(());
+        }
+        if deletes {
+            found.jobs.iter().filter_map(OfLane::needed_by_outsider).for_each(|leftover| self.done.leave(leftover));
         }
         // Where the lane's jobs are dense, a large search would read the same rows for each batch.
         let is_full = i32::try_from(found.jobs.len()).is_ok_and(|jobs| jobs >= self.batch);
@@ -118,7 +125,7 @@ impl Eraser<'_> {
         Ok(())
     }
 
-    async fn change(&mut self, jobs: &[OfLane], deletes: bool) -> Result<(), Error> {
+    async fn change(&mut self, jobs: &[&OfLane], deletes: bool) -> Result<(), Error> {
         let unfinished: Vec<i64> = jobs.iter().filter(|job| job.is_unfinished).map(|job| job.id).collect();
         // A job that was requeued since the last round has an old ID.
         if let Some(oldest) = unfinished.iter().min().filter(|_| !deletes) {
@@ -126,10 +133,11 @@ impl Eraser<'_> {
         }
         let running = self.cancel(unfinished).await?;
         if deletes {
+            self.blank_ends(jobs).await?;
             return self.delete(jobs.iter().map(|job| job.id).collect()).await;
         }
         let all: BTreeSet<i64> = self.done.position.running.iter().copied().chain(running).collect();
-        self.done.position.running = all.into_iter().collect();
+        self.done.position.running = all.into_iter().take(MOST_AWAITED).collect();
         Ok(())
     }
 
@@ -166,6 +174,13 @@ impl Eraser<'_> {
         Ok(())
     }
 
+    /// It comes before the deletion, because only the children lead to their parents.
+    async fn blank_ends(&self, jobs: &[&OfLane]) -> Result<(), Error> {
+        let with_outsider = |job: &&OfLane| Some((job.id, job.parent.filter(|_| job.parent == job.outsider)?));
+        let (children, parents): (Vec<i64>, Vec<i64>) = jobs.iter().filter_map(with_outsider).unzip();
+        if children.is_empty() { Ok(()) } else { self.queue.run(BlankEnds { children, parents }).await }
+    }
+
     /// Each statement deletes the jobs that have no children, so a family takes one for each generation.
     async fn delete(&mut self, mut ids: Vec<i64>) -> Result<(), Error> {
         while !ids.is_empty() {
@@ -185,13 +200,10 @@ impl Eraser<'_> {
         Ok(())
     }
 
-    fn count(&mut self, jobs: &[OfLane]) {
+    fn count(&mut self, jobs: &[&OfLane]) {
         for job in jobs {
             self.done.cancelled += u64::from(job.is_unfinished);
-            match job.foreign_parent {
-                Some(parent) => self.done.leave(Leftover::NeededByParent { job: JobId(job.id), parent: JobId(parent) }),
-                None => self.done.add_job(job.kind.clone(), job.once_keys),
-            }
+            self.done.add_job(job.kind.clone(), job.once_keys);
         }
     }
 

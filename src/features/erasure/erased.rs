@@ -45,12 +45,13 @@ pub enum Leftover {
     Running(JobId),
     /// Another transaction holds the row of this job, or has just changed it.
     Locked(JobId),
-    /// The parent of a job has not ended, and may still read its result.
+    /// An ancestor of a job has not completed, and may still read how its children end. If it does not belong to the lane, the job is
+    /// not cancelled either.
     #[non_exhaustive]
     NeededByParent {
         /// The job that is left.
         job: JobId,
-        /// Its parent.
+        /// That ancestor.
         parent: JobId,
     },
     /// A child of this job is left. Without the job, the next call could not tell whose that child is.
@@ -144,7 +145,10 @@ impl fmt::Display for Leftover {
             Self::Running(job) => write!(f, "job {job} is still claimed; erase again when it has ended"),
             Self::Locked(job) => write!(f, "another transaction holds job {job}; erase again when that has ended"),
             Self::NeededByParent { job, parent } => {
-                write!(f, "job {job} stays for its unfinished parent {parent}; erase again when that has ended")
+                write!(
+                    f,
+                    "job {parent} may still need job {job}; erase again when job {parent} has completed or is deleted"
+                )
             }
             Self::ParentOfLeftover(job) => write!(f, "job {job} stays until its children can be erased"),
             Self::DeclaredSchedule(name) => {

@@ -62,7 +62,8 @@ impl Erasure {
 
     /// An empty name would match the jobs without a lane, and the limits of whole kinds.
     pub(crate) fn check(&self) -> Result<(), Error> {
-        if let Some(problem) = problem_of_key(&self.lane) {
+        let problem = if self.lane.is_empty() { Some("is empty".to_owned()) } else { problem_of_key(&self.lane) };
+        if let Some(problem) = problem {
             return Err(Error::new(ErrorKind::Config, format!("erasing a lane: its name {problem}")));
         }
         self.kinds.iter().try_for_each(|kind| check_kind(kind))

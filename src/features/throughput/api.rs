@@ -1,7 +1,7 @@
 //! Throughput: the methods of both `Queue`s.
 
 use crate::error::Error;
-use crate::features::throughput::queries::{ReadDailyThroughput, ReadThroughput, ReadTimings};
+use crate::features::throughput::queries::{Period, ReadDailyThroughput, ReadThroughput, ReadTimings};
 use crate::features::throughput::timings::KindTimings;
 use crate::job::stats::Throughput;
 use crate::queue::runner::Runner;
@@ -37,7 +37,7 @@ impl crate::r#async::Queue {
     /// # Errors
     /// As [`job`](Self::job).
     pub async fn timings(&self) -> Result<Vec<KindTimings>, Error> {
-        self.handle.run(ReadTimings::Hour).await
+        self.handle.run(ReadTimings(Period::Hour)).await
     }
 
     /// As [`timings`](Self::timings), for the last day in half hours.
@@ -45,7 +45,7 @@ impl crate::r#async::Queue {
     /// # Errors
     /// As [`job`](Self::job).
     pub async fn daily_timings(&self) -> Result<Vec<KindTimings>, Error> {
-        self.handle.run(ReadTimings::Day).await
+        self.handle.run(ReadTimings(Period::Day)).await
     }
 }
 
@@ -77,7 +77,7 @@ impl crate::blocking::Queue {
     /// # Errors
     /// As [`job`](Self::job).
     pub fn timings(&self) -> Result<Vec<KindTimings>, Error> {
-        block_on(self.handle.run(ReadTimings::Hour))
+        block_on(self.handle.run(ReadTimings(Period::Hour)))
     }
 
     /// As [`timings`](Self::timings), for the last day in half hours.
@@ -85,6 +85,6 @@ impl crate::blocking::Queue {
     /// # Errors
     /// As [`job`](Self::job).
     pub fn daily_timings(&self) -> Result<Vec<KindTimings>, Error> {
-        block_on(self.handle.run(ReadTimings::Day))
+        block_on(self.handle.run(ReadTimings(Period::Day)))
     }
 }

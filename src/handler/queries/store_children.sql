@@ -8,7 +8,7 @@
 -- The result of the step has the lowest and the highest id of the children, and their number. Other jobs may have ids between them.
 -- A child without a trace context inherits that of its parent.
 WITH held AS MATERIALIZED (
-  SELECT l.id, l.run_count, l.trace
+  SELECT l.id, l.run_count, l.trace, {schema}.with_origin(l.origins, l.kind, l.lane) AS origins
   FROM {schema}.live l
   WHERE l.id = $2::bigint AND l.run_count = $3::int AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
     -- The trigger entry_added checks this again, under a stronger lock.
@@ -29,10 +29,10 @@ stored AS (
 apart AS (
   INSERT INTO {schema}.payload (job_id, body) SELECT g.id, g.payload FROM given g, stored WHERE g.large),
 born AS (
-  INSERT INTO {schema}.live (id, created_at, visible_at, state, lane, kind, priority, payload, trace, start_by, parent)
+  INSERT INTO {schema}.live (id, created_at, visible_at, state, lane, kind, priority, payload, trace, start_by, parent, origins)
   SELECT id, at, visible_at, CASE WHEN coalesce(due > at, delay > 0) THEN {state.scheduled} ELSE {ready} END, lane,
          kind, priority, CASE WHEN NOT large THEN payload END, coalesce(trace, (SELECT h.trace FROM held h)),
-         visible_at + make_interval(secs => start_within), job_id
+         visible_at + make_interval(secs => start_within), job_id, (SELECT h.origins FROM held h)
   FROM given
   CROSS JOIN stored
   CROSS JOIN LATERAL (

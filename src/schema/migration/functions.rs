@@ -43,6 +43,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/workflows/progress.sql"),
     include_str!("../../../migrations/functions/demand.sql"),
     include_str!("../../../migrations/functions/lanes/worker_wait.sql"),
+    include_str!("../../../migrations/functions/lanes/origins.sql"),
     include_str!("../../../migrations/functions/lanes/erasure.sql"),
     include_str!("../../../migrations/functions/histograms.sql"),
     include_str!("../../../migrations/functions/citus.sql"),

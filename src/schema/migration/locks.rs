@@ -10,10 +10,10 @@ use crate::sql::text::render;
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("jobs", 41),
     ("journal_entries", 10),
-    ("live", 34),
+    ("live", 41),
     ("kind_state", 37),
     ("relay", 39),
-    ("finished", 26),
+    ("finished", 41),
     ("journal", 18),
     ("once", 41),
     ("output", 41),

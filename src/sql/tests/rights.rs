@@ -98,7 +98,7 @@ fn read(db: &mut Db, id: i64) {
     db.ask(ListLiveWorkers);
     db.ask(ListUnservedKinds);
     db.ask(ReadDailyThroughput);
-    db.ask(ReadTimings::Hour);
+    db.ask(ReadTimings(Period::Hour));
     db.ask(LaneRules(lane("x")));
     db.ask(FindOfLane { target: lane("x"), ids: 0..i64::MAX, with_history: true, look: 10, most: 10 });
     db.ask(ListFailures(10));
@@ -257,6 +257,9 @@ fn an_operator_needs_no_more_than_the_page_says() {
     db.ask(PauseSchedule { name: "s".into(), pause: true });
     db.ask(RemoveSchedule("s".into()));
     db.ask(EraseSchedules(lane("x")));
+    let ends = r#"{"ends":[1,1,[[7,"a",[],[],null,[],null,null,"x",[]]]]}"#;
+    db.run(&format!("INSERT INTO {{schema}}.journal (job_id, run_no, event, note, part_of, attachment) VALUES ({id}, 0, 13, 'e', 's', '{ends}')"));
+    db.ask(BlankEnds { children: vec![7], parents: vec![id] });
     db.ask(EraseJobs(vec![id]));
     db.ask(ForgetLane(lane("x")));
     end(&mut db, &parts);

@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use test_support::cluster;
 use test_support::wait::until;
-use venturi::{Erased, Erasure, ErrorKind, JobFilter, JobStatus, Lane, Leftover, Limits, RawJob, Schedule, Submit};
+use venturi::{
+    Erased, Erasure, ErrorKind, JobFilter, JobStatus, Lane, Leftover, Limits, RawJob, RequeueOptions, Schedule, Submit,
+};
 
 use super::site::{Does, HOUR, Import, Reports, Site, import, on_both, parent};
 
@@ -42,7 +44,9 @@ fn erase(site: &Site, erasure: Erasure) -> Erased {
 fn fill(site: &Site, tenant: &str) -> u64 {
     let large = tenant.repeat(200);
     let grandchildren = Does::Splits(Reports::Itself(1, 2), vec![(None, import(tenant, Does::Dies))]);
-    site.queue.set_limits("import", Some(tenant), Limits::none().per_lane(9).rate_per_lane(900, Duration::from_secs(1))).unwrap();
+    site.queue
+        .set_limits("import", Some(tenant), Limits::none().per_lane(9).rate_per_lane(900, Duration::from_secs(1)))
+        .unwrap();
     site.enqueue(tenant, parent(tenant, Reports::Nothing, [Does::Passes, Does::Dies, Does::Fails, grandchildren]));
     site.enqueue(tenant, import(&large, Does::Dies));
     let once = |key: &str, does| Submit::new(import(tenant, does)).lane(tenant).once(format!("{tenant} {key}"), HOUR);
@@ -153,8 +157,7 @@ fn families_that_span_many_batches_go_whole_with_the_follow_ups_of_schema_37() {
         let dead = site.enqueue(MARKER, import(MARKER, Does::Dies));
         site.drain();
         site.sql(&format!(
-            "UPDATE finished SET payload = json_build_object('job', {dead}, 'cancelled', false, 'error', NULL, 'task', '{MARKER}')
-             WHERE kind = 'apology';
+            "UPDATE finished SET origins = NULL;
              DELETE FROM policy;
              INSERT INTO live (kind, payload, state, lane, parent)
              SELECT 'part', to_json(CASE WHEN i % 3 = 0 THEN 'kept' ELSE '{MARKER}' END), 0, NULL, CASE WHEN i % 3 > 0 THEN {dead} END
@@ -199,25 +202,61 @@ fn a_job_that_does_not_end_is_named_and_keeps_the_way_to_it() {
 }
 
 #[test]
-fn a_parent_of_several_tenants_goes_on_and_its_child_is_erased_after_it() {
+fn a_parent_of_several_tenants_keeps_its_child_until_it_has_completed_and_no_copy_afterwards() {
     on_both(|site| {
-        let child = |lane: &str| (Some(lane.to_owned()), import("invoice", Does::WaitsForSignal));
-        let billing =
-            site.queue.enqueue(import("all", Does::Splits(Reports::Nothing, vec![child("1"), child("2")]))).unwrap().id;
+        // The parent's payload must not have the marker, so the test swaps it in the rows of the children.
+        let child = |lane: &str, does| (Some(lane.to_owned()), import("invoice", does));
+        let nested = Does::Splits(Reports::Nothing, vec![(None, import("invoice", Does::WaitsForSignal))]);
+        let children = vec![child("1", nested), child("1", Does::Dies), child("2", Does::Dies)];
+        site.queue.set_limits("import", Some("1"), Limits::none().per_lane(0)).unwrap();
+        let billing = site.queue.enqueue(import("all", Does::Splits(Reports::Nothing, children))).unwrap().id;
         site.drain();
-        let [kept, erased] = [0, 1].map(|nth| site.queue.jobs(JobFilter::new().parent(billing)).unwrap().jobs[nth].id);
-        for erasure in [Erasure::of(1).dry_run(), Erasure::of(1)] {
-            let left = erase(site, erasure).left;
-            assert!(
-                matches!(left[..], [Leftover::NeededByParent { job, parent, .. }] if (job, parent) == (erased, billing)),
-                "{left:?}"
-            );
-        }
-        site.queue.signal(kept, "paid", &"yes").unwrap();
+        site.sql(&format!("UPDATE live SET lane = '{MARKER}', payload = replace(payload::text, 'invoice', '{MARKER}')::json WHERE lane = '1'"));
+        site.drain();
+        let held = site.queue.jobs(JobFilter::new()).unwrap().jobs;
+        let is_held = |erasure| {
+            let erased = erase(site, erasure);
+            let is_for_billing =
+                |it: &Leftover| matches!(it, Leftover::NeededByParent { parent, .. } if *parent == billing);
+            erased.left.iter().filter(|it| is_for_billing(it)).count() == 3 && erased.cancelled == 0
+        };
+        assert!(is_held(Erasure::of(MARKER).dry_run()) && is_held(Erasure::of(MARKER)));
+        let waiting = held
+            .iter()
+            .find(|job| job.status == JobStatus::Pending && job.lane.is_none() && job.parent.is_some())
+            .unwrap()
+            .id;
+        site.queue.cancel(billing).unwrap();
+        assert!(is_held(Erasure::of(MARKER)), "it can be retried");
+        site.queue.retry(billing).unwrap();
+        site.queue.signal(waiting, "paid", &"yes").unwrap();
         site.drain();
         assert_eq!(site.job(billing).unwrap().status, JobStatus::Completed);
-        assert!(ask!(site, erase_lane(1)).unwrap().is_complete());
-        assert_eq!([billing, kept, erased].map(|job| site.job(job).is_some()), [true, true, false]);
+
+        let copies = || {
+            Vec::from_iter(stored(site, r#""ends""#).into_iter().filter(|row| row.starts_with(&format!("({billing},"))))
+        };
+        assert!(copies().concat().contains(MARKER), "{:?}", stored(site, "ends"));
+        assert!(ask!(site, erase_lane(MARKER)).unwrap().is_complete());
+        assert_no_trace(site);
+        assert!(copies().concat().contains("400 for invoice"), "the other tenant's child stays");
+        let from_step = RequeueOptions::new().from_step("sum");
+        site.queue.requeue_workflow(billing, from_step).unwrap();
+        site.drain();
+        assert_eq!(site.job(billing).unwrap().status, JobStatus::Completed, "a replay can read the copy");
+    });
+}
+
+#[test]
+fn children_and_follow_ups_are_found_when_the_jobs_before_them_are_deleted() {
+    on_both(|site| {
+        let nested = Does::Splits(Reports::Nothing, vec![(None, import(MARKER, Does::Dies))]);
+        site.enqueue(MARKER, parent(MARKER, Reports::Nothing, [nested, Does::Dies]));
+        site.drain();
+        // As `discard_completed` does. It leaves the dead children, and the output of all jobs.
+        site.sql("DELETE FROM journal WHERE job_id IN (SELECT id FROM finished WHERE status = 3); DELETE FROM finished WHERE status = 3");
+        assert_eq!(ask!(site, erase_lane(MARKER)).unwrap().total(), 2);
+        assert_no_trace(site);
     });
 }
 

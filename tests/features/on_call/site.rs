@@ -86,6 +86,7 @@ impl Handler<MayEnd> for Import {
                 let submit =
                     |(lane, child): &(Option<String>, Self)| lane.iter().fold(Submit::new(child.clone()), Submit::lane);
                 context.children("parts", children.iter().map(submit))?;
+                context.step("sum", || Ok(()))?;
             }
         }
         Ok(Outcome::completed())

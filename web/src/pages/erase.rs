@@ -97,7 +97,7 @@ fn results(it: &Erased, about_leftovers: &str) -> Markup {
         dl.facts {
             dt { "Jobs" }
             dd {
-                strong { (number(it.total())) }
+                strong { (number(it.total())) @if !it.is_finished() { " so far" } }
                 @for (nth, (kind, jobs)) in it.jobs.iter().enumerate() { (if nth == 0 { ": " } else { ", " }) (number(*jobs)) " of " (kind) }
             }
             dt { "Unfinished jobs" } dd { (number(it.cancelled)) }

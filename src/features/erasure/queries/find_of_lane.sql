@@ -1,9 +1,10 @@
--- find_of_lane: the newest jobs that belong to a lane, among the next rows of each table. migrations/functions/lanes/erasure.sql has the rule.
+-- find_of_lane: the newest jobs that belong to a lane, among the next rows of each table. migrations/functions/lanes/origins.sql has the rule.
 --   $1 lane text  $2 kinds text[] (empty: all)  $3 from bigint  $4 below bigint   the ids that are left to read
---   $5 with_history bool   also finished jobs, and deleted ones that have left a once key or output
+--   $5 with_history bool   also finished jobs, and deleted ones that have left a once key or output. Without it, it leaves out the
+--     children of the lane's unfinished jobs: a cancel reaches them, and a parent that saw them end first could die of that.
 --   $6 look int   how many rows of each table to read   $7 most int   how many jobs to return
 -- Rows: id bigint, highest first; kind text (NULL: the job is deleted), is_unfinished bool, once_keys bigint,
---   foreign_parent bigint   its parent, if that is unfinished and does not belong to the lane
+--   parent, outsider bigint, has_outsider_completed bool   as the function family_in_lane has them
 --   floor bigint            jobs below this id were not read (NULL: there are none). Without a job, one row has only this and the next two.
 --   lowest, highest bigint  among the ids of all jobs
 -- Locks: none.  Index: live_pkey, finished_pkey, once_job, output_pkey, payload_pkey, policy_pkey.
@@ -16,42 +17,46 @@ WITH asked AS MATERIALIZED (
     (SELECT o.job_id FROM {schema}.output o WHERE $5::bool AND o.job_id < $4::bigint ORDER BY o.job_id DESC OFFSET $6::int LIMIT 1),
     $3::bigint, 1) AS floor),
 look AS MATERIALIZED (
-  SELECT l.id, l.kind, l.lane, l.parent, true AS is_unfinished
+  SELECT l.id, l.kind, l.lane, l.origins, l.parent, true AS is_unfinished
   FROM {schema}.live l WHERE l.id >= (SELECT a.floor FROM asked a) AND l.id < $4::bigint
   UNION ALL
-  SELECT f.id, f.kind, f.lane, f.parent, false
+  SELECT f.id, f.kind, f.lane, f.origins, f.parent, false
   FROM {schema}.finished f WHERE $5::bool AND f.id >= (SELECT a.floor FROM asked a) AND f.id < $4::bigint),
 -- Reading each payload would take long. One job of a kind shows that it has follow-ups, also if no code declares them any more.
 follow_up_kinds AS MATERIALIZED (
-  SELECT k.kind FROM (SELECT j.kind, min(j.id) AS id FROM look j WHERE j.parent IS NULL AND coalesce(j.lane, '') = '' GROUP BY j.kind) k
+  SELECT k.kind FROM (
+    SELECT j.kind, min(j.id) AS id FROM look j WHERE j.parent IS NULL AND j.origins IS NULL AND coalesce(j.lane, '') = '' GROUP BY j.kind OFFSET 0) k
   WHERE k.kind = ANY (ARRAY(SELECT p.follow_up FROM {schema}.policy p WHERE p.follow_up IS NOT NULL ORDER BY p.kind))
-     OR ({schema}.followed_job(k.id, coalesce(
-          (SELECT l.payload FROM {schema}.live l WHERE l.id = k.id), (SELECT f.payload FROM {schema}.finished f WHERE f.id = k.id)))).id > 0),
+     OR {schema}.followed_job(k.id) IS NOT NULL),
 parents AS MATERIALIZED (
-  SELECT p.id FROM asked a, (SELECT DISTINCT j.parent FROM look j WHERE j.parent IS NOT NULL OFFSET 0) p (id)
-  WHERE {schema}.belongs_to_lane(p.id, $1::text, a.kinds)),
+  SELECT p.id, EXISTS (SELECT FROM {schema}.live l WHERE l.id = p.id OFFSET 0) AS is_unfinished
+  FROM asked a, (SELECT DISTINCT j.parent FROM look j WHERE j.parent IS NOT NULL OFFSET 0) p (id)
+  WHERE ({schema}.family_in_lane(p.id, $1::text, a.kinds)).belongs),
 traces AS (
-  SELECT o.job_id, o.kind FROM {schema}.once o
-  WHERE $5::bool AND o.job_id >= (SELECT a.floor FROM asked a) AND o.job_id < $4::bigint AND o.lane = $1::text
+  SELECT o.job_id FROM {schema}.once o, asked a
+  WHERE $5::bool AND o.job_id >= (SELECT a.floor FROM asked a) AND o.job_id < $4::bigint
+    AND o.lane = $1::text AND (a.kinds IS NULL OR o.kind = ANY (a.kinds))
   UNION ALL
-  SELECT o.job_id, o.kind FROM {schema}.output o
-  WHERE $5::bool AND o.job_id >= (SELECT a.floor FROM asked a) AND o.job_id < $4::bigint AND o.lane = $1::text),
+  SELECT o.job_id FROM {schema}.output o, asked a
+  WHERE $5::bool AND o.job_id >= (SELECT a.floor FROM asked a) AND o.job_id < $4::bigint
+    AND CASE WHEN $1::text = ANY (o.origins) THEN {schema}.has_origin(o.origins, $1::text, a.kinds) END),
 page AS MATERIALIZED (
   SELECT DISTINCT ON (m.id) m.* FROM (
     SELECT j.id, j.kind, j.parent, j.is_unfinished FROM look j, asked a
-    WHERE CASE WHEN j.lane = $1::text AND (a.kinds IS NULL OR j.kind = ANY (a.kinds)) THEN true
-               WHEN j.parent IS NOT NULL THEN j.parent IN (SELECT p.id FROM parents p)
-               WHEN j.kind IN (SELECT k.kind FROM follow_up_kinds k) THEN {schema}.belongs_to_lane(j.id, $1::text, a.kinds) END
+    WHERE CASE WHEN j.parent IN (SELECT p.id FROM parents p) THEN $5::bool OR j.parent NOT IN (SELECT p.id FROM parents p WHERE p.is_unfinished)
+               WHEN j.lane = $1::text AND (a.kinds IS NULL OR j.kind = ANY (a.kinds)) THEN true
+               WHEN $1::text = ANY (j.origins) THEN {schema}.has_origin(j.origins, $1::text, a.kinds)
+               WHEN j.parent IS NULL AND j.origins IS NULL AND j.kind IN (SELECT k.kind FROM follow_up_kinds k)
+                 THEN ({schema}.family_in_lane(j.id, $1::text, a.kinds)).belongs END
     UNION ALL
-    SELECT t.job_id, NULL, NULL, false FROM traces t, asked a
-    WHERE (a.kinds IS NULL OR t.kind = ANY (a.kinds)) AND t.job_id NOT IN (SELECT j.id FROM look j)) m
+    SELECT t.job_id, NULL, NULL, false FROM traces t WHERE t.job_id NOT IN (SELECT j.id FROM look j)) m
   ORDER BY m.id DESC, m.is_unfinished DESC LIMIT $7::int)
-SELECT p.id, p.kind, p.is_unfinished,
+SELECT p.id, p.kind, p.is_unfinished, p.parent, f.outsider, f.has_outsider_completed,
   (SELECT count(*) FROM {schema}.once o WHERE o.job_id = p.id AND ascii(o.key) > 1) AS once_keys,
-  (SELECT l.id FROM {schema}.live l WHERE l.id = p.parent AND p.parent NOT IN (SELECT o.id FROM parents o)) AS foreign_parent,
   coalesce((SELECT min(e.id) FROM page e HAVING count(*) >= $7::int), nullif(a.floor, greatest($3::bigint, 1))) AS floor,
   least((SELECT l.id FROM {schema}.live l ORDER BY l.id LIMIT 1), (SELECT f.id FROM {schema}.finished f ORDER BY f.id LIMIT 1)) AS lowest,
   greatest((SELECT l.id FROM {schema}.live l ORDER BY l.id DESC LIMIT 1),
            (SELECT f.id FROM {schema}.finished f ORDER BY f.id DESC LIMIT 1)) AS highest
 FROM asked a LEFT JOIN page p ON true
+LEFT JOIN LATERAL (SELECT f.* FROM {schema}.family_in_lane(p.parent, $1::text, a.kinds) f WHERE p.parent IS NOT NULL OFFSET 0) f ON true
 ORDER BY p.id DESC

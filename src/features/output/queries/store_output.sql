@@ -8,11 +8,11 @@
 -- Trap: in a handler's SERIALIZABLE transaction it could make the commit fail. There it reads nothing, and returns all runs.
 WITH isolation AS (SELECT current_setting('transaction_isolation') = 'serializable' AS is_serializable),
 asked AS MATERIALIZED (
-  SELECT a.*, h.kind, h.lane, h.id IS NOT NULL AS is_held
+  SELECT a.*, h.kind, h.lane, h.origins, h.id IS NOT NULL AS is_held
   FROM unnest($2::bigint[], $3::int[], $4::bigint[], $5::bigint[], $6::json[], $7::json[], $8::bigint[], $9::bigint[], $11::bool[])
     a (id, run, last_no, count, items, steps, done, total, with_children)
   LEFT JOIN LATERAL (
-    SELECT l.id, l.kind, l.lane FROM {schema}.live l
+    SELECT l.id, l.kind, l.lane, l.origins FROM {schema}.live l
     WHERE l.id = a.id AND l.run_count = a.run AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed}
       AND NOT (TABLE isolation)
     FOR KEY SHARE SKIP LOCKED) h ON true),
@@ -26,8 +26,8 @@ held AS MATERIALIZED (
     WHERE o.job_id = a.id ORDER BY o.run_no DESC, o.last_no DESC LIMIT 1) p ON true
   WHERE a.is_held),
 heads AS (
-  INSERT INTO {schema}.output (job_id, run_no, last_no, done, total, with_children, check_at, kind, lane)
-  SELECT h.id, 0, 0, h.done, h.total, h.with_children, now() + interval '10 minutes', h.kind, nullif(h.lane, '')
+  INSERT INTO {schema}.output (job_id, run_no, last_no, done, total, with_children, check_at, kind, origins)
+  SELECT h.id, 0, 0, h.done, h.total, h.with_children, now() + interval '10 minutes', h.kind, {schema}.with_origin(h.origins, h.kind, h.lane)
   FROM held h WHERE h.done IS NOT NULL OR h.previous_run IS NULL
   ON CONFLICT (job_id, run_no, last_no) DO UPDATE SET done = excluded.done, total = excluded.total, with_children = excluded.with_children),
 stored AS (

@@ -86,7 +86,10 @@ impl Operation for ReadDailyThroughput {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum ReadTimings {
+pub(crate) struct ReadTimings(pub(crate) Period);
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Period {
     Hour,
     Day,
 }
@@ -97,7 +100,7 @@ impl Operation for ReadTimings {
     const DOING: &'static str = "reading the run times";
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(matches!(self, Self::Day))]
+        vec![param(matches!(self.0, Period::Day))]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

@@ -383,7 +383,7 @@ fn counts_that_stop_at_a_number_are_right_below_it() {
     assert!(kinds["d"].paused && kinds["c"].oldest_ready >= Some(Duration::from_secs(3_600)), "{kinds:?}");
     let (mut all, mut exact) = (up_to(1_000), stats(&mut db).kinds);
     for kind in all.values_mut().chain(exact.values_mut()) {
-        (kind.finished_last_minute, kind.oldest_ready) = (0, None);
+        (kind.finished_last_minute, kind.oldest_ready, kind.waits_for_worker) = (0, None, None);
     }
     assert_eq!(all, exact);
 }
