@@ -97,6 +97,7 @@ fn handover_is_shown(stage: &Stage<'_>, job: &JobRow, last: &Snapshot) -> Outcom
 fn key_is_passed_on(stage: &Stage<'_>, job: &JobRow, key: &Key, may_be_gone: bool) -> Outcomes<Option<String>> {
     let history = stage.history();
     let may_be_freed = history.has_retention()
+        || history.is_kin_of_erased(job.id)
         || history.calls.iter().any(|call| call.kind == job.kind && matches!(call.verb, Verb::Delete | Verb::Requeue));
     drop(history);
     if job.origin.predecessor().is_none() || may_be_freed {

@@ -27,20 +27,22 @@ features! {
     Series 25, RepeatedTransactions 40, Versions 20, Repairs 25, FailedCalls 60, Throttling 20, StepTimeouts 40,
     FrequentCommits 15, Output 25, Retries 40;
     Handovers 20, ClosedSeries 20, AttemptsInARow 15;
+    Erasures 20;
 }
 
 pub(super) type Features = BTreeSet<Feature>;
 
 /// Most faults need several features of one group. So each seed favours some groups.
 ///
-/// The last four groups have the variations, the changes to workflows and the long-lived jobs, which use their own dice.
-pub(super) fn switch_on(dice: &mut Dice, variations: &mut Dice, changes: &mut Dice, long_lived: &mut Dice) -> Features {
+/// The last five groups have the variations, the changes to workflows, the long-lived jobs and the erasures, which use their own dice.
+pub(super) fn switch_on([dice, variations, changes, long_lived, erasures]: [&mut Dice; 5]) -> Features {
     let mut on = Features::new();
     for (place, group) in GROUPS.iter().enumerate() {
         let dice = match GROUPS.len() - place {
-            1 => &mut *long_lived,
-            2 => &mut *changes,
-            3 | 4 => &mut *variations,
+            1 => &mut *erasures,
+            2 => &mut *long_lived,
+            3 => &mut *changes,
+            4 | 5 => &mut *variations,
             _ => &mut *dice,
         };
         let factor = dice.pick(&[1, 1, 3]);

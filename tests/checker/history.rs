@@ -12,7 +12,7 @@ use super::oracle::Breach;
 use super::policy::Policies;
 use super::task::{Carry, Origin};
 use super::views::{Claim, JobRow, Snapshot};
-use super::workload::{Action, Batch, Caps, Kind, Merging, Op, Setup, Status, Verb, WorkerSpec, is_shared};
+use super::workload::{Action, Batch, Caps, Erase, Kind, Merging, Op, Setup, Status, Verb, WorkerSpec, is_shared};
 
 /// The server runs on this machine, so this is its clock.
 pub(super) type Time = SystemTime;
@@ -45,6 +45,8 @@ pub(super) struct History {
     pub(super) cooldowns: Vec<Cooldown>,
     /// When each [`Action::Lift`] began and ended.
     pub(super) lifts: Vec<Range<Time>>,
+    /// Without dry runs.
+    pub(super) erasures: Vec<ErasureLog>,
     pub(super) schedule: ScheduleLog,
     /// By job and number.
     pub(super) runs: BTreeMap<(i64, u32), Run>,
@@ -151,6 +153,21 @@ pub(super) struct Cooldown {
     pub(super) asked: Time,
     /// The server certainly had it at this time.
     pub(super) stored: Option<Time>,
+}
+
+/// An [`Action::Erase`].
+#[derive(Debug)]
+pub(super) struct ErasureLog {
+    pub(super) erase: Erase,
+    pub(super) time: Range<Time>,
+    /// The jobs that it may have cancelled or deleted.
+    pub(super) jobs: BTreeSet<i64>,
+    /// The jobs that have ever belonged to the lane. It may have deleted their keys, follow-ups and successors.
+    pub(super) kin: BTreeSet<i64>,
+    /// If it was complete: the jobs that must be gone.
+    pub(super) gone: BTreeSet<i64>,
+    /// If it was complete: the jobs whose keys must be gone.
+    pub(super) keyless: BTreeSet<i64>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -293,6 +310,24 @@ impl History {
 
     pub(super) fn was_called(&self, verb: Verb, kind: Kind, job: i64) -> bool {
         self.calls_for(verb, kind, job).next().is_some()
+    }
+
+    /// True if an erasure may have cancelled or deleted this job.
+    pub(super) fn was_erased(&self, job: i64) -> bool {
+        self.erasures.iter().any(|log| self.ancestry(job).any(|it| log.jobs.contains(&it)))
+    }
+
+    /// True if an erasure may have deleted the keys, the follow-ups or the successor of this job.
+    pub(super) fn is_kin_of_erased(&self, job: i64) -> bool {
+        self.erasures.iter().any(|log| log.kin.contains(&job)) || self.was_erased(job)
+    }
+
+    /// The job and its ancestors. A cancel may reach the child of a leftover after the erasure has ended.
+    fn ancestry(&self, job: i64) -> impl Iterator<Item = i64> {
+        std::iter::successors(Some(job), |job| {
+            let seen = self.seen.get(job).and_then(|it| it.parent);
+            seen.or_else(|| self.runs_of(*job).next()?.origin.parent())
+        })
     }
 
     pub(super) fn has(&self, wanted: impl Fn(&Action) -> bool) -> bool {

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use venturi::{JobFilter, JournalEvent, PendingState, Search, SpanKind, Timeline};
+use venturi::{FailureGroup, JobFilter, JournalEvent, PendingState, Search, SpanKind, Timeline};
 
 use super::Outcomes;
 use super::fronts::{Queue, ask};
 use super::history::now;
 use super::oracle::Check;
 use super::stage::Stage;
+use super::summaries::{Steady, Summaries, judge_lanes_of};
 use super::views::JobRow;
 use super::workload::Status;
 
@@ -18,7 +19,7 @@ const SAMPLES: usize = 10;
 struct Answers {
     states: BTreeMap<PendingState, BTreeSet<i64>>,
     /// `None` means that not all groups were read.
-    in_groups: Option<Vec<i64>>,
+    groups: Option<Vec<(FailureGroup, Vec<i64>)>>,
     lane: Option<(String, BTreeSet<i64>)>,
     timelines: BTreeMap<i64, Timeline>,
 }
@@ -26,6 +27,7 @@ struct Answers {
 pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
     let before = stage.look(true)?;
     let answers = ask_all(stage, &before.jobs)?;
+    let summaries = Summaries::ask(stage, &before.jobs)?;
     let (after, ended) = (stage.look(true)?, now());
     let facts = |job: &JobRow| (job.status, job.runs, job.failures, job.due, job.finished);
     let is_same = |job: &&JobRow| after.job(job.id).is_some_and(|it| facts(it) == facts(job));
@@ -33,6 +35,13 @@ pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
         let wrong = judge(stage, job, &answers);
         stage.history().breaches.extend(wrong.map(|what| Check::Answers.of(job.id, what)));
     }
+    let has_same_family =
+        |job: &&JobRow| after.job(job.id).is_some_and(|it| (it.parent, it.children) == (job.parent, job.children));
+    let steady: Steady<'_> =
+        before.jobs.iter().filter(is_same).filter(has_same_family).map(|job| (job.id, job)).collect();
+    let mut wrong = summaries.judge(&stage.history(), &steady, &answers.states[&PendingState::Retrying]);
+    wrong.extend(answers.groups.iter().flatten().filter_map(|(group, jobs)| judge_lanes_of(group, jobs, &steady)));
+    stage.history().breaches.extend(wrong);
     for job in stage.views.missing_in_demand()? {
         stage.history().breaches.push(Check::Answers.of(job, "it needs a worker, but the demand is too low"));
     }
@@ -53,14 +62,14 @@ fn listed(stage: &Stage<'_>, filter: JobFilter) -> Outcomes<Vec<i64>> {
 }
 
 fn ask_all(stage: &Stage<'_>, jobs: &[JobRow]) -> Outcomes<Answers> {
-    let mut answers = Answers { states: BTreeMap::new(), in_groups: None, lane: None, timelines: BTreeMap::new() };
+    let mut answers = Answers { states: BTreeMap::new(), groups: None, lane: None, timelines: BTreeMap::new() };
     for &state in PendingState::ALL {
         answers.states.insert(state, listed(stage, JobFilter::new().state(state))?.into_iter().collect());
     }
     let failures = ask!(stage.queue, failures())?;
     if failures.is_complete && failures.groups.len() <= SAMPLES {
         let ids = failures.groups.iter().map(|group| listed(stage, group.filter())).collect::<Outcomes<Vec<_>>>()?;
-        answers.in_groups = Some(ids.concat());
+        answers.groups = Some(failures.groups.into_iter().zip(ids).collect());
     }
     if let Some(lane) = jobs.iter().rev().find_map(|job| job.lane.clone()) {
         let (mut next, mut found) = (Some(Search::new(&lane).without_payloads().limit(1_000)), BTreeSet::new());
@@ -92,7 +101,8 @@ fn judge(stage: &Stage<'_>, job: &JobRow, answers: &Answers) -> Option<String> {
     if states.len() != usize::from(is_pending) || is_pending && (has_failed && !is_retrying || has_not_run) {
         return Some(format!("it is {:?} after {last_end:?}, and listed as {states:?}", job.status));
     }
-    let groups = answers.in_groups.as_ref().map(|ids| ids.iter().filter(|id| **id == job.id).count());
+    let groups =
+        answers.groups.as_ref().map(|all| all.iter().flat_map(|(_, ids)| ids).filter(|id| **id == job.id).count());
     if groups.is_some_and(|groups| groups != usize::from(is_retrying || job.status == Status::Dead)) {
         return Some(format!("it is {:?} and {states:?}, and in {groups:?} groups of failures", job.status));
     }

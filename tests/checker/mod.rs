@@ -22,6 +22,7 @@ mod workload;
 mod batches;
 mod conversations;
 mod crew;
+mod erasure;
 mod fronts;
 mod handler;
 mod inspection;
@@ -32,6 +33,7 @@ mod rest;
 mod server;
 mod signals;
 mod stage;
+mod summaries;
 mod worker;
 
 // Judging it

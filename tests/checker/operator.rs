@@ -19,7 +19,7 @@ use super::workload::{Caps, FORMER, KINDS, Kind, ScheduleCall, Status, Verb, ms}
 const SCHEDULE: &str = "each second";
 
 /// Filters and pauses go by the name that a job has.
-fn names(stage: &Stage<'_>, kind: Kind) -> Vec<&'static str> {
+pub(super) fn names(stage: &Stage<'_>, kind: Kind) -> Vec<&'static str> {
     stage.history().setup.names.map_or(Names::Current, |_| Names::Both).texts(kind)
 }
 
@@ -242,9 +242,6 @@ pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
         ask!(stage.queue, job(job.into()))?;
         ask!(stage.queue, journal(job.into(), None))?;
     }
-    ask!(stage.queue, stats())?;
-    ask!(stage.queue, stats_up_to(10))?;
-    ask!(stage.queue, lanes())?;
     ask!(stage.queue, limits())?;
     ask!(stage.queue, throughput())?;
     ask!(stage.queue, paused_kinds())?;

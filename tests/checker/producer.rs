@@ -31,7 +31,11 @@ pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
         let repeats = batch.once_key(nth).and_then(|key| {
             let has_key =
                 |it: &Enqueue| it.batch.kind == batch.kind && it.batch.once_key(it.nth).as_ref() == Some(&key);
-            history.tasks.iter().position(|it| it.job.is_some() && has_key(it) && (it.job == job || !batch.until_ended))
+            let may_be_free = |holder| batch.until_ended || history.is_kin_of_erased(holder);
+            history
+                .tasks
+                .iter()
+                .position(|it| has_key(it) && it.job.is_some_and(|holder| it.job == job || !may_be_free(holder)))
         });
         let has_met = batch.dedup_keys > 0 && repeats.is_none() && history.tasks.iter().any(|it| it.job == job);
         if has_met {

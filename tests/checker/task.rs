@@ -212,6 +212,6 @@ impl Batch {
 
 const PRIORITIES: [Priority; 3] = [Priority::High, Priority::Normal, Priority::Low];
 
-fn lane_named(name: &str) -> Lane {
+pub(super) fn lane_named(name: &str) -> Lane {
     name.strip_prefix("/customer/").map_or(Lane::new(name), |it| Lane::shared("customer", it))
 }

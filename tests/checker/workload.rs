@@ -140,6 +140,7 @@ pub(super) enum Action {
     Lift,
     /// Deletes all jobs with this status, however young they are.
     Cleanup(Status),
+    Erase(Erase),
     RecoverStale,
     /// Makes each call that only reads.
     Inspect,
@@ -183,6 +184,33 @@ pub(super) enum Verb {
     Retry,
     RunNow,
     Delete,
+}
+
+/// The erasure of a lane. It is always brought to its end.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Erase {
+    pub(super) lane: String,
+    /// `None` means all kinds.
+    pub(super) of_kind: Option<Kind>,
+    /// How long it waits for running jobs.
+    pub(super) patience: u64,
+    /// A dry run comes first.
+    pub(super) previews: bool,
+    pub(super) stop: Option<Stop>,
+    /// These tasks are enqueued during the interruption.
+    pub(super) meanwhile: Option<Batch>,
+    /// After the interruption it goes on where it was, instead of beginning again.
+    pub(super) resumes: bool,
+}
+
+/// Where an erasure is interrupted.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Stop {
+    /// When it has told its progress so often.
+    AfterCalls(usize),
+    /// When only the limits and cooldowns are left.
+    BeforeRules,
 }
 
 /// How signals are sent.
@@ -439,7 +467,7 @@ impl Action {
 
 fn brief(value: Value) -> Value {
     let is_default = |name: &str, value: &Value| match name {
-        "per_lane" | "in_all" | "start_within" | "overlaps" => value.is_null(),
+        "per_lane" | "in_all" | "start_within" | "overlaps" | "of_kind" => value.is_null(),
         _ => name.starts_with(char::is_lowercase) && [json!(null), json!(false), json!(0), json!([])].contains(value),
     };
     match value {
@@ -448,6 +476,17 @@ fn brief(value: Value) -> Value {
             fields.into_iter().filter(|(name, it)| !is_default(name, it)).map(|(name, it)| (name, brief(it))).collect()
         }
         other => other,
+    }
+}
+
+impl Erase {
+    pub(super) fn covers(&self, kind: Kind, lane: &Option<String>) -> bool {
+        lane.as_ref() == Some(&self.lane) && self.of_kind.is_none_or(|it| it == kind)
+    }
+
+    /// True if it may remove the rate history and the cooldown that count for this job. The kinds of a shared lane have them together.
+    pub(super) fn may_reset(&self, kind: Kind, lane: &Option<String>) -> bool {
+        self.covers(kind, lane) || lane.as_ref() == Some(&self.lane) && is_shared(&self.lane)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Makes the workload of a seed.
 
 mod changes;
+mod erasures;
 mod long_lived;
 mod outages;
 mod renames;
@@ -25,7 +26,8 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     let (mut dice, mut variations) = (Dice::new(seed), Dice::new(!seed));
     let mut changes = Dice::new(seed.rotate_left(32) ^ 1);
     let mut long_lived = Dice::new(seed.rotate_left(16) ^ 2);
-    let on = switch_on(&mut dice, &mut variations, &mut changes, &mut long_lived);
+    let mut erasures = Dice::new(seed.rotate_left(48) ^ 3);
+    let on = switch_on([&mut dice, &mut variations, &mut changes, &mut long_lived, &mut erasures]);
     let kinds = dice.pick(&[1, 1, 2, KINDS.len()]);
     let mut generator = Generator { dice, on, used: Features::new(), kinds };
     let mut workload = generator.workload();
@@ -35,6 +37,8 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     generator.add_changes(&mut workload);
     generator.dice = long_lived;
     generator.add_long_lived(&mut workload);
+    generator.dice = erasures;
+    generator.add_erasure(&mut workload);
     (workload, generator.used)
 }
 

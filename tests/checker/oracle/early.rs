@@ -72,7 +72,9 @@ fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) 
         let resumes = |it: &Action| matches!(it, Action::ResumeLane(kind, lane) if *kind == dead.kind && dead.claim.lane.as_ref() == Some(lane));
         let decides = |verb| history.calls_for(verb, dead.kind, dead.job).any(|call| call.ended > dead.began);
         if !(history.has_since(dead.began, resumes) || decides(Verb::Requeue) || decides(Verb::Delete)) {
-            let next = under_stop.iter().find(|run| run.claim.at > dead.began && history.had_to_count(run, dead));
+            let erased = history.erasures.iter().find(|log| log.jobs.contains(&dead.job)).map(|log| log.time.start);
+            let is_stopped = |run: &Run| run.claim.at > dead.began && erased.is_none_or(|it| run.began < it);
+            let next = under_stop.iter().find(|run| is_stopped(run) && history.had_to_count(run, dead));
             found.extend(
                 next.map(|run| Check::StoppedLane.of(dead.job, format!("it is dead, and job {} began", run.job))),
             );

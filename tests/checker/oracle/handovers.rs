@@ -70,7 +70,7 @@ pub(super) fn judge_end(history: &History, last: &Snapshot, found: &mut Vec<Brea
         let may_end_unrun = history.calls.iter().any(|call| call.verb == Verb::Cancel && call.kind == run.kind)
             || history.setup.retries.attempts.is_some() && history.has_outages();
         let is_gone = may_be_deleted && (may_end_unrun || history.runs.values().any(|it| follows(it.origin)));
-        if !is_gone && !last.jobs.iter().any(|job| follows(job.origin)) {
+        if !is_gone && !history.is_kin_of_erased(run.job) && !last.jobs.iter().any(|job| follows(job.origin)) {
             found.push(Check::Handover.of(run.job, format!("run {} has continued, and has no successor", run.number)));
         }
     }

@@ -1,6 +1,6 @@
 //! Nothing exceeds a limit. While limits change, a claim may follow the old ones or the new ones.
 
-use super::history::{History, Run, group};
+use super::history::{ErasureLog, History, Run, group};
 use super::task::Origin;
 use super::views::{JobRow, Snapshot};
 use super::workload::{Caps, Rate, Verb, is_shared, ms};
@@ -67,9 +67,12 @@ fn rate(history: &History, runs: &[&Run], scope: &str, limit: fn(&Caps) -> Optio
             policies.all(|it| it.rates(&run.claim.lane, limit).contains(&rate))
                 && window.iter().all(|it| history.had_to_count(run, it))
         };
-        window
-            .iter()
-            .all(has_stayed)
+        let forgets = |log: &ErasureLog| {
+            log.erase.may_reset(first.kind, &first.claim.lane)
+                && log.time.end > first.claim.at
+                && log.time.start < last.began
+        };
+        (window.iter().all(has_stayed) && !(scope == "lane" && history.erasures.iter().any(forgets)))
             .then(|| Check::Rate.of(last.job, format!("one start too many for {rate:?} of its {scope}")))
     })
 }

@@ -5,7 +5,7 @@ use venturi::JournalEvent;
 use super::history::{History, Line, Run, group};
 use super::task::{Origin, float};
 use super::views::{JobRow, Snapshot};
-use super::workload::{Batch, Kind, Merging, NEVER, Op, Race, Status, Verb, ms};
+use super::workload::{Batch, Erase, Kind, Merging, NEVER, Op, Race, Status, Verb, ms};
 use super::{Breach, Check, Debt, LONG_PATIENCE, handovers};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
@@ -131,7 +131,14 @@ fn end_has_cause(history: &History, job: &JobRow) -> Option<Breach> {
         (Status::Dead, _) if children().next().is_some() => {
             let is_deleted =
                 |batch: &Batch| history.calls.iter().any(|it| it.verb == Verb::Delete && it.kind == batch.kind);
-            (Check::ChildrenKept, children().any(is_deleted))
+            // An erasure keeps the children of an unfinished parent, so only a requeued one may miss them.
+            let is_erased = |batch: &Batch| {
+                let has_child_in =
+                    |erase: &Erase| (0..batch.count).any(|nth| erase.covers(batch.kind, &batch.lane(nth)));
+                run.is_some_and(|run| run.claim.requeues > 0)
+                    && (history.was_erased(job.id) || history.erasures.iter().any(|log| has_child_in(&log.erase)))
+            };
+            (Check::ChildrenKept, children().any(|batch| is_deleted(batch) || is_erased(batch)))
         }
         (Status::Dead, Some(Op::ContinueAs(_))) => (Check::EndHasCause, job.origin.parent().is_some()),
         (Status::Dead, op) => (Check::EndHasCause, op == Some(&Op::Die)),
@@ -157,6 +164,7 @@ fn family_is_shown(history: &History, job: &JobRow) -> Option<Breach> {
 fn may_be_cancelled(history: &History, kind: Kind, job: i64, origin: Origin) -> bool {
     let may_expire = |batch: &Batch| batch.start_within.is_some_and(|time| time < NEVER);
     history.was_called(Verb::Cancel, kind, job)
+        || history.was_erased(job)
         || match origin {
             Origin::Producer(task) if !history.merged.contains(&job) => may_expire(&history.tasks[task].batch),
             Origin::Producer(_) => history.tasks.iter().any(|it| it.job == Some(job) && may_expire(&it.batch)),
@@ -184,7 +192,8 @@ fn tasks_have_run(history: &History, last: &Snapshot, found: &mut Vec<Breach>) {
         {
             found.push(Check::TaskRuns.of(job, format!("task {number} has not run to its end")));
         }
-        if last.job(job).is_none() && !has_retention && !history.was_called(Verb::Delete, kind, job) {
+        let may_be_deleted = || has_retention || history.was_called(Verb::Delete, kind, job) || history.was_erased(job);
+        if last.job(job).is_none() && !may_be_deleted() {
             found.push(Check::EndsOnce.of(job, "it has vanished"));
         }
     }
@@ -197,7 +206,9 @@ fn times_have_jobs(history: &History, last: &Snapshot, found: &mut Vec<Breach>) 
     }
     let log = &history.schedule;
     let counts = |job: &JobRow| {
-        matches!(job.origin, Origin::Schedule(nth) if log.overlaps[nth]) && !log.by_hand.contains(&job.id)
+        matches!(job.origin, Origin::Schedule(nth) if log.overlaps[nth])
+            && !log.by_hand.contains(&job.id)
+            && !history.was_erased(job.id)
     };
     for pair in group(&last.jobs, |job| counts(job).then_some(job.origin)).values().flat_map(|jobs| jobs.windows(2)) {
         let (from, to) = (pair[0].created, pair[1].created);

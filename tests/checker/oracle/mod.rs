@@ -1,6 +1,6 @@
 //! The seven rules, each in its file. `steps.rs` and `waits.rs` apply them to workflows, `retries.rs` and `cooldowns.rs` to
 //! failures, `keys.rs` to debounced and unique jobs, `priorities.rs` and `shares.rs` to priorities, and `batches.rs` to batch handlers.
-//! `handovers.rs`, `messages.rs` and `in_a_row.rs` apply them to long-lived jobs.
+//! `handovers.rs`, `messages.rs` and `in_a_row.rs` apply them to long-lived jobs, and `erasures.rs` to erased lanes.
 //! The oracle knows the documents, and shares no code with the product.
 //!
 //! A [`Breach`] is wrong however slow the machine is. A [`Debt`] is only wrong if it stays.
@@ -10,6 +10,7 @@ mod cancelled;
 mod cooldowns;
 mod cost;
 mod early;
+mod erasures;
 mod handovers;
 mod in_a_row;
 mod keys;
@@ -28,6 +29,7 @@ mod waits;
 use std::fmt;
 
 pub(super) use self::cost::judge_idle;
+pub(super) use self::erasures::{ErasureSeen, judge_bystanders};
 pub(super) use self::in_a_row::may_be_told_last;
 pub(super) use self::messages::judge_unread;
 pub(super) use self::retries::judge_follow_ups;
@@ -57,12 +59,12 @@ macro_rules! rules {
 rules! {
     "Nothing is lost": TaskRuns EndsOnce EndHasCause ChildrenKept RunRecorded ClaimEnds ListedOnce SignalArrives TimeHasJob
         CarryKept MergeKept ScheduleKept SignalAnswer StepFinishes Attempts FamilyShown FollowUp OwnOutcome Answers
-        Handover;
+        Handover Bystander;
     "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
     "Nothing is early": DueTime RetryAfter Cooldown Debounce Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
     "Nothing exceeds a limit": Width Rate Slots BatchSize Paused Overlap;
     "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn Share;
-    "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family;
+    "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family Erased;
     "Nothing costs more than its work": Runs Statements Rows Buffers Idle;
     "No call or statement fails": NoError;
 }
@@ -101,6 +103,7 @@ pub(super) fn judge(history: &History) -> Vec<Breach> {
         handovers::judge,
         messages::judge,
         in_a_row::judge,
+        erasures::judge,
     ];
     let mut found = Vec::new();
     rules.iter().for_each(|rule| rule(history, &mut found));

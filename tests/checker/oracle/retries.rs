@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use venturi::JournalEvent;
 
+use super::erasures::is_cancelled_by_erasure;
 use super::history::{History, Run, group};
 use super::task::Obituary;
 use super::views::Snapshot;
@@ -56,13 +57,13 @@ pub(in super::super) fn judge_follow_ups(
     let mut found = Vec::new();
     for job in &last.jobs {
         let told = by_job.get(&job.id).map_or(&[][..], Vec::as_slice);
-        let is_due =
-            job.status == Status::Dead && retries.on_dead || job.status == Status::Cancelled && retries.on_cancel;
+        let is_due = job.status == Status::Dead && retries.on_dead
+            || job.status == Status::Cancelled && retries.on_cancel && !is_cancelled_by_erasure(job);
         let revived = usize::try_from(revivals.get(&job.id).copied().unwrap_or(0)).unwrap_or(0);
         let most = usize::from(is_due) + if retries.on_dead { revived } else { 0 };
-        // The policy is certainly stored when a job with that name has begun.
+        // The policy is certainly stored when a job with that name has begun. An erasure may have deleted the follow-ups.
         let stored = first_claims.get(&(job.kind, job.name)).copied().flatten();
-        let is_known = |time| stored.is_some_and(|stored| stored < time);
+        let is_known = |time| stored.is_some_and(|stored| stored < time) && !history.is_kin_of_erased(job.id);
         let is_owed = is_due && job.finished.is_some_and(is_known);
         let least = if retries.on_cancel && is_known(job.created) { most } else { is_owed.into() };
         let fits = |it: &&Obituary| {

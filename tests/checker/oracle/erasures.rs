@@ -1,0 +1,175 @@
+//! An erasure removes the jobs that belong to its lane or names them as left, and touches no other job.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use venturi::{Erased, Leftover};
+
+use super::history::{ErasureLog, History, Run, Time};
+use super::views::{JobRow, Snapshot};
+use super::workload::{Erase, Kind, Status};
+use super::{Breach, Check};
+
+/// The note of a pending job that an erasure has cancelled.
+const BY_ERASURE: &str = "by erase_lane";
+
+/// An erasure from its first call to the end of its last one.
+pub(in super::super) struct ErasureSeen {
+    pub(in super::super) erase: Erase,
+    pub(in super::super) time: Range<Time>,
+    pub(in super::super) before: Snapshot,
+    /// During its interruption.
+    pub(in super::super) between: Option<Snapshot>,
+    pub(in super::super) after: Snapshot,
+    /// The jobs that have a follow-up afterwards.
+    pub(in super::super) followed: BTreeSet<i64>,
+    pub(in super::super) erased: Erased,
+    /// How many jobs its calls have said that they deleted.
+    pub(in super::super) deleted: u64,
+}
+
+/// A job, whether it counts by itself, and the jobs through which it counts otherwise.
+type Link = (i64, bool, [Option<i64>; 2]);
+
+pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
+    for log in &history.erasures {
+        let late = log.gone.iter().flat_map(|job| history.runs_of(*job)).find(|run| run.began > log.time.end);
+        found.extend(late.map(|run| Check::NoRun.of(run.job, format!("run {} began after its erasure", run.number))));
+        let mut later = history.tasks.iter().filter(|task| task.began > log.time.end);
+        let stale = later.find_map(|task| task.job.filter(|job| log.keyless.contains(job)));
+        found.extend(stale.map(|job| Check::Erased.of(job, "it is erased, and yet its key has dropped a task")));
+    }
+}
+
+/// Between these looks, an erasure has neither cancelled nor deleted a job other than its `members`.
+pub(in super::super) fn judge_bystanders(
+    history: &History,
+    before: &Snapshot,
+    after: &Snapshot,
+    members: &BTreeSet<i64>,
+) -> Vec<Breach> {
+    let has_retention = history.has_retention();
+    let judge = |job: &JobRow| match after.job(job.id) {
+        None if !has_retention => Some(Check::Bystander.of(job.id, "it has vanished during an erasure")),
+        // Workers finish what an earlier erasure has begun with a locked child.
+        Some(now) if is_cancelled_by_erasure(now) && !history.was_erased(job.id) => {
+            Some(Check::Bystander.of(job.id, "an erasure has cancelled it"))
+        }
+        _ => None,
+    };
+    before.jobs.iter().filter(|job| !members.contains(&job.id)).filter_map(judge).collect()
+}
+
+pub(super) fn is_cancelled_by_erasure(job: &JobRow) -> bool {
+    job.status == Status::Cancelled && job.note == BY_ERASURE
+}
+
+impl ErasureSeen {
+    pub(in super::super) fn log(&self, history: &History) -> ErasureLog {
+        let rows = || [&self.before, &self.after].into_iter().chain(&self.between).flat_map(|it| &it.jobs);
+        let of_rows = || rows().map(|job| self.link(job.id, job.kind, &job.lane, [job.parent, job.origin.parent()]));
+        let of_run = |run: &Run| self.link(run.job, run.kind, &run.claim.lane, [run.origin.parent(), None]);
+        let of_tasks = |since: Time| {
+            let tasks = history.tasks.iter().filter(move |task| task.began >= since && task.repeats.is_none());
+            tasks.filter_map(|it| Some(self.link(it.job?, it.batch.kind, &it.batch.lane(it.nth), [None, None])))
+        };
+        let recent = history.runs.values().filter(|run| run.began >= self.before.at).map(of_run);
+        let jobs = closure(of_rows().chain(recent).chain(of_tasks(self.time.start)));
+        let kin = closure(of_rows().chain(history.runs.values().map(of_run)).chain(of_tasks(Time::UNIX_EPOCH)));
+        let (mut gone, mut keyless) = (BTreeSet::new(), BTreeSet::new());
+        if self.erased.is_complete() {
+            gone = self.with_heirs(history, &self.owed(history));
+            // A merge may have taken a key to the job of another lane.
+            let earlier = history.tasks.iter().filter(|it| it.ended < self.time.start && it.repeats.is_none());
+            let own = earlier.filter(|it| self.erase.covers(it.batch.kind, &it.batch.lane(it.nth)));
+            keyless.extend(own.filter_map(|task| task.job).filter(|job| !history.merged.contains(job)));
+        }
+        ErasureLog { erase: self.erase.clone(), time: self.time.clone(), jobs, kin, gone, keyless }
+    }
+
+    pub(in super::super) fn judge(&self, history: &History, log: &ErasureLog) -> Vec<Breach> {
+        let Self { before, after, erased, .. } = self;
+        let mut found = judge_bystanders(history, before, after, &log.jobs);
+        let named = BTreeSet::from_iter(erased.left.iter().filter_map(job_of));
+        let owed = &self.owed(history) | &log.gone;
+        let unnamed =
+            Vec::from_iter(after.jobs.iter().filter(|job| owed.contains(&job.id) && !named.contains(&job.id)));
+        if let Some(job) = unnamed.first().filter(|_| unnamed.len() as u64 > erased.more_left) {
+            found.push(Check::Erased.of(job.id, format!("it is left as {:?}, and not named: {erased:?}", job.status)));
+        }
+        if let Some(job) = log.gone.intersection(&self.followed).next() {
+            found.push(Check::Erased.of(*job, "it is erased, but its follow-up is left"));
+        }
+        found.extend(erased.left.iter().filter_map(|leftover| self.has_a_cause(leftover)));
+        let vanished = before.jobs.iter().filter(|job| after.job(job.id).is_none()).count() as u64;
+        if !erased.is_finished() || !history.has_retention() && vanished > self.deleted {
+            found.push(Check::Answers.broken(format!("{vanished} jobs have vanished, and the answer is {erased:?}")));
+        }
+        found
+    }
+
+    /// The jobs that belonged to the lane before the call. If retention may delete a parent first, nothing shows whose its children are.
+    fn owed(&self, history: &History) -> BTreeSet<i64> {
+        let members = |snapshot: &Snapshot| {
+            closure(snapshot.jobs.iter().map(|job| self.link(job.id, job.kind, &job.lane, [job.parent, None])))
+        };
+        let mut owed = members(&self.before);
+        if history.has_retention() {
+            let still = members(&self.after);
+            let has_lane = |job: &JobRow| self.erase.covers(job.kind, &job.lane);
+            owed.retain(|job| still.contains(job) || self.before.job(*job).is_some_and(has_lane));
+        }
+        owed
+    }
+
+    /// Adds the successors and the children that these jobs have got during the call.
+    fn with_heirs(&self, history: &History, jobs: &BTreeSet<i64>) -> BTreeSet<i64> {
+        let rows = self.after.jobs.iter().map(|job| (job.id, job.origin));
+        let all = rows.chain(history.runs.values().map(|run| (run.job, run.origin)));
+        let newest = self.before.jobs.last().map_or(0, |job| job.id);
+        let has_retention = history.has_retention();
+        let heirs = all
+            .filter(|(job, _)| *job > newest)
+            .map(|(job, origin)| (job, false, [origin.predecessor(), origin.parent().filter(|_| !has_retention)]));
+        closure(jobs.iter().map(|job| (*job, true, [None, None])).chain(heirs))
+    }
+
+    /// Only the thread that erases requeues jobs, so a job that had ended can neither run nor need its child.
+    fn has_a_cause(&self, leftover: &Leftover) -> Option<Breach> {
+        let cause = match leftover {
+            Leftover::Running(job) | Leftover::NeededByParent { parent: job, .. } => self.before.job(job.get())?,
+            _ => return None,
+        };
+        cause.finished.map(|_| Check::Answers.of(cause.id, format!("it had ended, and the erasure says {leftover:?}")))
+    }
+
+    fn link(&self, job: i64, kind: Kind, lane: &Option<String>, parents: [Option<i64>; 2]) -> Link {
+        (job, self.erase.covers(kind, lane), parents)
+    }
+}
+
+fn job_of(leftover: &Leftover) -> Option<i64> {
+    match leftover {
+        Leftover::Running(job)
+        | Leftover::Locked(job)
+        | Leftover::ParentOfLeftover(job)
+        | Leftover::NeededByParent { job, .. } => Some(job.get()),
+        _ => None,
+    }
+}
+
+/// The jobs that count by themselves, and all that lead to them.
+fn closure(links: impl Iterator<Item = Link>) -> BTreeSet<i64> {
+    let (links, mut jobs) = (Vec::from_iter(links), BTreeSet::new());
+    loop {
+        let known = jobs.len();
+        for (job, counts, others) in &links {
+            if *counts || others.iter().flatten().any(|other| jobs.contains(other)) {
+                jobs.insert(*job);
+            }
+        }
+        if jobs.len() == known {
+            return jobs;
+        }
+    }
+}
