@@ -213,7 +213,7 @@ pub use features::retry::outcomes::{RetriedAll, RetryOutcome};
 #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
 pub use features::schedule::{Missed, Overlap, Schedule, ScheduleBuilder, ScheduleChange, ScheduleInfo};
 pub use features::throughput::histogram::Histogram;
-pub use features::throughput::timings::{KindTimings, Timing};
+pub use features::throughput::timings::{KindTimings, TimedRuns};
 pub use features::workflow::recipient::Recipient;
 pub use features::workflow::requeue::{RequeueOptions, RequeuedWorkflow};
 pub use handler::batch::BatchJob;

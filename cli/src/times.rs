@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json};
 use venturi::blocking::Queue;
-use venturi::{Histogram, KindTimings, Timing};
+use venturi::{Histogram, KindTimings, TimedRuns};
 
 use crate::answer::{Answer, Table, answer};
 use crate::args::Times;
@@ -69,7 +69,7 @@ fn minute(at: SystemTime) -> String {
     instant(at).replace('T', " ").chars().take("2027-01-01 14:05".len()).collect()
 }
 
-fn cells(it: &Timing) -> Vec<String> {
+fn cells(it: &TimedRuns) -> Vec<String> {
     let times = [it.run_times.median(), it.run_times.p95(), it.waits.median(), it.waits.p95()];
     [it.run_times.count().to_string()].into_iter().chain(times.map(length)).collect()
 }
@@ -86,7 +86,7 @@ fn length(time: Option<Duration>) -> String {
 
 fn document(it: &KindTimings, slowdown: Option<f64>) -> Value {
     let seconds = |times: &Histogram| json!({ "median": times.median().map(|it| it.as_secs_f64()), "p95": times.p95().map(|it| it.as_secs_f64()) });
-    let timing = |it: &Timing| {
+    let timing = |it: &TimedRuns| {
         json!({
             "since": instant(it.since), "runs": it.run_times.count(),
             "run_seconds": seconds(&it.run_times), "wait_seconds": seconds(&it.waits),

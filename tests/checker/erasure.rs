@@ -31,12 +31,16 @@ pub(super) fn erase(stage: &mut Stage<'_>, crew: &mut Crew, erase: &Erase) -> Ou
     let lane = Some(erase.lane.clone());
     let has_limit = |kind: &usize| stage.history().policies[*kind].current().set.contains_key(&lane);
     let limited = Vec::from_iter((0..KINDS.len()).filter(|kind| erase.covers(*kind, &lane)).filter(has_limit));
+    let earlier = Vec::from_iter(limited.iter().map(|kind| stage.history().policies[*kind].current().clone()));
     for &kind in &limited {
         stage.history().policies[kind].begin_change(|it| _ = (it.set.remove(&lane), it.set_twice.remove(&lane)));
     }
     erase_and_judge(stage, erase)?;
-    limited.into_iter().try_for_each(|kind| stage.change_policy(kind, |_| {}, || Ok(())))?;
-    rules_are_gone(stage, erase, has_schedule)?;
+    let keeps_rules = stage.history().erasures.last().is_some_and(|log| log.keeps_rules);
+    for (kind, earlier) in limited.iter().zip(earlier) {
+        stage.change_policy(*kind, |it| _ = keeps_rules.then(|| *it = earlier), || Ok(()))?;
+    }
+    judge_rules(stage, erase, has_schedule, keeps_rules && !limited.is_empty())?;
     if has_schedule {
         // Otherwise the next worker would bring a declared one back.
         operator::schedule(stage, crew, &ScheduleCall::Remove)?;
@@ -94,12 +98,13 @@ fn call(stage: &Stage<'_>, options: Erasure, stop: Option<Stop>) -> Outcomes<Era
     Ok(ask!(stage.queue, erase_lane_with(options, progress))?)
 }
 
-/// The lane's limits and its schedule are gone, and the schedule of another lane is not.
-fn rules_are_gone(stage: &Stage<'_>, erase: &Erase, has_schedule: bool) -> Outcomes {
+/// The lane's limits are gone unless jobs are left. Its schedule is gone, and that of another lane is not.
+fn judge_rules(stage: &Stage<'_>, erase: &Erase, has_schedule: bool, keeps_limits: bool) -> Outcomes {
     let (limits, schedules) = (ask!(stage.queue, limits())?, ask!(stage.queue, schedules())?);
     let mut history = stage.history();
-    if let Some(limit) = limits.iter().find(|it| it.kind.parse().is_ok_and(|kind| erase.covers(kind, &it.lane))) {
-        history.breaches.push(Check::Erased.broken(format!("the erasure has left {limit:?}")));
+    let limit = limits.iter().find(|it| it.kind.parse().is_ok_and(|kind| erase.covers(kind, &it.lane)));
+    if limit.is_some() != keeps_limits {
+        history.breaches.push(Check::Erased.broken(format!("of the lane's limits, the erasure has left {limit:?}")));
     }
     if history.schedule.exists && schedules.is_empty() != has_schedule {
         let check = if has_schedule { Check::Erased } else { Check::Bystander };

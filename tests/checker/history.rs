@@ -160,6 +160,8 @@ pub(super) struct Cooldown {
 pub(super) struct ErasureLog {
     pub(super) erase: Erase,
     pub(super) time: Range<Time>,
+    /// It has left jobs, so the lane keeps its limits, cooldowns and recent starts.
+    pub(super) keeps_rules: bool,
     /// The jobs that it may have cancelled or deleted.
     pub(super) jobs: BTreeSet<i64>,
     /// The jobs that have ever belonged to the lane. It may have deleted their keys, follow-ups and successors.

@@ -441,4 +441,12 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Enqueue": {"count": 1, "program": [{"Fail": 1}, {"Step": 0}, {"GateInRun": 2}]}},
                 "Rest", {"Kill": 0}, "Rest"]}"#,
     ),
+    (
+        "a dead job that an erasure leaves does not stop its resumed lane again",
+        r#"{"setup": {"declared": [{"ordered": true, "stops": true}, {}, {}]}, "workers": [{"kinds": [0, 1], "slots": 4}],
+            "actions": [{"Enqueue": {"kind": 1, "count": 1, "program": [{"Children": {"count": 1, "lanes": 1, "program": ["Die"]}},
+                    {"Sleep": 3600000}]}},
+                "Rest", {"ResumeLane": [0, "0"]}, {"Enqueue": {"count": 1, "lanes": 1}}, "Rest",
+                {"Erase": {"lane": "0"}}, {"Enqueue": {"count": 1, "lanes": 1}}, "Rest"]}"#,
+    ),
 ];

@@ -364,6 +364,7 @@ fn both_queues_have_the_same_methods_with_the_same_documents() {
         "as_user",
         "job",
         "jobs",
+        "erase_lane",
         "set_limits",
         "retry",
         "if_still",

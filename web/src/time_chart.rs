@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use maud::{Markup, html};
-use venturi::{Histogram, KindTimings, Timing};
+use venturi::{Histogram, KindTimings, TimedRuns};
 
 use crate::chart::Period;
 use crate::text::{length, number};
@@ -19,7 +19,7 @@ pub(crate) enum Measure {
 }
 
 impl Measure {
-    fn of(self, timing: &Timing) -> &Histogram {
+    fn of(self, timing: &TimedRuns) -> &Histogram {
         match self {
             Self::RunTime => &timing.run_times,
             Self::Wait => &timing.waits,
@@ -86,13 +86,13 @@ impl<'a> TimeChart<'a> {
         }
     }
 
-    fn words(&self, timing: &Timing) -> String {
+    fn words(&self, timing: &TimedRuns) -> String {
         let times = self.measure.of(timing);
         let [median, p95] = [times.median(), times.p95()].map(|time| length(time.unwrap_or_default()));
         format!("median {median}, p95 {p95}, {} runs", number(times.count()))
     }
 
-    fn tooltip(&self, part: &Timing) -> Markup {
+    fn tooltip(&self, part: &TimedRuns) -> Markup {
         html! {
             rect x=(format!("{:.1}", self.x(part.since))) y="0" width=(self.part_width()) height=(HEIGHT) {
                 title { (minute(part.since)) ": " (self.words(part)) }

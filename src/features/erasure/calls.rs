@@ -84,8 +84,15 @@ impl Eraser<'_> {
         Ok(())
     }
 
+    /// The jobs that are left may still run, or stop their lane. So they keep its rules.
     async fn erase_rules(&mut self) -> Result<(), Error> {
-        if !self.is_dry {
+        if self.done.has_jobs_left() {
+            let rules = self.queue.run(LaneRules(self.target.clone())).await?;
+            (self.done.limits, self.done.cooldowns) = (0, 0);
+            if rules.limits + rules.cooldowns > 0 {
+                self.done.leave(Leftover::Rules);
+            }
+        } else if !self.is_dry {
             let rules = self.queue.run(ForgetLane(self.target.clone())).await?;
             self.done.add_rules(rules);
         }

@@ -41,7 +41,7 @@ pub struct Erased {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Leftover {
-    /// This job was asked to end, but still runs. If its worker was killed, it ends with its lease.
+    /// This job still runs. If its worker was killed, it ends with its lease.
     Running(JobId),
     /// Another transaction holds the row of this job, or has just changed it.
     Locked(JobId),
@@ -60,6 +60,8 @@ pub enum Leftover {
     DeclaredSchedule(String),
     /// New jobs of the lane came as fast as they were erased.
     NewJobs,
+    /// The limits and cooldowns of the lane stay as long as one of its jobs does.
+    Rules,
 }
 
 impl Erased {
@@ -107,6 +109,10 @@ impl Erased {
         }
     }
 
+    pub(super) fn has_jobs_left(&self) -> bool {
+        self.more_left > 0 || self.left.iter().any(|leftover| !matches!(leftover, Leftover::DeclaredSchedule(_)))
+    }
+
     /// The next round looks at these jobs again.
     pub(super) fn forget_left_jobs(&mut self) {
         self.left.retain(|leftover| leftover.job().is_none());
@@ -120,7 +126,7 @@ impl Leftover {
             Self::Running(job) | Self::Locked(job) | Self::NeededByParent { job, .. } | Self::ParentOfLeftover(job) => {
                 Some(*job)
             }
-            Self::DeclaredSchedule(_) | Self::NewJobs => None,
+            Self::DeclaredSchedule(_) | Self::NewJobs | Self::Rules => None,
         }
     }
 }
@@ -154,6 +160,7 @@ impl fmt::Display for Leftover {
             Self::DeclaredSchedule(name) => {
                 write!(f, "the schedule {name:?} comes back when a worker starts; remove it from the code")
             }
+            Self::Rules => write!(f, "the limits and cooldowns of the lane stay until its jobs can be erased"),
             Self::NewJobs => write!(f, "new jobs keep coming; stop what enqueues them, and erase again"),
         }
     }

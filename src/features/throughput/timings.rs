@@ -11,9 +11,9 @@ pub struct KindTimings {
     /// The kind of the jobs.
     pub kind: String,
     /// The runs of the whole hour or day.
-    pub whole: Timing,
+    pub whole: TimedRuns,
     /// Those of each minute or half hour that has any, the oldest first.
-    pub parts: Vec<Timing>,
+    pub parts: Vec<TimedRuns>,
     /// The minutes in which workers have started that went on to run this kind, the oldest first. They show deployments.
     pub worker_starts: Vec<SystemTime>,
 }
@@ -21,7 +21,7 @@ pub struct KindTimings {
 /// The runs that have ended in a span of time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Timing {
+pub struct TimedRuns {
     /// The beginning of the span, by the database's clock.
     pub since: SystemTime,
     /// From a handler's start to its end, whatever the outcome was. Each run of a workflow counts by itself.
@@ -32,11 +32,11 @@ pub struct Timing {
 
 impl KindTimings {
     pub(super) fn new(kind: String, since: SystemTime) -> Self {
-        let whole = Timing { since, run_times: Histogram::default(), waits: Histogram::default() };
+        let whole = TimedRuns { since, run_times: Histogram::default(), waits: Histogram::default() };
         Self { kind, whole, parts: Vec::new(), worker_starts: Vec::new() }
     }
 
-    pub(super) fn add(&mut self, part: Timing, worker_starts: impl IntoIterator<Item = SystemTime>) {
+    pub(super) fn add(&mut self, part: TimedRuns, worker_starts: impl IntoIterator<Item = SystemTime>) {
         self.whole.run_times.add(&part.run_times);
         self.whole.waits.add(&part.waits);
         self.parts.push(part);

@@ -22,7 +22,8 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
 
 /// The calls that may end this cooldown, and whether each certainly does. An erasure for one kind may leave that of a shared lane.
 fn lifts<'a>(history: &'a History, cooldown: &'a Cooldown) -> impl Iterator<Item = (&'a Range<Time>, bool)> {
-    let erasures = history.erasures.iter().filter(|log| log.erase.may_reset(cooldown.kind, &cooldown.lane));
+    let erasures =
+        history.erasures.iter().filter(|log| !log.keeps_rules && log.erase.may_reset(cooldown.kind, &cooldown.lane));
     let erasures = erasures.map(|log| (&log.time, log.erase.of_kind.is_none() || !is_shared(&log.erase.lane)));
     history.lifts.iter().map(|lift| (lift, true)).chain(erasures)
 }

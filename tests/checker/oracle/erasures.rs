@@ -84,7 +84,8 @@ impl ErasureSeen {
             let own = earlier.filter(|it| self.erase.covers(it.batch.kind, &it.batch.lane(it.nth)));
             keyless.extend(own.filter_map(|task| task.job).filter(|job| !history.merged.contains(job)));
         }
-        ErasureLog { erase: self.erase.clone(), time: self.time.clone(), jobs, kin, gone, keyless }
+        let keeps_rules = self.erased.left.iter().any(|it| !matches!(it, Leftover::DeclaredSchedule(_)));
+        ErasureLog { erase: self.erase.clone(), time: self.time.clone(), keeps_rules, jobs, kin, gone, keyless }
     }
 
     pub(in super::super) fn judge(&self, history: &History, log: &ErasureLog) -> Vec<Breach> {
@@ -134,10 +135,13 @@ impl ErasureSeen {
         closure(jobs.iter().map(|job| (*job, true, [None, None])).chain(heirs))
     }
 
-    /// Only the thread that erases requeues jobs, so a job that had ended can neither run nor need its child.
+    /// Only the thread that erases requeues jobs, so a job that had ended can't run, and one that had completed needs no child.
     fn has_a_cause(&self, leftover: &Leftover) -> Option<Breach> {
         let cause = match leftover {
-            Leftover::Running(job) | Leftover::NeededByParent { parent: job, .. } => self.before.job(job.get())?,
+            Leftover::Running(job) => self.before.job(job.get())?,
+            Leftover::NeededByParent { parent, .. } => {
+                self.before.job(parent.get()).filter(|it| it.status == Status::Completed)?
+            }
             _ => return None,
         };
         cause.finished.map(|_| Check::Answers.of(cause.id, format!("it had ended, and the erasure says {leftover:?}")))

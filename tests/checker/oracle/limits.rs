@@ -68,7 +68,8 @@ fn rate(history: &History, runs: &[&Run], scope: &str, limit: fn(&Caps) -> Optio
                 && window.iter().all(|it| history.had_to_count(run, it))
         };
         let forgets = |log: &ErasureLog| {
-            log.erase.may_reset(first.kind, &first.claim.lane)
+            !log.keeps_rules
+                && log.erase.may_reset(first.kind, &first.claim.lane)
                 && log.time.end > first.claim.at
                 && log.time.start < last.began
         };

@@ -204,7 +204,7 @@ fn a_job_that_does_not_end_is_named_and_keeps_the_way_to_it() {
 #[test]
 fn a_parent_of_several_tenants_keeps_its_child_until_it_has_completed_and_no_copy_afterwards() {
     on_both(|site| {
-        // The parent's payload must not have the marker, so the test swaps it in the rows of the children.
+        // The parent's payload must not have the marker, so the test puts it into the children while a limit holds them.
         let child = |lane: &str, does| (Some(lane.to_owned()), import("invoice", does));
         let nested = Does::Splits(Reports::Nothing, vec![(None, import("invoice", Does::WaitsForSignal))]);
         let children = vec![child("1", nested), child("1", Does::Dies), child("2", Does::Dies)];
@@ -227,6 +227,7 @@ fn a_parent_of_several_tenants_keeps_its_child_until_it_has_completed_and_no_cop
             .unwrap()
             .id;
         site.queue.cancel(billing).unwrap();
+        site.drain();
         assert!(is_held(Erasure::of(MARKER)), "it can be retried");
         site.queue.retry(billing).unwrap();
         site.queue.signal(waiting, "paid", &"yes").unwrap();
@@ -267,12 +268,12 @@ fn a_locked_job_and_a_schedule_of_the_code_are_named() {
         let nightly = Schedule::every("nightly", HOUR).unwrap().of(Submit::new(import("a", Does::Passes)).lane(MARKER));
         site.queue.set_schedule(&nightly).unwrap();
         site.sql("UPDATE schedule SET declared = 'code'");
+        site.queue.set_limits("import", Some(MARKER), Limits::none().per_lane(1)).unwrap();
         let mut client = site.client();
         client.batch_execute("BEGIN; SELECT FROM live FOR UPDATE").unwrap();
         let erased = erase(site, Erasure::of(MARKER).wait_at_most(Duration::from_millis(10)));
-        assert_eq!(erased.left, [Leftover::DeclaredSchedule("nightly".into()), Leftover::Locked(job)]);
+        assert_eq!(erased.left, [Leftover::DeclaredSchedule("nightly".into()), Leftover::Locked(job), Leftover::Rules]);
         client.batch_execute("ROLLBACK").unwrap();
-        // Its lane has kept its turn.
         site.drain();
         assert_eq!(site.job(job).unwrap().status, JobStatus::Completed);
     });
@@ -288,6 +289,22 @@ fn a_producer_that_goes_on_is_named_and_its_last_job_still_runs() {
         assert_eq!(ask!(site, erase_lane_with(Erasure::of(MARKER), enqueue)).unwrap().left, [Leftover::NewJobs]);
         site.drain();
         assert_eq!(site.queue.stats().unwrap().total().ready, 0);
+    });
+}
+
+#[test]
+fn a_job_that_comes_just_before_the_end_keeps_its_turn() {
+    on_both(|site| {
+        let mut job = None;
+        let enqueue = |so_far: &Erased| {
+            if so_far.to_string().contains("limits") {
+                job = Some(site.enqueue(MARKER, import(MARKER, Does::Passes)));
+            }
+            ControlFlow::Continue(())
+        };
+        ask!(site, erase_lane_with(Erasure::of(MARKER), enqueue)).unwrap();
+        site.drain();
+        assert_eq!(site.job(job.unwrap()).unwrap().status, JobStatus::Completed);
     });
 }
 

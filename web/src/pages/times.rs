@@ -3,7 +3,7 @@
 use axum::extract::Query;
 use maud::{Markup, html};
 use serde::Deserialize;
-use venturi::{Histogram, KindTimings, Timing};
+use venturi::{Histogram, KindTimings, TimedRuns};
 
 use crate::chart::Period;
 use crate::frame::Shown;
@@ -88,7 +88,7 @@ impl Kind<'_> {
 
     fn row(&self, period: Period) -> Markup {
         let timings = self.of(period);
-        let time = |label: &str, of: fn(&Timing) -> &Histogram, quantile: fn(&Histogram) -> Option<_>| {
+        let time = |label: &str, of: fn(&TimedRuns) -> &Histogram, quantile: fn(&Histogram) -> Option<_>| {
             let time = timings.and_then(|it| quantile(of(&it.whole)));
             html! { td.number data-label=(label) { @if let Some(time) = time { (length(time)) } @else { (none()) } } }
         };

@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use super::histogram::Histogram;
-use super::timings::{KindTimings, Timing};
+use super::timings::{KindTimings, TimedRuns};
 use crate::job::stats::Throughput;
 use crate::sql::prelude::*;
 
@@ -111,8 +111,11 @@ impl Operation for ReadTimings {
                 kinds.push(KindTimings::new(kind, get(row, "since")?));
             }
             let histogram = |name| get(row, name).map(Histogram::from_column);
-            let part =
-                Timing { since: get(row, "minute")?, run_times: histogram("run_times")?, waits: histogram("waits")? };
+            let part = TimedRuns {
+                since: get(row, "minute")?,
+                run_times: histogram("run_times")?,
+                waits: histogram("waits")?,
+            };
             if let Some(kind) = kinds.last_mut() {
                 kind.add(part, get::<Vec<SystemTime>>(row, "worker_starts")?);
             }
