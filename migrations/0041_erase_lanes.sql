@@ -100,7 +100,6 @@ BEGIN
     WHERE c.relnamespace = home AND c.relname = 'schedule' AND a.grantee <> c.relowner AND a.privilege_type = 'DELETE'
   LOOP
     EXECUTE format('GRANT SELECT, DELETE ON %1$s.once, %1$s.turn, %1$s.lane_change TO %2$s', home, who);
-    EXECUTE format('GRANT UPDATE ON %s.journal TO %s', home, who);
   END LOOP;
 END
 $venturi_roles$;

@@ -34,7 +34,7 @@ BEGIN
       (ARRAY['INSERT kind_state', 'UPDATE kind_state', 'DELETE kind_state'],
        ARRAY['INSERT,UPDATE,DELETE schedule', 'INSERT,UPDATE,DELETE limits', 'INSERT,UPDATE,DELETE lane',
              'INSERT,UPDATE,DELETE run_list', 'INSERT,UPDATE,DELETE rate_state',
-             'SELECT,DELETE once', 'SELECT,DELETE turn', 'SELECT,DELETE lane_change', 'UPDATE journal',
+             'SELECT,DELETE once', 'SELECT,DELETE turn', 'SELECT,DELETE lane_change',
              'INSERT,UPDATE,DELETE worker', 'INSERT,UPDATE,DELETE declaration', 'INSERT,UPDATE,DELETE policy', 'INSERT,UPDATE,DELETE shared_rule'])
     ), held AS (
       SELECT a.grantee, array_agg(a.privilege_type || ' ' || c.relname) COLLATE "default" AS privileges

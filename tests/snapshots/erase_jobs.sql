@@ -30,6 +30,13 @@ outputs AS (
   DELETE FROM "venturi".output o WHERE o.job_id = ANY (ARRAY(SELECT g.id FROM gone g))),
 entries AS (
   DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g))),
+-- A parent's journal has a copy of how its children have ended. Once it has completed, no run reads that again.
+copies AS (
+  DELETE FROM "venturi".journal e
+  WHERE e.job_id = ANY (ARRAY(
+      SELECT DISTINCT a.parent FROM asked a
+      WHERE a.id IN (SELECT g.id FROM gone g) AND (SELECT p.status FROM "venturi".finished p WHERE p.id = a.parent) = 3))
+    AND e.part_of IS NOT NULL AND left(e.attachment::text, 8) = '{"ends":'),
 earlier_outputs AS (
   DELETE FROM "venturi".output o WHERE o.job_id = ANY (ARRAY(SELECT a.id FROM asked a WHERE a.answer = 0))),
 keys AS (

@@ -40,17 +40,17 @@ BEGIN
 END
 $venturi_followed_job$;
 
--- Whether a job belongs to the lane. `outsider` is the first job from it upwards that does not, such as a parent of several customers'
--- jobs. Until that has completed, it may still read how its children have ended, also after a retry.
-CREATE OR REPLACE FUNCTION {schema}.family_in_lane(
-  job bigint, of_lane text, kinds text[], OUT belongs boolean, OUT outsider bigint, OUT has_outsider_completed boolean)
+-- Whether a job belongs to the lane. The first job from it upwards that does not may be a parent of several customers' jobs. Until that
+-- has completed, it may still read how its children have ended, also after a retry. So it is returned as `needed_by`.
+CREATE OR REPLACE FUNCTION {schema}.family_in_lane(job bigint, of_lane text, kinds text[], OUT belongs boolean, OUT needed_by bigint)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_family_in_lane$
 DECLARE
-  seen bigint[] := '{}';
-  it   record;
+  seen       bigint[] := '{}';
+  is_outside boolean := false;
+  it         record;
 BEGIN
   belongs := false;
   -- Parents that were written by hand may form a circle.
@@ -62,11 +62,16 @@ BEGIN
     END IF;
     EXIT WHEN NOT FOUND;
     IF it.lane = of_lane AND (kinds IS NULL OR it.kind = ANY (kinds)) OR of_lane = ANY (it.origins) AND has_origin(it.origins, of_lane, kinds) THEN
-      SELECT true, NULL, NULL INTO belongs, outsider, has_outsider_completed;
-      job := it.parent;
+      belongs    := true;
+      is_outside := false;
+      needed_by  := NULL;
+      job        := it.parent;
     ELSE
-      SELECT coalesce(outsider, job), coalesce(has_outsider_completed, it.has_completed) INTO outsider, has_outsider_completed;
-      job := coalesce(it.parent, CASE WHEN it.origins IS NULL AND coalesce(it.lane, '') = '' THEN followed_job(job) END);
+      IF NOT is_outside AND NOT it.has_completed THEN
+        needed_by := job;
+      END IF;
+      is_outside := true;
+      job        := coalesce(it.parent, CASE WHEN it.origins IS NULL AND coalesce(it.lane, '') = '' THEN followed_job(job) END);
     END IF;
   END LOOP;
 END

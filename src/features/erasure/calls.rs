@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::erased::{Erased, Leftover};
 use super::options::Erasure;
 use super::position::{AfterRound, Stage};
-use super::queries::{BlankEnds, EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, LaneRules, OfLane, Target};
+use super::queries::{EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, LaneRules, OfLane, Target};
 use crate::driver::queue::QueueHandle;
 use crate::error::Error;
 use crate::features::admin::calls::cancel_with_successors;
@@ -31,7 +31,7 @@ const USER: &str = "erase_lane";
 
 pub(super) async fn erase(
     queue: &QueueHandle,
-    erasure: Erasure,
+    mut erasure: Erasure,
     mut progress: impl FnMut(&Erased) -> ControlFlow<()>,
 ) -> Result<Erased, Error> {
     erasure.check()?;
@@ -111,14 +111,16 @@ impl Eraser<'_> {
             most: self.batch,
         };
         let Some(found) = or_shrink(self.queue.run(search).await, &mut self.window, 0)? else { return Ok(()) };
-        let free = Vec::from_iter(found.jobs.iter().filter(|job| job.needed_by_outsider().is_none()));
+        let free = Vec::from_iter(found.jobs.iter().filter(|job| job.needed_by.is_none()));
         if self.is_dry {
             self.count(&free);
         } else if or_shrink(self.change(&free, deletes).await, &mut self.batch, 0)?.is_none() {
             return Ok(());
         }
-        if deletes {
-            found.jobs.iter().filter_map(OfLane::needed_by_outsider).for_each(|leftover| self.done.leave(leftover));
+        for job in &found.jobs {
+            if let Some(parent) = job.needed_by.filter(|_| deletes) {
+                self.done.leave(Leftover::NeededByParent { job: JobId(job.id), parent });
+            }
         }
         // Where the lane's jobs are dense, a large search would read the same rows for each batch.
         let is_full = i32::try_from(found.jobs.len()).is_ok_and(|jobs| jobs >= self.batch);
@@ -140,7 +142,6 @@ impl Eraser<'_> {
         }
         let running = self.cancel(unfinished).await?;
         if deletes {
-            self.blank_ends(jobs).await?;
             return self.delete(jobs.iter().map(|job| job.id).collect()).await;
         }
         let all: BTreeSet<i64> = self.done.position.running.iter().copied().chain(running).collect();
@@ -179,13 +180,6 @@ impl Eraser<'_> {
         self.done.cancelled = self.done.cancelled.max(cancelled_before + ended);
         self.done.position.running = running;
         Ok(())
-    }
-
-    /// It comes before the deletion, because only the children lead to their parents.
-    async fn blank_ends(&self, jobs: &[&OfLane]) -> Result<(), Error> {
-        let with_outsider = |job: &&OfLane| Some((job.id, job.parent.filter(|_| job.parent == job.outsider)?));
-        let (children, parents): (Vec<i64>, Vec<i64>) = jobs.iter().filter_map(with_outsider).unzip();
-        if children.is_empty() { Ok(()) } else { self.queue.run(BlankEnds { children, parents }).await }
     }
 
     /// Each statement deletes the jobs that have no children, so a family takes one for each generation.

@@ -35,6 +35,8 @@ pub struct Erased {
     /// The number of further such entries.
     pub more_left: u64,
     pub(crate) position: Position,
+    /// The lane, the kinds, and whether it is a dry run. `None` before the first call.
+    pub(crate) options: Option<(String, Vec<String>, bool)>,
 }
 
 /// Something that an erasure could not remove. Its text says what to do.

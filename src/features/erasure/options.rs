@@ -60,11 +60,18 @@ impl Erasure {
         Self { so_far, ..self }
     }
 
+    /// Notes the options in the result, because the position of another erasure or of a dry run would skip jobs.
+    ///
     /// An empty name would match the jobs without a lane, and the limits of whole kinds.
-    pub(crate) fn check(&self) -> Result<(), Error> {
+    pub(crate) fn check(&mut self) -> Result<(), Error> {
         let problem = if self.lane.is_empty() { Some("is empty".to_owned()) } else { problem_of_key(&self.lane) };
         if let Some(problem) = problem {
             return Err(Error::new(ErrorKind::Config, format!("erasing a lane: its name {problem}")));
+        }
+        let options = (self.lane.clone(), self.kinds.clone(), self.is_dry);
+        if *self.so_far.options.get_or_insert_with(|| options.clone()) != options {
+            let what = "erasing a lane: `after` got the result of a call with another lane, other kinds or another choice of `dry_run`";
+            return Err(Error::new(ErrorKind::Config, what));
         }
         self.kinds.iter().try_for_each(|kind| check_kind(kind))
     }

@@ -9,8 +9,7 @@ const FOR_COORDINATOR: [&str; 8] =
     ["check", "interest", "inventory", "listen", "notify", "reserve", "signal_inside", "take_turns"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 20] = [
-    "blank_ends(",
+const WRITES: [&str; 19] = [
     "forget_lane(",
     "set_signal_aside(",
     "claim_named(",

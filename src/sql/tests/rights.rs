@@ -257,9 +257,6 @@ fn an_operator_needs_no_more_than_the_page_says() {
     db.ask(PauseSchedule { name: "s".into(), pause: true });
     db.ask(RemoveSchedule("s".into()));
     db.ask(EraseSchedules(lane("x")));
-    let ends = r#"{"ends":[1,1,[[7,"a",[],[],null,[],null,null,"x",[]]]]}"#;
-    db.run(&format!("INSERT INTO {{schema}}.journal (job_id, run_no, event, note, part_of, attachment) VALUES ({id}, 0, 13, 'e', 's', '{ends}')"));
-    db.ask(BlankEnds { children: vec![7], parents: vec![id] });
     db.ask(EraseJobs(vec![id]));
     db.ask(ForgetLane(lane("x")));
     end(&mut db, &parts);

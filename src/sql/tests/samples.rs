@@ -236,7 +236,6 @@ fn inquiries() -> Vec<AnyStatement> {
         FireSchedules([firing("s")].into()).into(),
         throughput(vec![ended("a")]).into(),
         ReadThroughput.into(),
-        ReadTimings(Period::Day).into(),
         CountJobsUpTo(1).into(),
         ListLanes.into(),
         cool_down(0).into(),
@@ -249,7 +248,6 @@ fn erasures() -> Vec<AnyStatement> {
     vec![
         LaneRules(lane("x")).into(),
         FindOfLane { target: lane("x"), ids: 0..i64::MAX, with_history: true, look: 20, most: 5 }.into(),
-        BlankEnds { children: vec![2], parents: vec![1] }.into(),
         EraseJobs(vec![1]).into(),
         EraseSchedules(lane("x")).into(),
         ForgetLane(lane("x")).into(),
@@ -280,6 +278,7 @@ pub(crate) fn inspections() -> Vec<AnyStatement> {
         CountScheduled { most: 20, journals: 20 }.into(),
         ListUnservedKinds.into(),
         ReadDailyThroughput.into(),
+        ReadTimings(Period::Day).into(),
     ]
 }
 

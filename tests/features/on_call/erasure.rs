@@ -7,9 +7,7 @@ use std::time::Duration;
 
 use test_support::cluster;
 use test_support::wait::until;
-use venturi::{
-    Erased, Erasure, ErrorKind, JobFilter, JobStatus, Lane, Leftover, Limits, RawJob, RequeueOptions, Schedule, Submit,
-};
+use venturi::{Erased, Erasure, ErrorKind, JobFilter, JobStatus, Lane, Leftover, Limits, RawJob, Schedule, Submit};
 
 use super::site::{Does, HOUR, Import, Reports, Site, import, on_both, parent};
 
@@ -234,17 +232,13 @@ fn a_parent_of_several_tenants_keeps_its_child_until_it_has_completed_and_no_cop
         site.drain();
         assert_eq!(site.job(billing).unwrap().status, JobStatus::Completed);
 
-        let copies = || {
-            Vec::from_iter(stored(site, r#""ends""#).into_iter().filter(|row| row.starts_with(&format!("({billing},"))))
-        };
-        assert!(copies().concat().contains(MARKER), "{:?}", stored(site, "ends"));
+        let of_billing =
+            format!("SELECT count(*) FROM journal WHERE job_id = {billing} AND attachment::text LIKE '%{MARKER}%'");
+        assert_eq!(site.client().query_one(&of_billing, &[]).unwrap().get::<_, i64>(0), 1);
+        let other_tenant = site.queue.jobs(JobFilter::new().lane("2")).unwrap().jobs[0].id;
         assert!(ask!(site, erase_lane(MARKER)).unwrap().is_complete());
         assert_no_trace(site);
-        assert!(copies().concat().contains("400 for invoice"), "the other tenant's child stays");
-        let from_step = RequeueOptions::new().from_step("sum");
-        site.queue.requeue_workflow(billing, from_step).unwrap();
-        site.drain();
-        assert_eq!(site.job(billing).unwrap().status, JobStatus::Completed, "a replay can read the copy");
+        assert!(site.job(billing).is_some() && site.job(other_tenant).is_some());
     });
 }
 
@@ -326,6 +320,17 @@ fn only_the_named_lane_of_the_named_kinds_goes() {
         }
         assert!(site.job(other).is_some());
         assert_eq!(site.queue.limits().unwrap().len(), 1);
+    });
+}
+
+#[test]
+fn the_result_of_a_dry_run_or_of_another_lane_is_no_place_to_go_on() {
+    on_both(|site| {
+        for earlier in [Erasure::of(MARKER).dry_run(), Erasure::of("other"), Erasure::of(MARKER).kind("import")] {
+            let erasure = Erasure::of(MARKER).after(erase(site, earlier));
+            let error = ask!(site, erase_lane_with(erasure, |_| ControlFlow::Continue(()))).unwrap_err();
+            assert!(error.kind() == ErrorKind::Config && error.to_string().contains("`after`"), "{error}");
+        }
     });
 }
 

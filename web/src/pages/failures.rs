@@ -71,7 +71,7 @@ fn lanes(access: &Access, group: &FailureGroup, jobs: &Which) -> Markup {
                 @for (lane, in_lane) in named {
                     @let jobs = Which { lane: lane.clone(), ..jobs.clone() };
                     li {
-                        a href=(jobs.link("jobs")) { (lane) } " " (number(*in_lane))
+                        a href=(jobs.link("jobs")) { (lane) } ": " (number(*in_lane))
                         @if access.user().is_some() { " " a href=(retry(&jobs)) aria-label={ "Retry the lane " (lane) } { "(retry…)" } }
                     }
                 }

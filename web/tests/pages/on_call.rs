@@ -42,7 +42,7 @@ async fn the_kind_that_has_become_slow_comes_first_and_has_charts() {
 async fn a_failure_names_its_lanes_and_a_backlog_behind_a_limit_is_held_back() {
     let place = on_call("hit").await;
     let failures = place.get("ada", "failures").await.text;
-    has_in_order(&failures, &["north</a> 2", "south</a> 1", "lane=south&amp;error=status+503&amp;what=retry"]);
+    has_in_order(&failures, &["north</a>: 2", "south</a>: 1", "lane=south&amp;error=status+503&amp;what=retry"]);
     let question = place.get("ada", "change?kind=upload&state=retrying&lane=south&error=status+503&what=retry").await;
     assert!(question.text.contains("<strong>1</strong>"), "{}", question.text);
     has_in_order(&place.get("ada", "limits").await.text, &["Retrying", "upload", "north", ">0<", ">0<", ">2<"]);

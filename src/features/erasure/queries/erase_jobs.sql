@@ -23,6 +23,13 @@ old AS MATERIALIZED (
   SELECT f.id FROM asked a
   CROSS JOIN LATERAL (SELECT f.id FROM {schema}.finished f WHERE f.id = a.id AND a.answer IS NULL FOR UPDATE SKIP LOCKED) f),
 {deleted},
+-- A parent's journal has a copy of how its children have ended. Once it has completed, no run reads that again.
+copies AS (
+  DELETE FROM {schema}.journal e
+  WHERE e.job_id = ANY (ARRAY(
+      SELECT DISTINCT a.parent FROM asked a
+      WHERE a.id IN (SELECT g.id FROM gone g) AND (SELECT p.status FROM {schema}.finished p WHERE p.id = a.parent) = {status.completed}))
+    AND e.part_of IS NOT NULL AND left(e.attachment::text, 8) = '{"ends":'),
 earlier_outputs AS (
   DELETE FROM {schema}.output o WHERE o.job_id = ANY (ARRAY(SELECT a.id FROM asked a WHERE a.answer = {erase.gone}))),
 keys AS (

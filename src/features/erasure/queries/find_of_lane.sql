@@ -4,7 +4,7 @@
 --     children of the lane's unfinished jobs: a cancel reaches them, and a parent that saw them end first could die of that.
 --   $6 look int   how many rows of each table to read   $7 most int   how many jobs to return
 -- Rows: id bigint, highest first; kind text (NULL: the job is deleted), is_unfinished bool, once_keys bigint,
---   parent, outsider bigint, has_outsider_completed bool   as the function family_in_lane has them
+--   needed_by bigint        as the function family_in_lane has it
 --   floor bigint            jobs below this id were not read (NULL: there are none). Without a job, one row has only this and the next two.
 --   lowest, highest bigint  among the ids of all jobs
 -- Locks: none.  Index: live_pkey, finished_pkey, once_job, output_pkey, payload_pkey, policy_pkey.
@@ -51,12 +51,12 @@ page AS MATERIALIZED (
     UNION ALL
     SELECT t.job_id, NULL, NULL, false FROM traces t WHERE t.job_id NOT IN (SELECT j.id FROM look j)) m
   ORDER BY m.id DESC, m.is_unfinished DESC LIMIT $7::int)
-SELECT p.id, p.kind, p.is_unfinished, p.parent, f.outsider, f.has_outsider_completed,
+SELECT p.id, p.kind, p.is_unfinished,
+  CASE WHEN p.parent IS NOT NULL THEN ({schema}.family_in_lane(p.parent, $1::text, a.kinds)).needed_by END AS needed_by,
   (SELECT count(*) FROM {schema}.once o WHERE o.job_id = p.id AND ascii(o.key) > 1) AS once_keys,
   coalesce((SELECT min(e.id) FROM page e HAVING count(*) >= $7::int), nullif(a.floor, greatest($3::bigint, 1))) AS floor,
   least((SELECT l.id FROM {schema}.live l ORDER BY l.id LIMIT 1), (SELECT f.id FROM {schema}.finished f ORDER BY f.id LIMIT 1)) AS lowest,
   greatest((SELECT l.id FROM {schema}.live l ORDER BY l.id DESC LIMIT 1),
            (SELECT f.id FROM {schema}.finished f ORDER BY f.id DESC LIMIT 1)) AS highest
 FROM asked a LEFT JOIN page p ON true
-LEFT JOIN LATERAL (SELECT f.* FROM {schema}.family_in_lane(p.parent, $1::text, a.kinds) f WHERE p.parent IS NOT NULL OFFSET 0) f ON true
 ORDER BY p.id DESC

@@ -52,18 +52,9 @@ pub(crate) struct OfLane {
     pub(crate) kind: Option<String>,
     pub(crate) is_unfinished: bool,
     pub(crate) once_keys: u64,
-    pub(crate) parent: Option<i64>,
-    /// Its nearest ancestor that does not belong to the lane.
-    pub(crate) outsider: Option<i64>,
-    pub(crate) has_outsider_completed: bool,
-}
-
-impl OfLane {
-    /// Cancelling or deleting it could make that job fail, and with it the work for other lanes.
-    pub(crate) fn needed_by_outsider(&self) -> Option<Leftover> {
-        let parent = self.outsider.filter(|_| !self.has_outsider_completed)?;
-        Some(Leftover::NeededByParent { job: JobId(self.id), parent: JobId(parent) })
-    }
+    /// An ancestor that does not belong to the lane, and has not completed. Cancelling or deleting this job could make it fail, and
+    /// with it the work for other lanes.
+    pub(crate) needed_by: Option<JobId>,
 }
 
 impl Operation for FindOfLane {
@@ -94,38 +85,10 @@ impl Operation for FindOfLane {
                 kind: get(row, "kind")?,
                 is_unfinished: get(row, "is_unfinished")?,
                 once_keys: count(row, "once_keys")?,
-                parent: get(row, "parent")?,
-                outsider: get(row, "outsider")?,
-                has_outsider_completed: get::<Option<bool>>(row, "has_outsider_completed")?.unwrap_or_default(),
+                needed_by: get::<Option<i64>>(row, "needed_by")?.map(JobId),
             });
         }
         Ok(found)
-    }
-}
-
-/// Removes what parents that stay have copied of these children.
-#[derive(Clone, Debug)]
-pub(crate) struct BlankEnds {
-    pub(crate) children: Vec<i64>,
-    pub(crate) parents: Vec<i64>,
-}
-
-impl Operation for BlankEnds {
-    type Output = ();
-    const TEXT: Text = sql!("blank_ends");
-    const DOING: &'static str = DOING;
-    const WRITES: bool = true;
-
-    fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.children), param(&self.parents)]
-    }
-
-    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(())
-    }
-
-    fn is_batch(&self) -> bool {
-        true
     }
 }
 
