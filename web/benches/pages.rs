@@ -133,6 +133,7 @@ fn fill(place: &Place, ready: u64, finished: u64) {
          INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment)
          SELECT parent, 1, 15, 'parts', json_build_array(min(id), max(id), count(*)) FROM {schema}.live WHERE parent > 1 GROUP BY parent",
     );
+    place.execute("SELECT setval('{schema}.job_id', (SELECT max(id) FROM {schema}.finished))");
     place.execute("VACUUM (ANALYZE) {schema}.live, {schema}.journal, {schema}.throughput");
     place.execute("VACUUM (ANALYZE) {schema}.finished");
 }
