@@ -84,7 +84,7 @@ pub(crate) enum Command {
     },
     /// Groups the retrying and the dead jobs by their errors.
     Failures,
-    /// Shows how long the runs of each kind take and how long their jobs wait, the kinds that have become slower first.
+    /// Shows the run times and the waits of each kind.
     Times(Times),
     /// Lists, searches, shows, follows, signals, cancels, starts, requeues and deletes jobs.
     #[command(subcommand)]
