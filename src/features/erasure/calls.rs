@@ -17,7 +17,7 @@ use crate::job::id::JobId;
 use crate::job::info::JobStatus;
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
 
-/// Rows of each table that one search reads at most. That takes the server some 20 ms.
+/// Rows of each table that one search reads at most. That takes the server less than a tenth of a second.
 const WINDOW: i32 = 20_000;
 
 /// After this time of waiting, the caller hears of the progress, and locked jobs are tried again.
