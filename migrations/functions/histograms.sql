@@ -1,4 +1,4 @@
--- Adds two histograms of the table `throughput`. NULL is an empty one, and the sum of two such.
+-- Adds two histograms of the table `throughput`. NULL stands for an empty one.
 CREATE OR REPLACE FUNCTION {schema}.add_histograms(one int[], other int[]) RETURNS int[]
 LANGUAGE plpgsql IMMUTABLE
 AS $venturi_add_histograms$

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 use venturi::r#async::Queue;
-use venturi::{Error, Failures, JobStatus, PendingState, ScheduledCounts, Stats};
+use venturi::{Error, Failures, JobStatus, KindStats, PendingState, ScheduledCounts, Stats};
 
 use crate::table::Column;
 use crate::text::{age, none, number};
@@ -67,10 +67,18 @@ pub(crate) fn sums(queues: &[&Counts]) -> Markup {
     }
 }
 
-/// Stands behind the age of the oldest ready job, if more workers would not help that job.
-pub(crate) fn held_back(oldest: Option<Duration>, for_worker: Option<Duration>) -> Markup {
+/// The age of the oldest ready job, for a cell of a table.
+pub(crate) fn oldest_ready(it: &KindStats) -> Markup {
     html! {
-        @if oldest.is_some() && for_worker < oldest {
+        @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) }
+        (held_back(it.oldest_ready, it.waits_for_worker))
+    }
+}
+
+/// Says so if more workers would not help the oldest ready job.
+fn held_back(oldest: Option<Duration>, for_worker: Option<Duration>) -> Markup {
+    html! {
+        @if for_worker < oldest {
             " " small.held {
                 "held back"
                 @if let Some(wait) = for_worker.filter(|wait| wait.as_secs() > 0) { "; " (age(wait)) " for a worker" }

@@ -1,6 +1,6 @@
 -- What an erasure needs besides deleting jobs. src/features/erasure/ has the order of its work, and origins.sql says which jobs it takes.
 
--- True if an erasure has cancelled this job. It gets no follow-up then, which would run or not by chance before it is erased.
+-- True if an erasure has cancelled this job. Such a job gets no follow-up, because chance would decide whether that runs before it is erased.
 CREATE OR REPLACE FUNCTION {schema}.is_being_erased(job bigint, run int, its_note text) RETURNS boolean
 LANGUAGE plpgsql STABLE
 AS $venturi_is_being_erased$

@@ -40,8 +40,8 @@ BEGIN
 END
 $venturi_followed_job$;
 
--- Whether a job belongs to the lane. The first job from it upwards that does not may be a parent of several customers' jobs. Until that
--- has completed, it may still read how its children have ended, also after a retry. So it is returned as `needed_by`.
+-- Whether a job belongs to the lane. It also finds the nearest job outside the lane, among this one and its ancestors, and returns it as
+-- `needed_by` unless it has completed. Such a job may be the parent of several customers' jobs, and may still read how they have ended.
 CREATE OR REPLACE FUNCTION {schema}.family_in_lane(job bigint, of_lane text, kinds text[], OUT belongs boolean, OUT needed_by bigint)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp

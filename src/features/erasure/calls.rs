@@ -191,7 +191,7 @@ impl Eraser<'_> {
                 match fate {
                     Fate::Gone { kind, once_keys } => {
                         self.done.add_job(kind, once_keys);
-                        self.done.position.note_change();
+                        self.done.position.note_deletion();
                     }
                     Fate::Left(Leftover::ParentOfLeftover(_)) if has_deleted => ids.push(job),
                     Fate::Left(leftover) => self.done.leave(leftover),

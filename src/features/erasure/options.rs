@@ -37,7 +37,7 @@ impl Erasure {
         Self { lane, kinds: Vec::new(), is_dry: false, patience: PATIENCE, so_far: Erased::default() }
     }
 
-    /// Erases only the lane of this kind, because the same name means something else in others. Call it once for each kind.
+    /// Erases the lane only in this kind. Use it if the name means something else in other kinds, and repeat it to name several.
     ///
     /// The children and follow-ups of its jobs are erased whatever their kinds are.
     pub fn kind(mut self, kind: impl Into<String>) -> Self {
@@ -60,9 +60,8 @@ impl Erasure {
         Self { so_far, ..self }
     }
 
-    /// Notes the options in the result, because the position of another erasure or of a dry run would skip jobs.
-    ///
-    /// An empty name would match the jobs without a lane, and the limits of whole kinds.
+    /// Refuses an empty name, which would match the jobs without a lane. Also refuses to go on from a call with other options, because
+    /// its position would skip jobs. For that, it stores the options in `so_far`.
     pub(crate) fn check(&mut self) -> Result<(), Error> {
         let problem = if self.lane.is_empty() { Some("is empty".to_owned()) } else { problem_of_key(&self.lane) };
         if let Some(problem) = problem {

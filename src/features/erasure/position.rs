@@ -35,7 +35,7 @@ pub(crate) struct Position {
     /// The lowest and the highest ID that there were when the round began to delete.
     ids: Option<(i64, i64)>,
     lowest_leftover: Option<i64>,
-    has_changed_jobs: bool,
+    has_deleted: bool,
     /// Jobs that were asked to end, or whose rows were locked.
     pub(super) running: Vec<i64>,
     pub(super) waited: Duration,
@@ -72,8 +72,8 @@ impl Position {
         self.from = self.from.min(job);
     }
 
-    pub(super) fn note_change(&mut self) {
-        self.has_changed_jobs = true;
+    pub(super) fn note_deletion(&mut self) {
+        self.has_deleted = true;
     }
 
     pub(super) fn note_leftover(&mut self, job: i64) {
@@ -81,7 +81,7 @@ impl Position {
     }
 
     pub(super) fn end_round(&mut self) -> AfterRound {
-        let after = match self.has_changed_jobs {
+        let after = match self.has_deleted {
             false => AfterRound::Done,
             true if self.round >= ROUNDS - 1 => AfterRound::GiveUp,
             true => AfterRound::Another,
@@ -117,7 +117,7 @@ mod tests {
     fn delete_up_to(position: &mut Position, highest: i64) {
         position.enter(Stage::Delete);
         position.has_read(0, Some((1, highest)));
-        position.note_change();
+        position.note_deletion();
     }
 
     #[test]

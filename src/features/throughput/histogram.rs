@@ -3,12 +3,13 @@
 use std::ops::Range;
 use std::time::Duration;
 
-/// The ranges from one duration to twice that. So each ends 19 % after its start.
+/// How many ranges lie between a duration and twice that duration. So the end of each range is 19 % above its start.
 const PER_DOUBLING: f64 = 4.0;
 
 /// The last range begins after more than a year, and also takes all longer durations.
 const RANGES: usize = 143;
 
+/// A smaller difference is no slowdown, however short the runs are.
 const NOTICEABLE: Duration = Duration::from_millis(5);
 
 /// The run times or the waits of some runs.
@@ -38,8 +39,8 @@ impl Histogram {
 
     /// How many times longer these durations are than the `usual` ones, by their median or their p95.
     ///
-    /// `None` means that the difference may be noise: it is less than a half or 5 ms, or there are fewer than five runs. The p95 counts
-    /// from 100 runs on.
+    /// `None` means that the difference may be noise: it is less than 50 % or less than 5 ms, or there are fewer than five runs.
+    /// The p95 is compared only if there are at least 100 runs.
     #[must_use]
     pub fn slowdown_since(&self, usual: &Self) -> Option<f64> {
         let factor = |&(part, least_runs): &(f64, u64)| {

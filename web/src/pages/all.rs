@@ -17,7 +17,6 @@ use crate::page::Page;
 use crate::places::Place;
 use crate::table::Column::Text;
 use crate::table::table;
-use crate::text::{age, none};
 
 /// The queues, in the order in which they are shown.
 pub(crate) type Queues = Vec<(Place, Queue)>;
@@ -55,11 +54,7 @@ fn row(place: &Place, numbers: Numbers, period: Period) -> Markup {
                 Ok((counts, throughput)) => {
                     @let stats = &counts.stats;
                     (counts.cells(None, &link("jobs")))
-                    td {
-                        @let total = stats.total();
-                        @if let Some(oldest) = total.oldest_ready { (age(oldest)) } @else { (none()) }
-                        (counts::held_back(total.oldest_ready, total.waits_for_worker))
-                    }
+                    td { (counts::oldest_ready(&stats.total())) }
                     td { (Chart::of(period, stats.at, &throughput).bars()) }
                 }
                 // Its own page says what to do.

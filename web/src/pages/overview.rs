@@ -16,7 +16,7 @@ use crate::frame::Shown;
 use crate::page::Page;
 use crate::table::Column::{Number, Text};
 use crate::table::cards;
-use crate::text::{age, count, none, number, when};
+use crate::text::{count, number, when};
 use crate::visit::Visit;
 use crate::which::Which;
 
@@ -122,10 +122,7 @@ impl Overview {
                     @if self.cooldowns.iter().any(|it| it.kind == kind) { " " a.badge.paused href="limits" { "cooldown" } }
                 }
                 (self.counts.cells(Some(kind), "jobs"))
-                td data-label="Oldest ready" {
-                    @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) }
-                    (counts::held_back(it.oldest_ready, it.waits_for_worker))
-                }
+                td data-label="Oldest ready" { (counts::oldest_ready(it)) }
                 td.number data-label="Last minute" { (number(it.finished_last_minute)) }
                 td { (Chart::of(self.period, self.counts.stats.at, self.runs.get(kind).into_iter().flatten()).bars()) }
                 td {
