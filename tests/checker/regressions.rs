@@ -449,4 +449,10 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 "Rest", {"ResumeLane": [0, "0"]}, {"Enqueue": {"count": 1, "lanes": 1}}, "Rest",
                 {"Erase": {"lane": "0"}}, {"Enqueue": {"count": 1, "lanes": 1}}, "Rest"]}"#,
     ),
+    (
+        "lanes go on under an operator's limit that replaces a declared in_all of 0",
+        r#"{"setup": {"declared": [{"in_all": 0}, {}, {}]}, "workers": [{"kinds": [0], "slots": 16}],
+            "actions": ["OpenGate", "Rest", {"Enqueue": {"count": 21, "lanes": 3, "program": [{"Work": 0}], "via": "Bulk"}},
+                {"Limit": [0, null, {"per_lane": 2}]}, "Rest"]}"#,
+    ),
 ];

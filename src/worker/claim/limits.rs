@@ -130,7 +130,8 @@ impl Limit {
 
     /// True if a job may wait for the end of a running one. A search does not see the jobs in blocked lanes.
     pub(super) fn may_hold_back(self) -> bool {
-        self.shares_lanes || self.places.is_some_and(|places| places == 1 || self.waiting != Waiting::Nothing)
+        // A declared `in_all(0)` gives 0, even while an operator has replaced it by rules for lanes.
+        self.shares_lanes || self.places.is_some_and(|places| places <= 1 || self.waiting != Waiting::Nothing)
     }
 
     /// True if workers try the jobs that wait in turns, so that they don't queue for the lock of the kind.
