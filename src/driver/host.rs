@@ -314,9 +314,12 @@ mod tests {
     #[test]
     fn a_socket_gets_the_time_outs_of_the_settings() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let config = "host=x keepalives_idle=31 keepalives_interval=11 keepalives_retries=4 tcp_user_timeout=29";
+        let mut config: Config =
+            "host=x keepalives_idle=31 keepalives_interval=11 keepalives_retries=4".parse().unwrap();
+        // Versions of tokio-postgres read different units from a text.
+        config.tcp_user_timeout(Duration::from_secs(29));
         let address = Address::Tcp(listener.local_addr().unwrap());
-        let stream = future::block_on(Stream::connect(&address, &config.parse().unwrap())).unwrap();
+        let stream = future::block_on(Stream::connect(&address, &config)).unwrap();
         let Socket::Tcp(stream) = stream.socket else { panic!("a TCP socket") };
         let socket = SockRef::from(stream.get_ref());
         assert!(socket.tcp_nodelay().unwrap() && socket.keepalive().unwrap());

@@ -26,7 +26,8 @@ macro_rules! pooling {
     };
 }
 
-mod threads {
+/// Both front-ends connect through the same driver, so CI tests only futures.
+mod repeats {
     fn front() -> super::Blocking {
         super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }

@@ -21,7 +21,8 @@ macro_rules! encryption {
     };
 }
 
-mod threads {
+/// Both front-ends connect through the same driver, so CI tests only futures.
+mod repeats {
     fn front() -> super::blocking_front::Blocking {
         super::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
     }

@@ -116,6 +116,7 @@ struct Setup {
     shutdown_timeout: Duration,
     /// It stops when no job may start.
     drains: bool,
+    /// Replaces the default.
     priority_ratio: Option<u32>,
 }
 
@@ -171,7 +172,11 @@ impl Site {
                 let worker = $front::Worker::builder(state).database(database).$register::<Item>(setup.batch);
                 let worker =
                     worker.concurrency(setup.slots).timeout(setup.timeout).shutdown_timeout(setup.shutdown_timeout);
-                let worker = worker.poll_max(HOUR).priority_ratio(setup.priority_ratio).panic_policy(PanicPolicy::Dead);
+                let worker = worker.poll_max(HOUR).panic_policy(PanicPolicy::Dead);
+                let worker = match setup.priority_ratio {
+                    Some(ratio) => worker.priority_ratio(Some(ratio)),
+                    None => worker,
+                };
                 worker.backoff(Backoff::delays([HOUR])).build().unwrap()
             }};
         }

@@ -32,6 +32,15 @@ mod slow {
     crate::suite::bodies!(large);
 }
 
+/// `large` has the same with fewer lanes.
+mod repeats {
+    fn front() -> super::Blocking {
+        super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }
+    }
+
+    crate::suite::bodies! { tests: lanes: [many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_starts,] }
+}
+
 /// Calls inside tokio tasks, where the `postgres` client itself would panic.
 mod inside_tokio {
     fn front() -> super::Blocking {

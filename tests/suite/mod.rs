@@ -777,7 +777,6 @@ macro_rules! bodies {
     (large) => {
         $crate::suite::bodies! { tests:
             lanes: [
-                many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_starts,
                 a_free_lane_starts_behind_more_blocked_ones_than_a_claim_checks,
             ]
             merging: [

@@ -195,31 +195,6 @@ fn a_worker_that_starts_during_an_outage_or_after_it_leaves_the_others_time_to_c
     }
 }
 
-#[test]
-fn a_server_clock_that_is_set_ahead_makes_no_run_of_a_live_worker_a_failure() {
-    for lease in [3, 30, 900] {
-        for ahead in [S(2), S(32), S(1_000), S(365 * 86_400)] {
-            for after in [0, 2_020] {
-                let mut world = World::new(after);
-                world.behave(|kind, _| Behaviour::takes(if kind == "b" { S(2_000) } else { S(1) }));
-                world.enqueue_many("b", 3);
-                // These workers have only this kind, so they renew as rarely as its lease allows.
-                (0..3).for_each(|_| _ = world.add(config(1), vec![leased("b", lease)]));
-                world.run_until(S(1));
-                // One worker is busy, and one is idle.
-                world.add(config(2), vec![leased("a", 3)]);
-                world.add(config(2), vec![leased("c", 3)]);
-                world.enqueue_many("a", 200);
-                world.run_until(S(20) + ms(after));
-                world.set_server_clock(ahead);
-                world.run_until(S(400));
-                let lost = world.entries("stale-recovered");
-                assert_eq!((lost, world.overlaps), (0, 0), "a lease of {lease} s, {ahead:?} ahead after {after} ms");
-            }
-        }
-    }
-}
-
 /// The claims of live workers run out between the search for lost claims and its reply.
 #[test]
 fn claims_that_ran_out_by_a_jump_of_the_servers_clock_are_not_recovered_with_others() {
@@ -709,5 +684,39 @@ fn a_stuck_watch_link_delays_no_renewal() {
         world.mishaps.add(0, Link::Watch, Mishap::Slow(time));
         world.run_until(S(60));
         assert_eq!((world.entries("stale-recovered"), world.entries("completed")), (0, 3), "stuck for {time:?}");
+    }
+}
+
+/// A jump of the clock, with further leases and sizes.
+mod repeats {
+    use super::*;
+
+    #[test]
+    fn a_server_clock_that_is_set_ahead_makes_no_run_of_a_live_worker_a_failure() {
+        for lease in [3, 30, 900] {
+            for ahead in [S(2), S(32), S(1_000), S(365 * 86_400)] {
+                for after in [0, 2_020] {
+                    let mut world = World::new(after);
+                    world.behave(|kind, _| Behaviour::takes(if kind == "b" { S(2_000) } else { S(1) }));
+                    world.enqueue_many("b", 3);
+                    // These workers have only this kind, so they renew as rarely as its lease allows.
+                    (0..3).for_each(|_| _ = world.add(config(1), vec![leased("b", lease)]));
+                    world.run_until(S(1));
+                    // One worker is busy, and one is idle.
+                    world.add(config(2), vec![leased("a", 3)]);
+                    world.add(config(2), vec![leased("c", 3)]);
+                    world.enqueue_many("a", 200);
+                    world.run_until(S(20) + ms(after));
+                    world.set_server_clock(ahead);
+                    world.run_until(S(400));
+                    let lost = world.entries("stale-recovered");
+                    assert_eq!(
+                        (lost, world.overlaps),
+                        (0, 0),
+                        "a lease of {lease} s, {ahead:?} ahead after {after} ms"
+                    );
+                }
+            }
+        }
     }
 }

@@ -129,29 +129,6 @@ fn a_refused_job_of_a_capped_kind_is_found_under_its_name() {
     assert!(blamed.into_iter().all(|job| job == jobs[1]));
 }
 
-/// Two kinds end their jobs in turn. Without the idle one, each claim is full.
-#[test]
-fn each_capped_kind_shares_its_starts_among_priorities_under_any_name() {
-    let tiers = [Priority::High, Priority::Normal, Priority::Low];
-    for (name, has_idle) in [("plain", false), ("plain", true), ("new", false), ("old", false), ("older", true)] {
-        let mut world = World::new(1);
-        world.behave(|_, _| Behaviour::takes(ms(600)));
-        let first = if name == "plain" { kind(name) } else { renamed() };
-        let capped = [first, kind("second")].map(|rule| KindRule { cap: Some(1), ..rule });
-        world.add(config(8), capped.into_iter().chain(has_idle.then(|| kind("idle"))).collect());
-        for name in [name, "second"] {
-            (0..1_500).for_each(|nth| _ = world.enqueue(name, tiers[nth % 3], Duration::ZERO));
-            world.run_until(world.time + ms(300));
-        }
-        world.run_until(S(310));
-        for of in [name, "second"] {
-            let rows = || world.server.finished.values().map(|it| &it.0).filter(|row| row.kind == of);
-            let shares = tiers.map(|tier| 100 * rows().filter(|row| row.priority == tier).count() / rows().count());
-            assert!(matches!(shares, [69..=80, 14..=23, 3..=9]), "{name}, {has_idle}: {of} has {shares:?}");
-        }
-    }
-}
-
 #[test]
 fn a_kind_with_several_names_takes_no_slot_that_is_reserved_for_another() {
     let mut world = World::new(1);
@@ -196,5 +173,32 @@ fn a_locked_job_lets_a_worker_rest_whose_names_share_a_cap() {
         assert!(sent <= 50, "{name}: {sent} statements");
         world.server.locked.clear();
         assert!(world.run_while(S(12), |world| !world.all_finished()), "{name}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    /// Two kinds end their jobs in turn. Without the idle one, each claim is full.
+    #[test]
+    fn each_capped_kind_shares_its_starts_among_priorities_under_any_name() {
+        let tiers = [Priority::High, Priority::Normal, Priority::Low];
+        for (name, has_idle) in [("plain", false), ("plain", true), ("new", false), ("old", false), ("older", true)] {
+            let mut world = World::new(1);
+            world.behave(|_, _| Behaviour::takes(ms(600)));
+            let first = if name == "plain" { kind(name) } else { renamed() };
+            let capped = [first, kind("second")].map(|rule| KindRule { cap: Some(1), ..rule });
+            world.add(config(8), capped.into_iter().chain(has_idle.then(|| kind("idle"))).collect());
+            for name in [name, "second"] {
+                (0..1_500).for_each(|nth| _ = world.enqueue(name, tiers[nth % 3], Duration::ZERO));
+                world.run_until(world.time + ms(300));
+            }
+            world.run_until(S(310));
+            for of in [name, "second"] {
+                let rows = || world.server.finished.values().map(|it| &it.0).filter(|row| row.kind == of);
+                let shares = tiers.map(|tier| 100 * rows().filter(|row| row.priority == tier).count() / rows().count());
+                assert!(matches!(shares, [69..=80, 14..=23, 3..=9]), "{name}, {has_idle}: {of} has {shares:?}");
+            }
+        }
     }
 }

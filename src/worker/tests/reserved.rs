@@ -183,18 +183,22 @@ fn shares_in_reserve(
     starts.map(|it| 100 * it / starts.iter().sum::<usize>())
 }
 
-#[test]
-fn reserved_slots_are_shared_among_priorities() {
-    let mut unfair = Vec::new();
-    for (reserved, lane) in [(1, None), (4, None), (4, Some("x"))] {
-        for others in [&[][..], &["idle"], &["busy"]] {
-            for charge in [None, Some(ms(70)), Some(S(1_000))] {
-                let shares = shares_in_reserve(reserved, others, charge, lane);
-                if !matches!(shares, [66..=82, 12..=25, 3..=10]) {
-                    unfair.push(format!("{reserved} beside {others:?} and {charge:?}, in {lane:?}: {shares:?}"));
+mod slow {
+    use super::*;
+
+    #[test]
+    fn reserved_slots_are_shared_among_priorities() {
+        let mut unfair = Vec::new();
+        for (reserved, lane) in [(1, None), (4, None), (4, Some("x"))] {
+            for others in [&[][..], &["idle"], &["busy"]] {
+                for charge in [None, Some(ms(70)), Some(S(1_000))] {
+                    let shares = shares_in_reserve(reserved, others, charge, lane);
+                    if !matches!(shares, [66..=82, 12..=25, 3..=10]) {
+                        unfair.push(format!("{reserved} beside {others:?} and {charge:?}, in {lane:?}: {shares:?}"));
+                    }
                 }
             }
         }
+        assert!(unfair.is_empty(), "{unfair:#?}");
     }
-    assert!(unfair.is_empty(), "{unfair:#?}");
 }

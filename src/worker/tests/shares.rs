@@ -50,8 +50,12 @@ fn a_kind_whose_jobs_end_alone_does_not_pay_the_turns_of_all_slots() {
     assert_fair(&rules.map(|(name, rule)| (name, shares(rule, 12, Some(ms(900))))));
 }
 
-#[test]
-fn a_limit_of_a_few_batches_is_shared_among_priorities() {
-    let cases = [(4, 2), (8, 4), (10, 4)];
-    assert_fair(&cases.map(|(limit, slots)| ((limit, slots), shares(limited(limit, Some(4)), slots, None))));
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_limit_of_a_few_batches_is_shared_among_priorities() {
+        let cases = [(4, 2), (8, 4), (10, 4)];
+        assert_fair(&cases.map(|(limit, slots)| ((limit, slots), shares(limited(limit, Some(4)), slots, None))));
+    }
 }

@@ -253,46 +253,50 @@ fn an_old_urgent_job_does_not_wait_until_younger_ones_have_found_slots() {
     assert!(world.server.finished.values().any(|(row, _)| row.priority == Priority::High));
 }
 
-#[test]
-fn no_job_is_left_behind_whatever_the_kinds_and_workers_are() {
-    for seed in 0..12 {
-        let (mut world, mut dice) = (held(seed), Dice::scrambled(seed));
-        let takes = ms(dice.pick(&[1, 10, 40]));
-        world.behave(move |_, _| Behaviour::takes(takes));
-        for _ in 0..=dice.roll(3) {
-            let special = match dice.roll(6) {
-                0 => KindRule { cap: Some(1), ..kind("b") },
-                1 => KindRule { reserved: 1, ..kind("b") },
-                2 => KindRule { batch: Some(Batch::up_to(5).linger(ms(30))), ..kind("b") },
-                3 => KindRule { formerly: &["slow"], ..kind("b") },
-                4 => KindRule { limits: Limits::none().in_all(2), ..kind("b") },
-                _ => kind("b"),
-            };
-            // No poll comes to the rescue.
-            world.add(Config { poll_max: S(1_000), ..config(dice.pick(&[2, 4, 16])) }, vec![kind("a"), special]);
+mod slow {
+    use super::*;
+
+    #[test]
+    fn no_job_is_left_behind_whatever_the_kinds_and_workers_are() {
+        for seed in 0..12 {
+            let (mut world, mut dice) = (held(seed), Dice::scrambled(seed));
+            let takes = ms(dice.pick(&[1, 10, 40]));
+            world.behave(move |_, _| Behaviour::takes(takes));
+            for _ in 0..=dice.roll(3) {
+                let special = match dice.roll(6) {
+                    0 => KindRule { cap: Some(1), ..kind("b") },
+                    1 => KindRule { reserved: 1, ..kind("b") },
+                    2 => KindRule { batch: Some(Batch::up_to(5).linger(ms(30))), ..kind("b") },
+                    3 => KindRule { formerly: &["slow"], ..kind("b") },
+                    4 => KindRule { limits: Limits::none().in_all(2), ..kind("b") },
+                    _ => kind("b"),
+                };
+                // No poll comes to the rescue.
+                world.add(Config { poll_max: S(1_000), ..config(dice.pick(&[2, 4, 16])) }, vec![kind("a"), special]);
+            }
+            for _ in 0..300 {
+                let (at, name) = (ms(dice.roll(30_000)), dice.pick(&["a", "a", "b"]));
+                let priority = dice.pick(&[Priority::High, Priority::Normal, Priority::Normal, Priority::Low]);
+                let age = if dice.one_in(4) { ms(dice.pick(&[300, 1_100, 9_000, 900_000])) } else { Duration::ZERO };
+                let (jobs, is_locked) = (if dice.one_in(100) { 80 } else { 1 }, dice.one_in(100));
+                world.at(at, move |world| {
+                    for _ in 0..jobs {
+                        let id = world.enqueue(name, priority, Duration::ZERO);
+                        world.server.live.get_mut(&id).unwrap().created -= age;
+                        world.server.locked.extend(is_locked.then_some(id));
+                        world.at(at + ms(700), move |world| _ = world.server.locked.remove(&id));
+                    }
+                });
+            }
+            world.run_until(S(55));
+            assert!(world.all_finished(), "seed {seed}: {} jobs are left", world.server.live.len());
+            let statements =
+                |world: &World| world.nodes.iter().map(|it| it.searches.len() + it.sent("claim_named")).sum::<usize>();
+            world.run_until(S(70));
+            let before = statements(&world);
+            world.run_until(S(90));
+            assert_eq!(statements(&world), before, "seed {seed}: the workers rest");
+            world.assert_sound();
         }
-        for _ in 0..300 {
-            let (at, name) = (ms(dice.roll(30_000)), dice.pick(&["a", "a", "b"]));
-            let priority = dice.pick(&[Priority::High, Priority::Normal, Priority::Normal, Priority::Low]);
-            let age = if dice.one_in(4) { ms(dice.pick(&[300, 1_100, 9_000, 900_000])) } else { Duration::ZERO };
-            let (jobs, is_locked) = (if dice.one_in(100) { 80 } else { 1 }, dice.one_in(100));
-            world.at(at, move |world| {
-                for _ in 0..jobs {
-                    let id = world.enqueue(name, priority, Duration::ZERO);
-                    world.server.live.get_mut(&id).unwrap().created -= age;
-                    world.server.locked.extend(is_locked.then_some(id));
-                    world.at(at + ms(700), move |world| _ = world.server.locked.remove(&id));
-                }
-            });
-        }
-        world.run_until(S(55));
-        assert!(world.all_finished(), "seed {seed}: {} jobs are left", world.server.live.len());
-        let statements =
-            |world: &World| world.nodes.iter().map(|it| it.searches.len() + it.sent("claim_named")).sum::<usize>();
-        world.run_until(S(70));
-        let before = statements(&world);
-        world.run_until(S(90));
-        assert_eq!(statements(&world), before, "seed {seed}: the workers rest");
-        world.assert_sound();
     }
 }

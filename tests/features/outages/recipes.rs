@@ -77,44 +77,51 @@ impl r#async::BatchHandler<App> for Embed {
     }
 }
 
-#[test]
-fn after_an_outage_of_an_hour_only_the_job_with_a_bad_payload_is_dead() {
-    for page in [include_str!("../../../docs/guides/retries.md"), include_str!("../../../docs/guides/batches.md")] {
-        assert!(page.contains(r#"attempts = 12, backoff = "10s".."1h""#), "the manual has another recipe");
-    }
-    let outage = [
-        Health::Down,
-        Health::Throttles(Some("0")),
-        Health::Down,
-        Health::Throttles(None),
-        Health::Throttles(Some("90")),
-    ];
-    for site in sites() {
-        let app = App::default();
-        let work_after = |time| {
-            site.schema.advance(time).unwrap();
-            let batch = Batch::up_to(100).linger(SECOND / 2);
-            drain!(site, Arc::clone(&app), .register::<SyncContact>().register_batch::<Embed>(batch));
-        };
-        let bad = site.queue.enqueue(Embed { text: String::new() }).unwrap().id;
-        for (round, health) in (1..=30).zip(outage.into_iter().cycle()) {
-            app.lock().unwrap().health = health;
-            site.queue.enqueue(SyncContact { customer: round % 3, contact: round.to_string(), version: 1 }).unwrap();
-            for (contact, version) in [("edited", round), ("touched", 1)] {
-                let task = SyncContact { customer: 1, contact: contact.to_owned(), version };
-                site.queue.enqueue(Submit::new(task).dedup_key(contact).debounce(2 * SECOND, MINUTE)).unwrap();
-            }
-            site.queue.enqueue_many((0..3).map(|nth| Embed { text: format!("text {nth}") })).unwrap();
-            work_after(2 * MINUTE);
-        }
-        assert_eq!(site.count(JobStatus::Dead) + site.count(JobStatus::Completed), 0);
+/// The faults of the other modules, for an hour and all at once.
+mod repeats {
+    use super::*;
 
-        app.lock().unwrap().health = Health::Up;
-        for _ in 0..12 {
-            work_after(HOUR);
+    #[test]
+    fn after_an_outage_of_an_hour_only_the_job_with_a_bad_payload_is_dead() {
+        for page in [include_str!("../../../docs/guides/retries.md"), include_str!("../../../docs/guides/batches.md")] {
+            assert!(page.contains(r#"attempts = 12, backoff = "10s".."1h""#), "the manual has another recipe");
         }
-        assert_eq!((site.with_status(JobStatus::Dead), site.count(JobStatus::Pending)), (vec![bad], 0));
-        let service = app.lock().unwrap();
-        assert_eq!((service.contacts.len(), service.contacts["edited"], service.embedded), (32, 30, 90));
+        let outage = [
+            Health::Down,
+            Health::Throttles(Some("0")),
+            Health::Down,
+            Health::Throttles(None),
+            Health::Throttles(Some("90")),
+        ];
+        for site in sites() {
+            let app = App::default();
+            let work_after = |time| {
+                site.schema.advance(time).unwrap();
+                let batch = Batch::up_to(100).linger(SECOND / 2);
+                drain!(site, Arc::clone(&app), .register::<SyncContact>().register_batch::<Embed>(batch));
+            };
+            let bad = site.queue.enqueue(Embed { text: String::new() }).unwrap().id;
+            for (round, health) in (1..=30).zip(outage.into_iter().cycle()) {
+                app.lock().unwrap().health = health;
+                site.queue
+                    .enqueue(SyncContact { customer: round % 3, contact: round.to_string(), version: 1 })
+                    .unwrap();
+                for (contact, version) in [("edited", round), ("touched", 1)] {
+                    let task = SyncContact { customer: 1, contact: contact.to_owned(), version };
+                    site.queue.enqueue(Submit::new(task).dedup_key(contact).debounce(2 * SECOND, MINUTE)).unwrap();
+                }
+                site.queue.enqueue_many((0..3).map(|nth| Embed { text: format!("text {nth}") })).unwrap();
+                work_after(2 * MINUTE);
+            }
+            assert_eq!(site.count(JobStatus::Dead) + site.count(JobStatus::Completed), 0);
+
+            app.lock().unwrap().health = Health::Up;
+            for _ in 0..12 {
+                work_after(HOUR);
+            }
+            assert_eq!((site.with_status(JobStatus::Dead), site.count(JobStatus::Pending)), (vec![bad], 0));
+            let service = app.lock().unwrap();
+            assert_eq!((service.contacts.len(), service.contacts["edited"], service.embedded), (32, 30, 90));
+        }
     }
 }

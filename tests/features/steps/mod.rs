@@ -274,12 +274,7 @@ impl Place {
                     .register::<flow::Flow>()
                     .register::<in_a_row::Patient>()
                     .concurrency(1);
-                worker
-                    .priority_ratio(None)
-                    .backoff(backoff)
-                    .jitter(0.0)
-                    .build()
-                    .and_then(venturi::blocking::Worker::drain)
+                worker.backoff(backoff).jitter(0.0).build().and_then(venturi::blocking::Worker::drain)
             }
             Front::Futures => tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
                 let worker = venturi::r#async::Worker::builder(notes)
@@ -290,7 +285,7 @@ impl Place {
                     .register::<in_a_row::Patient>()
                     .register::<joined::Joined>()
                     .concurrency(1);
-                worker.priority_ratio(None).backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain().await
+                worker.backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain().await
             }),
         }
         .expect("it ends");

@@ -15,38 +15,6 @@ fn approval() -> Op {
 }
 
 #[test]
-fn a_marker_is_false_only_for_a_job_that_has_passed_it() {
-    both(|place| {
-        let before = [Op::Nest, Op::Await("first".to_owned()), step("charge")];
-        let later: [&[Op]; 5] =
-            [&[approval()], &[message("reply")], &[Op::Nap(DAY)], &[Op::Book(2, false)], &[step("ship"), approval()]];
-        for later in later {
-            let old = [&before[..], later].concat();
-            let (passed, behind) = (place.start(&old), place.start(&old));
-            place.signal(passed, "first", 1);
-            place.work();
-            place.take_notes();
-            let new = [&before[..], &[Op::Scan], later].concat();
-            let fresh = place.start(&new);
-            for (job, scans) in [(passed, 0), (behind, 1), (fresh, 1)] {
-                place.deploy(job, &new);
-                place.signal(job, "first", 1);
-                for _ in 0..2 {
-                    place.queue.replay(job).expect("an answer");
-                    place.work();
-                }
-                assert_eq!(
-                    place.take_notes().iter().filter(|note| *note == "scan").count(),
-                    scans,
-                    "{later:?}, job {job}"
-                );
-                place.queue.cancel(job).expect("an answer");
-            }
-        }
-    });
-}
-
-#[test]
 fn a_marker_stays_false_behind_an_added_step_or_wait_that_old_jobs_do_too() {
     both(|place| {
         for added in [step("index"), Op::Nap(Duration::from_secs(60)), Op::Spawn(vec![flow::Flow(vec![])])] {
@@ -249,4 +217,46 @@ fn the_timeline_shows_the_answers_of_markers() {
         let markers = place.spans(job).into_iter().filter(|span| span.starts_with("changed"));
         assert_eq!(Vec::from_iter(markers), ["changed \"scan\": false", "changed \"mail\": true"]);
     });
+}
+
+/// A marker before each further kind of step or wait.
+mod repeats {
+    use super::*;
+
+    #[test]
+    fn a_marker_is_false_only_for_a_job_that_has_passed_it() {
+        both(|place| {
+            let before = [Op::Nest, Op::Await("first".to_owned()), step("charge")];
+            let later: [&[Op]; 5] = [
+                &[approval()],
+                &[message("reply")],
+                &[Op::Nap(DAY)],
+                &[Op::Book(2, false)],
+                &[step("ship"), approval()],
+            ];
+            for later in later {
+                let old = [&before[..], later].concat();
+                let (passed, behind) = (place.start(&old), place.start(&old));
+                place.signal(passed, "first", 1);
+                place.work();
+                place.take_notes();
+                let new = [&before[..], &[Op::Scan], later].concat();
+                let fresh = place.start(&new);
+                for (job, scans) in [(passed, 0), (behind, 1), (fresh, 1)] {
+                    place.deploy(job, &new);
+                    place.signal(job, "first", 1);
+                    for _ in 0..2 {
+                        place.queue.replay(job).expect("an answer");
+                        place.work();
+                    }
+                    assert_eq!(
+                        place.take_notes().iter().filter(|note| *note == "scan").count(),
+                        scans,
+                        "{later:?}, job {job}"
+                    );
+                    place.queue.cancel(job).expect("an answer");
+                }
+            }
+        });
+    }
 }

@@ -92,21 +92,9 @@ fn assert_flat(limits: Limits, jobs: impl Fn(usize) -> NewJob) {
 }
 
 #[test]
-fn the_buffers_under_in_all_stay_flat_for_jobs_without_lanes() {
-    test_support::not_on_citus!("it reads counters or sizes on the coordinator");
-    assert_flat(Limits::none().in_all(4), |_| job("a"));
-}
-
-#[test]
 fn the_buffers_under_in_all_stay_flat_for_jobs_in_lanes() {
     test_support::not_on_citus!("it reads counters or sizes on the coordinator");
     assert_flat(Limits::none().in_all(4), |nth| in_lane(&(nth % 10).to_string()));
-}
-
-#[test]
-fn the_buffers_under_the_rate_of_a_kind_stay_flat() {
-    test_support::not_on_citus!("it reads counters or sizes on the coordinator");
-    assert_flat(Limits::none().rate_in_all(100_000, SECOND).burst(100), |_| job("a"));
 }
 
 #[test]
@@ -201,4 +189,21 @@ fn a_claim_that_commits_after_in_all_has_come_back_is_counted() {
     late.batch_execute("COMMIT").unwrap();
     assert_eq!((dump.db.start().len(), dump.db.start().len()), (1, 0));
     assert!(dump.has_list());
+}
+
+/// The same for jobs without lanes.
+mod repeats {
+    use super::*;
+
+    #[test]
+    fn the_buffers_under_in_all_stay_flat_for_jobs_without_lanes() {
+        test_support::not_on_citus!("it reads counters or sizes on the coordinator");
+        assert_flat(Limits::none().in_all(4), |_| job("a"));
+    }
+
+    #[test]
+    fn the_buffers_under_the_rate_of_a_kind_stay_flat() {
+        test_support::not_on_citus!("it reads counters or sizes on the coordinator");
+        assert_flat(Limits::none().rate_in_all(100_000, SECOND).burst(100), |_| job("a"));
+    }
 }

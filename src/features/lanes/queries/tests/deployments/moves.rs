@@ -209,29 +209,35 @@ fn a_move_that_meets_a_lock_fails_no_heartbeat_and_no_declaration() {
     it.assert_rules("b", MANY + 1);
 }
 
-#[test]
-fn no_deployment_during_a_move_changes_the_rules() {
-    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let steps = ["a", "b", "c", "ba", "ab", "cb", "ca", "cba", "+a", "+b", "+c", "/a", "/b", "/c", "=", "=", ">", ">"];
-    for (seed, prefix) in (0..).zip([BEFORE, BEHIND]) {
-        let (mut dice, mut it, mut names, mut rules) = (Dice::scrambled(seed), Deployments::large(prefix), "a", 0);
-        for _ in 0..70 {
-            let step = dice.pick(&steps);
-            match &step[..1] {
-                "=" | ">" => {}
-                _ if !step.contains(|name| names.contains(name)) => continue,
-                "+" => rules = 4,
-                "/" => rules = 0,
-                _ => names = step,
+/// The same steps in random orders.
+mod repeats {
+    use super::*;
+
+    #[test]
+    fn no_deployment_during_a_move_changes_the_rules() {
+        test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
+        let steps =
+            ["a", "b", "c", "ba", "ab", "cb", "ca", "cba", "+a", "+b", "+c", "/a", "/b", "/c", "=", "=", ">", ">"];
+        for (seed, prefix) in (0..).zip([BEFORE, BEHIND]) {
+            let (mut dice, mut it, mut names, mut rules) = (Dice::scrambled(seed), Deployments::large(prefix), "a", 0);
+            for _ in 0..70 {
+                let step = dice.pick(&steps);
+                match &step[..1] {
+                    "=" | ">" => {}
+                    _ if !step.contains(|name| names.contains(name)) => continue,
+                    "+" => rules = 4,
+                    "/" => rules = 0,
+                    _ => names = step,
+                }
+                it.play(step);
+                let joined = it.names(&names[..1]);
+                if !names.chars().all(|name| joined.contains(name)) {
+                    it.play("=");
+                }
+                it.assert_listed(&names[..1], rules);
             }
-            it.play(step);
-            let joined = it.names(&names[..1]);
-            if !names.chars().all(|name| joined.contains(name)) {
-                it.play("=");
-            }
-            it.assert_listed(&names[..1], rules);
+            it.play("= +a +b +c");
+            it.assert_rules(&names[..1], MANY + 4);
         }
-        it.play("= +a +b +c");
-        it.assert_rules(&names[..1], MANY + 4);
     }
 }
