@@ -1,11 +1,12 @@
-//! A workflow in which a step fails once and a child times out once. It has no code for traces but one span of its own.
+//! A workflow in which a step fails once, a child times out once, and another is delayed.
+//! It has no code for traces but one span of its own.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tracing::Instrument;
 use venturi::r#async::{Handler, Steps};
-use venturi::{Attempts, CancellationToken, Context, Outcome, Task, TaskError};
+use venturi::{Attempts, CancellationToken, Context, Outcome, Submit, Task, TaskError};
 
 #[derive(Serialize, Deserialize)]
 pub struct Ship {
@@ -22,6 +23,7 @@ impl Handler<CancellationToken> for Ship {
         context.step("pack", || async { Ok(()) }.instrument(tracing::info_span!("warehouse"))).await?;
         context.step_with("book", Attempts::at_most(3), || book_courier(context.run_count())).await??;
         context.children("labels", [Label { order: self.order }]).await?;
+        context.children("surveys", [Submit::new(Survey).delay(Duration::from_millis(100))]).await?;
         done.cancel();
         Ok(Outcome::completed())
     }
@@ -51,6 +53,20 @@ impl Handler<CancellationToken> for Label {
             // The printer hangs.
             std::future::pending::<()>().await;
         }
+        Ok(Outcome::completed())
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Survey;
+
+impl Task for Survey {
+    const KIND: &'static str = "survey";
+    type Carry = ();
+}
+
+impl Handler<CancellationToken> for Survey {
+    async fn handle(&self, _: &mut Context<()>, _: &CancellationToken) -> Result<Outcome, TaskError> {
         Ok(Outcome::completed())
     }
 }

@@ -17,7 +17,7 @@ use tracing_subscriber::layer::SubscriberExt;
 use venturi::r#async::{Queue, Worker, migrate};
 use venturi::{CancellationToken, Database, Tracing};
 
-use jobs::{Label, Ship};
+use jobs::{Label, Ship, Survey};
 use propagation::{continue_trace, current_trace};
 
 async fn trade() -> Result<(), venturi::Error> {
@@ -29,7 +29,8 @@ async fn trade() -> Result<(), venturi::Error> {
     let done = CancellationToken::new();
     let tracing = Tracing::new().on_start(continue_trace);
     let worker = Worker::builder(done.clone()).database(database).middleware(tracing);
-    let report = worker.register::<Ship>().register::<Label>().concurrency(4).build()?.run(done).await?;
+    let worker = worker.register::<Ship>().register::<Label>().register::<Survey>();
+    let report = worker.concurrency(4).build()?.run(done).await?;
     println!("{} runs settled", report.settled);
     Ok(())
 }

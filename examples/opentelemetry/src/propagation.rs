@@ -18,13 +18,13 @@ pub fn current_trace() -> Option<String> {
     carrier.remove(HEADER)
 }
 
-/// Makes the first run a child of the span that enqueued the job. Later runs only link to that span, because a retry or a
-/// workflow would stretch its trace over days.
+/// Makes the first run a child of the span that enqueued the job. Later runs and delayed jobs only link to that span, because they
+/// could stretch its trace over days.
 pub fn continue_trace(span: &Span, run: &RunInfo<'_>) {
     let Some(trace) = run.trace() else { return };
     let carrier = HashMap::from([(HEADER.to_owned(), trace.to_owned())]);
     let origin = TraceContextPropagator::new().extract(&carrier);
-    if run.run_count() > 1 {
+    if run.run_count() > 1 || run.due_at() > run.created_at() {
         span.add_link(origin.span().span_context().clone());
     } else if let Err(error) = span.set_parent(origin) {
         tracing::debug!("job {} is not seen in its trace: {error}", run.job_id());

@@ -115,6 +115,7 @@ fn a_trace_shows_the_runs_steps_children_and_errors_of_a_request() -> Result<(),
             assert_linked(later, checkout);
         }
     }
+    assert_linked(named(&spans, "process survey")[0], checkout);
     assert!(ships.iter().all(|run| error(run).is_none()), "{ships:#?}");
     assert_eq!(error(labels[0]), Some(("timed_out", "the run has reached its timeout")));
 
