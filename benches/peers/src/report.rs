@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use crate::queues::Contender;
 
-const HEAD: [&str; 2] =
-    ["| queue | settings | completed jobs | jobs/s | slowest to fastest | of the loop |", "|---|---|---|--:|--:|--:|"];
+const HEAD: [&str; 2] = [
+    "| queue | settings | completed jobs | jobs/s | slowest to fastest | jobs/s ÷ the first row |",
+    "|---|---|---|--:|--:|--:|",
+];
 const IDLE_HEAD: [&str; 2] = [" enqueued/s | wait p50 | wait p99 |", "--:|--:|--:|"];
 
 pub(crate) struct Report {

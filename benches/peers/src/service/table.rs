@@ -61,8 +61,8 @@ fn print(rows: &[Row]) {
     println!("PostgreSQL {}, {}, {}", rounds[0].server_version, versions(), processor());
     println!("medians of {} rounds\n", rounds.len());
     println!(
-        "| case | queue | server ms | venturi against it | against its first case | statements | WAL bytes \
-         | busiest worker | wait p50 / p99, ms |"
+        "| case | queue | server CPU, ms | venturi's CPU ÷ this queue's | CPU ÷ this queue's in the first case \
+         | statements | WAL bytes | busiest worker's share of the jobs | wait p50 / p99, ms |"
     );
     println!("|---|---|--:|--:|--:|--:|--:|--:|--:|");
     for row in rows {
