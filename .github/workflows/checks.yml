@@ -39,6 +39,7 @@ jobs:
         with:
           # The check of upgrades builds the last release.
           fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
       - run: scripts/release-check
 
   # Citus is missing here, because it needs a runner on which its packages are installed.
