@@ -242,7 +242,8 @@ fn resolve(folder: &Path, manifest: &str) -> Result<(), String> {
     // A git dependency would lack the changes that are not committed. scripts/release/check-packages tries it.
     let by_path = |line: &str| {
         let folder = if line.starts_with("venturi-web") { root().join("web") } else { root().to_owned() };
-        line.replace("git = \"REPOSITORY\"", &format!("path = '{}'", folder.display())) + "\n"
+        let around_url = line.split_once("git = \"").and_then(|(head, rest)| Some((head, rest.split_once('"')?.1)));
+        around_url.map_or(format!("{line}\n"), |(head, tail)| format!("{head}path = '{}'{tail}\n", folder.display()))
     };
     let manifest: String = manifest.lines().map(by_path).collect();
     let package = "[package]\nname = \"reader\"\nedition = \"2024\"\n\n[workspace]\n\n";
