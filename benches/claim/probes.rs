@@ -84,6 +84,9 @@ impl Probe {
             .replace("\"venturi\"", schema)
             .replace("{state.scheduled}", "1")
             .replace("{state.claimed}", "2")
+            .replace("{event.before_steps}", "12")
+            .replace("{event.step}", "13")
+            .replace("{event.children}", "15")
     }
 
     /// The parameters, in the order of their numbers in the text.

@@ -74,7 +74,7 @@ impl Worker {
         let (cursor, notes, attachments) = (None::<&str>, Vec::<&str>::new(), Vec::<Value>::new());
         #[rustfmt::skip]
         let rows = self.client.query(&self.exchange, &[
-            &"bench", &leases, &self.kinds, &room, &0, &16, &0, &0.0, &none, &true, &cursor, &false, &0.0,
+            &"bench", &leases, &self.kinds, &room, &0, &16, &0, &0.0, &none, &true, &cursor, &0.0,
             &None::<i32>, &None::<SystemTime>, &"{}", &self.running, &runs, &none, &notes, &attachments,
         ])?;
         self.running = rows.iter().filter_map(|row| row.get("id")).collect();
