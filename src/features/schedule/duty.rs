@@ -38,6 +38,9 @@ const REJECTED: Duration = Duration::from_secs(60);
 /// How often a worker says that its code still has its schedules. The doctor lists those that no worker has named for a week.
 const DECLARE_AGAIN: Duration = Duration::from_secs(86_400);
 
+/// For how long a failover may lose a commit. After that, a schedule that is missing was removed on purpose.
+const MAY_BE_LOST: Duration = Duration::from_secs(600);
+
 /// Warnings that a worker remembers, so that it logs each only once. They take about 3 MB.
 const WARNINGS: usize = 10_000;
 
@@ -45,6 +48,8 @@ const WARNINGS: usize = 10_000;
 pub(crate) struct Scheduler {
     /// The schedules in the code of this worker that are not stored yet, by statement.
     unstored: VecDeque<Vec<NewSchedule>>,
+    /// While it is set, each reconnect stores them again. Only a reply after its end stops it, because an outage may outlast it.
+    in_doubt: Timer,
     /// When the last statement is tried again that has failed for a reason that may pass.
     retry: Timer,
     declare: Timer,
@@ -92,6 +97,9 @@ impl Duty for Scheduler {
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
+        if matches!(notice, Notice::Connected(Link::Watch)) && self.in_doubt.is_set() {
+            self.unstored = own_schedules(cx);
+        }
         if let Notice::Connected(Link::Watch) | Notice::SchedulesChanged | Notice::Rescan = notice {
             self.check.set(cx.now);
             if let Notice::SchedulesChanged = notice {
@@ -114,8 +122,7 @@ impl Duty for Scheduler {
 
 impl Scheduler {
     pub(crate) fn new(cx: &WorkerContext) -> Self {
-        let own = &cx.rules.config.features.schedules.checked;
-        Self { unstored: (!own.is_empty()).then(|| own.to_vec()).into_iter().collect(), ..Self::default() }
+        Self { unstored: own_schedules(cx), ..Self::default() }
     }
 
     fn declared(
@@ -144,6 +151,9 @@ impl Scheduler {
             };
             cx.out.observe(Event::ScheduleProblem { schedule, problem });
         }
+        if sent.store {
+            self.in_doubt.set_sooner(cx.after(MAY_BE_LOST));
+        }
         sent.schedules.iter().for_each(|it| self.warn(cx, &it.name, &it.rule));
         self.declare.set(if self.unstored.is_empty() { cx.after(DECLARE_AGAIN) } else { cx.now });
         self.check.set(cx.now);
@@ -152,6 +162,7 @@ impl Scheduler {
 
     fn found(&mut self, cx: &WorkerContext, _: &FindDueSchedules, reply: Replied<'_, FindDueSchedules>) -> Handled {
         let DueSchedules { due, at, next_in } = reply.map_err(|fault| self.retry(cx, |it| &mut it.check, fault))?;
+        self.in_doubt.take(cx.now);
         for (name, rule) in due.iter().filter_map(|it| Some((&it.name, it.rule.as_ref().ok()?))) {
             self.warn(cx, name, rule);
         }
@@ -238,6 +249,12 @@ impl Scheduler {
         self.retry.set(may_pass.then(|| cx.after(wait)));
         Resend::In(wait)
     }
+}
+
+/// All schedules in the code of this worker, for one statement.
+fn own_schedules(cx: &WorkerContext) -> VecDeque<Vec<NewSchedule>> {
+    let own = &cx.rules.config.features.schedules.checked;
+    (!own.is_empty()).then(|| own.to_vec()).into_iter().collect()
 }
 
 /// Decides which times have a job, and which time is the next one.

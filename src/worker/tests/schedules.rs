@@ -183,3 +183,26 @@ fn a_change_that_overtakes_a_refusal_is_followed_at_once() {
     world.run_until(S(4) + ms(500));
     assert_eq!(times(&world), [2, 3, 4]);
 }
+
+/// Returns true if a schedule that disappears at this time is back after an outage of that length.
+fn is_stored_again(gone_at: Duration, outage: Duration) -> bool {
+    let mut world = World::new(1);
+    world.add(fires(vec![schedule("s", "0 * * * *", Missed::Once)]), vec![kind("a")]);
+    world.run_until(gone_at);
+    assert!(world.server.schedules.remove("s").is_some());
+    world.take_server_away(outage);
+    world.run_until(gone_at + outage + S(60));
+    world.server.schedules.contains_key("s")
+}
+
+#[test]
+fn a_new_schedule_that_a_failover_has_lost_is_stored_again() {
+    for (gone_at, outage) in [(S(1), S(5)), (S(120), S(5)), (S(1), S(1_800))] {
+        assert!(is_stored_again(gone_at, outage), "lost at {gone_at:?}, in an outage of {outage:?}");
+    }
+}
+
+#[test]
+fn a_schedule_that_an_operator_has_removed_later_does_not_come_back_with_a_reconnect() {
+    assert!(!is_stored_again(S(900), S(5)));
+}
