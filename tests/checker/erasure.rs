@@ -22,8 +22,8 @@ pub(super) fn erase(stage: &mut Stage<'_>, crew: &mut Crew, erase: &Erase) -> Ou
     let schedule = stage.history().schedule.clone();
     let has_schedule = schedule.exists && erase.covers(schedule.task.kind, &schedule.task.lane(0));
     if has_schedule {
-        // A worker that has just started may not have stored its own definition yet.
-        stage.beat()?;
+        // A worker that has just started would store its own definition again, at a time that nobody can see.
+        crew.undeclare(stage)?;
     }
     if erase.previews {
         preview(stage, erase)?;
@@ -42,7 +42,7 @@ pub(super) fn erase(stage: &mut Stage<'_>, crew: &mut Crew, erase: &Erase) -> Ou
     }
     judge_rules(stage, erase, has_schedule, keeps_rules && !limited.is_empty())?;
     if has_schedule {
-        // Otherwise the next worker would bring a declared one back.
+        // The history has to know that it is gone.
         operator::schedule(stage, crew, &ScheduleCall::Remove)?;
     }
     Ok(())
