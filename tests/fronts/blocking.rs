@@ -32,7 +32,7 @@ mod slow {
     crate::suite::bodies!(large);
 }
 
-/// `large` has the same with fewer lanes.
+/// Thousands of jobs, whose lanes and limits other tests cover with fewer.
 mod repeats {
     fn front() -> super::Blocking {
         super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }

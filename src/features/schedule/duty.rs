@@ -48,7 +48,8 @@ const WARNINGS: usize = 10_000;
 pub(crate) struct Scheduler {
     /// The schedules in the code of this worker that are not stored yet, by statement.
     unstored: VecDeque<Vec<NewSchedule>>,
-    /// While it is set, each reconnect stores them again. Only a reply after its end stops it, because an outage may outlast it.
+    /// Set while a failover may lose this worker's schedules, so each reconnect stores them again. An outage may last longer
+    /// than the timer, so it is cleared only by a reply that comes after it has expired.
     in_doubt: Timer,
     /// When the last statement is tried again that has failed for a reason that may pass.
     retry: Timer,

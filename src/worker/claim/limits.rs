@@ -130,7 +130,7 @@ impl Limit {
 
     /// True if a job may wait for the end of a running one. A search does not see the jobs in blocked lanes.
     pub(super) fn may_hold_back(self) -> bool {
-        // A declared `in_all(0)` gives 0, even while an operator has replaced it by rules for lanes.
+        // `places` is 0 under a declared `in_all(0)`, even if an operator has replaced that by rules for lanes.
         self.shares_lanes || self.places.is_some_and(|places| places <= 1 || self.waiting != Waiting::Nothing)
     }
 
