@@ -303,6 +303,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0042_add_id_ranges.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 43,
+        name: "add_chains",
+        sql: include_str!("../../migrations/0043_add_chains.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

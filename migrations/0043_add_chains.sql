@@ -1,0 +1,1 @@
+-- Safe before the new code. Older workers hand jobs over with the new functions.
