@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use venturi::blocking::Queue;
-use venturi::{CancelOutcome, DeleteOutcome, JobFilter, JobId, JobStatus, RunNowOutcome, WaitsFor};
+use venturi::{CancelOutcome, CancelledAll, DeleteOutcome, JobFilter, JobId, JobStatus, RunNowOutcome, WaitsFor};
 
 use crate::answer::{Answer, answer};
 use crate::args::{Dead, Jobs, Target, Which, WhichDead};
@@ -34,7 +34,7 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         {
             Err(Failure::Usage("--note is empty, and each note contains that; give a text, or leave it out".to_owned()))
         }
-        Jobs::List { which, limit } => queues.each(|queue| list(queue, listed(which), *limit, json)),
+        Jobs::List { which, limit } => queues.each(|queue| list(queue, filter(which), *limit, json)),
         Jobs::Search(searched) => queues.each(|queue| inspection::search(queue, searched, json)),
         Jobs::Show { id } => queues.each(|queue| show_job(queue, *id, json)),
         Jobs::Follow(asked) => match queues.iter().next() {
@@ -91,7 +91,12 @@ fn cancel(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     match queue.cancel(JobId::from(id))? {
         CancelOutcome::Cancelled => became(id, "cancelled", "cancelled", json),
         CancelOutcome::Requested => became(id, "requested", "its handler has been asked to end", json),
-        CancelOutcome::AlreadyFinished => Err(has_ended(id)),
+        CancelOutcome::AlreadyFinished => match queue.current_job(JobId::from(id))? {
+            Some(job) if job.cancel_requested_at.is_some() => {
+                became(id, "recorded", "it stays dead, and only a retry with its ID brings it back", json)
+            }
+            _ => Err(has_ended(id)),
+        },
         _ => Err(no_such(id)),
     }
 }
@@ -123,10 +128,11 @@ fn delete(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
 fn cancel_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
     queues.confirm(&target.consent, "Cancel all jobs that fit?")?;
     queues.each(|queue| {
-        let done = queue.cancel_all(filter(&target.which))?;
-        let document = || json!({ "cancelled": done.cancelled, "requested": done.requested, "skipped": done.skipped });
+        let CancelledAll { cancelled, requested, dead, skipped, .. } = queue.cancel_all(filter(&target.which))?;
+        let document = || json!({ "cancelled": cancelled, "requested": requested, "dead": dead, "skipped": skipped });
         answer(json, document, || {
-            format!("{} cancelled, {} asked to end, {} skipped", done.cancelled, done.requested, done.skipped)
+            let dead = retries::line_if_any("dead jobs that no retry of all brings back any more", dead);
+            format!("{cancelled} cancelled, {requested} asked to end, {skipped} skipped{dead}")
         })
     })
 }
@@ -184,19 +190,11 @@ fn dead(which: &WhichDead) -> JobFilter {
     which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent)
 }
 
-/// The jobs to change. `--key` means only the dedup key here, so that no script changes more jobs than its author has meant.
+/// The jobs to list or to change. `--key` finds all that the column KEY shows.
 pub(crate) fn filter(which: &Which) -> JobFilter {
-    which.key.iter().fold(without_key(which), JobFilter::dedup_key)
-}
-
-/// The jobs to list. `--key` finds all that the column KEY shows.
-fn listed(which: &Which) -> JobFilter {
-    which.key.iter().fold(without_key(which), JobFilter::key)
-}
-
-fn without_key(which: &Which) -> JobFilter {
     let filter = which.status.iter().fold(JobFilter::new(), |filter, status| filter.status(*status));
     let filter = which.state.iter().copied().fold(filter, JobFilter::state);
+    let filter = which.key.iter().fold(filter, JobFilter::key);
     let filter = which.error.iter().fold(filter, JobFilter::error);
     let filter = which.kind.iter().fold(filter, |filter, kind| filter.kind(kind));
     let filter = which.lane.iter().fold(filter, |filter, lane| filter.lane(lane));
@@ -224,8 +222,11 @@ fn list(queue: &Queue, filter: JobFilter, limit: u32, json: bool) -> Result<Answ
 }
 
 fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
-    let id = JobId::from(id);
-    let job = queue.job(id)?.ok_or_else(|| no_such(id.get()))?;
+    let job = match queue.job(JobId::from(id))? {
+        Some(job) => job,
+        None => queue.current_job(JobId::from(id))?.ok_or_else(|| no_such(id))?,
+    };
+    let id = job.id;
     let mut past = queue.timeline(id, None)?;
     while let Some(next) = past.next {
         let page = queue.timeline(id, Some(next))?;

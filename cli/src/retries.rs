@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal};
 
 use serde_json::json;
 use venturi::blocking::Queue;
-use venturi::{JobFilter, JobId, JobStatus, PendingState, RequeueOutcome, RetriedAll, RetryOutcome};
+use venturi::{JobFilter, JobId, JobStatus, PendingState, RequeueOutcome, RequeuedAll, RetriedAll, RetryOutcome};
 
 use crate::answer::{Answer, answer};
 use crate::args::{Consent, Target};
@@ -12,6 +12,8 @@ use crate::failure::Failure;
 use crate::jobs::{became, filter, no_such};
 use crate::out::confirm;
 use crate::schemas::Schemas;
+
+const STAY_DEAD: &str = "jobs that stay dead, because they were cancelled";
 
 pub(crate) fn retry(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     match queue.retry(JobId::from(id))? {
@@ -25,6 +27,11 @@ pub(crate) fn retry(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failur
                 _ => format!("pending again, with {children} of its children{rest}"),
             })
         }
+        RetryOutcome::ChildrenRequeued(children) => answer(
+            json,
+            || json!({ "id": id, "outcome": "children_requeued", "children": children }),
+            || format!("it still waits, and {children} of its children are pending again"),
+        ),
         RetryOutcome::ChildIsEnding(child) => Err(Failure::Failed(format!(
             "job {child} was cancelled with job {id} and still runs, so nothing was changed; retry when it has ended"
         ))),
@@ -55,20 +62,26 @@ pub(crate) fn retry_all(
     }
     queues.confirm(consent, "Retry all failed jobs that fit?")?;
     queues.each(|queue| {
-        let RetriedAll { ready, requeued, children, left_behind, conflicts, skipped, .. } =
+        let RetriedAll { ready, requeued, children, left_behind, cancelled, dead_parents, conflicts, skipped, .. } =
             queue.retry_all(filter(which))?;
         let document = || {
             json!({
                 "ready": ready, "requeued": requeued, "children": children, "left_behind": left_behind,
-                "conflicts": conflicts, "skipped": skipped,
+                "cancelled": cancelled, "dead_parents": dead_parents, "conflicts": conflicts, "skipped": skipped,
             })
         };
         answer(json, document, || {
             let requeued = format!("{requeued} pending again with {children} of their children");
-            let rest = left_behind_in_words(left_behind);
+            let rest = line_if_any(STAY_DEAD, cancelled)
+                + &line_if_any("parents that stay dead until you retry them, too", dead_parents)
+                + &left_behind_in_words(left_behind);
             format!("{ready} ready now, {requeued}, {conflicts} in conflict, {skipped} skipped{rest}")
         })
     })
+}
+
+pub(crate) fn line_if_any(what: &str, jobs: u64) -> String {
+    if jobs == 0 { String::new() } else { format!("\n{what}: {jobs}") }
 }
 
 fn left_behind_in_words(children: u64) -> String {
@@ -107,10 +120,12 @@ pub(crate) fn requeue_question(statuses: &[JobStatus]) -> &'static str {
 
 pub(crate) fn requeue_all(queues: &Schemas<Queue>, which: &JobFilter, json: bool) -> Result<u8, Failure> {
     queues.each(|queue| {
-        let done = queue.requeue_all(which.clone())?;
-        let document = || json!({ "requeued": done.requeued, "conflicts": done.conflicts, "skipped": done.skipped });
+        let RequeuedAll { requeued, cancelled, conflicts, skipped, .. } = queue.requeue_all(which.clone())?;
+        let document =
+            || json!({ "requeued": requeued, "cancelled": cancelled, "conflicts": conflicts, "skipped": skipped });
         answer(json, document, || {
-            format!("{} requeued, {} in conflict, {} skipped", done.requeued, done.conflicts, done.skipped)
+            let cancelled = line_if_any(STAY_DEAD, cancelled);
+            format!("{requeued} requeued, {conflicts} in conflict, {skipped} skipped{cancelled}")
         })
     })
 }

@@ -260,7 +260,7 @@ pub(crate) fn job(job: &JobInfo, past: &Timeline, lacks_worker: bool) -> String 
         ("finished", optional(job.finished_at)),
         ("claimed", optional(job.claimed_at)),
         ("lease until", optional(job.lease_expires_at)),
-        ("told to end", optional(job.cancel_requested_at)),
+        (if job.status.is_finished() { "cancelled" } else { "told to end" }, optional(job.cancel_requested_at)),
         ("worker", job.claimed_by.clone().unwrap_or_else(|| "-".to_owned())),
         ("runs", job.run_count.to_string()),
         ("failures", job.failure_count.to_string()),

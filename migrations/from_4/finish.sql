@@ -19,7 +19,8 @@ BEGIN
       -- Workers
       (ARRAY['UPDATE live', 'DELETE live', 'INSERT finished', 'DELETE journal', 'SELECT kind_state'],
        ARRAY['INSERT live', 'INSERT payload', 'INSERT,UPDATE kind_state', 'SELECT,INSERT,UPDATE schedule',
-             'SELECT,INSERT,UPDATE,DELETE once', 'UPDATE journal',
+             'SELECT,INSERT,UPDATE,DELETE once', 'UPDATE journal', 'SELECT relay', 'INSERT outbox',
+             'SELECT,INSERT,UPDATE,DELETE chain_link', 'SELECT,INSERT,UPDATE,DELETE unread_report',
              'SELECT,INSERT,UPDATE,DELETE limits', 'SELECT,INSERT,UPDATE,DELETE lane', 'SELECT,INSERT,UPDATE,DELETE throughput',
              'SELECT,INSERT,UPDATE,DELETE worker', 'SELECT,INSERT,UPDATE,DELETE declaration', 'SELECT,INSERT,UPDATE,DELETE policy',
              'SELECT,INSERT,UPDATE,DELETE run_list', 'SELECT,INSERT,UPDATE,DELETE rate_state',
@@ -27,7 +28,7 @@ BEGIN
       -- All who read the view. Its column waits_for reads these tables with the caller's privileges.
       (ARRAY['SELECT jobs'], ARRAY['SELECT live', 'SELECT finished', 'SELECT kind_state', 'SELECT limits', 'SELECT lane']),
       (ARRAY['SELECT jobs'], ARRAY['SELECT worker', 'SELECT declaration', 'SELECT policy', 'SELECT shared_rule']),
-      (ARRAY['SELECT jobs'], ARRAY['SELECT run_list', 'SELECT rate_state']),
+      (ARRAY['SELECT jobs'], ARRAY['SELECT run_list', 'SELECT rate_state', 'SELECT chain_link']),
       -- Readers
       (ARRAY['SELECT jobs', 'SELECT kind_state'], ARRAY['SELECT schedule', 'SELECT throughput']),
       -- Operators

@@ -16,7 +16,7 @@ use crate::job::ended::{Attaches, Ended, KindCheck, check_is_of};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
 use crate::job::info::JobStatus;
-use crate::job::submit::Submit;
+use crate::job::submit::{NewJob, Submit};
 use crate::job::task::Task;
 use crate::queue::call::{CallId, RecoveredStale, Request, Response, WaitForEnd};
 use crate::queue::enqueue_tasks::EnqueueTasks;
@@ -162,6 +162,13 @@ impl QueueHandle {
             }
         }
         enqueue
+    }
+
+    /// The job of a task, for a call that stores it by itself.
+    pub(crate) fn new_job<T: Task>(&self, task: Submit<'_, T>) -> Result<NewJob, Error> {
+        let (mut job, _task) = task.into_job(self.settings.max_payload)?;
+        job.set_default_trace(self.trace_hook.current().as_deref());
+        Ok(job)
     }
 
     pub(crate) async fn enqueue_raw(&self, mut job: RawJob) -> Result<Enqueued, Error> {

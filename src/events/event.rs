@@ -127,6 +127,8 @@ pub enum Event {
         kind: &'static str,
         /// The discarded result.
         outcome: JournalEvent,
+        /// The error, if the discarded result is a failure.
+        error: Option<String>,
     },
     /// A worker gave a job back. This is not a failure.
     #[non_exhaustive]
@@ -236,8 +238,8 @@ pub enum Event {
         /// The number of children.
         count: usize,
     },
-    /// A job has completed, although it has not read all its signals. `Queue::unread_signals` lists them, unless the worker discards
-    /// completed jobs.
+    /// A job has ended, or was deleted while it was dead, and has not read all its signals. `Queue::unread_signals` lists them while
+    /// the job exists. Unless the job has completed, the event comes about a minute later, from any worker of its kind.
     #[non_exhaustive]
     SignalsUnread {
         /// The job.

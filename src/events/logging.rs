@@ -124,11 +124,12 @@ impl fmt::Display for Event {
                     "job {job} ({kind}), run {run}: its result came after a timeout or a lost claim, and is discarded"
                 )
             }
-            Self::Overruled { job, run, kind, outcome } => {
+            Self::Overruled { job, run, kind, outcome, error } => {
                 write!(
                     f,
                     "job {job} ({kind}), run {run}: its handler had already completed the job, so its result ({outcome}) is discarded"
-                )
+                )?;
+                error.iter().try_for_each(|error| write!(f, ": {}", OneLine(error)))
             }
             Self::Released { job, run, kind, reason } => write!(f, "job {job} ({kind}), run {run}: released, {reason}"),
             Self::Recovered { job, run, kind, status } => {
@@ -173,7 +174,7 @@ impl fmt::Display for Event {
                 write!(f, "job {job} ({kind}), run {run}: {count} children ({}) enqueued", OneLine(child_kind))
             }
             Self::SignalsUnread { job, run, kind, count } => {
-                write!(f, "job {job} ({kind}), run {run}: completed without reading {count} of its signals")
+                write!(f, "job {job} ({kind}), run {run}: ended without reading {count} of its signals")
             }
             Self::ScheduleProblem { schedule, problem } => {
                 write!(f, "schedule {}: {}", OneLine(schedule), OneLine(problem))
@@ -374,7 +375,7 @@ pub(crate) mod tests {
             Event::Expired { job, run, kind },
             Event::ClaimLost { job, run, kind },
             Event::LateResult { job, run, kind },
-            Event::Overruled { job, run, kind, outcome: JournalEvent::Retried },
+            Event::Overruled { job, run, kind, outcome: JournalEvent::Retried, error: None },
             Event::Released { job, run, kind, reason: "shutdown_timeout" },
             Event::Recovered { job, run, kind: "resize".into(), status: JobStatus::Pending },
             Event::Degraded { job, run, what: "the carry was not stored".to_owned() },

@@ -198,7 +198,7 @@ impl<C> Context<C> {
     /// The time that the job is for. It is the same in each run.
     ///
     /// For the job of a [`Schedule`](crate::Schedule) this is the time of the schedule, however late the job runs. So a
-    /// report knows which day it is about. For any other job it is the time when it was enqueued.
+    /// report knows which day it is about, and so do its successors. For any other job it is the time when it was enqueued.
     #[cfg(feature = "schedules")]
     #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
     #[must_use]

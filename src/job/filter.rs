@@ -145,7 +145,7 @@ impl JobFilter {
         self
     }
 
-    /// Only this job and older ones. Jobs that are enqueued later have higher IDs.
+    /// Only this job and older ones. Jobs that are enqueued later have higher IDs. `cancel_all` also reaches their successors.
     pub fn up_to(mut self, newest: JobId) -> Self {
         self.newest = Some(newest);
         self
@@ -310,6 +310,32 @@ enum Position {
     Jobs { below: i64 },
     /// The next page has only later entries.
     Journal { job: i64, after: i64 },
+    /// The next part of a call that changes many jobs.
+    Bulk(BulkPosition),
+}
+
+/// How far a call has come that changes many jobs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct BulkPosition {
+    /// The jobs below this ID are left. If the oldest come first, it is those from this ID on.
+    pub(crate) next: i64,
+    /// The call is about the jobs below this ID.
+    pub(crate) end: i64,
+    /// When its first part began by the server's clock, in microseconds since 1970.
+    pub(crate) began: u64,
+    /// Some calls go through the jobs twice.
+    pub(crate) is_second_pass: bool,
+}
+
+impl BulkPosition {
+    fn parse(parts: &mut std::str::Split<'_, char>) -> Option<Self> {
+        Some(Self {
+            next: parts.next()?.parse().ok()?,
+            end: parts.next()?.parse().ok()?,
+            began: parts.next()?.parse().ok()?,
+            is_second_pass: parts.next()?.parse().ok()?,
+        })
+    }
 }
 
 impl Cursor {
@@ -321,10 +347,18 @@ impl Cursor {
         Self(Position::Journal { job, after: entry })
     }
 
+    pub(crate) fn in_bulk(position: BulkPosition) -> Self {
+        Self(Position::Bulk(position))
+    }
+
+    pub(crate) fn bulk_position(self) -> Option<BulkPosition> {
+        if let Position::Bulk(position) = self.0 { Some(position) } else { None }
+    }
+
     /// The number that all jobs of the next page are below.
     pub(crate) fn job(self) -> Result<i64, Error> {
         match self.0 {
-            Position::Jobs { below } => Ok(below),
+            Position::Jobs { below } | Position::Bulk(BulkPosition { end: below, .. }) => Ok(below),
             Position::Journal { .. } => Err(unfit("it belongs to a journal, not to a list of jobs")),
         }
     }
@@ -347,6 +381,9 @@ impl fmt::Display for Cursor {
         match self.0 {
             Position::Jobs { below } => write!(f, "jobs.{below}"),
             Position::Journal { job, after } => write!(f, "journal.{job}.{after}"),
+            Position::Bulk(BulkPosition { next, end, began, is_second_pass }) => {
+                write!(f, "bulk.{next}.{end}.{began}.{is_second_pass}")
+            }
         }
     }
 }
@@ -364,6 +401,7 @@ impl FromStr for Cursor {
             Some("journal") => {
                 number(&mut parts).zip(number(&mut parts)).map(|(job, after)| Position::Journal { job, after })
             }
+            Some("bulk") => BulkPosition::parse(&mut parts).map(Position::Bulk),
             _ => None,
         };
         place.filter(|_| parts.next().is_none()).map(Self).ok_or_else(|| unfit("venturi did not write its text"))

@@ -219,7 +219,7 @@ pub struct JobInfo {
     pub claimed_at: Option<SystemTime>,
     /// When other workers may recover it, unless its worker renews the claim. `None` means that it is not claimed.
     pub lease_expires_at: Option<SystemTime>,
-    /// When a caller asked to cancel its run. `None` means that no caller did, or that it is not claimed.
+    /// When somebody cancelled the job while it was running or dead. No retry of many jobs brings such a dead job back.
     pub cancel_requested_at: Option<SystemTime>,
     /// When it ended. `None` means that it has not.
     pub finished_at: Option<SystemTime>,
@@ -302,6 +302,11 @@ impl Serialize for JobInfo {
 }
 
 impl JobInfo {
+    /// True if it has ended as cancelled, is asked to end, or was cancelled while it was dead.
+    pub(crate) fn is_cancelled(&self) -> bool {
+        self.status == JobStatus::Cancelled || self.cancel_requested_at.is_some()
+    }
+
     /// The name of the signal that it waits for, if [`waits_for`](Self::waits_for) says that. If there are several, this is the first.
     #[must_use]
     pub fn awaited_signal(&self) -> Option<&str> {

@@ -81,13 +81,15 @@ pub(crate) struct Once {
     pub(crate) period: f64,
     /// The key also counts until its job has ended.
     pub(crate) until_ended: bool,
+    /// The former names of the kind, under which the key counts as well.
+    pub(crate) formerly: &'static [&'static str],
 }
 
 impl Once {
     /// Without a period, the key counts until the job has ended.
     pub(crate) fn new(key: DedupKey, period: Option<Duration>, kind: &str) -> Result<Self, Error> {
         let (until_ended, period) = (period.is_none(), stored_delay(period.unwrap_or_default()).as_secs_f64());
-        Ok(Self { key: key.checked_as_once(kind)?, period, until_ended })
+        Ok(Self { key: key.checked_as_once(kind)?, period, until_ended, formerly: &[] })
     }
 }
 
@@ -392,6 +394,7 @@ impl<'a, T: Task> Submit<'a, T> {
         let dedup_key = key.map(|key| key.checked(T::KIND)).transpose()?;
         let trace = trace.map(|trace| checked_trace(T::KIND, trace)).transpose()?;
         let once = once.map(|(key, period)| Once::new(key, period, T::KIND)).transpose()?;
+        let once = once.map(|once| Once { formerly: T::FORMERLY, ..once });
         let lane = lane.map(|lane| lane.checked(T::KIND)).transpose()?;
         let [start_within, debounce_at_most] = [start_within, debounce_at_most].map(|it| Some(it?.as_secs_f64()));
         let delay = delay.as_secs_f64();

@@ -7,4 +7,6 @@ use crate::text::Json;
 pub(crate) struct Successor {
     pub(crate) kind: &'static str,
     pub(crate) payload: Json,
+    /// The lane of the task, if the job has none.
+    pub(crate) lane: Option<String>,
 }

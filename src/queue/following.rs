@@ -32,7 +32,7 @@ impl Followed {
     pub(super) fn news(&self, job: i64, page: &OutputPage, ends: &Ends) -> Option<JobNews> {
         let (end, successor, has_more) = match ends.ended.get(&job) {
             Some(JobEnd::Known(end)) if !page.has_more => (Some(end.clone()), None, false),
-            Some(JobEnd::Continued(successor)) if !page.has_more => (None, Some(*successor), false),
+            Some(JobEnd::Continued { successor, .. }) if !page.has_more => (None, Some(*successor), false),
             Some(_) => (None, None, true),
             None => (None, None, page.has_more),
         };

@@ -95,7 +95,7 @@ impl Waiter {
         match ends.ended.get(&job) {
             Some(JobEnd::Known(end)) => return Some(Response::Ended(end.clone())),
             // In these two cases, the next look is due at once.
-            Some(JobEnd::Continued(successor)) => (self.request.job, self.created_at) = (*successor, None),
+            Some(JobEnd::Continued { current, .. }) => (self.request.job, self.created_at) = (*current, None),
             Some(JobEnd::TooLarge) => {}
             None => self.looked = Some(now),
         }

@@ -17,7 +17,7 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 14] = [
+const PARTS: [(&str, &str); 15] = [
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
     ("{orphaned_output}", include_str!("parts/orphaned_output.sql")),
     ("{listed}", include_str!("parts/listed.sql")),
@@ -25,6 +25,7 @@ const PARTS: [(&str, &str); 14] = [
     ("{again}", include_str!("parts/again.sql")),
     ("{deletable}", include_str!("parts/deletable.sql")),
     ("{finish}", include_str!("parts/finish.sql")),
+    ("{concluded}", include_str!("parts/concluded.sql")),
     ("{deleted}", include_str!("parts/deleted.sql")),
     ("{unread}", include_str!("parts/unread.sql")),
     ("{sized}", include_str!("parts/sized.sql")),

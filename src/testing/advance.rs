@@ -5,11 +5,12 @@ use std::time::Duration;
 /// Each table with its times. They have to move together, because claims compare them with each other.
 ///
 /// `lane_change` comes first, because triggers of the others write to it.
-const TIMES: [(&str, &[&str]); 13] = [
+const TIMES: [(&str, &[&str]); 14] = [
     ("lane_change", &["at", "since"]),
     ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
     ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
-    ("finished", &["created_at", "visible_at", "finished_at", "claimed_at"]),
+    ("finished", &["created_at", "visible_at", "finished_at", "claimed_at", "cancel_requested_at"]),
+    ("chain_link", &["stored_at", "check_at"]),
     ("journal", &["at", "claimed_at"]),
     ("output", &["at", "check_at"]),
     ("wake", &["at"]),

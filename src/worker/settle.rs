@@ -299,11 +299,12 @@ fn cancelled(cx: &WorkerContext, mut result: Box<RunResult>) {
 
 /// The handler had completed the job itself. That counts, however it ended afterwards.
 fn completed_itself(cx: &WorkerContext, mut result: Box<RunResult>) {
+    let error = result.settlement.error();
     let outcome = std::mem::replace(&mut result.settlement.outcome, JournalEvent::Completed);
     if result.counts_as != CountsAs::CompletedItself {
         result.counts_as = CountsAs::Overruled;
         let (id, kind) = (result.settlement.id, cx.rules.kind_name(result.kind));
-        cx.out.observe(Event::Overruled { job: id.job_id(), run: id.run_count(), kind, outcome });
+        cx.out.observe(Event::Overruled { job: id.job_id(), run: id.run_count(), kind, outcome, error });
     }
     stored(cx, result, RowState::Done);
 }

@@ -234,7 +234,7 @@ fn each_job_is_finished_once_and_none_early() {
         for job in producer.jobs(JobFilter::new().kind("order").status(JobStatus::Pending)).expect("jobs").jobs {
             producer.signal(job.id, "approval", &"late").expect("a signal");
         }
-        producer.requeue_all(JobFilter::new().status(JobStatus::Dead)).expect("it is requeued");
+        producer.retry_all(JobFilter::new().status(JobStatus::Dead)).expect("it is requeued");
         operator.resume_kind("held").expect("it is resumed");
         frozen.schema.advance(240 * HOUR).expect("time passes");
         let last = ["Signal: charged before true, got late", "scheduled: 0 bytes, carry 0"];

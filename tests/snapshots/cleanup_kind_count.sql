@@ -9,7 +9,8 @@ WITH old AS MATERIALIZED (
     -- A parent may still read the results of its children, also after a requeue. A dead job stops its lane until an operator decides about it.
     AND (f.parent IS NULL OR NOT EXISTS (SELECT 1 FROM "venturi".live p WHERE p.id = f.parent OFFSET 0)
       AND NOT EXISTS (SELECT 1 FROM "venturi".finished p WHERE p.id = f.parent AND p.status + 0 > 3 OFFSET 0))
-    AND CASE WHEN f.status = 4 AND f.lane > '' THEN NOT "venturi".stops_lane(f.kind, f.lane, f.finished_at) ELSE true END)
+    AND CASE WHEN f.status = 4 AND f.lane > '' AND f.cancel_requested_at IS NULL
+      THEN NOT "venturi".stops_lane(f.kind, f.lane, f.finished_at) ELSE true END)
 SELECT s.status, (SELECT count(*) FROM old o WHERE o.status = s.status) AS jobs,
   (SELECT n.id FROM "venturi".finished n WHERE n.id > $5::bigint ORDER BY n.id LIMIT 1) AS next
 FROM unnest($2::smallint[]) s (status)

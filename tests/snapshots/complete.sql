@@ -25,10 +25,11 @@ stored AS (
   -- because of least(), greatest() and coalesce().
   -- It takes statement_timestamp(), because in a long transaction of the caller now() would be its beginning.
   INSERT INTO "venturi".finished (id, created_at, visible_at, finished_at, run_count, failure_count,
-    priority, status, outcome, claimed_by, claimed_at, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key, origins)
+    priority, status, outcome, claimed_by, claimed_at, carry, note, attachment, is_cancelled_alone, kind, dedup_key, payload, trace, lane, parent, unique_key, origins)
   SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, failed),
     greatest(least(failure_count, run_count - failed), 0) + failed,
-    greatest(least(priority, 2), 0), status, outcome, claimed_by, claimed_at, coalesce(new_carry, carry), note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key, origins
+    greatest(least(priority, 2), 0), status, outcome, claimed_by, claimed_at, coalesce(new_carry, carry), note, attachment,
+    is_cancelled_alone, kind, dedup_key, payload, trace, lane, parent, unique_key, origins
   FROM gone
   ON CONFLICT DO NOTHING
   RETURNING id),

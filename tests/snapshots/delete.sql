@@ -7,14 +7,18 @@
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, payload_pkey, journal_pkey.
 -- A person may have written an id into both tables. Such a job may still run, so it counts as not finished.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id) ORDER BY i.id),
-old AS MATERIALIZED (
-  SELECT f.id
+chosen AS MATERIALIZED (
+  SELECT f.id, f.status
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM "venturi".finished f
     WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[])
       AND NOT EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = f.id OFFSET 0)
     FOR UPDATE SKIP LOCKED) f),
+-- The `chosen` jobs, after a last look at the signals of those that have not completed.
+old AS MATERIALIZED (
+  SELECT CASE c.status WHEN 3 THEN c.id ELSE "venturi".conclude_failed_job(c.id) END AS id
+  FROM chosen c),
 gone AS (
   DELETE FROM "venturi".finished f WHERE f.id = ANY (ARRAY(SELECT o.id FROM old o)) RETURNING f.id, f.status, f.finished_at),
 bodies AS (

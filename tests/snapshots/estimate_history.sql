@@ -23,6 +23,7 @@ CROSS JOIN LATERAL (
     -- A parent may still read the results of its children, also after a requeue. A dead job stops its lane until an operator decides about it.
     AND (f.parent IS NULL OR NOT EXISTS (SELECT 1 FROM "venturi".live p WHERE p.id = f.parent OFFSET 0)
       AND NOT EXISTS (SELECT 1 FROM "venturi".finished p WHERE p.id = f.parent AND p.status + 0 > 3 OFFSET 0))
-    AND CASE WHEN f.status = 4 AND f.lane > '' THEN NOT "venturi".stops_lane(f.kind, f.lane, f.finished_at) ELSE true END) o
+    AND CASE WHEN f.status = 4 AND f.lane > '' AND f.cancel_requested_at IS NULL
+      THEN NOT "venturi".stops_lane(f.kind, f.lane, f.finished_at) ELSE true END) o
 WHERE c.oid = E'"venturi".finished'::pg_catalog.regclass
 ORDER BY e.status

@@ -4,19 +4,21 @@
 --   $4 runs int[] (for each id: the job stays unless it has had so many; NULL or none: any)
 --   For one job that is requeued from a step:
 --   $5 entries bigint[] (of its journal, to forget)  $6 marks json[] (for each, the object {"forgotten": …} that a replay reads)
---   $7 is_bulk bool (the statement is a part of a call for all jobs that match, the newest first)
---   $8 is_dry_run bool (only answer, and change nothing)
+--   $7 is_bulk bool (the statement is a part of a call for all jobs that match)
+--   $8 is_dry_run bool (only answer, and change no job; in a bulk call it still remembers the dedup keys)
 --   $9 keeps_delays bool (a job that was cancelled during its delay, or during a pause that its handler had returned, keeps its due time)
--- Of several jobs with one key, the one with the newest task comes back. It may have ended again before a later part of the call, or a later
--- call, finds an older job. So `once` remembers it, under its dedup key behind a control character, which no once key has. That row expires two
+--   $10 uncancelled bigint[] (a dead job that was cancelled comes back only if it is among these)
+-- A bulk call passes over a failed unique job that has lost its key, because another job has taken over its work.
+-- Of several jobs with one dedup key, the one with the newest task comes back. Another part of the call, or a later call, may find
+-- only an older job. So `once` remembers it, under its dedup key behind a control character, which no once key has. That row expires two
 -- years after the task, so its time also says how new the task is.
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
 -- Rows: one per id: job, kind, due_in float8 (NULL: no delay is kept), answer
 --   0 requeued   1 not finished   2 not there
 --   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, is its successor, or is newer and
---     comes back with this call
+--     comes back with this call. It is 0 if the job that took the key is forgotten
 --   4 busy: another transaction holds the row or its key, or has just changed it; try again later
---   5 not touched, because of its status or its runs
+--   5 not touched, because of its status, its runs or its cancel
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey, journal_pkey, journal_run.
 -- Writes live, once, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
@@ -28,6 +30,7 @@ held AS MATERIALIZED (
   CROSS JOIN LATERAL (
     SELECT f.* FROM "venturi".finished f
     WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count)
+      AND (f.cancel_requested_at IS NULL OR a.id = ANY ($10::bigint[]))
       AND a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
       AND NOT EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = f.id OFFSET 0)
     FOR UPDATE SKIP LOCKED) f),
@@ -35,9 +38,17 @@ rivals AS MATERIALIZED (
   SELECT h.*, coalesce(
     -- It would hand over again, and two chains would run.
     CASE h.status WHEN 3 THEN "venturi".successor_of(h.id) END,
-    (SELECT o.job_id FROM "venturi".once o
-     WHERE o.kind = h.kind AND o.key = h.unique_key AND o.job_id <> h.id
-       AND (o.expires_at > clock_timestamp() AND o.is_over IS NULL OR EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = o.job_id OFFSET 0))),
+    CASE WHEN h.unique_key IS NOT NULL THEN (
+      SELECT o.job_id FROM unnest("venturi".with_declared_names(ARRAY[h.kind])) kind (name)
+      CROSS JOIN LATERAL (
+        SELECT o.* FROM "venturi".once o WHERE o.kind = kind.name AND o.key = h.unique_key OFFSET 0) o
+      WHERE o.job_id <> h.id
+        AND (o.expires_at > clock_timestamp() AND o.is_over IS NULL
+             OR EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = o.job_id OFFSET 0))
+      LIMIT 1) END,
+    CASE WHEN $7::bool AND h.unique_key IS NOT NULL AND h.status > 3 THEN nullif(
+      coalesce((SELECT o.job_id FROM "venturi".once o WHERE o.kind = h.kind AND o.key = h.unique_key), 0),
+      h.id) END,
     (SELECT l.id FROM "venturi".live l
      WHERE l.kind = h.kind AND l.dedup_key = h.dedup_key AND l.state < 2
        -- As in enqueue_keyed, the key doesn't find a job that has steps or signals.
@@ -75,7 +86,7 @@ keyed AS (
 remembered AS (
   INSERT INTO "venturi".once (kind, key, job_id, lane, expires_at)
   SELECT h.kind, chr(1) || h.dedup_key, h.id, h.lane, h.remembered_until FROM fit h
-  WHERE $7::bool AND NOT $8::bool AND h.heir = h.id AND h.dedup_key IS NOT NULL
+  WHERE $7::bool AND h.heir = h.id AND h.dedup_key IS NOT NULL
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, lane = excluded.lane, expires_at = excluded.expires_at, is_over = NULL),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
@@ -108,6 +119,7 @@ noted AS (
 SELECT a.id AS job, f.kind, extract(epoch FROM d.due_at - clock_timestamp())::float8 AS due_in,
   CASE WHEN h.heir = h.id THEN 0
        WHEN h.heir IS NOT NULL THEN 3
+       WHEN f.cancel_requested_at IS NOT NULL AND a.id <> ALL ($10::bigint[]) THEN 5
        WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count) THEN 4
        WHEN f.id IS NOT NULL THEN 5
        WHEN EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = a.id OFFSET 0) THEN 1

@@ -11,7 +11,8 @@
 --   $14 batch_limits int[]  the most jobs in its next batch (6, 7; NULL: any number)
 --   $15 spared bool[]       the retry does not count as a failure
 --   $16 resets bool[]       the earlier failures no longer count (6, 7, 8)
---   $17 next_kinds text[]  $18 next_payloads json[]   the successor of a completed job (NULL: none). None of its children may be in the input.
+--   $17 next_kinds text[]  $18 next_payloads json[]  $19 next_lanes text[]   the successor of a completed job (NULL: none).
+--     None of its children may be in the input.
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
 -- Rows: one per run of the input: job, run, unread (of all completed jobs, as parts/unread.sql), answer
 --   0 accepted
@@ -32,9 +33,9 @@
 WITH result AS MATERIALIZED (
   SELECT r.*, r.outcome > 3 OR r.next_kind IS NOT NULL AS obeys_cancel
   FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
-              $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[])
+              $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[], $19::text[])
     r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared, resets, next_kind,
-       next_payload)),
+       next_payload, next_lane)),
 locked AS MATERIALIZED (
   SELECT l.ctid AS tid, r.*,
          (r.outcome = 6 AND NOT r.spared)::int AS failed,
@@ -46,7 +47,8 @@ locked AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED) l),
 handed AS MATERIALIZED (
   SELECT l.*, l.next_kind IS NOT NULL AND l.event = 3 AS continues,
-    CASE WHEN l.next_kind IS NOT NULL AND l.event = 3 THEN "venturi".hand_over(l.id, l.next_kind, l.next_payload, $9::bool) END AS successor
+    CASE WHEN l.next_kind IS NOT NULL AND l.event = 3
+      THEN "venturi".hand_over(l.id, l.next_kind, l.next_payload, $9::bool, l.next_lane) END AS successor
   FROM locked l),
 held AS MATERIALIZED (SELECT h.* FROM handed h WHERE h.successor IS NOT NULL OR NOT h.continues),
 gone AS (
@@ -65,10 +67,11 @@ stored AS (
   -- because of least(), greatest() and coalesce().
   -- It takes statement_timestamp(), because in a long transaction of the caller now() would be its beginning.
   INSERT INTO "venturi".finished (id, created_at, visible_at, finished_at, run_count, failure_count,
-    priority, status, outcome, claimed_by, claimed_at, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key, origins)
+    priority, status, outcome, claimed_by, claimed_at, carry, note, attachment, is_cancelled_alone, kind, dedup_key, payload, trace, lane, parent, unique_key, origins)
   SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, failed),
     greatest(least(failure_count, run_count - failed), 0) + failed,
-    greatest(least(priority, 2), 0), status, outcome, claimed_by, claimed_at, coalesce(new_carry, carry), note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key, origins
+    greatest(least(priority, 2), 0), status, outcome, claimed_by, claimed_at, coalesce(new_carry, carry), note, attachment,
+    is_cancelled_alone, kind, dedup_key, payload, trace, lane, parent, unique_key, origins
   FROM gone
   WHERE status > 3 OR NOT $9::bool
   ON CONFLICT DO NOTHING

@@ -27,6 +27,11 @@ pub(crate) struct Change {
     children: u64,
     #[serde(default)]
     left_behind: u64,
+    /// Dead jobs whose cancel is recorded.
+    #[serde(default)]
+    stay_dead: u64,
+    #[serde(default)]
+    dead_parents: u64,
     #[serde(default)]
     changed: u64,
     #[serde(default)]
@@ -70,10 +75,13 @@ impl Change {
                 let done = queue.retry_all(filter).await?;
                 self.children += done.children;
                 self.left_behind += done.left_behind;
+                self.stay_dead += done.cancelled;
+                self.dead_parents += done.dead_parents;
                 (done.requeued + done.ready, done.conflicts, done.skipped, done.next)
             }
             What::Requeue => {
                 let done = queue.requeue_all(filter).await?;
+                self.stay_dead += done.cancelled;
                 (done.requeued, done.conflicts, done.skipped, done.next)
             }
             What::Run => {
@@ -86,6 +94,7 @@ impl Change {
             }
             What::Cancel => {
                 let done = queue.cancel_all(filter).await?;
+                self.stay_dead += done.dead;
                 (done.cancelled, done.requested, done.skipped, done.next)
             }
             What::Delete => {
@@ -117,6 +126,8 @@ impl Change {
         let more = [
             (self.children, "more as their children"),
             (self.left_behind, left_behind),
+            (self.stay_dead, "stay dead, because they were cancelled"),
+            (self.dead_parents, "of their parents stay dead until you retry them, too"),
             (self.others, others),
             (self.skipped, skipped),
         ]
@@ -140,6 +151,8 @@ impl Change {
             ("skipped", self.skipped.to_string()),
             ("children", self.children.to_string()),
             ("left_behind", self.left_behind.to_string()),
+            ("stay_dead", self.stay_dead.to_string()),
+            ("dead_parents", self.dead_parents.to_string()),
         ];
         fields.extend(self.asked_at.map(|at| ("asked_at", at.to_string())));
         fields

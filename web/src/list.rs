@@ -89,9 +89,18 @@ fn note(job: &JobInfo) -> Markup {
     }
 }
 
-/// The status, and the state of a pending job.
+/// The status, with the state of a pending job or the cancel of a dead one.
 pub(crate) fn badges(job: &JobInfo) -> Markup {
-    html! { (badge(job.status.as_str())) @if let Some(state) = job.pending_state { " " (badge(state.as_str())) } }
+    html! {
+        (badge(job.status.as_str()))
+        @if let Some(state) = job.pending_state { " " (badge(state.as_str())) }
+        @if is_cancelled_dead(job) { " " (badge("cancelled")) }
+    }
+}
+
+/// True if it was cancelled while it was dead.
+pub(crate) fn is_cancelled_dead(job: &JobInfo) -> bool {
+    job.status == JobStatus::Dead && job.cancel_requested_at.is_some()
 }
 
 pub(crate) fn badge(word: &'static str) -> Markup {

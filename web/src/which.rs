@@ -92,7 +92,7 @@ impl Which {
             filter = filter.lane(&self.lane);
         }
         if !self.key.is_empty() {
-            filter = filter.dedup_key(&self.key);
+            filter = filter.key(&self.key);
         }
         if !self.note.is_empty() {
             filter = filter.note(&self.note);

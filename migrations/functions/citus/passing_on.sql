@@ -6,7 +6,7 @@
 --   run_on_node           runs a statement and returns its rows
 --   do_on_node            runs a statement that returns nothing
 --   command_on_node       prepares it with the names that the tables have on the node, and returns the command that executes it
---   ..._from_coordinator  what the functions `enqueue`, `recheck_lanes`, `signal`, `demand` and `repair` do on the coordinator
+--   ..._from_coordinator  what the functions `enqueue`, `recheck_lanes`, `signal`, `push_or_start`, `demand` and `repair` do on the coordinator
 DO LANGUAGE plpgsql $venturi_citus$
 DECLARE
   script text;
@@ -100,6 +100,22 @@ BEGIN
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
     SELECT s.answer, s.job, s.kind INTO answer, job, kind
     FROM (SELECT count(*) FROM a) a, store_signal_on_node(job_id, kinds, once_key, name, value, is_pushed, signal_id) s;
+  END
+  $node$;
+  CREATE OR REPLACE FUNCTION {schema}.start_from_coordinator(
+    kinds text[], once_key text, name text, value json, signal_id text, payload json, priority int, lane text,
+    trace text, notify boolean, OUT answer text, OUT job bigint, OUT kind text) LANGUAGE plpgsql
+  AS $node$
+  #variable_conflict use_variable
+  BEGIN
+    PERFORM refuse_if_misplaced();
+    WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
+    SELECT s.answer, s.job, s.kind INTO answer, job, kind
+    FROM (SELECT count(*) FROM a) a,
+      store_or_start_on_node(kinds, once_key, name, value, signal_id, payload, priority, lane, trace, false) s;
+    IF answer = 'started' AND notify THEN
+      PERFORM wake_workers(kind);
+    END IF;
   END
   $node$;
   CREATE OR REPLACE FUNCTION {schema}.demand_from_coordinator(kinds text[], up_to int, horizon timestamptz, OUT jobs int) LANGUAGE plpgsql

@@ -1,4 +1,4 @@
--- The parts of enqueue_keyed that only debounced, unique and failed jobs need.
+-- The parts of store_keyed that only debounced, unique and failed jobs need.
 
 -- The pending jobs with this dedup key that the call must not meet, with those of `skip`.
 -- A job has only one unique key. A burst of debounced calls belongs to the newest job, because an older one may wait for its retry.

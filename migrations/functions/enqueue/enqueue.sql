@@ -1,6 +1,22 @@
 -- The enqueue for people, triggers and other languages: SELECT venturi.enqueue('send_email', '{"to":"ada"}');
 -- keyed.sql lists the privileges that it needs, and its errors.
 
+-- Fails if a caller from SQL gives a payload or a lane that the library would refuse.
+CREATE OR REPLACE FUNCTION {schema}.check_new_job(payload json, lane text) RETURNS void
+LANGUAGE plpgsql STABLE
+AS $venturi_check_new_job$
+BEGIN
+  IF octet_length(payload::text) > 1000000 THEN
+    RAISE EXCEPTION 'venturi: the payload has % bytes, at most 1000000 are stored', octet_length(payload::text)
+      USING ERRCODE = '22023', HINT = 'Store the data elsewhere and enqueue its name.';
+  END IF;
+  -- Not in store_keyed, because stored schedules may have such lanes.
+  IF lane COLLATE "C" ~ '^(/([^/]*/)?)?$' THEN
+    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(lane) USING ERRCODE = '22023';
+  END IF;
+END
+$venturi_check_new_job$;
+
 -- Enqueues a job, and returns the id of the job that stands for it. Workers hear of it when the transaction commits. With
 -- notify => false they find it when they poll. Then PREPARE TRANSACTION works.
 --
@@ -29,17 +45,10 @@ LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_enqueue$
 BEGIN
-  IF octet_length(payload::text) > 1000000 THEN
-    RAISE EXCEPTION 'venturi: the payload has % bytes, at most 1000000 are stored', octet_length(payload::text)
-      USING ERRCODE = '22023', HINT = 'Store the data elsewhere and enqueue its name.';
-  END IF;
+  PERFORM check_new_job(payload, lane);
   IF on_duplicate IS NULL OR on_duplicate = 'with' THEN
     RAISE EXCEPTION 'venturi: on_duplicate is %, not keep, replace or independent', coalesce(quote_literal(on_duplicate), 'NULL')
       USING ERRCODE = '22023';
-  END IF;
-  -- Not in enqueue_keyed, because stored schedules may have such lanes.
-  IF lane COLLATE "C" ~ '^(/([^/]*/)?)?$' THEN
-    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(lane) USING ERRCODE = '22023';
   END IF;
   IF num_nonnulls(debounce, debounce_at_most) > 0 OR until_ended THEN
     IF until_ended AND once_key IS NULL THEN
@@ -62,9 +71,9 @@ BEGIN
     RETURN enqueue_from_coordinator(kind, payload, priority, delay, dedup_key, on_duplicate, due_at, notify, start_within, once_key,
                                     once_for, lane, debounce_at_most, until_ended);
   END IF;
-  RETURN (SELECT e.id FROM enqueue_keyed(kind, payload, priority, delay, due_at, dedup_key, on_duplicate, '*', NULL,
-                                         NULL, true, coalesce(notify, true), current_trace(), start_within, once_key,
-                                         once_for, NULL, lane, debounce_at_most, until_ended) e);
+  RETURN (SELECT e.id FROM store_keyed(kind, payload, priority, delay, due_at, dedup_key, on_duplicate, '*', NULL,
+                                       NULL, true, coalesce(notify, true), current_trace(), start_within, once_key,
+                                       once_for, NULL, lane, debounce_at_most, until_ended) e);
 END
 $venturi_enqueue$;
 

@@ -12,9 +12,9 @@ AS $venturi_outbox_key$
 $venturi_outbox_key$;
 
 -- Sends `news` with the commit, or stores it in the outbox. `job` is the only new job, or NULL.
--- A session that may not store jobs itself only notifies, as any role can.
+-- A role that may not write the outbox only notifies, as any role can.
 CREATE OR REPLACE FUNCTION {schema}.announce_jobs(news text, job bigint) RETURNS void
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 SET enable_bitmapscan = off
@@ -31,11 +31,13 @@ BEGIN
     PERFORM pg_notify(channel, news);
     RETURN;
   END IF;
-  -- A later time is from a clock that was set back.
-  SELECT r.open_until INTO closes FROM relay r
-  WHERE r.open_until BETWEEN began AND began + interval '2 s' AND NOT r.is_over ORDER BY r.open_until DESC LIMIT 1;
+  IF has_table_privilege('outbox', 'INSERT') THEN
+    -- A later time is from a clock that was set back.
+    SELECT r.open_until INTO closes FROM relay r
+    WHERE r.open_until BETWEEN began AND began + interval '2 s' AND NOT r.is_over ORDER BY r.open_until DESC LIMIT 1;
+  END IF;
   -- The lock comes before the look at the clock. So a relay that gets the lock after `closes` knows that no row will follow.
-  IF FOUND AND session_may_insert('live') AND pg_try_advisory_xact_lock_shared(outbox_key('write')) THEN
+  IF closes IS NOT NULL AND pg_try_advisory_xact_lock_shared(outbox_key('write')) THEN
     INSERT INTO outbox SELECT txid_current(), calls, announce_jobs.job, announce_jobs.news WHERE clock_timestamp() < closes
       ON CONFLICT DO NOTHING;
     IF FOUND THEN

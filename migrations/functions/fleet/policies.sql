@@ -62,8 +62,8 @@ BEGIN
 END
 $venturi_confirm_policies$;
 
--- A job is dead or cancelled. A trigger stores its follow-up, so that no way to end a job can miss it, not even one of older code.
--- The payload is a `DeadJob`. The function followed_job relies on how it begins.
+-- A job is dead or cancelled. A trigger stores its follow-up and reports its unread signals, so that no way to end a job can miss that,
+-- not even one of older code. The payload is a `DeadJob`. The function followed_job relies on how it begins.
 CREATE OR REPLACE FUNCTION {schema}.job_given_up() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -77,9 +77,13 @@ BEGIN
   IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
     PERFORM refuse_foreign_table();
   END IF;
+  IF is_restored(NEW.finished_at) THEN
+    RETURN NULL;
+  END IF;
+  PERFORM report_unread(NEW.id, NEW.kind, NEW.run_count, NEW.note);
   IF next_kind IS NULL THEN
     RETURN NULL;
-  ELSIF is_restored(NEW.finished_at) OR is_cancelled AND is_being_erased(NEW.id, NEW.run_count, NEW.note) THEN
+  ELSIF is_cancelled AND is_being_erased(NEW.id, NEW.run_count, NEW.note) THEN
     RETURN NULL;
   END IF;
   SELECT e.id INTO next_job FROM enqueue_keyed(

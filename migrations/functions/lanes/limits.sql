@@ -155,6 +155,7 @@ BEGIN
     CROSS JOIN LATERAL (
       SELECT f.finished_at FROM finished f, generate_series(1, (SELECT 1)) in_order
       WHERE f.kind = n.kind AND f.lane BETWEEN lane AND lane AND f.status = {status.dead} AND f.lane > ''
+        AND f.cancel_requested_at IS NULL
       ORDER BY f.lane DESC, f.finished_at DESC LIMIT 1) f);
 END
 $venturi_last_death$;

@@ -1,4 +1,4 @@
--- Cancelling jobs with their descendants. No function here waits for a lock.
+-- Cancelling jobs with their descendants. They wait for no lock of an unfinished job.
 
 -- Ends pending jobs, and asks the runs of claimed ones to end. The flags `pending` and `claimed` say which it may touch.
 -- A cancelled job comes with its `parent`. If it may have held up its lane, `held_up` is its kind, or '*' if that has several names.
@@ -57,7 +57,33 @@ BEGIN
 END
 $venturi_cancel_rows$;
 
--- Cancels these jobs as `cancel_rows` does, and then each generation of their descendants, whatever its state. A generation is read
+-- Records the cancel of a finished job, if it is dead. Returns false if there is nothing to record.
+-- NULL means that the job is busy, or has just been requeued.
+CREATE OR REPLACE FUNCTION {schema}.cancel_dead_job(job bigint, by_user text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_cancel_dead_job$
+DECLARE
+  dead record;
+BEGIN
+  SELECT f.kind, f.run_count INTO dead
+  FROM finished f
+  WHERE f.id = job AND f.status + 0 = {status.dead} AND f.cancel_requested_at IS NULL
+  FOR UPDATE SKIP LOCKED;
+  IF NOT FOUND THEN
+    PERFORM FROM live l WHERE l.id = job
+    UNION ALL
+    SELECT FROM finished f WHERE f.id = job AND f.status + 0 = {status.dead} AND f.cancel_requested_at IS NULL;
+    RETURN nullif(FOUND, true);
+  END IF;
+  UPDATE finished f SET cancel_requested_at = clock_timestamp() WHERE f.id = job;
+  INSERT INTO journal (job_id, run_no, event, at, note)
+  VALUES (job, dead.run_count, {event.cancel_requested}, clock_timestamp(), 'by ' || by_user);
+  PERFORM report_unread(job, dead.kind, dead.run_count, NULL);
+  RETURN true;
+END
+$venturi_cancel_dead_job$;
+
+-- Cancels these jobs as `cancel_rows` and `cancel_dead_job` do, and then each generation of their descendants, whatever its state. A generation is read
 -- after its parents are locked, so no child is missed. A busy descendant gets a row in `wake`, and the answer `busy_descendant`.
 -- If room or time runs out, so do the parents of those that are left, with the answer `has_descendants_left`.
 -- `are_descendants` treats the given jobs in the same way. Its caller then asks for those two again, so no worker is notified.
@@ -85,6 +111,7 @@ DECLARE
   size    int;
   began   timestamptz;
   has_cancelled boolean := false;
+  is_recorded   boolean;
 BEGIN
   generation := 0;
   <<generations>>
@@ -96,19 +123,26 @@ BEGIN
       END IF;
       size := CASE generation WHEN 0 THEN cardinality(ids) ELSE part END;
       FOR job, answer, held_up, parent IN SELECT * FROM cancel_rows(ids[:size], pending OR is_due, claimed OR is_due, by_user) LOOP
+        is_recorded := CASE answer WHEN {cancel.already_finished} THEN cancel_dead_job(job, by_user) ELSE false END;
+        IF is_recorded IS NULL THEN
+          answer := {cancel.busy};
+        END IF;
         IF answer = {cancel.busy} AND is_due THEN
           answer := {cancel.busy_descendant};
           PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
         END IF;
-        IF answer < {cancel.already_finished} OR is_due THEN
+        IF answer < {cancel.already_finished} OR is_recorded OR is_due THEN
           parents := parents || job;
         END IF;
         -- Running and busy jobs don't count, because the next call meets them again.
-        has_cancelled := has_cancelled OR generation > 0 AND answer = {cancel.cancelled};
+        has_cancelled := has_cancelled OR generation > 0 AND (answer = {cancel.cancelled} OR is_recorded IS TRUE);
         RETURN NEXT;
       END LOOP;
       ids := ids[size + 1:];
     END LOOP;
+    IF generation = 0 THEN
+      parents := parents || open_families(parents);
+    END IF;
     -- The wait for a table's lock does not count.
     began  := coalesce(began, clock_timestamp());
     roots  := coalesce(roots, parents);
@@ -117,8 +151,13 @@ BEGIN
     ids := ARRAY(
       SELECT c.id FROM unnest(parents) p (id)
       CROSS JOIN LATERAL (
-        SELECT c.id FROM live c, generate_series(1, (SELECT 1)) in_order
-        WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c
+        (SELECT c.id FROM live c, generate_series(1, (SELECT 1)) in_order
+         WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT (SELECT NULL::int))
+        UNION ALL
+        (SELECT c.id FROM finished c, generate_series(1, (SELECT 1)) in_order
+         WHERE c.parent + 0 BETWEEN p.id AND p.id AND c.parent + 0 IS NOT NULL
+           AND c.status + 0 = {status.dead} AND c.cancel_requested_at IS NULL
+         ORDER BY c.parent + 0, c.id LIMIT (SELECT NULL::int))) c
       WHERE c.id NOT IN (SELECT unnest(roots)) LIMIT room + 1);
     room := room - cardinality(ids);
     IF room >= 0 THEN
@@ -128,7 +167,7 @@ BEGIN
         CROSS JOIN LATERAL (
           SELECT c.id FROM finished c, generate_series(1, (SELECT 1)) in_order
           WHERE c.parent BETWEEN p.id AND p.id AND c.run_count > 0 ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c
-        WHERE c.id NOT IN (SELECT unnest(roots)));
+        WHERE c.id NOT IN (SELECT unnest(roots || ids)));
     END IF;
     EXIT WHEN ids = '{}' AND parents = '{}';
     generation := generation + 1;
@@ -143,3 +182,48 @@ BEGIN
   END LOOP;
 END
 $venturi_cancel_jobs$;
+
+-- Cancels the current jobs of these chains, as `cancel_jobs` does. The rows name the current jobs.
+-- `are_named` says that the caller has chosen the jobs one by one. Such a child does not come back
+-- with its parent, and neither does a dead one that a filter has chosen.
+CREATE OR REPLACE FUNCTION {schema}.cancel_chains(
+  ids bigint[], pending boolean, claimed boolean, by_user text, are_named boolean)
+RETURNS TABLE (job bigint, answer int, held_up text, parent bigint, generation int)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_cancel_chains$
+#variable_conflict use_column
+DECLARE
+  latest    bigint;
+  moved_on  bigint[];
+  cancelled bigint[] := '{}';
+BEGIN
+  WHILE ids <> '{}' LOOP
+    moved_on := '{}';
+    FOR job, answer, held_up, parent, generation IN
+      SELECT * FROM cancel_jobs(ids, pending, claimed, by_user, false)
+    LOOP
+      IF generation = 0 AND answer IN ({cancel.already_finished}, {cancel.not_found}) THEN
+        latest := current_job(job);
+        IF latest <> job THEN
+          moved_on := moved_on || latest;
+          CONTINUE;
+        END IF;
+      END IF;
+      IF generation = 0 AND (answer = {cancel.already_finished} OR are_named AND answer < {cancel.already_finished}) THEN
+        cancelled := cancelled || job;
+      END IF;
+      RETURN NEXT;
+    END LOOP;
+    ids := moved_on;
+  END LOOP;
+  UPDATE live l SET is_cancelled_alone = true
+  WHERE l.id = ANY (cancelled) AND num_nonnulls(l.parent, l.cancel_requested_at) = 2;
+  UPDATE finished f SET is_cancelled_alone = true
+  WHERE f.id = ANY (cancelled) AND num_nonnulls(f.parent) = 1
+    AND (f.cancel_requested_at IS NOT NULL OR are_named AND f.status + 0 = {status.cancelled});
+END
+$venturi_cancel_chains$;

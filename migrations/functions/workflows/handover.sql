@@ -1,39 +1,28 @@
 -- A job that continues as a new one, its successor. The journal of each has an entry with the ID of the other.
 
--- The row in `once` that names the successor of a job that was deleted at its handover. Callers that wait for the job need it.
-CREATE OR REPLACE FUNCTION {schema}.successor_key(job bigint) RETURNS text
-LANGUAGE sql IMMUTABLE
-AS $venturi_successor_key$
-  SELECT chr(1) || 'after ' || job::text
-$venturi_successor_key$;
-
--- The job as which this one has continued. NULL means that there is none.
-CREATE OR REPLACE FUNCTION {schema}.successor_of(job bigint) RETURNS bigint
-LANGUAGE plpgsql STABLE STRICT
-SET search_path = pg_catalog, {schema}, pg_temp
-SET enable_seqscan = off
-AS $venturi_successor_of$
+-- The schedules that have stored this job, and still count it as an overlap.
+CREATE OR REPLACE FUNCTION {schema}.schedules_of(job bigint) RETURNS text[]
+LANGUAGE plpgsql STABLE
+SET enable_bitmapscan = on
+AS $venturi_schedules_of$
 BEGIN
-  RETURN coalesce(
-    (SELECT (e.attachment ->> 'successor')::bigint FROM journal e, generate_series(1, (SELECT 1)) in_order
-     WHERE e.job_id = job AND e.note BETWEEN 'continue_as (successor)' AND 'continue_as (successor)' AND e.event > {event.before_steps}
-       AND (e.event = {event.signal}) = false AND e.part_of IS NOT NULL
-     ORDER BY e.note LIMIT 1),
-    (SELECT o.job_id FROM once o WHERE o.kind = '' AND o.key = successor_key(job)));
+  RETURN ARRAY(SELECT s.name FROM schedule s WHERE (s.earlier_jobs || s.last_job) @> ARRAY[job]);
 END
-$venturi_successor_of$;
+$venturi_schedules_of$;
 
 -- Locks the other rows that a handover changes: the job's once keys, its unfinished children and its schedule. Returns false if one is busy.
 CREATE OR REPLACE FUNCTION {schema}.lock_for_handover(job bigint) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 AS $venturi_lock_for_handover$
+DECLARE
+  schedules CONSTANT text[] := schedules_of(job);
 BEGIN
   RETURN (SELECT count(*) FROM once o WHERE o.job_id = job)
        = (SELECT count(*) FROM (SELECT FROM once o WHERE o.job_id = job FOR UPDATE SKIP LOCKED) locked)
      AND (SELECT count(*) FROM live c WHERE c.parent = job AND c.cancel_requested_at IS NULL)
        = (SELECT count(*) FROM (SELECT FROM live c WHERE c.parent = job AND c.cancel_requested_at IS NULL FOR NO KEY UPDATE SKIP LOCKED) locked)
-     AND (SELECT count(*) FROM schedule s WHERE job = ANY (s.earlier_jobs || s.last_job))
-       = (SELECT count(*) FROM (SELECT FROM schedule s WHERE job = ANY (s.earlier_jobs || s.last_job) FOR NO KEY UPDATE SKIP LOCKED) locked);
+     AND cardinality(schedules)
+       = (SELECT count(*) FROM (SELECT FROM schedule s WHERE s.name = ANY (schedules) FOR NO KEY UPDATE SKIP LOCKED) locked);
 END
 $venturi_lock_for_handover$;
 
@@ -44,11 +33,16 @@ AS $venturi_pass_on_keys$
 BEGIN
   -- The kind was renamed. Senders find the successor under either name, whichever version of the code they have.
   INSERT INTO once (kind, key, job_id, lane, expires_at, is_over)
-  SELECT next_kind, o.key, job, o.lane, o.expires_at, o.is_over FROM once o
+  SELECT DISTINCT ON (o.key) next_kind, o.key, job, o.lane, o.expires_at, o.is_over FROM once o
   WHERE o.job_id = job AND ascii(o.key) > 1 AND o.kind <> next_kind COLLATE "C"
-  ON CONFLICT DO NOTHING;
+    AND NOT EXISTS (
+      SELECT FROM once taken
+      WHERE taken.kind = next_kind COLLATE "C" AND taken.key = o.key AND holds_key(taken.job_id, o.key, true)
+      OFFSET 0)
+  ON CONFLICT (kind, key) DO UPDATE SET job_id = job;
   PERFORM remember_signal_ids(job, NULL, true);
-  UPDATE once o SET job_id = successor WHERE o.job_id = job AND ascii(o.key) > 1;
+  UPDATE once o SET job_id = successor, lane = (SELECT l.lane FROM live l WHERE l.id = successor)
+  WHERE o.job_id = job AND ascii(o.key) > 1;
 END
 $venturi_pass_on_keys$;
 
@@ -68,10 +62,28 @@ BEGIN
 END
 $venturi_pass_on_signals$;
 
+-- Fails if `push_or_start` has given the key of a job to a new one, after the job had closed its series.
+-- A successor would be a second chain, and no key would reach it.
+CREATE OR REPLACE FUNCTION {schema}.refuse_if_replaced(job bigint) RETURNS void
+LANGUAGE plpgsql STABLE
+AS $venturi_refuse_if_replaced$
+BEGIN
+  IF NOT EXISTS (SELECT FROM once o WHERE o.job_id = job AND ascii(o.key) > 1) AND EXISTS (
+    SELECT FROM journal e
+    WHERE e.job_id = job AND e.event + 0 = {event.signal} AND e.attachment IS NULL AND e.part_of IS NOT NULL)
+  THEN
+    RAISE EXCEPTION 'venturi: job % has closed a series, and a new job has taken its key; let it complete', job
+      USING ERRCODE = '22023';
+  END IF;
+END
+$venturi_refuse_if_replaced$;
+
 -- Stores the successor of a job. The caller has locked the job FOR UPDATE under the fence of its claim, so no signal is on its way.
 -- It then completes the job, or deletes it if `is_discarded`. The journal is deleted here then, because the caller's snapshot still
 -- has the signals that were moved. Returns the successor. NULL means that another row is busy, and that nothing was changed.
-CREATE OR REPLACE FUNCTION {schema}.hand_over(job bigint, next_kind text, next_payload json, is_discarded boolean) RETURNS bigint
+-- `next_lane` is the lane of the successor's task. It counts only if the job has none.
+CREATE OR REPLACE FUNCTION {schema}.hand_over(
+  job bigint, next_kind text, next_payload json, is_discarded boolean, next_lane text) RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
@@ -80,6 +92,7 @@ SET jit = off
 AS $venturi_hand_over$
 DECLARE
   is_large  CONSTANT boolean := octet_length(next_payload::text) > 1024;
+  schedules CONSTANT text[] := schedules_of(job);
   ending    record;
   successor bigint;
   adopted   bigint;
@@ -87,11 +100,20 @@ BEGIN
   IF NOT lock_for_handover(job) THEN
     RETURN NULL;
   END IF;
-  SELECT l.run_count, l.priority, nullif(l.lane, '') AS lane, l.trace, l.unique_key, l.origins INTO STRICT ending FROM live l WHERE l.id = job;
-  INSERT INTO live AS j (state, lane, kind, priority, payload, trace, unique_key, origins)
+  SELECT l.run_count, l.priority, l.trace, l.unique_key, l.origins,
+    coalesce(nullif(l.lane, ''), next_lane) AS lane,
+    -- The job of a schedule is as old as the time that it is for.
+    CASE WHEN schedules <> '{}' THEN l.created_at ELSE now() END AS created_at
+  INTO STRICT ending
+  FROM live l WHERE l.id = job;
+  IF ending.unique_key IS NOT NULL THEN
+    PERFORM refuse_if_replaced(job);
+  END IF;
+  INSERT INTO live AS j (state, lane, kind, priority, payload, trace, unique_key, origins, created_at)
     VALUES (CASE WHEN ending.lane IS NULL THEN {state.ready} ELSE {state.ready_in_lane} END, ending.lane, next_kind, ending.priority,
-            CASE WHEN NOT is_large THEN next_payload END, ending.trace, ending.unique_key, ending.origins)
+            CASE WHEN NOT is_large THEN next_payload END, ending.trace, ending.unique_key, ending.origins, ending.created_at)
     RETURNING j.id INTO successor;
+  PERFORM link_successor(job, successor);
   IF is_large THEN
     INSERT INTO payload (job_id, body) VALUES (successor, next_payload);
   END IF;
@@ -104,10 +126,9 @@ BEGIN
   GET DIAGNOSTICS adopted = ROW_COUNT;
   -- So that it counts as an overlap.
   UPDATE schedule s SET earlier_jobs = array_replace(s.earlier_jobs, job, successor), last_job = CASE s.last_job WHEN job THEN successor ELSE s.last_job END
-  WHERE job = ANY (s.earlier_jobs || s.last_job);
+  WHERE s.name = ANY (schedules);
   IF is_discarded THEN
     DELETE FROM journal e WHERE e.job_id = job;
-    INSERT INTO once (kind, key, job_id, expires_at) VALUES ('', successor_key(job), successor, now() + interval '1 day') ON CONFLICT DO NOTHING;
   ELSE
     INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of)
       VALUES (job, ending.run_count, {event.step}, clock_timestamp(), 'continue_as (successor)',
@@ -116,4 +137,13 @@ BEGIN
   END IF;
   RETURN successor;
 END
+$venturi_hand_over$;
+
+-- The handover of workers of schema 42.
+CREATE OR REPLACE FUNCTION {schema}.hand_over(job bigint, next_kind text, next_payload json, is_discarded boolean)
+RETURNS bigint
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_hand_over$
+  SELECT hand_over(job, next_kind, next_payload, is_discarded, NULL)
 $venturi_hand_over$;

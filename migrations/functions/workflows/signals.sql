@@ -1,19 +1,14 @@
 -- Sending signals. signal_rows.sql describes their rows. The functions run with the caller's rights (docs/operate/security.md).
 
--- The runs of a dead job, which stays dead and is not deleted until the commit. NULL means that it is not dead. It has the rights
--- of its owner, because a sender may read only the IDs of finished jobs. A session that may not store signals itself locks nothing.
+-- The runs of a dead job, which stays as it is until the commit. NULL means that it is not dead, or was cancelled.
 CREATE OR REPLACE FUNCTION {schema}.hold_dead_job(job bigint) RETURNS int
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, {schema}, pg_temp
-SET enable_seqscan = off
-SET enable_bitmapscan = off
-SET jit = off
+LANGUAGE plpgsql VOLATILE
 AS $venturi_hold_dead_job$
 BEGIN
-  IF NOT session_may_insert('journal') THEN
-    RETURN (SELECT f.run_count FROM finished f WHERE f.id = job AND f.status + 0 = {status.dead});
-  END IF;
-  RETURN (SELECT f.run_count FROM finished f WHERE f.id = job AND f.status + 0 = {status.dead} FOR KEY SHARE);
+  RETURN (
+    SELECT f.run_count FROM finished f
+    WHERE f.id = job AND f.status + 0 = {status.dead} AND f.cancel_requested_at IS NULL
+    FOR KEY SHARE);
 END
 $venturi_hold_dead_job$;
 
@@ -54,7 +49,8 @@ BEGIN
 END
 $venturi_add_signal$;
 
--- Stores a signal for the job with this id. Without one, the job is found by its once key, under the first of `kinds` that has it.
+-- Stores a signal for the current job of the chain with this id. Without one, the job is found by its once key.
+-- A job that is asked to end takes no signal, and neither does a dead one that was cancelled.
 -- `answer` is 'sent', 'not needed', 'already finished' or 'not found'. `kind` is NULL unless the job is unfinished.
 -- Locks: FOR KEY SHARE on the job, so its run is not settled until the commit. It waits for a transaction that ends the job, or
 --   that stores a signal of the same name.
@@ -69,19 +65,23 @@ SET jit = off
 AS $venturi_store_signal$
 #variable_conflict use_variable
 DECLARE
-  runs   int;
-  looked bigint;
-  looks  int;
+  runs         int;
+  is_cancelled boolean;
+  looked       bigint;
+  looks        int;
 BEGIN
-  -- Meanwhile, the job may move between the two tables as it dies or is requeued, and its key may pass to a successor.
+  kinds := CASE WHEN id IS NULL THEN with_declared_names(kinds) END;
+  -- Meanwhile, the job may move between the two tables as it dies or is requeued, and it may hand over.
   LOOP
-    job := coalesce(id, (
-      SELECT o.job_id FROM unnest(kinds) WITH ORDINALITY k (kind, nth)
-      CROSS JOIN LATERAL (SELECT o.job_id FROM once o WHERE o.kind = k.kind COLLATE "C" AND o.key = key COLLATE "C" OFFSET 0) o
-      ORDER BY k.nth LIMIT 1));
+    IF id IS NULL THEN
+      job := (jobs_of_key(kinds, key))[1];
+    ELSE
+      job := coalesce(current_job(looked), id);
+    END IF;
     looks  := CASE WHEN job = looked THEN looks + 1 ELSE 1 END;
     looked := job;
-    SELECT l.kind, l.run_count INTO kind, runs FROM live l WHERE l.id = job FOR KEY SHARE;
+    SELECT l.kind, l.run_count, l.cancel_requested_at IS NOT NULL INTO kind, runs, is_cancelled
+    FROM live l WHERE l.id = job FOR KEY SHARE;
     IF FOUND AND EXISTS (SELECT FROM finished f WHERE f.id = job) THEN
       -- The signals of the finished job would count for the new one.
       RAISE EXCEPTION 'venturi: job % has the ID of a finished job; call the function repair(), and send the signal again', job
@@ -90,8 +90,11 @@ BEGIN
     runs := coalesce(runs, hold_dead_job(job));
     EXIT WHEN runs IS NOT NULL OR job IS NULL OR looks = 3;
   END LOOP;
-  IF signal_id IS NOT NULL AND is_signal_id_remembered(job, runs IS NOT NULL, kinds, key, signal_id_note(name, signal_id)) THEN
+  IF signal_id IS NOT NULL AND is_signal_id_remembered(
+    job, runs IS NOT NULL AND is_cancelled IS NOT TRUE, kinds, key, signal_id_note(name, signal_id)) THEN
     answer := 'not needed';
+  ELSIF is_cancelled THEN
+    answer := 'already finished';
   ELSIF runs IS NOT NULL THEN
     answer := add_signal(job, greatest(runs, 0), name, value, is_pushed, signal_id);
   ELSE
@@ -107,15 +110,12 @@ LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_store_first_signal$ SELECT * FROM store_signal(id, kinds, key, name, value, false, NULL) $venturi_store_first_signal$;
 
--- The body of `signal`, `push_signal` and their forms with a key. `Queue::signal_with` calls it, too.
-CREATE OR REPLACE FUNCTION {schema}.send_signal(
-  id bigint, kinds text[], key text, name text, value json, is_pushed boolean, signal_id text, notify boolean) RETURNS text
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_send_signal$
+-- Fails if a signal can't be stored as it is.
+CREATE OR REPLACE FUNCTION {schema}.check_signal(name text, value json, signal_id text) RETURNS void
+LANGUAGE plpgsql STABLE
+AS $venturi_check_signal$
 DECLARE
   problem CONSTANT text := CASE
-    WHEN id IS NULL AND (kinds[1] IS NULL OR key IS NULL) THEN 'the job, or its kind or key, is NULL'
     WHEN name IS NULL OR name = '' THEN 'the name of the signal is empty'
     WHEN octet_length(name) > 200 THEN format('the name of the signal has %s bytes, at most 200 are stored', octet_length(name))
     WHEN name COLLATE "C" ~ E'[\\u0001-\\u001f\\u007f-\\u009f]' THEN 'the name of the signal has a control character'
@@ -124,11 +124,27 @@ DECLARE
     WHEN signal_id COLLATE "C" ~ E'[\\u0001-\\u001f\\u007f-\\u009f]' THEN 'the ID of the signal has a control character'
     WHEN value IS NULL THEN 'the value is NULL; a signal without data has the value ''null'''
     WHEN octet_length(value::text) > 1000000 THEN format('the value has %s bytes, at most 1000000 are stored', octet_length(value::text)) END;
-  sent record;
 BEGIN
   IF problem IS NOT NULL THEN
     RAISE EXCEPTION 'venturi: %', problem USING ERRCODE = '22023';
-  ELSIF to_regproc('signal_from_coordinator') IS NULL THEN
+  END IF;
+END
+$venturi_check_signal$;
+
+-- The body of `signal`, `push_signal` and their forms with a key. `Queue::signal_with` calls it, too.
+CREATE OR REPLACE FUNCTION {schema}.send_signal(
+  id bigint, kinds text[], key text, name text, value json, is_pushed boolean, signal_id text, notify boolean) RETURNS text
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_send_signal$
+DECLARE
+  sent record;
+BEGIN
+  IF id IS NULL AND (kinds[1] IS NULL OR key IS NULL) THEN
+    RAISE EXCEPTION 'venturi: the job, or its kind or key, is NULL' USING ERRCODE = '22023';
+  END IF;
+  PERFORM check_signal(name, value, signal_id);
+  IF to_regproc('signal_from_coordinator') IS NULL THEN
     SELECT * INTO sent FROM store_signal(id, kinds, key, name, value, is_pushed, signal_id);
   ELSE
     -- citus/passing_on.sql makes it, because on Citus the tables are on another server.

@@ -50,6 +50,51 @@ BEGIN
 END
 $venturi_unread_signals$;
 
+-- True if a job has a signal, or a wait for one has timed out.
+CREATE OR REPLACE FUNCTION {schema}.has_signals(job bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_has_signals$
+BEGIN
+  -- Only the index journal_step has this order. It leaves out the runs, of which there may be many.
+  PERFORM FROM journal e, generate_series(1, (SELECT 1)) in_order
+  WHERE e.job_id = job AND e.event > {event.before_steps} AND e.event + 0 = {event.signal}
+  ORDER BY e.note LIMIT 1;
+  RETURN FOUND;
+END
+$venturi_has_signals$;
+
+-- Lets a worker report the unread signals of a job that has not completed. Any program may end such
+-- a job, but only workers have observers. `its_note` is the note of the job's end.
+CREATE OR REPLACE FUNCTION {schema}.report_unread(job bigint, its_kind text, run int, its_note text)
+RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_report_unread$
+BEGIN
+  IF has_signals(job) AND NOT is_being_erased(job, run, its_note) THEN
+    INSERT INTO unread_report (kind, job_id, run_no, signals)
+    SELECT its_kind, job, run, count(*) FROM unread_signals(job) HAVING count(*) > 0
+    ON CONFLICT (kind, job_id) DO UPDATE SET run_no = excluded.run_no, signals = excluded.signals;
+  END IF;
+END
+$venturi_report_unread$;
+
+-- A dead or cancelled job is about to be deleted. Keeps the IDs of its signals, and reports the unread
+-- ones if it has accepted signals until now. Returns the job.
+CREATE OR REPLACE FUNCTION {schema}.conclude_failed_job(job bigint) RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_conclude_failed_job$
+BEGIN
+  IF has_signals(job) THEN
+    PERFORM remember_signal_ids(job, NULL, true);
+    PERFORM report_unread(job, f.kind, f.run_count, NULL)
+    FROM finished f
+    WHERE f.id = job AND f.status + 0 = {status.dead} AND f.cancel_requested_at IS NULL;
+  END IF;
+  RETURN job;
+END
+$venturi_conclude_failed_job$;
+
 -- Looks at the signals of jobs that have completed, and remembers their IDs. For each job with unread signals, it returns two elements:
 -- its ID and their number. It is volatile, so it sees a signal that was committed while its caller locked the job.
 CREATE OR REPLACE FUNCTION {schema}.conclude_signals(jobs bigint[]) RETURNS bigint[]

@@ -38,7 +38,7 @@ const COUNTERS: &[(&str, &str)] = &[
     (STARTED, "Runs that were handed to their handlers."),
     (STEPS, "Steps whose result was stored."),
     (FAILED_ATTEMPTS, "Attempts of steps that have failed."),
-    (UNREAD, "Signals that their jobs had not read when they completed."),
+    (UNREAD, "Signals that their jobs had not read when they ended."),
     (SETTLED, "Runs whose result was stored."),
     (RELEASED, "Jobs that were given back without a failure."),
     (INCIDENTS, "Events that should not happen, by name."),

@@ -29,6 +29,10 @@ impl crate::r#async::Queue {
     /// else as cancelled, even when it pauses or fails. A handler with steps begins no further step.
     ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
+    /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.
+    ///
+    /// A dead job stays dead, and the result is [`CancelOutcome::AlreadyFinished`]. But the cancel is recorded in
+    /// [`JobInfo::cancel_requested_at`], and only a retry or requeue of that very job brings it back.
     ///
     /// A worker that doesn't listen for notifications checks as often as it polls, at most once a second. A worker
     /// with `renew_leases(false)` that misses the notification doesn't learn of the request. The job still ends as
@@ -57,11 +61,12 @@ impl crate::r#async::Queue {
         calls::cancel(&self.handle, id).await
     }
 
-    /// Cancels all jobs that match, pending or running, as [`cancel`](Self::cancel) does. An empty filter matches
+    /// Cancels all jobs that match, pending, running or dead, as [`cancel`](Self::cancel) does. An empty filter matches
     /// all jobs.
     ///
-    /// It cancels the jobs that exist when it begins, newest first, in batches of 500. Each batch is a transaction.
-    /// Rows that other sessions hold are skipped and counted. The queue's `timeout` bounds each batch, not the call.
+    /// It cancels the jobs that exist when it begins, newest first, and then their successors. It works in
+    /// batches of 500, and each is a transaction. Rows that other sessions hold for over a second are skipped and counted.
+    /// The queue's `timeout` bounds each batch, not the call.
     ///
     /// To show the progress, give the filter a [`limit`](JobFilter::limit). The call then ends after that many jobs,
     /// or after a search of about 0.1 seconds, and its result says where the next one continues.
@@ -97,6 +102,9 @@ impl crate::r#async::Queue {
     ///
     /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
     /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
+    /// That also goes for a dead job that was cancelled, and for a failed unique job whose key another job has taken since.
+    ///
+    /// The oldest jobs come first, so an ordered lane keeps its order. Children that match come with their parent, even beyond a `limit`.
     ///
     /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
     ///
@@ -112,6 +120,7 @@ impl crate::r#async::Queue {
     /// is paused, it runs when the kind is resumed.
     ///
     /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
@@ -218,6 +227,16 @@ impl crate::r#async::Queue {
         self.handle.run(ReadJob(id.get())).await
     }
 
+    /// As [`job`](Self::job), for the last job of the chain if this one has [continued as a new one](crate::Context::continue_as).
+    ///
+    /// The ID that `enqueue` has returned finds it even if all earlier jobs of the chain are deleted.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
+    pub async fn current_job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
+        calls::current_job(&self.handle, id).await
+    }
+
     /// The jobs that match, newest first.
     ///
     /// Give [`JobPage::next`](crate::JobPage::next) to the filter to get the next page. No job is skipped or
@@ -306,6 +325,10 @@ impl crate::blocking::Queue {
     /// else as cancelled, even when it pauses or fails. A handler with steps begins no further step.
     ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
+    /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.
+    ///
+    /// A dead job stays dead, and the result is [`CancelOutcome::AlreadyFinished`]. But the cancel is recorded in
+    /// [`JobInfo::cancel_requested_at`], and only a retry or requeue of that very job brings it back.
     ///
     /// A worker that doesn't listen for notifications checks as often as it polls, at most once a second. A worker
     /// with `renew_leases(false)` that misses the notification doesn't learn of the request. The job still ends as
@@ -334,11 +357,12 @@ impl crate::blocking::Queue {
         block_on(calls::cancel(&self.handle, id))
     }
 
-    /// Cancels all jobs that match, pending or running, as [`cancel`](Self::cancel) does. An empty filter matches
+    /// Cancels all jobs that match, pending, running or dead, as [`cancel`](Self::cancel) does. An empty filter matches
     /// all jobs.
     ///
-    /// It cancels the jobs that exist when it begins, newest first, in batches of 500. Each batch is a transaction.
-    /// Rows that other sessions hold are skipped and counted. The queue's `timeout` bounds each batch, not the call.
+    /// It cancels the jobs that exist when it begins, newest first, and then their successors. It works in
+    /// batches of 500, and each is a transaction. Rows that other sessions hold for over a second are skipped and counted.
+    /// The queue's `timeout` bounds each batch, not the call.
     ///
     /// To show the progress, give the filter a [`limit`](JobFilter::limit). The call then ends after that many jobs,
     /// or after a search of about 0.1 seconds, and its result says where the next one continues.
@@ -374,6 +398,9 @@ impl crate::blocking::Queue {
     ///
     /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
     /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
+    /// That also goes for a dead job that was cancelled, and for a failed unique job whose key another job has taken since.
+    ///
+    /// The oldest jobs come first, so an ordered lane keeps its order. Children that match come with their parent, even beyond a `limit`.
     ///
     /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
     ///
@@ -389,6 +416,7 @@ impl crate::blocking::Queue {
     /// is paused, it runs when the kind is resumed.
     ///
     /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
@@ -493,6 +521,16 @@ impl crate::blocking::Queue {
     /// ```
     pub fn job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
         block_on(self.handle.run(ReadJob(id.get())))
+    }
+
+    /// As [`job`](Self::job), for the last job of the chain if this one has [continued as a new one](crate::Context::continue_as).
+    ///
+    /// The ID that `enqueue` has returned finds it even if all earlier jobs of the chain are deleted.
+    ///
+    /// # Errors
+    /// As [`job`](Self::job).
+    pub fn current_job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
+        block_on(calls::current_job(&self.handle, id))
     }
 
     /// The jobs that match, newest first.

@@ -1,49 +1,39 @@
 //! The admin calls that check their arguments, or need several statements.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::error::{Error, ErrorKind};
+use crate::features::admin::bulk::{Bulk, Order, touch_all};
 use crate::features::admin::outcomes::{
     CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
 };
-use crate::features::admin::queries::cancel::Cancel;
+use crate::features::admin::queries::cancel::{Cancel, CancelBusy};
 use crate::features::admin::queries::delete::Delete;
-use crate::features::admin::queries::find::{Find, FoundJobs, ReadJob};
+use crate::features::admin::queries::find::{CurrentJobs, FoundJobs, ReadJob};
 use crate::features::admin::queries::journal::ReadJournal;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::run_now::{Replay, RunNow};
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::keys::queries::Successors;
+use crate::features::admin::scan::{MAX_SEARCHES, Scan, rows};
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
-use crate::job::pending_state::PendingState;
 use crate::job::stats::Stats;
 use crate::job::task::check_kind;
 use crate::limits::MAX_PAGE;
 use crate::queue::queries::stats::CountJobsUpTo;
-use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done, unexpected_answer};
+use crate::queue::runner::{BATCH, Runner, unexpected_answer};
 use crate::sql::Operation;
 
-/// Rows of each table that a filtered listing searches with its first statement, and with later ones at most. The
-/// largest search takes the server some 20 ms, so the round trip does not count.
-const FIRST_WINDOW: i32 = 1_000;
-const LARGEST_WINDOW: i32 = 20_000;
-/// The same if only dead and cancelled jobs are read. Each of them may be on another page of the table.
-const LARGEST_SCATTERED_WINDOW: i32 = 5_000;
-/// The same if the journal of each row is read.
-const LARGEST_SLOW_WINDOW: i32 = 2_000;
-
-/// After this many searches, a page is returned although it is not full. A bulk operation with a limit ends then, too. That
-/// is some 160,000 rows, which take 0.1 to 0.6 seconds.
-const MAX_SEARCHES: u32 = 10;
 /// For a page, a search that finds nothing counts this many times. So an empty page comes after 40,000 rows.
 const EMPTY_SEARCH: u32 = 3;
 
 /// The statuses of finished jobs.
 const ENDS: [JobStatus; 3] = [JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
-const LIVE: [JobStatus; 2] = [JobStatus::Pending, JobStatus::Claimed];
+pub(crate) const FAILED: [JobStatus; 2] = [JobStatus::Dead, JobStatus::Cancelled];
+const CANCELLABLE: [JobStatus; 3] = [JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead];
 
 pub(crate) async fn jobs(queue: &impl Runner, filter: JobFilter) -> Result<JobPage, Error> {
     let (mut want, content) = (usize::try_from(filter.page()).unwrap_or(usize::MAX), !filter.without_content);
@@ -94,7 +84,7 @@ pub(crate) async fn resume_kind(queue: &impl Runner, kind: &str) -> Result<bool,
 }
 
 pub(crate) async fn cancel(queue: &impl Runner, id: JobId) -> Result<CancelOutcome, Error> {
-    change_one(queue, id, &LIVE, Cancel).await
+    change_one(queue, id, &CANCELLABLE, Cancel).await
 }
 
 pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result<CancelledAll, Error> {
@@ -103,40 +93,67 @@ pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result
         match outcome {
             CancelOutcome::Cancelled => done.cancelled += 1,
             CancelOutcome::Requested => done.requested += 1,
-            // The job has changed since it was found, and no longer matches.
+            // The job is dead, or it has changed since it was found.
             CancelOutcome::AlreadyFinished | CancelOutcome::NotFound => return false,
         }
         true
     };
-    let scan = Scan::new(filter, &LIVE)?;
-    let statuses = scan.statuses.clone();
-    let cancel = |found| cancel_with_successors(queue, touch_all(queue, found, &statuses));
-    (done.skipped, done.next) = change_batches(queue, scan, cancel, tally).await?;
-    Ok(done)
+    let scan = Scan::new(filter, &CANCELLABLE)?;
+    let (statuses, dead) = (&scan.statuses.clone(), &AtomicU64::new(0));
+    let cancel = |found: FoundJobs| async move {
+        let answers = cancel_batch(queue, touch_all(queue, &found, statuses)).await?;
+        let is_recorded = |job: &&JobInfo| {
+            let answer = (job.id.get(), Touched::Outcome(CancelOutcome::AlreadyFinished, None));
+            job.status == JobStatus::Dead && !job.is_cancelled() && answers.contains(&answer)
+        };
+        dead.fetch_add(found.jobs.iter().filter(is_recorded).count() as u64, Ordering::Relaxed);
+        Ok(answers)
+    };
+    let (skipped, next) = Bulk::begin(queue, scan, Order::ForCancel).await?.change_batches(cancel, tally).await?;
+    Ok(CancelledAll { dead: dead.load(Ordering::Relaxed), skipped, next, ..done })
 }
 
-/// A job may have continued as a new one since it was found, and the scan does not come to that.
-pub(crate) async fn cancel_with_successors(
-    queue: &impl Runner,
-    mut touch: Touch,
-) -> Result<Vec<(i64, Touched<CancelOutcome>)>, Error> {
-    let mut all = Vec::new();
-    while !touch.ids.is_empty() {
-        let answers = queue.run(Cancel(touch.clone())).await?;
-        (touch.ids, touch.runs) = Default::default();
-        for (job, answer) in &answers {
-            if let Touched::Outcome(CancelOutcome::AlreadyFinished | CancelOutcome::NotFound, _) = answer {
-                touch.ids.extend(successor(queue, JobId(*job)).await?.map(JobId::get));
-            }
+/// Waits a moment for busy jobs, because each claim and each handover locks its job.
+async fn cancel_batch(queue: &impl Runner, touch: Touch) -> Result<Vec<(i64, Touched<CancelOutcome>)>, Error> {
+    let mut answers = queue.run(Cancel(touch.clone())).await?;
+    loop {
+        let ids: Vec<i64> = answers.iter().filter(|(_, answer)| *answer == Touched::Busy).map(|(id, _)| *id).collect();
+        if ids.is_empty() {
+            return Ok(answers);
         }
-        all.extend(answers);
+        match queue.run(CancelBusy::new(Touch { ids, ..touch.clone() })).await {
+            Ok(again) if again.iter().any(|(_, answer)| *answer != Touched::Busy) => {
+                answers.retain(|(_, answer)| *answer != Touched::Busy);
+                answers.extend(again);
+            }
+            // The queue's timeout may be shorter than that moment.
+            Err(error) if error.kind() != ErrorKind::Unavailable => return Err(error),
+            _ => return Ok(answers),
+        }
     }
-    Ok(all)
 }
 
-/// The job as which this one has continued.
-pub(crate) async fn successor(queue: &impl Runner, job: JobId) -> Result<Option<JobId>, Error> {
-    Ok(queue.run(Successors { job: job.get(), most: 1 }).await?.pop())
+/// The last job of the chain that this one belongs to, or else this job.
+pub(crate) async fn current_job(queue: &impl Runner, mut id: JobId) -> Result<Option<JobInfo>, Error> {
+    // The job may hand over between two statements.
+    loop {
+        let job = queue.run(ReadJob(id.get())).await?;
+        let may_have_handed_over = job.as_ref().is_none_or(|job| job.status == JobStatus::Completed);
+        let current = if may_have_handed_over { current_id(queue, id).await? } else { id };
+        if current == id {
+            return Ok(job);
+        }
+        id = current;
+    }
+}
+
+async fn current_id(queue: &impl Runner, id: JobId) -> Result<JobId, Error> {
+    queue.run(CurrentJobs(vec![id.get()])).await?.pop().ok_or_else(unexpected_answer)
+}
+
+/// The job that a caller means by an ID: the current one of its chain, unless the caller expects a state of that very job.
+async fn meant_job(queue: &impl Runner, id: JobId) -> Result<JobId, Error> {
+    if queue.expected().is_some() { Ok(id) } else { current_id(queue, id).await }
 }
 
 pub(crate) async fn requeue(queue: &impl Runner, id: JobId) -> Result<RequeueOutcome, Error> {
@@ -157,12 +174,58 @@ pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> R
         }
         true
     };
-    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &ENDS)?, Requeue, tally).await?;
-    Ok(done)
+    let bulk = Bulk::begin(queue, Scan::new(filter.clone(), &ENDS)?, Order::ForRequeue).await?;
+    let filter = &JobFilter { unchanged_since: bulk.decided_at(), ..filter };
+    let cancelled = &AtomicU64::new(0);
+    let requeue = |found: FoundJobs| async move {
+        let mut answers = requeue_children(queue, filter, &found.jobs).await?;
+        answers.extend(queue.run(Requeue(touch_all(queue, &found, &filter.statuses))).await?);
+        let passed_over = found.jobs.iter().filter(|job| job.cancel_requested_at.is_some());
+        cancelled.fetch_add(passed_over.count() as u64, Ordering::Relaxed);
+        Ok(answers)
+    };
+    let (skipped, next) = bulk.change_batches(requeue, tally).await?;
+    Ok(RequeuedAll { cancelled: cancelled.load(Ordering::Relaxed), skipped, next, ..done })
+}
+
+/// Requeues the failed descendants of a batch that match the filter, too. In a later batch they would come too late for their parents.
+async fn requeue_children(
+    queue: &impl Runner,
+    filter: &JobFilter,
+    batch: &[JobInfo],
+) -> Result<Vec<(i64, Touched<RequeueOutcome>)>, Error> {
+    let needs_children = |job: &&JobInfo| {
+        filter.parent.is_none() && job.children > 0 && FAILED.contains(&job.status) && job.cancel_requested_at.is_none()
+    };
+    let mut seen: BTreeSet<JobId> = BTreeSet::new();
+    let mut parents: Vec<JobId> = batch.iter().filter(needs_children).map(|job| job.id).collect();
+    let mut generations: Vec<Vec<JobInfo>> = Vec::new();
+    while !parents.is_empty() {
+        let mut children: Vec<JobInfo> = Vec::new();
+        for parent in parents {
+            // Rows that were written by hand may form a circle.
+            if seen.insert(parent) {
+                children.extend(Scan::new(filter.clone().parent(parent), &FAILED)?.all(queue).await?.jobs);
+            }
+        }
+        parents = children.iter().filter(needs_children).map(|job| job.id).collect();
+        children.sort_by_key(|job| job.id);
+        generations.push(children);
+    }
+    let mut answers = Vec::new();
+    while let Some(generation) = generations.pop() {
+        for jobs in generation.chunks(usize::try_from(BATCH).unwrap_or(1)) {
+            let found = FoundJobs { jobs: jobs.to_vec(), ..FoundJobs::default() };
+            answers.extend(queue.run(Requeue(touch_all(queue, &found, &FAILED))).await?);
+        }
+    }
+    // The others are counted with their own batch.
+    answers.retain(|(_, answer)| matches!(answer, Touched::Outcome(RequeueOutcome::Requeued, _)));
+    Ok(answers)
 }
 
 pub(crate) async fn run_now(queue: &impl Runner, id: JobId) -> Result<RunNowOutcome, Error> {
-    change_one(queue, id, &[JobStatus::Pending], RunNow).await
+    change_one(queue, meant_job(queue, id).await?, &[JobStatus::Pending], RunNow).await
 }
 
 pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Result<RunNowAll, Error> {
@@ -170,7 +233,7 @@ pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Resul
 }
 
 pub(crate) async fn replay(queue: &impl Runner, id: JobId) -> Result<bool, Error> {
-    let touch = touch_one(queue, id, &[JobStatus::Pending]).await?;
+    let touch = touch_one(queue, meant_job(queue, id).await?, &[JobStatus::Pending]).await?;
     let answers = queue.run(Replay(touch)).await?;
     Ok(answers.iter().any(|(_, answer)| matches!(answer, Touched::Outcome(RunNowOutcome::Ready, _))))
 }
@@ -196,7 +259,8 @@ async fn make_ready<O: Operation<Output = Vec<(i64, Touched<RunNowOutcome>)>>>(
         }
         true
     };
-    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &[JobStatus::Pending])?, change, tally).await?;
+    let bulk = Bulk::begin(queue, Scan::new(filter, &[JobStatus::Pending])?, Order::OldestFirst).await?;
+    (done.skipped, done.next) = bulk.change_all(change, tally).await?;
     Ok(done)
 }
 
@@ -219,7 +283,8 @@ pub(crate) async fn delete_all(queue: &impl Runner, filter: JobFilter) -> Result
         }
         true
     };
-    (done.skipped, done.next) = change_all(queue, Scan::new(filter, &ENDS)?, Delete, tally).await?;
+    let bulk = Bulk::begin(queue, Scan::new(filter, &ENDS)?, Order::NewestFirst).await?;
+    (done.skipped, done.next) = bulk.change_all(Delete, tally).await?;
     Ok(done)
 }
 
@@ -231,8 +296,8 @@ async fn change_one<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
     change: fn(Touch) -> O,
 ) -> Result<T, Error> {
     let touch = touch_one(queue, id, statuses).await?;
-    // Its parent and its children may have rows, too.
-    match queue.run(change(touch)).await?.into_iter().find(|(job, _)| *job == id.get()) {
+    // Its parent and its children may have further rows.
+    match queue.run(change(touch)).await?.into_iter().next() {
         Some((_, Touched::Outcome(outcome, _))) => Ok(outcome),
         Some((_, Touched::OtherStatus)) => Err(has_changed(id)),
         _ => Err(unexpected_answer()),
@@ -264,107 +329,6 @@ pub(crate) fn has_changed(id: JobId) -> Error {
         ErrorKind::Conflict,
         format!("job {id} has changed or run again meanwhile, so it was left alone; look at it again"),
     )
-}
-
-/// As [`change_batches`], with one statement for each batch.
-async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
-    queue: &impl Runner,
-    scan: Scan,
-    change: fn(Touch) -> O,
-    tally: impl FnMut(T) -> bool,
-) -> Result<(u64, Option<Cursor>), Error> {
-    let statuses = scan.statuses.clone();
-    change_batches(queue, scan, |found| queue.run(change(touch_all(queue, found, &statuses))), tally).await
-}
-
-fn touch_all(queue: &impl Runner, found: FoundJobs, statuses: &[JobStatus]) -> Touch {
-    let ids = found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable).collect();
-    let runs = found.jobs.iter().map(|job| job.run_count).collect();
-    Touch { ids, statuses: statuses.to_vec(), runs, patient: false, by: queue.user() }
-}
-
-/// Changes the jobs that match, batch by batch. `tally` counts an outcome, and returns whether its job still matched.
-///
-/// Returns how many rows were busy, and where the next call resumes if the filter's limit has ended this one.
-pub(crate) async fn change_batches<T, F: Future<Output = Result<Vec<(i64, Touched<T>)>, Error>>>(
-    queue: &impl Runner,
-    mut scan: Scan,
-    change: impl Fn(FoundJobs) -> F,
-    mut tally: impl FnMut(T) -> bool,
-) -> Result<(u64, Option<Cursor>), Error> {
-    scan.filter.check_for_change()?;
-    let mut left = scan.filter.limit.map(|jobs| rows(jobs.max(1)));
-    let (mut batch, mut searches, mut matched, mut busy) = (BATCH, 0, 0, 0);
-    while let Some(find) = scan.find(batch.min(left.unwrap_or(batch)), false) {
-        searches += 1;
-        let found = queue.run(find).await.map_err(|error| partly_done(matched + busy, &error))?;
-        let count = rows(found.jobs.len() + found.unreadable.len());
-        let floor = found.floor;
-        if count > 0 {
-            let output = change(found).await;
-            let Some(answers) = or_shrink(output, &mut batch, matched + busy)? else { continue };
-            for (_, answer) in answers {
-                match answer {
-                    Touched::Outcome(outcome, _) => matched += u64::from(tally(outcome)),
-                    Touched::Busy => busy += 1,
-                    // The job has changed since it was found, or it is only the parent of one.
-                    Touched::OtherStatus | Touched::MayGoOn => {}
-                }
-            }
-            left = left.map(|left| left - count);
-        }
-        let Some(floor) = floor else { break };
-        if left.is_some_and(|left| left <= 0 || searches >= MAX_SEARCHES) {
-            return Ok((busy, Some(Cursor::below(floor))));
-        }
-        scan.below = floor;
-    }
-    Ok((busy, None))
-}
-
-/// Goes through the jobs that match, newest first.
-pub(crate) struct Scan {
-    filter: Arc<JobFilter>,
-    statuses: Vec<JobStatus>,
-    below: i64,
-    /// How many rows of each table the next statement searches.
-    window: i32,
-}
-
-impl Scan {
-    pub(crate) fn new(filter: JobFilter, possible: &[JobStatus]) -> Result<Self, Error> {
-        filter.check()?;
-        let below = filter.below()?;
-        let statuses = filter.statuses_among(possible);
-        Ok(Self { filter: Arc::new(filter), statuses, below, window: FIRST_WINDOW })
-    }
-
-    /// Leaves out the pending jobs that are in another state. Unlike a state in the filter, it keeps finished jobs.
-    pub(crate) fn pending_only_if(mut self, state: PendingState) -> Self {
-        let states = &mut Arc::make_mut(&mut self.filter).states;
-        if !states.is_empty() && !states.contains(&state) {
-            self.statuses.retain(|status| *status != JobStatus::Pending);
-        }
-        *states = vec![state];
-        self
-    }
-
-    /// The next search, for at most `most` jobs. `None` means that no job can match.
-    fn find(&mut self, most: i32, content: bool) -> Option<Find> {
-        let look = if self.filter.fits_all() { most } else { self.window.max(most) };
-        let is_slow = (self.filter.needs_a_run() || !self.filter.states.is_empty())
-            && self.statuses.iter().any(|status| !status.is_finished());
-        let is_scattered = self.statuses.iter().all(|status| matches!(status, JobStatus::Dead | JobStatus::Cancelled));
-        let largest = if is_scattered { LARGEST_SCATTERED_WINDOW } else { LARGEST_WINDOW };
-        self.window = self.window.saturating_mul(4).min(if is_slow { LARGEST_SLOW_WINDOW } else { largest });
-        let (filter, statuses) = (Arc::clone(&self.filter), self.statuses.clone());
-        let find = Find { filter, statuses, below: self.below, look, most, content };
-        (!self.statuses.is_empty()).then_some(find)
-    }
-}
-
-fn rows(count: impl TryInto<i32>) -> i32 {
-    count.try_into().unwrap_or(i32::MAX)
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;
+pub(crate) mod bulk;
 pub(crate) mod calls;
 pub(crate) mod outcomes;
 pub(crate) mod queries;
+pub(crate) mod scan;

@@ -12,7 +12,7 @@ pub enum CancelOutcome {
     /// The job is running, and its handler is asked to end. The job ends as completed if the handler completes it, else
     /// as cancelled.
     Requested,
-    /// The job had ended before.
+    /// The job had ended before. A dead job stays dead, but the cancel is recorded, and no retry of many jobs brings it back.
     AlreadyFinished,
     /// There is no such job.
     NotFound,
@@ -68,6 +68,8 @@ pub struct CancelledAll {
     pub cancelled: u64,
     /// Running jobs whose handlers are asked to end.
     pub requested: u64,
+    /// Dead jobs that matched. They stay dead, and no retry of many jobs brings them back any more.
+    pub dead: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,
     /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
@@ -81,8 +83,10 @@ pub struct CancelledAll {
 pub struct RequeuedAll {
     /// Jobs that are pending again.
     pub requeued: u64,
-    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, has their unique key, or is their successor.
+    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, has taken their unique key, or is their successor.
     pub conflicts: u64,
+    /// Jobs that stay dead, because they were cancelled.
+    pub cancelled: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,
     /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to

@@ -10,8 +10,8 @@ use super::position::{AfterRound, Stage};
 use super::queries::{EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, LaneRules, OfLane, Target};
 use crate::driver::queue::QueueHandle;
 use crate::error::Error;
-use crate::features::admin::calls::cancel_with_successors;
 use crate::features::admin::outcomes::CancelOutcome;
+use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::job::id::JobId;
 use crate::job::info::JobStatus;
@@ -151,10 +151,13 @@ impl Eraser<'_> {
 
     /// Returns the jobs that have not ended by that.
     async fn cancel(&mut self, ids: Vec<i64>) -> Result<Vec<i64>, Error> {
+        if ids.is_empty() {
+            return Ok(ids);
+        }
         let statuses = vec![JobStatus::Pending, JobStatus::Claimed];
         let touch = Touch { ids, statuses, runs: Vec::new(), patient: false, by: Some(USER.to_owned()) };
         let mut running = Vec::new();
-        for (job, answer) in cancel_with_successors(self.queue, touch).await? {
+        for (job, answer) in self.queue.run(Cancel(touch)).await? {
             match answer {
                 Touched::Outcome(CancelOutcome::Cancelled, _) => self.done.cancelled += 1,
                 Touched::Outcome(CancelOutcome::Requested, _) | Touched::Busy => running.push(job),

@@ -252,7 +252,9 @@ impl Entry {
     /// The status that a recovery gave the job before its requeue. The journal lacks it, but has each request to cancel.
     fn end_before_requeue(&self, all: &[Self], next: Option<&Self>) -> Option<JournalEvent> {
         let has_ended = self.event? == JournalEvent::StaleRecovered && next?.event? == JournalEvent::Requeued;
-        let is_cancel = |it: &Self| it.run_count == self.run_count && it.event == Some(JournalEvent::CancelRequested);
+        let is_cancel = |it: &Self| {
+            it.run_count == self.run_count && it.event == Some(JournalEvent::CancelRequested) && it.at <= self.at
+        };
         has_ended.then(|| if all.iter().any(is_cancel) { JournalEvent::Cancelled } else { JournalEvent::Dead })
     }
 

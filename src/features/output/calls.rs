@@ -10,7 +10,8 @@ use serde::de::DeserializeOwned;
 
 use crate::driver::queue::QueueHandle;
 use crate::error::Error;
-use crate::features::keys::calls::{job_id, leads_to};
+use crate::features::admin::queries::find::CurrentJobs;
+use crate::features::keys::calls::job_id;
 use crate::features::workflow::recipient::Recipient;
 use crate::job::ended::{Ended, KindCheck};
 use crate::job::id::JobId;
@@ -18,6 +19,7 @@ use crate::job::output::{OutputCursor, Update, updates};
 use crate::limits::MAX_OUTPUT;
 use crate::queue::following::{Followed, JobNews};
 use crate::queue::queries::output::OutputPage;
+use crate::queue::runner::Runner;
 
 /// `None` means that no job has the key.
 type Reading = Pin<Box<dyn Future<Output = Result<Option<(JobId, JobNews)>, Error>> + Send>>;
@@ -124,7 +126,8 @@ async fn read(
     let Some(mut job) = job_id(&queue, job).await? else { return Ok(None) };
     // A reader that resumes may have stopped on the other side of a handover.
     if let Some(last_read) = seen.cursor.job.map(JobId).filter(|last_read| *last_read != job) {
-        if leads_to(&queue, last_read, job).await? || leads_to(&queue, job, last_read).await? {
+        let current = queue.run(CurrentJobs(vec![last_read.get(), job.get()])).await?;
+        if current.first() == current.last() {
             job = last_read;
         }
     }

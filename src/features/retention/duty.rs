@@ -1,12 +1,14 @@
 //! Decides when to delete old rows, and which.
 //!
-//! Workers that were built with a retention delete finished jobs. All workers delete expired once keys. They delete one small
-//! batch at a time over the watch connection, so no claim and no settlement waits for it. Renewals and notifications go before the
-//! next batch. The statements skip locked rows, so several workers can share the work.
+//! Workers that were built with a retention delete finished jobs. All workers delete expired once keys, and the reports of unread
+//! signals, which they pass on to their observers.
+//!
+//! They delete one small batch at a time over the watch connection, so no claim and no settlement waits for it. Renewals and
+//! notifications go before the next batch. The statements skip locked rows, so several workers can share the work.
 
 use std::time::{Duration, Instant};
 
-use super::queries::{CleanupBatch, CleanupOnce, Deleted};
+use super::queries::{CleanupBatch, CleanupOnce, Deleted, TakeUnreadReports, UnreadReport};
 use crate::connection::fault::{Fault, FaultKind};
 use crate::job::backoff::mix;
 use crate::job::info::JobStatus;
@@ -36,6 +38,7 @@ enum OldRows {
     /// Jobs that ended with this status so long ago.
     Jobs(JobStatus, Duration),
     OnceKeys,
+    UnreadReports,
 }
 
 struct Part {
@@ -73,6 +76,13 @@ impl Duty for Retention {
                 let batch = CleanupOnce { from, most };
                 Call::new(batch, move |it: &mut Self, cx, _, reply| it.replied(cx, sent_at, reply)).named("cleanup")
             }
+            OldRows::UnreadReports => {
+                let batch = TakeUnreadReports { kinds: cx.rules.names(), most };
+                Call::new(batch, move |it: &mut Self, cx, _, reply| {
+                    it.replied(cx, sent_at, reply.map(|taken| pass_on(cx, &taken)))
+                })
+                .named("cleanup")
+            }
         })
     }
 
@@ -84,7 +94,11 @@ impl Duty for Retention {
 impl Retention {
     pub(crate) fn new(cx: &WorkerContext) -> Self {
         let jobs = cx.rules.config.retention.ages().map(|(status, age)| OldRows::Jobs(status, age));
-        let parts = jobs.chain([OldRows::OnceKeys]).map(|rows| Part { rows, from: f64::NEG_INFINITY, short_rounds: 0 });
+        let parts = jobs.chain([OldRows::OnceKeys, OldRows::UnreadReports]).map(|rows| Part {
+            rows,
+            from: f64::NEG_INFINITY,
+            short_rounds: 0,
+        });
         let mut new =
             Self { parts: parts.collect(), current: 0, most: BATCH, seed: cx.rules.seed, due: Timer::default() };
         new.due = Timer::at(cx.after(new.rest() / FIRST_REST_PART));
@@ -137,10 +151,23 @@ impl Retention {
     fn failed(&mut self, fault: &Fault) -> Duration {
         self.most = (self.most / 2).max(1);
         let may_pass = matches!(fault.kind, FaultKind::Link | FaultKind::Transient);
-        if !may_pass || matches!(self.parts.get(self.current), Some(Part { rows: OldRows::OnceKeys, .. })) {
+        if !may_pass
+            || matches!(
+                self.parts.get(self.current),
+                Some(Part { rows: OldRows::OnceKeys | OldRows::UnreadReports, .. })
+            )
+        {
             // The other parts must not wait for this one.
             self.end_part();
         }
         self.rest()
     }
+}
+
+fn pass_on(cx: &WorkerContext, reports: &[UnreadReport]) -> Deleted {
+    for UnreadReport { id, kind, signals } in reports {
+        let kind = cx.rules.kind_name(cx.rules.kind_index(kind));
+        cx.out.observe(Event::SignalsUnread { job: id.job_id(), run: id.run_count(), kind, count: *signals });
+    }
+    Deleted { jobs: reports.len() as u64, reached: None }
 }

@@ -17,7 +17,9 @@ impl crate::r#async::Queue {
     ///
     /// A job that waits for its next try becomes ready, and keeps its failures. A dead or cancelled job comes back as after
     /// [`requeue`](Self::requeue), together with [its dead children](crate::RequeueOptions::dead_children).
-    /// If it was cancelled during its delay, it keeps its due time.
+    /// If it was cancelled during its delay, it keeps its due time. A job that still waits for its children gets back the dead ones.
+    ///
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
     ///
     /// # Errors
     /// As [`requeue`](Self::requeue). The children come back first, so repeat a call that has failed.
@@ -40,9 +42,9 @@ impl crate::r#async::Queue {
 
     /// Retries all failed jobs that match, as [`retry`](Self::retry) does. Without a status in the filter, these are the retrying and
     /// the dead ones. Their children come back even if they don't match. The descendants of a cancelled job come back only
-    /// with it, or if the filter names their parent.
+    /// with it, or if the filter names their parent. A job that was cancelled while it was dead stays dead.
     ///
-    /// It treats dedup keys as [`requeue_all`](Self::requeue_all) does. It works in batches, and with a `limit` in parts, as
+    /// It treats keys and order as [`requeue_all`](Self::requeue_all) does. It works in batches, and with a `limit` in parts, as
     /// [`cancel_all`](Self::cancel_all) does.
     ///
     /// # Errors
@@ -77,7 +79,9 @@ impl crate::blocking::Queue {
     ///
     /// A job that waits for its next try becomes ready, and keeps its failures. A dead or cancelled job comes back as after
     /// [`requeue`](Self::requeue), together with [its dead children](crate::RequeueOptions::dead_children).
-    /// If it was cancelled during its delay, it keeps its due time.
+    /// If it was cancelled during its delay, it keeps its due time. A job that still waits for its children gets back the dead ones.
+    ///
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
     ///
     /// # Errors
     /// As [`requeue`](Self::requeue). The children come back first, so repeat a call that has failed.
@@ -100,9 +104,9 @@ impl crate::blocking::Queue {
 
     /// Retries all failed jobs that match, as [`retry`](Self::retry) does. Without a status in the filter, these are the retrying and
     /// the dead ones. Their children come back even if they don't match. The descendants of a cancelled job come back only
-    /// with it, or if the filter names their parent.
+    /// with it, or if the filter names their parent. A job that was cancelled while it was dead stays dead.
     ///
-    /// It treats dedup keys as [`requeue_all`](Self::requeue_all) does. It works in batches, and with a `limit` in parts, as
+    /// It treats keys and order as [`requeue_all`](Self::requeue_all) does. It works in batches, and with a `limit` in parts, as
     /// [`cancel_all`](Self::cancel_all) does.
     ///
     /// # Errors

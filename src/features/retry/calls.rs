@@ -7,18 +7,19 @@ use parking_lot::Mutex;
 
 use super::outcomes::{RetriedAll, RetryOutcome};
 use crate::error::Error;
-use crate::features::admin::calls::{Scan, change_batches, read_expected};
+use crate::features::admin::bulk::{Bulk, Order};
+use crate::features::admin::calls::{current_job, read_expected};
 use crate::features::admin::outcomes::{RequeueOutcome, RunNowOutcome};
 use crate::features::admin::queries::find::{FoundJobs, ReadJob};
 use crate::features::admin::queries::requeue::BringBack;
 use crate::features::admin::queries::run_now::EndBackoff;
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::workflow::calls::descendants::{Descendants, record, requeue_descendants};
+use crate::features::admin::scan::Scan;
+use crate::features::workflow::calls::descendants::{Descendants, cancelled_alone, record};
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
 use crate::job::pending_state::PendingState;
-use crate::queue::queries::stats::CountJobsUpTo;
 use crate::queue::runner::Runner;
 
 const STATUSES: [JobStatus; 3] = [JobStatus::Pending, JobStatus::Dead, JobStatus::Cancelled];
@@ -26,37 +27,65 @@ const STATUSES: [JobStatus; 3] = [JobStatus::Pending, JobStatus::Dead, JobStatus
 type Answers = Vec<(i64, Touched<RetryOutcome>)>;
 
 pub(super) async fn retry(queue: &impl Runner, id: JobId) -> Result<RetryOutcome, Error> {
-    let Some(job) = read_expected(queue, id).await? else { return Ok(RetryOutcome::NotFound) };
+    let job = if queue.expected().is_some() { read_expected(queue, id).await? } else { current_job(queue, id).await? };
+    let Some(job) = job else { return Ok(RetryOutcome::NotFound) };
     if job.status == JobStatus::Completed {
         return Ok(RetryOutcome::AlreadyCompleted);
     }
-    let retry = Retry { queue, decided_at: None, left_behind: Mutex::default() };
+    if job.children > 0 && job.pending_state.is_some_and(|state| state != PendingState::Retrying) {
+        return retry_children(queue, &job).await;
+    }
+    let retry = Retry { queue, decided_at: None, left: Mutex::default() };
     Ok(match retry.jobs(vec![job]).await?.pop() {
         Some((_, Touched::Outcome(outcome, _))) => outcome,
         _ => RetryOutcome::NotNeeded,
     })
 }
 
+/// A parent that still waits would die of its dead children later.
+async fn retry_children(queue: &impl Runner, parent: &JobInfo) -> Result<RetryOutcome, Error> {
+    let found = Descendants::find(queue, parent, &record(queue, parent.id).await?, None).await?;
+    match (found.returning().len() as u64, found.ending) {
+        (0, _) => Ok(RetryOutcome::NotNeeded),
+        (_, Some(child)) => Ok(RetryOutcome::ChildIsEnding(child)),
+        (children, None) => found.requeue(queue).await.map(|()| RetryOutcome::ChildrenRequeued(children)),
+    }
+}
+
 /// Somebody has chosen to cancel a job. So it comes back only if the filter names its status, and its descendants only with it, or if the
-/// filter names their parent.
+/// filter names their parent. A job that was cancelled while it was dead needs a retry of its own.
 pub(super) async fn retry_all(queue: &impl Runner, mut filter: JobFilter) -> Result<RetriedAll, Error> {
     if filter.statuses.is_empty() {
         filter.statuses = vec![JobStatus::Pending, JobStatus::Dead];
     }
-    if filter.unchanged_since.is_none() {
-        filter.unchanged_since = Some(queue.run(CountJobsUpTo(1)).await?.at);
-    }
-    let retry = &Retry { queue, decided_at: filter.unchanged_since, left_behind: Mutex::default() };
     let names_parent = filter.parent.is_some();
     let scan = Scan::new(filter, &STATUSES)?.pending_only_if(PendingState::Retrying);
+    let bulk = Bulk::begin(queue, scan, Order::ForRequeue).await?;
+    let retry = &Retry { queue, decided_at: bulk.decided_at(), left: Mutex::default() };
     let retry_batch = |found: FoundJobs| async move {
         let jobs = if names_parent { found.jobs } else { retry.without_cancelled_families(found.jobs).await? };
-        retry.jobs(jobs).await
+        retry.jobs(retry.without_cancelled_dead(jobs, names_parent).await?).await
     };
     let mut done = RetriedAll::default();
-    let (busy, next) = change_batches(queue, scan, retry_batch, |outcome| done.count(outcome)).await?;
-    let left_behind = retry.left_behind.lock().len() as u64;
-    Ok(RetriedAll { skipped: done.skipped + busy, left_behind, next, ..done })
+    let (busy, next) = bulk.change_batches(retry_batch, |outcome| done.count(outcome)).await?;
+    let Left { children, cancelled, parents } = std::mem::take(&mut *retry.left.lock());
+    for parent in parents {
+        let parent = queue.run(ReadJob(parent.get())).await?;
+        done.dead_parents += u64::from(parent.is_some_and(|job| job.status == JobStatus::Dead && !job.is_cancelled()));
+    }
+    let (left_behind, cancelled) = (children.len() as u64, cancelled.len() as u64);
+    Ok(RetriedAll { skipped: done.skipped + busy, left_behind, cancelled, next, ..done })
+}
+
+/// The jobs that a call has met, and has not brought back.
+#[derive(Default)]
+struct Left {
+    /// Failed descendants.
+    children: BTreeSet<JobId>,
+    /// Other dead jobs that were cancelled.
+    cancelled: BTreeSet<JobId>,
+    /// The parents of the children that have come back alone.
+    parents: BTreeSet<JobId>,
 }
 
 /// One call of `retry` or `retry_all`.
@@ -64,8 +93,7 @@ struct Retry<'a, Q> {
     queue: &'a Q,
     /// When the jobs were chosen, by the server's clock. `None` means that the call is for one job.
     decided_at: Option<SystemTime>,
-    /// The failed descendants that the call has met, and has not brought back.
-    left_behind: Mutex<BTreeSet<JobId>>,
+    left: Mutex<Left>,
 }
 
 impl<Q: Runner> Retry<'_, Q> {
@@ -99,15 +127,20 @@ impl<Q: Runner> Retry<'_, Q> {
             if let Some(child) = found.ending {
                 answers.push((job.id.get(), Touched::Outcome(RetryOutcome::ChildIsEnding(child), None)));
                 handled.insert(job.id);
-            } else if requeue_descendants(self.queue, self.touch(std::slice::from_ref(job)), &found.returning).await? {
+            } else if found.requeue_before(self.queue, self.touch(std::slice::from_ref(job))).await? {
                 families.insert(job.id.get(), self.note_family(&found));
-                handled.extend(found.returning);
+                handled.extend(found.returning());
             }
         }
         jobs.retain(|job| !handled.contains(&job.id));
         let alone = RetryOutcome::Requeued { children: 0, left_behind: 0 };
-        for (id, answer) in self.queue.run(BringBack(self.touch(&jobs))).await?.answers {
-            self.left_behind.lock().remove(&JobId::from(id));
+        let uncancelled = jobs.iter().filter(|job| job.is_cancelled()).map(|job| job.id.get()).collect();
+        for (id, answer) in self.queue.run(BringBack { touch: self.touch(&jobs), uncancelled }).await?.answers {
+            let mut left = self.left.lock();
+            left.children.remove(&JobId::from(id));
+            if matches!(answer, Touched::Outcome(RequeueOutcome::Requeued, _)) {
+                left.parents.extend(jobs.iter().find(|job| job.id.get() == id).and_then(|job| job.parent));
+            }
             let outcome = |requeued: RequeueOutcome| match requeued {
                 RequeueOutcome::Requeued => families.get(&id).copied().unwrap_or(alone),
                 RequeueOutcome::Conflict(other) => RetryOutcome::Conflict(other),
@@ -120,16 +153,30 @@ impl<Q: Runner> Retry<'_, Q> {
     }
 
     /// Notes which descendants are back, and returns the outcome for their ancestor.
-    fn note_family(&self, Descendants { returning, passed, cancelled_alone, .. }: &Descendants) -> RetryOutcome {
-        let mut left_behind = self.left_behind.lock();
-        for child in returning {
-            left_behind.remove(child);
+    fn note_family(&self, found: &Descendants) -> RetryOutcome {
+        let Descendants { passed, cancelled_alone, .. } = found;
+        let left_behind = &mut self.left.lock().children;
+        for child in found.returning() {
+            left_behind.remove(&child);
         }
         left_behind.extend(passed.iter().chain(cancelled_alone));
         RetryOutcome::Requeued {
-            children: returning.len() as u64,
+            children: found.returning().len() as u64,
             left_behind: (passed.len() + cancelled_alone.len()) as u64,
         }
+    }
+
+    /// Leaves out the dead jobs that were cancelled, unless that happened to their family and the filter names their parent.
+    async fn without_cancelled_dead(&self, jobs: Vec<JobInfo>, names_parent: bool) -> Result<Vec<JobInfo>, Error> {
+        let alone = if names_parent { cancelled_alone(self.queue, &jobs).await? } else { BTreeSet::new() };
+        let stays = |job: &JobInfo| job.cancel_requested_at.is_some() && (!names_parent || alone.contains(&job.id));
+        let (staying, rest): (Vec<JobInfo>, Vec<JobInfo>) = jobs.into_iter().partition(stays);
+        let left = &mut *self.left.lock();
+        for job in staying {
+            let counted = if job.parent.is_some() { &mut left.children } else { &mut left.cancelled };
+            counted.insert(job.id);
+        }
+        Ok(rest)
     }
 
     async fn without_cancelled_families(&self, jobs: Vec<JobInfo>) -> Result<Vec<JobInfo>, Error> {
@@ -142,7 +189,7 @@ impl<Q: Runner> Retry<'_, Q> {
         }
         let (left, rest): (Vec<JobInfo>, Vec<JobInfo>) =
             jobs.into_iter().partition(|job| parent_of(job).is_some_and(|parent| cancelled.contains(&parent)));
-        self.left_behind.lock().extend(left.iter().map(|job| job.id));
+        self.left.lock().children.extend(left.iter().map(|job| job.id));
         Ok(rest)
     }
 
@@ -153,7 +200,7 @@ impl<Q: Runner> Retry<'_, Q> {
         let mut next = Some(id);
         while let Some(id) = next.filter(|id| seen.insert(*id)) {
             let Some(job) = self.queue.run(ReadJob(id.get())).await? else { break };
-            if job.status == JobStatus::Cancelled || job.cancel_requested_at.is_some() {
+            if job.is_cancelled() {
                 return Ok(true);
             }
             next = job.parent;

@@ -17,7 +17,7 @@ pub enum RetryOutcome {
         /// How many stay dead or cancelled, because their parent has gone on without them or they were cancelled on their own.
         left_behind: u64,
     },
-    /// This descendant was cancelled with the job, and still runs. Nothing was changed, so call again when it has ended.
+    /// This descendant was cancelled with the job or its siblings, and still runs. Nothing was changed, so call again when it has ended.
     ChildIsEnding(JobId),
     /// The job is ready, running, delayed, sleeping or waiting, or somebody else has just retried it. Nothing was changed.
     NotNeeded,
@@ -27,6 +27,8 @@ pub enum RetryOutcome {
     Conflict(JobId),
     /// There is no such job.
     NotFound,
+    /// The job still waits for its children. So many of its descendants had failed, and are pending again.
+    ChildrenRequeued(u64),
 }
 
 /// The result of [`retry_all`](crate::blocking::Queue::retry_all).
@@ -41,7 +43,11 @@ pub struct RetriedAll {
     pub children: u64,
     /// Children that stay dead or cancelled: those [of requeued jobs](RetryOutcome::Requeued), and those that have a cancelled ancestor.
     pub left_behind: u64,
-    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, or has their unique key.
+    /// Jobs without a parent that stay dead, because they were cancelled.
+    pub cancelled: u64,
+    /// Parents that stay dead although children of theirs have come back, because they don't match. Retry them, too.
+    pub dead_parents: u64,
+    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, or has taken their unique key.
     pub conflicts: u64,
     /// Jobs whose rows other sessions held, or whose cancelled children still run. Call again for them.
     pub skipped: u64,
@@ -59,6 +65,7 @@ impl RetriedAll {
                 self.requeued += 1;
                 self.children += children;
             }
+            RetryOutcome::ChildrenRequeued(children) => self.children += children,
             RetryOutcome::ChildIsEnding(_) => self.skipped += 1,
             RetryOutcome::Conflict(_) => self.conflicts += 1,
             RetryOutcome::NotNeeded | RetryOutcome::AlreadyCompleted | RetryOutcome::NotFound => return false,

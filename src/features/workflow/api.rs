@@ -11,11 +11,14 @@ use crate::handler::queries::signals::{SendSignalInside, SignalOutcome};
 use crate::handler::steps::unread::UnreadSignal;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
+use crate::job::submit::Submit;
+use crate::job::task::Task;
 use crate::queue::runner::Runner;
 use crate::sql::Operation;
 
 use super::calls::repairs;
-use super::calls::signals::{pushed, signal};
+use super::calls::signals::{push_or_start, pushed, signal};
+use super::queries::push_or_start::PushOrStart;
 
 #[cfg(feature = "blocking")]
 use crate::driver::block_on;
@@ -27,6 +30,7 @@ impl crate::r#async::Queue {
     ///
     /// The first signal of a name counts. The job gets it whenever it asks, even if it has not started yet. A signal
     /// that is sent to a job that never asks does nothing. A dead job keeps it for its requeue.
+    /// If the job has continued as a new one, the [current job](Self::current_job) of its chain gets the signal.
     ///
     /// If the job can't decode the first value, it takes the next value that it can decode.
     /// For a series of signals, use [`push_signal`](Self::push_signal).
@@ -129,6 +133,59 @@ impl crate::r#async::Queue {
         crate::r#async::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING).await
     }
 
+    /// As [`push_signal`](Self::push_signal) to the job with the task's [unique key](Submit::once_until_ended). If no job takes the signal,
+    /// it enqueues the task together with it.
+    ///
+    /// The result is [`Sent`](SignalOutcome::Sent), [`Started`](SignalOutcome::Started) or [`NotNeeded`](SignalOutcome::NotNeeded), so the
+    /// signal is never refused. A job that has closed the series or is asked to end loses its key to the new one, and may still run beside it.
+    /// A dead job takes the signal for its retry, unless it was cancelled.
+    ///
+    /// # Errors
+    /// As [`push_signal`](Self::push_signal) and [`enqueue`](Self::enqueue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the task
+    /// has no unique key, or has a due time or a deadline.
+    ///
+    /// # Example
+    /// ```no_run
+    /// # #[derive(serde::Serialize, serde::Deserialize)]
+    /// # struct Chat { user: u64 }
+    /// # impl venturi::Task for Chat { const KIND: &'static str = "chat"; type Carry = (); }
+    /// # async fn example(queue: &venturi::r#async::Queue, user: u64) -> Result<(), venturi::Error> {
+    /// let chat = venturi::Submit::new(Chat { user }).once_until_ended(user);
+    /// queue.push_or_start(chat, "message", &"Hello", Some("message-17")).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "signal with start")]
+    pub async fn push_or_start<T: Task>(
+        &self,
+        task: Submit<'_, T>,
+        name: &str,
+        value: &(impl Serialize + Sync),
+        id: Option<&str>,
+    ) -> Result<SignalOutcome, Error> {
+        let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
+        Ok(self.handle.run(push).await?.0)
+    }
+
+    /// As [`push_or_start`](Self::push_or_start), in your transaction. That has to be READ COMMITTED.
+    ///
+    /// Until the commit, other calls with this key wait, and its job can't end or pause. So keep the transaction short.
+    ///
+    /// # Errors
+    /// As [`push_or_start`](Self::push_or_start). If the server rejects the call, your transaction has failed.
+    pub async fn push_or_start_with<T: Task>(
+        &self,
+        client: &mut impl crate::r#async::Session,
+        task: Submit<'_, T>,
+        name: &str,
+        value: &(impl Serialize + Sync),
+        id: Option<&str>,
+    ) -> Result<SignalOutcome, Error> {
+        let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
+        let push = PushOrStart { notifies: self.handle.channel().is_some(), ..push };
+        Ok(crate::r#async::session::borrow(client, &self.handle.texts).ask(&push, PushOrStart::DOING).await?.0)
+    }
+
     /// The signals of a job that no wait has taken, oldest first. A job that has completed never reads them, so pass them on to another one.
     ///
     /// The list leaves out repeated signals of a name whose first one has counted, and those that were sent before schema 33.
@@ -191,6 +248,7 @@ impl crate::blocking::Queue {
     ///
     /// The first signal of a name counts. The job gets it whenever it asks, even if it has not started yet. A signal
     /// that is sent to a job that never asks does nothing. A dead job keeps it for its requeue.
+    /// If the job has continued as a new one, the [current job](Self::current_job) of its chain gets the signal.
     ///
     /// If the job can't decode the first value, it takes the next value that it can decode.
     /// For a series of signals, use [`push_signal`](Self::push_signal).
@@ -291,6 +349,59 @@ impl crate::blocking::Queue {
         let signal = pushed(job.into(), name, value, id)?;
         let signal = SendSignalInside { signal, notifies: self.handle.channel().is_some() };
         block_on(crate::blocking::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING))
+    }
+
+    /// As [`push_signal`](Self::push_signal) to the job with the task's [unique key](Submit::once_until_ended). If no job takes the signal,
+    /// it enqueues the task together with it.
+    ///
+    /// The result is [`Sent`](SignalOutcome::Sent), [`Started`](SignalOutcome::Started) or [`NotNeeded`](SignalOutcome::NotNeeded), so the
+    /// signal is never refused. A job that has closed the series or is asked to end loses its key to the new one, and may still run beside it.
+    /// A dead job takes the signal for its retry, unless it was cancelled.
+    ///
+    /// # Errors
+    /// As [`push_signal`](Self::push_signal) and [`enqueue`](Self::enqueue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the task
+    /// has no unique key, or has a due time or a deadline.
+    ///
+    /// # Example
+    /// ```no_run
+    /// # #[derive(serde::Serialize, serde::Deserialize)]
+    /// # struct Chat { user: u64 }
+    /// # impl venturi::Task for Chat { const KIND: &'static str = "chat"; type Carry = (); }
+    /// # fn example(queue: &venturi::blocking::Queue, user: u64) -> Result<(), venturi::Error> {
+    /// let chat = venturi::Submit::new(Chat { user }).once_until_ended(user);
+    /// queue.push_or_start(chat, "message", &"Hello", Some("message-17"))?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[doc(alias = "signal with start")]
+    pub fn push_or_start<T: Task>(
+        &self,
+        task: Submit<'_, T>,
+        name: &str,
+        value: &impl Serialize,
+        id: Option<&str>,
+    ) -> Result<SignalOutcome, Error> {
+        let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
+        Ok(block_on(self.handle.run(push))?.0)
+    }
+
+    /// As [`push_or_start`](Self::push_or_start), in your transaction. That has to be READ COMMITTED.
+    ///
+    /// Until the commit, other calls with this key wait, and its job can't end or pause. So keep the transaction short.
+    ///
+    /// # Errors
+    /// As [`push_or_start`](Self::push_or_start). If the server rejects the call, your transaction has failed.
+    pub fn push_or_start_with<T: Task>(
+        &self,
+        client: &mut impl crate::blocking::Session,
+        task: Submit<'_, T>,
+        name: &str,
+        value: &impl Serialize,
+        id: Option<&str>,
+    ) -> Result<SignalOutcome, Error> {
+        let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
+        let push = PushOrStart { notifies: self.handle.channel().is_some(), ..push };
+        Ok(block_on(crate::blocking::session::borrow(client, &self.handle.texts).ask(&push, PushOrStart::DOING))?.0)
     }
 
     /// The signals of a job that no wait has taken, oldest first. A job that has completed never reads them, so pass them on to another one.

@@ -16,8 +16,10 @@ impl<C> Context<C> {
     /// has the same kind, and takes along whatever the new job has to know. Its carry is the default.
     ///
     /// One transaction ends this job and stores its successor. That has the once key, the lane, the priority, the trace, the unread
-    /// signals and the unfinished children of this job. Callers that wait for this job or follow it go on with the successor. Send signals and
-    /// cancels by the key, because the successor has another ID.
+    /// signals and the unfinished children of this job. If this job has no lane, it gets that of its task.
+    ///
+    /// The successor has an ID of its own. But the ID that `enqueue` has returned means the whole chain: cancels, signals, retries and
+    /// callers that wait reach the current job with it.
     ///
     /// There is no successor if the handler returns an error or a pause after all, or if the job is cancelled meanwhile.
     ///
@@ -46,7 +48,7 @@ impl<C> Context<C> {
     /// ```
     ///
     /// # Errors
-    /// The job is the child of a workflow, the task has another kind or can't be encoded, or the handler has called `complete_in` or
+    /// The job is the child of a workflow, the task has another kind or an invalid lane or can't be encoded, or the handler has called `complete_in` or
     /// `complete_via`. These errors are permanent.
     #[doc(alias = "continue as new")]
     pub fn continue_as<T: Task>(&mut self, task: &T) -> Result<Outcome, TaskError> {
@@ -54,7 +56,9 @@ impl<C> Context<C> {
             return Err(TaskError::permanent(Error::new(ErrorKind::Config, format!("continue_as: {why}"))));
         }
         let payload = checked_payload::<T>(encode(task), MAX_PAYLOAD).map_err(TaskError::permanent)?;
-        self.successor = Some(Box::new(Successor { kind: T::KIND, payload }));
+        let lane = if self.facts.lane.is_some() { None } else { task.lane() };
+        let lane = lane.map(|lane| lane.checked(T::KIND)).transpose().map_err(TaskError::permanent)?;
+        self.successor = Some(Box::new(Successor { kind: T::KIND, payload, lane }));
         Ok(Outcome::completed())
     }
 

@@ -31,10 +31,12 @@ pub enum SignalOutcome {
     ///
     /// For a pushed signal, it means that one with the same name and ID was sent before.
     NotNeeded,
-    /// The job had completed or was cancelled before, or it has closed the series of this name. Nothing was changed.
+    /// The job had completed or was cancelled before, is asked to end, or has closed the series of this name. Nothing was changed.
     AlreadyFinished,
     /// There is no such job.
     NotFound,
+    /// No job took the signal, so [`push_or_start`](crate::blocking::Queue::push_or_start) has enqueued one with it.
+    Started,
 }
 
 impl Operation for SendSignal {
@@ -91,6 +93,7 @@ fn outcome(row: &Row) -> Result<SignalOutcome, ReadError> {
         "sent" => Ok(SignalOutcome::Sent),
         "not needed" => Ok(SignalOutcome::NotNeeded),
         "already finished" => Ok(SignalOutcome::AlreadyFinished),
+        "started" => Ok(SignalOutcome::Started),
         "not found" => Ok(SignalOutcome::NotFound),
         other => Err(ReadError::new(format!("answer {other:?} of a signal"))),
     }

@@ -17,8 +17,11 @@ pub(crate) struct ReadEnds(pub(crate) BTreeSet<i64>);
 #[derive(Clone, Debug)]
 pub(crate) enum JobEnd {
     Known(Ended<Option<Json>>),
-    /// Callers go on with its successor.
-    Continued(JobId),
+    /// A follower goes on with its successor, and a caller that only waits with the current job of its chain.
+    Continued {
+        successor: JobId,
+        current: JobId,
+    },
     /// Its note and attachment did not fit into the answer. Ask again.
     TooLarge,
 }
@@ -63,7 +66,7 @@ impl Operation for ReadEnds {
 
 fn end(row: &Row) -> Result<JobEnd, ReadError> {
     if let Some(successor) = get(row, "successor")? {
-        return Ok(JobEnd::Continued(successor));
+        return Ok(JobEnd::Continued { successor, current: get(row, "current_id")? });
     } else if !get::<bool>(row, "has_room")? {
         return Ok(JobEnd::TooLarge);
     }

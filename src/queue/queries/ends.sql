@@ -3,9 +3,9 @@
 --   $2 room bigint  how many bytes of notes and attachments to return, at most. The first job always comes.
 -- Rows: one for each id: id; created_at float8, in seconds (NULL: there is no such job); is_live bool (it has not ended);
 --   kinds text[] (its kind, and then all names that workers declare for that; NULL: neither the job nor its output is there);
---   status smallint; note text; attachment json; successor bigint (the job as which it has continued);
+--   status smallint; note text; attachment json; successor bigint (the job as which it has continued); current_id bigint (the last of its chain);
 --   has_room bool (false: the job has ended, but its note and attachment did not fit, so ask again).
--- Locks: none.  Index: live_pkey, finished_pkey, output_pkey, kind_state_pkey, journal_step, once_pkey.
+-- Locks: none.  Index: live_pkey, finished_pkey, output_pkey, kind_state_pkey, chain_link_pkey, chain_link_order, journal_step, once_pkey.
 -- A person may have written an id into both tables. Then the job has not ended, because it may still run.
 WITH found AS (
   SELECT w.id, w.id AS place, $2::bigint AS room, coalesce(l.created_at, f.created_at) AS created_at, l.id IS NOT NULL AS is_live,
@@ -17,6 +17,7 @@ WITH found AS (
 {sized}
 SELECT s.id, extract(epoch FROM s.created_at)::float8 AS created_at, s.is_live, s.status, s.has_room,
   CASE WHEN NOT s.is_live THEN {schema}.successor_of(s.id) END AS successor,
+  CASE WHEN NOT s.is_live THEN {schema}.current_job(s.id) END AS current_id,
   CASE WHEN s.kind IS NOT NULL THEN s.kind || (SELECT k.names FROM {schema}.kind_state k WHERE k.kind = s.kind) END AS kinds,
   CASE WHEN s.has_room THEN s.note END AS note, CASE WHEN s.has_room THEN s.attachment END AS attachment
 FROM sized s

@@ -1,8 +1,8 @@
 -- enqueue_keyed_one: as enqueue_keyed, for one job. It is short, because a transaction of the application plans it each time.
 --   $1 decision  $2 expected  $3 carry  $4 skip  $5 wait  $6 notify  $7 once_key  $8 once_for  $9 debounce_at_most  $10 until_ended
---   $11 kind  $12 priority  $13 payload  $14 dedup_key  $15 delay  $16 due  $17 trace  $18 start_within  $19 lane   as the function
+--   $11 kind  $12 priority  $13 payload  $14 dedup_key  $15 delay  $16 due  $17 trace  $18 start_within  $19 lane  $20 formerly   as the function
 -- Rows: one, the function's.  Locks: as the function.  Index: as the function.
-SELECT * FROM {schema}.enqueue_keyed(
+SELECT * FROM {schema}.store_keyed(
   $11::text, $13::json, $12::smallint, $15::float8, $16::timestamptz, $14::text, $1::text, $2::text, $3::json, $4::bigint[],
   $5::bool, $6::bool, coalesce($17::text, {schema}.current_trace()), $18::float8, $7::text, $8::float8,
-  NULL, $19::text, $9::float8, $10::bool)
+  NULL, $19::text, $9::float8, $10::bool, $20::text[])

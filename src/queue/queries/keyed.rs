@@ -142,7 +142,8 @@ impl EnqueueKeyed {
             param(row.job.debounce_at_most.map(seconds)),
             param(once.map(|once| once.until_ended)),
         ];
-        Some(Command::new(ENQUEUE_KEYED_ONE, asked.into_iter().chain(values(&row.job)).collect()))
+        let formerly = param(once.map(|once| once.formerly.to_vec()).unwrap_or_default());
+        Some(Command::new(ENQUEUE_KEYED_ONE, asked.into_iter().chain(values(&row.job)).chain([formerly]).collect()))
     }
 }
 
@@ -173,6 +174,7 @@ impl Operation for EnqueueKeyed {
         let options = [
             column(&jobs, |job| job.debounce_at_most.map(seconds)),
             column(&jobs, |job| job.once.as_ref().map(|once| once.until_ended)),
+            column(&jobs, |job| job.once.as_ref().map(|once| once.formerly.join("\n"))),
         ];
         asked.into_iter().chain(columns(&jobs)).chain(options).collect()
     }

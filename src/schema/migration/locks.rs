@@ -8,14 +8,14 @@ use crate::sql::text::render;
 /// Each table and view that a step writes or alters, with the last such step. Views come first, as in
 /// a query. The most used tables follow.
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
-    ("jobs", 41),
+    ("jobs", 43),
     ("journal_entries", 10),
-    ("live", 41),
+    ("live", 43),
     ("kind_state", 37),
     ("relay", 39),
-    ("finished", 41),
+    ("finished", 43),
     ("journal", 18),
-    ("once", 41),
+    ("once", 43),
     ("output", 41),
     ("limits", 35),
     ("lane", 35),
@@ -24,7 +24,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("worker", 35),
     ("declaration", 40),
     ("policy", 40),
-    ("schedule", 12),
+    ("schedule", 43),
     ("throughput", 41),
 ];
 

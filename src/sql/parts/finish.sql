@@ -8,8 +8,9 @@
 -- because of least(), greatest() and coalesce().
 -- It takes statement_timestamp(), because in a long transaction of the caller now() would be its beginning.
 INSERT INTO {schema}.finished (id, created_at, visible_at, finished_at, run_count, failure_count,
-  priority, status, outcome, claimed_by, claimed_at, carry, note, attachment, {kept_columns})
+  priority, status, outcome, claimed_by, claimed_at, carry, note, attachment, is_cancelled_alone, {kept_columns})
 SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(), greatest(run_count, failed),
   greatest(least(failure_count, run_count - failed), 0) + failed,
-  greatest(least(priority, 2), 0), status, outcome, claimed_by, claimed_at, coalesce(new_carry, carry), note, attachment, {kept_columns}
+  greatest(least(priority, 2), 0), status, outcome, claimed_by, claimed_at, coalesce(new_carry, carry), note, attachment,
+  is_cancelled_alone, {kept_columns}
 FROM gone

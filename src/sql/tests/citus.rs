@@ -5,11 +5,13 @@ use crate::schema::migration::MIGRATIONS;
 
 /// Workers listen on the coordinator, and hold their locks there. The others of these only need the catalogues,
 /// or call a function that passes its work on.
-const FOR_COORDINATOR: [&str; 7] =
-    ["check", "interest", "inventory", "listen", "notify", "signal_inside", "take_turns"];
+const FOR_COORDINATOR: [&str; 8] =
+    ["check", "interest", "inventory", "listen", "notify", "push_or_start", "signal_inside", "take_turns"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 20] = [
+const WRITES: [&str; 22] = [
+    "cancel_chains(",
+    "store_keyed(",
     "nextval(",
     "forget_lane(",
     "set_signal_aside(",
@@ -32,7 +34,7 @@ const WRITES: [&str; 20] = [
     "pg_try_advisory_xact_lock(",
 ];
 
-const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|shared_rule|wake|outbox|relay|run_list|rate_state|output|id_range";
+const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|shared_rule|wake|outbox|relay|run_list|rate_state|output|id_range|chain_link|unread_report";
 
 #[test]
 fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {
@@ -43,7 +45,8 @@ fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {
             .texts
             .sql(named(name))
             .replace(&format!("{tables}migration"), "")
-            .replace(&format!("{tables}send_signal("), "");
+            .replace(&format!("{tables}send_signal("), "")
+            .replace(&format!("{tables}send_or_start("), "");
         assert!(!sql.contains(&tables), "{name}");
     }
 }

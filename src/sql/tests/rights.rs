@@ -50,7 +50,7 @@ fn produce(db: &mut Db) -> i64 {
     let numbers = db.ask(ReserveIds(1));
     db.ask(CopyJobs { jobs, numbers });
     db.ask(keyed(json("1"), None));
-    let once = Some(Once { key: "k".into(), period: 60.0, until_ended: true });
+    let once = Some(Once { formerly: &[], key: "k".into(), period: 60.0, until_ended: true });
     let repeated = KeyedJob { job: Arc::new(NewJob { once, ..job("a") }), stance: None, skip: Vec::new() };
     db.ask(EnqueueKeyed { rows: vec![Arc::new(repeated)], wait: true, notify: true });
     for payload in [large(), large(), json("2")] {
@@ -145,6 +145,7 @@ fn a_caller_of_the_function_needs_no_more_than_the_page_says() {
         db.rows("SELECT {schema}.enqueue('a', once_key => 'k', once_for => 0)");
         db.rows("SELECT {schema}.enqueue('a', once_key => 'u', until_ended => true, dedup_key => 'k')");
         db.rows("SELECT {schema}.enqueue('a', dedup_key => 'k', debounce => 1, debounce_at_most => 2)");
+        db.rows("SELECT {schema}.push_or_start('a', '1', 'chat', 'message', '1', id => 'i')");
     }
     end(&mut db, &["caller"]);
 }
@@ -208,6 +209,7 @@ fn a_worker_needs_no_more_than_the_page_says() {
     db.ask(throughput(vec![ended("a")]));
     db.ask(cool_down(0));
     db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 100 });
+    db.ask(TakeUnreadReports { kinds: vec!["a"], most: 100 });
     db.ask(declaration(ME, &["a", "former"], Limits::none().in_all(1)));
     db.ask(heartbeat(ME));
     db.ask(Leave(ME.into()));
@@ -285,9 +287,10 @@ fn only_a_role_that_may_send_signals_can_lock_a_dead_job() {
     let mut db = Db::new();
     let run = db.claimed_one(ME);
     db.settle_one(ME, bare(run, JournalEvent::Dead));
+    let signal = format!("SELECT {{schema}}.signal({}, 'paid', '1')", run.job);
     for (role, locks) in [("reader", false), ("caller", true)] {
         become_role(&mut db, role, &[role]);
-        db.run(&format!("SELECT {{schema}}.hold_dead_job({})", run.job));
+        assert_eq!(is_denied(&mut db, &signal), !locks, "{role}");
         end(&mut db, &[role]);
         assert_eq!(db.value::<bool>("SELECT xmax::text <> '0' FROM {schema}.finished"), locks, "{role}");
     }
@@ -349,6 +352,12 @@ fn a_function_of_the_owners_enqueues_for_its_role_and_no_other() {
     assert!(is_denied(&mut db, &enqueue));
     db.run(&named("SET ROLE mailer"));
     let id: i64 = db.value(&enqueue);
+    // The outbox is open only for a second at a time.
+    test_support::wait::until("the wrapper uses the outbox", || {
+        let as_mailer = named("RESET ROLE; SELECT {schema}.relay_news(1, true); SET ROLE mailer");
+        db.run(&format!("{as_mailer}; {enqueue}; RESET ROLE"));
+        db.value("SELECT EXISTS (TABLE {schema}.outbox) OR to_regclass('pg_dist_node') IS NOT NULL")
+    });
     end(&mut db, &["mailer", "anon"]);
     assert_eq!(db.job(id).status, "pending");
     db.run(&named("DROP SCHEMA exposed, mail_api CASCADE"));

@@ -24,6 +24,7 @@ use crate::job::task::Priority;
 use crate::sql::statement::AnyStatement;
 use crate::text::Json;
 
+pub(crate) use crate::features::admin::queries::bulk::*;
 pub(crate) use crate::features::admin::queries::cancel::*;
 pub(crate) use crate::features::admin::queries::delete::*;
 pub(crate) use crate::features::admin::queries::find::*;
@@ -45,6 +46,7 @@ pub(crate) use crate::features::output::queries::*;
 pub(crate) use crate::features::retention::queries::*;
 pub(crate) use crate::features::schedule::queries::*;
 pub(crate) use crate::features::throughput::queries::*;
+pub(crate) use crate::features::workflow::queries::push_or_start::*;
 pub(crate) use crate::features::workflow::queries::*;
 pub(crate) use crate::handler::queries::*;
 pub(crate) use crate::handler::queries::{children::*, claims::*, signals::*, steps::*, wake::*};
@@ -262,6 +264,9 @@ pub(crate) fn lane(name: &str) -> Target {
 pub(crate) fn inspections() -> Vec<AnyStatement> {
     vec![
         ListFailures(20).into(),
+        ReadPresent.into(),
+        NewestLinks { below: i64::MAX, most: 5 }.into(),
+        WindowEnd(Find { look: 5, ..find(JobFilter::new(), &JobStatus::ALL) }).into(),
         LookUp { id: Some(1), key: "k".into() }.into(),
         SearchJobs {
             regex: "1".into(),
@@ -315,6 +320,8 @@ fn workflows() -> Vec<AnyStatement> {
         }
         .into(),
         SendSignalInside { signal: signal.clone(), notifies: true }.into(),
+        PushOrStart { signal: SendSignal { key: Some("k".into()), ..signal.clone() }, job: job("a"), notifies: true }
+            .into(),
         signal.into(),
         ReadSignals { job: 1, notes: vec!["s".into()] }.into(),
         FindSteps { job: 1, steps: vec![("s".into(), Default::default())], reads_journal: true, is_patient: false }
@@ -326,8 +333,11 @@ fn workflows() -> Vec<AnyStatement> {
             forgotten: vec![Forgotten { entry: 1, mark: json(r#"{"forgotten":null}"#) }],
         }
         .into(),
-        BringBack(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: vec![1], patient: true, by: None })
-            .into(),
+        BringBack {
+            touch: Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: vec![1], patient: true, by: None },
+            uncancelled: vec![1],
+        }
+        .into(),
         EndBackoff(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: vec![1], patient: true, by: None })
             .into(),
         Replay(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
@@ -339,7 +349,9 @@ fn workflows() -> Vec<AnyStatement> {
         ForgetChildren(vec![1]).into(),
         ReadUnread { job: 1, after: 0 }.into(),
         SetSignalAside { job: 1, name: "t".into(), nth: 1, by: None }.into(),
-        Successors { job: 1, most: 5 }.into(),
+        CurrentJobs(vec![1]).into(),
+        CancelledAlone(vec![2]).into(),
+        TakeUnreadReports { kinds: vec!["a"], most: 5 }.into(),
     ]
 }
 
@@ -448,7 +460,16 @@ pub(crate) fn in_lanes(worker: &str) -> Claim {
 /// As deep as any.
 pub(crate) fn find(filter: JobFilter, statuses: &[JobStatus]) -> Find {
     let content = !filter.without_content;
-    Find { filter: filter.into(), statuses: statuses.to_vec(), below: i64::MAX, look: 20_000, most: 1_000, content }
+    Find {
+        filter: filter.into(),
+        statuses: statuses.to_vec(),
+        from: i64::MIN,
+        below: i64::MAX,
+        chains: Vec::new(),
+        look: 20_000,
+        most: 1_000,
+        content,
+    }
 }
 
 /// All finished jobs of a kind, however old.

@@ -142,6 +142,7 @@ impl Settle {
             params.push(column(&rows, |row| row.retry.resets));
             params.push(column(&rows, |row| row.successor.as_ref().map(|it| it.kind)));
             params.push(column(&rows, |row| row.successor.as_ref().map(|it| AsJson(&*it.payload))));
+            params.push(column(&rows, |row| row.successor.as_ref().and_then(|it| it.lane.as_deref())));
         }
         params
     }

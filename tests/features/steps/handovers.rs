@@ -8,13 +8,13 @@ use venturi::{Attaches, Effect, Ended, OutputCursor, Priority, Recipient, Submit
 use super::flow::{Flow, Op, message, step};
 use super::*;
 
-const KEY: &str = "chat-7";
+pub(super) const KEY: &str = "chat-7";
 
 impl Attaches for Flow {
     type Attachment = i32;
 }
 
-fn then(ops: &[Op]) -> Op {
+pub(super) fn then(ops: &[Op]) -> Op {
     Op::ContinueAs(Flow(ops.to_vec()))
 }
 
@@ -27,7 +27,7 @@ impl Place {
         self.queue.push_signal(Recipient::key::<Flow>(KEY), "message", &value, Some(id)).expect("an answer")
     }
 
-    fn holder(&self) -> JobInfo {
+    pub(super) fn holder(&self) -> JobInfo {
         self.queue.job_by_key::<Flow>(KEY).expect("an answer").expect("a job has the key")
     }
 
@@ -52,7 +52,7 @@ fn the_successor_has_the_key_the_lane_the_priority_and_the_trace() {
             (Some("acme"), Priority::High, Some("t-1"))
         );
         let again = place.queue.enqueue(submit()).expect("an answer");
-        assert_eq!((again.id, again.effect), (next.id, Effect::Repeated));
+        assert_eq!((again.id, again.effect), (first, Effect::Repeated));
         assert!(place.spans(first).contains(&format!("handover to job {}: continued", next.id)));
         assert_eq!(place.spans(next.id)[0], format!("handover from job {first}: begun"));
     });
@@ -74,7 +74,7 @@ fn unread_signals_go_along_in_order_and_a_repeated_event_counts_once() {
             assert_eq!(place.push_by_key(number, &format!("event {number}")), SignalOutcome::NotNeeded);
         }
         assert_eq!(place.push(place.holder().id, "message", 1, Some("event 1")), SignalOutcome::NotNeeded);
-        assert_eq!(place.push(first, "message", 5, None), SignalOutcome::AlreadyFinished);
+        assert_eq!(place.push(first, "message", 1, Some("event 1")), SignalOutcome::NotNeeded);
         assert_eq!(place.push_by_key(5, "event 5"), SignalOutcome::Sent);
         assert_eq!((place.work(), place.take_notes()), (vec![Paused], names(["Some(9)", "5"]).to_vec()));
     });
@@ -174,7 +174,9 @@ fn a_renamed_kind_continues_under_its_new_name_and_keeps_its_key_under_both() {
 }
 
 /// Each item as text, with its cursor, and then the end.
-fn read(updates: impl Iterator<Item = Result<Update<i32>, venturi::Error>>) -> (Vec<String>, Vec<OutputCursor>) {
+pub(super) fn read(
+    updates: impl Iterator<Item = Result<Update<i32>, venturi::Error>>,
+) -> (Vec<String>, Vec<OutputCursor>) {
     let (mut texts, mut cursors) = (Vec::new(), Vec::new());
     for update in updates {
         match update.expect("an update") {

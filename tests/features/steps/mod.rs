@@ -3,6 +3,9 @@
 
 use crate::harness::spare::SpareSchema;
 mod blocked_calls;
+mod bulk_retries;
+mod cancelled_dead;
+mod chains;
 mod crashing;
 mod family;
 mod flow;
@@ -15,12 +18,14 @@ mod late_signals;
 mod locked;
 mod long_chat;
 mod names;
+mod push_or_start;
 mod repairs;
 mod restored;
 mod results;
 mod retrying;
 mod series;
 mod signals;
+mod stopped_chats;
 mod unread;
 mod versions;
 mod waits;

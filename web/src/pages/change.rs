@@ -96,7 +96,10 @@ impl What {
             Self::Requeue if which.status == COMPLETED => {
                 Some("They would repeat all their effects, also those of their steps and transactions.")
             }
-            Self::Retry | Self::Requeue | Self::Cancel => None,
+            Self::Cancel => Some(
+                "Their children and successors are cancelled, too. Dead jobs stay dead, and can then only be retried one by one.",
+            ),
+            Self::Retry | Self::Requeue => None,
         }
     }
 
@@ -109,7 +112,7 @@ impl What {
             Self::Delete if chosen.is_empty() => &[],
             Self::Requeue | Self::Delete => &[JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled],
             Self::Run | Self::Replay => &[JobStatus::Pending],
-            Self::Cancel => &[JobStatus::Pending, JobStatus::Claimed],
+            Self::Cancel => &[JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead],
         };
         possible.iter().filter(|status| chosen.is_empty() || status.as_str() == chosen).copied().collect()
     }

@@ -2,20 +2,43 @@
 
 use std::time::SystemTime;
 
-use crate::features::admin::queries::find::ReadJob;
+use crate::features::admin::queries::bulk::{NewestLinks, Present, ReadPresent, WindowEnd};
+use crate::features::admin::queries::find::{Find, ReadJob};
 use crate::job::info::JobInfo;
 use crate::job::task::Priority;
-use crate::queue::runner::tests::{rejection, run, took_too_long};
-use crate::sql::statement::Reply;
+use crate::queue::runner::tests::{Scripted, rejection, took_too_long};
+use crate::sql::statement::{AnyStatement, Reply};
 
 use super::*;
+
+/// Answers the statements that only say where to search. The others go to `reply`, and are counted.
+fn run<T>(
+    call: impl AsyncFnOnce(&Scripted<'_>) -> T,
+    mut reply: impl FnMut(&AnyStatement) -> Result<Reply, Error> + Send,
+) -> (T, usize) {
+    let mut sent = 0;
+    let (result, _) = crate::queue::runner::tests::run(call, |statement| {
+        if statement.is::<ReadPresent>() {
+            Ok(Reply::new::<ReadPresent>(Present { at: SystemTime::UNIX_EPOCH, highest: 1_000_000 }))
+        } else if let Some(WindowEnd(find)) = statement.get() {
+            Ok(Reply::new::<WindowEnd>(Some(find.from.max(1) + i64::from(find.look))))
+        } else if statement.is::<NewestLinks>() {
+            Ok(Reply::new::<NewestLinks>(Vec::new()))
+        } else {
+            sent += 1;
+            reply(statement)
+        }
+    });
+    (result, sent)
+}
 
 /// Finds jobs among those from 1 to `count`, as the statement does. Every tenth has the kind "rare".
 fn table(count: i64, find: &Find) -> FoundJobs {
     let first = find.below.min(count + 1) - 1;
-    let floor = (first - i64::from(find.look) + 1).max(1);
+    let lowest = find.from.max(1);
+    let floor = (first - i64::from(find.look) + 1).max(lowest);
     let fits = |id: &i64| find.filter.kind.is_none() || id % 10 == 0;
-    let mut found = FoundJobs { floor: (floor > 1).then_some(floor), ..FoundJobs::default() };
+    let mut found = FoundJobs { floor: (floor > lowest).then_some(floor), ..FoundJobs::default() };
     for id in (floor..=first).rev().filter(fits).take(usize::try_from(find.most).unwrap()) {
         found.lowest = Some(id);
         if id % 7 == 0 { found.unreadable.push(id) } else { found.jobs.push(info(id)) }
@@ -139,7 +162,7 @@ fn bulk_calls_work_in_batches_and_add_up_the_results() {
         |inquiry| {
             if let Some(find) = inquiry.get::<Find>() {
                 assert!(!find.content);
-                assert_eq!(find.statuses, [JobStatus::Pending, JobStatus::Claimed]);
+                assert_eq!(find.statuses, [JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead]);
                 Ok(Reply::new::<Find>(table(12_345, find)))
             } else if let Some(Cancel(cancel)) = inquiry.get() {
                 batches.push(cancel.ids.len());
@@ -156,7 +179,7 @@ fn bulk_calls_work_in_batches_and_add_up_the_results() {
             }
         },
     );
-    assert_eq!(done.unwrap(), CancelledAll { cancelled: 617, requested: 617, skipped: 0, next: None });
+    assert_eq!(done.unwrap(), CancelledAll { cancelled: 617, requested: 617, dead: 0, skipped: 0, next: None });
     assert!(batches.iter().all(|jobs| *jobs <= 500) && batches.len() <= 5, "{batches:?}");
 }
 
@@ -236,8 +259,8 @@ fn a_filter_that_no_job_can_match_sends_no_statement() {
     let pending_yet_ended = JobFilter::new().status(JobStatus::Pending).finished_since(SystemTime::UNIX_EPOCH);
     let (found, asked) = page(100, pending_yet_ended);
     assert_eq!((found.jobs.len(), asked), (0, 0));
-    let dead = JobFilter::new().status(JobStatus::Dead);
-    let (done, asked) = run(async |queue| cancel_all(queue, dead).await, |inquiry| panic!("{inquiry:?}"));
+    let completed = JobFilter::new().status(JobStatus::Completed);
+    let (done, asked) = run(async |queue| cancel_all(queue, completed).await, |inquiry| panic!("{inquiry:?}"));
     assert_eq!((done.unwrap(), asked), (CancelledAll::default(), 0));
 }
 

@@ -1,5 +1,7 @@
 //! Cancelling jobs.
 
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::touch::{self, Touch, Touched};
 use crate::job::info::JobStatus;
@@ -16,7 +18,13 @@ impl Operation for Cancel {
 
     fn params(&self) -> Vec<Param<'_>> {
         let may = |status| param(self.0.statuses.contains(&status));
-        vec![param(&self.0.ids), may(JobStatus::Pending), may(JobStatus::Claimed), param(self.0.by.as_deref())]
+        vec![
+            param(&self.0.ids),
+            may(JobStatus::Pending),
+            may(JobStatus::Claimed),
+            param(self.0.by.as_deref()),
+            param(self.0.patient),
+        ]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -49,5 +57,45 @@ impl Operation for Cancel {
         touch::announce(answers, news);
         let running = answers.iter().filter(|(_, answer)| *answer == Touched::Outcome(CancelOutcome::Requested, None));
         news.cancelled.extend(running.map(|(id, _)| id));
+    }
+}
+
+/// A queue takes about a second for so many tries.
+const MOST_TRIES: u32 = 20;
+
+/// Cancels jobs that were busy. It is tried until one of them is free, but only for a moment.
+#[derive(Debug)]
+pub(crate) struct CancelBusy {
+    cancel: Cancel,
+    tries: AtomicU32,
+}
+
+impl CancelBusy {
+    pub(crate) fn new(touch: Touch) -> Self {
+        Self { cancel: Cancel(touch), tries: AtomicU32::new(1) }
+    }
+}
+
+impl Operation for CancelBusy {
+    type Output = <Cancel as Operation>::Output;
+    const TEXT: Text = Cancel::TEXT;
+    const DOING: &'static str = Cancel::DOING;
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        self.cancel.params()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        self.cancel.read(rows)
+    }
+
+    fn should_retry(&self, answers: &Self::Output) -> bool {
+        answers.iter().all(|(_, answer)| *answer == Touched::Busy)
+            && self.tries.fetch_add(1, Ordering::Relaxed) < MOST_TRIES
+    }
+
+    fn announce(&self, answers: &Self::Output, news: &mut News) {
+        self.cancel.announce(answers, news);
     }
 }

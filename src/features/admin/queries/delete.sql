@@ -7,14 +7,15 @@
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, payload_pkey, journal_pkey.
 -- A person may have written an id into both tables. Such a job may still run, so it counts as not finished.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id FROM unnest($1::bigint[]) i (id) ORDER BY i.id),
-old AS MATERIALIZED (
-  SELECT f.id
+chosen AS MATERIALIZED (
+  SELECT f.id, f.status
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM {schema}.finished f
     WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[])
       AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = f.id OFFSET 0)
     FOR UPDATE SKIP LOCKED) f),
+{concluded},
 {deleted}
 SELECT a.id AS job,
   CASE WHEN g.id IS NOT NULL THEN {delete.deleted}

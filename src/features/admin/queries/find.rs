@@ -30,12 +30,33 @@ impl Operation for ReadJob {
     }
 }
 
+/// The last jobs of the chains of these jobs, in the same order. They may be gone.
+#[derive(Clone, Debug)]
+pub(crate) struct CurrentJobs(pub(crate) Vec<i64>);
+
+impl Operation for CurrentJobs {
+    type Output = Vec<JobId>;
+    const TEXT: Text = sql!("current_jobs");
+    const DOING: &'static str = "looking up the current job of a chain";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.0)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "id"))
+    }
+}
+
 /// The newest jobs below an id.
 #[derive(Clone, Debug)]
 pub(crate) struct Find {
     pub(crate) filter: Arc<JobFilter>,
     pub(crate) statuses: Vec<JobStatus>,
+    pub(crate) from: i64,
     pub(crate) below: i64,
+    /// It also reads the current jobs of these chains.
+    pub(crate) chains: Vec<i64>,
     /// How many rows of each table to read.
     pub(crate) look: i32,
     /// How many rows to return.
@@ -87,6 +108,8 @@ impl Operation for Find {
             param(filter.with_preview),
             param(filter.unchanged_since_in_seconds()),
             param(&filter.key),
+            param(self.from),
+            param(&self.chains),
         ]
     }
 

@@ -18,11 +18,16 @@
 --   $19 preview bool            with the beginning of the payload
 --   $20 unchanged_since float8  no job fits that has ended, or has ended a run, since then (NULL: any)
 --   $21 key text                a dedup key or a once key (NULL: any or none)
+--   $22 from bigint             no job with a smaller id
+--   $23 chains bigint[]         also the current jobs of these chains, even if their ids are smaller than `from`
 -- Locks: none.  Index: live_pkey, or live_again with has_run; finished_pkey, or finished_failed when no completed jobs are wanted;
 --   payload_pkey, journal_run.  With a parent: live_children, finished_children.  With a key: once_pkey, twice for each kind.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
 -- The order is that of the ids, because a job keeps its id. So pages neither skip nor repeat a job that moves between tables.
 WITH asked (most, content, preview, room) AS (SELECT $10::int, $11::bool, $19::bool, $12::bigint),
+latest AS MATERIALIZED (
+  SELECT job.id FROM unnest($23::bigint[]) chain (id), {schema}.current_job(chain.id) job (id)
+  WHERE job.id < $2::bigint AND $15::bigint IS NULL),
 look AS MATERIALIZED (
   SELECT j.id, j.part, j.scan,
     CASE WHEN (j.status = ANY ($1::smallint[]) AND j.kind = coalesce($3::text, j.kind)
@@ -58,33 +63,45 @@ look AS MATERIALIZED (
       NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count, l.visible_at
     FROM (
       (SELECT l.*, 0 AS scan FROM {schema}.live l
-       WHERE $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL AND NOT $18::bool AND l.id < $2::bigint
+       WHERE $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL
+         AND NOT $18::bool AND l.id >= $22::bigint AND l.id < $2::bigint
        ORDER BY l.id DESC LIMIT $9::int)
       UNION ALL
       SELECT l.*, p.has_failed::int FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
         SELECT l.*
         {again}
-          AND $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL AND $18::bool AND l.id < $2::bigint
+          AND $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL
+         AND $18::bool AND l.id >= $22::bigint AND l.id < $2::bigint
         ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT $9::int) l
       UNION ALL
       (SELECT l.*, 0 FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
-       WHERE $15::bigint IS NOT NULL AND l.parent BETWEEN $15::bigint AND $15::bigint AND l.id < $2::bigint
-       ORDER BY l.parent DESC, l.id DESC LIMIT $9::int)) l
+       WHERE $15::bigint IS NOT NULL
+         AND l.parent BETWEEN $15::bigint AND $15::bigint AND l.id >= $22::bigint AND l.id < $2::bigint
+       ORDER BY l.parent DESC, l.id DESC LIMIT $9::int)
+      UNION ALL
+      SELECT l.*, 0 FROM latest
+      CROSS JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = latest.id OFFSET 0) l) l
     UNION ALL
     SELECT f.id, 2, 2, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note, NULL, NULL, NULL
     FROM (
       (SELECT f.* FROM {schema}.finished f
-       WHERE $1::smallint[] && '{{status.completed}}' AND $15::bigint IS NULL AND f.id < $2::bigint
+       WHERE $1::smallint[] && '{{status.completed}}' AND $15::bigint IS NULL
+         AND f.id >= $22::bigint AND f.id < $2::bigint
        ORDER BY f.id DESC LIMIT $9::int)
       UNION ALL
       (SELECT f.* FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
        WHERE $1::smallint[] && '{{status.dead},{status.cancelled}}' AND NOT $1::smallint[] && '{{status.completed}}'
-         AND $15::bigint IS NULL AND f.status > {status.completed} AND f.id < $2::bigint
+         AND $15::bigint IS NULL
+         AND f.status > {status.completed} AND f.id >= $22::bigint AND f.id < $2::bigint
        ORDER BY f.id DESC LIMIT $9::int)
       UNION ALL
       (SELECT f.* FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
-       WHERE $15::bigint IS NOT NULL AND f.parent BETWEEN $15::bigint AND $15::bigint AND f.id < $2::bigint
-       ORDER BY f.parent DESC, f.id DESC LIMIT $9::int)) f) j),
+       WHERE $15::bigint IS NOT NULL
+         AND f.parent BETWEEN $15::bigint AND $15::bigint AND f.id >= $22::bigint AND f.id < $2::bigint
+       ORDER BY f.parent DESC, f.id DESC LIMIT $9::int)
+      UNION ALL
+      SELECT f.* FROM latest
+      CROSS JOIN LATERAL (SELECT f.* FROM {schema}.finished f WHERE f.id = latest.id OFFSET 0) f) f) j),
 floor AS MATERIALIZED (
   SELECT max(p.lowest) AS id
   FROM (SELECT min(l.id) AS lowest FROM look l GROUP BY l.scan HAVING count(*) >= $9::int) p),

@@ -1,5 +1,6 @@
 //! The statements of admin calls.
 
+pub(crate) mod bulk;
 pub(crate) mod cancel;
 pub(crate) mod delete;
 pub(crate) mod find;

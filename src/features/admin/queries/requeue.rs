@@ -10,12 +10,17 @@ use crate::sql::prelude::*;
 
 const LOCK_KEYS: Text = sql!("lock_keys");
 
+/// Only a call for one job brings back a dead job that was cancelled.
 #[derive(Clone, Debug)]
 pub(crate) struct Requeue(pub(crate) Touch);
 
 /// Requeues jobs, but none becomes due before the end of a delay in which it was cancelled.
 #[derive(Clone, Debug)]
-pub(crate) struct BringBack(pub(crate) Touch);
+pub(crate) struct BringBack {
+    pub(crate) touch: Touch,
+    /// Of the dead jobs that were cancelled, only these come back.
+    pub(crate) uncancelled: Vec<i64>,
+}
 
 #[derive(Debug)]
 pub(crate) struct BroughtBack {
@@ -29,22 +34,27 @@ pub(crate) struct BroughtBack {
 pub(crate) struct RequeueFrom {
     pub(crate) touch: Touch,
     pub(crate) forgotten: Vec<Forgotten>,
-    /// Only finds out whether the job could come back.
+    /// Only finds out whether the job could come back. A bulk call also remembers the newest job of each dedup key.
     pub(crate) is_dry_run: bool,
 }
 
 type Answers = Vec<(i64, Touched<RequeueOutcome>)>;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Mode {
+enum Mode<'a> {
     DueNow,
-    KeepsDelays,
+    KeepsDelays { uncancelled: &'a [i64] },
     DryRun,
 }
 
-fn commands<'a>(touch: &'a Touch, forgotten: &'a [Forgotten], mode: Mode) -> Vec<Command<'a>> {
+fn commands<'a>(touch: &'a Touch, forgotten: &'a [Forgotten], mode: Mode<'_>) -> Vec<Command<'a>> {
     let Touch { ids, statuses, by, .. } = touch;
     let forgotten: Vec<&Forgotten> = forgotten.iter().collect();
+    let uncancelled = match mode {
+        Mode::KeepsDelays { uncancelled } => uncancelled.to_vec(),
+        Mode::DueNow | Mode::DryRun if touch.patient => ids.clone(),
+        Mode::DueNow | Mode::DryRun => Vec::new(),
+    };
     let params = vec![
         param(ids),
         codes(statuses),
@@ -54,9 +64,10 @@ fn commands<'a>(touch: &'a Touch, forgotten: &'a [Forgotten], mode: Mode) -> Vec
         column(&forgotten, |it| AsJson(&*it.mark)),
         param(!touch.patient),
         param(mode == Mode::DryRun),
-        param(mode == Mode::KeepsDelays),
+        param(matches!(mode, Mode::KeepsDelays { .. })),
+        param(uncancelled),
     ];
-    vec![Command::new(LOCK_KEYS, vec![param(ids)]), Command::new(Requeue::TEXT, params)]
+    vec![Command::new(LOCK_KEYS, vec![param(ids), param(!touch.patient)]), Command::new(Requeue::TEXT, params)]
 }
 
 fn answers(rows: &[Row]) -> Result<Answers, ReadError> {
@@ -108,7 +119,7 @@ impl Operation for BringBack {
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        commands(&self.0, &[], Mode::KeepsDelays)
+        commands(&self.touch, &[], Mode::KeepsDelays { uncancelled: &self.uncancelled })
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -116,11 +127,11 @@ impl Operation for BringBack {
     }
 
     fn should_retry(&self, back: &Self::Output) -> bool {
-        self.0.should_retry(&back.answers)
+        self.touch.should_retry(&back.answers)
     }
 
     fn is_batch(&self) -> bool {
-        !self.0.patient
+        !self.touch.patient
     }
 
     fn announce(&self, back: &Self::Output, news: &mut News) {

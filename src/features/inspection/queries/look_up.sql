@@ -1,4 +1,4 @@
--- look_up: the jobs with exactly this id or once key, and the pending ones with this dedup key.
+-- look_up: the jobs with exactly this id or once key, the current job of that id's chain, and the pending ones with this dedup key.
 --   $1 id bigint (NULL: none)  $2 key text
 -- Rows: id bigint, at most 20. The job may be gone.  Locks: none.  Index: once_pkey and live_dedup, twice for each kind.
 WITH RECURSIVE with_once (kind) AS (
@@ -13,7 +13,7 @@ with_dedup (kind) AS (
     WHERE l.state < {state.claimed} AND l.dedup_key IS NOT NULL AND l.kind > k.kind ORDER BY l.kind, l.dedup_key LIMIT 1)
   FROM with_dedup k WHERE k.kind IS NOT NULL)
 SELECT f.id FROM (
-  SELECT $1::bigint WHERE $1::bigint IS NOT NULL
+  SELECT unnest(ARRAY[$1::bigint, {schema}.current_job($1::bigint)]) WHERE $1::bigint IS NOT NULL
   UNION
   SELECT o.job_id FROM with_once k
   CROSS JOIN LATERAL (SELECT o.job_id FROM {schema}.once o WHERE o.kind = k.kind AND o.key = $2::text OFFSET 0) o

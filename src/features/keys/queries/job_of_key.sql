@@ -1,8 +1,5 @@
--- job_of_key: the job with a once key. It finds the same job as a signal does.
+-- job_of_key: the job with a once key. The first row is the job that a signal finds.
 --   $1 kinds text[] (the kind, and then its former names)  $2 key text
--- Rows: at most one: id bigint. The job may be gone.  Locks: none.  Index: once_pkey.
-SELECT o.job_id AS id
-FROM unnest($1::text[]) WITH ORDINALITY k (kind, nth)
-CROSS JOIN LATERAL (SELECT o.job_id FROM {schema}.once o WHERE o.kind = k.kind AND o.key = $2::text OFFSET 0) o
-ORDER BY k.nth
-LIMIT 1
+-- Rows: id bigint. The job may be gone. A renamed kind may have one under each name.
+-- Locks: none.  Index: kind_state_pkey, once_pkey, live_pkey.
+SELECT job.id FROM unnest({schema}.jobs_of_key({schema}.with_declared_names($1::text[]), $2::text)) job (id)

@@ -1,4 +1,4 @@
-//! Finding the job of a once key and its successors, and using up a token.
+//! Finding the job of a once key, and using up a token.
 
 use crate::job::id::JobId;
 use crate::sql::prelude::*;
@@ -10,32 +10,12 @@ pub(crate) struct JobOfKey {
 }
 
 impl Operation for JobOfKey {
-    type Output = Option<JobId>;
+    type Output = Vec<JobId>;
     const TEXT: Text = sql!("job_of_key");
     const DOING: &'static str = "looking up a once key";
 
     fn params(&self) -> Vec<Param<'_>> {
         vec![param(&self.kinds), param(&*self.key)]
-    }
-
-    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        rows.first().map(|row| get(row, "id")).transpose()
-    }
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct Successors {
-    pub(crate) job: i64,
-    pub(crate) most: i32,
-}
-
-impl Operation for Successors {
-    type Output = Vec<JobId>;
-    const TEXT: Text = sql!("successors");
-    const DOING: &'static str = "looking up the successor of a job";
-
-    fn params(&self) -> Vec<Param<'_>> {
-        vec![param(self.job), param(self.most)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

@@ -5,8 +5,8 @@
 -- Rows: one: deleted bigint, reached float8 (`from` for the next batch; NULL: nothing was deleted).
 -- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: finished_age, then finished_pkey, payload_pkey, journal_pkey.
 -- `from` steps over the index entries of rows that earlier batches have deleted. An old snapshot keeps these entries.
-WITH old AS MATERIALIZED (
-  SELECT f.id
+WITH chosen AS MATERIALIZED (
+  SELECT f.id, f.status
   FROM {schema}.finished f
   WHERE f.status = $1::smallint AND f.finished_at >= to_timestamp($3::float8)
     AND f.finished_at < now() - make_interval(secs => $2::float8)
@@ -14,5 +14,6 @@ WITH old AS MATERIALIZED (
   ORDER BY f.status, f.finished_at
   LIMIT $4::int
   FOR UPDATE SKIP LOCKED),
+{concluded},
 {deleted}
 SELECT count(*) AS deleted, extract(epoch FROM max(g.finished_at))::float8 AS reached FROM gone g

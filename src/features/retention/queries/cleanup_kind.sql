@@ -6,8 +6,8 @@
 -- Rows: one per status: status smallint, jobs bigint (how many were deleted), next bigint (`first` for the next batch; NULL: the end).
 -- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: finished_pkey, then payload_pkey, journal_pkey.
 -- No index has kinds and ages, because each settlement would pay for it. So the batches read all finished jobs.
-WITH old AS MATERIALIZED (
-  SELECT f.id
+WITH chosen AS MATERIALIZED (
+  SELECT f.id, f.status
   FROM {schema}.finished f
   WHERE f.id BETWEEN $4::bigint AND $5::bigint AND f.kind = $1::text
     AND f.finished_at < now() - make_interval(secs => ($3::float8[])[array_position($2::smallint[], f.status)])
@@ -15,6 +15,7 @@ WITH old AS MATERIALIZED (
   ORDER BY f.id
   LIMIT $6::int
   FOR UPDATE SKIP LOCKED),
+{concluded},
 {deleted}
 SELECT s.status, (SELECT count(*) FROM gone g WHERE g.status = s.status) AS jobs,
   coalesce((SELECT max(g.id) FROM gone g HAVING count(*) >= $6::int),

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::sql::prelude::*;
 
@@ -67,6 +68,38 @@ impl Operation for CleanupOnce {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         deleted(rows)
+    }
+}
+
+/// Deletes reports of these kinds, which the caller has to pass on to its observers.
+#[derive(Clone, Debug)]
+pub(crate) struct TakeUnreadReports {
+    pub(crate) kinds: Vec<&'static str>,
+    pub(crate) most: i32,
+}
+
+/// A job has died, or was cancelled or deleted, and had not read so many signals.
+#[derive(Debug)]
+pub(crate) struct UnreadReport {
+    pub(crate) id: RunId,
+    pub(crate) kind: String,
+    pub(crate) signals: u64,
+}
+
+impl Operation for TakeUnreadReports {
+    type Output = Vec<UnreadReport>;
+    const TEXT: Text = sql!("take_unread_reports");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.kinds), param(self.most)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| {
+            let id = RunId { job: get(row, "job_id")?, run: get(row, "run_no")? };
+            Ok(UnreadReport { id, kind: get(row, "kind")?, signals: count(row, "signals")? })
+        })
     }
 }
 

@@ -1,34 +1,42 @@
-//! The descendants of a dead or cancelled job, and which of them come back with it.
+//! The descendants of a job that is retried, and which of them come back with it.
 
-use std::collections::VecDeque;
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::SystemTime;
 
 use crate::error::Error;
-use crate::features::admin::calls::jobs;
+use crate::features::admin::calls::FAILED;
 use crate::features::admin::outcomes::RequeueOutcome;
 use crate::features::admin::queries::requeue::{BringBack, RequeueFrom};
 use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::features::admin::scan::Scan;
+use crate::features::workflow::queries::CancelledAlone;
 use crate::handler::queries::steps::ReadSteps;
 use crate::handler::steps::children::Range;
 use crate::handler::steps::record::Record;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
-use crate::limits::MAX_PAGE;
 use crate::queue::runner::{BATCH, Runner};
 
-const FAILED: [JobStatus; 2] = [JobStatus::Dead, JobStatus::Cancelled];
+const NOT_COMPLETED: [JobStatus; 4] = [JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead, JobStatus::Cancelled];
 
 #[derive(Default)]
 pub(crate) struct Descendants {
     /// Those that come back, each generation before the next one.
-    pub(crate) returning: Vec<JobId>,
+    returning: Vec<Returning>,
     /// Dead ones whose parents have gone on without them.
     pub(crate) passed: Vec<JobId>,
     /// Those that somebody has cancelled without their parents.
     pub(crate) cancelled_alone: Vec<JobId>,
     /// One that was cancelled with its parent and still runs, so that it can't come back yet.
     pub(crate) ending: Option<JobId>,
+}
+
+struct Returning {
+    id: JobId,
+    generation: usize,
+    was_cancelled: bool,
 }
 
 impl Descendants {
@@ -43,58 +51,77 @@ impl Descendants {
         let is_dead = |child: &&JobInfo| child.status == JobStatus::Dead;
         let has_died_again =
             |child: &&JobInfo| is_dead(child) && decided_at.is_some() && child.finished_at >= decided_at;
-        let mut parents = VecDeque::from([(job.id, job.status, journal.children())]);
-        while let Some((parent, status, steps)) = parents.pop_front() {
-            if status == JobStatus::Cancelled && found.ending.is_none() {
-                let running = children(queue, parent, &[JobStatus::Claimed]).await?;
-                found.ending = running.iter().find(|child| child.cancel_requested_at.is_some()).map(|child| child.id);
-            }
-            let failed = children(queue, parent, &FAILED).await?;
+        let mut parents = VecDeque::from([(job.clone(), 0, journal.children())]);
+        while let Some((parent, generation, steps)) = parents.pop_front() {
+            let all = children(queue, parent.id, &NOT_COMPLETED).await?;
+            let alone = cancelled_alone(queue, &all).await?;
             for step in steps {
-                let own: Vec<&JobInfo> = failed.iter().rev().filter(|child| is_in(&step.range, child)).collect();
+                let own: Vec<&JobInfo> = all.iter().rev().filter(|child| is_in(&step.range, child)).collect();
                 if !step.is_awaited {
                     found.passed.extend(own.into_iter().filter(is_dead).map(|child| child.id));
                     continue;
                 }
-                let takes_cancelled = status == JobStatus::Cancelled
+                let takes_cancelled = parent.is_cancelled()
                     || step.has_cancelled_siblings
                     || step.cancels_siblings && own.iter().any(is_dead);
                 for child in own.into_iter().filter(|child| !has_died_again(child)) {
-                    if !takes_cancelled && !is_dead(&child) {
-                        found.cancelled_alone.push(child.id);
+                    let (id, was_cancelled) = (child.id, child.is_cancelled());
+                    if child.status == JobStatus::Claimed {
+                        found.ending = found.ending.or((was_cancelled && takes_cancelled).then_some(id));
                         continue;
+                    } else if was_cancelled && (!takes_cancelled || alone.contains(&id)) {
+                        found.cancelled_alone.push(id);
+                        continue;
+                    } else if child.status.is_finished() {
+                        found.returning.push(Returning { id, generation, was_cancelled });
                     }
-                    found.returning.push(child.id);
                     if child.children > 0 {
-                        parents.push_back((child.id, child.status, record(queue, child.id).await?.children()));
+                        parents.push_back((child.clone(), generation + 1, record(queue, id).await?.children()));
                     }
                 }
             }
         }
         Ok(found)
     }
+
+    pub(crate) fn returning(&self) -> impl ExactSizeIterator<Item = JobId> {
+        self.returning.iter().map(|child| child.id)
+    }
+
+    /// Call it before the requeue of `parent`. Returns false, and changes nothing, if that job can't come back.
+    pub(crate) async fn requeue_before(&self, queue: &impl Runner, parent: Touch) -> Result<bool, Error> {
+        if self.returning.is_empty() {
+            return Ok(true);
+        }
+        let trial = queue.run(RequeueFrom { touch: parent, forgotten: Vec::new(), is_dry_run: true }).await?.pop();
+        // A parent that is only locked may be free at its requeue, and must not come back alone.
+        if !matches!(trial, Some((_, Touched::Outcome(RequeueOutcome::Requeued, _) | Touched::Busy))) {
+            return Ok(false);
+        }
+        self.requeue(queue).await.map(|()| true)
+    }
+
+    /// The last generation comes first, so that no parent runs before its children are back. Siblings keep their order.
+    /// If the call fails meanwhile, repeat it.
+    pub(crate) async fn requeue(&self, queue: &impl Runner) -> Result<(), Error> {
+        let mut in_order: Vec<&Returning> = self.returning.iter().collect();
+        in_order.sort_by_key(|child| (Reverse(child.generation), child.id));
+        for batch in in_order.chunks(usize::try_from(BATCH).unwrap_or(1)) {
+            let ids: Vec<i64> = batch.iter().map(|child| child.id.get()).collect();
+            let uncancelled = batch.iter().filter(|child| child.was_cancelled).map(|child| child.id.get()).collect();
+            queue.run(BringBack { touch: touch(queue, &ids), uncancelled }).await?;
+        }
+        Ok(())
+    }
 }
 
-/// Call it before the requeue of `parent`. Returns false, and changes nothing, if that job can't come back.
-pub(crate) async fn requeue_descendants(
-    queue: &impl Runner,
-    parent: Touch,
-    descendants: &[JobId],
-) -> Result<bool, Error> {
-    if descendants.is_empty() {
-        return Ok(true);
+/// Those of these children that a cancel has named.
+pub(crate) async fn cancelled_alone(queue: &impl Runner, children: &[JobInfo]) -> Result<BTreeSet<JobId>, Error> {
+    let ids: Vec<i64> = children.iter().filter(|child| child.is_cancelled()).map(|child| child.id.get()).collect();
+    if ids.is_empty() {
+        return Ok(BTreeSet::new());
     }
-    let trial = queue.run(RequeueFrom { touch: parent, forgotten: Vec::new(), is_dry_run: true }).await?.pop();
-    // A parent that is only locked may be free at its requeue, and must not come back alone.
-    if !matches!(trial, Some((_, Touched::Outcome(RequeueOutcome::Requeued, _) | Touched::Busy))) {
-        return Ok(false);
-    }
-    // The youngest come first, so that no parent runs before its children are back. If the call fails meanwhile, repeat it.
-    let youngest_first: Vec<i64> = descendants.iter().rev().map(|child| child.get()).collect();
-    for ids in youngest_first.chunks(usize::try_from(BATCH).unwrap_or(1)) {
-        queue.run(BringBack(touch(queue, ids))).await?;
-    }
-    Ok(true)
+    Ok(queue.run(CancelledAlone(ids)).await?.into_iter().collect())
 }
 
 pub(super) fn touch(queue: &impl Runner, ids: &[i64]) -> Touch {
@@ -118,15 +145,7 @@ pub(super) async fn children(
     parent: JobId,
     statuses: &[JobStatus],
 ) -> Result<Vec<JobInfo>, Error> {
-    let filter = JobFilter::new().parent(parent).without_content().limit(MAX_PAGE);
-    let mut filter = statuses.iter().copied().fold(filter, JobFilter::status);
-    let mut found = Vec::new();
-    loop {
-        let page = jobs(queue, filter.clone()).await?;
-        found.extend(page.jobs);
-        let Some(next) = page.next else { return Ok(found) };
-        filter = filter.after(next);
-    }
+    Ok(Scan::new(JobFilter::new().parent(parent), statuses)?.all(queue).await?.jobs)
 }
 
 pub(super) fn is_in((first, last, _): &Range, child: &JobInfo) -> bool {

@@ -1,6 +1,6 @@
 //! The calls with which an operator looks into a workflow and repairs it.
 
-use super::descendants::{Descendants, children, is_in, record, requeue_descendants, touch};
+use super::descendants::{Descendants, children, is_in, record, touch};
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::calls::{has_changed, read_expected};
 use crate::features::admin::outcomes::RequeueOutcome;
@@ -64,16 +64,18 @@ pub(crate) async fn requeue_workflow(
     let mut done = RequeuedWorkflow::new(RequeueOutcome::Requeued);
     done.forgotten_steps = cut.steps;
     done.forgotten_signals = cut.signals;
-    if options.has_children {
-        let found = Descendants::find(queue, &job, &record, None).await?;
-        done.children = found.returning;
-        done.passed_children = found.passed;
-    }
+    let found = if options.has_children {
+        Descendants::find(queue, &job, &record, None).await?
+    } else {
+        Descendants::default()
+    };
+    done.children = found.returning().collect();
+    done.passed_children.clone_from(&found.passed);
     if options.is_dry_run {
         return Ok(done);
     }
     let touch = Touch { statuses: vec![job.status], runs: vec![job.run_count], ..touch(queue, &[id.get()]) };
-    if !requeue_descendants(queue, touch.clone(), &done.children).await? {
+    if !found.requeue_before(queue, touch.clone()).await? {
         done.children.clear();
     }
     done.outcome = match queue.run(RequeueFrom { touch, forgotten: cut.entries, is_dry_run: false }).await?.pop() {

@@ -3,10 +3,12 @@
 use serde::Serialize;
 
 use crate::error::{Error, ErrorKind};
+use crate::features::workflow::queries::push_or_start::PushOrStart;
 use crate::features::workflow::recipient::{Address, Recipient, checked_key};
 use crate::handler::queries::signals::SendSignal;
 use crate::handler::steps::check_name;
-use crate::job::task::problem_of_name;
+use crate::job::submit::NewJob;
+use crate::job::task::{Task, problem_of_name};
 use crate::limits::{MAX_KEY, MAX_RESULT};
 use crate::text;
 
@@ -31,4 +33,21 @@ pub(crate) fn pushed(to: Recipient, name: &str, value: &impl Serialize, id: Opti
         ));
     }
     Ok(SendSignal { is_pushed: true, id: id.map(str::to_owned), ..signal(to, name, value)? })
+}
+
+pub(crate) fn push_or_start<T: Task>(
+    job: NewJob,
+    name: &str,
+    value: &impl Serialize,
+    id: Option<&str>,
+) -> Result<PushOrStart, Error> {
+    let refuse = |why: &str| Err(Error::new(ErrorKind::Config, format!("push_or_start: the task {} {why}", T::KIND)));
+    let Some(once) = job.once.as_ref().filter(|once| once.until_ended) else {
+        return refuse("needs a key by which its job is found; give it one with once_until_ended");
+    };
+    if job.delay > 0.0 || job.due_at.is_some() || job.debounce_at_most.is_some() || job.start_within.is_some() {
+        return refuse("starts at once, so leave out delay, due_at, debounce and start_within; its handler can sleep");
+    }
+    let signal = pushed(Recipient::key::<T>(once.key.as_str()), name, value, id)?;
+    Ok(PushOrStart { signal, job, notifies: false })
 }

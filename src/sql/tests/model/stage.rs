@@ -231,6 +231,7 @@ impl Stage<'_> {
             due_at: it.by_instant.then_some(due_at),
             start_within: it.start_within.map(seconds),
             once: it.once.map(|(key, period)| Once {
+                formerly: &[],
                 key: format!("o{key}"),
                 period: seconds(period),
                 until_ended: false,

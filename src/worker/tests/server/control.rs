@@ -12,7 +12,7 @@ use crate::features::cooldown::queries::CoolDown;
 use crate::features::fleet::queries::{Declare, DeclareReply, Heartbeat, HeartbeatReply, Leave};
 use crate::features::lanes::queries::missing::NoteMissingLane;
 use crate::features::output::queries::StoreOutput;
-use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
+use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted, TakeUnreadReports};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
 use crate::handler::queries::claims::{CheckClaims, ClaimState};
@@ -53,6 +53,8 @@ impl Server {
             Reply::new::<CleanupBatch>(self.cleanup(batch))
         } else if let Some(batch) = inquiry.get::<CleanupOnce>() {
             Reply::new::<CleanupOnce>(self.cleanup_once(batch))
+        } else if inquiry.is::<TakeUnreadReports>() {
+            Reply::new::<TakeUnreadReports>(Vec::new())
         } else if let Some(output) = inquiry.get() {
             Reply::new::<StoreOutput>(self.store_output(output))
         } else if inquiry.is::<NoteMissingLane>() {
@@ -168,6 +170,10 @@ impl Server {
 
     fn cancel(&mut self, id: i64, cancel: &Touch) -> Touched<CancelOutcome> {
         let Some(row) = self.live.get_mut(&id) else {
+            if let Some((row, "dead")) = self.finished.get_mut(&id).filter(|(row, _)| !row.cancel_requested) {
+                row.cancel_requested = true;
+                self.events.push((id, row.run_count, "cancel-requested"));
+            }
             let known = self.finished.contains_key(&id);
             return if known {
                 Touched::Outcome(CancelOutcome::AlreadyFinished, None)
@@ -198,10 +204,13 @@ impl Server {
     fn requeue(&mut self, requeue: &Touch) -> Vec<(i64, Touched<RequeueOutcome>)> {
         let ids: BTreeSet<i64> = requeue.ids.iter().copied().collect();
         let may = |status: &str| requeue.statuses.iter().any(|it| it.to_string() == status);
-        let heirs: BTreeMap<i64, i64> = ids
+        let stays_dead =
+            |id: &i64| matches!(self.finished.get(id), Some((row, "dead")) if row.cancel_requested && !requeue.patient);
+        let free: BTreeSet<i64> = ids.iter().copied().filter(|id| !stays_dead(id)).collect();
+        let heirs: BTreeMap<i64, i64> = free
             .iter()
             .filter_map(|id| self.finished.get(id).filter(|(_, status)| may(status)).map(|(row, _)| (*id, row)))
-            .map(|(id, row)| (id, self.heir(id, row, &ids, &may, !requeue.patient)))
+            .map(|(id, row)| (id, self.heir(id, row, &free, &may, !requeue.patient)))
             .collect();
         for (id, _) in heirs.iter().filter(|(id, heir)| id == heir && !requeue.patient) {
             if let Some(key) = requeued_key(&self.finished[id].0) {

@@ -1,0 +1,54 @@
+-- A once key counts under all names of its kind, so that a rename makes no second job.
+
+-- These names of a kind, with those that workers declare for it. Keys are locked in this order.
+CREATE OR REPLACE FUNCTION {schema}.with_declared_names(kinds text[]) RETURNS text[]
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_with_declared_names$
+BEGIN
+  RETURN ARRAY(
+    SELECT DISTINCT known.name COLLATE "C"
+    FROM unnest(kinds) given (name), unnest(names_of(given.name) || given.name) known (name)
+    ORDER BY 1);
+END
+$venturi_with_declared_names$;
+
+-- The jobs that have a key under these names: unfinished ones first, and then the newest. There are
+-- several only if they were enqueued before the names were known to belong together.
+CREATE OR REPLACE FUNCTION {schema}.jobs_of_key(names text[], once_key text) RETURNS bigint[]
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_jobs_of_key$
+BEGIN
+  RETURN ARRAY(
+    SELECT o.job_id
+    FROM unnest(names) kind (name)
+    CROSS JOIN LATERAL (
+      SELECT o.job_id FROM once o
+      WHERE o.kind = kind.name COLLATE "C" AND o.key = once_key COLLATE "C"
+      OFFSET 0) o
+    GROUP BY o.job_id
+    ORDER BY EXISTS (SELECT FROM live l WHERE l.id = o.job_id OFFSET 0) DESC, o.job_id DESC);
+END
+$venturi_jobs_of_key$;
+
+-- Takes a key from the jobs that had it, and gives it to this one. The caller has locked the key.
+CREATE OR REPLACE FUNCTION {schema}.take_key(names text[], once_key text, job bigint, its_lane text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_take_key$
+BEGIN
+  -- A completed job has left the IDs of its signals already.
+  PERFORM remember_signal_ids(f.id, NULL, true)
+  FROM unnest(jobs_of_key(names, once_key)) earlier (id)
+  CROSS JOIN LATERAL (
+    SELECT f.id FROM finished f WHERE f.id = earlier.id AND f.status + 0 > {status.completed} OFFSET 0) f;
+  UPDATE once o SET job_id = job, lane = its_lane, is_over = true
+  WHERE o.kind = ANY (names COLLATE "C") AND o.key = once_key COLLATE "C";
+END
+$venturi_take_key$;

@@ -1,0 +1,215 @@
+//! Changing all jobs of a filter, batch by batch.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use super::queries::bulk::{ChainLink, NewestLinks, ReadPresent, WindowEnd};
+use super::queries::find::{Find, FoundJobs};
+use super::queries::requeue::RequeueFrom;
+use super::queries::touch::{Touch, Touched};
+use super::scan::{LARGEST_SCATTERED_WINDOW, MAX_SEARCHES, Scan, rows};
+use crate::error::Error;
+use crate::job::filter::{BulkPosition, Cursor};
+use crate::job::info::{JobInfo, JobStatus};
+use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
+use crate::sql::Operation;
+
+/// A handover is committed this long after it has stored its link, at most. Its statement times out much sooner.
+const LONGEST_HANDOVER: Duration = Duration::from_secs(60);
+
+/// The order in which a call takes its jobs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Order {
+    NewestFirst,
+    /// The newest first, so that no job of an ordered lane moves up. A second pass takes the chains that have handed over
+    /// meanwhile, because their successors appear where the first pass has been.
+    ForCancel,
+    /// For jobs that become ready, so that an ordered lane keeps its order.
+    OldestFirst,
+    /// The oldest first. But of the jobs with one dedup key the newest has to come back, so a first pass remembers those.
+    ForRequeue,
+}
+
+/// One call that changes many jobs, or one part of it if the filter has a limit.
+pub(crate) struct Bulk<'a, Q> {
+    queue: &'a Q,
+    scan: Scan,
+    order: Order,
+    /// `None` means that no job is left.
+    position: Option<BulkPosition>,
+    /// How many rows the next search from the oldest job reads, unless the batch is larger.
+    window: i32,
+}
+
+/// The jobs of a batch, and the position behind them.
+type Batch = (FoundJobs, Option<BulkPosition>);
+
+impl<'a, Q: Runner> Bulk<'a, Q> {
+    pub(crate) async fn begin(queue: &'a Q, mut scan: Scan, order: Order) -> Result<Self, Error> {
+        scan.filter.check_for_change()?;
+        let position = match scan.filter.after.and_then(Cursor::bulk_position) {
+            _ if scan.statuses.is_empty() => None,
+            Some(position) => Some(position),
+            None => Some(first_position(queue, scan.below, order).await?),
+        };
+        if let Some(position) = position.filter(|_| order == Order::ForRequeue) {
+            // A job that has failed again since then has had its retry.
+            Arc::make_mut(&mut scan.filter).unchanged_since.get_or_insert(began(position));
+        }
+        Ok(Self { queue, scan, order, position, window: 0 })
+    }
+
+    /// The call leaves out the jobs that have ended since this time of the server's clock.
+    pub(crate) fn decided_at(&self) -> Option<SystemTime> {
+        self.scan.filter.unchanged_since
+    }
+
+    /// As [`change_batches`](Self::change_batches), with one statement for each batch.
+    pub(super) async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
+        self,
+        change: fn(Touch) -> O,
+        tally: impl FnMut(T) -> bool,
+    ) -> Result<(u64, Option<Cursor>), Error> {
+        let (queue, statuses) = (self.queue, self.scan.statuses.clone());
+        self.change_batches(|found| queue.run(change(touch_all(queue, &found, &statuses))), tally).await
+    }
+
+    /// Changes the jobs that match. `tally` counts an outcome, and returns whether its job still matched.
+    ///
+    /// Returns how many rows were busy, and where the next call resumes if the filter's limit has ended this one.
+    pub(crate) async fn change_batches<T, F: Future<Output = Result<Vec<(i64, Touched<T>)>, Error>>>(
+        mut self,
+        change: impl Fn(FoundJobs) -> F,
+        mut tally: impl FnMut(T) -> bool,
+    ) -> Result<(u64, Option<Cursor>), Error> {
+        let mut left = self.scan.filter.limit.map(|jobs| rows(jobs.max(1)));
+        let (mut batch, mut searches, mut matched, mut busy) = (BATCH, 0, 0, 0);
+        while let Some(position) = self.position {
+            if left.is_some_and(|left| left <= 0 || searches >= MAX_SEARCHES) {
+                break;
+            }
+            searches += 1;
+            let found = self.batch(position, batch.min(left.unwrap_or(batch))).await;
+            let (found, behind) = found.map_err(|error| partly_done(matched + busy, &error))?;
+            let count = rows(found.jobs.len() + found.unreadable.len());
+            if count > 0 {
+                let output = change(found).await;
+                let Some(answers) = or_shrink(output, &mut batch, matched + busy)? else { continue };
+                for (_, answer) in answers {
+                    match answer {
+                        Touched::Outcome(outcome, _) => matched += u64::from(tally(outcome)),
+                        Touched::Busy => busy += 1,
+                        // The job has changed since it was found, or it is only the parent of one.
+                        Touched::OtherStatus | Touched::MayGoOn => {}
+                    }
+                }
+                left = left.map(|left| left - count);
+            }
+            self.position = behind;
+        }
+        Ok((busy, self.position.map(Cursor::in_bulk)))
+    }
+
+    async fn batch(&mut self, position: BulkPosition, most: i32) -> Result<Batch, Error> {
+        match (self.order, position.is_second_pass) {
+            (Order::NewestFirst, _) => self.newest(position, most).await,
+            (Order::ForCancel, false) => {
+                let (found, behind) = self.newest(position, most).await?;
+                Ok((found, behind.or(Some(BulkPosition { next: i64::MAX, is_second_pass: true, ..position }))))
+            }
+            (Order::ForCancel, true) => self.successors(position, most).await,
+            (Order::OldestFirst, _) | (Order::ForRequeue, true) => self.oldest(position, most).await,
+            // The pass for the keys is put off until a job has one, because most calls don't need it.
+            (Order::ForRequeue, false) => match self.oldest(position, most).await? {
+                (found, Some(behind)) if found.jobs.iter().any(has_ended_with_key) => {
+                    self.remember_keys(behind).await?;
+                    Ok((found, Some(BulkPosition { is_second_pass: true, ..behind })))
+                }
+                batch => Ok(batch),
+            },
+        }
+    }
+
+    async fn newest(&mut self, position: BulkPosition, most: i32) -> Result<Batch, Error> {
+        self.scan.below = position.next;
+        let Some(find) = self.scan.find(most, false) else { return Ok(Batch::default()) };
+        let found = self.queue.run(find).await?;
+        let behind = found.floor.map(|next| BulkPosition { next, ..position });
+        Ok((found, behind))
+    }
+
+    /// A search goes downwards. So this reads all jobs of the next few rows, and takes the oldest of them.
+    async fn oldest(&mut self, position: BulkPosition, most: i32) -> Result<Batch, Error> {
+        let BulkPosition { next: from, end, .. } = position;
+        let Some(find) = self.scan.within(from..end).find(most, false) else { return Ok(Batch::default()) };
+        let look = self.window.max(most);
+        let below = self.queue.run(WindowEnd(Find { look, ..find })).await?.map_or(end, |below| below.min(end));
+        let mut found = self.scan.within(from..below).all(self.queue).await?;
+        let ids: BTreeSet<i64> = ids(&found).collect();
+        self.window =
+            if rows(ids.len()) < most { look.saturating_mul(2).min(LARGEST_SCATTERED_WINDOW) } else { look / 2 };
+        let next = ids.into_iter().nth(usize::try_from(most).unwrap_or_default()).unwrap_or(below);
+        found.jobs.retain(|job| job.id.get() < next);
+        found.unreadable.retain(|id| *id < next);
+        Ok((found, (next < end).then_some(BulkPosition { next, ..position })))
+    }
+
+    /// Lets the server remember the newest job of each dedup key, among the jobs that are left.
+    async fn remember_keys(&self, position: BulkPosition) -> Result<(), Error> {
+        let mut rest = self.scan.within(position.next..position.end);
+        while let Some(mut found) = rest.next(self.queue, BATCH).await? {
+            found.jobs.retain(has_ended_with_key);
+            if !found.jobs.is_empty() {
+                let touch = touch_all(self.queue, &found, &self.scan.statuses);
+                self.queue.run(RequeueFrom { touch, forgotten: Vec::new(), is_dry_run: true }).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The current jobs of the next chains that have begun before the call, and may have handed over since.
+    async fn successors(&self, position: BulkPosition, most: i32) -> Result<Batch, Error> {
+        let is_recent = |link: &ChainLink| {
+            link.job >= position.end
+                || began(position).duration_since(link.stored_at).unwrap_or_default() < LONGEST_HANDOVER
+        };
+        let links = self.queue.run(NewestLinks { below: position.next, most }).await?;
+        let recent: Vec<ChainLink> = links.into_iter().take_while(is_recent).collect();
+        let last = recent.last().filter(|_| rows(recent.len()) >= most);
+        let behind = last.map(|link| BulkPosition { next: link.job, ..position });
+        let chains: BTreeSet<i64> =
+            recent.iter().map(|link| link.first).filter(|first| *first < position.end).collect();
+        if chains.is_empty() {
+            return Ok((FoundJobs::default(), behind));
+        }
+        let mut found = self.scan.among_chains(chains.into_iter().collect()).all(self.queue).await?;
+        found.jobs.retain(|job| !job.is_cancelled());
+        Ok((found, behind))
+    }
+}
+
+async fn first_position(queue: &impl Runner, below: i64, order: Order) -> Result<BulkPosition, Error> {
+    let present = queue.run(ReadPresent).await?;
+    let end = below.min(present.highest.saturating_add(1));
+    let next = if matches!(order, Order::NewestFirst | Order::ForCancel) { end } else { i64::MIN };
+    let began = present.at.duration_since(UNIX_EPOCH).unwrap_or_default().as_micros().try_into().unwrap_or(u64::MAX);
+    Ok(BulkPosition { next, end, began, is_second_pass: false })
+}
+
+fn began(position: BulkPosition) -> SystemTime {
+    UNIX_EPOCH.checked_add(Duration::from_micros(position.began)).unwrap_or(UNIX_EPOCH)
+}
+
+fn has_ended_with_key(job: &JobInfo) -> bool {
+    job.status.is_finished() && job.dedup_key.is_some()
+}
+
+fn ids(found: &FoundJobs) -> impl Iterator<Item = i64> {
+    found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable.iter().copied())
+}
+
+pub(super) fn touch_all(queue: &impl Runner, found: &FoundJobs, statuses: &[JobStatus]) -> Touch {
+    let runs = found.jobs.iter().map(|job| job.run_count).collect();
+    Touch { ids: ids(found).collect(), statuses: statuses.to_vec(), runs, patient: false, by: queue.user() }
+}

@@ -1,0 +1,83 @@
+//! The statements with which a call for many jobs finds its next batch.
+
+use std::time::SystemTime;
+
+use crate::features::admin::queries::find::Find;
+use crate::job::id::JobId;
+use crate::sql::prelude::*;
+
+#[derive(Clone, Debug)]
+pub(crate) struct ReadPresent;
+
+#[derive(Debug)]
+pub(crate) struct Present {
+    pub(crate) at: SystemTime,
+    /// The ID of the newest job.
+    pub(crate) highest: i64,
+}
+
+impl Operation for ReadPresent {
+    type Output = Present;
+    const TEXT: Text = sql!("present");
+    const DOING: &'static str = Find::DOING;
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let row = only(rows)?;
+        Ok(Present { at: get(row, "at")?, highest: get(row, "highest")? })
+    }
+}
+
+/// The ID below which this search reads no more than its `look` rows, counted from its lowest ID.
+#[derive(Clone, Debug)]
+pub(crate) struct WindowEnd(pub(crate) Find);
+
+impl Operation for WindowEnd {
+    /// `None` means that there are no more rows than that.
+    type Output = Option<i64>;
+    const TEXT: Text = sql!("window_end");
+    const DOING: &'static str = Find::DOING;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let Find { filter, statuses, from, look, .. } = &self.0;
+        vec![
+            codes(statuses),
+            param(*from),
+            param(*look),
+            param(filter.parent.map(JobId::get)),
+            param(filter.needs_a_run()),
+        ]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        get(only(rows)?, "below")
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct NewestLinks {
+    pub(crate) below: i64,
+    pub(crate) most: i32,
+}
+
+#[derive(Debug)]
+pub(crate) struct ChainLink {
+    pub(crate) job: i64,
+    pub(crate) first: i64,
+    pub(crate) stored_at: SystemTime,
+}
+
+impl Operation for NewestLinks {
+    type Output = Vec<ChainLink>;
+    const TEXT: Text = sql!("newest_links");
+    const DOING: &'static str = Find::DOING;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.below), param(self.most)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| {
+            Ok(ChainLink { job: get(row, "job_id")?, first: get(row, "first_id")?, stored_at: get(row, "stored_at")? })
+        })
+    }
+}

@@ -1,0 +1,221 @@
+//! One ID means the whole chain, also after retention.
+
+use venturi::JournalEvent::{Completed, Dead, Paused};
+use venturi::{Effect, Ended, RetryOutcome, RunNowOutcome, Submit};
+
+use super::flow::{Flow, Op, message, step};
+use super::handovers::{KEY, read, then};
+use super::*;
+
+/// A subscription that charges for two months, and then does this.
+pub(super) fn in_month_3(ops: &[Op]) -> Vec<Op> {
+    vec![step("month 1"), then(&[step("month 2"), then(ops)])]
+}
+
+pub(super) fn dies() -> Op {
+    Op::DieUntil("paid".to_owned())
+}
+
+/// Calls a method of the queue of the place's front-end.
+macro_rules! call {
+    ($place:ident.$($method:tt)*) => {
+        match $place.front {
+            Front::Threads => $place.queue.$($method)*,
+            Front::Futures => futures_lite::future::block_on(async {
+                venturi::r#async::Queue::connect(&$place.schema.database()).await?.$($method)*.await
+            }),
+        }
+        .expect("an answer")
+    };
+}
+pub(super) use call;
+
+impl Place {
+    pub(super) fn delete_completed(&self) {
+        self.queue.cleanup(Cleanup::new().completed(Duration::ZERO)).expect("an answer");
+    }
+}
+
+#[test]
+fn a_cancel_with_the_first_id_ends_the_chain() {
+    both(|place| {
+        for has_retention in [false, true] {
+            let first = place.start(&in_month_3(&[Op::Nap(DAY), step("month 3")]));
+            assert_eq!(place.work(), [Completed, Completed, Paused]);
+            if has_retention {
+                place.delete_completed();
+            }
+            assert_eq!(call!(place.cancel(first)), CancelOutcome::Cancelled);
+            assert_eq!(call!(place.cancel(first)), CancelOutcome::AlreadyFinished);
+            place.pass(2 * DAY);
+            assert_eq!((place.work(), place.take_notes()), (vec![], names(["month 1", "month 2"]).to_vec()));
+        }
+    });
+}
+
+#[test]
+fn a_signal_a_retry_a_wait_and_a_follower_reach_the_current_job_after_retention() {
+    both(|place| {
+        let rest = [Op::Nap(DAY), message("a"), dies(), Op::Emit("bye".to_owned()), Op::Attach(7)];
+        let first = place.start(&in_month_3(&rest));
+        place.work();
+        place.delete_completed();
+        assert_eq!(place.push(first, "message", 1, None), SignalOutcome::Sent);
+        assert_eq!(call!(place.run_now(first)), RunNowOutcome::Ready);
+        assert_eq!(place.work(), [Dead]);
+        assert!(matches!(call!(place.wait::<Flow>(first, DAY)), Ended::Dead(_)));
+        place.notes.note("paid");
+        assert!(matches!(call!(place.retry(first)), RetryOutcome::Requeued { .. }));
+        assert_eq!(place.work(), [Completed]);
+        assert_eq!(call!(place.wait::<Flow>(first, DAY)), Ended::Completed(7));
+        assert_eq!(read(place.queue.follow::<Flow>(first)).0, ["bye", "Ended(Completed(7))"]);
+    });
+}
+
+#[test]
+fn a_repeated_event_counts_once_in_a_chain_without_a_key() {
+    both(|place| {
+        let first = place.start(&[message("a"), then(&[Op::Chat])]);
+        assert_eq!(place.push(first, "message", 1, Some("one")), SignalOutcome::Sent);
+        place.work();
+        place.delete_completed();
+        assert_eq!(place.push(first, "message", 1, Some("one")), SignalOutcome::NotNeeded);
+        assert_eq!(place.push(first, "message", 2, Some("two")), SignalOutcome::Sent);
+    });
+}
+
+#[test]
+fn a_bulk_cancel_reaches_chains_that_have_handed_over_since_it_was_decided() {
+    both(|place| {
+        let poller = [then(&[Op::Nap(DAY)])];
+        let ids = [0; 5].map(|_| place.start(&poller));
+        let filter = JobFilter::new().kind("flow").up_to(ids[3]).limit(1);
+        let mut done = call!(place.cancel_all(filter.clone()));
+        let mut cancelled = done.cancelled;
+        place.work();
+        place.delete_completed();
+        while let Some(next) = done.next {
+            done = call!(place.cancel_all(filter.clone().after(next.to_string().parse().expect("a cursor"))));
+            assert!(done.cancelled <= 1, "{done:?}");
+            cancelled += done.cancelled;
+        }
+        assert_eq!((cancelled, &*place.statuses()), (4, "cancelled cancelled cancelled cancelled pending"));
+    });
+}
+
+/// It hands over without end.
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "poller")]
+struct Poller;
+
+impl venturi::blocking::Handler<()> for Poller {
+    fn handle(&self, context: &mut venturi::Context<()>, (): &()) -> Result<Outcome, TaskError> {
+        context.continue_as(self)
+    }
+}
+
+#[test]
+fn no_poller_outruns_a_bulk_cancel() {
+    let place = Place::new(Front::Threads);
+    place.value("SELECT count(enqueue('poller')) FROM generate_series(1, 3000)");
+    let worker = venturi::blocking::Worker::builder(()).database(place.schema.database()).register::<Poller>();
+    let worker = worker.build().expect("a worker");
+    let shutdown = venturi::CancellationToken::new();
+    let (done, going_on) = std::thread::scope(|scope| {
+        scope.spawn(|| worker.run(shutdown.clone()).expect("it ends"));
+        test_support::wait::until("a handover", || place.value("SELECT count(*) FROM finished") != "0");
+        let done = place.queue.cancel_all(JobFilter::new().kind("poller"));
+        let going_on = place.value("SELECT count(*) FROM live WHERE cancel_requested_at IS NULL");
+        shutdown.cancel();
+        (done.expect("an answer"), going_on)
+    });
+    assert_eq!((done.cancelled + done.requested, &*going_on), (3_000, "0"), "{done:?}");
+}
+
+/// A flow after a deployment that has given it another name.
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "stream", formerly = ["flow"])]
+pub(super) struct Renamed(pub(super) Vec<Op>);
+
+#[test]
+fn a_unique_chain_stays_one_after_a_rename() {
+    both(|place| {
+        let first = place.start_keyed(&in_month_3(&[Op::Nap(DAY)]));
+        place.work();
+        let submit = |key| Submit::new(Renamed(Vec::new())).once_until_ended(key);
+        let again = call!(place.enqueue(submit(KEY)));
+        assert_eq!((again.id, again.effect), (first, Effect::Repeated), "no worker has declared the name yet");
+        let many = call!(place.enqueue_many([submit(KEY), submit("other")]));
+        assert_eq!([many[0].effect, many[1].effect], [Effect::Repeated, Effect::Inserted]);
+        assert_eq!(call!(place.cancel_by_key::<Renamed>(KEY)), CancelOutcome::Cancelled);
+        let next = call!(place.enqueue(submit(KEY)));
+        assert_eq!(next.effect, Effect::Inserted);
+        assert_eq!(place.start_keyed(&[]), next.id, "a producer with the old name finds it");
+        assert_eq!(call!(place.retry(first)), RetryOutcome::Conflict(next.id));
+    });
+}
+
+#[test]
+fn a_cancel_by_key_ends_the_jobs_of_both_names() {
+    both(|place| {
+        for kind in ["flow", "stream"] {
+            place.value(&format!("SELECT enqueue('{kind}', '[]', once_key => '{KEY}', until_ended => true)"));
+        }
+        assert_eq!(call!(place.cancel_by_key::<Renamed>(KEY)), CancelOutcome::Cancelled);
+        assert_eq!(place.statuses(), "cancelled cancelled");
+    });
+}
+
+/// A report of three pages. It notes the time that each is for.
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "report", lane = "acme")]
+struct Report(u8);
+
+impl venturi::blocking::Handler<&'static Notes> for Report {
+    fn handle(&self, context: &mut venturi::Context<()>, notes: &&'static Notes) -> Result<Outcome, TaskError> {
+        notes.note(format!("{:?}", context.scheduled_for()));
+        if self.0 < 3 { context.continue_as(&Self(self.0 + 1)) } else { Ok(Outcome::completed()) }
+    }
+}
+
+fn write_reports(place: &Place) {
+    let worker = venturi::blocking::Worker::builder(place.notes).database(place.schema.database());
+    worker.register::<Report>().build().and_then(venturi::blocking::Worker::drain).expect("it ends");
+}
+
+#[test]
+fn a_successor_without_a_lane_takes_that_of_its_task() {
+    for (lane, expected) in [("NULL", "{NULL,acme,acme}"), ("'own'", "{own,own,own}")] {
+        let place = Place::new(Front::Threads);
+        place.value(&format!("SELECT enqueue('report', '1', lane => {lane})"));
+        write_reports(&place);
+        assert_eq!(place.value("SELECT array_agg(lane ORDER BY id) FROM jobs"), expected);
+    }
+}
+
+#[test]
+fn each_job_of_a_scheduled_chain_is_for_the_time_of_the_schedule() {
+    let place = Place::new(Front::Threads);
+    place.value(
+        "INSERT INTO schedule (name, kind, payload, times, paused_at) VALUES ('daily', 'report', '1', '@daily', now())",
+    );
+    let first = place.queue.run_schedule_now("daily").expect("a job");
+    place.pass(DAY);
+    write_reports(&place);
+    assert_eq!(place.take_notes(), vec![format!("{:?}", place.job(first).created_at); 3]);
+}
+
+#[test]
+fn a_handover_reads_no_schedule_of_other_jobs() {
+    test_support::not_on_citus!("it reads the counters of the coordinator");
+    let place = Place::with_schema(Front::Threads, SpareSchema::fresh());
+    let first = place.start(&[]);
+    place.value(
+        "INSERT INTO schedule (name, kind, times, last_job) SELECT n, 'flow', '@daily', -n FROM generate_series(1, 500) n",
+    );
+    let rows = place.value(&format!(
+        "DO $$ BEGIN PERFORM hand_over({first}, 'flow', '[]', false); END $$;
+         SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relid = 'schedule'::regclass"
+    ));
+    assert_eq!(rows, "0");
+}

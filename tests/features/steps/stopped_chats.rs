@@ -1,0 +1,77 @@
+//! The signals of a job that does not complete.
+
+use test_support::wait::until;
+use venturi::JournalEvent::Cancelled;
+use venturi::{Event, Observed};
+
+use super::chains::{call, dies};
+use super::flow::{Flow, Op, step};
+use super::*;
+
+#[test]
+fn a_message_after_a_request_to_cancel_is_refused() {
+    both(|place| {
+        let job = place.start_keyed(&[Op::Stall, step("reply")]);
+        let outcome = std::thread::scope(|scope| {
+            let worker = scope.spawn(|| place.work());
+            place.notes.wait_for("held");
+            call!(place.cancel(job));
+            let outcome = place.push_by_key(1, "one");
+            place.notes.note("go");
+            assert_eq!(worker.join().expect("no panic"), [Cancelled]);
+            outcome
+        });
+        assert_eq!(outcome, SignalOutcome::AlreadyFinished);
+    });
+}
+
+#[test]
+fn the_next_chat_knows_the_events_of_one_that_was_cancelled_or_has_died() {
+    for (is_cancelled, is_deleted) in [(true, false), (true, true), (false, false), (false, true)] {
+        let place = Place::new(Front::Threads);
+        let job = place.start_keyed(&[dies()]);
+        assert_eq!(place.push_by_key(1, "one"), SignalOutcome::Sent);
+        if is_cancelled {
+            call!(place.cancel(job));
+        }
+        place.work();
+        if is_deleted {
+            call!(place.delete(job));
+        }
+        place.start_keyed(&[Op::Chat]);
+        assert_eq!(place.push_by_key(1, "one"), SignalOutcome::NotNeeded);
+        assert_eq!(place.push_by_key(2, "two"), SignalOutcome::Sent);
+    }
+}
+
+#[test]
+fn a_worker_reports_the_unread_signals_of_jobs_that_die_or_are_cancelled_or_deleted() {
+    let place = Place::new(Front::Threads);
+    let jobs = [0; 6].map(|_| place.start(&[dies()]));
+    let [cancelled, dead, cancelled_when_dead, deleted, cleaned, _] = jobs;
+    let push = |job| assert_eq!(place.push(job, "message", 1, None), SignalOutcome::Sent);
+    [cancelled, dead].into_iter().for_each(push);
+    call!(place.cancel(cancelled));
+    place.work();
+    [cancelled_when_dead, deleted, cleaned].into_iter().for_each(push);
+    call!(place.cancel(cancelled_when_dead));
+    call!(place.delete(deleted));
+    place.value(&format!("UPDATE finished SET finished_at = now() - interval '2 days' WHERE id = {cleaned}"));
+    call!(place.cleanup(Cleanup::new().dead(DAY)));
+
+    let notes = place.notes;
+    let observer = move |observed: &Observed<'_>| {
+        if let Event::SignalsUnread { job, kind: "flow", count: 1, .. } = observed.event {
+            notes.note(job.to_string());
+        }
+    };
+    let worker = venturi::blocking::Worker::builder(notes).database(place.schema.database());
+    let worker = worker.register::<Flow>().observer(observer).build().expect("a worker");
+    let shutdown = venturi::CancellationToken::new();
+    let token = shutdown.clone();
+    let running = std::thread::spawn(move || worker.run(token));
+    until("five reports", || place.notes().len() >= 5);
+    shutdown.cancel();
+    running.join().expect("no panic").expect("it ends");
+    assert_eq!(place.notes(), Vec::from_iter(jobs[..5].iter().map(JobId::to_string)));
+}
