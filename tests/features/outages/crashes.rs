@@ -3,7 +3,9 @@
 use std::io::Read;
 use std::process::{Child, Command, Stdio};
 
+use postgres::{Client, NoTls};
 use test_support::cluster;
+use test_support::wait::until;
 use venturi::testing::CrashTest;
 use venturi::{Backoff, Batch, CancellationToken, Database, JobStatus, Submit, blocking};
 
@@ -42,7 +44,9 @@ fn child_process() {
 
 fn spawn(site: &Site, role: &str) -> Child {
     test_support::spare_schemas::retire(site.schema.name());
-    let orders = (cluster::shared_url().unwrap(), site.schema.name(), site.is_async, role);
+    let (url, schema) = (cluster::shared_url().unwrap(), site.schema.name());
+    let joint = if url.contains('?') { '&' } else { '?' };
+    let orders = (format!("{url}{joint}application_name={schema}"), schema, site.is_async, role);
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["features::outages::crashes::child_process", "--exact", "--ignored", "--nocapture"]);
     command.env(ORDERS, serde_json::to_string(&orders).unwrap());
@@ -50,6 +54,10 @@ fn spawn(site: &Site, role: &str) -> Child {
 }
 
 fn recover(site: &Site) {
+    // The session of a dead process finishes its statement, and may commit a claim.
+    let mut client = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
+    let sessions = "SELECT FROM pg_stat_activity WHERE application_name = $1";
+    until("its sessions have ended", || client.query(sessions, &[&site.schema.name()]).unwrap().is_empty());
     site.schema.advance(HOUR).unwrap();
     site.queue.recover_stale().unwrap();
     site.schema.advance(HOUR).unwrap();

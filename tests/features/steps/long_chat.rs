@@ -234,10 +234,13 @@ impl Scene {
         self.number(&format!("SELECT count(*)::int FROM {rows}"))
     }
 
+    fn sessions(&self) -> String {
+        format!("pg_stat_activity WHERE application_name = '{}'", self.place.schema.name())
+    }
+
     /// The rows that the server has read from venturi's tables. A session reports its counts when it ends.
     fn rows_read(&self) -> i64 {
-        let sessions = format!("pg_stat_activity WHERE application_name = '{}'", self.place.schema.name());
-        until("the sessions have ended", || self.count(&sessions) == 0);
+        until("the sessions have ended", || self.count(&self.sessions()) == 0);
         let sql = "SELECT sum(seq_tup_read + coalesce(idx_tup_fetch, 0)) FROM pg_stat_all_tables
                    WHERE schemaname = current_schema AND relname NOT IN ('reply', 'failed')";
         self.place.value(sql).parse().expect("a number")
@@ -300,6 +303,19 @@ impl Scene {
         });
     }
 
+    /// Takes back what the killed processes have left. No worker or sender may be alive.
+    fn clear_up_after_kills(&self) {
+        // The session of a killed process finishes its statement, and may commit a claim or a declaration.
+        let end = format!("SELECT count(pg_terminate_backend(pid))::int FROM {}", self.sessions());
+        until("their sessions have ended", || self.number(&end) == 0);
+        until("no claim is left", || {
+            self.recover(&[]);
+            self.count("live WHERE state = 2") == 0
+        });
+        // Other workers would remove the killed ones within minutes.
+        self.place.value("DELETE FROM declaration; DELETE FROM worker");
+    }
+
     /// Lets the lease of a killed process expire now.
     fn recover(&self, workers: &[Process]) {
         let alive = Vec::from_iter(workers.iter().map(|worker| worker.0.id()));
@@ -336,12 +352,7 @@ fn a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost(front: Fron
         }
     }
     drop(workers);
-    until("no claim is left", || {
-        scene.recover(&[]);
-        scene.count("live WHERE state = 2") == 0
-    });
-    // Other workers would remove the killed ones within minutes.
-    scene.place.value("DELETE FROM declaration; DELETE FROM worker");
+    scene.clear_up_after_kills();
     let last = scene.measure(messages - 100..messages);
 
     assert_eq!([scene.count("reply"), scene.count("(SELECT DISTINCT message FROM reply) m")], [messages; 2]);
@@ -365,4 +376,26 @@ fn on_threads_a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost(
 #[test]
 fn in_futures_a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost() {
     a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost(Front::Futures);
+}
+
+#[test]
+fn a_chat_goes_on_after_its_worker_was_killed_during_the_commit_of_a_claim() {
+    test_support::not_on_citus!("it puts a trigger on a table");
+    let scene = Scene::new(Front::Futures);
+    let mut gate = scene.place.session();
+    gate.batch_execute(
+        "CREATE FUNCTION slow_commit() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0
+           AS 'BEGIN PERFORM pg_advisory_xact_lock_shared(TG_RELID::bigint); RETURN NULL; END';
+         CREATE CONSTRAINT TRIGGER slow_commit AFTER UPDATE ON live INITIALLY DEFERRED
+           FOR EACH ROW WHEN (NEW.state = 2) EXECUTE FUNCTION slow_commit();
+         SELECT pg_advisory_lock('live'::regclass::bigint)",
+    )
+    .expect("a trigger");
+    scene.place.queue.enqueue(Submit::new(Chat).once_until_ended(KEY)).expect("an answer");
+    let worker = scene.process();
+    until("the claim commits", || scene.count("pg_locks WHERE objid = 'live'::regclass AND NOT granted") == 1);
+    drop(worker);
+    scene.clear_up_after_kills();
+    drop(gate);
+    scene.measure(0..10);
 }
