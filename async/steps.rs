@@ -300,7 +300,8 @@ pub trait Steps {
     /// A job has passed it if it has stored a step, or has paused in a wait, that comes later in the handler. The answer is stored under the name,
     /// so each replay and each further call gets the same. `docs/guides/change-a-workflow.md` has examples.
     ///
-    /// Call it outside of `join!` and `select!`, because their branches have no order in the journal.
+    /// Call it outside of `join!` and `select!`, because their branches have no order in the journal. If the carry lets the handler skip
+    /// stored steps, call it before all steps, because a skipped one may count as a later one.
     ///
     /// # Errors
     /// As [`sleep`](Self::sleep).

@@ -63,6 +63,8 @@ pub(crate) struct JobFacts {
     pub(crate) trace: Option<Arc<str>>,
     pub(crate) lane: Option<Arc<str>>,
     pub(crate) parent: Option<i64>,
+    /// The run begins with a carry that an earlier one has stored.
+    pub(crate) has_carry: bool,
 }
 
 impl JobFacts {
@@ -78,6 +80,7 @@ impl JobFacts {
             trace: job.trace.clone(),
             lane: job.lane.clone().filter(|lane| !lane.is_empty()),
             parent: job.parent,
+            has_carry: job.carry.as_ref().is_some_and(|carry| carry.get() != "null"),
         }
     }
 

@@ -63,6 +63,10 @@ enum Act {
     ChildrenOrCancel(Vec<String>),
     /// Changes the carry.
     Count,
+    /// Two steps for each of so many pages, from the carry on. The job pauses for a day between two pages.
+    Pages(u32),
+    /// Notes the answer of `changed`.
+    Marker,
     /// A step whose result fills more than half a page of the journal.
     Bulky(String),
     /// Returns more than a step may.
@@ -169,6 +173,19 @@ impl venturi::blocking::Handler<&'static Notes> for Plan {
                     notes.note_ends(&context.children_or_cancel("measure", texts.iter().cloned().map(Measure))?);
                 }
                 Count => *context.carry_mut() += 1,
+                Act::Pages(pages) => {
+                    let page = *context.carry();
+                    if page < *pages {
+                        context.step(&format!("fetch {page}"), || Ok(()))?;
+                        context.step(&format!("store {page}"), || Ok(()))?;
+                        *context.carry_mut() += 1;
+                        context.checkpoint().wait()?;
+                    }
+                    if page + 1 < *pages {
+                        return Ok(Outcome::pause_in(DAY));
+                    }
+                }
+                Act::Marker => _ = notes.note(format!("changed: {}", context.changed("marker")?)),
                 Bulky(name) => _ = context.step(name, || Ok((notes.note(name), "x".repeat(600_000))))?,
                 Large => _ = context.step("large", || Ok("x".repeat(2_000_000)))?,
                 Need(what) => notes.need(what)?,
@@ -208,6 +225,19 @@ impl venturi::r#async::Handler<&'static Notes> for Plan {
                     notes.note_ends(&context.children_or_cancel("measure", tasks).await?);
                 }
                 Count => *context.carry_mut() += 1,
+                Act::Pages(pages) => {
+                    let page = *context.carry();
+                    if page < *pages {
+                        context.step(&format!("fetch {page}"), async || Ok(())).await?;
+                        context.step(&format!("store {page}"), async || Ok(())).await?;
+                        *context.carry_mut() += 1;
+                        context.checkpoint().await?;
+                    }
+                    if page + 1 < *pages {
+                        return Ok(Outcome::pause_in(DAY));
+                    }
+                }
+                Act::Marker => _ = notes.note(format!("changed: {}", context.changed("marker").await?)),
                 Bulky(name) => _ = context.step(name, async || Ok((notes.note(name), "x".repeat(600_000)))).await?,
                 Large => _ = context.step("large", async || Ok("x".repeat(2_000_000))).await?,
                 Need(what) => notes.need(what)?,

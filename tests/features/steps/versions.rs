@@ -97,6 +97,48 @@ fn the_answer_of_a_marker_stays_through_a_rollback() {
     });
 }
 
+/// The answer of the marker in `new`, for a job that has run `old` for so many days.
+fn answer_after(place: &Place, old: &[Act], days: usize, new: &[Act]) -> bool {
+    let job = place.enqueue(old);
+    let work = |days| {
+        for _ in 0..days {
+            place.work();
+            place.pass(2 * DAY);
+        }
+    };
+    work(days);
+    place.value(&format!("UPDATE live SET payload = '{}'", serde_json::to_string(new).expect("JSON")));
+    work(4 - days);
+    assert_eq!(place.status(job).0, JobStatus::Completed);
+    let notes = place.take_notes();
+    notes.iter().rev().find_map(|note| note.strip_prefix("changed: ")).expect("an answer") == "true"
+}
+
+#[test]
+fn a_marker_is_true_behind_the_rounds_that_a_carry_skips() {
+    use Act::{Marker, Pages};
+    both(|place| {
+        assert!(answer_after(place, &[], 0, &[Pages(3), Marker]));
+        assert!(answer_after(place, &[], 0, &[Pages(3), Sleep("nap".into()), Marker]));
+        assert!(answer_after(place, &[Pages(3)], 1, &[Pages(3), Marker]));
+    });
+}
+
+#[test]
+fn a_marker_is_false_for_a_job_with_a_carry_that_old_code_has_run_past_it() {
+    use Act::{Marker, Pages};
+    both(|place| {
+        let nap = |days: u32| Sleep(format!("nap {days}"));
+        assert!(!answer_after(place, &[Pages(3)], 2, &[Marker, Pages(3)]));
+        assert!(!answer_after(place, &[Pages(3)], 2, &[Step("added".into()), Marker, Pages(3)]));
+        assert!(!answer_after(place, &[Pages(2), nap(1)], 2, &[Pages(3), Marker, nap(1)]));
+        for (first, second) in [(1, 7), (7, 1)] {
+            let old = [Pages(1), nap(first), nap(second)];
+            assert!(!answer_after(place, &old, 2, &[Pages(1), nap(first), Marker, nap(second)]));
+        }
+    });
+}
+
 /// A checkout in one of the versions below.
 #[derive(Serialize, Deserialize)]
 struct Checkout<const VERSION: u8>;
