@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
+use crate::handler::current::as_job;
 use crate::handler::ending::{end_batch, outcome};
 use crate::handler::middleware::batches::AsyncBatchNext;
 use crate::handler::middleware::{AsyncNext as Next, Layers, unpanicked};
@@ -119,11 +120,11 @@ where
     T: AsyncHandler<S>,
 {
     let handle = async |context: &mut Context<T::Carry>| {
-        let steps = context.shared_steps();
+        let (job, steps) = (context.job_id(), context.shared_steps());
         let returned = {
             let mut handler = pin!(task.handle(context, state));
             poll_fn(|cx| {
-                let polled = handler.as_mut().poll(cx);
+                let polled = as_job(job, || handler.as_mut().poll(cx));
                 steps.get().filter(|_| polled.is_pending()).into_iter().for_each(RunSteps::handler_is_pending);
                 polled
             })

@@ -15,7 +15,7 @@ use crate::interruption::Interruption;
 use crate::out::confirm;
 use crate::plain::plain;
 
-/// The exit code if something is left.
+/// The exit code if something is left, or nothing was found.
 const INCOMPLETE: u8 = 1;
 
 pub(crate) fn erase(queue: &Queue, asked: &ErasedLane, as_json: bool) -> Result<u8, Failure> {
@@ -34,7 +34,12 @@ pub(crate) fn erase(queue: &Queue, asked: &ErasedLane, as_json: bool) -> Result<
     let _watch = Interruption::watch("run the command again to erase the rest".to_owned(), &spinner)?;
     let erased = run(queue, erasure, &spinner)?;
     let printed = print(&answer(as_json, || document(asked, &erased), || text(&erased, "erased", "left"))?);
-    if erased.is_complete() { printed.map(|()| 0) } else { Ok(INCOMPLETE) }
+    if is_success(&erased) { printed.map(|()| 0) } else { Ok(INCOMPLETE) }
+}
+
+/// A script must not take a mistyped name for an erased customer.
+fn is_success(erased: &Erased) -> bool {
+    erased.is_complete() && !erased.found_nothing()
 }
 
 /// Counting reads the whole history, so it is done only if someone can answer.
@@ -73,10 +78,10 @@ fn contents(it: &Erased) -> String {
 }
 
 fn text(it: &Erased, erased: &str, left: &str) -> String {
-    let mut lines = vec![format!("{erased}: {}", contents(it))];
-    if it.left.is_empty() && it.total() + it.once_keys + it.schedules + it.limits + it.cooldowns == 0 {
-        lines.push("nothing was found; unless the lane was erased before, check its name and any --kind".to_owned());
+    if it.found_nothing() {
+        return "nothing was found; unless the lane was erased before, check its name and any --kind".to_owned();
     }
+    let mut lines = vec![format!("{erased}: {}", contents(it))];
     lines.extend(it.left.iter().map(|leftover| format!("{left}: {}", plain(&leftover.to_string()))));
     lines.extend((it.more_left > 0).then(|| format!("{left}: {} more", it.more_left)));
     lines.join("\n")
@@ -84,7 +89,8 @@ fn text(it: &Erased, erased: &str, left: &str) -> String {
 
 fn document(asked: &ErasedLane, it: &Erased) -> Value {
     json!({
-        "lane": asked.lane, "dry_run": asked.dry_run, "complete": it.is_complete(), "jobs": it.total(), "kinds": it.jobs,
+        "lane": asked.lane, "dry_run": asked.dry_run, "complete": is_success(it), "found": !it.found_nothing(),
+        "jobs": it.total(), "kinds": it.jobs,
         "cancelled": it.cancelled, "once_keys": it.once_keys, "schedules": it.schedules, "limits": it.limits, "cooldowns": it.cooldowns,
         "left": Value::from_iter(it.left.iter().map(ToString::to_string)), "more_left": it.more_left,
     })

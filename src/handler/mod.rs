@@ -8,6 +8,7 @@ pub(crate) mod batch;
 pub(crate) mod cancellation;
 pub(crate) mod context;
 pub(crate) mod crash;
+pub(crate) mod current;
 pub(crate) mod ending;
 pub(crate) mod middleware;
 pub(crate) mod outcome;

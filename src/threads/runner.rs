@@ -4,6 +4,7 @@ use futures_lite::future::block_on;
 
 use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
+use crate::handler::current::as_job;
 use crate::handler::ending::{end_batch, outcome};
 use crate::handler::middleware::batches::BlockingBatchNext;
 use crate::handler::middleware::{BlockingNext, Layers, unpanicked};
@@ -71,7 +72,7 @@ fn handle<S, T: BlockingHandler<S>>(
     state: &S,
 ) -> Result<Result<Outcome, TaskError>, String> {
     let handle = |context: &mut Context<T::Carry>| {
-        let returned = task.handle(context, state);
+        let returned = as_job(context.job_id(), || task.handle(context, state));
         block_on(outcome(context, returned))
     };
     if !context.layers().surround_threads() {

@@ -5,8 +5,9 @@
 --   $6 look int   how many rows of each table to read   $7 most int   how many jobs to return
 -- Rows: id bigint, highest first; kind text (NULL: the job is deleted), is_unfinished bool, once_keys bigint,
 --   needed_by bigint        as the function family_in_lane has it
---   floor bigint            jobs below this id were not read (NULL: there are none). Without a job, one row has only this and the next two.
+--   floor bigint            jobs below this id were not read (NULL: there are none). Without a job, one row has only this and the next three.
 --   lowest, highest bigint  among the ids of all jobs
+--   namesakes text[]        the shared lanes of other jobs that end in the lane's name
 -- Locks: none.  Index: live_pkey, finished_pkey, once_job, output_pkey, payload_pkey, policy_pkey.
 -- All tables are read over the same range of ids, so no job is missed that moves between them.
 WITH asked AS MATERIALIZED (
@@ -52,13 +53,22 @@ page AS MATERIALIZED (
                  THEN ("venturi".family_in_lane(j.id, $1::text, a.kinds)).belongs END
     UNION ALL
     SELECT t.job_id, NULL, NULL, false FROM traces t WHERE t.job_id NOT IN (SELECT j.id FROM look j)) m
-  ORDER BY m.id DESC, m.is_unfinished DESC LIMIT $7::int)
+  ORDER BY m.id DESC, m.is_unfinished DESC LIMIT $7::int),
+namesakes AS (
+  SELECT DISTINCT j.lane
+  FROM look j, asked a
+  WHERE $5::bool AND j.lane ^@ '/' AND right(j.lane, length($1::text) + 1) = '/' || $1::text
+    AND (a.kinds IS NULL OR j.kind = ANY (a.kinds))
+    AND j.id NOT IN (SELECT e.id FROM page e)
+    -- Below a full page, a job may still turn out to belong to the lane.
+    AND j.id > coalesce((SELECT min(e.id) FROM page e HAVING count(*) >= $7::int), 0))
 SELECT p.id, p.kind, p.is_unfinished,
   CASE WHEN p.parent IS NOT NULL THEN ("venturi".family_in_lane(p.parent, $1::text, a.kinds)).needed_by END AS needed_by,
   (SELECT count(*) FROM "venturi".once o WHERE o.job_id = p.id AND ascii(o.key) > 1) AS once_keys,
   coalesce((SELECT min(e.id) FROM page e HAVING count(*) >= $7::int), nullif(a.floor, greatest($3::bigint, 1))) AS floor,
   least((SELECT l.id FROM "venturi".live l ORDER BY l.id LIMIT 1), (SELECT f.id FROM "venturi".finished f ORDER BY f.id LIMIT 1)) AS lowest,
   greatest((SELECT l.id FROM "venturi".live l ORDER BY l.id DESC LIMIT 1),
-           (SELECT f.id FROM "venturi".finished f ORDER BY f.id DESC LIMIT 1)) AS highest
+           (SELECT f.id FROM "venturi".finished f ORDER BY f.id DESC LIMIT 1)) AS highest,
+  ARRAY(SELECT n.lane FROM namesakes n ORDER BY n.lane) AS namesakes
 FROM asked a LEFT JOIN page p ON true
 ORDER BY p.id DESC

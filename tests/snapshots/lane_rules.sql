@@ -8,6 +8,8 @@ WITH asked AS MATERIALIZED (SELECT -- The kinds whose lane is erased, under all 
 SELECT count(*) AS schedules, coalesce(array_agg(s.name) FILTER (WHERE s.declared IS NOT NULL), '{}') AS declared,
   (SELECT count(*) FROM "venturi".limits l, asked a WHERE l.lane = $1::text AND (a.kinds IS NULL OR l.kind = ANY (a.kinds))) AS limits,
   (SELECT count(*) FROM "venturi".lane l, asked a
-   WHERE l.cools_until > now() AND l.lane = $1::text AND (a.kinds IS NULL OR l.kind = ANY (a.kinds))) AS cooldowns
+   -- A cooldown of hold_lane does not count.
+   WHERE l.cools_until > now() AND coalesce(l.next_start > now(), true)
+     AND l.lane = $1::text AND (a.kinds IS NULL OR l.kind = ANY (a.kinds))) AS cooldowns
 FROM (SELECT s.* FROM "venturi".schedule s ORDER BY s.name) s, asked a
 WHERE s.lane = $1::text AND (a.kinds IS NULL OR s.kind = ANY (a.kinds))

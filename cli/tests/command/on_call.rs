@@ -96,3 +96,17 @@ fn an_erasure_that_leaves_a_job_names_it_and_fails() {
     let ended = place.venturi(&["lanes", "erase", "south", "--yes", "--wait", "10ms"]);
     assert!(ended.code == 1 && ended.out.contains("left: job 503 is still claimed"), "{}", ended.out);
 }
+
+#[test]
+fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
+    let place = place("mistyped");
+    place.run("UPDATE {schema}.live SET lane = '/customer/south' WHERE lane = 'south'");
+    for (lane, says, found) in [("NORTH", "nothing was found", false), ("south", "\"/customer/south\"", true)] {
+        let ended = place.venturi(&["lanes", "erase", lane, "--yes"]);
+        assert!(ended.code == 1 && ended.out.contains(says), "{}", ended.out);
+        assert_eq!(ended.out.starts_with("erased"), found);
+        let ended = place.venturi(&["lanes", "erase", lane, "--yes", "--json"]);
+        let document: serde_json::Value = serde_json::from_str(&ended.out).expect("JSON");
+        assert_eq!((ended.code, &document["complete"], &document["found"]), (1, &json!(false), &json!(found)));
+    }
+}

@@ -18,12 +18,16 @@ impl crate::r#async::Queue {
     ///
     /// Their children, follow-ups, payloads, journals, output and once keys go, too. So do the lane's schedules, limits and cooldowns.
     /// The jobs that it cancels get no follow-up. **Check [`is_complete`](Erased::is_complete)**, because some jobs may have to stay for now.
+    /// A mistyped name shows in [`found_nothing`](Erased::found_nothing).
+    ///
+    /// The lane cools down during the call, so that none of its jobs starts. After an error or an interruption, that ends within a minute.
     ///
     /// It reads all jobs in short statements, because no index has the lanes of the history. The queue's `timeout` bounds each statement,
     /// not the call. After an error or an interruption, call it again. `docs/operate/erasing.md` says what it can't find.
     ///
     /// # Errors
     /// As [`cancel_all`](Self::cancel_all). [`ErrorKind::Config`](crate::ErrorKind::Config) when the name is empty, or no lane can have it.
+    /// The same when a handler calls it whose own job would be erased.
     ///
     /// # Example
     /// ```no_run
@@ -61,12 +65,16 @@ impl crate::blocking::Queue {
     ///
     /// Their children, follow-ups, payloads, journals, output and once keys go, too. So do the lane's schedules, limits and cooldowns.
     /// The jobs that it cancels get no follow-up. **Check [`is_complete`](Erased::is_complete)**, because some jobs may have to stay for now.
+    /// A mistyped name shows in [`found_nothing`](Erased::found_nothing).
+    ///
+    /// The lane cools down during the call, so that none of its jobs starts. After an error or an interruption, that ends within a minute.
     ///
     /// It reads all jobs in short statements, because no index has the lanes of the history. The queue's `timeout` bounds each statement,
     /// not the call. After an error or an interruption, call it again. `docs/operate/erasing.md` says what it can't find.
     ///
     /// # Errors
     /// As [`cancel_all`](Self::cancel_all). [`ErrorKind::Config`](crate::ErrorKind::Config) when the name is empty, or no lane can have it.
+    /// The same when a handler calls it whose own job would be erased.
     ///
     /// # Example
     /// ```no_run

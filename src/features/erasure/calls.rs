@@ -7,12 +7,16 @@ use std::time::Duration;
 use super::erased::{Erased, Leftover};
 use super::options::Erasure;
 use super::position::{AfterRound, Stage};
-use super::queries::{EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, LaneRules, OfLane, Target};
+use super::queries::{
+    EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, HoldLane, LaneRules, OfLane, ReleaseLane, SharedNamesakes,
+    Target,
+};
 use crate::driver::queue::QueueHandle;
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::handler::current::current_job;
 use crate::job::id::JobId;
 use crate::job::info::JobStatus;
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
@@ -38,6 +42,7 @@ pub(super) async fn erase(
     let Erasure { lane, kinds, is_dry, patience, so_far } = erasure;
     let target = Target { lane, kinds };
     let mut eraser = Eraser { queue, target, is_dry, patience, done: so_far, window: BATCH, batch: BATCH };
+    eraser.check_caller().await?;
     while !eraser.done.is_finished() {
         eraser.step().await.map_err(|error| partly_done(eraser.done.total(), &error))?;
         if progress(&eraser.done).is_break() {
@@ -60,7 +65,26 @@ struct Eraser<'a> {
 }
 
 impl Eraser<'_> {
+    /// A job of the lane would cancel itself, wait for itself, and end without a retry or a follow-up.
+    async fn check_caller(&self) -> Result<(), Error> {
+        let Some(JobId(caller)) = current_job().filter(|_| !self.is_dry) else { return Ok(()) };
+        let ids = caller..caller.saturating_add(1);
+        let search = FindOfLane { target: self.target.clone(), ids, with_history: true, look: 1, most: 1 };
+        if self.queue.run(search).await?.jobs.iter().any(|job| job.is_unfinished) {
+            let what = format!(
+                "erasing a lane: job {caller} belongs to it, and would cancel itself; \
+                 erase it from a job that has no lane, and is no child or follow-up of the lane's jobs"
+            );
+            return Err(Error::new(ErrorKind::Config, what));
+        }
+        Ok(())
+    }
+
     async fn step(&mut self) -> Result<(), Error> {
+        // The hold expires, so that the lane goes on if this process dies.
+        if !self.is_dry {
+            self.queue.run(HoldLane(self.target.clone())).await?;
+        }
         match self.done.position.stage {
             Stage::Begin if self.is_dry => self.count_rules().await,
             Stage::Begin => self.erase_schedules().await,
@@ -86,6 +110,11 @@ impl Eraser<'_> {
 
     /// The jobs that are left may still run, or stop their lane. So they keep its rules.
     async fn erase_rules(&mut self) -> Result<(), Error> {
+        let namesakes = self.queue.run(SharedNamesakes(self.target.clone())).await?;
+        self.done.leave_shared_lanes(namesakes);
+        if !self.is_dry {
+            self.queue.run(ReleaseLane(self.target.clone())).await?;
+        }
         if self.done.has_jobs_left() {
             let rules = self.queue.run(LaneRules(self.target.clone())).await?;
             (self.done.limits, self.done.cooldowns) = (0, 0);
@@ -122,6 +151,7 @@ impl Eraser<'_> {
                 self.done.leave(Leftover::NeededByParent { job: JobId(job.id), parent });
             }
         }
+        self.done.leave_shared_lanes(found.namesakes);
         // Where the lane's jobs are dense, a large search would read the same rows for each batch.
         let is_full = i32::try_from(found.jobs.len()).is_ok_and(|jobs| jobs >= self.batch);
         self.window = if is_full { self.batch.max(self.window / 2) } else { WINDOW.min(self.window.saturating_mul(2)) };

@@ -12,6 +12,9 @@ use crate::job::id::JobId;
 /// So many leftovers are named. The others are only counted.
 const NAMED: usize = 100;
 
+/// So many of them may be shared lanes. The next call names further ones when these are erased.
+const NAMED_LANES: usize = 10;
+
 /// The result of [`erase_lane`](crate::blocking::Queue::erase_lane), or its progress. After a dry run, it is what would be erased.
 ///
 /// It can be serialized, so that another process can [go on](crate::Erasure::after). The format may change with any release.
@@ -64,6 +67,8 @@ pub enum Leftover {
     NewJobs,
     /// The limits and cooldowns of the lane stay as long as one of its jobs does.
     Rules,
+    /// This shared lane ends in the name of the erased one, such as `/customer/42` for `42`, so it may be the same customer's.
+    SharedLane(String),
 }
 
 impl Erased {
@@ -83,6 +88,15 @@ impl Erased {
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.is_finished() && self.left.is_empty()
+    }
+
+    /// `true` when it is finished, and has neither removed nor left anything. The name may be mistyped, or the lane was erased before.
+    ///
+    /// Such a call is also [complete](Self::is_complete), so that it does no harm to repeat an erasure.
+    #[must_use]
+    pub fn found_nothing(&self) -> bool {
+        let counts = [self.total(), self.cancelled, self.once_keys, self.schedules, self.limits, self.cooldowns];
+        self.is_complete() && counts == [0; 6]
     }
 
     /// Without a kind, the job itself was gone before.
@@ -111,8 +125,21 @@ impl Erased {
         }
     }
 
+    /// They come first, and displace other entries, because no later round finds them again.
+    pub(super) fn leave_shared_lanes(&mut self, lanes: Vec<String>) {
+        for lane in lanes.into_iter().map(Leftover::SharedLane) {
+            let named = self.left.iter().take_while(|it| matches!(it, Leftover::SharedLane(_))).count();
+            if named < NAMED_LANES && !self.left.contains(&lane) {
+                self.left.insert(named, lane);
+            }
+        }
+        self.more_left += self.left.len().saturating_sub(NAMED) as u64;
+        self.left.truncate(NAMED);
+    }
+
     pub(super) fn has_jobs_left(&self) -> bool {
-        self.more_left > 0 || self.left.iter().any(|leftover| !matches!(leftover, Leftover::DeclaredSchedule(_)))
+        self.more_left > 0
+            || self.left.iter().any(|it| !matches!(it, Leftover::DeclaredSchedule(_) | Leftover::SharedLane(_)))
     }
 
     /// The next round looks at these jobs again.
@@ -128,7 +155,7 @@ impl Leftover {
             Self::Running(job) | Self::Locked(job) | Self::NeededByParent { job, .. } | Self::ParentOfLeftover(job) => {
                 Some(*job)
             }
-            Self::DeclaredSchedule(_) | Self::NewJobs | Self::Rules => None,
+            Self::DeclaredSchedule(_) | Self::NewJobs | Self::Rules | Self::SharedLane(_) => None,
         }
     }
 }
@@ -163,6 +190,9 @@ impl fmt::Display for Leftover {
                 write!(f, "the schedule {name:?} comes back when a worker starts; remove it from the code")
             }
             Self::Rules => write!(f, "the limits and cooldowns of the lane stay until its jobs can be erased"),
+            Self::SharedLane(name) => {
+                write!(f, "the shared lane {name:?} ends in the same name; erase it too, or name the kinds to erase")
+            }
             Self::NewJobs => write!(f, "new jobs keep coming; stop what enqueues them, and erase again"),
         }
     }

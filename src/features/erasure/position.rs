@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// Each round takes the jobs that the one before has caused. More than a few mean that something still enqueues.
+/// Each round takes the jobs that have come during the one before. The lane starts none meanwhile, but producers may enqueue, and
+/// follow-ups run outside of it. More than a few rounds mean that something still enqueues.
 const ROUNDS: u32 = 8;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -260,6 +260,9 @@ fn an_operator_needs_no_more_than_the_page_says() {
     db.ask(RemoveSchedule("s".into()));
     db.ask(EraseSchedules(lane("x")));
     db.ask(EraseJobs(vec![id]));
+    db.ask(HoldLane(lane("x")));
+    db.ask(ReleaseLane(lane("x")));
+    db.ask(SharedNamesakes(lane("x")));
     db.ask(ForgetLane(lane("x")));
     end(&mut db, &parts);
 }

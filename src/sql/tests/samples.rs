@@ -252,6 +252,9 @@ fn erasures() -> Vec<AnyStatement> {
         FindOfLane { target: lane("x"), ids: 0..i64::MAX, with_history: true, look: 20, most: 5 }.into(),
         EraseJobs(vec![1]).into(),
         EraseSchedules(lane("x")).into(),
+        HoldLane(lane("x")).into(),
+        ReleaseLane(lane("x")).into(),
+        SharedNamesakes(lane("x")).into(),
         ForgetLane(lane("x")).into(),
     ]
 }

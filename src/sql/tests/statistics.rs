@@ -32,10 +32,13 @@ const TABLES: [&str; 16] = [
 ];
 
 /// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs. A drain asks each lane at its end.
-const SURVEYS: [&str; 17] = [
+const SURVEYS: [&str; 20] = [
     "erase_schedules",
     "forget_lane",
+    "hold_lane",
     "lane_rules",
+    "release_lane",
+    "shared_namesakes",
     "any_startable",
     "cool_down",
     "cleanup_once",

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use venturi::{Erased, Leftover};
+use venturi::{Erased, Lane, Leftover};
 
 use super::history::{ErasureLog, History, Run, Time};
 use super::views::{JobRow, Snapshot};
@@ -77,14 +77,15 @@ impl ErasureSeen {
         let jobs = closure(of_rows().chain(recent).chain(of_tasks(self.time.start)));
         let kin = closure(of_rows().chain(history.runs.values().map(of_run)).chain(of_tasks(Time::UNIX_EPOCH)));
         let (mut gone, mut keyless) = (BTreeSet::new(), BTreeSet::new());
-        if self.erased.is_complete() {
+        if self.erased.is_finished() && self.erased.left.iter().all(|it| matches!(it, Leftover::SharedLane(_))) {
             gone = self.with_heirs(history, &self.owed(history));
             // A merge may have taken a key to the job of another lane.
             let earlier = history.tasks.iter().filter(|it| it.ended < self.time.start && it.repeats.is_none());
             let own = earlier.filter(|it| self.erase.covers(it.batch.kind, &it.batch.lane(it.nth)));
             keyless.extend(own.filter_map(|task| task.job).filter(|job| !history.merged.contains(job)));
         }
-        let keeps_rules = self.erased.left.iter().any(|it| !matches!(it, Leftover::DeclaredSchedule(_)));
+        let keeps_rules =
+            self.erased.left.iter().any(|it| !matches!(it, Leftover::DeclaredSchedule(_) | Leftover::SharedLane(_)));
         ErasureLog { erase: self.erase.clone(), time: self.time.clone(), keeps_rules, jobs, kin, gone, keyless }
     }
 
@@ -102,6 +103,7 @@ impl ErasureSeen {
             found.push(Check::Erased.of(*job, "it is erased, but its follow-up is left"));
         }
         found.extend(erased.left.iter().filter_map(|leftover| self.has_a_cause(leftover)));
+        found.extend(self.names_shared_lane(log));
         let vanished = before.jobs.iter().filter(|job| after.job(job.id).is_none()).count() as u64;
         if !erased.is_finished() || !history.has_retention() && vanished > self.deleted {
             found.push(Check::Answers.broken(format!("{vanished} jobs have vanished, and the answer is {erased:?}")));
@@ -142,9 +144,26 @@ impl ErasureSeen {
             Leftover::NeededByParent { parent, .. } => {
                 self.before.job(parent.get()).filter(|it| it.status == Status::Completed)?
             }
+            Leftover::SharedLane(lane) if *lane != self.namesake() => {
+                return Some(Check::Answers.broken(format!("the erasure of {:?} names {lane:?}", self.erase.lane)));
+            }
             _ => return None,
         };
         cause.finished.map(|_| Check::Answers.of(cause.id, format!("it had ended, and the erasure says {leftover:?}")))
+    }
+
+    fn namesake(&self) -> String {
+        Lane::shared("customer", &self.erase.lane).as_str().to_owned()
+    }
+
+    /// The shared lane of the same customer is named, if it has a job throughout that the erasure does not take.
+    fn names_shared_lane(&self, log: &ErasureLog) -> Option<Breach> {
+        let (lane, own) = (self.namesake(), Some(self.erase.lane.clone()));
+        let is_in_it = |job: &JobRow| job.lane.as_ref() == Some(&lane) && self.erase.covers(job.kind, &own);
+        let mut others = self.before.jobs.iter().filter(|job| !log.kin.contains(&job.id));
+        let job = others.find(|job| is_in_it(job) && self.after.job(job.id).is_some_and(is_in_it))?;
+        let is_named = self.erased.left.contains(&Leftover::SharedLane(lane));
+        (!is_named).then(|| Check::Erased.of(job.id, "its shared lane is not named as left"))
     }
 
     fn link(&self, job: i64, kind: Kind, lane: &Option<String>, parents: [Option<i64>; 2]) -> Link {

@@ -345,3 +345,83 @@ fn an_empty_lane_is_an_error() {
         assert!(site.job(job).is_some());
     });
 }
+
+#[test]
+fn a_shared_lane_with_the_name_is_named_as_left() {
+    on_both(|site| {
+        for lane in ["/customer/42", "/customer/42", "/customer/142", "of/42"] {
+            site.enqueue(lane, import("a", Does::Passes));
+        }
+        let child = (Some("/child/42".to_owned()), import("a", Does::Passes));
+        site.enqueue("42", import("a", Does::Splits(Reports::Nothing, vec![child])));
+        site.drain();
+        let report = Submit::new(import("a", Does::Passes)).lane("/report/42");
+        site.queue.set_schedule(&Schedule::every("report", HOUR).unwrap().of(report)).unwrap();
+        site.queue.set_limits("import", Some("42"), Limits::none().per_lane(1)).unwrap();
+
+        assert!(erase(site, Erasure::of("42").kind("other")).is_complete());
+        for erasure in [Erasure::of("42").dry_run(), Erasure::of("42")] {
+            let erased = erase(site, erasure);
+            assert_eq!(format!("{:?}", erased.left), r#"[SharedLane("/customer/42"), SharedLane("/report/42")]"#);
+            assert_eq!((erased.total(), erased.limits), (2, 1));
+        }
+        for lane in ["/customer/42", "/report/42", "42"] {
+            assert!(erase(site, Erasure::of(lane)).is_complete());
+        }
+    });
+}
+
+#[test]
+fn no_job_of_the_lane_starts_during_its_erasure() {
+    on_both(|site| {
+        for lane in [MARKER, Lane::shared("tenant", MARKER).as_str()] {
+            site.enqueue(lane, import(MARKER, Does::Passes));
+            let enqueue = |so_far: &Erased| {
+                if so_far.total() == 0 {
+                    let jobs = [lane, "other"].map(|lane| site.enqueue(lane, import("a", Does::Passes)));
+                    site.drain();
+                    assert_eq!(jobs.map(|job| site.queue.job(job).unwrap().unwrap().run_count), [0, 1], "{so_far}");
+                    // Each step has to renew the hold.
+                    site.schema.advance(HOUR).unwrap();
+                }
+                ControlFlow::Continue(())
+            };
+            let erased = ask!(site, erase_lane_with(Erasure::of(lane), enqueue)).unwrap();
+            assert!(erased.is_complete() && erased.cooldowns == 0, "{erased:?}");
+            assert_no_trace(site);
+        }
+    });
+}
+
+#[test]
+fn the_lane_of_an_abandoned_erasure_shows_a_cooldown_and_goes_on_after_a_minute() {
+    on_both(|site| {
+        let job = site.enqueue(MARKER, import(MARKER, Does::Passes));
+        ask!(site, erase_lane_with(Erasure::of(MARKER), |_| ControlFlow::Break(()))).unwrap();
+        assert_eq!(site.queue.cooldowns().unwrap().len(), 1);
+        assert_eq!(erase(site, Erasure::of(MARKER).dry_run()).cooldowns, 0);
+        site.drain();
+        site.schema.advance(Duration::from_secs(60)).unwrap();
+        site.drain();
+        assert_eq!(site.job(job).unwrap().status, JobStatus::Completed);
+    });
+}
+
+#[test]
+fn an_incomplete_erasure_leaves_limits_and_cooldowns_as_they_were() {
+    on_both(|site| {
+        site.enqueue(MARKER, import(MARKER, Does::CoolsDown));
+        site.drain();
+        site.enqueue(MARKER, import(MARKER, Does::Passes));
+        site.queue.set_limits("import", Some(MARKER), Limits::none().per_lane(2)).unwrap();
+        let rules = || format!("{:?} {:?}", site.queue.limits().unwrap(), site.queue.cooldowns().unwrap());
+        // The second cooldown is shorter than the erasure's own.
+        for time in ["1 h", "49 s"] {
+            site.sql(&format!("UPDATE lane SET cools_until = now() + '{time}', next_start = now() + '{time}'"));
+            let (before, mut client) = (rules(), site.client());
+            client.batch_execute("BEGIN; SELECT FROM live FOR UPDATE").unwrap();
+            assert!(erase(site, Erasure::of(MARKER).wait_at_most(Duration::ZERO)).left.contains(&Leftover::Rules));
+            assert_eq!(rules(), before);
+        }
+    });
+}

@@ -13,6 +13,7 @@ macro_rules! ask {
 }
 
 mod alarms;
+mod close_account;
 mod erasure;
 mod failures;
 mod progress;

@@ -6,7 +6,7 @@ use axum::Form;
 use axum::extract::Query;
 use maud::{Markup, html};
 use serde::Deserialize;
-use venturi::{Erased, Erasure};
+use venturi::{Erased, Erasure, Leftover};
 
 use crate::failure::Failure;
 use crate::frame::Shown;
@@ -46,7 +46,7 @@ pub(crate) async fn show(visit: Visit, Query(fields): Query<Fields>) -> Shown {
     let body = html! {
         p { "This erases " (fields.words()) ", with the children and follow-ups of its jobs. Unfinished jobs are cancelled." }
         div #part {
-            (results(&found, "These would stay:"))
+            @if found.found_nothing() { (nothing_found()) } @else { (results(&found, "These would stay:")) }
             @if !found.is_finished() { p.small { (found) } (fields.go_on("get", "Count on", &found)) }
         }
         @if visit.access.user().is_some() { (fields.question()) }
@@ -71,6 +71,10 @@ pub(crate) async fn erase(visit: Visit, Form(fields): Form<Fields>) -> Shown {
         };
         return Ok(page("Not done yet", body));
     }
+    if done.found_nothing() {
+        visit.note(&format!("found nothing to erase in the lane {:?}", fields.lane()));
+        return Ok(page("Nothing was found", html! { (nothing_found()) (fields.choice()) }));
+    }
     let left = done.left.len() as u64 + done.more_left;
     visit.note(&format!("erased {} jobs of the lane {:?}, with {left} leftovers", done.total(), fields.lane()));
     let body = html! {
@@ -90,6 +94,10 @@ fn page(title: &str, body: Markup) -> Page {
     Page { name: "limits", title: title.to_owned(), refreshes: false, body }
 }
 
+fn nothing_found() -> Markup {
+    html! { p { "The queue has nothing of this lane. Unless it was erased before, check its name and the kind. Case and spaces count." } }
+}
+
 fn results(it: &Erased, about_leftovers: &str) -> Markup {
     let rules =
         [("Once keys", it.once_keys), ("Schedules", it.schedules), ("Limits", it.limits), ("Cooldowns", it.cooldowns)];
@@ -106,7 +114,12 @@ fn results(it: &Erased, about_leftovers: &str) -> Markup {
         @if !it.left.is_empty() {
             p { (about_leftovers) }
             ul.leftovers {
-                @for leftover in &it.left { li { (leftover) } }
+                @for leftover in &it.left {
+                    li {
+                        (leftover)
+                        @if let Leftover::SharedLane(lane) = leftover { ". " a href=(link(lane)) { "Count its jobs" } }
+                    }
+                }
                 @if it.more_left > 0 { li { "and " (number(it.more_left)) " more" } }
             }
         }

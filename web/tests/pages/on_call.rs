@@ -81,3 +81,18 @@ async fn a_lane_is_erased_only_by_an_operator_who_types_its_name() {
     assert!(has_waited);
     assert_eq!(jobs(&place).await, 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
+    let place = on_call("mistyped").await;
+    place.execute("UPDATE {schema}.live SET lane = '/customer/south' WHERE lane = 'south'");
+    for (lane, says) in [("north ", "<h1>Nothing was found</h1>"), ("south", "erase?lane=%2Fcustomer%2Fsouth")] {
+        let fields = [("lane", lane), ("confirmed", lane)];
+        let mut page = place.post("ada", "erase", &fields).await.text;
+        while page.contains("Not done yet") {
+            let so_far = hidden(&page, "so_far").replace("&quot;", "\"");
+            page = place.post("ada", "erase", &[fields.as_slice(), &[("so_far", &so_far)]].concat()).await.text;
+        }
+        assert!(page.contains(says) && !page.contains("<h1>The lane is erased</h1>"), "{page}");
+    }
+}

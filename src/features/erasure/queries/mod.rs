@@ -42,6 +42,8 @@ pub(crate) struct FoundOfLane {
     pub(crate) floor: Option<i64>,
     /// The lowest and the highest ID of all jobs.
     pub(crate) ids: Option<(i64, i64)>,
+    /// The shared lanes of other jobs that end in the lane's name.
+    pub(crate) namesakes: Vec<String>,
 }
 
 /// A job that belongs to the lane.
@@ -79,6 +81,7 @@ impl Operation for FindOfLane {
         for row in rows {
             found.floor = get(row, "floor")?;
             found.ids = get::<Option<i64>>(row, "lowest")?.zip(get(row, "highest")?);
+            found.namesakes = get(row, "namesakes")?;
             let Some(id) = get(row, "id")? else { continue };
             found.jobs.push(OfLane {
                 id,
@@ -209,5 +212,61 @@ impl Operation for ForgetLane {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         RuleCounts::read(only(rows)?)
+    }
+}
+
+/// Keeps the jobs of a lane from starting, for a minute.
+#[derive(Clone, Debug)]
+pub(crate) struct HoldLane(pub(crate) Target);
+
+impl Operation for HoldLane {
+    type Output = ();
+    const TEXT: Text = sql!("hold_lane");
+    const DOING: &'static str = DOING;
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        self.0.params()
+    }
+
+    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(())
+    }
+}
+
+/// Undoes [`HoldLane`].
+#[derive(Clone, Debug)]
+pub(crate) struct ReleaseLane(pub(crate) Target);
+
+impl Operation for ReleaseLane {
+    type Output = ();
+    const TEXT: Text = sql!("release_lane");
+    const DOING: &'static str = DOING;
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        self.0.params()
+    }
+
+    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(())
+    }
+}
+
+/// The shared lanes with schedules or limits that end in a lane's name.
+#[derive(Clone, Debug)]
+pub(crate) struct SharedNamesakes(pub(crate) Target);
+
+impl Operation for SharedNamesakes {
+    type Output = Vec<String>;
+    const TEXT: Text = sql!("shared_namesakes");
+    const DOING: &'static str = DOING;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        self.0.params()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "lane"))
     }
 }

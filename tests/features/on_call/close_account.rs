@@ -1,0 +1,54 @@
+//! A job erases a customer, as in `docs/operate/erasing.md`.
+
+use futures_lite::future::block_on;
+use venturi::{JobStatus, Submit, r#async, blocking};
+
+use super::site::{Does, Site, import, on_both};
+
+include!("close_account/example.rs");
+
+impl blocking::Handler<Queue> for CloseAccount {
+    fn handle(&self, context: &mut Context<()>, queue: &Queue) -> Result<Outcome, TaskError> {
+        block_on(Handler::handle(self, context, queue))
+    }
+}
+
+fn close(site: &Site, task: Submit<'_, CloseAccount>) -> venturi::JobInfo {
+    let (job, database) = (site.queue.enqueue(task).unwrap().id, site.schema.database());
+    let queue = Queue::lazy(&database);
+    if site.other.is_some() {
+        let worker = r#async::Worker::builder(queue).database(database).register::<CloseAccount>();
+        block_on(worker.build().unwrap().drain()).unwrap();
+    } else {
+        let worker = blocking::Worker::builder(queue).database(database).register::<CloseAccount>();
+        worker.build().unwrap().drain().unwrap();
+    }
+    site.job(job).unwrap()
+}
+
+#[test]
+fn the_job_of_the_manual_erases_a_customer_and_fails_while_something_is_left() {
+    assert!(include_str!("../../../docs/operate/erasing.md").contains(include_str!("close_account/example.rs")));
+    on_both(|site| {
+        let job = site.enqueue("42", import("a", Does::Passes));
+        let close = || close(site, Submit::new(CloseAccount { customer: 42 }));
+        assert_eq!(close().status, JobStatus::Completed);
+        assert!(site.job(job).is_none());
+        assert_eq!(close().note.unwrap(), "nothing was found in the queue");
+        site.enqueue("/customer/42", import("a", Does::Passes));
+        let failed = close();
+        assert!(failed.status == JobStatus::Pending && failed.note.unwrap().contains("/customer/42"));
+    });
+}
+
+#[test]
+fn a_job_that_would_erase_itself_gets_an_error_and_changes_nothing() {
+    on_both(|site| {
+        let job = site.enqueue("42", import("a", Does::Passes));
+        let refused = close(site, Submit::new(CloseAccount { customer: 42 }).lane("42"));
+        assert_ne!(refused.status, JobStatus::Cancelled);
+        assert!(refused.note.unwrap().contains("would cancel itself"));
+        assert_eq!(site.job(job).unwrap().status, JobStatus::Pending);
+        assert!(site.queue.cooldowns().unwrap().is_empty());
+    });
+}

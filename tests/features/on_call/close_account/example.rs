@@ -1,0 +1,24 @@
+use serde::{Deserialize, Serialize};
+use venturi::r#async::{Handler, Queue};
+use venturi::{Context, Outcome, Task, TaskError};
+
+/// Enqueue it when your service enqueues nothing more for this customer.
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "close_account")] // no lane, because a job can't erase itself
+struct CloseAccount {
+    customer: u64,
+}
+
+impl Handler<Queue> for CloseAccount {
+    async fn handle(&self, _: &mut Context<()>, queue: &Queue) -> Result<Outcome, TaskError> {
+        let erased = queue.erase_lane(self.customer).await?;
+        if let Some(leftover) = erased.left.first() {
+            return Err(leftover.to_string().into()); // the retry erases the rest
+        }
+        // The lane has no job left, so delete the customer's rows in your own tables here.
+        if erased.found_nothing() {
+            return Ok(Outcome::completed_with("nothing was found in the queue"));
+        }
+        Ok(Outcome::completed())
+    }
+}

@@ -1,0 +1,18 @@
+-- release_lane: end the cooldowns of hold_lane. Those that handlers have asked for go on.
+--   $1 lane text  $2 kinds text[] (empty: all)
+-- Rows: none.  Locks: the lane's rows, in the order of their kinds.
+-- Index: lane_pkey; lane_cooling, all of it.
+WITH asked AS MATERIALIZED (SELECT -- The kinds whose lane is erased, under all their names. NULL means all kinds.  $2 kinds text[]: as the caller has named them
+(SELECT array_agg(n.kind) FROM unnest($2::text[]) k (kind),
+   unnest(coalesce((SELECT s.names FROM "venturi".kind_state s WHERE s.kind = k.kind), ARRAY[k.kind])) n (kind)) AS kinds),
+held AS MATERIALIZED (
+  SELECT c.kind
+  FROM "venturi".lane c, asked a
+  WHERE c.lane = $1::text AND (a.kinds IS NULL OR c.kind = '' OR c.kind = ANY (a.kinds))
+    AND c.cools_until > now() AND c.cools_until > c.next_start
+    AND c.cools_until <= clock_timestamp() + interval '1 minute'
+  ORDER BY c.kind
+  FOR NO KEY UPDATE OF c)
+UPDATE "venturi".lane s
+SET cools_until = CASE WHEN s.next_start > now() THEN s.next_start END
+WHERE s.kind = ANY (ARRAY(TABLE held)) AND s.lane = $1::text
