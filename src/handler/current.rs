@@ -9,7 +9,7 @@ thread_local! {
 }
 
 /// `None` also in a batch, and in the threads and tasks that a handler starts.
-pub(crate) fn current_job() -> Option<JobId> {
+pub(crate) fn running_job() -> Option<JobId> {
     CURRENT.get()
 }
 

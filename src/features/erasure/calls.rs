@@ -8,15 +8,15 @@ use super::erased::{Erased, Leftover};
 use super::options::Erasure;
 use super::position::{AfterRound, Stage};
 use super::queries::{
-    EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, HoldLane, LaneRules, OfLane, ReleaseLane, SharedNamesakes,
-    Target,
+    EraseJobs, EraseSchedules, Fate, FindOfLane, ForgetLane, HoldLane, LaneRules, MarkPredecessors, OfLane,
+    ReleaseLane, SharedNamesakes, Target,
 };
 use crate::driver::queue::QueueHandle;
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::handler::current::current_job;
+use crate::handler::current::running_job;
 use crate::job::id::JobId;
 use crate::job::info::JobStatus;
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
@@ -67,7 +67,7 @@ struct Eraser<'a> {
 impl Eraser<'_> {
     /// A job of the lane would cancel itself, wait for itself, and end without a retry or a follow-up.
     async fn check_caller(&self) -> Result<(), Error> {
-        let Some(JobId(caller)) = current_job().filter(|_| !self.is_dry) else { return Ok(()) };
+        let Some(JobId(caller)) = running_job().filter(|_| !self.is_dry) else { return Ok(()) };
         let ids = caller..caller.saturating_add(1);
         let search = FindOfLane { target: self.target.clone(), ids, with_history: true, look: 1, most: 1 };
         if self.queue.run(search).await?.jobs.iter().any(|job| job.is_unfinished) {
@@ -143,7 +143,9 @@ impl Eraser<'_> {
         let free = Vec::from_iter(found.jobs.iter().filter(|job| job.needed_by.is_none()));
         if self.is_dry {
             self.count(&free);
-        } else if or_shrink(self.change(&free, deletes).await, &mut self.batch, 0)?.is_none() {
+        } else if deletes && self.mark_predecessors(&free).await?
+            || or_shrink(self.change(&free, deletes).await, &mut self.batch, 0)?.is_none()
+        {
             return Ok(());
         }
         for job in &found.jobs {
@@ -162,6 +164,12 @@ impl Eraser<'_> {
             None => self.done.position.enter(Stage::Wait),
         }
         Ok(())
+    }
+
+    /// A chain may have begun without a lane. Returns true if the search has to be repeated, to find its earlier jobs.
+    async fn mark_predecessors(&self, jobs: &[&OfLane]) -> Result<bool, Error> {
+        let (jobs, lane) = (Vec::from_iter(jobs.iter().map(|job| job.id)), self.target.lane.clone());
+        Ok(!jobs.is_empty() && self.queue.run(MarkPredecessors { jobs, lane, most: BATCH }).await? > 0)
     }
 
     async fn change(&mut self, jobs: &[&OfLane], deletes: bool) -> Result<(), Error> {

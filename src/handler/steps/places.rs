@@ -9,9 +9,6 @@
 //!
 //! A replay skips the work of a stored step, and repeated work may take another way. So the journal also says which places are nested,
 //! and a run has come past these when the step around them has ended.
-//!
-//! A run may also skip places because of its carry. In general, that looks the same as old code that has passed a marker which stands
-//! before them. But the rounds of a loop have numbered names, and a job that has come to "page 4" has left "page 3" behind.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -83,24 +80,6 @@ impl StoredPlaces {
     pub(super) fn has_any_beyond(&self, is_reached: impl Fn(&str) -> bool) -> bool {
         self.furthest(&is_reached).is_some() || !self.ahead.iter().all(|place| is_reached(place))
     }
-
-    /// True if a later round of this place was stored after it, or if the run has come to one that is new.
-    pub(super) fn has_later_round(&self, place: &str, visits: &Visits) -> bool {
-        let mut since = self.entries.iter().rev().take_while(|it| it.name != place);
-        since.any(|it| !it.may_be_late && is_later_round(&it.name, place))
-            || visits.iter().any(|name| is_later_round(name, place) && self.names().all(|stored| stored != name))
-    }
-}
-
-/// True if the names differ only in their numbers, and the first that differs is higher in `name`.
-fn is_later_round(name: &str, than: &str) -> bool {
-    fn words(name: &str) -> impl Iterator<Item = &str> {
-        name.split(|it: char| it.is_ascii_digit()).filter(|word| !word.is_empty())
-    }
-    fn numbers(name: &str) -> impl Iterator<Item = (usize, &str)> {
-        name.split(|it: char| !it.is_ascii_digit()).map(|digits| (digits.len(), digits))
-    }
-    words(name).eq(words(than)) && numbers(name).gt(numbers(than))
 }
 
 #[cfg(test)]

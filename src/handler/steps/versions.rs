@@ -40,9 +40,7 @@ impl Step {
     /// True if an earlier run has stored a step or a wait beyond the point where this one is now.
     pub(crate) fn was_passed(&self) -> bool {
         let state = self.steps.state();
-        let places = &state.past.places;
-        let is_skipped = |place: &str| self.steps.0.facts.has_carry && places.has_later_round(place, &state.visits);
-        places.has_any_beyond(|place| state.has_reached(place) || is_skipped(place))
+        state.past.places.has_any_beyond(|place| state.has_reached(place))
     }
 
     /// True if such a place was stored after the entry with this number.

@@ -251,6 +251,7 @@ fn erasures() -> Vec<AnyStatement> {
         LaneRules(lane("x")).into(),
         FindOfLane { target: lane("x"), ids: 0..i64::MAX, with_history: true, look: 20, most: 5 }.into(),
         EraseJobs(vec![1]).into(),
+        MarkPredecessors { jobs: vec![1], lane: "x".into(), most: 5 }.into(),
         EraseSchedules(lane("x")).into(),
         HoldLane(lane("x")).into(),
         ReleaseLane(lane("x")).into(),

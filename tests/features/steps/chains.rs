@@ -190,6 +190,8 @@ fn a_successor_without_a_lane_takes_that_of_its_task() {
         place.value(&format!("SELECT enqueue('report', '1', lane => {lane})"));
         write_reports(&place);
         assert_eq!(place.value("SELECT array_agg(lane ORDER BY id) FROM jobs"), expected);
+        let erased = place.queue.erase_lane("acme").expect("an answer");
+        assert_eq!(erased.total(), if lane == "NULL" { 3 } else { 0 }, "an erasure takes the whole chain");
     }
 }
 

@@ -270,3 +270,27 @@ impl Operation for SharedNamesakes {
         each(rows, |row| get(row, "lane"))
     }
 }
+
+/// Lets the earlier jobs of these jobs' chains belong to their lane, if they have none.
+#[derive(Clone, Debug)]
+pub(crate) struct MarkPredecessors {
+    pub(crate) jobs: Vec<i64>,
+    pub(crate) lane: String,
+    pub(crate) most: i32,
+}
+
+impl Operation for MarkPredecessors {
+    /// How many jobs it has marked.
+    type Output = u64;
+    const TEXT: Text = sql!("mark_predecessors");
+    const DOING: &'static str = DOING;
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.jobs), param(&self.lane), param(self.most)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        count(only(rows)?, "marked")
+    }
+}
