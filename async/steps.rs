@@ -300,8 +300,8 @@ pub trait Steps {
     /// A job has passed it if it has stored a step, or has paused in a wait, that comes later in the handler. The answer is stored under the name,
     /// so each replay and each further call gets the same. `docs/guides/change-a-workflow.md` has examples.
     ///
-    /// Call it outside of `join!` and `select!`, because their branches have no order in the journal. If the carry lets the handler skip
-    /// stored steps, call it before all steps, because a skipped one may count as a later one.
+    /// Call it outside of `join!` and `select!`, because their branches have no order in the journal. Once the handler has read its carry, the steps
+    /// before the carry's last change count as earlier ones. So for a marker before those steps, call it before you read the carry.
     ///
     /// # Errors
     /// As [`sleep`](Self::sleep).
@@ -464,7 +464,7 @@ impl<C: Send + Sync> Steps for Context<C> {
 
     async fn changed(&self, name: &str) -> Result<bool, TaskError> {
         let step = self.steps_for(name)?.begin_marker(name)?.join_as_step();
-        attend(&step, changed(&step, name)).await
+        attend(&step, changed(&step, name, self.may_have_skipped())).await
     }
 
     async fn children<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<JobInfo>, TaskError>

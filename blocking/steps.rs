@@ -267,8 +267,8 @@ pub trait Steps {
     /// A job has passed it if it has stored a step, or has paused in a wait, that comes later in the handler. The answer is stored under the name,
     /// so each replay and each further call gets the same. `docs/guides/change-a-workflow.md` has examples.
     ///
-    /// Call it outside of `join!` and `select!`, because their branches have no order in the journal. If the carry lets the handler skip
-    /// stored steps, call it before all steps, because a skipped one may count as a later one.
+    /// Call it outside of `join!` and `select!`, because their branches have no order in the journal. Once the handler has read its carry, the steps
+    /// before the carry's last change count as earlier ones. So for a marker before those steps, call it before you read the carry.
     ///
     /// # Errors
     /// As [`sleep`](Self::sleep).
@@ -413,7 +413,7 @@ impl<C> Steps for Context<C> {
     }
 
     fn changed(&self, name: &str) -> Result<bool, TaskError> {
-        block_on(changed(&self.steps_for(name)?.begin_marker(name)?, name))
+        block_on(changed(&self.steps_for(name)?.begin_marker(name)?, name, self.may_have_skipped()))
     }
 
     fn children<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<JobInfo>, TaskError>

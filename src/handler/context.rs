@@ -6,6 +6,7 @@ mod successor;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
@@ -106,6 +107,9 @@ pub struct Context<C> {
     facts: JobFacts,
     worker: WorkerHandle,
     carry: C,
+    has_read_carry: AtomicBool,
+    /// The handler has called `carry_mut`.
+    pub(super) has_changed_carry: bool,
     attachment: Option<Json>,
     /// The method with which the handler has asked to complete the job in its own transaction. We don't know whether that was committed.
     pub(super) completed_by: Option<&'static str>,
@@ -129,6 +133,8 @@ impl<C> Context<C> {
             facts,
             worker,
             carry,
+            has_read_carry: AtomicBool::new(false),
+            has_changed_carry: false,
             attachment: None,
             completed_by: None,
             has_sent_attachment: false,
@@ -221,13 +227,23 @@ impl<C> Context<C> {
     /// The carry. The first run finds the default, and each later run finds what was stored last.
     #[must_use]
     pub fn carry(&self) -> &C {
+        self.has_read_carry.store(true, Ordering::Relaxed);
         &self.carry
     }
 
     /// The carry, to change it. The next run finds the change if this run pauses or fails with a retryable error.
     #[must_use]
     pub fn carry_mut(&mut self) -> &mut C {
+        self.has_changed_carry = true;
+        if let Some(steps) = self.steps() {
+            steps.note_carry();
+        }
         &mut self.carry
+    }
+
+    /// True if the handler has seen a stored carry, and so may have left out stored steps.
+    pub(crate) fn may_have_skipped(&self) -> bool {
+        self.facts.has_carry && (self.has_changed_carry || self.has_read_carry.load(Ordering::Relaxed))
     }
 
     /// Attaches `value` as JSON to the journal entry of this run. The last call wins. Callers who wait for the job get
@@ -470,6 +486,9 @@ impl<C: Serialize> Context<C> {
             Ok(carry) => carry,
             Err(cause) => return Answer::known(Err(text::not_encoded("the carry of a checkpoint", cause))),
         };
+        if let Some(steps) = self.steps() {
+            steps.store_carried();
+        }
         ask(&self.worker.send_request, self.facts.id, |sender| HandlerRequest::Checkpoint { carry, sender })
     }
 }

@@ -18,8 +18,12 @@ pub(crate) fn outcome<C>(
 ) -> impl Future<Output = Result<Outcome, TaskError>> + use<C> {
     let (steps, crasher, completes_itself) = (context.steps().cloned(), context.crasher(), context.completes_itself());
     let (may_reset_failures, continues) = (context.may_reset_failures(), context.successor.is_some());
+    let has_changed_carry = context.has_changed_carry;
     async move {
         if let Some(steps) = steps {
+            if has_changed_carry && !completes_itself {
+                store_carried(&steps, &result);
+            }
             result = steps.outcome(result);
             if let Ok(Outcome::Completed { .. }) = result {
                 steps.report_unasked();
@@ -38,6 +42,19 @@ pub(crate) fn outcome<C>(
             }
         }
         result
+    }
+}
+
+/// A pause of the handler and a retryable error store the carry.
+fn store_carried(steps: &RunSteps, result: &Result<Outcome, TaskError>) {
+    match result {
+        _ if steps.pauses() => {}
+        Ok(Outcome::Pause { .. }) => {
+            steps.note_carry();
+            steps.store_carried();
+        }
+        Err(error) if !error.is_permanent() => steps.store_carried(),
+        _ => {}
     }
 }
 

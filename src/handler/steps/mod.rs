@@ -5,6 +5,7 @@
 
 mod admission;
 pub(crate) mod attempts;
+mod carried;
 pub(crate) mod children;
 mod commits;
 mod ending;
@@ -44,6 +45,7 @@ use crate::text::{self, Json};
 
 use admission::Admission;
 pub(crate) use admission::Running;
+use carried::Carried;
 use commits::Commits;
 use ending::Ending;
 use names::Names;
@@ -73,6 +75,7 @@ pub(crate) struct State {
     reading: Reading,
     names: Names,
     visits: Visits,
+    carried: Carried,
     /// This run has checked whether a stored place is still ahead of it.
     has_looked_ahead: bool,
     /// This run has stored a step, and that is committed.

@@ -36,6 +36,8 @@ pub(crate) enum Part {
     },
     /// A run has stored a step or paused before it came to this stored place.
     Ahead,
+    /// The carry may let later runs skip these places.
+    Carried(Vec<String>),
     /// This place is in the work of the step with that name.
     Within(String),
     /// A run has failed because it could not decode this signal.
@@ -57,6 +59,7 @@ impl Part {
             Self::Due => format!("{of} (due, run {run})"),
             Self::Took { .. } => format!("{of} (taken)"),
             Self::Ahead => format!("{of} (ahead)"),
+            Self::Carried(_) => format!("{of} (carried)"),
             Self::Within(_) => format!("{of} (nested)"),
             Self::Unreadable => format!("{of} (unreadable)"),
             Self::Changed(_) => marker_note(of),
@@ -79,6 +82,7 @@ impl Part {
             Self::Due => tagged("due", true),
             Self::Took { nth, is_late } => tagged("took", (nth, is_late)),
             Self::Ahead => tagged("ahead", true),
+            Self::Carried(places) => tagged("carried", places),
             Self::Within(outer) => tagged("within", outer),
             Self::Unreadable => tagged("unreadable", true),
             Self::Changed(answer) => tagged("changed", answer),
@@ -106,6 +110,7 @@ impl Part {
             "due" => Some(Self::Due),
             "took" => serde_json::from_str(value).ok().map(|(nth, is_late)| Self::Took { nth, is_late }),
             "ahead" => Some(Self::Ahead),
+            "carried" => serde_json::from_str(value).ok().map(Self::Carried),
             "within" => serde_json::from_str(value).ok().map(Self::Within),
             "unreadable" => Some(Self::Unreadable),
             "changed" => serde_json::from_str(value).ok().map(Self::Changed),

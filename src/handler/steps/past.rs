@@ -176,6 +176,7 @@ impl Past {
             // Workers of schema 37 take a marker for a place.
             Part::Ahead if is_marker(&step) => {}
             Part::Ahead => _ = self.places.add_ahead(step),
+            Part::Carried(places) => self.places.add_carried(places),
             Part::Within(outer) => self.places.add_nested(step, outer),
             Part::Unreadable => self.signals.mark_unreadable(step),
             Part::Changed(answer) => _ = self.markers.insert(step, answer),

@@ -20,6 +20,8 @@ pub(super) struct StoredPlaces {
     entries: Vec<Place>,
     /// The places that an earlier run had not come to when it stored a step or paused.
     ahead: BTreeSet<String>,
+    /// The places that the carry may let a run skip. `carried.rs` says which.
+    carried: BTreeSet<String>,
     /// For each nested place, the step in whose work it is.
     outer_steps: BTreeMap<String, String>,
 }
@@ -47,6 +49,14 @@ impl StoredPlaces {
     /// Returns false if it was known to be ahead.
     pub(super) fn add_ahead(&mut self, name: String) -> bool {
         self.ahead.insert(name)
+    }
+
+    pub(super) fn add_carried(&mut self, names: Vec<String>) {
+        self.carried.extend(names);
+    }
+
+    pub(super) fn is_carried(&self, name: &str) -> bool {
+        self.carried.contains(name) || self.around(name).any(|step| self.carried.contains(step))
     }
 
     pub(super) fn add_nested(&mut self, name: String, outer: String) {

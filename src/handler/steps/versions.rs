@@ -38,9 +38,10 @@ impl State {
 
 impl Step {
     /// True if an earlier run has stored a step or a wait beyond the point where this one is now.
-    pub(crate) fn was_passed(&self) -> bool {
+    pub(crate) fn was_passed(&self, may_have_skipped: bool) -> bool {
         let state = self.steps.state();
-        state.past.places.has_any_beyond(|place| state.has_reached(place))
+        let places = &state.past.places;
+        places.has_any_beyond(|place| state.has_reached(place) || may_have_skipped && places.is_carried(place))
     }
 
     /// True if such a place was stored after the entry with this number.
@@ -69,7 +70,9 @@ impl Step {
     pub(crate) fn visit(&self, name: &str) {
         let outer = self.steps.step_at_work();
         let mut state = self.steps.state();
-        state.visits.insert(name.to_owned());
+        if state.visits.insert(name.to_owned()) {
+            state.carried.visit(name);
+        }
         let outer = outer.filter(|_| state.past.places.around(name).next().is_none());
         drop(state);
         if let Some(Ok(entry)) = outer.map(|outer| self.part(name, Part::Within(outer.to_string()))) {

@@ -65,6 +65,8 @@ enum Act {
     Count,
     /// Two steps for each of so many pages, from the carry on. The job pauses for a day between two pages.
     Pages(u32),
+    /// A step that the carry skips from then on. The run then pauses, or fails with `true`.
+    Prepare(bool),
     /// Notes the answer of `changed`.
     Marker,
     /// A step whose result fills more than half a page of the journal.
@@ -185,6 +187,12 @@ impl venturi::blocking::Handler<&'static Notes> for Plan {
                         return Ok(Outcome::pause_in(DAY));
                     }
                 }
+                Act::Prepare(_) if *context.carry() > 0 => {}
+                Act::Prepare(fails) => {
+                    context.step("prepare", || Ok(()))?;
+                    *context.carry_mut() += 1;
+                    return if *fails { Err("it fails".into()) } else { Ok(Outcome::pause_in(DAY)) };
+                }
                 Act::Marker => _ = notes.note(format!("changed: {}", context.changed("marker")?)),
                 Bulky(name) => _ = context.step(name, || Ok((notes.note(name), "x".repeat(600_000))))?,
                 Large => _ = context.step("large", || Ok("x".repeat(2_000_000)))?,
@@ -236,6 +244,12 @@ impl venturi::r#async::Handler<&'static Notes> for Plan {
                     if page + 1 < *pages {
                         return Ok(Outcome::pause_in(DAY));
                     }
+                }
+                Act::Prepare(_) if *context.carry() > 0 => {}
+                Act::Prepare(fails) => {
+                    context.step("prepare", async || Ok(())).await?;
+                    *context.carry_mut() += 1;
+                    return if *fails { Err("it fails".into()) } else { Ok(Outcome::pause_in(DAY)) };
                 }
                 Act::Marker => _ = notes.note(format!("changed: {}", context.changed("marker").await?)),
                 Bulky(name) => _ = context.step(name, async || Ok((notes.note(name), "x".repeat(600_000)))).await?,

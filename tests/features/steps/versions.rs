@@ -119,6 +119,9 @@ fn a_marker_is_true_behind_the_rounds_that_a_carry_skips() {
     use Act::{Marker, Pages};
     both(|place| {
         assert!(answer_after(place, &[], 0, &[Pages(3), Marker]));
+        for fails in [false, true] {
+            assert!(answer_after(place, &[], 0, &[Act::Prepare(fails), Marker]));
+        }
         assert!(answer_after(place, &[], 0, &[Pages(3), Sleep("nap".into()), Marker]));
         assert!(answer_after(place, &[Pages(3)], 1, &[Pages(3), Marker]));
     });
