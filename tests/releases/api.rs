@@ -27,6 +27,7 @@ frozen! {
     10: schema_10 = "schema_10/api.rs",
     31: schema_31 = "schema_31/api.rs",
     37: schema_37 = "schema_37/api.rs",
+    42: schema_42 = "schema_42/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

@@ -13,6 +13,7 @@ use venturi::{
     blocking,
 };
 
+use super::chains::{Auction, Subscription};
 use super::chats::Chat;
 use super::cooling::Poll;
 use super::frozen::{Frozen, file, recorded, releases};
@@ -156,10 +157,12 @@ fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
             let worker = worker.register_blocking::<Order>().register_blocking::<Booking>().register_blocking::<Chat>();
             let worker =
                 worker.register_blocking::<Refund>().register_blocking::<Apology>().register_blocking::<Poll>();
+            let worker = worker.register_blocking::<Subscription>().register_blocking::<Auction>();
             block_on(worker.database(database).build().expect("a worker").drain())
         } else {
             let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
             let worker = worker.register::<Refund>().register::<Apology>().register::<Poll>().register::<Chat>();
+            let worker = worker.register::<Subscription>().register::<Auction>();
             worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
         }
     };
@@ -203,6 +206,10 @@ fn each_job_is_finished_once_and_none_early() {
             assert_eq!(push("three", "3").expect("an answer"), SignalOutcome::Sent);
             ready.extend(["in the outbox: 0 bytes, carry 0", "echo two", "echo three"]);
         }
+        if version >= 42 {
+            push_old_and_new_signals(&producer);
+            ready.extend(["month 4 has payment 4", "month 5 is billed", "month 5 has payment 5"]);
+        }
         assert_effects(work(&frozen, is_async), version, &ready, &["booking 2.0", "booking 2.1"]);
         if version >= 37 {
             assert_the_chat_has_all_its_output(&producer);
@@ -220,6 +227,7 @@ fn each_job_is_finished_once_and_none_early() {
             "retried: 0 bytes, carry 3",
         ];
         due.extend((version >= 31).then_some("poll"));
+        due.extend((version >= 42).then_some("auction: [1]"));
         let woken = [
             "booking 1.1",
             "booking 1.2",
@@ -250,6 +258,17 @@ fn each_job_is_finished_once_and_none_early() {
         assert_eq!(Vec::from_iter(rest), ["(cancelled,cancelled)", "(cancelling,cancelled)"]);
         operator.cleanup(Cleanup::new().completed(HOUR)).expect("old jobs are deleted");
     }
+}
+
+/// The IDs of earlier jobs of a chain are remembered, also those of the deleted one. A closed series stays closed.
+fn push_old_and_new_signals(queue: &Queue) {
+    use SignalOutcome::{AlreadyFinished, NotNeeded, Sent};
+    let push =
+        |to: Recipient, name, id: u32| queue.push_signal(to, name, &id, Some(&id.to_string())).expect("an answer");
+    let payments = [1, 2, 3, 4, 5].map(|id| push(Recipient::key::<Subscription>("plan"), "paid", id));
+    assert_eq!(payments, [NotNeeded, NotNeeded, NotNeeded, Sent, Sent]);
+    let bids = [1, 2].map(|id| push(Recipient::key::<Auction>("lot"), "bid", id));
+    assert_eq!(bids, [NotNeeded, AlreadyFinished]);
 }
 
 fn assert_the_chat_has_all_its_output(queue: &Queue) {

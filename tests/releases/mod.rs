@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_methods, reason = "a test has threads, and waits")]
 
 mod api;
+mod chains;
 mod chats;
 mod cooling;
 mod databases;

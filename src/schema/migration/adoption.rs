@@ -12,7 +12,7 @@ use super::{MIGRATIONS, latest, record};
 /// The version and the [`fingerprint`] of each release that can be adopted and then upgraded. A test computes them from the
 /// records of the releases. Schema 4 is not among them, because its steps are not in [`MIGRATIONS`].
 pub(crate) const RELEASES: &[(i32, u64)] =
-    &[(10, 18098999081781249011), (31, 16832104937877167122), (37, 14867261550925182642)];
+    &[(10, 18098999081781249011), (31, 16832104937877167122), (37, 14867261550925182642), (42, 3319607257742622474)];
 
 /// The version of a schema that has none recorded. 0 means that it has no tables.
 ///

@@ -1,5 +1,6 @@
 //! Fills a database. `scripts/release/freeze-release` builds it as an example of the release.
 
+mod chains;
 mod chats;
 mod cooling;
 mod policies;
@@ -8,10 +9,12 @@ mod workflows;
 
 use std::sync::mpsc::channel;
 use std::thread;
+use std::time::Duration;
 
+use chains::{Auction, Subscription};
 use tasks::{Chore, HOUR, Hand, Held, chore};
 use venturi::blocking::{Queue, Worker, migrate};
-use venturi::{Backoff, CancellationToken, Database, Priority, Submit};
+use venturi::{Backoff, CancellationToken, Cleanup, Database, Priority, Recipient, Submit};
 use workflows::{Booking, Order};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -48,6 +51,19 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     queue.push_signal(chat, "message", &"one", Some("1"))?;
     worker().register::<chats::Chat>().build()?.drain()?;
     queue.push_signal(chat, "message", &"two", Some("2"))?;
+
+    queue.enqueue(Submit::new(Subscription { customer: 7, month: 1 }).once_until_ended("plan"))?;
+    for month in 1..=3 {
+        queue.push_signal(Recipient::key::<Subscription>("plan"), "paid", &month, Some(&month.to_string()))?;
+        worker().register::<Subscription>().build()?.drain()?;
+        if month == 1 {
+            assert_eq!(queue.cleanup(Cleanup::new().kind("subscription").completed(Duration::ZERO))?.total(), 1);
+        }
+    }
+
+    let auction = queue.enqueue(Submit::new(Auction).once_until_ended("lot"))?.id;
+    queue.push_signal(auction, "bid", &1, Some("1"))?;
+    worker().register::<Auction>().build()?.drain()?;
 
     // The process ends while these two fill the worker's slots.
     queue.enqueue(chore("claimed", 1_200))?;

@@ -1,8 +1,10 @@
 //! One side of an upgrade. It is built with an earlier venturi and with this one, so it uses only calls that both have.
 //!
 //! The commands are `migrate`, `enqueue FROM TO` with numbers of jobs, and `work FRONT NAME`, which ends on SIGTERM.
-//! Each job leaves a row in the table `effect`. `trips.rs` has the commands for workflows.
+//! Each job leaves a row in the table `effect`. `trips.rs` has the commands for workflows, and `chain.rs` those for a chain.
 
+#[cfg(feature = "chains")]
+mod chain;
 #[cfg(feature = "workflows")]
 mod trips;
 
@@ -78,6 +80,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
         #[cfg(feature = "workflows")]
         ["trips", ref command @ ..] => trips::run(command, &dsn)?,
+        #[cfg(feature = "chains")]
+        ["chain", ref command @ ..] => chain::run(command, &dsn)?,
         _ => return Err("migrate, enqueue FROM TO, or work FRONT NAME".into()),
     }
     Ok(())
