@@ -23,11 +23,9 @@ groups:
           summary: A job of {{ $labels.kind }} has been due for over six hours.
 
       # An empty queue needs no worker, nor do jobs in a cooldown or a stopped lane. So this stays quiet in a fleet that scales to zero.
+      # The gauge includes due schedules and signalled workflows, which have no ready job until a worker runs.
       - alert: VenturiNoWorkers
-        expr: |
-          sum by (schema) (venturi_jobs{status=~"ready|claimed"} unless ignoring (status) venturi_kind_paused == 1) > 0
-          unless on (schema) venturi_workers > 0
-          unless on (schema) venturi_has_runnable_jobs == 0
+        expr: max by (schema) (venturi_has_runnable_jobs) == 1 unless on (schema) venturi_workers > 0
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -128,6 +128,22 @@ BEGIN
 END
 $venturi_has_wakes$;
 
+-- True if a schedule waits for a worker, which stores its job or calculates its first time.
+-- It has the privileges of its owner, because producers watch the queue, and have none on `schedule`.
+CREATE OR REPLACE FUNCTION {schema}.has_due_schedules() RETURNS boolean
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $venturi_has_due_schedules$
+BEGIN
+  RETURN EXISTS (
+    SELECT FROM schedule s
+    WHERE num_nonnulls(s.paused_at) = 0
+      AND coalesce(s.resume_at, s.next_at, '-infinity') <= statement_timestamp());
+END
+$venturi_has_due_schedules$;
+
 -- True if these kinds need a worker although none of their jobs can start. NULL means all kinds.
 -- Recent runs count, because short jobs come and go between two polls of an autoscaler.
 CREATE OR REPLACE FUNCTION {schema}.needs_a_worker(kinds text[], horizon timestamptz) RETURNS boolean

@@ -15,7 +15,7 @@ pub struct Stats {
     pub at: SystemTime,
     /// The numbers of each kind. A kind is missing when all its numbers are zero and it is not paused.
     pub kinds: BTreeMap<String, KindStats>,
-    /// Whether a job runs or could start now. Only a watched queue asks that.
+    /// Whether a job runs or could start now, also that of a due schedule or a wake. Only a watched queue asks that.
     #[serde(skip)]
     pub(crate) has_runnable_jobs: Option<bool>,
 }

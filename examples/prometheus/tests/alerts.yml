@@ -42,12 +42,13 @@ tests:
     interval: 1m
     input_series:
       - { series: 'venturi_jobs{kind="mail",status="ready"}', values: 3+0x20 }
+      - { series: 'venturi_has_runnable_jobs', values: 1+0x20 }
       - { series: 'venturi_workers', values: 1+0x20 }
       - { series: 'venturi_jobs{kind="mail",status="ready",schema="north"}', values: 3+0x20 }
       - { series: 'venturi_workers{schema="north"}', values: 1+0x6 stale }
-      - { series: 'venturi_jobs{kind="mail",status="ready",schema="empty"}', values: 0+0x20 }
+      - { series: 'venturi_has_runnable_jobs{schema="empty"}', values: 0+0x20 }
       - { series: 'venturi_jobs{kind="mail",status="ready",schema="paused"}', values: 3+0x20 }
-      - { series: 'venturi_kind_paused{kind="mail",schema="paused"}', values: 1+0x20 }
+      - { series: 'venturi_has_runnable_jobs{schema="paused"}', values: 0+0x20 }
       - { series: 'venturi_has_runnable_jobs{schema="north"}', values: 1+0x20 }
       - { series: 'venturi_jobs{kind="mail",status="ready",schema="cooling"}', values: 3+0x20 }
       - { series: 'venturi_has_runnable_jobs{schema="cooling"}', values: 0+0x20 }
@@ -57,6 +58,23 @@ tests:
         eval_time: 15m
         exp_alerts:
           - exp_labels: { severity: critical, schema: north }
+            exp_annotations: { summary: "Jobs are waiting, and no worker is running." }
+
+  - name: An overdue schedule or a signalled workflow misses its workers without a ready job
+    interval: 1m
+    input_series:
+      - { series: 'venturi_has_runnable_jobs{schema="schedule",instance="a"}', values: 1+0x20 }
+      - { series: 'venturi_has_runnable_jobs{schema="schedule",instance="b"}', values: 1+0x20 }
+      - { series: 'venturi_jobs{kind="order",status="ready",schema="signal"}', values: 0+0x20 }
+      - { series: 'venturi_has_runnable_jobs{schema="signal"}', values: 1+0x20 }
+    alert_rule_test:
+      - { alertname: VenturiNoWorkers, eval_time: 4m, exp_alerts: [] }
+      - alertname: VenturiNoWorkers
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, schema: schedule }
+            exp_annotations: { summary: "Jobs are waiting, and no worker is running." }
+          - exp_labels: { severity: critical, schema: signal }
             exp_annotations: { summary: "Jobs are waiting, and no worker is running." }
 
   - name: The first death fires, and old deaths do not

@@ -61,7 +61,11 @@ const GAUGES: &[(&str, Unit, &str)] = &[
         "Time for which the oldest job has been due that no pause, limit or cooldown holds back.",
     ),
     (PAUSED, Unit::Count, "1 if the kind is paused, and otherwise 0."),
-    (RUNNABLE, Unit::Count, "1 if a job runs or could start now, and otherwise 0."),
+    (
+        RUNNABLE,
+        Unit::Count,
+        "1 if a job runs or could start now, or a schedule or a workflow waits for a worker, and otherwise 0.",
+    ),
     (COUNTED_AT, Unit::Seconds, "When the jobs in the database were last counted, as a Unix time."),
 ];
 

@@ -148,6 +148,7 @@ fn a_signal_from_sql_asks_for_a_worker() {
     let id = db.enqueue(vec![NewJob { delay: 7_200.0, ..job("a") }])[0];
     assert_eq!(demand(&mut db, ""), 0);
     db.rows(&format!("SELECT {{schema}}.signal({id}, 'approved', 'true')"));
+    assert_eq!(db.ask(WatchJobs).has_runnable_jobs, Some(true));
     assert_only_a_needs_a_worker(&mut db);
 }
 
@@ -161,6 +162,20 @@ fn a_schedule_asks_for_a_worker_if_it_is_new_or_due_soon() {
     assert_eq!(demand(&mut db, "ahead => 7200"), 1);
     db.run("UPDATE {schema}.schedule SET paused_at = now()");
     assert_eq!(demand(&mut db, "ahead => 7200"), 0);
+}
+
+#[test]
+fn a_watched_queue_reports_a_schedule_that_is_due_and_not_paused() {
+    let mut db = Db::new();
+    db.run("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('s', 'a', '0 7 * * *')");
+    for (change, is_due) in [
+        ("next_at = now() + '1 day'", false),
+        ("next_at = now() - interval '1 day'", true),
+        ("paused_at = now()", false),
+    ] {
+        db.run(&format!("UPDATE {{schema}}.schedule SET {change}"));
+        assert_eq!(db.ask(WatchJobs).has_runnable_jobs, Some(is_due), "{change}");
+    }
 }
 
 /// The recent times lie in the future, so that a slow machine can't outlast them.

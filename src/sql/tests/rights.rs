@@ -63,6 +63,8 @@ fn produce(db: &mut Db) -> i64 {
 
 fn control(db: &mut Db, id: i64) {
     db.ask(WatchJobs);
+    // That statement does not come to these while a job is ready.
+    db.rows("SELECT {schema}.has_wakes(NULL), {schema}.has_due_schedules()");
     assert!(db.ask(UseToken("t".into())));
     let found = db.ask(find(JobFilter::new(), &JobStatus::ALL));
     assert!(!found.jobs.is_empty());
