@@ -104,6 +104,7 @@
 mod connection;
 #[cfg(feature = "driver")]
 mod driver;
+mod duration;
 mod error;
 mod events;
 mod handler;
@@ -176,6 +177,8 @@ pub mod session {
 
 pub use connection::database::Database;
 pub use connection::password::Login;
+#[doc(hidden)]
+pub use duration::parse_duration;
 pub use error::{Error, ErrorKind};
 #[cfg(feature = "async")]
 #[doc(hidden)]

@@ -5,8 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use jiff::SignedDuration;
 use jiff::civil::{self, Time};
 use jiff::fmt::temporal::Pieces;
-
-use crate::failure::remark;
+pub(crate) use venturi::parse_duration as duration;
 
 const FORMS: &str = "write it as 2030-01-31T12:00:00Z, as \"2030-01-31 14:00+02\" or as 2030-01-31";
 
@@ -24,19 +23,6 @@ pub(crate) fn instant(text: &str) -> Result<SystemTime, String> {
     let since = local.duration_since(civil::date(1970, 1, 1).into()) - offset;
     let at = if since.is_negative() { SystemTime::checked_sub } else { SystemTime::checked_add };
     at(&UNIX_EPOCH, since.unsigned_abs()).ok_or_else(|| "it is too far away".to_owned())
-}
-
-/// Units may be in capitals. But `M` means months, not minutes, so it gets a warning.
-pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    let has_months = text.split(|letter: char| !letter.is_alphabetic()).any(|unit| unit == "M");
-    let parse = |text: &str| humantime::parse_duration(text).map_err(|error| error.to_string());
-    if !has_months {
-        return parse(&text.to_lowercase());
-    }
-    let time = parse(text).map_err(|error| format!("{error}; write m for minutes, or months"))?;
-    let days = time.as_secs() / 86_400;
-    remark(&format!("warning: M means months, so {text} is {days} days; write m for minutes"));
-    Ok(time)
 }
 
 /// Refuses intervals that would keep the server busy.
@@ -85,12 +71,5 @@ mod tests {
         assert_eq!(before("1600-02-29T00:00:00Z"), 11_670_998_400);
         assert_eq!(before("0000-01-01T00:00:00Z"), 62_167_219_200);
         assert_eq!(instant("9999-12-31T23:59:59Z"), Ok(UNIX_EPOCH + Duration::from_secs(253_402_300_799)));
-    }
-
-    #[test]
-    fn units_may_be_in_capitals() {
-        assert_eq!(duration("1D 2H 3Min 4S"), Ok(Duration::from_secs(93_784)));
-        assert_eq!(duration("1M"), Ok(Duration::from_secs(2_630_016)));
-        assert!(duration("1H30M").unwrap_err().contains("write m for minutes"));
     }
 }

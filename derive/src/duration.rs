@@ -1,5 +1,8 @@
 //! Durations as text, such as `30s` or `1h30m`.
 
+#[expect(unreachable_pub, reason = "it is a copy of a file whose function the library exports")]
+mod parser;
+
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 use syn::{LitStr, Result};
@@ -27,15 +30,7 @@ pub(crate) fn value(name: &str, text: &LitStr) -> Result<TokenStream> {
     Ok(quote!(::core::time::Duration::from_millis(#milliseconds)))
 }
 
-/// Reads what the CLI reads, apart from the unit `M`. That means months, and a macro can't warn of it as the CLI does.
 pub(crate) fn milliseconds(text: &LitStr) -> Result<u64> {
-    let words = text.value();
-    if words.split(|letter: char| !letter.is_alphabetic()).any(|unit| unit == "M") {
-        return Err(syn::Error::new_spanned(text, "M is ambiguous; write m for minutes, or months"));
-    }
-    match humantime::parse_duration(&words.to_lowercase()) {
-        Ok(duration) => Ok(u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)),
-        Err(humantime::DurationError::NumberOverflow) => Ok(u64::MAX),
-        Err(_) => Err(syn::Error::new_spanned(text, "this is not a duration; write one such as \"30s\" or \"1h30m\"")),
-    }
+    let duration = parser::parse_duration(&text.value()).map_err(|problem| syn::Error::new_spanned(text, problem))?;
+    Ok(u64::try_from(duration.as_millis()).unwrap_or(u64::MAX))
 }

@@ -33,9 +33,14 @@ fn each_mistake_is_marked_and_explained() {
         ("#[task(kind = \"a\", timeout = \"soon\")] struct A;", "\"soon\"", "such as \"30s\""),
         ("#[task(kind = \"a\", timeout = \"30\")] struct A;", "\"30\"", "such as \"30s\""),
         (r#"#[task(kind = "a", timeout = "5M")] struct A;"#, r#""5M""#, "m for minutes"),
+        (
+            r#"#[task(kind = "a", lease = "18446744073709551615s 1000ms")] struct A;"#,
+            r#""18446744073709551615s 1000ms""#,
+            "too large",
+        ),
         ("#[task(kind = \"a\", timeout = \"0s\")] struct A;", "\"0s\"", "at least 1 ms"),
         ("#[task(kind = \"a\", lease = \"999ms\")] struct A;", "\"999ms\"", "at least 1000 ms"),
-        ("#[task(kind = \"a\", lease = \"999999999999999999d\")] struct A;", "\"999999999999999999d\"", "365 days"),
+        ("#[task(kind = \"a\", lease = \"366d\")] struct A;", "\"366d\"", "365 days"),
         ("#[task(kind = \"a\", formerly = [\"b\", \"\"])] struct A;", "\"\"", "is empty"),
         ("#[task(kind = \"a\", formerly = \"b\")] struct A;", "\"b\"", "expected square brackets"),
     ] {

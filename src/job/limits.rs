@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
+use crate::duration::parse_duration;
 use crate::error::{Error, ErrorKind};
 
 /// The longest period of a rate.
@@ -60,7 +61,7 @@ pub(crate) enum RateOf {
 
 /// How many jobs may start in a period.
 ///
-/// As text it is `100/1m`, or `100/1m burst 10`. The units are `ms`, `s`, `m`, `h` and `d`.
+/// As text it is `100/1m`, or `100/1m burst 10`. The period is a duration such as `500ms`, `1h30m` or `7d`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rate {
@@ -224,24 +225,26 @@ impl Rate {
     }
 }
 
-/// The units of a period, the longest first, in milliseconds.
+/// The units in which a period is shown, the longest first, in milliseconds.
 const UNITS: [(&str, u64); 5] = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1)];
 
 impl FromStr for Rate {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
-        let read = || {
-            let (rate, burst) = text.split_once(" burst ").unwrap_or((text, "1"));
-            let (starts, period) = rate.split_once('/')?;
-            let unit = period.trim_start_matches(|letter: char| letter.is_ascii_digit());
-            let (_, length) = UNITS.iter().find(|(name, _)| *name == unit)?;
-            let period: u64 = period.strip_suffix(unit)?.parse().ok()?;
-            let period = Duration::from_millis(period.saturating_mul(*length));
-            Some(Self { starts: starts.parse().ok()?, period, burst: burst.parse().ok()? })
+        let wrong = |problem: &str| {
+            let advice = "write one like 100/1m or \"100/1m burst 10\"";
+            Error::new(ErrorKind::Config, format!("{text:?} is no rate ({problem}); {advice}"))
         };
-        let advice = || format!("{text:?} is no rate; write one like 100/1m or \"100/1m burst 10\"");
-        read().ok_or_else(|| Error::new(ErrorKind::Config, advice()))
+        let number = |digits: &str| digits.parse().map_err(|_| wrong(&format!("{digits:?} is no number of jobs")));
+        let (rate, burst) = text.split_once(" burst ").unwrap_or((text, "1"));
+        let (starts, period) = rate.split_once('/').ok_or_else(|| wrong("it has no period"))?;
+        let period = parse_duration(period).map_err(|problem| wrong(&problem))?;
+        // A form shows the rate as text, and has to get the same one back.
+        if period.subsec_nanos() % 1_000_000 != 0 {
+            return Err(wrong("its period has a fraction of a millisecond"));
+        }
+        Ok(Self { starts: number(starts)?, period, burst: number(burst)? })
     }
 }
 
@@ -339,10 +342,19 @@ mod tests {
             assert_eq!(text.parse::<Rate>().unwrap().to_string(), text);
         }
         assert_eq!("100/60s".parse::<Rate>().unwrap(), Rate { starts: 100, period: MINUTE, burst: 1 });
-        for text in ["", "100", "100/", "100/m", "/1m", "-1/1m", "100/1y", "100/1m burst", "100/1m burst x", "100 / 1m"]
+        for text in
+            ["", "100", "100/", "100/m", "/1m", "-1/1m", "100/1us", "100/1m burst", "100/1m burst x", "100 / 1m"]
         {
             assert!(text.parse::<Rate>().unwrap_err().to_string().contains("100/1m burst 10"), "{text}");
         }
+    }
+
+    #[test]
+    fn the_period_of_a_rate_is_any_duration() {
+        for text in ["100/1h30m", "100/1H 30min", "100/90 minutes burst 1"] {
+            assert_eq!(text.parse::<Rate>().unwrap().to_string(), "100/90m");
+        }
+        assert!("100/1M".parse::<Rate>().unwrap_err().to_string().contains("m for minutes"));
     }
 
     #[test]

@@ -25,7 +25,7 @@ const FOLDERS: [&str; 12] = [
 ];
 
 /// The single files below all folders.
-const TOOLS: [&str; 7] = ["error", "limits", "manual", "panic_boundary", "sync", "text", "time"];
+const TOOLS: [&str; 8] = ["duration", "error", "limits", "manual", "panic_boundary", "sync", "text", "time"];
 
 /// Imports that point up, each for a reason: who imports, and what.
 const UPWARDS: &[(&str, &str)] = &[
@@ -253,6 +253,12 @@ fn a_folder_imports_only_from_those_below_it() {
     }
     let known = UPWARDS.iter().map(|(file, path)| ((*file).to_owned(), (*path).to_owned())).collect();
     assert_eq!(found, known, "left: what there is; right: what `UPWARDS` allows");
+}
+
+#[test]
+fn the_macro_has_the_librarys_parser_of_durations() {
+    let (original, copy) = ("src/duration.rs", "derive/src/duration/parser.rs");
+    assert!(text(original) == text(copy), "copy {original} to {copy}");
 }
 
 #[test]

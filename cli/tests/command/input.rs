@@ -36,8 +36,15 @@ fn files_times_and_filters_mean_what_they_say() {
         assert!(refused.code == 2 && refused.err.contains(says), "{}", refused.err);
     }
     fs::remove_file(file).unwrap();
-    let months = place.venturi(&["enqueue", "mail", "--delay", "5M"]);
-    assert!(months.code == 0 && months.err.contains("5M is 152 days"), "{}", months.err);
+}
+
+#[test]
+fn a_duration_that_is_ambiguous_or_too_long_is_refused() {
+    let place = Place::new("durations");
+    for (delay, says) in [("18446744073709551615s 1000ms", "too large"), ("5M", "m for minutes")] {
+        let refused = place.venturi(&["enqueue", "mail", "--delay", delay]);
+        assert!(refused.code == 2 && refused.err.contains(says), "{}", refused.err);
+    }
 }
 
 #[test]
