@@ -105,6 +105,7 @@ struct ErrorParts {
     source: Option<Source>,
     partial: Option<Partial>,
     job: Option<JobId>,
+    has_met_lock: bool,
 }
 
 /// The progress of a call that failed while it enqueued many jobs.
@@ -131,12 +132,35 @@ enum Source {
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { inner: Box::new(ErrorParts { kind, message: message.into(), source: None, partial: None, job: None }) }
+        Self {
+            inner: Box::new(ErrorParts {
+                kind,
+                message: message.into(),
+                source: None,
+                partial: None,
+                job: None,
+                has_met_lock: false,
+            }),
+        }
     }
 
     /// The error for something that can't happen.
     pub(crate) fn defect(what: &str) -> Self {
         Self::new(ErrorKind::Internal, format!("{what}; this is a defect in venturi, please report it"))
+    }
+
+    /// The error of a call that has waited for a lock until its timeout.
+    pub(crate) fn locked(message: String) -> Self {
+        let mut error = Self::new(ErrorKind::Unavailable, message);
+        error.inner.has_met_lock = true;
+        error
+    }
+
+    /// Only for `venturi-web`. True if the server responds, but another transaction has held a lock or a key for too long.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_met_lock(&self) -> bool {
+        self.inner.has_met_lock || self.kind() == ErrorKind::Contended
     }
 
     /// True if the call may have taken effect in spite of this error.

@@ -285,7 +285,7 @@ pub(crate) enum Jobs {
     Retry(Target),
     /// Cancels a job, or with --all every job that fits.
     Cancel(Target),
-    /// Sends a signal to a job, whose handler waits for it with `signal`.
+    /// Sends a signal to a job, whose handler waits for it with `next_signal` or `signal`.
     Signal {
         /// The job ID.
         id: i64,
@@ -360,7 +360,8 @@ pub(crate) struct Following {
 
 #[derive(Debug, Args)]
 pub(crate) struct Series {
-    /// Add it to a series, of which the job gets each signal once. Without this, only the first one of a name counts.
+    /// Add it to a series, of which the job gets each signal once. That is the default while the job waits with
+    /// `next_signal`. Otherwise only the first signal of a name counts.
     #[arg(long)]
     pub(crate) push: bool,
     /// Your own ID of a pushed signal. A second one with the same ID is not stored.

@@ -31,24 +31,33 @@ pub(crate) struct Signal<'a> {
 }
 
 impl Signal<'_> {
-    fn send(&self, queue: &Queue, to: Recipient) -> Result<SignalOutcome, Failure> {
+    fn send(&self, queue: &Queue, to: Recipient, job: Option<JobInfo>) -> Result<SignalOutcome, Failure> {
         let value = value_of(self.value)?;
-        if self.series.push {
+        if self.series.push || job.is_some_and(|job| job.awaits_series(self.name)) {
             Ok(queue.push_signal(to, self.name, &value, self.series.signal_id.as_deref())?)
         } else {
             Ok(queue.signal_to(to, self.name, &value)?)
         }
     }
+
+    /// The words for a signal that is not needed. That is a failure, unless an ID has asked for it, or JSON names the outcome.
+    fn not_needed(&self, json: bool) -> Result<&'static str, Failure> {
+        if json || self.series.signal_id.is_some() {
+            return Ok(NOT_NEEDED);
+        }
+        Err(Failure::Failed(format!("{NOT_NEEDED}; for a further one of a series, add --push")))
+    }
 }
 
 pub(crate) fn signal(queue: &Queue, id: i64, signal: &Signal<'_>, json: bool) -> Result<Answer, Failure> {
-    match signal.send(queue, JobId::from(id).into())? {
+    // A job whose row can't be read still takes signals.
+    let job = || queue.job(JobId::from(id)).ok().flatten();
+    match signal.send(queue, JobId::from(id).into(), job())? {
         SignalOutcome::Sent => {
-            let job = queue.job(JobId::from(id)).ok().flatten();
-            let but = job.and_then(|job| hint(&job, signal.name));
+            let but = job().and_then(|job| hint(&job, signal.name));
             became(id, "sent", &format!("sent{}", but.unwrap_or_default()), json)
         }
-        SignalOutcome::NotNeeded => became(id, "not_needed", NOT_NEEDED, json),
+        SignalOutcome::NotNeeded => became(id, "not_needed", signal.not_needed(json)?, json),
         SignalOutcome::AlreadyFinished => Err(Failure::Failed(format!("job {id} {TAKES_NONE}"))),
         _ => Err(no_such(id)),
     }
@@ -73,9 +82,10 @@ pub(crate) fn signal_key(
     json: bool,
 ) -> Result<Answer, Failure> {
     let job = format!("job of the kind {kind:?} with the once key {key:?}");
-    let (outcome, said) = match signal.send(queue, Recipient::raw_key(kind, key))? {
+    let found = queue.job_by_raw_key(kind, key).ok().flatten();
+    let (outcome, said) = match signal.send(queue, Recipient::raw_key(kind, key), found)? {
         SignalOutcome::Sent => ("sent", "sent"),
-        SignalOutcome::NotNeeded => ("not_needed", NOT_NEEDED),
+        SignalOutcome::NotNeeded => ("not_needed", signal.not_needed(json)?),
         SignalOutcome::AlreadyFinished => return Err(Failure::Failed(format!("the {job} {TAKES_NONE}"))),
         _ => return Err(Failure::Failed(format!("there is no {job}"))),
     };

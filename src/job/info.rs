@@ -320,6 +320,16 @@ impl JobInfo {
         self.waits.iter().map(|wait| (WaitsFor::of(wait.cause), &*wait.name))
     }
 
+    /// Only for the CLI and the dashboard. True if it waits for the next signal of this series, so that they should push it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn awaits_series(&self, name: &str) -> bool {
+        let events = || self.waits.iter().filter(|wait| wait.part_of.is_some() && wait.cause != Cause::Timeout);
+        let is_next_signal = |wait: &Wait| events().filter(|other| other.part_of == wait.part_of).count() == 1;
+        // The first signal for any other `first_of` stays plain, because only then can a later `signal` read it again.
+        events().any(|wait| wait.cause == Cause::Signal && wait.name == name && (wait.nth > 1 || is_next_signal(wait)))
+    }
+
     /// [`due_at`](Self::due_at), to show it to a person. `None` means that it has paused without a known end, as for children.
     #[must_use]
     pub fn due_time(&self) -> Option<SystemTime> {

@@ -52,7 +52,7 @@ impl QueueEngine {
     pub(super) fn retry_blocked(&mut self, now: Instant) {
         while let Some(call) = self.blocked.pop_late(now) {
             let why = "another session holds the job's row or another lock in a transaction, and nothing was changed; try again later";
-            self.answer(call.id, Err(Error::new(ErrorKind::Unavailable, format!("{}: {why}", call.request.doing()))));
+            self.answer(call.id, Err(Error::locked(format!("{}: {why}", call.request.doing()))));
         }
         if let Some(call) = self.link.is_idle().then(|| self.blocked.pop_due(now)).flatten() {
             self.waiting.push_by_age(call.map(Request::Inquire));

@@ -108,20 +108,17 @@ pub(crate) struct SendSignal {
     id: String,
     name: String,
     value: String,
-    /// The box that adds it to a series.
+    /// With this field, a script adds it to a series for which the job does not wait yet.
     push: Option<String>,
     seen: Option<Seen>,
 }
 
 pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value, push, seen }): Form<SendSignal>) -> Done {
     let id = id_of(&id)?;
-    let seen = Seen::check(&visit, id, seen).await?;
-    let json = value_of(&value).map_err(|failure| failure.with(signal_form(id, seen, &name, &value)))?;
-    let outcome = match push {
-        Some(_) => visit.queue().push_signal(id, &name, &json, None).await?,
-        None => visit.queue().signal(id, &name, &json).await?,
-    };
-    let done = match outcome {
+    let job = Seen::job(&visit, id, seen).await?;
+    let json = value_of(&value).map_err(|failure| failure.with(signal_form(id, Seen::of(&job), &name, &value)))?;
+    let is_pushed = push.is_some() || job.awaits_series(&name);
+    let done = match send(&visit, id.into(), &name, &json, is_pushed).await? {
         SignalOutcome::Sent => "signalled",
         SignalOutcome::NotNeeded => "not_needed",
         SignalOutcome::AlreadyFinished => "takes_none",
@@ -136,8 +133,10 @@ pub(crate) async fn signal_by_key(visit: Visit, Form(form): Form<signal_key::Fie
     let signal_key::Fields { kind, key, name, value } = &form;
     let json = value_of(value).map_err(again)?;
     let job = format!("job of the kind {kind:?} with the once key {key:?}");
-    let sent = visit.queue().signal_to(Recipient::raw_key(kind, key.as_str()), name, &json).await;
-    let done = match sent.map_err(|error| again(error.into()))? {
+    let found = visit.queue().job_by_raw_key(kind, key.as_str()).await.map_err(|error| again(error.into()))?;
+    let is_pushed = found.is_some_and(|job| job.awaits_series(name));
+    let sent = send(&visit, Recipient::raw_key(kind, key.as_str()), name, &json, is_pushed).await;
+    let done = match sent.map_err(again)? {
         SignalOutcome::Sent => "signalled_key",
         SignalOutcome::NotNeeded => "not_needed",
         SignalOutcome::AlreadyFinished => "takes_none",
@@ -145,6 +144,20 @@ pub(crate) async fn signal_by_key(visit: Visit, Form(form): Form<signal_key::Fie
     };
     visit.note(&format!("sent the signal {name:?} to the {job} ({done})"));
     Ok(Redirect::to(&format!("signal_key?done={done}")))
+}
+
+async fn send(
+    visit: &Visit,
+    to: Recipient,
+    name: &str,
+    value: &RawValue,
+    is_pushed: bool,
+) -> Result<SignalOutcome, Failure> {
+    if is_pushed {
+        Ok(visit.queue().push_signal(to, name, &value, None).await?)
+    } else {
+        Ok(visit.queue().signal_to(to, name, &value).await?)
+    }
 }
 
 #[derive(Deserialize)]

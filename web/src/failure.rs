@@ -18,11 +18,20 @@ pub(crate) struct Failure {
     details: Option<String>,
     /// The form again, with what the user typed.
     form: Option<Markup>,
+    /// The same request is safe, and may succeed later.
+    is_retryable: bool,
 }
 
 impl Failure {
     pub(crate) fn new(status: StatusCode, message: impl Into<String>) -> Self {
-        Self { status, title: "That did not work", message: message.into(), details: None, form: None }
+        Self {
+            status,
+            title: "That did not work",
+            message: message.into(),
+            details: None,
+            form: None,
+            is_retryable: false,
+        }
     }
 
     /// The input of the user makes no sense.
@@ -70,6 +79,13 @@ impl Failure {
         Self { form: Some(form), ..self }
     }
 
+    /// Offers this form if another try may help, unless the failure has its own.
+    pub(crate) fn offer(&mut self, form: Markup) {
+        if self.is_retryable {
+            self.form.get_or_insert(form);
+        }
+    }
+
     /// The page of a request that `changes` something, or not.
     pub(crate) fn page(self, changes: bool) -> Page {
         let refreshes = self.status == StatusCode::SERVICE_UNAVAILABLE && !changes;
@@ -90,9 +106,9 @@ impl Failure {
 
 impl From<venturi::Error> for Failure {
     fn from(error: venturi::Error) -> Self {
-        if let Some((title, message)) = explained(error.kind()) {
-            let details = Some(error.to_string());
-            return Self { title, details, ..Self::new(StatusCode::SERVICE_UNAVAILABLE, message) };
+        if let Some((title, message)) = explained(&error) {
+            let (details, is_retryable) = (Some(error.to_string()), error.is_retryable());
+            return Self { title, details, is_retryable, ..Self::new(StatusCode::SERVICE_UNAVAILABLE, message) };
         }
         let is_conflict = error.kind() == ErrorKind::Conflict;
         let status = if is_conflict { StatusCode::CONFLICT } else { StatusCode::BAD_REQUEST };
@@ -103,8 +119,8 @@ impl From<venturi::Error> for Failure {
 }
 
 /// A title and a remedy for errors that the input of the user did not cause.
-fn explained(kind: ErrorKind) -> Option<(&'static str, &'static str)> {
-    Some(match kind {
+fn explained(error: &venturi::Error) -> Option<(&'static str, &'static str)> {
+    Some(match error.kind() {
         ErrorKind::Config | ErrorKind::Payload | ErrorKind::DedupKey | ErrorKind::Conflict => return None,
         ErrorKind::SchemaMissing => (
             "The queue is not set up",
@@ -134,6 +150,10 @@ fn explained(kind: ErrorKind) -> Option<(&'static str, &'static str)> {
         ErrorKind::Database | ErrorKind::Internal => {
             ("The database rejected that", "The exact message says why. The doctor may know more.")
         }
+        _ if error.has_met_lock() => (
+            "Another transaction holds a lock",
+            "It has locked a job, a key or a table that this request needs. Try again when it has ended.",
+        ),
         _ => (
             "The database does not respond",
             "It may be starting, overloaded, or not reachable from here. If this lasts, check that it runs, and the address \

@@ -26,11 +26,16 @@ impl Seen {
 
     /// The state of a job now. Fails if the form has another one. The request of a script has none.
     pub(crate) async fn check(visit: &Visit, id: JobId, seen: Option<Self>) -> Result<Self, Failure> {
-        let now = Self::of(&visit.queue().job(id).await?.ok_or_else(|| Failure::no_job(id))?);
-        if seen.is_some_and(|seen| seen != now) {
+        Ok(Self::of(&Self::job(visit, id, seen).await?))
+    }
+
+    /// As [`check`](Self::check), but returns the whole job.
+    pub(crate) async fn job(visit: &Visit, id: JobId, seen: Option<Self>) -> Result<JobInfo, Failure> {
+        let job = visit.queue().job(id).await?.ok_or_else(|| Failure::no_job(id))?;
+        if seen.is_some_and(|seen| seen != Self::of(&job)) {
             return Err(Failure::has_changed(id));
         }
-        Ok(now)
+        Ok(job)
     }
 
     /// The queue that changes a job only while it is in this state.

@@ -10,6 +10,7 @@ use venturi::{
 
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::once::same_form;
 use crate::page::Page;
 use crate::pages::change::What;
 use crate::pages::job::id_of;
@@ -34,9 +35,10 @@ pub(crate) async fn change(visit: Visit, Form(fields): Form<Vec<(String, String)
     };
     for id in ids {
         let seen = fields.iter().find(|(name, _)| *name == format!("seen-{id}")).map(|(_, value)| value.as_str());
-        let became = change_if_as_seen(&visit, what, id, seen)
-            .await
-            .map_err(|error| Failure::from(error).with(listed(&results)))?;
+        let became = change_if_as_seen(&visit, what, id, seen).await.map_err(|error| {
+            let so_far = html! { (listed(&results)) @if error.is_retryable() { (same_form(&fields)) } };
+            Failure::from(error).with(so_far)
+        })?;
         visit.note(&format!("asked to {} job {id} (it {became})", what.name()));
         results.push((id, became));
     }

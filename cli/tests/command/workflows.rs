@@ -87,13 +87,37 @@ fn a_signal_finds_its_job_by_kind_and_once_key() {
     let sent = signal(&["order", "o-7", "paid", "12", "--json"]).json();
     assert_eq!(sent, json!({ "kind": "order", "key": "o-7", "outcome": "sent" }));
     assert_eq!(place.value::<String>("SELECT note || attachment::text FROM {schema}.journal"), "paid12");
-    assert!(signal(&["order", "o-7", "paid"]).out.starts_with("the job has this signal already"));
+    let refused = signal(&["order", "o-7", "paid"]);
+    assert!(refused.code == 1 && refused.err.contains("add --push"), "{}", refused.err);
+    assert_eq!(signal(&["order", "o-7", "paid", "--json"]).json()["outcome"], "not_needed");
     assert_eq!(signal(&["order", "o-7", "who", "ada"]).code, 2);
     let missing = signal(&["mail", "o-7", "paid"]);
     assert!(missing.code == 1 && missing.err.contains("no job of the kind \"mail\""), "{}", missing.err);
     assert_eq!(place.venturi(&["jobs", "cancel", "1"]).code, 0);
     let ended = signal(&["order", "o-7", "packed"]);
     assert!(ended.code == 1 && ended.err.contains("has already ended"), "{}", ended.err);
+}
+
+#[test]
+fn the_second_signal_of_a_series_reaches_the_job_that_waits_for_it() {
+    let place = Place::new("series");
+    place.run(include_str!("../../../web/tests/second_approval.sql"));
+    assert_eq!(place.venturi(&["jobs", "signal", "1", "approved", "2"]).out, "sent\n");
+    assert_eq!(place.venturi(&["jobs", "signal-key", "loan", "2", "approved", "2"]).out, "sent\n");
+}
+
+#[test]
+fn the_first_signal_is_pushed_to_a_next_signal_but_not_to_a_choice() {
+    let place = family("choice");
+    place.run(
+        r#"UPDATE {schema}.journal SET waits = CASE job_id
+             WHEN 1 THEN '[{"for": "signal", "name": "yes", "in": "a"}, {"for": "signal", "name": "no", "in": "a"}]'
+             ELSE '[{"for": "signal", "name": "yes", "in": "a"}, {"for": "timeout", "name": "a"}]' END::jsonb
+           WHERE event = 7"#,
+    );
+    assert_eq!(["1", "4"].map(|id| place.venturi(&["jobs", "signal", id, "yes"]).code), [0, 0]);
+    let pushed = "SELECT ARRAY(SELECT job_id FROM {schema}.journal WHERE part_of = 'yes')";
+    assert_eq!(place.value::<Vec<i64>>(pushed), [4]);
 }
 
 fn dead_import(name: &str) -> Place {

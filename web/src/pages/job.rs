@@ -181,7 +181,6 @@ pub(crate) fn signal_form(id: JobId, seen: Seen, name: &str, value: &str) -> Mar
             input type="hidden" name="seen" value=(seen);
             input type="hidden" name="name" value=(name);
             label { "Value of the signal " (name) ", as JSON" input name="value" value=(value) placeholder="true" required; }
-            label.check { input type="checkbox" name="push"; "One of a series" }
             button { "Send signal" }
         }
     }
@@ -236,7 +235,7 @@ fn actions(access: &Access, job: &JobInfo, children: ChildCounts) -> Markup {
             @match job.status {
                 JobStatus::Pending => {
                     @if is_retrying { (action("retry", "Retry")) }
-                    @if sleeps { (action("run", "End the sleep")) } @else if !is_retrying { (action("run", "Run now")) }
+                    @if sleeps { (end_sleep(access, job)) } @else if !is_retrying { (action("run", "Run now")) }
                     @if job.waits().next().is_some() { (action("replay", "Replay")) }
                     (action("cancel", "Cancel"))
                 }
@@ -252,6 +251,22 @@ fn actions(access: &Access, job: &JobInfo, children: ChildCounts) -> Markup {
             @if job.status.is_finished() { (question(access, "Delete", deleting(job), action("delete", "Delete it for good"))) }
         }
     }
+}
+
+/// It ends all sleeps of the job, of which a `join!` may have several.
+fn end_sleep(access: &Access, job: &JobInfo) -> Markup {
+    let sleeps = job.waits().filter(|(what, _)| *what == WaitsFor::Sleep);
+    let names = Vec::from_iter(sleeps.map(|(_, name)| format!("“{name}”"))).join(" and ");
+    let (id, seen) = (job.id.to_string(), Seen::of(job).to_string());
+    // A refresh keeps a question open while its fields stay the same. So `sleep` closes it when the next sleep begins.
+    let fields = [("id", &*id), ("what", "run"), ("seen", &seen), ("sleep", &names)];
+    let end = button(access, "job", &fields, &format!("End {names} now"));
+    question(
+        access,
+        &format!("End the sleep {names}"),
+        "The job goes on with its next steps. This can't be undone.",
+        end,
+    )
 }
 
 const STARTING_OVER: &str =

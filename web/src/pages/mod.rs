@@ -78,9 +78,13 @@ fn priority(name: &str) -> Priority {
 
 /// Reads a field such as `10m`. One that was left empty has no duration.
 fn duration(text: &str) -> Result<Option<Duration>, Failure> {
-    let wrong = |error| Failure::of_input(format!("{text:?} is no duration: {error}. Write one such as 10m."));
-    if text.trim().is_empty() { Ok(None) } else { humantime::parse_duration(text.trim()).map(Some).map_err(wrong) }
+    let wrong = |error| Failure::of_input(format!("{text:?} can't be read: {error}."));
+    if text.trim().is_empty() { Ok(None) } else { venturi::parse_duration(text).map(Some).map_err(wrong) }
 }
+
+/// The results that leave undone what the user has asked for.
+const REFUSALS: &[&str] =
+    &["not_needed", "takes_none", "not_unread", "child_is_ending", "completed", "ended", "kept", "not_ended"];
 
 /// A sentence about the last change, whose name is in the address.
 pub(crate) fn notice(done: Option<&str>) -> Markup {
@@ -90,7 +94,7 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "signalled" => "The signal is sent. The job continues.",
         "signalled_key" => "The signal is sent.",
         "not_needed" => {
-            "The job has this signal already, or has stopped waiting for it. A late signal stays for a later wait."
+            "The signal was not delivered: the job has one of this name already, or has stopped waiting for it. A late signal stays for a later wait."
         }
         "takes_none" => "The job has already ended, or has closed this series. The signal was not stored.",
         "set_aside" => "The signal is set aside. If the job has failed, retry it.",
@@ -124,5 +128,6 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "none" => "There was nothing to change.",
         _ => return html! {},
     };
-    html! { p.notice role="status" { (sentence) } }
+    let is_refusal = done.is_some_and(|done| REFUSALS.contains(&done));
+    html! { p class=(if is_refusal { "failure" } else { "notice" }) role="status" { (sentence) } }
 }

@@ -109,3 +109,28 @@ async fn a_page_refreshes_while_it_is_visible_and_no_form_is_in_use() {
     rows(4);
     tab.has_no_complaints();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_question_about_a_sleep_closes_when_the_next_sleep_begins() {
+    let Some(mut tab) = Tab::open() else { return };
+    let place = Place::new("next_sleep").await;
+    place.execute(include_str!("../family.sql"));
+    visit(&mut tab, &place, "ada").await;
+    hurry(&tab);
+    tab.go("job?id=4");
+    // The page may be replaced between the driver's search for an element and its click.
+    let click = |part: &str| tab.run("document.querySelector(arguments[0]).click()", json!([part]));
+    tab.sees("End the sleep “night”…");
+    click(".question summary");
+    tab.sees("End “night” now");
+    place.execute(
+        r#"UPDATE {schema}.live SET run_count = 2 WHERE id = 4;
+           INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, waits)
+           VALUES (4, 2, 7, 'ada', '[{"for": "sleep", "name": "grace", "seconds": 3600}]')"#,
+    );
+    tab.sees("End the sleep “grace”…");
+    assert_eq!(tab.run("return document.querySelector('.question').open", json!([])), false);
+    click(".question summary");
+    click(".question button");
+    tab.sees("The job is ready now.");
+}

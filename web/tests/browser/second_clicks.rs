@@ -102,7 +102,7 @@ async fn a_form_that_is_sent_several_times_at_once_acts_once() {
     for (page, fields, button) in [
         ("enqueue", &[("kind", "mail")][..], "Enqueue"),
         ("schedules", &[], "Run now"),
-        ("job?id=1", &[("value", "7"), ("push", "yes")], "Send signal"),
+        ("job?id=1", &[("value", "7")], "Send signal"),
     ] {
         tab.go(page);
         tab.fill(fields);

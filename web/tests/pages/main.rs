@@ -2,6 +2,7 @@
 #![expect(clippy::expect_used, reason = "what cannot be prepared fails the test")]
 
 mod at_work;
+mod forms;
 mod on_call;
 #[path = "../shared/mod.rs"]
 mod shared;
@@ -456,7 +457,7 @@ async fn a_workflow_shows_its_family_and_all_its_waits_as_text() {
         ("job?id=1", waits),
         ("job?id=1", "<a href=\"jobs?parent=1\">0 of 2 done</a>"),
         ("job?id=2", "<a href=\"job?id=1\">Job 1</a>"),
-        ("job?id=4", "End the sleep"),
+        ("job?id=4", "End the sleep “night”…"),
         ("job?id=4", "<dt>Due</dt>"),
         ("jobs", waits),
         ("jobs", "Waits for the end of the sleep <code>night</code>"),
