@@ -645,7 +645,7 @@ pub(crate) struct Which {
     /// Only pending jobs in this state. Can be repeated.
     #[arg(long, value_parser = state())]
     pub(crate) state: Vec<PendingState>,
-    /// Only jobs with this dedup key. `jobs list` also finds a once key.
+    /// Only jobs with this dedup key or once key.
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) key: Option<String>,
     /// Only jobs of this lane.
@@ -688,7 +688,7 @@ pub(crate) struct Target {
 
 #[derive(Debug, Args)]
 pub(crate) struct Consent {
-    /// Do not ask before many jobs are changed, or a completed job starts over. For many jobs, it is needed where there is no terminal.
+    /// Do not ask before many jobs are changed, a sleep ends, or a completed job starts over. For many jobs, it is needed where there is no terminal.
     #[arg(long)]
     pub(crate) yes: bool,
 }

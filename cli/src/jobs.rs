@@ -1,13 +1,16 @@
 //! Lists, shows and changes jobs.
 
+use std::io::{self, IsTerminal};
+
 use serde_json::json;
 use venturi::blocking::Queue;
 use venturi::{CancelOutcome, CancelledAll, DeleteOutcome, JobFilter, JobId, JobStatus, RunNowOutcome, WaitsFor};
 
 use crate::answer::{Answer, answer};
-use crate::args::{Dead, Jobs, Target, Which, WhichDead};
+use crate::args::{Consent, Dead, Jobs, Target, Which, WhichDead};
 use crate::failure::Failure;
 use crate::json::Json;
+use crate::out::confirm;
 use crate::schemas::Schemas;
 use crate::workflows::Signal;
 use crate::{follow, inspection, output, retries, show, timeline, workflows};
@@ -59,7 +62,7 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
             None => retries::retry_all(queues, target, json),
         },
         Jobs::Run(target) => match target.id {
-            Some(id) => queues.each(|queue| run(queue, id, json)),
+            Some(id) => queues.each(|queue| run(queue, id, &target.consent, json)),
             None => run_all(queues, target, json),
         },
         Jobs::Replay(target) => match target.id {
@@ -101,8 +104,20 @@ fn cancel(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     }
 }
 
-fn run(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
-    match queue.run_now(JobId::from(id))? {
+/// Only a person is asked before a sleep ends, because a colleague may have ended the one that was meant.
+fn run(queue: &Queue, id: i64, consent: &Consent, json: bool) -> Result<Answer, Failure> {
+    let outcome = if io::stdin().is_terminal() && !consent.yes {
+        let job = queue.current_job(JobId::from(id))?.ok_or_else(|| no_such(id))?;
+        let sleeps = job.waits().filter(|(what, _)| *what == WaitsFor::Sleep);
+        let names = Vec::from_iter(sleeps.map(|(_, name)| format!("{name:?}")));
+        if !names.is_empty() {
+            confirm(consent, &format!("End the sleep {} of job {}?", names.join(" and "), job.id))?;
+        }
+        queue.if_still(job.status, job.run_count).run_now(job.id)?
+    } else {
+        queue.run_now(JobId::from(id))?
+    };
+    match outcome {
         RunNowOutcome::Ready => became(id, "ready", "ready now", json),
         RunNowOutcome::AlreadyReady => {
             became(id, "already_ready", "it was already ready; `venturi jobs show` says what it waits for", json)

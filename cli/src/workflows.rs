@@ -51,7 +51,7 @@ impl Signal<'_> {
 
 pub(crate) fn signal(queue: &Queue, id: i64, signal: &Signal<'_>, json: bool) -> Result<Answer, Failure> {
     // A job whose row can't be read still takes signals.
-    let job = || queue.job(JobId::from(id)).ok().flatten();
+    let job = || queue.current_job(JobId::from(id)).ok().flatten();
     match signal.send(queue, JobId::from(id).into(), job())? {
         SignalOutcome::Sent => {
             let but = job().and_then(|job| hint(&job, signal.name));
@@ -129,7 +129,7 @@ pub(crate) fn replay(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failu
     if queue.replay(JobId::from(id))? {
         return became(id, "ready", "ready for a replay", json);
     }
-    match queue.job(JobId::from(id))? {
+    match queue.current_job(JobId::from(id))? {
         Some(job) if job.status.is_finished() => Err(has_ended(id)),
         Some(_) => became(id, "not_waiting", "it is in no wait of a workflow now, so nothing was changed", json),
         None => Err(no_such(id)),

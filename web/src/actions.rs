@@ -31,7 +31,10 @@ pub(crate) struct ChangeJob {
 }
 
 pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }): Form<ChangeJob>) -> Done {
-    let id = id_of(&id)?;
+    let id = match what {
+        What::Requeue | What::Delete => id_of(&id)?,
+        _ => meant_job(&visit, &id, seen).await?,
+    };
     let state = Seen::check(&visit, id, seen).await?;
     let queue = state.queue(&visit);
     let gone = || Failure::no_job(id);
@@ -39,6 +42,7 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }):
         What::Cancel => match queue.cancel(id).await? {
             CancelOutcome::Cancelled => "cancelled",
             CancelOutcome::Requested => "requested",
+            CancelOutcome::AlreadyFinished if state.status == JobStatus::Dead => "cancel_recorded",
             CancelOutcome::AlreadyFinished => "ended",
             _ => return Err(gone()),
         },
@@ -53,6 +57,7 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }):
         What::Replay => "none",
         What::Retry => match queue.retry(id).await? {
             RetryOutcome::Ready => "ready",
+            RetryOutcome::ChildrenRequeued(_) => "children_requeued",
             RetryOutcome::ChildIsEnding(_) => "child_is_ending",
             RetryOutcome::Requeued { left_behind: 1.., .. } => "requeued_without",
             RetryOutcome::Requeued { children: 0, .. } => "requeued",
@@ -75,6 +80,13 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }):
     };
     visit.note(&format!("asked to {} job {id} ({done})", what.name()));
     Ok(Redirect::to(&format!("job?id={id}&done={done}")))
+}
+
+/// A form means the job that its page has shown. A script means the current job of the chain.
+async fn meant_job(visit: &Visit, id: &str, seen: Option<Seen>) -> Result<JobId, Failure> {
+    let id = id_of(id)?;
+    let current = if seen.is_none() { visit.queue().current_job(id).await? } else { None };
+    Ok(current.map_or(id, |job| job.id))
 }
 
 fn requeued(id: JobId, outcome: RequeueOutcome) -> Result<&'static str, Failure> {
@@ -114,7 +126,7 @@ pub(crate) struct SendSignal {
 }
 
 pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value, push, seen }): Form<SendSignal>) -> Done {
-    let id = id_of(&id)?;
+    let id = meant_job(&visit, &id, seen).await?;
     let job = Seen::job(&visit, id, seen).await?;
     let json = value_of(&value).map_err(|failure| failure.with(signal_form(id, Seen::of(&job), &name, &value)))?;
     let is_pushed = push.is_some() || job.awaits_series(&name);

@@ -7,21 +7,25 @@ use venturi::r#async::Queue;
 use venturi::{JobId, JobInfo, JobStatus};
 
 use crate::failure::Failure;
+use crate::list::is_cancelled_dead;
 use crate::visit::Visit;
 
 pub(crate) const HAS_CHANGED: &str = "has changed since the page was shown, so it was left alone";
 
-/// As text, `dead.3` is a job that is dead after three runs.
+const CANCELLED: &str = ".cancelled";
+
+/// As text, `dead.3` is a job that is dead after three runs, and `dead.3.cancelled` one that was cancelled then.
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub(crate) struct Seen {
     pub(crate) status: JobStatus,
     runs: u32,
+    is_cancelled_dead: bool,
 }
 
 impl Seen {
     pub(crate) fn of(job: &JobInfo) -> Self {
-        Self { status: job.status, runs: job.run_count }
+        Self { status: job.status, runs: job.run_count, is_cancelled_dead: is_cancelled_dead(job) }
     }
 
     /// The state of a job now. Fails if the form has another one. The request of a script has none.
@@ -46,7 +50,7 @@ impl Seen {
 
 impl fmt::Display for Seen {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.status, self.runs)
+        write!(f, "{}.{}{}", self.status, self.runs, if self.is_cancelled_dead { CANCELLED } else { "" })
     }
 }
 
@@ -54,7 +58,13 @@ impl TryFrom<String> for Seen {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let read = |(status, runs): (&str, &str)| Some(Self { status: status.parse().ok()?, runs: runs.parse().ok()? });
-        text.split_once('.').and_then(read).ok_or_else(|| format!("{text:?} is not the state of a job, such as dead.3"))
+        let is_cancelled_dead = text.ends_with(CANCELLED);
+        let read = |(status, runs): (&str, &str)| {
+            Some(Self { status: status.parse().ok()?, runs: runs.parse().ok()?, is_cancelled_dead })
+        };
+        text.trim_end_matches(CANCELLED)
+            .split_once('.')
+            .and_then(read)
+            .ok_or_else(|| format!("{text:?} is not the state of a job, such as dead.3"))
     }
 }

@@ -10,6 +10,7 @@ use venturi::{
 
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::list::is_cancelled_dead;
 use crate::once::same_form;
 use crate::page::Page;
 use crate::pages::change::What;
@@ -62,8 +63,10 @@ async fn change_one(queue: &Queue, what: What, job: &JobInfo) -> Result<&'static
     let id = job.id;
     Ok(match what {
         What::Retry | What::Requeue if job.status == JobStatus::Completed => "has completed, so it stays as it is",
+        What::Retry | What::Requeue if is_cancelled_dead(job) => "stays dead, because it was cancelled",
         What::Retry => match queue.retry(id).await? {
             RetryOutcome::Ready => "is ready",
+            RetryOutcome::ChildrenRequeued(_) => "still waits, and its failed children are pending again",
             RetryOutcome::ChildIsEnding(_) => "stays as it is, because a cancelled child still runs",
             RetryOutcome::Requeued { left_behind: 1.., .. } => {
                 "is pending again, but some of its children stay dead or cancelled"
@@ -92,6 +95,7 @@ async fn change_one(queue: &Queue, what: What, job: &JobInfo) -> Result<&'static
         What::Cancel => match queue.cancel(id).await? {
             CancelOutcome::Cancelled => "is cancelled",
             CancelOutcome::Requested => "has been asked to end",
+            _ if job.status == JobStatus::Dead => "stays dead, and its cancel is recorded",
             _ => "has already ended",
         },
         What::Replay | What::Delete => "stays as it is",

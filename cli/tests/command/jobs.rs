@@ -209,7 +209,7 @@ fn a_standby_is_read_from_and_takes_no_writes() {
 }
 
 #[test]
-fn a_list_finds_each_key_that_it_shows_and_a_change_only_the_dedup_key() {
+fn a_list_and_a_change_find_each_key_that_the_list_shows() {
     let place = Place::new("keys");
     for call in [
         ["a", "--key", "k"].as_slice(),
@@ -222,7 +222,7 @@ fn a_list_finds_each_key_that_it_shows_and_a_change_only_the_dedup_key() {
     let listed = place.venturi(&["jobs", "list", "--key", "k", "--json"]).json();
     let kinds = Vec::from_iter(listed.as_array().expect("a list").iter().map(|job| &job["kind"]));
     assert_eq!(kinds, ["c", "b", "a"]);
-    assert!(place.venturi(&["jobs", "cancel", "--all", "--key", "k", "--yes"]).out.starts_with("1 cancelled"));
+    assert!(place.venturi(&["jobs", "cancel", "--all", "--key", "k", "--yes"]).out.starts_with("3 cancelled"));
 }
 
 #[test]

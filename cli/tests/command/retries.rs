@@ -31,7 +31,7 @@ fn a_retry_of_all_takes_children_of_other_kinds_along() {
     let done = place.venturi(&["jobs", "retry", "--all", "--kind", "import", "--yes", "--json"]).json();
     assert_eq!(
         done,
-        json!({ "ready": 0, "requeued": 1, "children": 1, "left_behind": 0, "conflicts": 0, "skipped": 0 })
+        json!({ "ready": 0, "requeued": 1, "children": 1, "left_behind": 0, "cancelled": 0, "dead_parents": 0, "conflicts": 0, "skipped": 0 })
     );
 }
 
@@ -50,4 +50,34 @@ fn a_completed_job_starts_over_only_for_a_script_or_after_a_yes() {
     }
     place.venturi(&["jobs", "requeue", "11"]);
     assert_eq!(pending(&place), 2);
+}
+
+#[test]
+fn a_retry_of_all_says_which_jobs_stay_dead() {
+    let place = with_dead_import("stay_dead");
+    let children = place.venturi(&["jobs", "retry", "--all", "--parent", "11", "--yes"]).out;
+    assert!(children.contains("parents that stay dead until you retry them, too: 1"), "{children}");
+    assert_eq!(place.venturi(&["jobs", "cancel", "11", "--json"]).json(), json!({ "id": 11, "outcome": "recorded" }));
+    let all = place.venturi(&["jobs", "retry", "--all", "--yes"]).out;
+    assert!(all.contains("because they were cancelled: 1") && pending(&place) == 0, "{all}");
+}
+
+#[test]
+fn a_person_is_asked_before_the_sleep_of_a_chain_ends() {
+    let place = Place::new("end_sleep");
+    place.run(
+        "SELECT {schema}.hand_over({schema}.enqueue('plan'), 'plan', '1', true);
+         DELETE FROM {schema}.live WHERE id = 1;
+         UPDATE {schema}.live SET state = 1, run_count = 1, visible_at = now() + interval '7 days';
+         INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) VALUES (2, 1, 7, 'w', 'sleeps: grace')",
+    );
+    assert_eq!(place.venturi(&["jobs", "show", "1", "--json"]).json()["job"]["id"], 2);
+    for (answer, expected) in [("n", (2, 0)), ("y", (0, 1))] {
+        let mut session = on_terminal(&place, &["jobs", "run", "1"]);
+        session.exp_string("End the sleep \"grace\" of job 2? [y/N]").expect("a question");
+        session.send_line(answer).expect("an answer");
+        session.exp_eof().expect("the end");
+        let ready: i64 = place.value("SELECT count(*) FROM {schema}.live WHERE state = 0");
+        assert_eq!((code(session), ready), expected);
+    }
 }

@@ -9,7 +9,7 @@ use super::{button, notice, question, repair};
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
-use crate::list::badges;
+use crate::list::{badges, is_cancelled_dead};
 use crate::once::token;
 use crate::output::{Layout, NEWEST_ITEMS, output};
 use crate::page::Page;
@@ -36,7 +36,11 @@ pub(crate) struct Asked {
 
 pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let id = id_of(&asked.id)?;
-    let job = visit.queue().job(id).await?.ok_or_else(|| Failure::no_job(id))?;
+    let job = match visit.queue().job(id).await? {
+        Some(job) => job,
+        None => visit.queue().current_job(id).await?.ok_or_else(|| Failure::no_job(id))?,
+    };
+    let id = job.id;
     let after = asked.after.as_deref().map(str::parse).transpose()?;
     let past = visit.queue().timeline(id, after).await?;
     let unread = visit.queue().unread_signals(id).await?;
@@ -97,7 +101,10 @@ fn facts(job: &JobInfo, children: ChildCounts) -> Markup {
             @if job.start_by.is_some() { dt { "Latest start" } dd { (when_known(job.start_by)) } }
             @if job.claimed_at.is_some() { dt { "Run began" } dd { (when_known(job.claimed_at)) } }
             @if job.lease_expires_at.is_some() { dt { "Lease ends" } dd { (when_known(job.lease_expires_at)) } }
-            @if job.cancel_requested_at.is_some() { dt { "Asked to end" } dd { (when_known(job.cancel_requested_at)) } }
+            @if job.cancel_requested_at.is_some() {
+                dt { @if is_cancelled_dead(job) { "Cancelled" } @else { "Asked to end" } }
+                dd { (when_known(job.cancel_requested_at)) }
+            }
             @if job.finished_at.is_some() { dt { "Ended" } dd { (when_known(job.finished_at)) } }
             @if let Some(worker) = &job.claimed_by { dt { "Worker" } dd { (worker) } }
             dt { "Runs" } dd { (job.run_count) " (failures: " (job.failure_count) ")" }
@@ -235,14 +242,17 @@ fn actions(access: &Access, job: &JobInfo, children: ChildCounts) -> Markup {
             @match job.status {
                 JobStatus::Pending => {
                     @if is_retrying { (action("retry", "Retry")) }
+                    @else if children.dead > 0 { (action("retry", "Retry its dead children")) }
                     @if sleeps { (end_sleep(access, job)) } @else if !is_retrying { (action("run", "Run now")) }
                     @if job.waits().next().is_some() { (action("replay", "Replay")) }
                     (action("cancel", "Cancel"))
                 }
                 JobStatus::Claimed => { (action("cancel", "Ask it to end")) }
                 JobStatus::Completed => { (question(access, "Start over", STARTING_OVER, action("requeue", "Start it over"))) }
+                _ if is_cancelled_dead(job) => { (question(access, "Retry", UNDOING_A_CANCEL, action("retry", "Undo the cancel"))) }
                 _ => {
                     (action("retry", "Retry"))
+                    @if job.status == JobStatus::Dead { (action("cancel", "Cancel")) }
                     @if repair::is_possible(access, job) && children.dead + children.cancelled > 0 {
                         a.action href={ "repair?id=" (id) "&children=on" } { "Preview the retry…" }
                     }
@@ -268,6 +278,8 @@ fn end_sleep(access: &Access, job: &JobInfo) -> Markup {
         end,
     )
 }
+
+const UNDOING_A_CANCEL: &str = "Somebody has cancelled the job while it was dead. A retry lets it go on all the same.";
 
 const STARTING_OVER: &str =
     "The job has completed. It would repeat all its effects, also those of its steps and transactions.";

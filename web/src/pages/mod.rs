@@ -96,7 +96,11 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "not_needed" => {
             "The signal was not delivered: the job has one of this name already, or has stopped waiting for it. A late signal stays for a later wait."
         }
-        "takes_none" => "The job has already ended, or has closed this series. The signal was not stored.",
+        "cancel_recorded" => "The job stays dead. No retry of many jobs brings it back any more.",
+        "children_requeued" => "The failed children of the job are pending again.",
+        "takes_none" => {
+            "The job has already ended, is asked to end, or has closed this series. The signal was not stored."
+        }
         "set_aside" => "The signal is set aside. If the job has failed, retry it.",
         "not_unread" => "The signal was read or set aside meanwhile, so nothing was changed.",
         "requeued" => "The job is pending again.",

@@ -96,3 +96,18 @@ async fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
         assert!(page.contains(says) && !page.contains("<h1>The lane is erased</h1>"), "{page}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_page_that_shows_the_cancel_of_a_dead_job_can_retry_it() {
+    let place = Place::new("cancelled_dead").await;
+    place.execute(include_str!("../dead_import.sql"));
+    let form = |what, seen| [("id", "11"), ("what", what), ("seen", seen)];
+    assert_eq!(place.post("ada", "job", &form("cancel", "dead.2")).await.status, StatusCode::SEE_OTHER);
+    has_in_order(&place.get("ada", "job?id=11").await.text, &["badge dead", "badge cancelled", "Undo the cancel"]);
+    assert_eq!(place.post("ada", "job", &form("retry", "dead.2")).await.status, StatusCode::CONFLICT);
+    let ticked = place.post("ada", "ticked", &[("id", "11"), ("what", "retry")]).await.text;
+    assert!(ticked.contains("stays dead, because it was cancelled"), "{ticked}");
+    place.post("ada", "job", &form("retry", "dead.2.cancelled")).await;
+    let pending = place.queue.jobs(JobFilter::new().status(venturi::JobStatus::Pending)).await;
+    assert_eq!(pending.expect("jobs").jobs.len(), 2);
+}
