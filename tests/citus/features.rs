@@ -163,6 +163,24 @@ fn a_series_of_signals_goes_on_with_the_successors_of_its_job() {
 }
 
 #[test]
+fn a_signal_starts_a_chain_whose_first_id_cancels_it() {
+    both(|site| {
+        let queue = site.queue("producer");
+        for message in 1..=7 {
+            call!(queue.push_or_start(Submit::new(Chat(1)).once_until_ended(1), "message", &message, None)).unwrap();
+        }
+        let first = call!(queue.job_by_key::<Chat>(1)).unwrap().unwrap().id;
+        let _worker = site.work();
+        site.await_notes("chat", 7);
+        let current = call!(queue.current_job(first)).unwrap().unwrap().id;
+        assert_ne!(current, first);
+        call!(queue.cancel(first)).unwrap();
+        site.await_status(current, JobStatus::Cancelled);
+        assert_eq!(call!(queue.retry_all(JobFilter::new().status(JobStatus::Cancelled))).unwrap().requeued, 1);
+    });
+}
+
+#[test]
 fn a_cancel_reaches_the_children() {
     both(|site| {
         let (queue, _worker) = (site.queue("operator"), site.work());

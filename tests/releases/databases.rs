@@ -260,6 +260,28 @@ fn each_job_is_finished_once_and_none_early() {
     }
 }
 
+#[test]
+fn the_first_id_of_an_old_chain_outlasts_retention() {
+    let (first, current) = (24.into(), 27.into());
+    for is_linked in [true, false] {
+        let mut frozen = Frozen::of(42);
+        frozen.migrate();
+        let producer = Queue::lazy(&frozen.database("producer"));
+        let id = if is_linked {
+            producer.cleanup(Cleanup::new().completed(Duration::ZERO)).expect("an answer");
+            first
+        } else {
+            // As if the upgrade had ended its walk before this chain. The oldest job that is left still leads on.
+            frozen.run("DELETE FROM frozen_schema.chain_link");
+            25.into()
+        };
+        assert_eq!(producer.current_job(id).expect("an answer").map(|job| job.id), Some(current));
+        frozen.run_as("caller", &format!("SELECT frozen_schema.push_signal({id}, 'other', '1')"));
+        assert_eq!(producer.unread_signals(current).expect("an answer").len(), 1);
+        assert_eq!(producer.cancel(id).expect("an answer"), venturi::CancelOutcome::Cancelled);
+    }
+}
+
 /// The IDs of earlier jobs of a chain are remembered, also those of the deleted one. A closed series stays closed.
 fn push_old_and_new_signals(queue: &Queue) {
     use SignalOutcome::{AlreadyFinished, NotNeeded, Sent};

@@ -112,7 +112,7 @@ fn a_retry_counts_the_parents_and_the_cancelled_jobs_that_stay_dead() {
         place.start(&[Op::Import(vec![Flow(vec![dies()]); 2], false)]);
         place.start_keyed(&[dies()]);
         place.work();
-        assert_eq!(call!(place.cancel_all(JobFilter::new().key(super::handovers::KEY))).dead, 1);
+        assert_eq!(call!(place.cancel_all(JobFilter::new().key(handovers::KEY))).dead, 1);
         let done = call!(place.retry_all(JobFilter::new().note("it dies")));
         assert_eq!((done.requeued, done.dead_parents, done.cancelled), (2, 1, 1));
     });

@@ -221,3 +221,29 @@ fn a_handover_reads_no_schedule_of_other_jobs() {
     ));
     assert_eq!(rows, "0");
 }
+
+#[test]
+fn the_warning_says_why_a_completed_job_has_no_successor() {
+    let place = Place::new(Front::Threads);
+    place.start(&[Op::CompleteIn, then(&[])]);
+    let notes = place.notes;
+    let observer = move |observed: &venturi::Observed<'_>| _ = notes.note(observed.event.to_string());
+    let worker = venturi::blocking::Worker::builder(notes).database(place.schema.database()).observer(observer);
+    worker.register::<Flow>().build().and_then(venturi::blocking::Worker::drain).expect("it ends");
+    let lines = place.notes();
+    assert!(lines.iter().any(|line| line.contains("is discarded: continue_as: complete_in")), "{lines:?}");
+}
+
+#[test]
+fn only_the_links_of_deleted_jobs_are_forgotten() {
+    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
+    let place = Place::new(Front::Threads);
+    let first = place.start(&in_month_3(&[Op::Nap(90 * DAY)]));
+    place.work();
+    place.delete_completed();
+    assert_eq!(place.value("SELECT forget_links(10)"), "0");
+    place.pass(2 * DAY);
+    assert_eq!([0; 2].map(|_| place.value("SELECT forget_links(10)")), ["3", "0"]);
+    assert_eq!(place.value("SELECT count(*) FROM chain_link"), "1");
+    assert_eq!(call!(place.cancel(first)), CancelOutcome::Cancelled);
+}

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicI32, Ordering};
 
 use futures_lite::future::block_on;
 use test_support::wait::{for_a_while, until};
-use venturi::{CancellationToken, Context, Effect, Recipient, Submit};
+use venturi::{CancellationToken, Context, Submit};
 
 use super::*;
 
@@ -153,21 +153,10 @@ impl Drop for Process {
 
 /// The recipe of the signals guide. Returns `false` for an event that was sent before.
 macro_rules! start_or_push {
-    ($queue:expr, $message:expr, $($await:tt)*) => {
-        loop {
-            let event = format!("event {}", $message);
-            match $queue.push_signal(Recipient::key::<Chat>(KEY), "message", &$message, Some(&event))$($await)*.expect("an answer") {
-                SignalOutcome::Sent => break true,
-                SignalOutcome::NotNeeded => break false,
-                _ => {
-                    let chat = $queue.enqueue(Submit::new(Chat).once_until_ended(KEY))$($await)*.expect("an answer");
-                    if chat.effect == Effect::Repeated {
-                        $queue.wait::<Chat>(chat.id, Duration::from_millis(100))$($await)*.expect("an answer");
-                    }
-                }
-            }
-        }
-    };
+    ($queue:expr, $message:expr, $($await:tt)*) => {{
+        let (chat, event) = (Submit::new(Chat).once_until_ended(KEY), format!("event {}", $message));
+        $queue.push_or_start(chat, "message", &$message, Some(&event))$($await)*.expect("an answer") != SignalOutcome::NotNeeded
+    }};
 }
 
 enum Sender {
