@@ -226,13 +226,13 @@ fn a_requeue_takes_the_key_again_unless_another_job_has_it() {
         let job = site.enqueue(edit, Key::Unique);
         site.queue.cancel(job).map(|_| job).unwrap()
     });
-    site.sql("DELETE FROM {schema}.once");
     let all = site.queue.requeue_all(JobFilter::new().status(venturi::JobStatus::Cancelled)).unwrap();
     assert_eq!((all.requeued, all.conflicts), (1, 2));
     assert_eq!(site.enqueue(5, Key::Unique), third);
     assert_eq!(site.queue.requeue(second).unwrap(), RequeueOutcome::Conflict(third));
     assert_eq!(site.after(Duration::ZERO), [4]);
 
+    site.sql("DELETE FROM {schema}.once");
     assert_eq!(site.queue.requeue(first).unwrap(), RequeueOutcome::Requeued);
     assert_eq!(site.queue.requeue(third).unwrap(), RequeueOutcome::Conflict(first));
     assert_eq!(site.enqueue(5, Key::Unique), first);

@@ -18,13 +18,13 @@ $venturi_with_declared_names$;
 
 -- The jobs that have a key under these names: unfinished ones first, and then the newest. There are
 -- several only if they were enqueued before the names were known to belong together.
-CREATE OR REPLACE FUNCTION {schema}.jobs_of_key(names text[], once_key text) RETURNS bigint[]
+CREATE OR REPLACE FUNCTION {schema}.key_holders(names text[], once_key text) RETURNS bigint[]
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET jit = off
-AS $venturi_jobs_of_key$
+AS $venturi_key_holders$
 BEGIN
   RETURN ARRAY(
     SELECT o.job_id
@@ -36,7 +36,7 @@ BEGIN
     GROUP BY o.job_id
     ORDER BY EXISTS (SELECT FROM live l WHERE l.id = o.job_id OFFSET 0) DESC, o.job_id DESC);
 END
-$venturi_jobs_of_key$;
+$venturi_key_holders$;
 
 -- Takes a key from the jobs that had it, and gives it to this one. The caller has locked the key.
 CREATE OR REPLACE FUNCTION {schema}.take_key(names text[], once_key text, job bigint, its_lane text) RETURNS void
@@ -45,7 +45,7 @@ AS $venturi_take_key$
 BEGIN
   -- A completed job has left the IDs of its signals already.
   PERFORM remember_signal_ids(f.id, NULL, true)
-  FROM unnest(jobs_of_key(names, once_key)) earlier (id)
+  FROM unnest(key_holders(names, once_key)) earlier (id)
   CROSS JOIN LATERAL (
     SELECT f.id FROM finished f WHERE f.id = earlier.id AND f.status + 0 > {status.completed} OFFSET 0) f;
   UPDATE once o SET job_id = job, lane = its_lane, is_over = true

@@ -22,7 +22,8 @@ BEGIN
      AND (SELECT count(*) FROM live c WHERE c.parent = job AND c.cancel_requested_at IS NULL)
        = (SELECT count(*) FROM (SELECT FROM live c WHERE c.parent = job AND c.cancel_requested_at IS NULL FOR NO KEY UPDATE SKIP LOCKED) locked)
      AND cardinality(schedules)
-       = (SELECT count(*) FROM (SELECT FROM schedule s WHERE s.name = ANY (schedules) FOR NO KEY UPDATE SKIP LOCKED) locked);
+       = (SELECT count(*) FROM (
+            SELECT FROM schedule s WHERE schedules <> '{}' AND s.name = ANY (schedules) FOR NO KEY UPDATE SKIP LOCKED) locked);
 END
 $venturi_lock_for_handover$;
 
@@ -126,7 +127,8 @@ BEGIN
   GET DIAGNOSTICS adopted = ROW_COUNT;
   -- So that it counts as an overlap.
   UPDATE schedule s SET earlier_jobs = array_replace(s.earlier_jobs, job, successor), last_job = CASE s.last_job WHEN job THEN successor ELSE s.last_job END
-  WHERE s.name = ANY (schedules);
+  -- Trap: an empty array implies the condition of any partial index, so the planner may read one whole.
+  WHERE schedules <> '{}' AND s.name = ANY (schedules);
   IF is_discarded THEN
     DELETE FROM journal e WHERE e.job_id = job;
   ELSE

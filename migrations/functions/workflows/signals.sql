@@ -74,7 +74,7 @@ BEGIN
   -- Meanwhile, the job may move between the two tables as it dies or is requeued, and it may hand over.
   LOOP
     IF id IS NULL THEN
-      job := (jobs_of_key(kinds, key))[1];
+      job := (key_holders(kinds, key))[1];
     ELSE
       job := coalesce(current_job(looked), id);
     END IF;

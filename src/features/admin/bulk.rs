@@ -122,7 +122,7 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
             (Order::OldestFirst, _) | (Order::ForRequeue, true) => self.oldest(position, most).await,
             // The pass for the keys is put off until a job has one, because most calls don't need it.
             (Order::ForRequeue, false) => match self.oldest(position, most).await? {
-                (found, Some(behind)) if found.jobs.iter().any(has_ended_with_key) => {
+                (found, Some(behind)) if found.jobs.iter().any(competes_for_key) => {
                     self.remember_keys(behind).await?;
                     Ok((found, Some(BulkPosition { is_second_pass: true, ..behind })))
                 }
@@ -159,7 +159,7 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
     async fn remember_keys(&self, position: BulkPosition) -> Result<(), Error> {
         let mut rest = self.scan.within(position.next..position.end);
         while let Some(mut found) = rest.next(self.queue, BATCH).await? {
-            found.jobs.retain(has_ended_with_key);
+            found.jobs.retain(competes_for_key);
             if !found.jobs.is_empty() {
                 let touch = touch_all(self.queue, &found, &self.scan.statuses);
                 self.queue.run(RequeueFrom { touch, forgotten: Vec::new(), is_dry_run: true }).await?;
@@ -201,8 +201,8 @@ fn began(position: BulkPosition) -> SystemTime {
     UNIX_EPOCH.checked_add(Duration::from_micros(position.began)).unwrap_or(UNIX_EPOCH)
 }
 
-fn has_ended_with_key(job: &JobInfo) -> bool {
-    job.status.is_finished() && job.dedup_key.is_some()
+fn competes_for_key(job: &JobInfo) -> bool {
+    job.status.is_finished() && job.dedup_key.is_some() && job.cancel_requested_at.is_none()
 }
 
 fn ids(found: &FoundJobs) -> impl Iterator<Item = i64> {

@@ -132,19 +132,23 @@ impl Retention {
             part.from = deleted.reached.unwrap_or(part.from);
         }
         if !was_full {
-            self.end_part();
+            self.end_part(deleted.has_reports);
         }
         if was_full || self.current > 0 { PAUSE } else { self.rest() }
     }
 
-    fn end_part(&mut self) {
+    fn end_part(&mut self, has_reports: bool) {
         if let Some(part) = self.parts.get_mut(self.current) {
             match part.short_rounds.checked_sub(1) {
                 Some(left) => part.short_rounds = left,
                 None => part.from = f64::NEG_INFINITY,
             }
         }
-        self.current = (self.current + 1) % self.parts.len();
+        self.current = match self.parts.get(self.current + 1) {
+            Some(Part { rows: OldRows::UnreadReports, .. }) if !has_reports => 0,
+            Some(_) => self.current + 1,
+            None => 0,
+        };
     }
 
     /// Returns the time until the next batch.
@@ -158,7 +162,7 @@ impl Retention {
             )
         {
             // The other parts must not wait for this one.
-            self.end_part();
+            self.end_part(false);
         }
         self.rest()
     }
@@ -169,5 +173,5 @@ fn pass_on(cx: &WorkerContext, reports: &[UnreadReport]) -> Deleted {
         let kind = cx.rules.kind_name(cx.rules.kind_index(kind));
         cx.out.observe(Event::SignalsUnread { job: id.job_id(), run: id.run_count(), kind, count: *signals });
     }
-    Deleted { jobs: reports.len() as u64, reached: None }
+    Deleted { jobs: reports.len() as u64, reached: None, has_reports: false }
 }

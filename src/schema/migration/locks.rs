@@ -15,7 +15,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("relay", 39),
     ("finished", 43),
     ("journal", 18),
-    ("once", 43),
+    ("once", 41),
     ("output", 41),
     ("limits", 35),
     ("lane", 35),

@@ -354,6 +354,14 @@ fn workflows() -> Vec<AnyStatement> {
         ReadUnread { job: 1, after: 0 }.into(),
         SetSignalAside { job: 1, name: "t".into(), nth: 1, by: None }.into(),
         CurrentJobs(vec![1]).into(),
+        CancelBusy::new(Touch {
+            ids: vec![1],
+            statuses: JobStatus::ALL.into(),
+            runs: Vec::new(),
+            patient: false,
+            by: None,
+        })
+        .into(),
         CancelledAlone(vec![2]).into(),
         TakeUnreadReports { kinds: vec!["a"], most: 5 }.into(),
     ]

@@ -19,7 +19,7 @@ use crate::connection::pooler::Route;
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::features::fleet::queries::{Declare, Heartbeat, Leave};
-use crate::features::retention::queries::{CleanupBatch, CleanupOnce, TakeUnreadReports};
+use crate::features::retention::queries::{CleanupBatch, CleanupOnce};
 use crate::features::schedule::queries::FindDueSchedules;
 use crate::features::throughput::queries::AddThroughput;
 use crate::handler::cancellation::CancelReason;
@@ -876,7 +876,6 @@ fn writes(statement: &AnyStatement) -> bool {
         || statement.is::<FindDueSchedules>()
         || statement.is::<CleanupBatch>()
         || statement.is::<CleanupOnce>()
-        || statement.is::<TakeUnreadReports>()
         || statement.is::<AddThroughput>()
         || statement.is::<Declare>()
         || statement.is::<Heartbeat>()

@@ -52,8 +52,8 @@ fn commands<'a>(touch: &'a Touch, forgotten: &'a [Forgotten], mode: Mode<'_>) ->
     let forgotten: Vec<&Forgotten> = forgotten.iter().collect();
     let uncancelled = match mode {
         Mode::KeepsDelays { uncancelled } => uncancelled.to_vec(),
-        Mode::DueNow | Mode::DryRun if touch.patient => ids.clone(),
-        Mode::DueNow | Mode::DryRun => Vec::new(),
+        Mode::DueNow if !touch.patient => Vec::new(),
+        Mode::DueNow | Mode::DryRun => ids.clone(),
     };
     let params = vec![
         param(ids),

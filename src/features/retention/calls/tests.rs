@@ -19,7 +19,7 @@ fn a_cleanup_takes_one_status_after_the_other_batch_by_batch() {
             let batch = inquiry.get::<CleanupBatch>().unwrap();
             asked.push((batch.status, batch.from));
             let jobs = if asked.len() == 1 { 500 } else { 3 };
-            Ok(Reply::new::<CleanupBatch>(Deleted { jobs, reached: Some(5.0) }))
+            Ok(Reply::new::<CleanupBatch>(Deleted { jobs, reached: Some(5.0), has_reports: false }))
         },
     );
     assert_eq!(done.unwrap(), Cleaned { completed: 503, cancelled: 0, dead: 3 });
@@ -83,7 +83,7 @@ fn a_batch_that_times_out_is_tried_again_with_fewer_jobs() {
             if batch.most > 50 {
                 return Err(took_too_long());
             }
-            Ok(Reply::new::<CleanupBatch>(Deleted { jobs, reached: Some(5.0) }))
+            Ok(Reply::new::<CleanupBatch>(Deleted { jobs, reached: Some(5.0), has_reports: false }))
         },
     );
     assert_eq!((done.unwrap().dead, tried), (65, vec![500, 125, 31, 31, 31]));

@@ -23,6 +23,8 @@ pub(crate) struct Deleted {
     pub(crate) jobs: u64,
     /// Where this batch stopped, in seconds since 1970.
     pub(crate) reached: Option<f64>,
+    /// Reports of unread signals wait for a worker. Only the batch of once keys looks for them.
+    pub(crate) has_reports: bool,
 }
 
 impl Operation for CleanupBatch {
@@ -46,7 +48,7 @@ impl Operation for CleanupBatch {
 
 fn deleted(rows: &[Row]) -> Result<Deleted, ReadError> {
     let row = only(rows)?;
-    Ok(Deleted { jobs: count(row, "deleted")?, reached: get(row, "reached")? })
+    Ok(Deleted { jobs: count(row, "deleted")?, reached: get(row, "reached")?, has_reports: false })
 }
 
 /// The once keys that expired first.
@@ -67,7 +69,7 @@ impl Operation for CleanupOnce {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        deleted(rows)
+        Ok(Deleted { has_reports: get(only(rows)?, "has_reports")?, ..deleted(rows)? })
     }
 }
 

@@ -147,7 +147,7 @@ fn only_expired_once_keys_are_deleted_the_oldest_first_and_not_more_than_asked()
     let first = clean(f64::NEG_INFINITY, 3);
     assert_eq!(first.jobs, 3);
     assert_eq!(clean(first.reached.unwrap(), 100).jobs, 2);
-    assert_eq!(clean(f64::NEG_INFINITY, 100), Deleted { jobs: 0, reached: None });
+    assert_eq!(clean(f64::NEG_INFINITY, 100), Deleted { jobs: 0, reached: None, has_reports: false });
     assert_eq!(db.value::<i64>("SELECT min(job_id) FROM {schema}.once"), 6);
 }
 

@@ -74,7 +74,7 @@ pub(super) fn answer(reply: &Reply) -> Vec<Line> {
         answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect()
     } else if let Some(answers) = reply.get::<Requeue>() {
         answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect()
-    } else if let Some(Deleted { jobs, reached }) = reply.get::<CleanupBatch>() {
+    } else if let Some(Deleted { jobs, reached, .. }) = reply.get::<CleanupBatch>() {
         vec![line(format!("deleted {jobs}"), *reached)]
     } else if let Some(runs) = reply.get::<Cancellations>() {
         runs.iter().map(|id| plain(format!("asked to end: {id}"))).collect()
@@ -157,7 +157,10 @@ const INLINE: usize = 1_024;
 /// What the model's tables hold.
 pub(super) fn tables(model: &Server) -> Vec<Line> {
     let live = model.live.iter().map(|(id, row)| live_job(*id, row));
-    let finished = model.finished.iter().map(|(id, (row, how))| job(*id, row, how, false, [Some(row.ended), None]));
+    let finished = model
+        .finished
+        .iter()
+        .map(|(id, (row, how))| job(*id, row, how, *how == "dead" && row.cancel_requested, [Some(row.ended), None]));
     let ends = model.journal.iter().map(|it| (it.id.job, it.id.run, it.what, it.by.as_str()));
     let events = model.events.iter().map(|(id, runs, what)| (*id, *runs, *what, "-"));
     let entries = ends.chain(events).filter(|(id, ..)| !model.discarded.contains(id));

@@ -12,7 +12,7 @@ use crate::features::cooldown::queries::CoolDown;
 use crate::features::fleet::queries::{Declare, DeclareReply, Heartbeat, HeartbeatReply, Leave};
 use crate::features::lanes::queries::missing::NoteMissingLane;
 use crate::features::output::queries::StoreOutput;
-use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted, TakeUnreadReports};
+use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
 use crate::handler::queries::claims::{CheckClaims, ClaimState};
@@ -53,8 +53,6 @@ impl Server {
             Reply::new::<CleanupBatch>(self.cleanup(batch))
         } else if let Some(batch) = inquiry.get::<CleanupOnce>() {
             Reply::new::<CleanupOnce>(self.cleanup_once(batch))
-        } else if inquiry.is::<TakeUnreadReports>() {
-            Reply::new::<TakeUnreadReports>(Vec::new())
         } else if let Some(output) = inquiry.get() {
             Reply::new::<StoreOutput>(self.store_output(output))
         } else if inquiry.is::<NoteMissingLane>() {
@@ -139,7 +137,7 @@ impl Server {
         }
         let reached = old.last().map(|(ended, _)| ended.as_secs_f64());
         let jobs = unknown + u64::try_from(old.len()).unwrap();
-        Deleted { jobs, reached: reached.or((unknown > 0).then_some(1.0)) }
+        Deleted { has_reports: false, jobs, reached: reached.or((unknown > 0).then_some(1.0)) }
     }
 
     fn cleanup_once(&mut self, batch: &CleanupOnce) -> Deleted {
@@ -159,7 +157,11 @@ impl Server {
                 self.once_over.insert(key.clone());
             }
         }
-        Deleted { jobs: old.len().try_into().unwrap(), reached: old.last().map(|(expires, _)| expires.as_secs_f64()) }
+        Deleted {
+            has_reports: false,
+            jobs: old.len().try_into().unwrap(),
+            reached: old.last().map(|(expires, _)| expires.as_secs_f64()),
+        }
     }
 
     /// A queue cancels a running job. Returns false if it does not run.

@@ -279,7 +279,7 @@ fn a_cleanup_deletes_the_old_ones_of_its_status_with_all_that_is_theirs() {
     assert_eq!(second.jobs, 1, "as old as the one before, and behind it");
     assert_eq!(
         clean(&mut db, JobStatus::Cancelled, 600.0, second.reached.unwrap(), 10),
-        Deleted { jobs: 0, reached: None }
+        Deleted { jobs: 0, reached: None, has_reports: false }
     );
     for table in ["finished", "payload"] {
         assert_eq!(db.value::<i64>(&format!("SELECT count(*) FROM {{schema}}.{table}")), 3);
