@@ -28,21 +28,24 @@ features! {
     FrequentCommits 15, Output 25, Retries 40;
     Handovers 20, ClosedSeries 20, AttemptsInARow 15;
     Erasures 20;
+    Subscriptions 20, ChainRetention 40, FirstIds 60, PushOrStart 50;
 }
 
 pub(super) type Features = BTreeSet<Feature>;
 
 /// Most faults need several features of one group. So each seed favours some groups.
 ///
-/// The last five groups have the variations, the changes to workflows, the long-lived jobs and the erasures, which use their own dice.
-pub(super) fn switch_on([dice, variations, changes, long_lived, erasures]: [&mut Dice; 5]) -> Features {
+/// The last six groups have the variations, the changes to workflows, the long-lived jobs, the erasures and the chains.
+/// They use their own dice.
+pub(super) fn switch_on([dice, variations, changes, long_lived, erasures, chains]: [&mut Dice; 6]) -> Features {
     let mut on = Features::new();
     for (place, group) in GROUPS.iter().enumerate() {
         let dice = match GROUPS.len() - place {
-            1 => &mut *erasures,
-            2 => &mut *long_lived,
-            3 => &mut *changes,
-            4 | 5 => &mut *variations,
+            1 => &mut *chains,
+            2 => &mut *erasures,
+            3 => &mut *long_lived,
+            4 => &mut *changes,
+            5 | 6 => &mut *variations,
             _ => &mut *dice,
         };
         let factor = dice.pick(&[1, 1, 3]);

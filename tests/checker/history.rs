@@ -8,7 +8,7 @@ use std::time::SystemTime;
 use venturi::{CancelReason, CancellationToken, JournalEvent, Priority, SignalOutcome};
 
 use super::names::Names;
-use super::oracle::Breach;
+use super::oracle::{Ban, Breach};
 use super::policy::Policies;
 use super::task::{Carry, Origin};
 use super::views::{Claim, JobRow, Snapshot};
@@ -35,6 +35,12 @@ pub(super) struct History {
     /// The jobs that a later task was merged into.
     pub(super) merged: BTreeSet<i64>,
     pub(super) calls: Vec<Call>,
+    /// By the first job of a chain, oldest first.
+    pub(super) bans: BTreeMap<i64, Vec<Ban>>,
+    /// The first jobs of the chains whose keys `push_or_start` has taken.
+    pub(super) replaced: BTreeSet<i64>,
+    /// When each job was last seen dead and not cancelled.
+    pub(super) seen_dead: BTreeMap<i64, Time>,
     pub(super) signals: Vec<Signal>,
     /// In the order in which they were sent. None is sent before the last one has its answer.
     pub(super) messages: Vec<Message>,
@@ -121,16 +127,18 @@ pub(super) struct Signal {
     pub(super) ended: Time,
 }
 
-/// An [`Action::Push`].
-#[derive(Debug)]
+/// An [`Action::Push`]. One that starts a job counts twice: the old conversation refuses it, and the new one accepts it.
+#[derive(Clone, Debug)]
 pub(super) struct Message {
     /// The first job of the conversation.
     pub(super) conversation: i64,
     pub(super) id: String,
+    /// A message with this ID was accepted before.
+    pub(super) is_repeated: bool,
     pub(super) value: String,
     pub(super) answer: SignalOutcome,
     pub(super) is_rolled_back: bool,
-    /// It was refused, and after that the conversation still had an unfinished job.
+    /// It was refused, and after that the conversation still had a job that was neither finished nor asked to end.
     pub(super) is_refused_early: bool,
     pub(super) ended: Time,
 }
@@ -275,12 +283,31 @@ impl History {
             if let Some(run) = self.runs.get_mut(&(job.id, job.runs)).filter(|_| job.status == Status::Claimed) {
                 run.held_until = run.held_until.max(snapshot.at);
             }
+            if job.status == Status::Dead && !job.cancel_requested {
+                self.seen_dead.insert(job.id, snapshot.at);
+            }
             self.seen.insert(job.id, job.clone());
         }
     }
 
     pub(super) fn runs_of(&self, job: i64) -> impl DoubleEndedIterator<Item = &Run> {
         self.runs.range((job, 0)..=(job, u32::MAX)).map(|(_, run)| run)
+    }
+
+    pub(super) fn origin_of(&self, job: i64) -> Option<Origin> {
+        self.runs_of(job).next().map(|run| run.origin).or_else(|| self.seen.get(&job).map(|it| it.origin))
+    }
+
+    /// The first job of the chain that this one is in.
+    pub(super) fn first_job(&self, job: i64) -> i64 {
+        self.origin_of(job).and_then(|origin| origin.conversation(job, 0)).unwrap_or(job)
+    }
+
+    /// The runs of all jobs of the chain with this first job, in order.
+    pub(super) fn runs_of_chain(&self, first: i64) -> impl Iterator<Item = &Run> {
+        let last = if self.runs_of(first).any(Run::continues) { i64::MAX } else { first };
+        let runs = self.runs.range((first, 0)..=(last, u32::MAX)).map(|(_, run)| run);
+        runs.filter(move |run| run.origin.conversation(run.job, 0) == Some(first))
     }
 
     /// The last run before the job has begun again.

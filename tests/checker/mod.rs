@@ -33,6 +33,7 @@ mod rest;
 mod server;
 mod signals;
 mod stage;
+mod starts;
 mod summaries;
 mod worker;
 

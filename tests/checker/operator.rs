@@ -1,17 +1,19 @@
 //! Makes admin calls, and records what they have promised.
 
+use std::collections::BTreeSet;
+
 use futures_lite::future::block_on;
 use venturi::{
-    CancelOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, RequeueOptions, RetryOutcome, Schedule,
-    ScheduleChange,
+    CancelOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, RequeueOptions, RequeueOutcome, RetryOutcome,
+    RunNowOutcome, Schedule, ScheduleChange,
 };
 
 use super::Outcomes;
 use super::crew::Crew;
 use super::fronts::{Queue, ask};
-use super::history::{Call, Time, now};
+use super::history::{Call, Run, Time, now};
 use super::names::Names;
-use super::oracle::Check;
+use super::oracle::{self, CancelSeen, Check, Reach};
 use super::stage::{Stage, until};
 use super::task::{Origin, with_kind};
 use super::workload::{Caps, FORMER, KINDS, Kind, ScheduleCall, Status, Verb, ms};
@@ -40,50 +42,129 @@ pub(super) fn resume_lane(stage: &Stage<'_>, kind: Kind, lane: &str) -> Outcomes
 }
 
 pub(super) fn call_one(stage: &Stage<'_>, verb: Verb, kind: Kind, job: i64) -> Outcomes {
-    let (began, mut has_cancelled) = (now(), false);
+    let first = first_job(stage, job)?;
+    let latest = stage.history().runs_of_chain(first).last().map_or(job, |run| run.job.max(job));
+    let (began, mut retried, mut is_over) = (now(), None, false);
     match verb {
-        Verb::Cancel => has_cancelled = ask!(stage.queue, cancel(job.into()))? != CancelOutcome::NotFound,
-        Verb::Requeue => _ = ask!(stage.queue, requeue(job.into()))?,
-        Verb::Retry => {
-            if let RetryOutcome::Requeued { children, .. } = ask!(stage.queue, retry(job.into()))? {
-                note_requeues(stage, kind, Some(job), children, began)?;
+        Verb::Cancel => return cancel(stage, kind, [first, job], || ask!(stage.queue, cancel(job.into()))),
+        Verb::Requeue => {
+            if ask!(stage.queue, requeue(job.into()))? == RequeueOutcome::Requeued {
+                oracle::lift_ban(&mut stage.history(), verb, first, began);
             }
         }
-        Verb::RunNow => _ = ask!(stage.queue, run_now(job.into()))?,
+        Verb::Retry => match ask!(stage.queue, retry(job.into()))? {
+            RetryOutcome::Requeued { children, .. } => retried = Some((true, children)),
+            RetryOutcome::ChildrenRequeued(children) => retried = Some((false, children)),
+            answer => is_over = matches!(answer, RetryOutcome::AlreadyCompleted | RetryOutcome::NotFound),
+        },
+        Verb::RunNow => {
+            let answer = ask!(stage.queue, run_now(job.into()))?;
+            is_over = matches!(answer, RunNowOutcome::AlreadyFinished | RunNowOutcome::NotFound);
+        }
         Verb::Delete => _ = ask!(stage.queue, delete(job.into()))?,
     }
-    stage.history().calls.push(Call { verb, kind, job: Some(job), has_cancelled, requeued: 0, began, ended: now() });
+    let ended = now();
+    // The chain may have handed over during the call.
+    let follows_chain = matches!(verb, Verb::Retry | Verb::RunNow);
+    let reached = if follows_chain { chain(stage, [first, job])?.split_off(&latest) } else { [job].into() };
+    if let Some((is_requeued, children)) = retried {
+        oracle::lift_ban(&mut stage.history(), verb, first, began);
+        note_requeues(stage, kind, reached.iter().copied().filter(|_| is_requeued).map(Some), children, began)?;
+    }
+    for job in reached {
+        if is_over && stage.views.goes_on(job)? {
+            stage.history().breaches.push(Check::Answers.of(job, format!("{verb:?} says that its chain has ended")));
+        }
+        stage.history().calls.push(Call {
+            verb,
+            kind,
+            job: Some(job),
+            has_cancelled: false,
+            requeued: 0,
+            began,
+            ended,
+        });
+    }
     Ok(())
 }
 
+/// Records `call` as a cancel of each job in the chain of `known`, which begins with the first job.
+pub(super) fn cancel(
+    stage: &Stage<'_>,
+    kind: Kind,
+    known: [i64; 2],
+    call: impl FnOnce() -> Result<CancelOutcome, venturi::Error>,
+) -> Outcomes {
+    let (began, has_cancelled, ended) = (now(), call()? != CancelOutcome::NotFound, now());
+    let seen = CancelSeen { kind, reach: Reach::Chain(known[0]), time: began..ended, after: stage.look(true)? };
+    seen.impose_bans(&mut stage.history());
+    for job in chain(stage, known)? {
+        let call = Call { verb: Verb::Cancel, kind, job: Some(job), has_cancelled, requeued: 0, began, ended };
+        stage.history().calls.push(call);
+    }
+    Ok(())
+}
+
+fn first_job(stage: &Stage<'_>, job: i64) -> Outcomes<i64> {
+    Ok(stage.views.first_job(job)?.unwrap_or_else(|| stage.history().first_job(job)))
+}
+
+/// Adds the other jobs of a chain to its first one and another, as far as they are stored or have run.
+fn chain(stage: &Stage<'_>, known @ [first, _]: [i64; 2]) -> Outcomes<BTreeSet<i64>> {
+    let mut jobs = BTreeSet::from(known);
+    if stage.history().runs_of(first).any(Run::continues) {
+        jobs.extend(stage.views.conversation(first)?.into_iter().map(|(job, _)| job));
+        jobs.extend(stage.history().runs_of_chain(first).map(|run| run.job));
+    }
+    Ok(jobs)
+}
+
 pub(super) fn call_all(stage: &Stage<'_>, verb: Verb, kind: Kind, status: Option<Status>) -> Outcomes {
-    let (began, mut has_cancelled) = (now(), verb == Verb::Cancel && status.is_none());
-    let mut requeued = 0;
+    let (began, mut skipped, mut requeued) = (now(), 0, 0);
     for name in names(stage, kind) {
         let filter = status.into_iter().fold(JobFilter::new().kind(name), |it, status| it.status(status.into()));
         match verb {
-            Verb::Cancel => has_cancelled &= ask!(stage.queue, cancel_all(filter))?.skipped == 0,
+            Verb::Cancel => skipped += ask!(stage.queue, cancel_all(filter))?.skipped,
             Verb::Requeue => requeued += ask!(stage.queue, requeue_all(filter))?.requeued,
             Verb::Retry => {
                 let done = ask!(stage.queue, retry_all(filter))?;
                 requeued += done.requeued + done.children;
                 // The children of a locked parent come back uncounted.
                 if done.requeued + done.skipped > 0 {
-                    note_requeues(stage, kind, None, done.children + done.skipped, began)?;
+                    note_requeues(stage, kind, [None], done.children + done.skipped, began)?;
                 }
             }
             Verb::RunNow => _ = ask!(stage.queue, run_now_all(filter))?,
             Verb::Delete => _ = ask!(stage.queue, delete_all(filter))?,
         }
     }
-    stage.history().calls.push(Call { verb, kind, job: None, has_cancelled, requeued, began, ended: now() });
+    let (ended, has_cancelled) = (now(), verb == Verb::Cancel && status.is_none() && skipped == 0);
+    stage.history().calls.push(Call { verb, kind, job: None, has_cancelled, requeued, began, ended });
+    if verb == Verb::Cancel {
+        let reach = match (status, skipped) {
+            // Between the calls for two names, a chain may hand over from one to the other.
+            (None, 0) if names(stage, kind).len() == 1 => Reach::WholeKind,
+            (None | Some(Status::Dead), 0) => Reach::DeadJobs,
+            _ => Reach::Unknown,
+        };
+        let seen = CancelSeen { kind, reach, time: began..ended, after: stage.look(true)? };
+        seen.impose_bans(&mut stage.history());
+    } else if matches!(verb, Verb::Retry | Verb::Requeue) {
+        oracle::lift_bans(&mut stage.history(), verb, kind, status, began);
+    }
     Ok(())
 }
 
 /// A retry has brought jobs back, with so many children of any kind. None of them may have completed before.
-fn note_requeues(stage: &Stage<'_>, kind: Kind, job: Option<i64>, children: u64, began: Time) -> Outcomes {
+fn note_requeues(
+    stage: &Stage<'_>,
+    kind: Kind,
+    jobs: impl IntoIterator<Item = Option<i64>>,
+    children: u64,
+    began: Time,
+) -> Outcomes {
     let of_children = (0..KINDS.len()).filter(|_| children > 0).map(|kind| (kind, None));
-    for (kind, job) in of_children.chain([(kind, job)]) {
+    for (kind, job) in of_children.chain(jobs.into_iter().map(|job| (kind, job))) {
         stage.history().calls.push(Call {
             verb: Verb::Requeue,
             kind,
@@ -104,8 +185,9 @@ fn note_requeues(stage: &Stage<'_>, kind: Kind, job: Option<i64>, children: u64,
 
 /// Requeues a job with its dead children. The answer doesn't say which kind each of them has.
 pub(super) fn repair(stage: &Stage<'_>, kind: Kind, job: i64) -> Outcomes {
-    let began = now();
+    let (first, began) = (first_job(stage, job)?, now());
     let done = ask!(stage.queue, requeue_workflow(job.into(), RequeueOptions::new().dead_children()))?;
+    oracle::lift_ban(&mut stage.history(), Verb::Retry, first, began);
     let children = done.children.iter().flat_map(|child| (0..KINDS.len()).map(|kind| (kind, child.get())));
     for (kind, job) in children.chain([(kind, job)]) {
         let call =

@@ -104,6 +104,7 @@ impl Play<'_> {
                 }
             }
             Action::All(verb, status, kind) => operator::call_all(stage, verb, kind, status)?,
+            Action::Chain(verb, way, nth) => conversations::call(stage, verb, way, nth)?,
             Action::Repair(status, nth) => {
                 if let Some((job, kind)) = stage.views.nth_job(Some(status), nth)? {
                     operator::repair(stage, kind, job)?;

@@ -455,4 +455,32 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": ["OpenGate", "Rest", {"Enqueue": {"count": 21, "lanes": 3, "program": [{"Work": 0}], "via": "Bulk"}},
                 {"Limit": [0, null, {"per_lane": 2}]}, "Rest"]}"#,
     ),
+    (
+        "a cancel by the first ID ends a chain whose earlier jobs are deleted",
+        r#"{"workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "once_keys": 1, "program": [{"ContinueAs": [{"ContinueAs": ["Gate", {"Step": 0}]}]}]}},
+                "Rest", {"Cleanup": "completed"}, {"Chain": ["Cancel", "FirstId", 0]}, "OpenGate", "Rest"]}"#,
+    ),
+    (
+        "no bulk retry brings back a dead job that was cancelled",
+        r#"{"workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "once_keys": 1, "program": [{"ContinueAs": ["Die", {"Step": 0}]}]}},
+                "Rest", {"Chain": ["Cancel", "Key", 0]}, {"All": ["Retry", null, 0]}, {"All": ["Requeue", "dead", 0]}, "Rest",
+                {"Chain": ["Retry", "FirstId", 0]}, "Rest"]}"#,
+    ),
+    (
+        "the cancel of a chain reaches the dead child of an earlier job",
+        r#"{"workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "once_keys": 1, "program": [{"Children": {"count": 1, "program": ["Die", {"Step": 0}]}},
+                    {"ContinueAs": [{"Sleep": 3600000}]}]}},
+                "Rest", {"Cleanup": "completed"}, {"Chain": ["Cancel", "FirstId", 0]}, {"All": ["Retry", null, 0]}, "Rest"]}"#,
+    ),
+    (
+        "push_or_start replaces a job that has closed its series or was cancelled, and knows their IDs",
+        r#"{"workers": [{"kinds": [0], "slots": 4}],
+            "actions": [{"Enqueue": {"count": 1, "once_keys": 1, "until_ended": true, "program": [{"HearOrClose": 0}, {"Sleep": 3600000}]}},
+                "Rest", {"Push": {"starts": true, "via": "Rollback"}}, {"Push": {"starts": true}}, "Rest",
+                {"Chain": ["Cancel", "Key", 0]}, {"Push": {"starts": true, "via": "Sql"}},
+                {"Repeat": [2, [{"Push": {"starts": true, "repeats": true, "via": "Commit"}}]]}, "Rest"]}"#,
+    ),
 ];

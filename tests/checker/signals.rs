@@ -17,7 +17,7 @@ use crate::harness::text_only::either_way;
 /// A job by its id, or by its once key.
 pub(super) type Address = (i64, Option<Key>);
 
-#[derive(Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct Key {
     pub(super) kind: Kind,
     /// The name of the kind under which the task was stored.
@@ -74,7 +74,7 @@ pub(super) fn send(stage: &mut Stage<'_>, job: i64, route: Route) -> Outcomes {
             ended: now(),
         });
         // Only this thread requeues jobs.
-        if !matches!(answer, SignalOutcome::Sent | SignalOutcome::NotNeeded) && stage.views.life(job)?.is_some() {
+        if !matches!(answer, SignalOutcome::Sent | SignalOutcome::NotNeeded) && stage.views.goes_on(job)? {
             let what = format!("it has not ended, and the answer for {to:?} is {answer:?}");
             stage.history().breaches.push(Check::SignalAnswer.of(job, what));
         }
@@ -160,11 +160,17 @@ fn by_sql(stage: &Stage<'_>, (job, key): &Address, content: Content<'_>) -> Outc
             block_on(client.query_one(sql, &[&key.name, &key.text, &name, &value, &id, &notify]))
         }
     }?;
-    Ok(match row.get(0) {
+    outcome(row.get(0))
+}
+
+/// Reads the answer of an SQL function.
+pub(super) fn outcome(answer: &str) -> Outcomes<SignalOutcome> {
+    Ok(match answer {
+        "started" => SignalOutcome::Started,
         "sent" => SignalOutcome::Sent,
         "not needed" => SignalOutcome::NotNeeded,
         "already finished" => SignalOutcome::AlreadyFinished,
         "not found" => SignalOutcome::NotFound,
-        other => return Err(format!("the function signal has answered {other:?}").into()),
+        other => return Err(format!("a function for signals has answered {other:?}").into()),
     })
 }

@@ -42,6 +42,8 @@ pub(super) struct JobRow {
     pub(super) is_suspect: bool,
     pub(super) worker: Option<usize>,
     pub(super) cancel_requested: bool,
+    /// When its cancel was requested, or when it has ended as cancelled.
+    pub(super) cancelled: Option<Time>,
     pub(super) dedup_key: Option<String>,
     pub(super) note: String,
     pub(super) parent: Option<i64>,
@@ -102,7 +104,8 @@ const JOBS: &str = "
     SELECT id, kind, lane, payload ->> 'origin', status, created_at, visible_at, finished_at, run_count,
            split_part(claimed_by, ':', 1), cancel_requested_at IS NOT NULL, dedup_key, coalesce(note, ''), parent,
            CASE WHEN $1 THEN children END, failure_count,
-           CASE WHEN run_count > 0 AND finished_at IS NULL THEN (SELECT l.losses > 1 FROM venturi.live l WHERE l.id = j.id) END IS TRUE
+           CASE WHEN run_count > 0 AND finished_at IS NULL THEN (SELECT l.losses > 1 FROM venturi.live l WHERE l.id = j.id) END IS TRUE,
+           CASE status WHEN 'cancelled' THEN finished_at ELSE cancel_requested_at END
     FROM venturi.jobs j
     WHERE kind ~ '^0*[0-9]$' AND ($1 OR status <> 'completed' AND (status <> 'cancelled' OR run_count > 0)
       OR parent IS NOT NULL AND payload ->> 'program' ILIKE '%children%')
@@ -187,9 +190,21 @@ impl Views {
         Ok(self.query(sql, &[&job])?.first().map(|row| row.get(0)))
     }
 
-    /// The jobs of a conversation, oldest first, and whether each is unfinished. It leaves out those that have begun again.
+    /// True if the job is neither finished nor asked to end.
+    pub(super) fn goes_on(&self, job: i64) -> Outcomes<bool> {
+        let sql = "SELECT FROM venturi.jobs WHERE id = $1 AND finished_at IS NULL AND cancel_requested_at IS NULL";
+        Ok(!self.query(sql, &[&job])?.is_empty())
+    }
+
+    /// The first job of the chain, if this one is a successor and is still there.
+    pub(super) fn first_job(&self, job: i64) -> Outcomes<Option<i64>> {
+        let sql = "SELECT (payload #>> '{origin,Successor,conversation}')::bigint FROM venturi.jobs WHERE id = $1";
+        Ok(self.query(sql, &[&job])?.first().and_then(|row| row.get(0)))
+    }
+
+    /// The jobs of a conversation, oldest first, and whether each [goes on](Self::goes_on). It leaves out those that have begun again.
     pub(super) fn conversation(&self, first: i64) -> Outcomes<Vec<(i64, bool)>> {
-        let sql = "SELECT id, finished_at IS NULL FROM venturi.jobs j
+        let sql = "SELECT id, finished_at IS NULL AND cancel_requested_at IS NULL FROM venturi.jobs j
                    WHERE kind ~ '^0*[0-9]$' AND (id = $1 OR (payload #>> '{origin,Successor,conversation}')::bigint = $1)
                      AND NOT EXISTS (SELECT FROM venturi.journal_entries e WHERE e.job_id = j.id AND e.event = 'completed' AND e.id IS NOT NULL)
                    ORDER BY id";
@@ -291,6 +306,7 @@ fn job_row(row: &Row) -> Outcomes<JobRow> {
         runs: row.get::<_, i32>(8).try_into()?,
         worker: row.get::<_, Option<&str>>(9).map(str::parse).transpose()?,
         cancel_requested: row.get(10),
+        cancelled: row.get(17),
         dedup_key: row.get(11),
         note: row.get(12),
         parent: row.get(13),

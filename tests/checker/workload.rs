@@ -122,6 +122,8 @@ pub(super) enum Action {
     /// An admin call for the nth job, of those with this status.
     One(Verb, Option<Status>, usize),
     All(Verb, Option<Status>, Kind),
+    /// An admin call for the nth conversation, counted as in [`Push`].
+    Chain(Verb, Way, usize),
     /// Requeues the nth job with this status together with its dead children.
     Repair(Status, usize),
     /// Replays all waiting workflows of a kind.
@@ -224,7 +226,7 @@ pub(super) struct Route {
     pub(super) only: usize,
 }
 
-/// A message for a conversation: a task that listens, and its successors. It is sent by the task's once key.
+/// A message for a conversation: a task that listens, and its successors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Push {
@@ -233,6 +235,17 @@ pub(super) struct Push {
     pub(super) via: Option<Via>,
     /// It has the ID of a message that was accepted, if there is one.
     pub(super) repeats: bool,
+    /// `None` means by its key.
+    pub(super) way: Option<Way>,
+    /// It goes through `push_or_start`, if the key is a unique one.
+    pub(super) starts: bool,
+}
+
+/// How a call names a chain.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Way {
+    FirstId,
+    Key,
 }
 
 /// There is one schedule. Its times are the full seconds.

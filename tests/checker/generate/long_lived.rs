@@ -61,8 +61,8 @@ impl Generator {
     }
 
     /// They come one after another, so that some meet a handover or a closing.
-    fn messages(&mut self) -> Action {
-        let push = Push { via: self.route().via, repeats: self.chance(25), nth: self.below(2) };
+    pub(super) fn messages(&mut self) -> Action {
+        let push = Push { via: self.route().via, repeats: self.chance(25), nth: self.below(2), ..Push::default() };
         Action::Repeat(self.pick(&[1, 2, 5]), vec![Action::Push(push), Action::Wait(self.pick(&[0, 5, 20]))])
     }
 
@@ -91,7 +91,7 @@ impl Generator {
         program
     }
 
-    fn child_that_is_left_behind(&mut self) -> Op {
+    pub(super) fn child_that_is_left_behind(&mut self) -> Op {
         let program = vec![if self.chance(50) { Op::Sleep(self.time()) } else { Op::Work(20) }];
         let children = Some(Batch { count: self.pick(&[1, 3]), program, ..self.placed() });
         Op::FirstOf(Race { children, timeout: Some(1), ..Race::default() })

@@ -1,5 +1,6 @@
 //! Makes the workload of a seed.
 
+mod chains;
 mod changes;
 mod erasures;
 mod long_lived;
@@ -27,7 +28,8 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     let mut changes = Dice::new(seed.rotate_left(32) ^ 1);
     let mut long_lived = Dice::new(seed.rotate_left(16) ^ 2);
     let mut erasures = Dice::new(seed.rotate_left(48) ^ 3);
-    let on = switch_on([&mut dice, &mut variations, &mut changes, &mut long_lived, &mut erasures]);
+    let mut chains = Dice::new(seed.rotate_left(24) ^ 4);
+    let on = switch_on([&mut dice, &mut variations, &mut changes, &mut long_lived, &mut erasures, &mut chains]);
     let kinds = dice.pick(&[1, 1, 2, KINDS.len()]);
     let mut generator = Generator { dice, on, used: Features::new(), kinds };
     let mut workload = generator.workload();
@@ -39,6 +41,8 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     generator.add_long_lived(&mut workload);
     generator.dice = erasures;
     generator.add_erasure(&mut workload);
+    generator.dice = chains;
+    generator.add_chains(&mut workload);
     (workload, generator.used)
 }
 

@@ -6,7 +6,7 @@ use venturi::JournalEvent;
 
 use super::history::{History, Run, Time, group};
 use super::workload::{Action, Verb, ms};
-use super::{Breach, Check};
+use super::{Breach, Check, lost};
 
 /// A delayed job keeps its place if it is committed by this time after it is due.
 const LATE_COMMIT: Duration = Duration::from_secs(10);
@@ -66,6 +66,17 @@ fn keeps_order(history: &History, lane: &[&Run], is_judged: impl Fn(&Run) -> boo
     }
 }
 
+/// From this time on, a cancel of the dead job may have freed its lane.
+fn earliest_cancel(history: &History, dead: &Run) -> Option<Time> {
+    let earliest = if dead.origin.parent().is_some() {
+        // Workers cancel descendants, too.
+        lost::may_be_cancelled(history, dead.kind, dead.job, dead.origin).then_some(dead.began)?
+    } else {
+        history.calls_for(Verb::Cancel, dead.kind, dead.job).find(|call| call.ended > dead.began)?.began
+    };
+    history.seen_dead.get(&dead.job).copied().max(Some(earliest))
+}
+
 fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
     let under_stop: Vec<_> = lane.iter().filter(|run| history.caps_of(run).iter().all(|caps| caps.stops)).collect();
     for dead in under_stop.iter().filter(|run| run.is_settled_as(JournalEvent::Dead)) {
@@ -73,7 +84,8 @@ fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) 
         let decides = |verb| history.calls_for(verb, dead.kind, dead.job).any(|call| call.ended > dead.began);
         if !(history.has_since(dead.began, resumes) || decides(Verb::Requeue) || decides(Verb::Delete)) {
             let erased = history.erasures.iter().find(|log| log.jobs.contains(&dead.job)).map(|log| log.time.start);
-            let is_stopped = |run: &Run| run.claim.at > dead.began && erased.is_none_or(|it| run.began < it);
+            let freed = erased.into_iter().chain(earliest_cancel(history, dead)).min();
+            let is_stopped = |run: &Run| run.claim.at > dead.began && freed.is_none_or(|it| run.began < it);
             let next = under_stop.iter().find(|run| is_stopped(run) && history.had_to_count(run, dead));
             found.extend(
                 next.map(|run| Check::StoppedLane.of(dead.job, format!("it is dead, and job {} began", run.job))),

@@ -78,7 +78,7 @@ pub(super) fn judge_end(history: &History, last: &Snapshot, found: &mut Vec<Brea
 
 /// The parent is the job that has enqueued this one, or a successor of that.
 pub(super) fn has_right_parent(history: &History, job: &JobRow) -> bool {
-    let origin_of = |id| history.runs_of(id).next().map(|run| run.origin).or(history.seen.get(&id).map(|it| it.origin));
+    let origin_of = |id| history.origin_of(id);
     let mut line = std::iter::successors(job.parent, |id| origin_of(*id)?.predecessor());
     let Some(first) = job.origin.parent() else { return job.parent.is_none() };
     // A successor may have been cancelled and deleted before anybody saw it.

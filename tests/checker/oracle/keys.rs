@@ -1,10 +1,12 @@
 //! A debounced job starts after its quiet time, or at its bound. A unique job is alone with its key, and frees it at its end.
 
+use std::collections::BTreeSet;
+
 use venturi::JournalEvent;
 
-use super::history::{Enqueue, History, group};
-use super::views::Snapshot;
-use super::workload::{Verb, ms};
+use super::history::{Enqueue, History, Run, group};
+use super::views::{JobRow, Snapshot};
+use super::workload::{Op, Verb, ms};
 use super::{Breach, Check};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
@@ -12,11 +14,19 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         found.extend(is_debounced(history, job, &tasks));
     }
     for task in history.tasks.iter().filter(|task| task.batch.until_ended && task.repeats.is_some()) {
-        let Some(job) = task.job.filter(|job| !history.was_called(Verb::Requeue, task.batch.kind, *job)) else {
+        let Some(job) = task.job else { continue };
+        let Some(last) = history.runs_of_chain(job).last() else { continue };
+        if last.continues() && last.is_settled_as(JournalEvent::Completed)
+            || history.was_called(Verb::Requeue, last.kind, last.job)
+        {
             continue;
-        };
+        }
         let ends = [JournalEvent::Completed, JournalEvent::Dead, JournalEvent::Cancelled];
-        if history.runs_of(job).filter_map(|run| run.settled).any(|(at, how)| at < task.began && ends.contains(&how)) {
+        if history
+            .runs_of(last.job)
+            .filter_map(|run| run.settled)
+            .any(|(at, how)| at < task.began && ends.contains(&how))
+        {
             found.push(Check::TaskRuns.of(job, "it had ended, and yet a task with its unique key was dropped"));
         }
     }
@@ -40,7 +50,15 @@ fn is_debounced(history: &History, job: i64, tasks: &[&Enqueue]) -> Option<Breac
 }
 
 pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut Vec<Breach>) {
-    let is_live = |job| snapshot.job(job).is_some_and(|it| it.finished.is_none());
+    // A job that `push_or_start` has replaced may still come to its end.
+    let may_overlap = |job: &JobRow| {
+        let closes = |run: &Run| run.lines.iter().any(|line| matches!(line.op, Op::HearOrClose(_)));
+        history.replaced.contains(&history.first_job(job.id))
+            && (job.cancel_requested || history.runs_of(job.id).any(closes))
+    };
+    let live =
+        BTreeSet::from_iter(snapshot.unfinished().filter(|job| !may_overlap(job)).map(|job| history.first_job(job.id)));
+    let is_live = |first| live.contains(&first);
     let unique =
         history.tasks.iter().filter(|it| it.batch.until_ended && it.repeats.is_none() && it.job.is_some_and(is_live));
     for tasks in group(unique, |it| Some((it.batch.kind, it.batch.once_key(it.nth)?))).values() {

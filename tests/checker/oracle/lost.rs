@@ -161,7 +161,7 @@ fn family_is_shown(history: &History, job: &JobRow) -> Option<Breach> {
         .then(|| Check::FamilyShown.of(job.id, format!("it has the parent {:?} and {children} children", job.parent)))
 }
 
-fn may_be_cancelled(history: &History, kind: Kind, job: i64, origin: Origin) -> bool {
+pub(super) fn may_be_cancelled(history: &History, kind: Kind, job: i64, origin: Origin) -> bool {
     let may_expire = |batch: &Batch| batch.start_within.is_some_and(|time| time < NEVER);
     history.was_called(Verb::Cancel, kind, job)
         || history.was_erased(job)

@@ -68,11 +68,11 @@ fn are_in_order(history: &History, conversation: Option<i64>, reads: &[Read<'_>]
     None
 }
 
-/// Only a repeated ID is not needed. Only an end or a closed series refuses a message, and a closed series stays closed.
+/// Only a repeated ID is not needed. Only an end, a cancel or a closed series refuses a message, and a closed series stays closed.
 fn is_answered(history: &History, nth: usize) -> Option<Breach> {
     let message = &history.messages[nth];
     let mut earlier = history.messages[..nth].iter().filter(|it| it.conversation == message.conversation);
-    let is_repeated = earlier.clone().any(|it| it.counts() && it.id == message.id);
+    let is_repeated = message.is_repeated;
     let is_right = match message.answer {
         SignalOutcome::Sent => !is_repeated && !earlier.any(|it| it.is_refused_early),
         SignalOutcome::NotNeeded => is_repeated,

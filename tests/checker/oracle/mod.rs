@@ -1,10 +1,12 @@
 //! The seven rules, each in its file. `steps.rs` and `waits.rs` apply them to workflows, `retries.rs` and `cooldowns.rs` to
 //! failures, `keys.rs` to debounced and unique jobs, `priorities.rs` and `shares.rs` to priorities, and `batches.rs` to batch handlers.
 //! `handovers.rs`, `messages.rs` and `in_a_row.rs` apply them to long-lived jobs, and `erasures.rs` to erased lanes.
+//! `bans.rs` says how long a cancel lasts.
 //! The oracle knows the documents, and shares no code with the product.
 //!
 //! A [`Breach`] is wrong however slow the machine is. A [`Debt`] is only wrong if it stays.
 
+mod bans;
 mod batches;
 mod cancelled;
 mod cooldowns;
@@ -28,6 +30,7 @@ mod waits;
 
 use std::fmt;
 
+pub(super) use self::bans::{Ban, CancelSeen, Reach, lift_ban, lift_bans};
 pub(super) use self::cost::judge_idle;
 pub(super) use self::erasures::{ErasureSeen, judge_bystanders};
 pub(super) use self::in_a_row::may_be_told_last;
@@ -64,7 +67,7 @@ rules! {
     "Nothing is early": DueTime RetryAfter Cooldown Debounce Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
     "Nothing exceeds a limit": Width Rate Slots BatchSize Paused Overlap;
     "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn Share;
-    "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family Erased;
+    "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family StaysCancelled Erased;
     "Nothing costs more than its work": Runs Statements Rows Buffers Idle;
     "No call or statement fails": NoError;
 }
@@ -93,6 +96,7 @@ pub(super) fn judge(history: &History) -> Vec<Breach> {
         shares::judge,
         limits::judge,
         waiting::judge,
+        bans::judge,
         cancelled::judge,
         retries::judge,
         cooldowns::judge,

@@ -129,18 +129,14 @@ impl<'a> Obstacles<'a> {
     }
 
     fn dead(&self, job: &JobRow) -> Holds {
-        let Some(died) = self.lane_of(job).filter(|it| it.status == Status::Dead).filter_map(|it| it.finished).max()
-        else {
+        let dead = || self.lane_of(job).filter(|it| it.status == Status::Dead && !it.cancel_requested);
+        let Some(died) = dead().filter_map(|it| it.finished).max() else {
             return Holds::No;
         };
         let resumes = |it: &Action| matches!(it, Action::ResumeLane(kind, lane) if *kind == job.kind && job.lane.as_ref() == Some(lane));
         let resumed = self.history.actions.iter().rfind(|(_, it)| resumes(it)).map(|(time, _)| *time);
         let settled = |it: &JobRow| Some(self.history.runs.get(&(it.id, it.runs))?.settled?.0);
-        if self
-            .lane_of(job)
-            .filter(|it| it.status == Status::Dead)
-            .all(|it| settled(it).is_some() && settled(it) < resumed)
-        {
+        if dead().all(|it| settled(it).is_some() && settled(it) < resumed) {
             Holds::No
         } else if self.history.has_since(died, resumes)
             || self.lane_of(job).any(|it| self.is_same_kind(job, it) < Holds::Yes)
