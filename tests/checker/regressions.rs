@@ -483,4 +483,11 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Chain": ["Cancel", "Key", 0]}, {"Push": {"starts": true, "via": "Sql"}},
                 {"Repeat": [2, [{"Push": {"starts": true, "repeats": true, "via": "Commit"}}]]}, "Rest"]}"#,
     ),
+    (
+        "run_now follows a chain that hands over during the call",
+        r#"{"workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Repeat": [5, [{"Enqueue": {"count": 1, "once_keys": 1, "until_ended": true, "program": [{"ContinueAs": [
+                    {"ContinueAs": [{"ContinueAs": [{"ContinueAs": [{"ContinueAs": ["Gate"]}]}]}]}]}]}},
+                {"Repeat": [20, [{"Chain": ["RunNow", "FirstId", 0]}]]}, "OpenGate", "Rest"]]}]}"#,
+    ),
 ];
