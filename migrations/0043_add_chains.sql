@@ -33,7 +33,7 @@ COMMENT ON TABLE {schema}.unread_report IS
 ALTER TABLE {schema}.live ADD is_cancelled_alone boolean;
 ALTER TABLE {schema}.finished ADD is_cancelled_alone boolean, ADD cancel_requested_at timestamptz;
 COMMENT ON COLUMN {schema}.finished.is_cancelled_alone IS
-  'True: a cancel has named this child, so it does not come back with its parent';
+  'True: this child was cancelled without its parent, so it does not come back with that';
 COMMENT ON COLUMN {schema}.finished.cancel_requested_at IS
   'When the job was cancelled while it was dead. No retry of many jobs brings it back';
 
@@ -192,7 +192,7 @@ BEGIN
       -- All roles
       ('SELECT live', 'SELECT', 'chain_link'),
       -- SQL callers, producers and workers
-      ('INSERT live', 'SELECT', 'kind_state'),
+      ('INSERT live', 'SELECT (kind, names)', 'kind_state'),
       ('INSERT live', 'SELECT', 'relay'),
       ('INSERT live', 'INSERT', 'outbox'),
       ('INSERT journal', 'SELECT (id, status, run_count, cancel_requested_at), UPDATE (trace)', 'finished'),

@@ -95,9 +95,12 @@ fn cancel(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
         CancelOutcome::Cancelled => became(id, "cancelled", "cancelled", json),
         CancelOutcome::Requested => became(id, "requested", "its handler has been asked to end", json),
         CancelOutcome::AlreadyFinished => match queue.current_job(JobId::from(id))? {
-            Some(job) if job.cancel_requested_at.is_some() => {
-                became(id, "recorded", "it stays dead, and only a retry with its ID brings it back", json)
-            }
+            Some(job) if job.cancel_requested_at.is_some() => became(
+                id,
+                "recorded",
+                "the cancel is recorded; the job stays dead, and only a retry with its ID brings it back",
+                json,
+            ),
             _ => Err(has_ended(id)),
         },
         _ => Err(no_such(id)),

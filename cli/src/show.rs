@@ -125,7 +125,11 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
             job.dedup_key.clone().or_else(|| job.once_key.clone()).unwrap_or_default(),
             job.lane.clone().unwrap_or_default(),
             parent(job),
-            job.status.to_string(),
+            if job.status.is_finished() && job.cancel_requested_at.is_some() {
+                "dead, cancelled".to_owned()
+            } else {
+                job.status.to_string()
+            },
             state(job),
             job.progress.map(output::bar).unwrap_or_default(),
             waits(job).unwrap_or_default(),

@@ -108,8 +108,8 @@ pub struct Context<C> {
     worker: WorkerHandle,
     carry: C,
     has_read_carry: AtomicBool,
-    /// The handler has called `carry_mut`.
-    pub(super) has_changed_carry: bool,
+    /// The handler has called `carry_mut` since its last checkpoint.
+    pub(super) has_changed_carry: AtomicBool,
     attachment: Option<Json>,
     /// The method with which the handler has asked to complete the job in its own transaction. We don't know whether that was committed.
     pub(super) completed_by: Option<&'static str>,
@@ -134,7 +134,7 @@ impl<C> Context<C> {
             worker,
             carry,
             has_read_carry: AtomicBool::new(false),
-            has_changed_carry: false,
+            has_changed_carry: AtomicBool::new(false),
             attachment: None,
             completed_by: None,
             has_sent_attachment: false,
@@ -234,7 +234,8 @@ impl<C> Context<C> {
     /// The carry, to change it. The next run finds the change if this run pauses or fails with a retryable error.
     #[must_use]
     pub fn carry_mut(&mut self) -> &mut C {
-        self.has_changed_carry = true;
+        *self.has_read_carry.get_mut() = true;
+        *self.has_changed_carry.get_mut() = true;
         if let Some(steps) = self.steps() {
             steps.note_carry();
         }
@@ -243,7 +244,7 @@ impl<C> Context<C> {
 
     /// True if the handler has seen a stored carry, and so may have left out stored steps.
     pub(crate) fn may_have_skipped(&self) -> bool {
-        self.facts.has_carry && (self.has_changed_carry || self.has_read_carry.load(Ordering::Relaxed))
+        self.facts.has_carry && self.has_read_carry.load(Ordering::Relaxed)
     }
 
     /// Attaches `value` as JSON to the journal entry of this run. The last call wins. Callers who wait for the job get
@@ -486,7 +487,9 @@ impl<C: Serialize> Context<C> {
             Ok(carry) => carry,
             Err(cause) => return Answer::known(Err(text::not_encoded("the carry of a checkpoint", cause))),
         };
-        if let Some(steps) = self.steps() {
+        let has_changed = self.has_changed_carry.swap(false, Ordering::Relaxed);
+        if let Some(steps) = self.steps().filter(|_| has_changed) {
+            steps.note_carry();
             steps.store_carried();
         }
         ask(&self.worker.send_request, self.facts.id, |sender| HandlerRequest::Checkpoint { carry, sender })

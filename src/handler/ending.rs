@@ -1,5 +1,7 @@
 //! The end of a run, after its handler has returned.
 
+use std::sync::atomic::Ordering;
+
 use crate::error::Error;
 use crate::handler::batch::{BatchCall, Returned};
 use crate::handler::context::Context;
@@ -18,7 +20,7 @@ pub(crate) fn outcome<C>(
 ) -> impl Future<Output = Result<Outcome, TaskError>> + use<C> {
     let (steps, crasher, completes_itself) = (context.steps().cloned(), context.crasher(), context.completes_itself());
     let (may_reset_failures, continues) = (context.may_reset_failures(), context.successor.is_some());
-    let has_changed_carry = context.has_changed_carry;
+    let has_changed_carry = context.has_changed_carry.load(Ordering::Relaxed);
     async move {
         if let Some(steps) = steps {
             if has_changed_carry && !completes_itself {

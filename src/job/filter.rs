@@ -38,6 +38,9 @@ pub struct JobFilter {
     pub(crate) finished: TimeSpan,
     pub(crate) unchanged_since: Option<SystemTime>,
     pub(crate) newest: Option<JobId>,
+    pub(crate) oldest: Option<JobId>,
+    /// Leaves out the cancelled jobs that no retry of another job brings back.
+    pub(crate) may_go_on: bool,
     pub(crate) limit: Option<u32>,
     pub(crate) after: Option<Cursor>,
     pub(crate) without_content: bool,
@@ -57,7 +60,7 @@ impl JobFilter {
         Self::default()
     }
 
-    /// Only jobs of this kind.
+    /// Only jobs of this kind. Together with a [`key`](Self::key), also those under the other names that workers declare for it.
     pub fn kind(mut self, kind: impl Into<String>) -> Self {
         self.kind = Some(kind.into());
         self
@@ -151,6 +154,12 @@ impl JobFilter {
         self
     }
 
+    /// Only for `venturi-web`, which retries each ticked job by the rules of `retry_all`.
+    #[doc(hidden)]
+    pub fn only(self, job: JobId) -> Self {
+        Self { oldest: Some(job), ..self.up_to(job) }
+    }
+
     /// The number of jobs on a page. Default: 100. Range: 1 to 1,000; values outside are clamped.
     ///
     /// A call that changes many jobs, such as `cancel_all`, ends after this many. By default it changes all.
@@ -208,7 +217,11 @@ impl JobFilter {
     pub(crate) fn fits_all(&self) -> bool {
         let spans = self.created.is_bounded() || self.finished.is_bounded() || self.unchanged_since.is_some();
         let texts = [&self.kind, &self.dedup_key, &self.key, &self.lane, &self.note, &self.error];
-        texts.iter().all(|text| text.is_none()) && self.statuses.is_empty() && self.states.is_empty() && !spans
+        texts.iter().all(|text| text.is_none())
+            && self.statuses.is_empty()
+            && self.states.is_empty()
+            && !spans
+            && !self.may_go_on
     }
 
     pub(crate) fn check(&self) -> Result<(), Error> {

@@ -376,6 +376,7 @@ fn both_queues_have_the_same_methods_with_the_same_documents() {
         "if_still",
         "signal",
         "push_signal",
+        "push_or_start",
     ];
     assert_same_methods(&methods("blocking"), &methods("r#async"), &with_examples);
 }

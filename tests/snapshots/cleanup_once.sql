@@ -2,7 +2,7 @@
 --   of more than a day ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again. Check the lanes of kinds without workers.
 --   Delete the links of chains whose jobs are gone.
 --   $1 from float8   as cleanup  $2 most int  rows of each table
--- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup.
+-- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup; has_reports bool (take_unread_reports may find some).
 -- Locks: FOR UPDATE SKIP LOCKED, and those of check_unserved_lanes; never waits.
 -- Index: once_age, chain_link_check, lane_age, rate_state_age, output_check, turn_idle and throughput_pkey, then TIDs; live_pkey, finished_pkey; kind_state_pkey, all of it.
 -- Signals find a job by its key. So the key stays while its job has not ended, or may be retried. It is checked again after a day, or
@@ -71,5 +71,6 @@ old AS (
 SELECT greatest((SELECT $2::int WHERE "venturi".check_unserved_lanes()), count(*),
                 (SELECT count(*) FROM idle), (SELECT count(*) FROM rested), (SELECT count(*) FROM empty), (SELECT count(*) FROM old),
                 (SELECT count(*) FROM checked), "venturi".forget_links($2::int)) AS deleted,
-  extract(epoch FROM max(g.expires_at))::float8 AS reached
+  extract(epoch FROM max(g.expires_at))::float8 AS reached,
+  (SELECT r.kind FROM "venturi".unread_report r ORDER BY r.kind LIMIT 1) IS NOT NULL AS has_reports
 FROM expired g

@@ -16,7 +16,7 @@ CROSS JOIN LATERAL (
   SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY f.id) AS id,
     percentile_disc(0.5) WITHIN GROUP (ORDER BY date_part('epoch', now()) - date_part('epoch', f.finished_at)) AS seconds
   FROM (
-    SELECT j.id, j.parent, j.status, j.kind, j.lane, j.finished_at
+    SELECT j.id, j.parent, j.status, j.kind, j.lane, j.finished_at, j.cancel_requested_at
     FROM "venturi".finished j, generate_series(1, (SELECT 1)) in_order
     WHERE j.status BETWEEN e.status AND e.status ORDER BY j.status, j.finished_at LIMIT 100) f
   WHERE true

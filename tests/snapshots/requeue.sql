@@ -7,8 +7,9 @@
 --   $7 is_bulk bool (the statement is a part of a call for all jobs that match)
 --   $8 is_dry_run bool (only answer, and change no job; in a bulk call it still remembers the dedup keys)
 --   $9 keeps_delays bool (a job that was cancelled during its delay, or during a pause that its handler had returned, keeps its due time)
---   $10 uncancelled bigint[] (a dead job that was cancelled comes back only if it is among these)
--- A bulk call passes over a failed unique job that has lost its key, because another job has taken over its work.
+--   $10 uncancelled bigint[] (a dead job that was cancelled comes back only if it is among these. In a retry, which keeps delays,
+--     that goes for any cancelled job: a colleague may have retried it meanwhile, and its customer cancelled it)
+-- A bulk call passes over a failed unique job that has lost its key, and over its descendants, because another job has taken over its work.
 -- Of several jobs with one dedup key, the one with the newest task comes back. Another part of the call, or a later call, may find
 -- only an older job. So `once` remembers it, under its dedup key behind a control character, which no once key has. That row expires two
 -- years after the task, so its time also says how new the task is.
@@ -23,14 +24,15 @@
 -- Writes live, once, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT f.id, f.kind, f.lane, f.dedup_key, f.unique_key, f.status, interval '17520 hours' + greatest(f.created_at, (
+  SELECT f.id, f.kind, f.lane, f.dedup_key, f.unique_key, f.parent, f.status, interval '17520 hours' + greatest(f.created_at, (
     SELECT max(e.at) FROM "venturi".journal e
     WHERE f.dedup_key IS NOT NULL AND e.job_id = f.id AND e.event = 10 AND e.note <> 'kept')) AS remembered_until
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM "venturi".finished f
     WHERE f.id = a.id AND f.status + 0 = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count)
-      AND (f.cancel_requested_at IS NULL OR a.id = ANY ($10::bigint[]))
+      AND (f.cancel_requested_at IS NULL AND NOT ($9::bool AND f.status = 5)
+           OR a.id = ANY ($10::bigint[]))
       AND a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
       AND NOT EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = f.id OFFSET 0)
     FOR UPDATE SKIP LOCKED) f),
@@ -46,9 +48,7 @@ rivals AS MATERIALIZED (
         AND (o.expires_at > clock_timestamp() AND o.is_over IS NULL
              OR EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = o.job_id OFFSET 0))
       LIMIT 1) END,
-    CASE WHEN $7::bool AND h.unique_key IS NOT NULL AND h.status > 3 THEN nullif(
-      coalesce((SELECT o.job_id FROM "venturi".once o WHERE o.kind = h.kind AND o.key = h.unique_key), 0),
-      h.id) END,
+    CASE WHEN $7::bool AND num_nonnulls(h.unique_key, h.parent) > 0 THEN "venturi".superseded_by(h.id) END,
     (SELECT l.id FROM "venturi".live l
      WHERE l.kind = h.kind AND l.dedup_key = h.dedup_key AND l.state < 2
        -- As in enqueue_keyed, the key doesn't find a job that has steps or signals.
@@ -81,7 +81,9 @@ back AS (
   FROM gone LEFT JOIN delayed USING (id)),
 keyed AS (
   INSERT INTO "venturi".once (kind, key, job_id, lane, expires_at)
-  SELECT g.kind, g.unique_key, g.id, g.lane, clock_timestamp() FROM gone g WHERE g.unique_key IS NOT NULL
+  SELECT DISTINCT ON (kind.name, g.unique_key) kind.name, g.unique_key, g.id, g.lane, clock_timestamp()
+  FROM gone g, unnest("venturi".with_declared_names(ARRAY[g.kind])) kind (name)
+  WHERE g.unique_key IS NOT NULL AND (kind.name = g.kind OR NOT $7::bool)
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, lane = excluded.lane),
 remembered AS (
   INSERT INTO "venturi".once (kind, key, job_id, lane, expires_at)
@@ -119,7 +121,8 @@ noted AS (
 SELECT a.id AS job, f.kind, extract(epoch FROM d.due_at - clock_timestamp())::float8 AS due_in,
   CASE WHEN h.heir = h.id THEN 0
        WHEN h.heir IS NOT NULL THEN 3
-       WHEN f.cancel_requested_at IS NOT NULL AND a.id <> ALL ($10::bigint[]) THEN 5
+       WHEN (f.cancel_requested_at IS NOT NULL OR $9::bool AND f.status = 5)
+         AND a.id <> ALL ($10::bigint[]) THEN 5
        WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count) THEN 4
        WHEN f.id IS NOT NULL THEN 5
        WHEN EXISTS (SELECT 1 FROM "venturi".live l WHERE l.id = a.id OFFSET 0) THEN 1

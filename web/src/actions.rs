@@ -31,12 +31,15 @@ pub(crate) struct ChangeJob {
 }
 
 pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }): Form<ChangeJob>) -> Done {
+    // A cancel is for the whole chain, so a handover since the page was shown does not matter.
+    let has_handed_over = what == What::Cancel && meant_job(&visit, &id, None).await? != id_of(&id)?;
+    let seen = seen.filter(|_| !has_handed_over);
     let id = match what {
         What::Requeue | What::Delete => id_of(&id)?,
         _ => meant_job(&visit, &id, seen).await?,
     };
     let state = Seen::check(&visit, id, seen).await?;
-    let queue = state.queue(&visit);
+    let queue = if has_handed_over { visit.queue_as_user() } else { state.queue(&visit) };
     let gone = || Failure::no_job(id);
     let done = match what {
         What::Cancel => match queue.cancel(id).await? {

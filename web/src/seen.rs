@@ -44,7 +44,9 @@ impl Seen {
 
     /// The queue that changes a job only while it is in this state.
     pub(crate) fn queue(self, visit: &Visit) -> Queue {
-        visit.queue_as_user().if_still(self.status, self.runs)
+        let queue = visit.queue_as_user();
+        // With `if_still`, no retry would undo the cancel that the user has seen.
+        if self.is_cancelled_dead { queue } else { queue.if_still(self.status, self.runs) }
     }
 }
 

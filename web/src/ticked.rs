@@ -1,11 +1,13 @@
 //! Changes the jobs that are ticked in a list.
 
+use std::collections::BTreeMap;
+
 use axum::Form;
 use maud::html;
 use venturi::r#async::Queue;
 use venturi::{
-    CancelOutcome, Error, ErrorKind, JobId, JobInfo, JobStatus, PendingState, RequeueOutcome, RetryOutcome,
-    RunNowOutcome,
+    CancelOutcome, Error, ErrorKind, JobFilter, JobId, JobInfo, JobStatus, PendingState, RequeueOutcome, RetriedAll,
+    RetryOutcome, RunNowOutcome,
 };
 
 use crate::failure::Failure;
@@ -21,20 +23,31 @@ use crate::visit::Visit;
 /// No list has more.
 const MOST: usize = 100;
 
+const KEY_IS_TAKEN: &str = "stays as it is, because another job has taken its key";
+
 pub(crate) async fn change(visit: Visit, Form(fields): Form<Vec<(String, String)>>) -> Shown {
     let values = |wanted| fields.iter().filter(move |(name, _)| name == wanted).map(|(_, value)| value.as_str());
     let what =
         [What::Retry, What::Run, What::Requeue, What::Cancel].into_iter().find(|it| values("what").eq([it.name()]));
     let what = what.ok_or_else(|| Failure::of_input("Choose one of the buttons below the list."))?;
-    let ids = values("id").map(id_of).collect::<Result<Vec<_>, _>>()?;
+    let mut ids = values("id").map(id_of).collect::<Result<Vec<_>, _>>()?;
     if ids.is_empty() || ids.len() > MOST {
         return Err(Failure::of_input(format!("Tick 1 to {MOST} jobs. Nothing was changed.")));
     }
+    // Ordered lanes keep their order, as in each change of many jobs.
+    if what != What::Cancel {
+        ids.sort_unstable();
+    }
+    let replaced = if matches!(what, What::Retry | What::Requeue) { replaced(&visit, &ids).await? } else { Vec::new() };
     let mut results = Vec::new();
     let listed = |results: &[(JobId, &str)]| {
         html! { ul { @for (id, became) in results { li { a href={ "job?id=" (id) } { "Job " (id) } " " (became) "." } } } }
     };
     for id in ids {
+        if replaced.contains(&id) {
+            results.push((id, KEY_IS_TAKEN));
+            continue;
+        }
         let seen = fields.iter().find(|(name, _)| *name == format!("seen-{id}")).map(|(_, value)| value.as_str());
         let became = change_if_as_seen(&visit, what, id, seen).await.map_err(|error| {
             let so_far = html! { (listed(&results)) @if error.is_retryable() { (same_form(&fields)) } };
@@ -47,7 +60,42 @@ pub(crate) async fn change(visit: Visit, Form(fields): Form<Vec<(String, String)
     Ok(Page { name: "jobs", title: "Done".to_owned(), refreshes: false, body })
 }
 
+/// Those of these jobs that have the dedup key of a later one among them.
+async fn replaced(visit: &Visit, ids: &[JobId]) -> Result<Vec<JobId>, Error> {
+    let mut newest: BTreeMap<(String, String), JobId> = BTreeMap::new();
+    let mut replaced = Vec::new();
+    for id in ids {
+        let job = visit.queue().job(*id).await?.filter(|job| job.status.is_finished() && !is_cancelled_dead(job));
+        replaced.extend(job.and_then(|job| newest.insert((job.kind, job.dedup_key?), job.id)));
+    }
+    Ok(replaced)
+}
+
+/// Retries a dead job by the rules for many jobs, because nobody has looked at each of the ticked ones.
+async fn retry_dead(queue: &Queue, id: JobId) -> Result<&'static str, Error> {
+    Ok(match queue.retry_all(JobFilter::new().status(JobStatus::Dead).only(id)).await? {
+        RetriedAll { requeued: 1.., children, left_behind, .. } => pending_again(children, left_behind),
+        RetriedAll { conflicts: 1.., .. } => KEY_IS_TAKEN,
+        RetriedAll { left_behind: 1.., .. } => "stays dead, because its family was cancelled",
+        RetriedAll { skipped: 1.., .. } => "stays as it is, because it is locked or a cancelled child still runs",
+        _ => HAS_CHANGED,
+    })
+}
+
+fn pending_again(children: u64, left_behind: u64) -> &'static str {
+    match (children, left_behind) {
+        (_, 1..) => "is pending again, but some of its children stay dead or cancelled",
+        (0, _) => "is pending again",
+        _ => "is pending again, together with its failed children",
+    }
+}
+
 async fn change_if_as_seen(visit: &Visit, what: What, id: JobId, seen: Option<&str>) -> Result<&'static str, Error> {
+    if what == What::Cancel {
+        if let Some(successor) = visit.queue().current_job(id).await?.filter(|job| job.id != id) {
+            return change_one(&visit.queue_as_user(), what, &successor).await;
+        }
+    }
     let Some(job) = visit.queue().job(id).await? else { return Ok("is gone") };
     let now = Seen::of(&job);
     if seen.is_some_and(|seen| seen != now.to_string()) {
@@ -64,16 +112,13 @@ async fn change_one(queue: &Queue, what: What, job: &JobInfo) -> Result<&'static
     Ok(match what {
         What::Retry | What::Requeue if job.status == JobStatus::Completed => "has completed, so it stays as it is",
         What::Retry | What::Requeue if is_cancelled_dead(job) => "stays dead, because it was cancelled",
+        What::Retry if job.status == JobStatus::Dead => retry_dead(queue, id).await?,
         What::Retry => match queue.retry(id).await? {
             RetryOutcome::Ready => "is ready",
             RetryOutcome::ChildrenRequeued(_) => "still waits, and its failed children are pending again",
             RetryOutcome::ChildIsEnding(_) => "stays as it is, because a cancelled child still runs",
-            RetryOutcome::Requeued { left_behind: 1.., .. } => {
-                "is pending again, but some of its children stay dead or cancelled"
-            }
-            RetryOutcome::Requeued { children: 0, .. } => "is pending again",
-            RetryOutcome::Requeued { .. } => "is pending again, together with its failed children",
-            RetryOutcome::Conflict(_) => "stays as it is, because another job has its key",
+            RetryOutcome::Requeued { children, left_behind, .. } => pending_again(children, left_behind),
+            RetryOutcome::Conflict(_) => KEY_IS_TAKEN,
             RetryOutcome::NotFound => "is gone",
             _ => "needs no retry",
         },
@@ -88,7 +133,7 @@ async fn change_one(queue: &Queue, what: What, job: &JobInfo) -> Result<&'static
         },
         What::Requeue => match queue.requeue(id).await? {
             RequeueOutcome::Requeued => "is pending again",
-            RequeueOutcome::Conflict(_) => "stays as it is, because another job has its key",
+            RequeueOutcome::Conflict(_) => KEY_IS_TAKEN,
             RequeueOutcome::NotFinished => "has not ended yet",
             _ => "is gone",
         },

@@ -23,10 +23,10 @@ fn changes_are_reported_as_json() {
     assert_eq!(answer(&place, &["jobs", "requeue", "7"]), json!({"id": 7, "outcome": "requeued"}));
     assert_eq!(answer(&place, &["jobs", "cancel", "7"]), json!({"id": 7, "outcome": "cancelled"}));
     let all = answer(&place, &["jobs", "requeue", "--all", "--status", "cancelled", "--yes"]);
-    assert_eq!(all, json!({"requeued": 1, "conflicts": 0, "skipped": 0}));
+    assert_eq!(all, json!({"requeued": 1, "cancelled": 0, "conflicts": 0, "skipped": 0}));
     let all = answer(&place, &["jobs", "cancel", "--all", "--yes"]);
-    assert_eq!(all, json!({"cancelled": 1, "requested": 0, "skipped": 0}));
-    let none = json!({"requeued": 0, "conflicts": 0, "skipped": 0});
+    assert_eq!(all, json!({"cancelled": 1, "requested": 0, "dead": 0, "skipped": 0}));
+    let none = json!({"requeued": 0, "cancelled": 0, "conflicts": 0, "skipped": 0});
     assert_eq!(answer(&place, &["dead", "requeue", "--yes"]), none);
     let kind = |paused, changed| json!({"kind": "mail", "paused": paused, "changed": changed});
     assert_eq!(answer(&place, &["kinds", "pause", "mail"]), kind(true, true));

@@ -52,3 +52,27 @@ BEGIN
   WHERE o.kind = ANY (names COLLATE "C") AND o.key = once_key COLLATE "C";
 END
 $venturi_take_key$;
+
+-- The job that has taken the unique key of this failed job, or of the failed job that its family began with.
+-- NULL means that there is none, and 0 that it is forgotten.
+CREATE OR REPLACE FUNCTION {schema}.superseded_by(job bigint) RETURNS bigint
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_superseded_by$
+DECLARE
+  -- Parents that were written by hand may form a circle.
+  seen  bigint[] := '{}';
+  ended record;
+BEGIN
+  WHILE job <> ALL (seen) LOOP
+    seen := seen || job;
+    SELECT f.kind, f.unique_key, f.parent, f.status INTO ended FROM finished f WHERE f.id = job;
+    IF ended.unique_key IS NOT NULL AND ended.status > {status.completed} THEN
+      RETURN nullif(
+        coalesce((SELECT o.job_id FROM once o WHERE o.kind = ended.kind AND o.key = ended.unique_key), 0), job);
+    END IF;
+    job := ended.parent;
+  END LOOP;
+  RETURN NULL;
+END
+$venturi_superseded_by$;

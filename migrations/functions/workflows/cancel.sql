@@ -131,7 +131,8 @@ BEGIN
           answer := {cancel.busy_descendant};
           PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
         END IF;
-        IF answer < {cancel.already_finished} OR is_recorded OR is_due THEN
+        -- A job that has ended or is deleted may have left descendants, too.
+        IF answer <= {cancel.not_found} OR is_due THEN
           parents := parents || job;
         END IF;
         -- Running and busy jobs don't count, because the next call meets them again.
@@ -184,10 +185,9 @@ END
 $venturi_cancel_jobs$;
 
 -- Cancels the current jobs of these chains, as `cancel_jobs` does. The rows name the current jobs.
--- `are_named` says that the caller has chosen the jobs one by one. Such a child does not come back
--- with its parent, and neither does a dead one that a filter has chosen.
+-- `are_alone` says that their parents are not cancelled with them. So they don't come back with those.
 CREATE OR REPLACE FUNCTION {schema}.cancel_chains(
-  ids bigint[], pending boolean, claimed boolean, by_user text, are_named boolean)
+  ids bigint[], pending boolean, claimed boolean, by_user text, are_alone boolean)
 RETURNS TABLE (job bigint, answer int, held_up text, parent bigint, generation int)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -213,7 +213,7 @@ BEGIN
           CONTINUE;
         END IF;
       END IF;
-      IF generation = 0 AND (answer = {cancel.already_finished} OR are_named AND answer < {cancel.already_finished}) THEN
+      IF generation = 0 AND are_alone AND answer <= {cancel.already_finished} THEN
         cancelled := cancelled || job;
       END IF;
       RETURN NEXT;
@@ -224,6 +224,6 @@ BEGIN
   WHERE l.id = ANY (cancelled) AND num_nonnulls(l.parent, l.cancel_requested_at) = 2;
   UPDATE finished f SET is_cancelled_alone = true
   WHERE f.id = ANY (cancelled) AND num_nonnulls(f.parent) = 1
-    AND (f.cancel_requested_at IS NOT NULL OR are_named AND f.status + 0 = {status.cancelled});
+    AND (f.cancel_requested_at IS NOT NULL OR f.status + 0 = {status.cancelled});
 END
 $venturi_cancel_chains$;

@@ -1,14 +1,20 @@
 //! The admin calls that check their arguments, or need several statements.
 
-use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicU64, Ordering};
+pub(crate) mod bulk;
+mod cancel_all;
+mod requeue_all;
+pub(crate) mod scan;
+
+pub(crate) use cancel_all::cancel_all;
+pub(crate) use requeue_all::requeue_all;
 
 use crate::error::{Error, ErrorKind};
-use crate::features::admin::bulk::{Bulk, Order, touch_all};
+use crate::features::admin::calls::bulk::{Bulk, Order};
+use crate::features::admin::calls::scan::{MAX_SEARCHES, Scan, rows};
 use crate::features::admin::outcomes::{
-    CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
+    CancelOutcome, DeleteOutcome, DeletedAll, RequeueOutcome, RunNowAll, RunNowOutcome,
 };
-use crate::features::admin::queries::cancel::{Cancel, CancelBusy};
+use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::delete::Delete;
 use crate::features::admin::queries::find::{CurrentJobs, FoundJobs, ReadJob};
 use crate::features::admin::queries::journal::ReadJournal;
@@ -16,7 +22,6 @@ use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::run_now::{Replay, RunNow};
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::admin::scan::{MAX_SEARCHES, Scan, rows};
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
@@ -24,7 +29,7 @@ use crate::job::stats::Stats;
 use crate::job::task::check_kind;
 use crate::limits::MAX_PAGE;
 use crate::queue::queries::stats::CountJobsUpTo;
-use crate::queue::runner::{BATCH, Runner, unexpected_answer};
+use crate::queue::runner::{Runner, unexpected_answer};
 use crate::sql::Operation;
 
 /// For a page, a search that finds nothing counts this many times. So an empty page comes after 40,000 rows.
@@ -87,52 +92,6 @@ pub(crate) async fn cancel(queue: &impl Runner, id: JobId) -> Result<CancelOutco
     change_one(queue, id, &CANCELLABLE, Cancel).await
 }
 
-pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result<CancelledAll, Error> {
-    let mut done = CancelledAll::default();
-    let tally = |outcome| {
-        match outcome {
-            CancelOutcome::Cancelled => done.cancelled += 1,
-            CancelOutcome::Requested => done.requested += 1,
-            // The job is dead, or it has changed since it was found.
-            CancelOutcome::AlreadyFinished | CancelOutcome::NotFound => return false,
-        }
-        true
-    };
-    let scan = Scan::new(filter, &CANCELLABLE)?;
-    let (statuses, dead) = (&scan.statuses.clone(), &AtomicU64::new(0));
-    let cancel = |found: FoundJobs| async move {
-        let answers = cancel_batch(queue, touch_all(queue, &found, statuses)).await?;
-        let is_recorded = |job: &&JobInfo| {
-            let answer = (job.id.get(), Touched::Outcome(CancelOutcome::AlreadyFinished, None));
-            job.status == JobStatus::Dead && !job.is_cancelled() && answers.contains(&answer)
-        };
-        dead.fetch_add(found.jobs.iter().filter(is_recorded).count() as u64, Ordering::Relaxed);
-        Ok(answers)
-    };
-    let (skipped, next) = Bulk::begin(queue, scan, Order::ForCancel).await?.change_batches(cancel, tally).await?;
-    Ok(CancelledAll { dead: dead.load(Ordering::Relaxed), skipped, next, ..done })
-}
-
-/// Waits a moment for busy jobs, because each claim and each handover locks its job.
-async fn cancel_batch(queue: &impl Runner, touch: Touch) -> Result<Vec<(i64, Touched<CancelOutcome>)>, Error> {
-    let mut answers = queue.run(Cancel(touch.clone())).await?;
-    loop {
-        let ids: Vec<i64> = answers.iter().filter(|(_, answer)| *answer == Touched::Busy).map(|(id, _)| *id).collect();
-        if ids.is_empty() {
-            return Ok(answers);
-        }
-        match queue.run(CancelBusy::new(Touch { ids, ..touch.clone() })).await {
-            Ok(again) if again.iter().any(|(_, answer)| *answer != Touched::Busy) => {
-                answers.retain(|(_, answer)| *answer != Touched::Busy);
-                answers.extend(again);
-            }
-            // The queue's timeout may be shorter than that moment.
-            Err(error) if error.kind() != ErrorKind::Unavailable => return Err(error),
-            _ => return Ok(answers),
-        }
-    }
-}
-
 /// The last job of the chain that this one belongs to, or else this job.
 pub(crate) async fn current_job(queue: &impl Runner, mut id: JobId) -> Result<Option<JobInfo>, Error> {
     // The job may hand over between two statements.
@@ -160,72 +119,18 @@ pub(crate) async fn requeue(queue: &impl Runner, id: JobId) -> Result<RequeueOut
     change_one(queue, id, &ENDS, Requeue).await
 }
 
-/// Without a status in the filter only dead jobs, so that a forgotten status does not run the whole history again.
-pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> Result<RequeuedAll, Error> {
-    if filter.statuses.is_empty() {
-        filter.statuses.push(JobStatus::Dead);
-    }
-    let mut done = RequeuedAll::default();
-    let tally = |outcome| {
-        match outcome {
-            RequeueOutcome::Requeued => done.requeued += 1,
-            RequeueOutcome::Conflict(_) => done.conflicts += 1,
-            RequeueOutcome::NotFinished | RequeueOutcome::NotFound => return false,
-        }
-        true
-    };
-    let bulk = Bulk::begin(queue, Scan::new(filter.clone(), &ENDS)?, Order::ForRequeue).await?;
-    let filter = &JobFilter { unchanged_since: bulk.decided_at(), ..filter };
-    let cancelled = &AtomicU64::new(0);
-    let requeue = |found: FoundJobs| async move {
-        let mut answers = requeue_children(queue, filter, &found.jobs).await?;
-        answers.extend(queue.run(Requeue(touch_all(queue, &found, &filter.statuses))).await?);
-        let passed_over = found.jobs.iter().filter(|job| job.cancel_requested_at.is_some());
-        cancelled.fetch_add(passed_over.count() as u64, Ordering::Relaxed);
-        Ok(answers)
-    };
-    let (skipped, next) = bulk.change_batches(requeue, tally).await?;
-    Ok(RequeuedAll { cancelled: cancelled.load(Ordering::Relaxed), skipped, next, ..done })
-}
-
-/// Requeues the failed descendants of a batch that match the filter, too. In a later batch they would come too late for their parents.
-async fn requeue_children(
-    queue: &impl Runner,
-    filter: &JobFilter,
-    batch: &[JobInfo],
-) -> Result<Vec<(i64, Touched<RequeueOutcome>)>, Error> {
-    let needs_children = |job: &&JobInfo| {
-        filter.parent.is_none() && job.children > 0 && FAILED.contains(&job.status) && job.cancel_requested_at.is_none()
-    };
-    let mut seen: BTreeSet<JobId> = BTreeSet::new();
-    let mut parents: Vec<JobId> = batch.iter().filter(needs_children).map(|job| job.id).collect();
-    let mut generations: Vec<Vec<JobInfo>> = Vec::new();
-    while !parents.is_empty() {
-        let mut children: Vec<JobInfo> = Vec::new();
-        for parent in parents {
-            // Rows that were written by hand may form a circle.
-            if seen.insert(parent) {
-                children.extend(Scan::new(filter.clone().parent(parent), &FAILED)?.all(queue).await?.jobs);
-            }
-        }
-        parents = children.iter().filter(needs_children).map(|job| job.id).collect();
-        children.sort_by_key(|job| job.id);
-        generations.push(children);
-    }
-    let mut answers = Vec::new();
-    while let Some(generation) = generations.pop() {
-        for jobs in generation.chunks(usize::try_from(BATCH).unwrap_or(1)) {
-            let found = FoundJobs { jobs: jobs.to_vec(), ..FoundJobs::default() };
-            answers.extend(queue.run(Requeue(touch_all(queue, &found, &FAILED))).await?);
-        }
-    }
-    // The others are counted with their own batch.
-    answers.retain(|(_, answer)| matches!(answer, Touched::Outcome(RequeueOutcome::Requeued, _)));
-    Ok(answers)
-}
-
 pub(crate) async fn run_now(queue: &impl Runner, id: JobId) -> Result<RunNowOutcome, Error> {
-    change_one(queue, meant_job(queue, id).await?, &[JobStatus::Pending], RunNow).await
+    let mut job = id;
+    // The job may hand over between two statements.
+    loop {
+        let outcome = change_one(queue, job, &[JobStatus::Pending], RunNow).await?;
+        let has_ended = matches!(outcome, RunNowOutcome::AlreadyFinished | RunNowOutcome::NotFound);
+        let current = if has_ended { meant_job(queue, job).await? } else { job };
+        if current == job {
+            return Ok(outcome);
+        }
+        job = current;
+    }
 }
 
 pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Result<RunNowAll, Error> {

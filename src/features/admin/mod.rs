@@ -2,8 +2,6 @@
 
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;
-pub(crate) mod bulk;
 pub(crate) mod calls;
 pub(crate) mod outcomes;
 pub(crate) mod queries;
-pub(crate) mod scan;

@@ -57,6 +57,7 @@ impl crate::r#async::Queue {
     ///
     /// If the job has changed since, `retry`, `requeue`, `requeue_workflow`, `run_now`, `replay`, `cancel` and `delete` leave it
     /// alone, and fail with [`ErrorKind::Conflict`](crate::ErrorKind::Conflict). Signals and the calls for many jobs don't check.
+    /// `retry` fails in the same way for a job that was cancelled while it was dead, because its status does not show that.
     ///
     /// # Example
     /// ```no_run
@@ -119,6 +120,7 @@ impl crate::blocking::Queue {
     ///
     /// If the job has changed since, `retry`, `requeue`, `requeue_workflow`, `run_now`, `replay`, `cancel` and `delete` leave it
     /// alone, and fail with [`ErrorKind::Conflict`](crate::ErrorKind::Conflict). Signals and the calls for many jobs don't check.
+    /// `retry` fails in the same way for a job that was cancelled while it was dead, because its status does not show that.
     ///
     /// # Example
     /// ```no_run

@@ -6,15 +6,15 @@ use std::time::SystemTime;
 use parking_lot::Mutex;
 
 use super::outcomes::{RetriedAll, RetryOutcome};
-use crate::error::Error;
-use crate::features::admin::bulk::{Bulk, Order};
+use crate::error::{Error, ErrorKind};
+use crate::features::admin::calls::bulk::{Bulk, Order};
+use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::calls::{current_job, read_expected};
 use crate::features::admin::outcomes::{RequeueOutcome, RunNowOutcome};
 use crate::features::admin::queries::find::{FoundJobs, ReadJob};
 use crate::features::admin::queries::requeue::BringBack;
 use crate::features::admin::queries::run_now::EndBackoff;
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::admin::scan::Scan;
 use crate::features::workflow::calls::descendants::{Descendants, cancelled_alone, record};
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
@@ -24,6 +24,9 @@ use crate::queue::runner::Runner;
 
 const STATUSES: [JobStatus; 3] = [JobStatus::Pending, JobStatus::Dead, JobStatus::Cancelled];
 
+/// So many descendants share the statement of their batch, so that they overtake none of its jobs in an ordered lane.
+const MOST_ALONG: usize = 1_500;
+
 type Answers = Vec<(i64, Touched<RetryOutcome>)>;
 
 pub(super) async fn retry(queue: &impl Runner, id: JobId) -> Result<RetryOutcome, Error> {
@@ -31,6 +34,11 @@ pub(super) async fn retry(queue: &impl Runner, id: JobId) -> Result<RetryOutcome
     let Some(job) = job else { return Ok(RetryOutcome::NotFound) };
     if job.status == JobStatus::Completed {
         return Ok(RetryOutcome::AlreadyCompleted);
+    }
+    if job.status == JobStatus::Dead && job.is_cancelled() && queue.expected().is_some() {
+        // Status and runs don't show the cancel, so the caller may not have seen it.
+        let what = format!("job {id} was cancelled while it was dead; to undo that, retry it without if_still");
+        return Err(Error::new(ErrorKind::Conflict, what));
     }
     if job.children > 0 && job.pending_state.is_some_and(|state| state != PendingState::Retrying) {
         return retry_children(queue, &job).await;
@@ -114,11 +122,12 @@ impl<Q: Runner> Retry<'_, Q> {
         Ok(answers)
     }
 
-    /// Requeues jobs after their descendants. The jobs are listed newest first.
+    /// Requeues jobs with their descendants. The jobs are listed newest first.
     async fn bring_back(&self, mut jobs: Vec<JobInfo>) -> Result<Answers, Error> {
         let mut answers = Answers::new();
         let mut families: BTreeMap<i64, RetryOutcome> = BTreeMap::new();
         let mut handled: BTreeSet<JobId> = BTreeSet::new();
+        let (mut along, mut uncancelled): (BTreeSet<i64>, Vec<i64>) = Default::default();
         for job in jobs.iter().rev() {
             if job.children == 0 || handled.contains(&job.id) {
                 continue;
@@ -127,15 +136,32 @@ impl<Q: Runner> Retry<'_, Q> {
             if let Some(child) = found.ending {
                 answers.push((job.id.get(), Touched::Outcome(RetryOutcome::ChildIsEnding(child), None)));
                 handled.insert(job.id);
-            } else if found.requeue_before(self.queue, self.touch(std::slice::from_ref(job))).await? {
+            } else if found.may_return(self.queue, self.touch(std::slice::from_ref(job))).await? {
                 families.insert(job.id.get(), self.note_family(&found));
                 handled.extend(found.returning());
+                if self.decided_at.is_some() && along.len() + found.returning().len() <= MOST_ALONG {
+                    along.extend(found.returning().map(JobId::get));
+                    uncancelled.extend(found.uncancelled());
+                } else {
+                    found.requeue(self.queue).await?;
+                }
             }
         }
         jobs.retain(|job| !handled.contains(&job.id));
         let alone = RetryOutcome::Requeued { children: 0, left_behind: 0 };
-        let uncancelled = jobs.iter().filter(|job| job.is_cancelled()).map(|job| job.id.get()).collect();
-        for (id, answer) in self.queue.run(BringBack { touch: self.touch(&jobs), uncancelled }).await?.answers {
+        uncancelled.extend(jobs.iter().filter(|job| job.is_cancelled()).map(|job| job.id.get()));
+        let mut touch = self.touch(&jobs);
+        touch.ids.extend(&along);
+        let mut batch = BringBack { touch, uncancelled };
+        let back = self.queue.run(batch.clone()).await?.answers;
+        let (descendants, back): (Vec<_>, Vec<_>) = back.into_iter().partition(|(id, _)| along.contains(id));
+        // Their parents are back, so the call waits for them.
+        let busy: Vec<i64> = descendants.iter().filter(|(_, it)| *it == Touched::Busy).map(|(id, _)| *id).collect();
+        if !busy.is_empty() {
+            batch.touch = Touch { ids: busy, runs: Vec::new(), patient: true, ..batch.touch };
+            self.queue.run(batch).await?;
+        }
+        for (id, answer) in back {
             let mut left = self.left.lock();
             left.children.remove(&JobId::from(id));
             if matches!(answer, Touched::Outcome(RequeueOutcome::Requeued, _)) {

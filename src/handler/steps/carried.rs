@@ -26,7 +26,7 @@ impl Carried {
 }
 
 impl RunSteps {
-    /// The handler changes its carry, or pauses with a changed one.
+    /// The handler changes its carry, or stores a changed one by a checkpoint or a pause.
     pub(crate) fn note_carry(&self) {
         let carried = &mut self.state().carried;
         carried.changed_after = carried.places.len();

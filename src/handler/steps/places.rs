@@ -74,8 +74,16 @@ impl StoredPlaces {
 
     /// The furthest place beyond those that the run has come to, with the number of its entry.
     pub(super) fn furthest(&self, is_reached: impl Fn(&str) -> bool) -> Option<(&str, usize)> {
+        self.furthest_among(|_| true, is_reached)
+    }
+
+    fn furthest_among(
+        &self,
+        counts: impl Fn(&str) -> bool,
+        is_reached: impl Fn(&str) -> bool,
+    ) -> Option<(&str, usize)> {
         let mut here = 0;
-        for place in self.entries.iter().rev() {
+        for place in self.entries.iter().rev().filter(|place| counts(&place.name)) {
             if place.entry < here {
                 break;
             } else if !is_reached(&place.name) {
@@ -87,8 +95,9 @@ impl StoredPlaces {
         None
     }
 
-    pub(super) fn has_any_beyond(&self, is_reached: impl Fn(&str) -> bool) -> bool {
-        self.furthest(&is_reached).is_some() || !self.ahead.iter().all(|place| is_reached(place))
+    pub(super) fn has_any_beyond(&self, counts: impl Fn(&str) -> bool, is_reached: impl Fn(&str) -> bool) -> bool {
+        self.furthest_among(&counts, &is_reached).is_some()
+            || self.ahead.iter().any(|place| counts(place) && !is_reached(place))
     }
 }
 
@@ -105,7 +114,7 @@ mod tests {
     }
 
     fn has_passed(places: &StoredPlaces, visited: &[&str]) -> bool {
-        places.has_any_beyond(|place| visited.contains(&place))
+        places.has_any_beyond(|_| true, |place| visited.contains(&place))
     }
 
     #[test]

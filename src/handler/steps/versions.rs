@@ -4,6 +4,7 @@ use super::part::marker_note;
 use super::{Part, RunSteps, State, Step, check_name};
 use crate::error::Error;
 use crate::handler::outcome::TaskError;
+use crate::job::wait::Cause;
 use crate::text::{self, Json};
 
 impl RunSteps {
@@ -41,7 +42,11 @@ impl Step {
     pub(crate) fn was_passed(&self, may_have_skipped: bool) -> bool {
         let state = self.steps.state();
         let places = &state.past.places;
-        places.has_any_beyond(|place| state.has_reached(place) || may_have_skipped && places.is_carried(place))
+        // A round may end with a sleep behind its checkpoint. That has no effect which the job would repeat.
+        let counts = |place: &str| {
+            !may_have_skipped || state.has_reached(place) || state.past.deadline(Cause::Sleep, place).is_none()
+        };
+        places.has_any_beyond(counts, |place| state.has_reached(place) || may_have_skipped && places.is_carried(place))
     }
 
     /// True if such a place was stored after the entry with this number.

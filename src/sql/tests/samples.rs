@@ -148,6 +148,7 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
     .chain(erasures())
     .chain(inspections())
     .chain(workflows())
+    .chain(chains())
     .chain(samples_inside())
     .collect()
 }
@@ -353,14 +354,16 @@ fn workflows() -> Vec<AnyStatement> {
         ForgetChildren(vec![1]).into(),
         ReadUnread { job: 1, after: 0 }.into(),
         SetSignalAside { job: 1, name: "t".into(), nth: 1, by: None }.into(),
+    ]
+}
+
+fn chains() -> Vec<AnyStatement> {
+    vec![
         CurrentJobs(vec![1]).into(),
-        CancelBusy::new(Touch {
-            ids: vec![1],
-            statuses: JobStatus::ALL.into(),
-            runs: Vec::new(),
-            patient: false,
-            by: None,
-        })
+        CancelBatch::new(
+            Touch { ids: vec![1], statuses: JobStatus::ALL.into(), runs: Vec::new(), patient: false, by: None },
+            true,
+        )
         .into(),
         CancelledAlone(vec![2]).into(),
         TakeUnreadReports { kinds: vec!["a"], most: 5 }.into(),

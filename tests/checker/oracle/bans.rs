@@ -98,7 +98,7 @@ impl CancelSeen {
         }
     }
 
-    /// True if this call was the first to cancel the job. Only then does it go on to the descendants.
+    /// True if this call was the first to cancel the job.
     fn has_hit(&self, history: &History, job: &JobRow) -> bool {
         let chain = history.first_job(job.id);
         let is_meant = if let Reach::Chain(first) = self.reach { first == chain } else { job.kind == self.kind };

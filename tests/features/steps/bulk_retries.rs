@@ -117,3 +117,32 @@ fn a_retry_counts_the_parents_and_the_cancelled_jobs_that_stay_dead() {
         assert_eq!((done.requeued, done.dead_parents, done.cancelled), (2, 1, 1));
     });
 }
+
+#[test]
+fn the_children_of_a_job_that_has_lost_its_key_stay_dead() {
+    both(|place| {
+        for _ in 0..2 {
+            place.start_keyed(&[Op::Import(vec![Flow(vec![dies()])], false)]);
+            place.work();
+        }
+        call!(place.retry_all(JobFilter::new()));
+        call!(place.requeue_all(JobFilter::new()));
+        assert_eq!(place.statuses(), "dead dead pending pending");
+    });
+}
+
+#[test]
+fn a_child_overtakes_no_older_job_of_its_batch() {
+    for is_retry in [true, false] {
+        let place = Place::new(Front::Threads);
+        place.start(&[dies()]);
+        place.start(&[Op::Import(vec![Flow(vec![dies()])], false)]);
+        place.work();
+        if is_retry {
+            call!(place.retry_all(JobFilter::new()));
+        } else {
+            call!(place.requeue_all(JobFilter::new()));
+        }
+        assert_eq!([place.statuses(), place.overtakers("true")], ["pending pending pending", "0"]);
+    }
+}

@@ -106,3 +106,42 @@ fn a_dead_job_that_is_cancelled_no_longer_stops_its_lane() {
         assert_eq!(place.work(), [Completed]);
     });
 }
+
+#[test]
+fn a_child_that_a_filter_has_cancelled_does_not_come_back_with_its_siblings() {
+    both(|place| {
+        place.start(&[Op::Import(vec![Flow(vec![Op::Nap(DAY)]), Flow(vec![dies()])], true)]);
+        place.work();
+        assert_eq!(place.statuses(), "dead cancelled dead");
+        place.value(&format!("UPDATE finished SET lane = 'ada' WHERE id = {}", first_child(place)));
+        call!(place.cancel_all(JobFilter::new().lane("ada")));
+        call!(place.retry_all(JobFilter::new()));
+        assert_eq!(place.statuses(), "pending cancelled pending");
+    });
+}
+
+#[test]
+fn a_family_that_one_filter_has_cancelled_comes_back_whole_but_not_unseen() {
+    both(|place| {
+        let parent = place.start(&[Op::Import(vec![Flow(vec![dies()])], false)]);
+        place.work();
+        let seen = place.job(parent);
+        assert_eq!([0; 2].map(|_| call!(place.cancel_all(JobFilter::new())).dead), [2, 0]);
+        place.queue.if_still(seen.status, seen.run_count).retry(parent).expect_err("a conflict");
+        call!(place.retry(parent));
+        assert_eq!(place.statuses(), "pending pending");
+    });
+}
+
+#[test]
+fn the_cancel_of_a_completed_job_reaches_its_dead_child_which_uses_up_no_limit() {
+    both(|place| {
+        let parent = place.start(&[Op::Spawn(vec![Flow(vec![dies()])])]);
+        place.work();
+        place.start(&[dies()]);
+        place.work();
+        call!(place.cancel(parent));
+        call!(place.retry_all(JobFilter::new().limit(1)));
+        assert_eq!(place.statuses(), "completed dead pending");
+    });
+}

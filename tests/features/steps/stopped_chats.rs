@@ -69,7 +69,7 @@ fn a_worker_reports_the_unread_signals_of_jobs_that_die_or_are_cancelled_or_dele
     let worker = worker.register::<Flow>().observer(observer).build().expect("a worker");
     let shutdown = venturi::CancellationToken::new();
     let token = shutdown.clone();
-    let running = std::thread::spawn(move || worker.run(token));
+    let running = std::thread::Builder::new().spawn(move || worker.run(token)).expect("a thread");
     until("five reports", || place.notes().len() >= 5);
     shutdown.cancel();
     running.join().expect("no panic").expect("it ends");

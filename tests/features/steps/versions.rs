@@ -119,6 +119,7 @@ fn a_marker_is_true_behind_the_rounds_that_a_carry_skips() {
     use Act::{Marker, Pages};
     both(|place| {
         assert!(answer_after(place, &[], 0, &[Pages(3), Marker]));
+        assert!(answer_after(place, &[Pages(1), Sleep("pace".into())], 1, &[Pages(1), Marker]), "a skipped sleep");
         for fails in [false, true] {
             assert!(answer_after(place, &[], 0, &[Act::Prepare(fails), Marker]));
         }
@@ -134,11 +135,10 @@ fn a_marker_is_false_for_a_job_with_a_carry_that_old_code_has_run_past_it() {
         let nap = |days: u32| Sleep(format!("nap {days}"));
         assert!(!answer_after(place, &[Pages(3)], 2, &[Marker, Pages(3)]));
         assert!(!answer_after(place, &[Pages(3)], 2, &[Step("added".into()), Marker, Pages(3)]));
-        assert!(!answer_after(place, &[Pages(2), nap(1)], 2, &[Pages(3), Marker, nap(1)]));
-        for (first, second) in [(1, 7), (7, 1)] {
-            let old = [Pages(1), nap(first), nap(second)];
-            assert!(!answer_after(place, &old, 2, &[Pages(1), nap(first), Marker, nap(second)]));
-        }
+        let charge = || Step("charge".into());
+        assert!(!answer_after(place, &[Pages(2), charge(), nap(1)], 2, &[Pages(3), Marker, charge(), nap(1)]));
+        let old = [Pages(1), nap(1), charge(), nap(7)];
+        assert!(!answer_after(place, &old, 2, &[Pages(1), nap(1), Marker, charge(), nap(7)]));
     });
 }
 

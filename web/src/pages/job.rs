@@ -36,10 +36,10 @@ pub(crate) struct Asked {
 
 pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let id = id_of(&asked.id)?;
-    let job = match visit.queue().job(id).await? {
-        Some(job) => job,
-        None => visit.queue().current_job(id).await?.ok_or_else(|| Failure::no_job(id))?,
-    };
+    let current = visit.queue().current_job(id).await?;
+    let later = current.as_ref().map(|job| job.id);
+    let job = if later == Some(id) { current } else { visit.queue().job(id).await?.or(current) };
+    let job = job.ok_or_else(|| Failure::no_job(id))?;
     let id = job.id;
     let after = asked.after.as_deref().map(str::parse).transpose()?;
     let past = visit.queue().timeline(id, after).await?;
@@ -48,6 +48,9 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
         if visit.access.shows_payloads() { visit.queue().recent_output(id, NEWEST_ITEMS).await? } else { Vec::new() };
     let body = html! {
         (notice(asked.done.as_deref()))
+        @if let Some(later) = later.filter(|later| *later != id) {
+            p { "This job has handed over. The current job of its chain is " a href={ "job?id=" (later) } { "job " (later) } "." }
+        }
         (facts(&job, past.children))
         (actions(&visit.access, &job, past.children))
         (signals(&visit.access, &job))

@@ -172,7 +172,7 @@ async fn only_changes_that_fit_are_offered_and_jobs_are_deleted_after_a_question
         ("", ["retry", "run", "cancel"].as_slice()),
         ("pending", &["retry", "run", "cancel"]),
         ("claimed", &["cancel"]),
-        ("dead", &["retry", "delete"]),
+        ("dead", &["retry", "cancel", "delete"]),
         ("completed", &["requeue", "delete"]),
     ] {
         let page = place.get("ada", &format!("jobs?status={status}")).await.text;

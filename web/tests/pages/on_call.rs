@@ -111,3 +111,15 @@ async fn only_a_page_that_shows_the_cancel_of_a_dead_job_can_retry_it() {
     let pending = place.queue.jobs(JobFilter::new().status(venturi::JobStatus::Pending)).await;
     assert_eq!(pending.expect("jobs").jobs.len(), 2);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ticked_jobs_are_retried_in_order_and_only_if_they_still_have_their_keys() {
+    let place = Place::new("ticked_keys").await;
+    place.execute(include_str!("../dead_import.sql"));
+    place.execute(
+        "UPDATE {schema}.finished SET kind = 'import', parent = NULL, unique_key = 'ada';
+         INSERT INTO {schema}.once (kind, key, job_id, expires_at) VALUES ('import', 'ada', 12, now())",
+    );
+    let ticked = place.post("ada", "ticked", &[("id", "12"), ("id", "11"), ("what", "retry")]).await.text;
+    has_in_order(&ticked, &["Job 11</a> stays as it is", "Job 12</a> is pending again"]);
+}

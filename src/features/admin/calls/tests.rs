@@ -2,7 +2,9 @@
 
 use std::time::SystemTime;
 
+use crate::features::admin::outcomes::CancelledAll;
 use crate::features::admin::queries::bulk::{NewestLinks, Present, ReadPresent, WindowEnd};
+use crate::features::admin::queries::cancel::CancelBatch;
 use crate::features::admin::queries::find::{Find, ReadJob};
 use crate::job::info::JobInfo;
 use crate::job::task::Priority;
@@ -162,9 +164,12 @@ fn bulk_calls_work_in_batches_and_add_up_the_results() {
         |inquiry| {
             if let Some(find) = inquiry.get::<Find>() {
                 assert!(!find.content);
-                assert_eq!(find.statuses, [JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead]);
+                assert_eq!(
+                    find.statuses,
+                    [JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead, JobStatus::Cancelled]
+                );
                 Ok(Reply::new::<Find>(table(12_345, find)))
-            } else if let Some(Cancel(cancel)) = inquiry.get() {
+            } else if let Some(CancelBatch { cancel: Cancel(cancel), .. }) = inquiry.get() {
                 batches.push(cancel.ids.len());
                 let answer = |id: i64| {
                     if id % 20 == 0 {

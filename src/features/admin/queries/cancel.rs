@@ -17,14 +17,7 @@ impl Operation for Cancel {
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        let may = |status| param(self.0.statuses.contains(&status));
-        vec![
-            param(&self.0.ids),
-            may(JobStatus::Pending),
-            may(JobStatus::Claimed),
-            param(self.0.by.as_deref()),
-            param(self.0.patient),
-        ]
+        params(&self.0, self.0.patient)
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -60,30 +53,47 @@ impl Operation for Cancel {
     }
 }
 
+fn params(touch: &Touch, are_alone: bool) -> Vec<Param<'_>> {
+    let may = |status| param(touch.statuses.contains(&status));
+    vec![
+        param(&touch.ids),
+        may(JobStatus::Pending),
+        may(JobStatus::Claimed),
+        param(touch.by.as_deref()),
+        param(are_alone),
+    ]
+}
+
 /// A queue takes about a second for so many tries.
 const MOST_TRIES: u32 = 20;
 
-/// Cancels jobs that were busy. It is tried until one of them is free, but only for a moment.
+/// Cancels jobs that a filter has chosen. While all of them are busy it is tried again, but only for a moment.
 #[derive(Debug)]
-pub(crate) struct CancelBusy {
-    cancel: Cancel,
+pub(crate) struct CancelBatch {
+    pub(crate) cancel: Cancel,
+    /// The filter does not match their parents.
+    are_alone: bool,
     tries: AtomicU32,
 }
 
-impl CancelBusy {
-    pub(crate) fn new(touch: Touch) -> Self {
-        Self { cancel: Cancel(touch), tries: AtomicU32::new(1) }
+impl CancelBatch {
+    pub(crate) fn new(touch: Touch, are_alone: bool) -> Self {
+        Self { cancel: Cancel(touch), are_alone, tries: AtomicU32::new(1) }
     }
 }
 
-impl Operation for CancelBusy {
+impl Operation for CancelBatch {
     type Output = <Cancel as Operation>::Output;
     const TEXT: Text = Cancel::TEXT;
     const DOING: &'static str = Cancel::DOING;
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        self.cancel.params()
+        params(&self.cancel.0, self.are_alone)
+    }
+
+    fn is_batch(&self) -> bool {
+        true
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

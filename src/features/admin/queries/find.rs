@@ -110,6 +110,7 @@ impl Operation for Find {
             param(&filter.key),
             param(self.from),
             param(&self.chains),
+            param(filter.may_go_on),
         ]
     }
 

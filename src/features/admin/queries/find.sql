@@ -1,7 +1,7 @@
 -- find: the newest jobs that fit, among the `look` newest rows of each table below an id.
 --   $1 statuses smallint[]      0 pending, 2 claimed, 3 completed, 4 dead, 5 cancelled
 --   $2 before bigint            only jobs with a smaller id
---   $3 kind text                NULL: any
+--   $3 kind text                NULL: any. With a key, its other names fit, too
 --   $4 dedup_key text           NULL: any or none
 --   $5 created_from float8  $6 created_until float8    seconds since 1970, without the end itself; infinite: no bound
 --   $7 finished_from float8  $8 finished_until float8  likewise; with a bound only finished jobs fit
@@ -20,6 +20,7 @@
 --   $21 key text                a dedup key or a once key (NULL: any or none)
 --   $22 from bigint             no job with a smaller id
 --   $23 chains bigint[]         also the current jobs of these chains, even if their ids are smaller than `from`
+--   $24 may_go_on bool          no job fits that was cancelled, unless it may come back with its parent
 -- Locks: none.  Index: live_pkey, or live_again with has_run; finished_pkey, or finished_failed when no completed jobs are wanted;
 --   payload_pkey, journal_run.  With a parent: live_children, finished_children.  With a key: once_pkey, twice for each kind.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
@@ -30,7 +31,9 @@ latest AS MATERIALIZED (
   WHERE job.id < $2::bigint AND $15::bigint IS NULL),
 look AS MATERIALIZED (
   SELECT j.id, j.part, j.scan,
-    CASE WHEN (j.status = ANY ($1::smallint[]) AND j.kind = coalesce($3::text, j.kind)
+    CASE WHEN (j.status = ANY ($1::smallint[])
+        AND (j.kind = coalesce($3::text, j.kind)
+             OR $21::text IS NOT NULL AND j.kind = ANY ((SELECT {schema}.with_declared_names(ARRAY[$3::text]))::text[]))
         AND ($4::text IS NULL OR j.dedup_key = $4::text) AND ($13::text IS NULL OR j.lane = $13::text)
         AND ($21::text IS NULL OR j.dedup_key = $21::text OR j.id = ANY (ARRAY(
           WITH RECURSIVE with_once (kind) AS (
@@ -45,6 +48,14 @@ look AS MATERIALIZED (
         AND ($6::float8 = 'Infinity' OR j.created_at < to_timestamp($6::float8))
         AND ($7::float8 = '-Infinity' OR j.finished_at >= to_timestamp($7::float8))
         AND ($8::float8 = 'Infinity' OR j.finished_at < to_timestamp($8::float8))) IS NOT TRUE THEN false
+      WHEN $24::bool AND j.part > 1 AND NOT (
+        SELECT f.status = {status.dead} AND f.cancel_requested_at IS NULL
+          OR f.parent IS NOT NULL AND f.is_cancelled_alone IS NOT TRUE AND coalesce(
+            (SELECT p.cancel_requested_at IS NULL FROM {schema}.live p WHERE p.id = f.parent),
+            (SELECT p.status = {status.dead} AND p.cancel_requested_at IS NULL
+             FROM {schema}.finished p WHERE p.id = f.parent),
+            false)
+        FROM {schema}.finished f WHERE f.id = j.id) THEN false
       WHEN $20::float8 IS NOT NULL AND to_timestamp($20::float8) <= coalesce(j.finished_at, (
         SELECT e.at FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
         WHERE j.run_count > 0 AND e.job_id = j.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1)) THEN false

@@ -18,7 +18,7 @@ pub(crate) struct Requeue(pub(crate) Touch);
 #[derive(Clone, Debug)]
 pub(crate) struct BringBack {
     pub(crate) touch: Touch,
-    /// Of the dead jobs that were cancelled, only these come back.
+    /// The jobs whose cancel the caller has seen. No other cancelled job comes back.
     pub(crate) uncancelled: Vec<i64>,
 }
 

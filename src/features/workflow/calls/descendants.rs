@@ -6,10 +6,10 @@ use std::time::SystemTime;
 
 use crate::error::Error;
 use crate::features::admin::calls::FAILED;
+use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::outcomes::RequeueOutcome;
 use crate::features::admin::queries::requeue::{BringBack, RequeueFrom};
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::admin::scan::Scan;
 use crate::features::workflow::queries::CancelledAlone;
 use crate::handler::queries::steps::ReadSteps;
 use crate::handler::steps::children::Range;
@@ -88,17 +88,19 @@ impl Descendants {
         self.returning.iter().map(|child| child.id)
     }
 
-    /// Call it before the requeue of `parent`. Returns false, and changes nothing, if that job can't come back.
-    pub(crate) async fn requeue_before(&self, queue: &impl Runner, parent: Touch) -> Result<bool, Error> {
+    /// Those of them that were cancelled with their family.
+    pub(crate) fn uncancelled(&self) -> impl Iterator<Item = i64> {
+        self.returning.iter().filter(|child| child.was_cancelled).map(|child| child.id.get())
+    }
+
+    /// False if they have to stay, because `parent` can't come back.
+    pub(crate) async fn may_return(&self, queue: &impl Runner, parent: Touch) -> Result<bool, Error> {
         if self.returning.is_empty() {
             return Ok(true);
         }
         let trial = queue.run(RequeueFrom { touch: parent, forgotten: Vec::new(), is_dry_run: true }).await?.pop();
         // A parent that is only locked may be free at its requeue, and must not come back alone.
-        if !matches!(trial, Some((_, Touched::Outcome(RequeueOutcome::Requeued, _) | Touched::Busy))) {
-            return Ok(false);
-        }
-        self.requeue(queue).await.map(|()| true)
+        Ok(matches!(trial, Some((_, Touched::Outcome(RequeueOutcome::Requeued, _) | Touched::Busy))))
     }
 
     /// The last generation comes first, so that no parent runs before its children are back. Siblings keep their order.
@@ -115,7 +117,7 @@ impl Descendants {
     }
 }
 
-/// Those of these children that a cancel has named.
+/// Those of these children that were cancelled without their parents.
 pub(crate) async fn cancelled_alone(queue: &impl Runner, children: &[JobInfo]) -> Result<BTreeSet<JobId>, Error> {
     let ids: Vec<i64> = children.iter().filter(|child| child.is_cancelled()).map(|child| child.id.get()).collect();
     if ids.is_empty() {

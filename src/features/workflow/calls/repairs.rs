@@ -75,7 +75,9 @@ pub(crate) async fn requeue_workflow(
         return Ok(done);
     }
     let touch = Touch { statuses: vec![job.status], runs: vec![job.run_count], ..touch(queue, &[id.get()]) };
-    if !found.requeue_before(queue, touch.clone()).await? {
+    if found.may_return(queue, touch.clone()).await? {
+        found.requeue(queue).await?;
+    } else {
         done.children.clear();
     }
     done.outcome = match queue.run(RequeueFrom { touch, forgotten: cut.entries, is_dry_run: false }).await?.pop() {

@@ -465,3 +465,20 @@ fn a_job_that_has_run_since_it_was_seen_is_neither_made_ready_nor_requeued() {
         assert_eq!(db.ask(Requeue(touch(dead.job)))[0].1 == Touched::OtherStatus, is_left_alone);
     }
 }
+
+#[test]
+fn a_retry_undoes_no_cancel_that_has_come_since_it_has_read_the_job() {
+    for colleague_has_retried in [false, true] {
+        let mut db = Db::new();
+        let run = db.claimed_one(ME);
+        db.settle_one(ME, bare(run, JournalEvent::Dead));
+        let touch =
+            Touch { ids: vec![run.job], statuses: JobStatus::ALL.into(), runs: vec![1], patient: false, by: None };
+        let retry = BringBack { touch: touch.clone(), uncancelled: Vec::new() };
+        if colleague_has_retried {
+            db.ask(retry.clone());
+        }
+        db.ask(Cancel(touch));
+        assert_eq!(db.ask(retry).answers, [(run.job, Touched::OtherStatus)]);
+    }
+}

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::error::Error;
 use crate::features::admin::queries::find::{Find, FoundJobs};
 use crate::job::filter::JobFilter;
+use crate::job::id::JobId;
 use crate::job::info::JobStatus;
 use crate::job::pending_state::PendingState;
 use crate::limits::MAX_PAGE;
@@ -28,7 +29,7 @@ pub(super) const MAX_SEARCHES: u32 = 10;
 pub(crate) struct Scan {
     pub(super) filter: Arc<JobFilter>,
     pub(super) statuses: Vec<JobStatus>,
-    from: i64,
+    pub(super) from: i64,
     pub(super) below: i64,
     chains: Vec<i64>,
     /// How many rows of each table the next statement searches.
@@ -39,8 +40,9 @@ impl Scan {
     pub(crate) fn new(filter: JobFilter, possible: &[JobStatus]) -> Result<Self, Error> {
         filter.check()?;
         let below = filter.below()?;
+        let from = filter.oldest.map_or(i64::MIN, JobId::get);
         let statuses = filter.statuses_among(possible);
-        Ok(Self { filter: Arc::new(filter), statuses, from: i64::MIN, below, chains: Vec::new(), window: FIRST_WINDOW })
+        Ok(Self { filter: Arc::new(filter), statuses, from, below, chains: Vec::new(), window: FIRST_WINDOW })
     }
 
     /// Leaves out the pending jobs that are in another state. Unlike a state in the filter, it keeps finished jobs.

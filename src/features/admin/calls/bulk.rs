@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use super::queries::bulk::{ChainLink, NewestLinks, ReadPresent, WindowEnd};
-use super::queries::find::{Find, FoundJobs};
-use super::queries::requeue::RequeueFrom;
-use super::queries::touch::{Touch, Touched};
 use super::scan::{LARGEST_SCATTERED_WINDOW, MAX_SEARCHES, Scan, rows};
 use crate::error::Error;
+use crate::features::admin::queries::bulk::{ChainLink, NewestLinks, ReadPresent, WindowEnd};
+use crate::features::admin::queries::find::{Find, FoundJobs};
+use crate::features::admin::queries::requeue::RequeueFrom;
+use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::job::filter::{BulkPosition, Cursor};
 use crate::job::info::{JobInfo, JobStatus};
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
@@ -51,7 +51,7 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
         let position = match scan.filter.after.and_then(Cursor::bulk_position) {
             _ if scan.statuses.is_empty() => None,
             Some(position) => Some(position),
-            None => Some(first_position(queue, scan.below, order).await?),
+            None => Some(first_position(queue, &scan, order).await?),
         };
         if let Some(position) = position.filter(|_| order == Order::ForRequeue) {
             // A job that has failed again since then has had its retry.
@@ -92,8 +92,8 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
             searches += 1;
             let found = self.batch(position, batch.min(left.unwrap_or(batch))).await;
             let (found, behind) = found.map_err(|error| partly_done(matched + busy, &error))?;
-            let count = rows(found.jobs.len() + found.unreadable.len());
-            if count > 0 {
+            let count = rows(self.counted_ids(&found).len());
+            if ids(&found).next().is_some() {
                 let output = change(found).await;
                 let Some(answers) = or_shrink(output, &mut batch, matched + busy)? else { continue };
                 for (_, answer) in answers {
@@ -109,6 +109,17 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
             self.position = behind;
         }
         Ok((busy, self.position.map(Cursor::in_bulk)))
+    }
+
+    /// The jobs that count for the limit. Cancelled dead ones gather among the oldest, and would use it up in each retry.
+    fn counted_ids(&self, found: &FoundJobs) -> BTreeSet<i64> {
+        let mut counted: BTreeSet<i64> = ids(found).collect();
+        if self.order == Order::ForRequeue && self.scan.filter.parent.is_none() {
+            for job in found.jobs.iter().filter(|job| job.cancel_requested_at.is_some()) {
+                counted.remove(&job.id.get());
+            }
+        }
+        counted
     }
 
     async fn batch(&mut self, position: BulkPosition, most: i32) -> Result<Batch, Error> {
@@ -146,7 +157,7 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
         let look = self.window.max(most);
         let below = self.queue.run(WindowEnd(Find { look, ..find })).await?.map_or(end, |below| below.min(end));
         let mut found = self.scan.within(from..below).all(self.queue).await?;
-        let ids: BTreeSet<i64> = ids(&found).collect();
+        let ids = self.counted_ids(&found);
         self.window =
             if rows(ids.len()) < most { look.saturating_mul(2).min(LARGEST_SCATTERED_WINDOW) } else { look / 2 };
         let next = ids.into_iter().nth(usize::try_from(most).unwrap_or_default()).unwrap_or(below);
@@ -189,10 +200,10 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
     }
 }
 
-async fn first_position(queue: &impl Runner, below: i64, order: Order) -> Result<BulkPosition, Error> {
+async fn first_position(queue: &impl Runner, scan: &Scan, order: Order) -> Result<BulkPosition, Error> {
     let present = queue.run(ReadPresent).await?;
-    let end = below.min(present.highest.saturating_add(1));
-    let next = if matches!(order, Order::NewestFirst | Order::ForCancel) { end } else { i64::MIN };
+    let end = scan.below.min(present.highest.saturating_add(1));
+    let next = if matches!(order, Order::NewestFirst | Order::ForCancel) { end } else { scan.from };
     let began = present.at.duration_since(UNIX_EPOCH).unwrap_or_default().as_micros().try_into().unwrap_or(u64::MAX);
     Ok(BulkPosition { next, end, began, is_second_pass: false })
 }

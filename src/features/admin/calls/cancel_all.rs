@@ -1,0 +1,87 @@
+//! Cancelling all jobs of a filter.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use super::CANCELLABLE;
+use super::bulk::{Bulk, Order, touch_all};
+use super::scan::Scan;
+use crate::error::{Error, ErrorKind};
+use crate::features::admin::outcomes::{CancelOutcome, CancelledAll};
+use crate::features::admin::queries::cancel::CancelBatch;
+use crate::features::admin::queries::find::FoundJobs;
+use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::job::filter::JobFilter;
+use crate::job::id::JobId;
+use crate::job::info::{JobInfo, JobStatus};
+use crate::queue::runner::Runner;
+
+type Answers = Vec<(i64, Touched<CancelOutcome>)>;
+
+pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result<CancelledAll, Error> {
+    let mut done = CancelledAll::default();
+    let tally = |outcome| {
+        match outcome {
+            CancelOutcome::Cancelled => done.cancelled += 1,
+            CancelOutcome::Requested => done.requested += 1,
+            // The job is dead, or it has changed since it was found.
+            CancelOutcome::AlreadyFinished | CancelOutcome::NotFound => return false,
+        }
+        true
+    };
+    // A child that was cancelled with its siblings would come back with them.
+    let cancelled = filter.statuses.is_empty().then_some(JobStatus::Cancelled);
+    let statuses: Vec<JobStatus> = CANCELLABLE.into_iter().chain(cancelled).collect();
+    let scan = &Scan::new(JobFilter { may_go_on: true, ..filter }, &statuses)?;
+    let dead = &AtomicU64::new(0);
+    let cancel = |found: FoundJobs| async move {
+        let answers = cancel_batch(queue, scan, &found).await?;
+        let is_recorded = |job: &&JobInfo| {
+            let answer = (job.id.get(), Touched::Outcome(CancelOutcome::AlreadyFinished, None));
+            job.status == JobStatus::Dead && !job.is_cancelled() && answers.contains(&answer)
+        };
+        dead.fetch_add(found.jobs.iter().filter(is_recorded).count() as u64, Ordering::Relaxed);
+        Ok(answers)
+    };
+    let (skipped, next) =
+        Bulk::begin(queue, scan.clone(), Order::ForCancel).await?.change_batches(cancel, tally).await?;
+    Ok(CancelledAll { dead: dead.load(Ordering::Relaxed), skipped, next, ..done })
+}
+
+/// A child comes back with its parent only if the filter matches that parent, too.
+async fn cancel_batch(queue: &impl Runner, scan: &Scan, found: &FoundJobs) -> Result<Answers, Error> {
+    let mut parents: BTreeSet<i64> = found.jobs.iter().filter_map(|job| job.parent).map(JobId::get).collect();
+    if !parents.is_empty() {
+        for matching in scan.among_chains(parents.iter().copied().collect()).all(queue).await?.jobs {
+            parents.remove(&matching.id.get());
+        }
+    }
+    let is_alone = |job: &&JobInfo| job.parent.is_some_and(|parent| parents.contains(&parent.get()));
+    let alone: BTreeSet<i64> = found.jobs.iter().filter(is_alone).map(|job| job.id.get()).collect();
+    let mut answers = Answers::new();
+    for are_alone in [false, true] {
+        let mut touch = touch_all(queue, found, &scan.statuses);
+        touch.ids.retain(|id| alone.contains(id) == are_alone);
+        answers.extend(cancel_when_free(queue, touch, are_alone).await?);
+    }
+    Ok(answers)
+}
+
+/// Waits a moment for busy jobs, because each claim and each handover locks its job.
+async fn cancel_when_free(queue: &impl Runner, mut touch: Touch, are_alone: bool) -> Result<Answers, Error> {
+    let mut answers = Answers::new();
+    while !touch.ids.is_empty() {
+        let (busy, done): (Answers, Answers) = match queue.run(CancelBatch::new(touch.clone(), are_alone)).await {
+            // The queue's timeout may be shorter than that moment.
+            Err(error) if error.kind() == ErrorKind::Unavailable && error.has_met_lock() => break,
+            output => output?.into_iter().partition(|(_, answer)| *answer == Touched::Busy),
+        };
+        if done.is_empty() {
+            break;
+        }
+        answers.extend(done);
+        touch.ids = busy.into_iter().map(|(id, _)| id).collect();
+    }
+    answers.extend(touch.ids.into_iter().map(|id| (id, Touched::Busy)));
+    Ok(answers)
+}
