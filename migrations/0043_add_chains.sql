@@ -46,6 +46,9 @@ CREATE TRIGGER dead_job_cancelled AFTER UPDATE OF cancel_requested_at ON {schema
 CREATE INDEX schedule_jobs ON {schema}.schedule USING gin ((earlier_jobs || last_job))
   WITH (fastupdate = off);
 
+-- Citus can't make a generic plan for an INSERT with variables.
+SET LOCAL plan_cache_mode = force_custom_plan;
+
 -- Links the chains that may still run, from their current jobs backwards. The walk takes one step
 -- in each chain at a time, and is bounded, because the queue waits for it. The function
 -- `current_job` follows the rest in the journal.

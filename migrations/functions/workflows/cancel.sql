@@ -83,8 +83,9 @@ BEGIN
 END
 $venturi_cancel_dead_job$;
 
--- Cancels these jobs as `cancel_rows` and `cancel_dead_job` do, and then each generation of their descendants, whatever its state. A generation is read
--- after its parents are locked, so no child is missed. A busy descendant gets a row in `wake`, and the answer `busy_descendant`.
+-- Cancels these jobs as `cancel_rows` and `cancel_dead_job` do, and then each generation of their descendants,
+-- whatever its state. A generation is read after its parents are locked, so no child is missed.
+-- A busy descendant gets a row in `wake`, and the answer `busy_descendant`.
 -- If room or time runs out, so do the parents of those that are left, with the answer `has_descendants_left`.
 -- `are_descendants` treats the given jobs in the same way. Its caller then asks for those two again, so no worker is notified.
 -- A given job that was not cancelled may come again as a descendant, with a higher `generation`.

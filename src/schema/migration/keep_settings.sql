@@ -4,7 +4,7 @@ BEGIN
   PERFORM pg_catalog.set_config('venturi.settings', pg_catalog.json_object_agg(s.name, s.setting)::text, true)
   FROM pg_catalog.pg_settings s
   WHERE s.name IN ('statement_timeout', 'lock_timeout', 'transaction_timeout', 'quote_all_identifiers', 'default_table_access_method',
-                   'check_function_bodies', 'client_min_messages', 'citus.enable_unsafe_triggers');
+                   'check_function_bodies', 'client_min_messages', 'citus.enable_unsafe_triggers', 'plan_cache_mode');
 END
 $venturi_keep$;
 
