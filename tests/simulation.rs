@@ -5,6 +5,8 @@
 
 #[path = "../src/connection/mod.rs"]
 mod connection;
+#[path = "../src/duration.rs"]
+mod duration;
 #[path = "../src/error.rs"]
 mod error;
 #[path = "../src/events/mod.rs"]
