@@ -253,6 +253,11 @@ impl Place {
         self.rows(&sql, &[&self.name]).iter().map(|row| row.get(0)).collect()
     }
 
+    /// The connections that wait for a lock of this test. Any commit may wait for the lock of NOTIFY, which is an `object`.
+    pub(crate) fn blocked_backends(&self) -> Vec<i32> {
+        self.backends("wait_event_type = 'Lock' AND wait_event NOT IN ('object', 'extend')")
+    }
+
     /// The start of the latest statement of this test's workers, in microseconds.
     pub(crate) fn last_statement(&self) -> i64 {
         self.number(

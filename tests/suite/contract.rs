@@ -115,10 +115,10 @@ pub(crate) fn a_job_whose_claim_is_answered_during_the_drain_is_released_before_
     ));
     let mut session = stage.place.session();
     let mut transaction = session.transaction().expect("a transaction");
-    let lock = format!("SELECT pg_advisory_xact_lock(hashtext('{}'))", stage.place.schema);
-    transaction.batch_execute(&lock).expect("a lock");
+    let lock = format!("SELECT pg_backend_pid(), pg_advisory_xact_lock(hashtext('{}'))", stage.place.schema);
+    let holder: i32 = transaction.query_one(&lock, &[]).expect("a lock").get(0);
     let worker = stage.work(&patient());
-    let hangs = || (!stage.place.backends("wait_event_type = 'Lock'").is_empty()).then_some(());
+    let hangs = || (!stage.place.backends(&format!("{holder} = ANY (pg_blocking_pids(pid))")).is_empty()).then_some(());
     eventually("the claim hangs", hangs);
     worker.tell_to_stop();
     transaction.rollback().expect("a roll-back");

@@ -128,7 +128,7 @@ pub(crate) fn a_batch_whose_answer_was_lost_is_in_doubt_and_no_later_one_is_stor
         if nth == 12_000 {
             aside(|| {
                 eventually("the second waits", || {
-                    let waiting = place.backends("wait_event_type = 'Lock'");
+                    let waiting = place.blocked_backends();
                     (!waiting.is_empty()).then(|| place.terminate(&waiting))
                 });
                 lock.batch_execute("ROLLBACK").expect("no lock");
@@ -169,7 +169,7 @@ pub(crate) fn calls_beyond_what_may_wait_are_refused_at_once(front: &dyn Front) 
             scope.spawn(move || queue.enqueue(job(tag)).map(drop).map_err(|error| error.kind()))
         };
         let first = call("on its way");
-        let waiting = || (!stage.place.backends("wait_event_type = 'Lock'").is_empty()).then_some(());
+        let waiting = || (!stage.place.blocked_backends().is_empty()).then_some(());
         eventually("the first is on its way", waiting);
         let others = ["second", "third", "fourth"].map(call);
         eventually("all but one are refused", || {

@@ -132,7 +132,7 @@ pub(crate) fn drop_a_migration(stage: &Stage<'_>, database: Database) {
     let until = dropped.clone();
     let migration = async move { migrate(&database).await.expect("nothing goes wrong") };
     let thread = std::thread::spawn(move || future::block_on(future::or(migration, until.cancelled())));
-    eventually("it waits", || (!stage.place.backends("wait_event_type = 'Lock'").is_empty()).then_some(()));
+    eventually("it waits", || (!stage.place.blocked_backends().is_empty()).then_some(()));
     dropped.cancel();
     thread.join().expect("no panic");
     stage.place.wait_no_backends();

@@ -87,7 +87,7 @@ pub(crate) fn a_migration_that_is_cut_half_way_leaves_nothing_behind(front: &dyn
         let database = stage.place.database();
         let caller = scope.spawn(move || front.migrate(&database));
         let waiting = eventually("the migration waits its turn", || {
-            Some(stage.place.backends("wait_event_type = 'Lock'")).filter(|waiting| !waiting.is_empty())
+            Some(stage.place.blocked_backends()).filter(|waiting| !waiting.is_empty())
         });
         stage.place.terminate(&waiting);
         let error = caller.join().expect("no panic").expect_err("its connection is gone");

@@ -59,9 +59,8 @@ pub(crate) fn a_connection_that_is_cut_while_it_settles_leaves_one_result(front:
     let mut transaction = session.transaction().expect("a transaction");
     transaction.batch_execute("LOCK TABLE finished IN SHARE MODE").expect("a lock");
     stage.open("end");
-    let stuck = eventually("the settlement waits", || {
-        Some(stage.place.backends("wait_event_type = 'Lock'")).filter(|stuck| !stuck.is_empty())
-    });
+    let stuck =
+        eventually("the settlement waits", || Some(stage.place.blocked_backends()).filter(|stuck| !stuck.is_empty()));
     stage.place.terminate(&stuck);
     transaction.rollback().expect("a roll-back");
     jobs.iter().for_each(|id| drop(stage.place.wait_status(*id, "completed")));
