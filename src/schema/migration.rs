@@ -309,6 +309,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0043_add_chains.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 44,
+        name: "claim_lanes_by_id",
+        sql: include_str!("../../migrations/0044_claim_lanes_by_id.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

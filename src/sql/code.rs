@@ -134,6 +134,7 @@ groups! {
         LOCKED = 0,
         NEEDS_SEARCH = 1,
         NEEDS_LANES = 2,
+        QUEUED_IN_LANE = 3,
     }
     /// The answers of the function `wake_jobs`.
     wake: i32 {

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use super::Rules;
 use super::context::WorkerContext;
 use super::queries::peers::Peer;
+use crate::job::backoff::mix;
+use crate::sql::interest::fnv_1a;
 use crate::time::later;
 
 /// The span for work that is always there: the outbox, and jobs behind a rate.
@@ -47,7 +49,7 @@ impl Rank {
     fn among<'a>(worker: &str, peers: impl Iterator<Item = &'a Peer>) -> Self {
         let mut rank = Self::default();
         for peer in peers {
-            rank.before += u32::from(*peer.name < *worker);
+            rank.before += u32::from(sort_key(&peer.name) < sort_key(worker));
             rank.others += 1;
         }
         rank
@@ -61,9 +63,9 @@ impl Rank {
         self.others == 0
     }
 
-    /// True if this worker claims that new job at once.
+    /// True if this worker claims that new job at once. The hash keeps a regular pattern of jobs from falling to one worker.
     pub(crate) fn owns(self, job: i64) -> bool {
-        job.rem_euclid(self.workers().into()) == i64::from(self.before)
+        mix(job.unsigned_abs()) % u64::from(self.workers()) == u64::from(self.before)
     }
 
     /// When the first span of this worker after `at` begins.
@@ -90,4 +92,9 @@ impl Rank {
         let next = self.next_beat(cx, span, at);
         if next > later(at, span * self.others) { at } else { next }
     }
+}
+
+/// By their names, the workers of one host would be neighbours. If that host hung, a job would wait for all their spans.
+fn sort_key(worker: &str) -> (u64, &str) {
+    (mix(fnv_1a(worker.as_bytes())), worker)
 }

@@ -29,23 +29,27 @@ features! {
     Handovers 20, ClosedSeries 20, AttemptsInARow 15;
     Erasures 20;
     Subscriptions 20, ChainRetention 40, FirstIds 60, PushOrStart 50;
+    Requests 25, OpenOutbox 50;
 }
 
 pub(super) type Features = BTreeSet<Feature>;
 
 /// Most faults need several features of one group. So each seed favours some groups.
 ///
-/// The last six groups have the variations, the changes to workflows, the long-lived jobs, the erasures and the chains.
+/// The last seven groups have the variations, the changes to workflows, the long-lived jobs, the erasures, the chains and the requests.
 /// They use their own dice.
-pub(super) fn switch_on([dice, variations, changes, long_lived, erasures, chains]: [&mut Dice; 6]) -> Features {
+pub(super) fn switch_on(
+    [dice, variations, changes, long_lived, erasures, chains, requests]: [&mut Dice; 7],
+) -> Features {
     let mut on = Features::new();
     for (place, group) in GROUPS.iter().enumerate() {
         let dice = match GROUPS.len() - place {
-            1 => &mut *chains,
-            2 => &mut *erasures,
-            3 => &mut *long_lived,
-            4 => &mut *changes,
-            5 | 6 => &mut *variations,
+            1 => &mut *requests,
+            2 => &mut *chains,
+            3 => &mut *erasures,
+            4 => &mut *long_lived,
+            5 => &mut *changes,
+            6 | 7 => &mut *variations,
             _ => &mut *dice,
         };
         let factor = dice.pick(&[1, 1, 3]);

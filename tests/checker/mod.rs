@@ -46,6 +46,7 @@ mod views;
 
 // Many seeds
 mod campaign;
+mod planted;
 mod reduce;
 mod regressions;
 mod report;

@@ -56,6 +56,10 @@ pub(super) fn ballast(stage: &Stage<'_>, count: usize) -> Outcomes {
     Ok(())
 }
 
+pub(super) fn open_outbox(stage: &Stage<'_>) -> Outcomes {
+    Ok(block_on(stage.site.connect()?.batch_execute("SELECT venturi.relay_news(0, true)"))?)
+}
+
 fn by_queue<T: Task>(
     queue: &mut Queue,
     via: Option<Via>,

@@ -63,6 +63,15 @@ impl Server {
         Ok(Site { server: self, name })
     }
 
+    /// Replaces a text in a function of the schema, for all later plays.
+    pub(super) fn plant(&self, function: &str, right: &str, wrong: &str) -> Outcomes {
+        let mut client = postgres::Client::connect(&self.dsn("template1"), NoTls)?;
+        let sql = "SELECT pg_get_functiondef(oid) FROM pg_proc WHERE proname = $1 AND strpos(prosrc, $2) > 0";
+        let found = client.query_opt(sql, &[&function, &right])?.ok_or(format!("{function} lacks {right:?}"))?;
+        client.batch_execute("SET check_function_bodies = off")?;
+        Ok(client.batch_execute(&found.get::<_, &str>(0).replace(right, wrong))?)
+    }
+
     pub(super) fn socket(&self) -> PathBuf {
         self.cluster.folder().join(format!(".s.PGSQL.{}", self.cluster.port()))
     }

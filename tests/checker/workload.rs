@@ -117,6 +117,8 @@ pub(super) enum Action {
     Wait(u64),
     /// Lets the handlers go on that are at a [`Op::Gate`] now.
     OpenGate,
+    /// For a second, as frequent commits would.
+    OpenOutbox,
     Repeat(usize, Vec<Self>),
 
     /// An admin call for the nth job, of those with this status.

@@ -12,7 +12,7 @@ SELECT c.*,
   CASE WHEN c.failure_count > 0 THEN (SELECT l.batch_limit FROM "venturi".live l WHERE l.id = c.id) END AS batch_limit,
   -- In the first row only:
   --   limited_kinds   the kinds that have limits or cool down
-  --   places          for each of them, how many of its jobs may run at once. 1 if lanes or other names have rules, too. NULL: any number
+  --   places          for each of them, how many of its jobs may run at once. 1 if it has several names. NULL: any number
   --   gaps            for each of them, the seconds between two starts under its rate in all, unless lanes have one. Only beside `free_in`
   --   waiting_kinds   those that `free_in` and `busy` are about, or that a limit in all may hold back (NULL: all)
   -- Trap: a subquery costs its setup in each claim, even if it does not run. So those that a backlog does not need are in functions.
@@ -20,9 +20,7 @@ SELECT c.*,
     SELECT p.kind FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS limited_kinds,
   CASE WHEN c.id IS NULL THEN ARRAY(
     SELECT CASE WHEN p.names IS NOT NULL THEN 1 ELSE (
-      -- The kind itself has two rows at most.
-      SELECT min(CASE WHEN l.lane > '' OR l.ordered OR l.per_lane IS NOT NULL THEN 1 ELSE l.in_all END)
-      FROM (SELECT l.* FROM "venturi".limits l WHERE l.kind = p.kind LIMIT 3) l) END
+      SELECT min(l.in_all) FROM "venturi".limits l WHERE l.kind = p.kind AND l.lane = '') END
     FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS places,
   CASE WHEN c.free_in IS NOT NULL THEN "venturi".gaps_between_starts($3::text[]) END AS gaps,
   CASE WHEN c.id IS NOT NULL THEN NULL

@@ -42,7 +42,7 @@ empty AS (
   DELETE FROM "venturi".turn t
   WHERE t.ctid = ANY (ARRAY(
     SELECT e.ctid FROM "venturi".turn e
-    WHERE e.since IS NULL AND e.checked_at < now() - interval '1 minute' ORDER BY e.checked_at LIMIT $2::int FOR UPDATE SKIP LOCKED))
+    WHERE e.since IS NULL AND e.checked_at < now() - interval '5 minutes' ORDER BY e.checked_at LIMIT $2::int FOR UPDATE SKIP LOCKED))
   RETURNING 1),
 cooled AS (
   UPDATE "venturi".kind_state s SET cools_until = NULL

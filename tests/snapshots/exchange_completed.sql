@@ -1,7 +1,7 @@
 -- exchange_completed: a variant of this:
 -- exchange: settle runs that all completed, and claim, in one statement, which needs no BEGIN and no COMMIT around it.
 -- The parameters are those of the claim, and behind them those of the settlement without the worker, which both have.
--- Rows: those of claim. The first also has ids, runs and unread as settle_completed.
+-- Rows: those of claim. The first also has the columns of settle_completed.
 -- Locks: as settle_completed and claim; never waits.  Index: as these.
 WITH
 -- Stores the jobs that a worker has completed.
@@ -155,7 +155,7 @@ taken AS (
     j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, CASE WHEN j.failure_count > 0 THEN j.batch_limit END AS batch_limit,
     j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
     coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload)
-SELECT d.ids, d.runs, d.unread, t.*,
+SELECT d.ids, d.runs, d.unread, d.awaited_by, t.*,
   -- What a search has seen. The server computes the columns in this order.
   --   lane_kinds text[]   the kinds with limits, and one with ready jobs in lanes. If there are any, it has taken nothing
   --   looked bigint       candidates read. If it has fewer jobs than that and than it wants, other transactions hold the rest
@@ -174,12 +174,20 @@ SELECT d.ids, d.runs, d.unread, t.*,
       AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $8::float8), '-infinity')
       AND s.claimed_by <> $1::text)) AS stale
 FROM (
+  -- One row about the completed jobs `done`, as settle_completed returns it.
+  -- Trap: the setting keeps the trigger job_removed from storing changes, because leave_lanes decides
+  --   about them. It has to be made before `done` is read.
   SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
+    "venturi".leave_lanes(
+      array_agg(kind) FILTER (WHERE lane > ''),
+      array_agg(lane) FILTER (WHERE lane > '')) AS awaited_by,
     -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
     -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
     CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
          THEN "venturi".conclude_signals(array_agg(done.id)) END AS unread
-  FROM done) d
+  FROM done
+  WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on'
+) d
 LEFT JOIN taken t ON false
 UNION ALL
-SELECT NULL, NULL, NULL, t.*, NULL, NULL, NULL, NULL, NULL, NULL FROM taken t
+SELECT NULL, NULL, NULL, NULL, t.*, NULL, NULL, NULL, NULL, NULL, NULL FROM taken t

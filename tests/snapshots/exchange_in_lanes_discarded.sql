@@ -1,7 +1,7 @@
 -- exchange_in_lanes_discarded: a variant of this:
 -- exchange_in_lanes: settle runs that all completed, and claim through lanes, in one statement.
 --   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13 $14 $15   as claim_in_lanes. Those of the settlement follow, without the worker.
--- Rows: those of claim_in_lanes. The first also has ids, runs and unread as settle_completed.
+-- Rows: those of claim_in_lanes. The first also has the columns of settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.  Index: as these.
 -- Trap: the setting keeps the trigger job_removed from storing changes, because the claim gets the lanes. It has to be made before
 --   `done` is read. The statements of the function see what this one has written by then.
@@ -25,12 +25,12 @@ bodies AS (
   DELETE FROM "venturi".payload p WHERE p.job_id = ANY (ARRAY(SELECT d.id FROM done d WHERE d.apart))),
 entries AS (
   DELETE FROM "venturi".journal e WHERE e.job_id = ANY (ARRAY(SELECT d.id FROM done d)))
-SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, c.*,
+SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, d.awaited_by, c.*,
   -- It is no field of claim_row, because a change of that type would fail the prepared claims of running workers.
   CASE WHEN c.failure_count > 0 THEN (SELECT l.batch_limit FROM "venturi".live l WHERE l.id = c.id) END AS batch_limit,
   -- In the first row only:
   --   limited_kinds   the kinds that have limits or cool down
-  --   places          for each of them, how many of its jobs may run at once. 1 if lanes or other names have rules, too. NULL: any number
+  --   places          for each of them, how many of its jobs may run at once. 1 if it has several names. NULL: any number
   --   gaps            for each of them, the seconds between two starts under its rate in all, unless lanes have one. Only beside `free_in`
   --   waiting_kinds   those that `free_in` and `busy` are about, or that a limit in all may hold back (NULL: all)
   -- Trap: a subquery costs its setup in each claim, even if it does not run. So those that a backlog does not need are in functions.
@@ -38,9 +38,7 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
     SELECT p.kind FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS limited_kinds,
   CASE WHEN c.id IS NULL THEN ARRAY(
     SELECT CASE WHEN p.names IS NOT NULL THEN 1 ELSE (
-      -- The kind itself has two rows at most.
-      SELECT min(CASE WHEN l.lane > '' OR l.ordered OR l.per_lane IS NOT NULL THEN 1 ELSE l.in_all END)
-      FROM (SELECT l.* FROM "venturi".limits l WHERE l.kind = p.kind LIMIT 3) l) END
+      SELECT min(l.in_all) FROM "venturi".limits l WHERE l.kind = p.kind AND l.lane = '') END
     FROM "venturi".kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS places,
   CASE WHEN c.free_in IS NOT NULL THEN "venturi".gaps_between_starts($3::text[]) END AS gaps,
   CASE WHEN c.id IS NOT NULL THEN NULL
@@ -54,7 +52,11 @@ SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN
       AND s.claimed_by <> $1::text)) AS stale
 FROM (
   SELECT set_config('venturi.lingers', $15::text, true), array_agg(id) AS ids, array_agg(run_count) AS runs,
-    array_agg(kind) FILTER (WHERE lane > '') AS kinds, array_agg(lane) FILTER (WHERE lane > '') AS lanes,
+    array_agg(kind) FILTER (WHERE lane > '' AND kind = ANY ($3::text[])) AS kinds,
+    array_agg(lane) FILTER (WHERE lane > '' AND kind = ANY ($3::text[])) AS lanes,
+    "venturi".leave_lanes(
+      array_agg(kind) FILTER (WHERE lane > '' AND kind <> ALL ($3::text[])),
+      array_agg(lane) FILTER (WHERE lane > '' AND kind <> ALL ($3::text[]))) AS awaited_by,
     -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
     -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
     CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)

@@ -14,7 +14,8 @@
 --   $17 next_kinds text[]  $18 next_payloads json[]  $19 next_lanes text[]   the successor of a completed job (NULL: none).
 --     None of its children may be in the input.
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
--- Rows: one per run of the input: job, run, unread (of all completed jobs, as parts/unread.sql), answer
+-- Rows: one per run of the input: job, run, unread (of all completed jobs, as parts/unread.sql),
+--   awaited_by (the kinds whose jobs may wait in the lanes of any of these runs), answer
 --   0 accepted
 --   1 refused: the claim is not this worker's any more, and its result was never stored
 --   2 busy: this worker still has the claim, but another transaction holds the row; try again later
@@ -131,5 +132,13 @@ SELECT a.id AS job, a.run_count AS run, a.answer, (
     CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
          THEN "venturi".conclude_signals(array_agg(done.id)) END
   FROM answered done
-  WHERE done.answer = 4 OR done.outcome = 3 AND done.answer IN (0, 3)) AS unread
+  WHERE done.answer = 4 OR done.outcome = 3 AND done.answer IN (0, 3)) AS unread, (
+  SELECT "venturi".leave_lanes(array_agg(job.kind), array_agg(job.lane))
+  FROM answered done
+  CROSS JOIN LATERAL (
+    SELECT pending.kind, pending.lane FROM "venturi".live pending WHERE pending.id = done.id
+    UNION ALL
+    SELECT ended.kind, ended.lane FROM "venturi".finished ended WHERE ended.id = done.id
+    LIMIT 1) job
+  WHERE done.answer NOT IN (1, 2) AND job.lane > '') AS awaited_by
 FROM answered a

@@ -2,9 +2,9 @@
 --   $1 worker text
 -- Rows: one: ids, runs of the accepted results; NULL if there are none. Ask settle about the others, with the same results.
 --   One row, because a row for each job would cost more to send and to read than the rest of the answer.
---   It also has unread, as settle.
--- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits.
--- Index: live_pkey, then TIDs; journal_pkey.  Writes finished.
+--   It also has unread and awaited_by, as settle.
+-- Locks: FOR UPDATE SKIP LOCKED in the order of the input, and advisory ones on lanes; never waits.
+-- Index: live_pkey, then TIDs; journal_pkey; kind_state_pkey and turn_pkey for jobs in lanes.  Writes finished.
 WITH
 -- Stores the jobs that a worker has completed.
 --   $4 noted bigint[]   those of the ids that have a note or an attachment (fewer are less work)
@@ -32,9 +32,16 @@ done AS (
     claimed_by, claimed_at, carry, ($5::text[])[noted], ($6::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key, origins
   FROM gone
   RETURNING id, run_count, kind, lane)
+-- One row about the completed jobs `done`, as settle_completed returns it.
+-- Trap: the setting keeps the trigger job_removed from storing changes, because leave_lanes decides
+--   about them. It has to be made before `done` is read.
 SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
+  "venturi".leave_lanes(
+    array_agg(kind) FILTER (WHERE lane > ''),
+    array_agg(lane) FILTER (WHERE lane > '')) AS awaited_by,
   -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
   -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
   CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)
        THEN "venturi".conclude_signals(array_agg(done.id)) END AS unread
 FROM done
+WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on'

@@ -76,3 +76,22 @@ BEGIN
   SELECT b.due, b.has_rate INTO due, has_rate FROM next_batch(kinds, size, linger, NULL) b;
 END
 $venturi_batch_due$;
+
+-- For workers of schema 42. They get no job in a lane, because only a search tells them that
+-- another job may wait for its end.
+CREATE OR REPLACE FUNCTION {schema}.claim_named(
+  worker text, leases double precision[], kinds text[], room int[], want int, ids bigint[],
+  skip bigint[], is_beat boolean, unblocked text[])
+RETURNS TABLE (
+  id bigint, run_count int, kind text, priority smallint, created_at timestamptz,
+  visible_at timestamptz, claimed_at timestamptz, too_late boolean, batch_limit int,
+  failure_count int, carry json, trace text, lane text, parent bigint, suspect boolean,
+  payload json, left_as int, is_untold boolean, outbox_state text)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_claim_named$
+BEGIN
+  RETURN QUERY
+  SELECT * FROM claim_named(worker, leases, kinds, room, want, ids, skip, is_beat, unblocked, NULL);
+END
+$venturi_claim_named$;

@@ -53,6 +53,36 @@ BEGIN
 END
 $venturi_kinds_in_lane$;
 
+-- The turns of a lane, for all priorities and for all kinds that share it.
+CREATE OR REPLACE FUNCTION {schema}.turns_in_lane(of_kind text, of_lane text)
+RETURNS TABLE (
+  tid tid, kind text, priority smallint, due timestamptz, since timestamptz,
+  running_since timestamptz, rules_hash bigint)
+LANGUAGE sql STABLE
+AS $venturi_turns_in_lane$
+  SELECT latest.*
+  FROM (
+    SELECT sharer.kind, unnest('{0,1,2}'::smallint[]) AS priority
+    FROM (
+      SELECT unnest(CASE WHEN of_lane ^@ '/' THEN kinds_in_lane(of_lane) ELSE ARRAY[of_kind] END)
+    ) sharer (kind)) queue
+  CROSS JOIN LATERAL (
+    SELECT own.ctid, own.kind, own.priority, own.due, own.since, own.running_since, own.rules_hash
+    FROM turn own
+    WHERE own.lane = of_lane AND own.kind = queue.kind AND own.priority = queue.priority
+    ORDER BY own.checked_at DESC
+    LIMIT 1) latest
+$venturi_turns_in_lane$;
+
+-- Under other rules, the bound `running_since` of a turn did not cover the same jobs.
+CREATE OR REPLACE FUNCTION {schema}.hash_of_rules(names text[], ordered boolean) RETURNS bigint
+LANGUAGE sql IMMUTABLE
+AS $venturi_hash_of_rules$
+  SELECT CASE
+    WHEN ordered OR names[2] IS NOT NULL THEN hash_array_extended(names, (ordered IS TRUE)::int)
+  END
+$venturi_hash_of_rules$;
+
 -- Locks the lanes of a queue whose turn it is.
 CREATE OR REPLACE FUNCTION {schema}.take_turns(queue {schema}.claim_queue, most int, at timestamptz) RETURNS {schema}.held_lane[]
 LANGUAGE plpgsql VOLATILE
@@ -193,8 +223,7 @@ BEGIN
       t.tid, t.priority, t.misses, t.kind, t.lane, t.names, r.rate, h.rules_hash)::lane_visit
     FROM (SELECT t.*, min(t.since) OVER (PARTITION BY t.lane) AS oldest FROM turns_of_lanes(held) t) t
     CROSS JOIN LATERAL rules_of_lane(t.names, t.lane) r
-    -- Under other rules, the bound did not cover the same jobs.
-    CROSS JOIN LATERAL (SELECT CASE WHEN r.ordered OR t.names[2] IS NOT NULL THEN hash_array_extended(t.names, (r.ordered IS TRUE)::int) END) h (rules_hash)
+    CROSS JOIN LATERAL (SELECT hash_of_rules(t.names, r.ordered)) h (rules_hash)
     CROSS JOIN LATERAL (SELECT CASE WHEN t.rules_hash IS DISTINCT FROM h.rules_hash THEN '-infinity' ELSE t.running_since END) b (running_since)
     CROSS JOIN LATERAL (
       SELECT CASE WHEN r.most IS NOT NULL THEN c.claims END AS claims FROM runs_in_lane(t.names, t.lane, b.running_since) c OFFSET 0) c

@@ -431,7 +431,7 @@ pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
 }
 
 pub(crate) fn by_id(ids: &[i64], is_beat: bool) -> Claim {
-    Claim { named: Some(Named { ids: ids.to_vec(), is_beat, unblocked: Vec::new() }), ..claim(ME) }
+    Claim { named: Some(Named { ids: ids.to_vec(), is_beat, ..Named::default() }), ..claim(ME) }
 }
 
 /// All that there is of the kinds "a" and "b".

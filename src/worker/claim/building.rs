@@ -22,11 +22,12 @@ impl Claimer {
             return self.second_search(cx, &ending);
         }
         let occasion = match settling {
+            _ if self.outbox_goes_first => Occasion::BeforeBulk,
             _ if self.beat.is_running(cx.now) => Occasion::Beat,
             [] => Occasion::None,
             _ => Occasion::Results,
         };
-        let is_scarce = matches!(self.last, Last::Full) || self.backlog.is_running(cx.now);
+        let is_scarce = self.is_scarce(cx);
         let plan_for = |it: &Self, free: usize| {
             plan(&it.readiness, it.open_batches(cx), it.capacity(cx, &ending, free), is_scarce, occasion, cx.now)
         };
@@ -38,7 +39,9 @@ impl Claimer {
         }
         match next {
             Plan::Wait => None,
-            Plan::Named(slots) => Some(self.by_id(cx, &slots, occasion == Occasion::Beat)),
+            Plan::Named(slots) => {
+                Some(self.by_id(cx, &slots, matches!(occasion, Occasion::Beat | Occasion::BeforeBulk)))
+            }
             Plan::Search(slots, want) => Some(self.fill_slots(cx, &slots, want)),
             Plan::Fill(room) => Some(self.fill_batch(cx, &room)),
         }
@@ -47,12 +50,15 @@ impl Claimer {
     fn by_id(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, is_beat: bool) -> Claim {
         if is_beat {
             self.beat.stop();
+            self.outbox_goes_first = false;
             cx.out.notice(Notice::BeatTaken);
         }
         let ids = slots.indexes().flat_map(|kind| self.readiness.take_named(kind)).collect();
         let unblocked = slots.kinds.iter().filter(|it| self.limits.of(it.index).is_unblocked());
         let unblocked = unblocked.map(|it| it.rule.kind).collect();
-        let claim = Claim { named: Some(Named { ids, is_beat, unblocked }), ..self.statement(cx, slots) };
+        let claim = self.statement(cx, slots);
+        let first_changes = self.lanes.first_changes(&claim.kinds);
+        let claim = Claim { named: Some(Named { ids, is_beat, unblocked, first_changes }), ..claim };
         self.in_flight = Some(self.scope(&claim, slots));
         claim
     }

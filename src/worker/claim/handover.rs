@@ -13,9 +13,6 @@ use crate::worker::prelude::*;
 /// How long a worker with a free slot keeps a job to itself. A limit may hold it back, and another worker may free that.
 const KEEPS_JOB: Duration = Duration::from_millis(100);
 
-/// The same for a kind, whose next job may wait for a rate.
-const KEEPS_KIND: Duration = Duration::from_secs(1);
-
 /// How long a worker without a free slot keeps a kind. In a stream of jobs, it is full only for a moment.
 const FULL_KEEPS_KIND: Duration = Duration::from_millis(60);
 
@@ -67,8 +64,7 @@ impl Handover {
     }
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        let kinds =
-            self.kinds.values().flat_map(|since| [FULL_KEEPS_KIND, KEEPS_KIND].map(|it| Timer::at(later(*since, it))));
+        let kinds = self.kinds.values().map(|since| Timer::at(later(*since, FULL_KEEPS_KIND)));
         let kept = self.jobs.values().map(|it| it.until).chain(kinds);
         cx.soonest(kept.chain(self.unsent.first().map(|_| self.announced)))
     }
@@ -86,8 +82,7 @@ impl Handover {
             false
         });
         self.kinds.retain(|kind, since| {
-            let keeps =
-                cx.is_running() && cx.since(*since) < if open.contains(kind) { KEEPS_KIND } else { FULL_KEEPS_KIND };
+            let keeps = cx.is_running() && (open.contains(kind) || cx.since(*since) < FULL_KEEPS_KIND);
             if !keeps {
                 self.unsent.extend(cx.rules.names_of(*kind).map(str::to_owned));
             }

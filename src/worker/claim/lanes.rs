@@ -65,6 +65,16 @@ impl Lanes {
         self.backoff = seen.busy.then(|| self.backoff.map_or(RETRY, |last| (2 * last).min(RETRY_LOCKED)));
     }
 
+    /// For a claim by ID of these names.
+    pub(super) fn first_changes(&self, names: &[&str]) -> Vec<Option<i64>> {
+        names.iter().map(|name| self.cursor.first_change(name)).collect()
+    }
+
+    /// After a failover or a move, the server may give out lower transaction IDs.
+    pub(super) fn forget_cursor(&mut self) {
+        self.cursor = LaneCursor::default();
+    }
+
     /// Where the last search has seen the first jobs of this kind, under any of its names.
     pub(super) fn job_bounds(&self, cx: &WorkerContext, kind: usize) -> JobBounds {
         std::array::from_fn(|priority| {

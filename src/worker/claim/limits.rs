@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::lanes::indexes;
+use super::searches::BACKLOG_AGE;
 use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
 use crate::worker::prelude::*;
@@ -26,8 +27,12 @@ pub(super) struct KindLimits(Vec<Limit>);
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct Limit {
-    /// It has limits, or has had jobs in lanes since the last poll.
+    /// It has limits, or has had jobs in lanes lately.
     pub(super) uses_lanes: bool,
+    /// It has had one since the last poll. The next poll then goes through lanes, and takes the changes that are left.
+    has_had_lanes: bool,
+    /// Jobs queue up in its full lanes. A search then goes with each result, which saves waiting for the server to ask for one.
+    has_queued_jobs: bool,
     /// It had limits at its last search.
     pub(super) is_limited: bool,
     /// It has had jobs in shared lanes, where other kinds may wait.
@@ -69,7 +74,24 @@ impl KindLimits {
 
     /// Otherwise one job in a lane would send all later searches of its kind through lanes.
     pub(super) fn forget_unlimited(&mut self) {
-        self.0.iter_mut().for_each(|limit| limit.uses_lanes = limit.is_limited);
+        for limit in &mut self.0 {
+            limit.uses_lanes = std::mem::take(&mut limit.has_had_lanes) || limit.is_limited;
+        }
+    }
+
+    pub(super) fn claimed_in_lane(&mut self, kind: usize, job: &ClaimedJob) {
+        if let Some(limit) = self.0.get_mut(kind) {
+            limit.uses_lanes = true;
+            limit.has_had_lanes = true;
+            limit.shares_lanes |= job.shares_lane();
+        }
+    }
+
+    /// This holds until a search finds no job that has waited long.
+    pub(super) fn expect_queued_jobs(&mut self, kind: usize) {
+        if let Some(limit) = self.0.get_mut(kind) {
+            limit.has_queued_jobs = true;
+        }
     }
 
     pub(super) fn run_took(&mut self, kind: usize, took: Duration) {
@@ -92,8 +114,8 @@ impl KindLimits {
         let nth = indexes(cx, &seen.limited).position(|it| it == kind);
         limit.is_limited = nth.is_some();
         limit.places = nth.and_then(|nth| *seen.places.get(nth)?).map(i32::unsigned_abs);
-        limit.uses_lanes |= limit.is_limited || jobs.iter().any(|job| job.lane.as_deref() > Some(""));
-        limit.shares_lanes |= jobs.iter().any(|job| job.shares_lane());
+        limit.uses_lanes |= limit.is_limited;
+        limit.has_queued_jobs &= jobs.iter().any(|job| job.waited() >= BACKLOG_AGE);
 
         let gap = nth.and_then(|nth| *seen.gaps.get(nth)?).map(seconds);
         // The jobs tell how long nobody has claimed. The rates of lanes are unknown here, so there one job is enough.
@@ -118,9 +140,9 @@ impl KindLimits {
 }
 
 impl Limit {
-    /// True if running jobs of this kind count for a limit.
+    /// True if running jobs of this kind count for a limit in all, or under several names.
     pub(super) fn counts(self) -> bool {
-        self.places.is_some() || self.shares_lanes
+        self.places.is_some()
     }
 
     /// True if a new job of this kind overtakes no other one, as far as this worker knows.
@@ -128,10 +150,10 @@ impl Limit {
         self.is_limited && self.waiting == Waiting::Nothing
     }
 
-    /// True if a job may wait for the end of a running one. A search does not see the jobs in blocked lanes.
+    /// True if a job is likely to wait for the end of a running one.
     pub(super) fn may_hold_back(self) -> bool {
-        // `places` is 0 under a declared `in_all(0)`, even if an operator has replaced that by rules for lanes.
-        self.shares_lanes || self.places.is_some_and(|places| places <= 1 || self.waiting != Waiting::Nothing)
+        // `places` is 0 under a declared `in_all(0)`, even if an operator has raised that.
+        self.has_queued_jobs || self.places.is_some_and(|places| places <= 1 || self.waiting != Waiting::Nothing)
     }
 
     /// True if workers try the jobs that wait in turns, so that they don't queue for the lock of the kind.

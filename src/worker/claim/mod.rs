@@ -60,6 +60,8 @@ pub(super) struct Claimer {
     /// Runs while a claim may take this worker's beat.
     beat: Timer,
     is_outbox_open: bool,
+    /// Jobs without IDs may fill all slots, while more urgent ones are still in the outbox. So it is emptied before the search.
+    outbox_goes_first: bool,
     /// Runs while results wait for a call that is needed anyway.
     results: Timer,
     /// Runs while there are signs of a backlog: news without IDs, or a job that has waited long.
@@ -140,6 +142,7 @@ impl Claimer {
             leftovers: Leftovers::default(),
             beat: Timer::default(),
             is_outbox_open: false,
+            outbox_goes_first: false,
             results: Timer::default(),
             backlog: Timer::default(),
             rescan: Timer::default(),
@@ -219,6 +222,11 @@ impl Claimer {
     fn expects_no_job(&self, cx: &WorkerContext) -> bool {
         let waits = self.throttle.timer().is_running(cx.now) || !self.undeclared.is_empty();
         !waits && self.slots_with_jobs(cx) == 0 && !self.poll.is_wanted()
+    }
+
+    /// True if the slots may not suffice for all jobs.
+    fn is_scarce(&self, cx: &WorkerContext) -> bool {
+        matches!(self.last, Last::Full) || self.backlog.is_running(cx.now)
     }
 
     fn is_searching(&self, kind: usize) -> bool {

@@ -30,7 +30,8 @@ impl Claimer {
             self.expect_any_job(cx);
         }
         if !self.handover.is_empty() {
-            let free = if cx.is_running() { cx.usable_slots().max(self.claiming()) } else { 0 };
+            let can_claim = self.takes_jobs(cx) && cx.connections.is_up(Link::Work);
+            let free = if can_claim { cx.usable_slots().max(self.claiming()) } else { 0 };
             self.handover.tick(
                 cx,
                 &Vec::from_iter(Capacity::new(cx, &[], free).indexes()),
@@ -54,17 +55,16 @@ impl Claimer {
                 }
             }
             Notice::Ready(kind) if cx.hears_notifications() => {
+                let had_backlog = self.is_scarce(cx);
                 self.expect_jobs_of(cx, kind);
-                // These jobs may fill all slots, while more urgent ones are still in the outbox.
-                if !self.lingering.holds(kind) && !self.limits.of(kind).is_paced(cx, kind) {
-                    self.search_plain_kinds(cx);
-                }
+                self.outbox_goes_first |= self.is_outbox_open && !had_backlog && self.is_scarce(cx);
             }
             Notice::Ready(_) | Notice::Claimable => self.expect_any_job(cx),
             Notice::Rescan => {
                 self.scans.end_pause();
                 self.expect_any_job(cx);
             }
+            Notice::Connected(Link::Work) => self.lanes.forget_cursor(),
             Notice::Beat => self.beat.set(cx.after(CLAIM_WITHIN)),
             Notice::Outbox(state) => self.is_outbox_open = state == OutboxState::Open,
             Notice::Declared(kind) => {
@@ -95,18 +95,21 @@ impl Claimer {
     /// Results of these kinds are about to be sent. The same exchange claims the jobs that they have held back.
     pub(in crate::worker) fn settling(&mut self, cx: &WorkerContext, kinds: &BTreeSet<usize>) {
         self.results.stop();
-        let mut shares = false;
-        for &kind in kinds {
-            if self.limits.of(kind).shares_lanes {
-                self.limits.use_lanes(kind);
-                shares = true;
-            }
-        }
         if self.rescan.take(cx.now) {
             self.expect_any_job(cx);
         }
+        let sharers = Vec::from_iter(kinds.iter().copied().filter(|kind| self.limits.of(*kind).shares_lanes));
+        // Any kind may wait in a shared lane, and a search of one kind alone would keep the room for itself.
+        let searches_all = sharers
+            .iter()
+            .any(|&kind| self.may_free_job(cx, kind) || self.readiness.state(kind, cx.now) == State::Backlog);
         for kind in 0..cx.rules.kinds.len() {
-            if shares || kinds.contains(&kind) && self.may_free_job(cx, kind) {
+            let may_be_freed = if kinds.contains(&kind) {
+                self.may_free_job(cx, kind)
+            } else {
+                !sharers.is_empty() && self.may_wait_unseen(kind)
+            };
+            if searches_all || may_be_freed {
                 self.readiness.search_at(kind, self.limits.of(kind).refill_at(cx, kind));
             }
         }
@@ -120,25 +123,49 @@ impl Claimer {
         for &kind in kinds {
             let is_searched = link == Link::Work && self.is_searching(kind);
             let limit = self.limits.of(kind);
-            // Only a search tells which kinds wait in a shared lane. A worker that stops may be the last one with a former name.
-            if limit.counts() && !is_searched && (limit.shares_lanes || !cx.is_running()) {
+            // A worker that stops may be the last one with a former name.
+            if limit.counts() && !is_searched && !cx.is_running() {
                 self.handover.announce(ALL);
             } else if !cx.is_running() {
                 // Without claims it doesn't learn of new limits, for which the job may have counted.
                 cx.rules.names_of(kind).for_each(|name| self.handover.announce(name));
-            } else if limit.counts() && is_searched || self.may_free_job(cx, kind) {
+            } else if (limit.is_limited || limit.shares_lanes) && is_searched || self.may_free_job(cx, kind) {
                 self.handover.keep_kind(cx, kind);
             }
         }
     }
 
-    /// True if the end of a job of this kind may let another one start. All workers hear of a job that a limit holds back.
+    /// The server says that jobs with these names have waited in the lanes of the results that it has just stored.
+    pub(in crate::worker) fn lanes_freed(&mut self, cx: &WorkerContext, link: Link, names: &[String]) {
+        for name in names {
+            let Some(kind) = cx.rules.kind_index(name) else {
+                self.handover.announce(name);
+                continue;
+            };
+            self.use_lanes(kind);
+            self.limits.expect_queued_jobs(kind);
+            self.lanes.needs_survey = true;
+            self.handover.keep_kind(cx, kind);
+            // A search in the same exchange has seen the change, unless it has gone on with a backlog. Then another one follows anyway.
+            if link == Link::Second || !self.is_searching(kind) {
+                self.readiness.search_at(kind, self.limits.of(kind).refill_at(cx, kind));
+            }
+        }
+    }
+
+    /// True if the end of a job of this kind is worth a search before the server has replied.
+    /// All workers hear of a job that `in_all` holds back.
     fn may_free_job(&self, cx: &WorkerContext, kind: usize) -> bool {
         let limit = self.limits.of(kind);
         let knows_all_jobs = self.readiness.state(kind, cx.now) == State::Idle
             && cx.hears_notifications()
             && !cx.shutdown.stops_by_itself();
-        limit.may_hold_back() || limit.counts() && !knows_all_jobs
+        limit.may_hold_back() || limit.counts() && !knows_all_jobs || self.may_wait_unseen(kind)
+    }
+
+    /// Jobs that linger in a full lane have no turn, because no search has seen them. So the server does not know that they wait.
+    fn may_wait_unseen(&self, kind: usize) -> bool {
+        self.lingering.holds(kind) && self.limits.of(kind).uses_lanes
     }
 
     fn hear_of(&mut self, cx: &WorkerContext, kind: usize, job: i64, claimant: Claimant) {

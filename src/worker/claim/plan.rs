@@ -23,6 +23,8 @@ pub(super) enum Occasion {
     Results,
     /// It is this worker's turn to empty the outbox.
     Beat,
+    /// It has to do so before it searches.
+    BeforeBulk,
 }
 
 /// `is_scarce` says that the slots may not suffice for all jobs.
@@ -40,7 +42,7 @@ pub(super) fn plan<'a>(
     if let Some(batch) = open_batches.into_iter().find(|batch| batch.indexes().any(has_backlog)) {
         return Plan::Fill(batch);
     }
-    if slots.indexes().any(has_backlog) {
+    if slots.indexes().any(has_backlog) && occasion != Occasion::BeforeBulk {
         // Named jobs compete with the backlog by priority and age. While slots suffice, those of other workers are left to them.
         return Plan::Search(
             slots.only(|kind| readiness.is_due(kind, now) || is_scarce && has_named(kind)),
@@ -50,7 +52,7 @@ pub(super) fn plan<'a>(
     let is_worth_it = match occasion {
         Occasion::None => slots.indexes().any(|kind| readiness.is_due(kind, now)),
         Occasion::Results => slots.indexes().any(has_named),
-        Occasion::Beat => slots.slots() > 0,
+        Occasion::Beat | Occasion::BeforeBulk => slots.slots() > 0,
     };
     if is_worth_it { Plan::Named(slots) } else { Plan::Wait }
 }

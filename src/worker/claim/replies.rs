@@ -31,6 +31,11 @@ impl Claimer {
         self.boosts.claimed(sent.round.as_ref().and_then(|round| round.favour), &reply);
         reply.jobs.iter().for_each(|job| self.handover.forget_job(job.id.job));
 
+        for job in reply.jobs.iter().filter(|job| job.lane.as_deref() > Some("")) {
+            let Some(kind) = cx.rules.kind_index(&job.kind) else { continue };
+            self.limits.claimed_in_lane(kind, job);
+        }
+
         let scope = self.in_flight.take_if(|_| link == Link::Work);
         let fills = scope.as_ref().is_some_and(|scope| scope.class.batch().is_some());
         let exhausted = match scope {
@@ -62,10 +67,17 @@ impl Claimer {
         if let Some(state) = reply.outbox {
             cx.out.notice(Notice::Outbox(state));
         }
+        if reply.jobs.iter().any(|job| job.lane.is_some()) {
+            self.priorities.shuffle();
+        }
         for job in &reply.left {
             let Some(kind) = cx.rules.kind_index(&job.kind) else { continue };
             if job.reason == LeftAs::Locked {
                 self.name(cx, kind, job.id, cx.after(RETRY_LOCKED));
+                continue;
+            }
+            if job.reason == LeftAs::QueuedInLane {
+                self.handover.forget_job(job.id);
                 continue;
             }
             if job.reason == LeftAs::NeedsLanes {

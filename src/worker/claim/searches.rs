@@ -121,7 +121,10 @@ impl Claimer {
             let kind = cx.rules.kind_index(name);
             let is_searched = scope.kinds.iter().any(|it| Some(it.kind) == kind);
             match kind {
-                Some(kind) if is_searched && is_stream => self.handover.keep_kind(cx, kind),
+                // Under `in_all`, the job may now wait for the end of one that another worker runs.
+                Some(kind) if is_searched && is_stream && !self.limits.of(kind).counts() => {
+                    self.handover.keep_kind(cx, kind)
+                }
                 _ => self.handover.announce(name),
             }
             if let Some(kind) = kind.filter(|_| !is_searched) {

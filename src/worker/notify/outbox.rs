@@ -10,9 +10,10 @@ use crate::worker::prelude::*;
 use crate::worker::queries::relay::{OutboxState, RelayNews};
 use crate::worker::turns::BEAT;
 
-/// The outbox opens if so many commits have come within this time, which means 40 a second.
+/// The outbox opens if so many commits have come within this time. That is the rate at which it stays open, too, because
+/// commits that notify wait for each other, and on a slow disk reach little more.
 const OPENING_COMMITS: usize = 20;
-const OPENS_WITHIN: Duration = Duration::from_millis(500);
+const OPENS_WITHIN: Duration = Duration::from_secs(1);
 
 /// How long a beat waits for a claim. Meanwhile the next workers take the jobs.
 pub(in crate::worker) const CLAIM_WITHIN: Duration = Duration::from_millis(50);

@@ -44,7 +44,7 @@ impl Method {
     /// How many parameters such a claim has.
     pub(super) fn params(self) -> usize {
         match self {
-            Self::Named => 10,
+            Self::Named => 11,
             Self::Plain | Self::Locking | Self::InLanes => 15,
         }
     }
@@ -117,13 +117,15 @@ pub(crate) struct Claim {
 }
 
 /// The jobs of a claim by ID.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Named {
     pub(crate) ids: Vec<i64>,
     /// Also those in the outbox.
     pub(crate) is_beat: bool,
-    /// The kinds with limits in which no other job is known to wait. Only their jobs may start without a search.
+    /// The kinds with limits in which no other job is known to wait. Under a limit in all, only their jobs start without a search.
     pub(crate) unblocked: Vec<&'static str>,
+    /// For each name of the claim, as [`LaneCursor::first_change`](super::lane_cursor::LaneCursor::first_change) has it.
+    pub(crate) first_changes: Vec<Option<i64>>,
 }
 
 /// Where a round through the lanes begins.
@@ -224,6 +226,7 @@ impl Claim {
                 param(look_back(self.look_back)),
                 param(named.is_beat),
                 param(&named.unblocked),
+                param(&named.first_changes),
             ]);
             return params;
         }

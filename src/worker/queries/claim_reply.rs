@@ -56,6 +56,8 @@ pub(crate) enum LeftAs {
     /// There was no slot for it, or it is a suspect.
     NeedsSearch,
     NeedsLanes,
+    /// Its lane has no room, and has a turn that covers it. So it needs no search of its own.
+    QueuedInLane,
 }
 
 /// The lanes and limits that a claim has seen.
@@ -69,7 +71,7 @@ pub(crate) struct LanesReply {
     pub(crate) busy: bool,
     /// The kinds that have limits.
     pub(crate) limited: Vec<String>,
-    /// For each of them, as `parts/limited_kinds.sql` says. `None` means that the end of a job lets no other one start.
+    /// For each of them, as `parts/limited_kinds.sql` says. `None` means that any number of its jobs may run.
     pub(crate) places: Vec<Option<i32>>,
     /// For each of them, the seconds between two starts under its rate in all. Empty without `free_in`.
     pub(crate) gaps: Vec<Option<f64>>,
@@ -152,6 +154,7 @@ fn left_job(row: &Row, reason: i32) -> Result<LeftJob, ReadError> {
         reason: match reason {
             code::left::LOCKED => LeftAs::Locked,
             code::left::NEEDS_LANES => LeftAs::NeedsLanes,
+            code::left::QUEUED_IN_LANE => LeftAs::QueuedInLane,
             _ => LeftAs::NeedsSearch,
         },
         is_untold: get(row, "is_untold")?,

@@ -8,7 +8,7 @@ use crate::sql::text::with_part;
 use crate::worker::queries::claim::{CLAIM, Claim, Method};
 use crate::worker::queries::claim_reply::ClaimReply;
 use crate::worker::queries::settle::{
-    COMPLETED, DISCARDED, Settle, Settled, UnreadCounts, accepted, brief, settled, unread,
+    COMPLETED, DISCARDED, Settle, Settled, UnreadCounts, accepted, brief, settled, unread, with_accepted,
 };
 
 const EXCHANGE_NAMED: Text = Text::new("exchange_named", || exchange(COMPLETED, Method::Named));
@@ -26,7 +26,7 @@ fn exchange(settle: &str, method: Method) -> String {
         Method::Plain | Method::Locking => include_str!("exchange.sql"),
         Method::InLanes => include_str!("exchange_in_lanes.sql"),
     };
-    with_part(&method.fill(template), "{settled}", &behind(&brief(settle), method.params()))
+    with_part(&method.fill(&with_accepted(template)), "{settled}", &behind(&brief(settle), method.params()))
 }
 
 /// The text with its parameters from the second on behind this many others. The first one, the worker, is the same.
@@ -53,6 +53,8 @@ pub(crate) struct SettleAndClaim {
 pub(crate) struct Exchanged {
     pub(crate) settled: Vec<(RunId, Settled)>,
     pub(crate) unread: UnreadCounts,
+    /// The kinds whose jobs may have waited for these runs to leave their lanes.
+    pub(crate) awaited_by: Vec<String>,
     pub(crate) claim: Option<ClaimReply>,
 }
 
@@ -133,6 +135,7 @@ impl SettleAndClaim {
         };
         let claim = self.claim.as_ref().map(|claim| ClaimReply::read(claim, claimed));
         let unread = settled_rows.first().map(unread).transpose()?.unwrap_or_default();
-        Ok(Exchanged { settled, unread, claim })
+        let awaited_by = settled_rows.first().map_or(Ok(None), |row| get(row, "awaited_by"))?.unwrap_or_default();
+        Ok(Exchanged { settled, unread, awaited_by, claim })
     }
 }

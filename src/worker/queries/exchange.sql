@@ -1,18 +1,17 @@
 -- exchange: settle runs that all completed, and claim, in one statement, which needs no BEGIN and no COMMIT around it.
 -- The parameters are those of the claim, and behind them those of the settlement without the worker, which both have.
--- Rows: those of claim. The first also has ids, runs and unread as settle_completed.
+-- Rows: those of claim. The first also has the columns of settle_completed.
 -- Locks: as settle_completed and claim; never waits.  Index: as these.
 WITH
 {settled},
 {candidates},
 taken AS (
   {mark_claimed})
-SELECT d.ids, d.runs, d.unread, t.*,
+SELECT d.ids, d.runs, d.unread, d.awaited_by, t.*,
   {seen}
 FROM (
-  SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
-    {unread} AS unread
-  FROM done) d
+  {accepted}
+) d
 LEFT JOIN taken t ON false
 UNION ALL
-SELECT NULL, NULL, NULL, t.*, NULL, NULL, NULL, NULL, NULL, NULL FROM taken t
+SELECT NULL, NULL, NULL, NULL, t.*, NULL, NULL, NULL, NULL, NULL, NULL FROM taken t

@@ -68,6 +68,12 @@ impl LaneCursor {
         jobs.map(|seconds| SystemTime::UNIX_EPOCH.checked_add(Duration::try_from_secs_f64(seconds?).ok()?))
     }
 
+    /// No change of this name has a lower transaction ID. `None` unless deleted rows have made its last search slow.
+    pub(crate) fn first_change(&self, name: &str) -> Option<i64> {
+        let places = self.names.get(name)?;
+        places.changes.into_iter().chain(places.open.iter().copied().map(Some)).min()?
+    }
+
     /// The cursor for a claim of these names. One without bounds is read from the beginning, also its changes and turns.
     pub(crate) fn write(&self, names: &[(&'static str, Option<JobBounds>)]) -> String {
         let shared = (SHARED, names.iter().find_map(|(_, bounds)| bounds.and(Some([None; 3]))));

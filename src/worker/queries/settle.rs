@@ -14,10 +14,12 @@ use crate::sql::text::with_part;
 use crate::text::{self, Json};
 
 pub(super) const SETTLE: Text = sql!("settle");
-pub(super) const SETTLE_COMPLETED: Text =
-    Text::new("settle_completed", || with_part(include_str!("settle_completed.sql"), "{completed}", &brief(COMPLETED)));
-pub(super) const SETTLE_DISCARDED: Text =
-    Text::new("settle_discarded", || with_part(include_str!("settle_discarded.sql"), "{discarded}", &brief(DISCARDED)));
+pub(super) const SETTLE_COMPLETED: Text = Text::new("settle_completed", || {
+    with_accepted(&with_part(include_str!("settle_completed.sql"), "{completed}", &brief(COMPLETED)))
+});
+pub(super) const SETTLE_DISCARDED: Text = Text::new("settle_discarded", || {
+    with_accepted(&with_part(include_str!("settle_discarded.sql"), "{discarded}", &brief(DISCARDED)))
+});
 
 /// The SQL of a brief settlement.
 pub(super) const COMPLETED: &str = include_str!("parts/completed.sql");
@@ -26,6 +28,11 @@ pub(super) const DISCARDED: &str = include_str!("parts/discarded.sql");
 /// Fills in what both brief settlements share.
 pub(super) fn brief(template: &str) -> String {
     with_part(template, "{claimed_rows}", include_str!("parts/claimed_rows.sql"))
+}
+
+/// Fills in the reply of a brief settlement.
+pub(super) fn with_accepted(template: &str) -> String {
+    with_part(template, "{accepted}", include_str!("parts/accepted.sql"))
 }
 
 /// Results of runs of one worker.

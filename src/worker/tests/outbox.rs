@@ -31,7 +31,12 @@ fn rounds(world: &mut World, action: impl FnOnce(&mut World)) -> Vec<usize> {
 
 #[test]
 fn rare_transactions_notify_by_themselves() {
-    assert_eq!(commit_jobs(&mut crew(3), 100, 30), 100);
+    assert_eq!(commit_jobs(&mut crew(3), 100, 60), 100);
+}
+
+#[test]
+fn the_outbox_opens_although_slow_commits_reach_only_25_a_second() {
+    assert!(commit_jobs(&mut crew(3), 100, 40) <= 22);
 }
 
 #[test]

@@ -10,6 +10,7 @@ mod named;
 pub(crate) mod schedules;
 mod settling;
 pub(crate) mod snapshot;
+mod turns;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
@@ -83,6 +84,16 @@ impl Row {
         matches!(self.state, State::Claimed { .. })
     }
 
+    /// Empty if it has none.
+    fn lane(&self) -> &str {
+        self.lane.as_deref().unwrap_or_default()
+    }
+
+    /// True if it counts for this lane of that kind.
+    fn is_in(&self, kind: &str, lane: &str) -> bool {
+        self.lane() == lane && (self.kind == kind || lane.starts_with('/'))
+    }
+
     /// It was claimed after its latest start.
     fn is_too_late(&self) -> bool {
         self.start_by.is_some_and(|at| at < self.claimed)
@@ -110,6 +121,8 @@ pub(crate) enum Flaw {
     LosesRetried,
     /// A claim ignores the caps of kinds.
     NoRoom,
+    /// A settlement does not say that jobs wait in its lanes.
+    SilentEnd,
 }
 
 #[derive(Debug, Default)]
@@ -133,6 +146,7 @@ pub(crate) struct Server {
     pub(crate) policies: BTreeMap<&'static str, crate::job::policy::Policy>,
     pub(crate) paused_kinds: BTreeSet<String>,
     pub(crate) lanes: lanes::LanesModel,
+    turns: turns::Turns,
     pub(crate) schedules: BTreeMap<String, schedules::ScheduleRow>,
     /// The conditions of some kinds that a worker must know to claim them.
     pub(crate) kind_needs: BTreeMap<String, i32>,
@@ -277,6 +291,7 @@ impl Server {
     pub(crate) fn execute(&mut self, statement: &AnyStatement) -> Reply {
         if let Some(SettleAndClaim { settle, claim }) = statement.get() {
             Reply::new::<SettleAndClaim>(Exchanged {
+                awaited_by: settle.as_ref().map(|settle| self.awaited_by(settle, claim.as_ref())).unwrap_or_default(),
                 unread: Default::default(),
                 settled: settle.as_ref().map(|settle| self.settle(settle)).unwrap_or_default(),
                 claim: claim.as_ref().map(|claim| self.claim(claim)),

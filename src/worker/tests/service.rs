@@ -11,6 +11,7 @@ use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::worker::kinds::KindRule;
+use crate::worker::queries::relay::RelayNews;
 
 fn service(workers: usize, slots: usize) -> World {
     let mut world = World::new(1);
@@ -37,19 +38,49 @@ fn cost(world: &mut World, kind: &'static str, lane: Option<&str>) -> (Vec<(usiz
 }
 
 #[test]
-fn a_plain_job_needs_no_search_and_a_job_in_a_lane_only_searches_of_its_kind() {
-    let mut world = service(1, 16);
-    assert_eq!(cost(&mut world, "a", None), (vec![], 2));
-    // The statement that stores its result also checks its lane.
-    assert_eq!(cost(&mut world, "limited", Some("x")), (vec![(1, true); 2], 3));
-    assert_eq!(cost(&mut service(8, 16), "limited", Some("x")).0, [(1, true); 2]);
+fn a_single_job_needs_no_search_with_or_without_a_lane() {
+    for (kind, lane) in [("a", None), ("b", Some("x")), ("limited", Some("x")), ("limited", Some("/shared"))] {
+        assert_eq!(cost(&mut service(1, 16), kind, lane), (vec![], 2), "{kind}, {lane:?}");
+        assert_eq!(cost(&mut service(8, 16), kind, lane).0, [], "{kind}, {lane:?}");
+    }
 }
 
 #[test]
-fn the_first_job_of_a_kind_in_a_lane_needs_no_poll_and_makes_no_other_job_dearer() {
+fn news_without_ids_searches_only_its_kind() {
     let mut world = service(1, 16);
-    assert_eq!(cost(&mut world, "b", Some("x")).0, [(1, true)]);
-    assert_eq!(cost(&mut world, "b", None).0, []);
+    world.nodes[0].searches.clear();
+    world.enqueue_many("a", 2);
+    world.run_until(ms(2_000));
+    assert!(world.all_finished());
+    assert_eq!(world.nodes[0].searches, [(1, false)]);
+}
+
+#[test]
+fn a_job_that_waits_for_an_hour_causes_no_search_for_other_lanes() {
+    let mut world = fleet_under(&Limits::none().per_lane(3).rate_per_lane(1, ms(3_600_000)));
+    for lane in [0, 0].into_iter().chain(1..40) {
+        if lane == 5 {
+            world.nodes.iter_mut().for_each(|node| node.searches.clear());
+        }
+        let job = world.server.enqueue_new(&NewJob { lane: Some(lane.to_string()), ..new_job("limited") }).id;
+        world.announce_job("limited", job);
+        world.run_until(world.time + ms(300));
+    }
+    assert_eq!(world.server.live.len(), 1);
+    assert_eq!(world.nodes.iter().map(|node| node.searches.len()).sum::<usize>(), 0);
+}
+
+#[test]
+fn a_bulk_overtakes_no_urgent_job_in_the_outbox() {
+    let mut world = service(2, 2);
+    world.behave(|_, _| Behaviour::takes(ms(10_000)));
+    world.relay(&RelayNews { opens: true });
+    world.run_until(ms(1_105));
+    let urgent = world.server.enqueue_new(&NewJob { priority: Priority::High, ..new_job("b") }).id;
+    assert!(!world.announce_with_commit("b", urgent));
+    world.enqueue_many("a", 20);
+    world.run_until(ms(2_000));
+    assert!(world.server.claims.iter().any(|claim| claim.1.job == urgent));
 }
 
 #[test]
@@ -74,19 +105,16 @@ fn a_steady_stream_of_one_kind_hides_no_unannounced_job_from_the_poll() {
 }
 
 #[test]
-fn a_bulk_overtakes_no_urgent_job_that_was_left_to_another_worker_or_not_announced_yet() {
-    for (kind, is_announced) in [("b", false), ("b", true), ("limited", true)] {
+fn a_bulk_overtakes_no_urgent_job_that_was_left_to_another_worker() {
+    for (kind, frozen) in [("b", 0), ("b", 1), ("limited", 0), ("limited", 1)] {
         let mut world = service(2, 2);
-        // It has the turn for the first job.
-        world.freeze(1);
+        world.freeze(frozen);
         world.behave(|_, _| Behaviour::takes(ms(10_000)));
         let urgent = world.server.enqueue_new(&NewJob { priority: Priority::High, ..new_job(kind) }).id;
-        if is_announced {
-            world.announce_job(kind, urgent);
-        }
+        world.announce_job(kind, urgent);
         world.enqueue_many("a", 20);
         world.run_until(ms(2_000));
-        assert!(world.server.claims.iter().any(|claim| claim.1.job == urgent), "{kind}, {is_announced}");
+        assert!(world.server.claims.iter().any(|claim| claim.1.job == urgent), "{kind}, {frozen}");
     }
 }
 

@@ -54,14 +54,29 @@ fn longest_wait(world: &mut World, jobs: usize) -> Duration {
 fn workers_share_single_jobs_and_announce_nothing() {
     let mut world = crew(8, 4);
     let mut workers = Vec::new();
-    for _ in 0..8 {
+    for _ in 0..26 {
         let (waited, who, statements) = one_job(&mut world);
         assert!(waited < ms(2), "{waited:?}");
         assert_eq!(statements, 9, "a claim, its result, and a check of each other worker");
         workers.push(who);
     }
     workers.sort_unstable();
+    workers.dedup();
     assert_eq!(workers, Vec::from_iter(0..8));
+}
+
+#[test]
+fn each_second_job_does_not_fall_to_the_same_worker() {
+    let mut world = crew(2, 4);
+    let workers = Vec::from_iter((0..60).map(|_| one_job(&mut world).1));
+    assert!((8..=22).contains(&workers.iter().step_by(2).sum::<usize>()), "{workers:?}");
+}
+
+#[test]
+fn frozen_workers_with_similar_names_are_not_neighbours() {
+    let mut world = crew(32, 4);
+    (10..26).for_each(|node| world.freeze(node));
+    assert!(longest_wait(&mut world, 25) < ms(800));
 }
 
 #[test]

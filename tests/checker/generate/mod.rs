@@ -6,6 +6,7 @@ mod erasures;
 mod long_lived;
 mod outages;
 mod renames;
+pub(super) mod requests;
 mod scenes;
 mod variations;
 mod workflows;
@@ -29,7 +30,16 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     let mut long_lived = Dice::new(seed.rotate_left(16) ^ 2);
     let mut erasures = Dice::new(seed.rotate_left(48) ^ 3);
     let mut chains = Dice::new(seed.rotate_left(24) ^ 4);
-    let on = switch_on([&mut dice, &mut variations, &mut changes, &mut long_lived, &mut erasures, &mut chains]);
+    let mut requests = Dice::new(seed.rotate_left(40) ^ 5);
+    let on = switch_on([
+        &mut dice,
+        &mut variations,
+        &mut changes,
+        &mut long_lived,
+        &mut erasures,
+        &mut chains,
+        &mut requests,
+    ]);
     let kinds = dice.pick(&[1, 1, 2, KINDS.len()]);
     let mut generator = Generator { dice, on, used: Features::new(), kinds };
     let mut workload = generator.workload();
@@ -43,6 +53,8 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     generator.add_erasure(&mut workload);
     generator.dice = chains;
     generator.add_chains(&mut workload);
+    generator.dice = requests;
+    generator.add_requests(&mut workload);
     (workload, generator.used)
 }
 

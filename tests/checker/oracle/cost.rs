@@ -79,7 +79,8 @@ pub(in super::super) fn judge_idle(
 fn relay_rounds(history: &History, since: Time) -> f64 {
     let commits = history.tasks.iter().filter(|task| matches!(task.batch.via, Some(Via::Sql | Via::Commit)));
     let recent = commits.filter(|task| task.ended + Duration::from_secs(5) >= since).count();
-    if recent > 0 { 100.0 * history.workers.len() as f64 } else { 0.0 }
+    let openings = history.actions.iter().filter(|(at, it)| *it == Action::OpenOutbox && *at >= since).count();
+    (100 * history.workers.len() * recent.min(1) + 50 * openings) as f64
 }
 
 /// Runs, their lines, their children, and the pages of large results.

@@ -5,6 +5,7 @@ mod backlog;
 mod deployments;
 mod floods;
 mod named;
+mod named_in_lanes;
 mod names;
 mod order;
 mod rates;
@@ -43,7 +44,7 @@ fn round_after(cursor: Option<String>, kinds: &[&'static str]) -> Round {
 
 /// A claim by ID of a worker that knows of no waiting job in the kind "a".
 fn unblocked(ids: &[i64]) -> Claim {
-    Claim { named: Some(Named { ids: ids.to_vec(), is_beat: false, unblocked: vec!["a"] }), ..claim(ME) }
+    Claim { named: Some(Named { ids: ids.to_vec(), unblocked: vec!["a"], ..Named::default() }), ..claim(ME) }
 }
 
 impl Db {

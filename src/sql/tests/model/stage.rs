@@ -342,7 +342,7 @@ impl Stage<'_> {
             kinds,
         };
         let ids = self.model.live.keys().copied().filter(|id| id % 3 > 0).collect();
-        let named = Named { ids, is_beat: false, unblocked: claim.kinds.clone() };
+        let named = Named { ids, unblocked: claim.kinds.clone(), ..Named::default() };
         Claim { named: (it.want >= 3 && !it.passes_busy && it.floor == 0).then_some(named), ..claim }
     }
 

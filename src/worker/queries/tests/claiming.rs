@@ -399,7 +399,7 @@ fn a_claim_by_id_obeys_each_rule_or_leaves_the_job_to_a_search() {
         ("INSERT INTO {schema}.kind_state (kind, paused_at) VALUES ('a', now())", None),
         ("INSERT INTO {schema}.kind_state (kind, needs) VALUES ('a', 2)", None),
         ("INSERT INTO {schema}.limits (kind, in_all) VALUES ('a', 1)", Some(LeftAs::NeedsLanes)),
-        ("UPDATE {schema}.live SET state = -1, lane = 'x'", Some(LeftAs::NeedsLanes)),
+        ("UPDATE {schema}.live SET state = -1, lane = 'x', losses = 2", Some(LeftAs::NeedsLanes)),
     ];
     for (cause, reason) in cases {
         let mut db = Db::new();

@@ -66,10 +66,11 @@ impl Server {
         let Chosen { looked, oldest, jobs, lanes } = self.choose(claim);
         let jobs: Vec<_> = jobs.into_iter().map(|id| self.take(id, &claim.worker, claim)).collect();
         let lanes = lanes.map(|lanes| {
+            let wakes = self.store_turns(claim);
             let used_up = jobs.iter().filter_map(|job| self.free_in(&job.kind, job.lane.as_deref()?));
             let waiting = claim.kinds.iter().filter(|kind| self.ready(kind, 0, &claim.skip).next().is_some());
             let waiting = Some(waiting.map(ToString::to_string).collect());
-            LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), waiting, ..lanes }
+            LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), waiting, wakes, ..lanes }
         });
         ClaimReply { jobs, looked, oldest, lanes, ..reply }
     }

@@ -81,23 +81,49 @@ impl Server {
         (left, (left == 0).then(|| next.saturating_sub(gap(rate) * (rate.burst - 1))))
     }
 
-    fn room(&self, kind: &str, lane: &str, free_at: &mut Vec<Duration>) -> usize {
-        let own = self.lanes.limits.get(&(kind.to_owned(), lane.to_owned()));
-        let of_kind = self.lanes.limits.get(&(kind.to_owned(), String::new()));
-        let Some(limits) = own.or(of_kind) else { return usize::MAX };
-        let ordered = of_kind.is_some_and(|limits| limits.ordered);
-        let retries =
-            |row: &&Row| row.state == State::Scheduled && row.run_count > 0 && row.lane.as_deref() == Some(lane);
-        if lane.is_empty() {
-            return usize::MAX;
-        } else if ordered && self.live.values().any(|row| retries(&row) && row.kind == kind) {
+    fn limits_of(&self, kind: &str, lane: &str) -> Option<&Limits> {
+        [lane, ""].into_iter().find_map(|lane| self.lanes.limits.get(&(kind.to_owned(), lane.to_owned())))
+    }
+
+    fn is_ordered(&self, kind: &str) -> bool {
+        self.limits_of(kind, "").is_some_and(|limits| limits.ordered)
+    }
+
+    /// How many more jobs of a lane may run.
+    pub(super) fn places(&self, kind: &str, lane: &str) -> usize {
+        let Some(limits) = self.limits_of(kind, lane).filter(|_| !lane.is_empty()) else { return usize::MAX };
+        let ordered = self.is_ordered(kind);
+        let retries = |row: &Row| row.state == State::Scheduled && row.run_count > 0 && row.lane() == lane;
+        if ordered && self.live.loose().any(|(_, row)| retries(row) && row.kind == kind) {
             return 0;
         }
         let most = limits.per_lane.map(|most| most as usize).into_iter().chain(ordered.then_some(1)).min();
-        let places = most.map_or(usize::MAX, |most| most.saturating_sub(self.running_in(kind, Some(lane))));
+        most.map_or(usize::MAX, |most| most.saturating_sub(self.running_in(kind, Some(lane))))
+    }
+
+    fn room(&self, kind: &str, lane: &str, free_at: &mut Vec<Duration>) -> usize {
+        let Some(limits) = self.limits_of(kind, lane).filter(|_| !lane.is_empty()) else { return usize::MAX };
+        let places = self.places(kind, lane);
         let (starts, next) = self.starts_left(&(kind.to_owned(), lane.to_owned()), limits.rate_per_lane);
         free_at.extend(next.filter(|_| places > 0));
         places.min(starts)
+    }
+
+    /// True if the lane of a job has room for it, beside the jobs that the same claim starts.
+    pub(super) fn fits_lane(&self, row: &Row, starting: &[i64]) -> bool {
+        let room = self.room(row.kind, row.lane(), &mut Vec::new());
+        room > starting.len() || room > starting.iter().filter(|id| self.live[*id].is_in(row.kind, row.lane())).count()
+    }
+
+    /// True if no other ready job of its lane has to start before it.
+    pub(super) fn is_first_in_lane(&self, id: i64, row: &Row, starting: &[i64]) -> bool {
+        let by_priority = !self.is_ordered(row.kind);
+        let key = |id, row: &Row| (by_priority.then_some(row.priority), row.created, id);
+        self.ready(row.kind, 0, starting).all(|(other, it)| it.lane != row.lane || key(id, row) <= key(other, it))
+    }
+
+    pub(super) fn has_limit_in_all(&self, kind: &str) -> bool {
+        self.limits_of(kind, "").is_some_and(|limits| limits.in_all.is_some() || limits.rate_in_all.is_some())
     }
 
     pub(super) fn room_in_kind(&self, kind: &str, free_at: &mut Vec<Duration>) -> usize {
@@ -110,7 +136,7 @@ impl Server {
         places.min(starts)
     }
 
-    pub(super) fn any_startable(&self, search: &AnyStartable) -> bool {
+    pub(crate) fn any_startable(&self, search: &AnyStartable) -> bool {
         self.live.iter().any(|(id, row)| {
             let is_due = row.state == State::Ready || row.state == State::Scheduled && row.visible <= self.now;
             let is_wanted = search.kinds.contains(&row.kind) && self.is_open(row.kind) && !search.skip.contains(id);
@@ -169,13 +195,18 @@ impl Server {
         let is_seen = |row: &Row| self.room(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new()) > 0;
         let served =
             found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id])) || limited_jobs.any(is_seen);
-        let mut rooms = claim.rooms();
-        found.retain(|(_, _, (nth, ..))| {
+        let (mut rooms, mut starting, mut more) = (claim.rooms(), Vec::new(), false);
+        found.retain(|(_, _, (nth, _, id))| {
             let place = usize::try_from(-rooms[*nth] - 1).unwrap_or(*nth);
-            let fits = rooms[place] > 0;
+            // Another priority or kind may have taken the room.
+            let fits_lane = self.fits_lane(&self.live[id], &starting);
+            more |= !fits_lane;
+            let fits = rooms[place] > 0 && fits_lane;
             rooms[place] -= i32::from(fits);
+            starting.extend(fits.then_some(*id));
             fits
         });
+        more &= found.len() < want;
         let has_room =
             |row: &Row| claim.kinds.iter().zip(&claim.room).any(|(kind, room)| *kind == row.kind && *room > 0);
         let is_asked_for = |id| self.live.get(id).is_some_and(|row: &Row| row.state == State::Ready && has_room(row));
@@ -186,18 +217,12 @@ impl Server {
         let cursor = is_slow.then(|| self.cursor_after(claim));
         let jobs = found.into_iter().map(|(_, _, (_, _, id))| id).collect();
         let took = is_slow.then(|| if is_full_scan(claim) { self.full_look } else { self.bounded_look });
-        (jobs, LanesReply { free_in, busy, served, cursor, took, ..self.limited_kinds(claim) })
+        (jobs, LanesReply { free_in, more, busy, served, cursor, took, ..self.limited_kinds(claim) })
     }
 
     /// Like `parts/limited_kinds.sql`.
     fn limited_kinds(&self, claim: &Claim) -> LanesReply {
-        let places_of = |kind: &&str| {
-            let limits = self.lanes.limits.iter().filter(|((of, _), _)| of == kind);
-            let is_by_lane = |lane: &str, it: &Limits| !lane.is_empty() || it.ordered || it.per_lane.is_some();
-            limits
-                .filter_map(|((_, lane), it)| if is_by_lane(lane, it) { Some(1) } else { it.in_all?.try_into().ok() })
-                .min()
-        };
+        let places_of = |kind: &&str| self.limits_of(kind, "")?.in_all?.try_into().ok();
         let places = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(places_of).collect();
         let gap_of = |kind: &&str| self.lanes.limits.get(&((*kind).to_owned(), String::new()))?.rate_in_all.map(gap);
         let gaps =
@@ -237,7 +262,11 @@ impl Server {
     fn ready_in_lanes<'a>(&'a self, claim: &'a Claim, kind: &'a str) -> [BTreeMap<&'a str, Ready>; 3] {
         let mut tiers: [BTreeMap<&str, Ready>; 3] = Default::default();
         let is_free = |id: &i64, row: &Row| !self.locked.contains(id) && (claim.suspect || row.losses < 2);
+        let is_ordered = self.is_ordered(kind);
         for (id, row) in self.behind_cursor(claim, kind, claim.floor).filter(|(id, row)| is_free(id, row)) {
+            if is_ordered && !is_laneless(row) && !self.is_first_in_lane(id, row, &[]) {
+                continue;
+            }
             let lanes = &mut tiers[usize::from(row.priority.code().unsigned_abs())];
             lanes.entry(row.lane.as_deref().unwrap_or_default()).or_default().push((row.created, id));
         }

@@ -2,7 +2,7 @@
 
 use std::time::SystemTime;
 
-use super::{Flaw, Server, State};
+use super::{Flaw, Row, Server, State};
 use crate::worker::queries::claim::{Claim, Named};
 use crate::worker::queries::claim_reply::{LeftAs, LeftJob};
 
@@ -23,19 +23,24 @@ impl Server {
             let fits = want > 0 && (rooms[own] > 0 || self.flaw == Some(Flaw::NoRoom)) && !claim.skip.contains(&id);
             let is_limited = self.has_limits(row.kind) || needs == 1;
             let taken = jobs.iter().filter(|id| self.live[*id].kind == row.kind).count();
-            let has_room = unblocked.contains(&row.kind) && self.room_in_kind(row.kind, &mut Vec::new()) > taken;
-            let is_plain = fits && row.losses < 2 && row.start_by.is_none_or(|at| at >= self.now);
-            let reason = if row.lane.as_deref() > Some("") || is_limited && !(has_room && is_plain) {
-                unblocked.retain(|kind| *kind != row.kind);
+            let is_unblocked = unblocked.contains(&row.kind) || !self.has_limit_in_all(row.kind);
+            let has_room = is_unblocked && self.room_in_kind(row.kind, &mut Vec::new()) > taken;
+            let is_late = row.start_by.is_some_and(|at| at < self.now);
+            let reason = if fits && row.losses < 2 && (!is_limited || has_room && !is_late) {
+                self.check_lane(id, row, &jobs).or(self.locked.contains(&id).then_some(LeftAs::Locked))
+            } else if is_limited || !row.lane().is_empty() {
                 Some(LeftAs::NeedsLanes)
-            } else if row.losses > 1 || !fits {
-                Some(LeftAs::NeedsSearch)
             } else {
-                self.locked.contains(&id).then_some(LeftAs::Locked)
+                Some(LeftAs::NeedsSearch)
             };
+            if reason == Some(LeftAs::NeedsLanes) {
+                unblocked.retain(|kind| *kind != row.kind);
+            }
             let is_kept = fits && reason != Some(LeftAs::Locked);
-            want -= i32::from(is_kept);
-            rooms[own] -= i32::from(is_kept && rooms[own] > 0);
+            if is_kept && reason != Some(LeftAs::QueuedInLane) {
+                want -= 1;
+                rooms[own] -= i32::from(rooms[own] > 0);
+            }
             match reason {
                 None => jobs.push(id),
                 Some(reason) => left.push(LeftJob {
@@ -48,5 +53,19 @@ impl Server {
             }
         }
         (jobs, left)
+    }
+
+    /// Like the SQL function of this name.
+    fn check_lane(&self, id: i64, row: &Row, starting: &[i64]) -> Option<LeftAs> {
+        if row.lane().is_empty() {
+            None
+        } else if self.fits_lane(row, starting) {
+            let is_first = self.turns_beside(row).next().is_none() && self.is_first_in_lane(id, row, starting);
+            (!is_first).then_some(LeftAs::NeedsLanes)
+        } else if self.turns_beside(row).any(|(kind, _)| kind == row.kind) {
+            Some(LeftAs::QueuedInLane)
+        } else {
+            Some(LeftAs::NeedsLanes)
+        }
     }
 }

@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::live::Live;
+use super::turns::Turns;
 use super::{Row, Server};
 
 /// The jobs at one moment. For the lists that only grow, it has their lengths.
 #[derive(Debug)]
 pub(crate) struct Snapshot {
     live: Live,
+    turns: Turns,
     finished: BTreeMap<i64, (Row, &'static str)>,
     discarded: BTreeSet<i64>,
     waiting: BTreeSet<i64>,
@@ -23,6 +25,7 @@ impl Server {
     pub(crate) fn snapshot(&self) -> Snapshot {
         Snapshot {
             live: self.live.clone(),
+            turns: self.turns.clone(),
             finished: self.finished.clone(),
             discarded: self.discarded.clone(),
             waiting: self.waiting.clone(),
@@ -37,6 +40,7 @@ impl Server {
     /// The IDs of the jobs that are lost are given out again.
     pub(crate) fn go_back_to(&mut self, snapshot: Snapshot) {
         self.live = snapshot.live;
+        self.turns = snapshot.turns;
         self.finished = snapshot.finished;
         self.discarded = snapshot.discarded;
         self.waiting = snapshot.waiting;

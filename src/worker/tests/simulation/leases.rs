@@ -56,5 +56,6 @@ fn long_job() -> Job {
         stops_in: Some(0),
         commits_at: None,
         start_within: None,
+        lane: None,
     }
 }

@@ -4,8 +4,10 @@
 //! A seed that fails prints the reason and a short script that still fails. `scripts/simulate --replay FILE` replays
 //! it. `scripts/simulate --seeds N --from S` runs more seeds.
 
+mod lanes;
 mod leases;
 mod planted;
+mod prompt;
 mod script;
 mod stage;
 
@@ -82,7 +84,8 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
 const MANY: u64 = 2_000;
 
 /// All of these must happen in one of [`MANY`] stories. Otherwise the stories test less than they seem to.
-const EXPECTED: [&str; 35] = [
+const EXPECTED: [&str; 36] = [
+    "limits set",
     "claims forgotten",
     "ends forgotten",
     "batches",
@@ -147,22 +150,22 @@ pub(crate) fn main() {
 
 #[test]
 fn a_clock_that_is_set_back_and_partly_forward_costs_no_claim() {
-    try_seeds(1_225_121_608, 1, false).unwrap_or_else(|failed| panic!("{failed}"));
+    outcome(&script::plain_script(1_225_121_608), None).unwrap_or_else(|failed| panic!("{failed}"));
 }
 
 #[test]
 fn an_outage_behind_a_silent_connection_costs_no_claim() {
-    try_seeds(20_819_009_952, 1, false).unwrap_or_else(|failed| panic!("{failed}"));
+    outcome(&script::plain_script(20_819_009_952), None).unwrap_or_else(|failed| panic!("{failed}"));
 }
 
 #[test]
 fn short_jobs_beside_a_locked_row_in_a_lane_cause_no_busy_loop() {
-    let mut script = script::script(20_818_002_153);
+    let mut script = script::plain_script(20_818_002_153);
     script.retain(|step| !matches!(step.action, script::Action::LoseCommits { .. }));
     outcome(&script, None).unwrap_or_else(|why| panic!("{why}"));
 }
 
 #[test]
 fn a_claim_that_a_failover_repeats_does_not_join_the_batch_of_its_first_run() {
-    try_seeds(84_004_662, 1, false).unwrap_or_else(|failed| panic!("{failed}"));
+    outcome(&script::plain_script(84_004_662), None).unwrap_or_else(|failed| panic!("{failed}"));
 }

@@ -31,5 +31,10 @@ fn a_job_that_is_lost_is_found() {
 
 #[test]
 fn a_claim_that_ignores_caps_is_found() {
-    is_found(Flaw::NoRoom, "never more handlers of a kind than its cap", 8);
+    is_found(Flaw::NoRoom, "never more handlers of a kind than its cap", 16);
+}
+
+#[test]
+fn an_end_that_does_not_report_a_waiting_job_is_found() {
+    is_found(Flaw::SilentEnd, "nothing stalls", 1);
 }

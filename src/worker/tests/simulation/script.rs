@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use test_support::dice::Dice;
 
+use super::lanes::{Rules, add_lanes};
 use super::leases::trials;
 use crate::job::task::Priority;
 use crate::worker::Link;
@@ -27,6 +28,12 @@ pub(super) struct Step {
 pub(super) enum Action {
     Start(Worker),
     Enqueue(Job),
+    Limit {
+        slow: bool,
+        rules: Rules,
+    },
+    /// The story of this seed in `prompt.rs`, which has workers of its own.
+    WithoutFaults(u64),
     /// From now on the server says that a full search takes this long, until all jobs are done.
     OldSnapshot(u64),
     /// A task with a dedup key. It takes the time `after` to decide about the pending job.
@@ -193,6 +200,8 @@ pub(super) struct Job {
     /// How long after its due time it may start.
     #[serde(default)]
     pub(super) start_within: Option<u64>,
+    #[serde(default)]
+    pub(super) lane: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -259,6 +268,18 @@ const WORKERS: u64 = 3;
 
 /// Makes the script of a seed.
 pub(super) fn script(seed: u64) -> Vec<Step> {
+    let mut steps = plain_script(seed);
+    let mut dice = Dice::scrambled(seed.rotate_left(24));
+    if dice.one_in(2) {
+        add_lanes(&mut dice, &mut steps);
+    }
+    steps.push(Step { at: CALM, action: Action::WithoutFaults(seed) });
+    steps.sort_by_key(|step| step.at);
+    steps
+}
+
+/// The same without lanes and limits.
+pub(super) fn plain_script(seed: u64) -> Vec<Step> {
     let mut dice = Dice::scrambled(seed);
     let mut steps = Vec::new();
     for worker in 0..WORKERS {
@@ -351,6 +372,7 @@ fn new_job(dice: &mut Dice, job: u64) -> Job {
         stops_in: (!dice.one_in(8)).then(|| dice.roll(1_500)),
         commits_at: dice.one_in(6).then(|| dice.roll(1 + takes)),
         start_within: None,
+        lane: None,
     }
 }
 

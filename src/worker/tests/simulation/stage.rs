@@ -185,6 +185,12 @@ fn to_all(world: &mut World, action: &Action) {
             world.server.paused_kinds.insert(kind_of(slow).to_owned());
             world.at(world.time + ms(time), move |world| resume(world, slow));
         }
+        Action::Limit { slow, rules } => {
+            world.count("limits set");
+            world.server.set_limits(kind_of(slow), rules.limits());
+            world.announce(kind_of(slow), Duration::ZERO);
+        }
+        Action::WithoutFaults(seed) => super::prompt::perform(seed, world.server.flaw),
         Action::Crowd { jobs, delay, time } => crowd(world, jobs, delay, time),
         Action::NetworkDown { time } => {
             world.count("outages of the network");
@@ -329,7 +335,7 @@ fn enqueued(world: &mut World, cast: &Rc<RefCell<Cast>>, job: Job, id: i64, tell
 fn new_job(job: &Job) -> NewJob {
     let start_within = job.start_within.map(|time| ms(time).as_secs_f64());
     let delay = job.delay().as_secs_f64();
-    NewJob { priority: job.priority(), delay, start_within, ..server::new_job(job.kind()) }
+    NewJob { priority: job.priority(), delay, start_within, lane: job.lane.clone(), ..server::new_job(job.kind()) }
 }
 
 /// An enqueue with a dedup key.

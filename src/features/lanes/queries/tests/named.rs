@@ -26,7 +26,7 @@ fn a_claim_by_id_leaves_a_limited_job_to_a_search_unless_it_can_check_all_its_ru
         "UPDATE {schema}.kind_state SET cools_until = now() + '1 h'",
         "UPDATE {schema}.kind_state SET names = '{a,b}'",
         "UPDATE {schema}.live SET start_by = now() - interval '1 s' WHERE priority = 0",
-        "UPDATE {schema}.live SET state = -1, lane = 'x' WHERE priority = 0",
+        "UPDATE {schema}.live SET lane = 'x' WHERE priority = 0",
         "UPDATE {schema}.live SET losses = 2 WHERE priority = 0",
     ];
     for cause in causes {

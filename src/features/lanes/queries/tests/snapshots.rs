@@ -207,3 +207,25 @@ mod repeats {
         assert_flat(Limits::none().rate_in_all(100_000, SECOND).burst(100), |_| job("a"));
     }
 }
+
+#[test]
+fn the_buffers_of_claims_by_id_stay_flat_in_a_lane() {
+    test_support::not_on_citus!("it reads counters or sizes on the coordinator");
+    let mut dump = Dump::begin(Limits::none().ordered());
+    dump.db.start();
+    for lane in ["x", "/shared"] {
+        let mut buffers = Vec::new();
+        for _ in 0..200 {
+            let first_changes = vec![Some(dump.db.value("SELECT txid_current()"))];
+            // Each row has a page nearly to itself, as among the jobs of many lanes.
+            dump.leave_dead_rows(50, 0, "NULL");
+            let named = Named { ids: dump.db.enqueue(vec![in_lane(lane)]), first_changes, ..Named::default() };
+            let claim = Claim { named: Some(named), look_back: 0.0, ..claim(ME) };
+            buffers.push(dump.buffers(&SettleAndClaim { settle: None, claim: Some(claim.clone()) }).0);
+            let run = dump.db.claim(claim).jobs[0].id;
+            dump.db.ask(brief(vec![bare(run, JournalEvent::Completed)], false));
+        }
+        let [first, last] = [&buffers[30..60], &buffers[170..]].map(|part| part.iter().sum::<i64>());
+        assert!(2 * last <= 3 * first, "{lane}: {buffers:?}");
+    }
+}

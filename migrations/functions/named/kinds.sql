@@ -1,0 +1,47 @@
+-- The limits of a whole kind, in a claim by ID.
+
+-- How much room a kind has for named jobs. It never waits for the lock of the kind.
+--   is_unblocked   the worker knows of no waiting job. Otherwise any room under a limit or a rate
+--                  in all belongs to those that wait
+CREATE OR REPLACE FUNCTION {schema}.room_for_named(job {schema}.named_job, is_unblocked boolean)
+RETURNS {schema}.held_kind
+LANGUAGE plpgsql VOLATILE
+AS $venturi_room_for_named$
+DECLARE
+  held held_kind;
+BEGIN
+  IF is_unblocked THEN
+    RETURN hold_kind(ARRAY[job.kind], limited => true, since => job.created_at, waits => false);
+  END IF;
+  held.names := ARRAY[job.kind];
+  SELECT 0 INTO held.places
+  FROM limits_of(held.names, '') rule
+  WHERE coalesce(rule.in_all, rule.kind_starts) IS NOT NULL;
+  RETURN held;
+END
+$venturi_room_for_named$;
+
+-- Counts jobs that are about to start for the limits of their kinds, as serve_lanes does. Returns the time at which they start.
+--   held   from hold_kind, in the order of `kinds`
+CREATE OR REPLACE FUNCTION {schema}.count_named(ids bigint[], kinds text[], held {schema}.held_kind[], OUT at timestamptz)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_count_named$
+DECLARE
+  jobs record;
+  kind held_kind;
+  -- An assignment costs much less than PERFORM.
+  ignored text;
+BEGIN
+  -- The caller has the locks of the kinds, so starts are counted in the order of their times.
+  at := clock_timestamp();
+  FOR jobs IN
+    SELECT j.kind, array_agg(j.id) AS ids, min(j.created_at) AS since FROM live j WHERE j.id = ANY (ids) GROUP BY j.kind ORDER BY j.kind
+  LOOP
+    kind    := held[array_position(kinds, jobs.kind)];
+    ignored := list_runs(jobs.kind, jobs.ids);
+    IF kind.starts IS NOT NULL THEN
+      ignored := count_starts(kind.names, '', kind.rate, cardinality(jobs.ids), jobs.since, at);
+    END IF;
+  END LOOP;
+END
+$venturi_count_named$;

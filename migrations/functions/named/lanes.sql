@@ -1,0 +1,237 @@
+-- The rules of a lane, in a claim by ID. A job starts if its lane has room, and no job is ahead of
+-- it. As in a search, the claim locks the lane first, and counts in a later statement.
+
+-- Tries to lock the lane of a job, and finds out if the job may start.
+--   starting  the jobs in lanes that this claim has chosen so far
+--   left_as   why it may not, as in src/sql/code.rs
+--   rate      the rate of the lane
+CREATE OR REPLACE FUNCTION {schema}.enter_lane(
+  job {schema}.named_job, starting {schema}.named_job[], first_change bigint,
+  OUT left_as int, OUT rate {schema}.rate)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_enter_lane$
+DECLARE
+  -- Even without an old snapshot, an index returns the entries of the last few jobs.
+  most_ended CONSTANT int := 5;
+  entries    CONSTANT bigint := lane_entries_read();
+  other      named_job;
+  beside     bigint[] := '{}';
+  checked    record;
+BEGIN
+  IF NOT lock_lane(job.kind, NULL, job.lane) THEN
+    left_as := {left.needs_lanes};
+    RETURN;
+  END IF;
+  FOREACH other IN ARRAY coalesce(starting, '{}') LOOP
+    IF other.lane = job.lane AND (other.kind = job.kind OR job.lane ^@ '/') THEN
+      beside := beside || other.id;
+    END IF;
+  END LOOP;
+  checked := check_lane(job, beside, first_change, clock_timestamp());
+  left_as := checked.left_as;
+  rate    := checked.rate;
+  IF left_as IS NULL AND lane_entries_read() - entries > checked.rows_read + most_ended THEN
+    PERFORM store_bound(job, checked.running_since, checked.rules_hash);
+  END IF;
+END
+$venturi_enter_lane$;
+
+-- Checks the rules of a locked lane. It is STABLE, so all its reads share one snapshot, and it
+-- misses no job that changes its state meanwhile.
+--   beside                     the jobs that this claim starts in the same lane
+--   running_since, rules_hash  as a new turn would have them
+--   rows_read                  the turns and running jobs that it has found
+CREATE OR REPLACE FUNCTION {schema}.check_lane(
+  job {schema}.named_job, beside bigint[], first_change bigint, at timestamptz,
+  OUT left_as int, OUT rate {schema}.rate,
+  OUT running_since timestamptz, OUT rules_hash bigint, OUT rows_read int)
+LANGUAGE plpgsql STABLE
+AS $venturi_check_lane$
+DECLARE
+  names     CONSTANT text[] := ARRAY[job.kind];
+  rule      record;
+  own       record;
+  claims    timestamptz[] := '{}';
+  has_room  boolean;
+  is_quiet  boolean := true;
+  is_queued boolean := false;
+BEGIN
+  SELECT limited.*, cooldown.cools_until INTO rule
+  FROM rules_of_lane(names, job.lane) limited
+  LEFT JOIN lane cooldown
+    ON cooldown.kind = CASE WHEN job.lane ^@ '/' THEN '' ELSE job.kind END
+    AND cooldown.lane = job.lane;
+  rate          := rule.rate;
+  rules_hash    := hash_of_rules(names, rule.ordered);
+  running_since := '-infinity';
+  rows_read     := 0;
+
+  FOR own IN SELECT * FROM turns_in_lane(job.kind, job.lane) LOOP
+    rows_read := rows_read + 1;
+    -- A later bound is from before the clock was set back. It would hide this job from counts.
+    is_quiet  := is_quiet AND own.since IS NULL AND own.running_since <= at;
+    IF (own.kind, own.priority) = (job.kind, job.priority) AND own.since <= job.created_at THEN
+      is_queued := coalesce(own.due > at, true);
+    END IF;
+    IF own.rules_hash IS NOT DISTINCT FROM rules_hash THEN
+      running_since := greatest(running_since, own.running_since);
+    END IF;
+  END LOOP;
+
+  has_room := (rule.cools_until > at) IS NOT TRUE;
+  IF has_room AND rule.most IS NOT NULL THEN
+    SELECT runs.claims INTO claims FROM runs_in_lane(names, job.lane, running_since) runs;
+    has_room  := cardinality(claims) + cardinality(beside) < rule.most;
+    rows_read := rows_read + cardinality(claims);
+  END IF;
+  IF has_room AND rate.starts IS NOT NULL THEN
+    has_room := cardinality(beside) < (room_in_rate(names, job.lane, rate, job.created_at, at)).room;
+  END IF;
+
+  left_as := CASE
+    WHEN NOT has_room AND is_queued THEN {left.queued_in_lane}
+    WHEN NOT has_room OR NOT is_quiet THEN {left.needs_lanes}
+    WHEN rule.ordered AND is_next_in_order(job, rule.stops, first_change, running_since, at) THEN NULL
+    WHEN rule.ordered OR NOT is_first_in_lane(job, beside, first_change) THEN {left.needs_lanes}
+  END;
+  IF rule.most IS NOT NULL THEN
+    running_since := least(claims[1], at);
+  END IF;
+END
+$venturi_check_lane$;
+
+-- True if a lane without an order has no more urgent ready job, and no older one of that priority.
+--   first_change  the worker has this only while deleted rows make its searches slow. No change of
+--                 the kind has a lower xid. Like such a search, the check then reads only recent
+--                 jobs, so it may overtake one that no claim has seen yet
+CREATE OR REPLACE FUNCTION {schema}.is_first_in_lane(
+  job {schema}.named_job, beside bigint[], first_change bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_is_first_in_lane$
+DECLARE
+  since CONSTANT timestamptz :=
+    CASE WHEN first_change IS NULL THEN '-infinity' ELSE job.created_at - interval '1 s' END;
+BEGIN
+  PERFORM
+  FROM live other
+  WHERE other.state = {state.ready_in_lane}
+    AND other.kind = job.kind
+    AND other.priority = ANY (('{0,1,2}'::smallint[])[:job.priority + 1])
+    AND other.lane = job.lane
+    AND other.created_at >= since
+    AND other.id <> ALL (beside)
+    AND ((other.priority, other.created_at, other.id) < (job.priority, job.created_at, job.id)) IS TRUE
+  LIMIT 1;
+  RETURN NOT FOUND;
+END
+$venturi_is_first_in_lane$;
+
+-- True if a job is the next of an ordered lane whose turns cover no job. Each ready job of such a
+-- lane has a change, so the changes say how far back to read.
+CREATE OR REPLACE FUNCTION {schema}.is_next_in_order(
+  job {schema}.named_job, stops boolean, first_change bigint, running_since timestamptz,
+  at timestamptz) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_is_next_in_order$
+DECLARE
+  names  CONSTANT text[] := ARRAY[job.kind];
+  oldest timestamptz := '-infinity';
+BEGIN
+  IF first_change IS NOT NULL THEN
+    SELECT coalesce(min(found.since), '-infinity') INTO oldest
+    FROM (
+      SELECT change.since
+      FROM lane_change change
+      WHERE change.kind = job.kind AND change.priority = ANY ('{0,1,2}')
+        AND change.xid >= first_change AND change.lane = job.lane
+      UNION ALL
+      SELECT '-infinity'
+      FROM lane_change change
+      WHERE change.kind = job.kind AND change.priority = ANY ('{0,1,2}')
+        AND change.xid >= first_change AND change.sweeps) found;
+  END IF;
+  -- A delayed job may be due before its transaction commits, as in visit_lanes.
+  RETURN (next_in_order(names, job.lane, stops, oldest)).id IS NOT DISTINCT FROM job.id
+    AND (overdue_in_lane(names, job.lane, running_since - interval '10 s', at, most => 1)).id IS NULL;
+END
+$venturi_is_next_in_order$;
+
+-- How many entries of turns and of running jobs this session has read lately.
+CREATE OR REPLACE FUNCTION {schema}.lane_entries_read() RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+AS $venturi_lane_entries_read$
+BEGIN
+  RETURN pg_stat_get_xact_tuples_returned('turn_pkey'::regclass)
+    + pg_stat_get_xact_tuples_returned('live_begun'::regclass)
+    + pg_stat_get_xact_tuples_returned('live_shared'::regclass);
+END
+$venturi_lane_entries_read$;
+
+-- Gives a locked lane in which no job waits a turn without jobs. Its bound lets later counts step
+-- over the runs that have ended, whose rows an old snapshot keeps.
+CREATE OR REPLACE FUNCTION {schema}.store_bound(
+  job {schema}.named_job, running_since timestamptz, rules_hash bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_store_bound$
+#variable_conflict use_variable
+DECLARE
+  old record;
+BEGIN
+  -- In a shared lane, the turn of any kind will do. Each further one would have to be read, too.
+  SELECT own.tid, own.kind, own.priority INTO old
+  FROM turns_in_lane(job.kind, job.lane) own
+  WHERE (own.kind, own.priority) = (job.kind, job.priority)
+    OR own.kind <> job.kind AND own.rules_hash IS NULL AND rules_hash IS NULL
+  ORDER BY own.running_since DESC
+  LIMIT 1;
+  DELETE FROM turn own WHERE own.ctid = old.tid;
+  INSERT INTO turn (lane, kind, priority, checked_at, running_since, rules_hash, misses)
+  VALUES (job.lane, coalesce(old.kind, job.kind), coalesce(old.priority, job.priority),
+          clock_timestamp(), running_since, rules_hash, 0);
+END
+$venturi_store_bound$;
+
+-- Counts the starts of jobs for the rates of their lanes, and deletes the changes that cover no
+-- other job. A change that stays only costs a later search some time.
+--   tids   the locked rows of all jobs that start
+CREATE OR REPLACE FUNCTION {schema}.start_in_lanes(
+  jobs {schema}.named_job[], rates {schema}.rate[], tids tid[], at timestamptz) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_start_in_lanes$
+#variable_conflict use_variable
+DECLARE
+  -- A job's row has the xid of its change, or a slightly higher one after a savepoint.
+  xids_back CONSTANT int := 100;
+  job       named_job;
+  -- An assignment costs much less than PERFORM.
+  ignored   text;
+BEGIN
+  FOR nth IN 1 .. cardinality(jobs) LOOP
+    CONTINUE WHEN (rates[nth]).starts IS NULL;
+    job     := jobs[nth];
+    ignored := count_starts(ARRAY[job.kind], job.lane, rates[nth], 1, job.created_at, at);
+  END LOOP;
+
+  DELETE FROM lane_change taken
+  WHERE taken.ctid = ANY (ARRAY(
+    SELECT change.ctid
+    FROM live run
+    CROSS JOIN LATERAL (
+      SELECT change.ctid, change.since
+      FROM lane_change change
+      WHERE change.kind = run.kind AND change.priority = run.priority AND change.lane = run.lane
+        AND change.xid >= txid_current() - age(run.xmin) - xids_back
+        AND change.xid <= txid_current() - age(run.xmin)
+        AND NOT change.sweeps
+      OFFSET 0) change
+    WHERE run.ctid = ANY (tids)
+      AND run.state + 0 = {state.ready_in_lane}
+      AND NOT EXISTS (
+        SELECT FROM live other
+        WHERE other.state = {state.ready_in_lane}
+          AND other.kind = run.kind AND other.priority = run.priority AND other.lane = run.lane
+          AND other.created_at >= change.since
+          AND other.ctid <> ALL (tids)
+        OFFSET 0)));
+END
+$venturi_start_in_lanes$;

@@ -1,0 +1,73 @@
+//! Shows that the checker reaches claims by ID: it notices a fault in each of their rules, with the outbox open and closed.
+
+use super::Outcomes;
+use super::campaign::side_by_side;
+use super::generate::requests::Scene;
+use super::oracle::{Breach, Check};
+use super::play::play;
+use super::server::Server;
+use super::workload::{Batch, WorkerSpec, Workload};
+
+/// On a busy machine, a search may come before the claim by ID.
+const TRIES: usize = 4;
+
+/// The scene and the check that notice it, a function, a text in it, and the wrong text.
+type Fault = (Scene, Check, &'static str, &'static str, &'static str);
+
+const FAULTS: &[Fault] = &[
+    (Scene::FullLane, Check::Width, "check_lane", "< rule.most", "<= rule.most"),
+    (Scene::FullLane, Check::Starts, "leave_lanes", "waiting || blocked", "NULL"),
+    (Scene::FullLane, Check::Starts, "leave_lanes", "note_room(kinds[nth], lane)", "1"),
+    (Scene::FullSharedLane, Check::Width, "check_lane", "runs_in_lane(names", "runs_in_own_lane(job.kind"),
+    (Scene::TwoInOneCommit, Check::Width, "check_lane", "+ cardinality(beside)", ""),
+    (Scene::TwoInOneCommit, Check::Starts, "start_in_lanes", "other.ctid <> ALL (tids)", "false"),
+    (Scene::UrgentBehindOlder, Check::LaneOrder, "is_next_in_order", "DISTINCT FROM job.id", "NULL"),
+    (Scene::BehindSleeper, Check::LaneOrder, "check_lane", "WHEN rule.ordered", "WHEN false"),
+    (Scene::BehindDeadJob, Check::StoppedLane, "check_lane", "rule.stops", "false"),
+    (Scene::RateOfLane, Check::Rate, "check_lane", "cardinality(beside) < (", "cardinality(beside) <= ("),
+    (Scene::RateOfLane, Check::Rate, "start_in_lanes", "(rates[nth]).starts IS NULL", "true"),
+    (Scene::Cooldown, Check::Cooldown, "check_lane", "rule.cools_until > at", "false"),
+    (Scene::Pause, Check::Paused, "named_jobs", "own.paused_at IS NULL", "true"),
+    (Scene::FullKind, Check::Width, "choose_named", "kind.starts) <= 0", "kind.starts) < 0"),
+    (Scene::Plain, Check::Starts, "claim_named", "NOT relayed <@ choice.kept", "false"),
+];
+
+#[test]
+fn claims_by_id_break_no_rule() -> Outcomes {
+    let server = Server::start()?;
+    let plays = Scene::ALL.into_iter().flat_map(|scene| [(scene, false), (scene, true)]);
+    let results = side_by_side(plays, |(scene, opens_outbox)| match first_breach(&server, scene, opens_outbox)? {
+        Some(breach) => Err(format!("{scene:?}, open outbox: {opens_outbox}: {breach}").into()),
+        None => Ok(()),
+    });
+    results.into_iter().collect()
+}
+
+#[test]
+#[ignore = "scripts/check-random --planted plays them"]
+fn each_fault_is_noticed() {
+    let results = side_by_side(FAULTS.iter(), |fault| notice(fault).map_err(|error| format!("{fault:?}: {error}")));
+    let errors: Vec<_> = results.into_iter().filter_map(Result::err).collect();
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
+}
+
+fn notice(&(scene, check, function, right, wrong): &Fault) -> Outcomes {
+    let server = Server::start()?;
+    server.plant(function, right, wrong)?;
+    // Only an open outbox has beats.
+    for opens_outbox in [true, false].into_iter().filter(|opens| *opens || scene != Scene::Plain) {
+        let found = (0..TRIES).find_map(|_| first_breach(&server, scene, opens_outbox).transpose()).transpose()?;
+        if found.as_ref().is_none_or(|breach| breach.check != check) {
+            return Err(format!("open outbox: {opens_outbox}: {found:?}").into());
+        }
+    }
+    Ok(())
+}
+
+fn first_breach(server: &Server, scene: Scene, opens_outbox: bool) -> Outcomes<Option<Breach>> {
+    let workers = [(vec![0, 1], false), (vec![0, 1], true), (vec![2], false)];
+    let workers = workers.map(|(kinds, futures)| WorkerSpec { kinds, futures, slots: 4, ..WorkerSpec::default() });
+    let actions = scene.actions(Batch::default(), 1, opens_outbox);
+    let verdict = play(server, &Workload { workers: workers.into(), actions, ..Workload::default() })?;
+    Ok(verdict.failure.map(|(breach, _)| breach))
+}
