@@ -9,5 +9,6 @@ CREATE TYPE {schema}.named_job AS (
   priority     smallint,
   lane         text COLLATE "C",   -- NULL: it is in none
   created_at   timestamptz,
+  visible_at   timestamptz,
   is_limited   boolean,            -- its kind has limits, or cools down
   needs_search boolean);           -- whatever room there is

@@ -135,6 +135,7 @@ groups! {
         NEEDS_SEARCH = 1,
         NEEDS_LANES = 2,
         QUEUED_IN_LANE = 3,
+        LANE_LOCKED = 4,
     }
     /// The answers of the function `wake_jobs`.
     wake: i32 {

@@ -8,7 +8,7 @@ LANGUAGE sql STABLE
 AS $venturi_named_jobs$
   SELECT job.id, job.kind, job.priority,
     CASE WHEN job.state = {state.ready_in_lane} THEN job.lane END,
-    job.created_at,
+    job.created_at, job.visible_at,
     (own.needs = 1) IS TRUE,
     -- Only a search knows about suspects, former names and the cooldown of a kind, and that a late
     -- job needs no start.

@@ -19,7 +19,11 @@ DECLARE
   checked    record;
 BEGIN
   IF NOT lock_lane(job.kind, NULL, job.lane) THEN
-    left_as := {left.needs_lanes};
+    -- The lock usually ends with the next commit. If it lasts, a search knows how to back off.
+    left_as := CASE
+      WHEN job.visible_at BETWEEN now() - interval '0.1 s' AND now() THEN {left.lane_locked}
+      ELSE {left.needs_lanes}
+    END;
     RETURN;
   END IF;
   FOREACH other IN ARRAY coalesce(starting, '{}') LOOP
@@ -40,7 +44,7 @@ $venturi_enter_lane$;
 -- misses no job that changes its state meanwhile.
 --   beside                     the jobs that this claim starts in the same lane
 --   running_since, rules_hash  as a new turn would have them
---   rows_read                  the turns and running jobs that it has found
+--   rows_read                  how many current turns and running jobs it has read at most
 CREATE OR REPLACE FUNCTION {schema}.check_lane(
   job {schema}.named_job, beside bigint[], first_change bigint, at timestamptz,
   OUT left_as int, OUT rate {schema}.rate,
@@ -67,7 +71,8 @@ BEGIN
   rows_read     := 0;
 
   FOR own IN SELECT * FROM turns_in_lane(job.kind, job.lane) LOOP
-    rows_read := rows_read + 1;
+    -- In a shared lane, finding its kind reads a turn once more.
+    rows_read := rows_read + 2;
     -- A later bound is from before the clock was set back. It would hide this job from counts.
     is_quiet  := is_quiet AND own.since IS NULL AND own.running_since <= at;
     IF (own.kind, own.priority) = (job.kind, job.priority) AND own.since <= job.created_at THEN

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use crate::sql::notification::Claimant;
+use crate::sql::notification::{ALL, Claimant};
 use crate::time::later;
 use crate::worker::prelude::*;
 
@@ -24,6 +24,8 @@ pub(super) struct Handover {
     jobs: BTreeMap<i64, Kept>,
     /// With the time since when they are kept.
     kinds: BTreeMap<usize, Instant>,
+    /// Until then, it keeps a shared lane in which any kind may wait.
+    shared_lane: Timer,
     unsent: BTreeSet<String>,
     announced: Timer,
 }
@@ -55,17 +57,25 @@ impl Handover {
         self.kinds.remove(&kind);
     }
 
+    pub(super) fn keep_shared_lane(&mut self, cx: &WorkerContext) {
+        self.shared_lane.set_sooner(cx.after(FULL_KEEPS_KIND));
+    }
+
+    pub(super) fn forget_shared_lane(&mut self) {
+        self.shared_lane.stop();
+    }
+
     pub(super) fn announce(&mut self, name: &str) {
         self.unsent.insert(name.to_owned());
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.jobs.is_empty() && self.kinds.is_empty() && self.unsent.is_empty()
+        self.jobs.is_empty() && self.kinds.is_empty() && !self.shared_lane.is_set() && self.unsent.is_empty()
     }
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         let kinds = self.kinds.values().map(|since| Timer::at(later(*since, FULL_KEEPS_KIND)));
-        let kept = self.jobs.values().map(|it| it.until).chain(kinds);
+        let kept = self.jobs.values().map(|it| it.until).chain(kinds).chain([self.shared_lane]);
         cx.soonest(kept.chain(self.unsent.first().map(|_| self.announced)))
     }
 
@@ -88,6 +98,10 @@ impl Handover {
             }
             keeps
         });
+        if self.shared_lane.has_expired(cx.now) || self.shared_lane.is_set() && !cx.is_running() {
+            self.forget_shared_lane();
+            self.announce(ALL);
+        }
         if !self.announced.is_running(cx.now) || !cx.is_running() {
             for name in std::mem::take(&mut self.unsent) {
                 self.announced.set(cx.after(ANNOUNCE_EVERY));

@@ -1,6 +1,6 @@
 //! Turns the reply to a claim into runs, and learns from a claim by ID and from a failure.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use super::contention::RETRY_LOCKED;
 use super::priority_turns::Floor;
@@ -10,10 +10,13 @@ use crate::connection::fault::Fault;
 use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::Claim;
-use crate::worker::queries::claim_reply::{ClaimReply, LeftAs};
+use crate::worker::queries::claim_reply::{ClaimReply, LeftAs, LeftJob};
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::runs::result::RunResult;
 use crate::worker::turns::SLOW_BEAT;
+
+/// The time until a job is tried again whose lane was locked. That is about one commit.
+const RETRY_LANE: Duration = Duration::from_millis(4);
 
 impl Claimer {
     pub(in crate::worker) fn claimed(
@@ -70,34 +73,33 @@ impl Claimer {
         if reply.jobs.iter().any(|job| job.lane.is_some()) {
             self.priorities.shuffle();
         }
-        for job in &reply.left {
-            let Some(kind) = cx.rules.kind_index(&job.kind) else { continue };
-            if job.reason == LeftAs::Locked {
-                self.name(cx, kind, job.id, cx.after(RETRY_LOCKED));
-                continue;
-            }
-            if job.reason == LeftAs::QueuedInLane {
-                self.handover.forget_job(job.id);
-                continue;
-            }
-            if job.reason == LeftAs::NeedsLanes {
-                self.use_lanes(kind);
-            }
-            if job.is_untold {
-                self.handover.keep_job(cx, kind, job.id, true);
-            }
-            let turn = cx.ranks.of_kind(kind).in_turn(cx, SLOW_BEAT, sent_at);
-            if turn > cx.now && !self.handover.has_job(job.id) {
-                // It is another worker's job, and that may be searching just now.
-                self.name(cx, kind, job.id, turn);
-                continue;
-            }
+        reply.left.iter().for_each(|job| self.left_by_id(cx, sent_at, job));
+        let kinds = reply.jobs.iter().filter_map(|job| cx.rules.kind_index(&job.kind));
+        kinds.filter(|kind| self.readiness.state(*kind, cx.now) != State::Backlog).collect()
+    }
+
+    fn left_by_id(&mut self, cx: &WorkerContext, sent_at: Instant, job: &LeftJob) {
+        let Some(kind) = cx.rules.kind_index(&job.kind) else { return };
+        match job.reason {
+            LeftAs::Locked => return self.name(cx, kind, job.id, cx.after(RETRY_LOCKED)),
+            LeftAs::QueuedInLane => return self.handover.forget_job(job.id),
+            LeftAs::NeedsLanes | LeftAs::LaneLocked => self.use_lanes(kind),
+            LeftAs::NeedsSearch => {}
+        }
+        if job.is_untold {
+            self.handover.keep_job(cx, kind, job.id, true);
+        }
+        let own_span = cx.ranks.of_kind(kind).in_turn(cx, SLOW_BEAT, sent_at);
+        if own_span > cx.now && !self.handover.has_job(job.id) {
+            // It is another worker's job, and that may be searching just now.
+            self.name(cx, kind, job.id, own_span);
+        } else if job.reason == LeftAs::LaneLocked {
+            self.name(cx, kind, job.id, cx.after(RETRY_LANE));
+        } else {
             self.lanes.needs_survey = true;
             self.scans.lower(kind, job.created_at);
             self.readiness.search_at(kind, cx.now);
         }
-        let kinds = reply.jobs.iter().filter_map(|job| cx.rules.kind_index(&job.kind));
-        kinds.filter(|kind| self.readiness.state(*kind, cx.now) != State::Backlog).collect()
     }
 
     /// `rejection` is the fault if one of the claimed jobs has caused it.

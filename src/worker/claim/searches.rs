@@ -8,6 +8,7 @@ use super::priority_turns::Floor;
 use super::readiness::State;
 use super::{Claimer, Last, Scope, Searched};
 use crate::job::claimed::ClaimedJob;
+use crate::sql::notification::ALL;
 use crate::time::{seconds, sooner};
 use crate::worker::capacity::Class;
 use crate::worker::prelude::*;
@@ -117,7 +118,15 @@ impl Claimer {
         seen: &LanesReply,
         is_stream: bool,
     ) -> Option<Duration> {
-        for name in &seen.wakes {
+        // Without former names, a wake of all kinds is for a shared lane that was locked. The next search will probably get it.
+        let tries_again = (seen.busy || seen.more) && !seen.places.contains(&Some(1));
+        let is_deferred = |name: &&String| tries_again && *name == ALL;
+        if seen.wakes.iter().any(|name| is_deferred(&name)) {
+            self.handover.keep_shared_lane(cx);
+        } else if !seen.one_backlog {
+            self.handover.forget_shared_lane();
+        }
+        for name in seen.wakes.iter().filter(|name| !is_deferred(name)) {
             let kind = cx.rules.kind_index(name);
             let is_searched = scope.kinds.iter().any(|it| Some(it.kind) == kind);
             match kind {

@@ -58,6 +58,8 @@ pub(crate) enum LeftAs {
     NeedsLanes,
     /// Its lane has no room, and has a turn that covers it. So it needs no search of its own.
     QueuedInLane,
+    /// Another claim or a settlement holds its lane just now.
+    LaneLocked,
 }
 
 /// The lanes and limits that a claim has seen.
@@ -155,6 +157,7 @@ fn left_job(row: &Row, reason: i32) -> Result<LeftJob, ReadError> {
             code::left::LOCKED => LeftAs::Locked,
             code::left::NEEDS_LANES => LeftAs::NeedsLanes,
             code::left::QUEUED_IN_LANE => LeftAs::QueuedInLane,
+            code::left::LANE_LOCKED => LeftAs::LaneLocked,
             _ => LeftAs::NeedsSearch,
         },
         is_untold: get(row, "is_untold")?,

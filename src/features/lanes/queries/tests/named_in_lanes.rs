@@ -184,10 +184,22 @@ fn an_end_and_a_search_that_overlap_miss_no_job() {
         ask_inside(&mut other, &db.texts, &first).unwrap();
         let reply = db.ask(second);
         assert!(reply.claim.map_or(reply.awaited_by == ["a"], |claim| claim.lanes.unwrap().busy));
-        assert_eq!(db.by_id(next), Err(LeftAs::NeedsLanes), "the lane is locked");
+        assert!(matches!(db.by_id(next), Err(LeftAs::LaneLocked | LeftAs::NeedsLanes)));
         other.batch_execute("COMMIT").unwrap();
         assert_eq!(numbers(&db.start()), [next]);
     }
+}
+
+#[test]
+fn two_claims_by_id_do_not_both_get_the_last_place() {
+    let mut db = under(&Limits::none().per_lane(1));
+    let jobs = db.enqueue(vec![in_lane("/x"), NewJob { kind: "b".into(), ..in_lane("/x") }]);
+    db.run("UPDATE {schema}.live SET visible_at = now() - interval '1 s'");
+    let mut other = session();
+    other.batch_execute("BEGIN").unwrap();
+    let first = SettleAndClaim { settle: None, claim: Some(unblocked(&jobs[..1])) };
+    assert_eq!(ask_inside(&mut other, &db.texts, &first).unwrap().claim.unwrap().size(), 1);
+    assert_eq!(db.by_id(jobs[1]), Err(LeftAs::NeedsLanes));
 }
 
 #[test]
