@@ -82,7 +82,7 @@ impl Scene {
     fn requests(self, job: Batch, sharer: Kind) -> Vec<Batch> {
         let doing = |op| Batch { program: vec![op], ..job.clone() };
         match self {
-            Self::FullLane | Self::FullKind => vec![doing(Op::Gate); 4],
+            Self::FullLane | Self::FullKind => vec![doing(Op::Gate); 3],
             Self::FullSharedLane => {
                 [job.kind, sharer].map(|kind| Batch { kind, shared: true, ..doing(Op::Gate) }).into()
             }
