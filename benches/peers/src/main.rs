@@ -8,6 +8,8 @@
 //! ../../scripts/with-server cargo run --release -- dump    # the buffers for a job under limits, beside such a transaction
 //! ../../scripts/with-server cargo run --release -- connections   # one connection for claims against two
 //! cargo run --release -- service    # the cost of single jobs, on servers of its own; a part of the name of a case may follow
+//! cargo run --release -- service features    # the price of each feature; names of cases may follow
+//! cargo run --release -- service buffers     # the buffers for a job in a lane under strain; likewise
 //! cargo run --release -- commits    # the commits of 32 clients that enqueue
 //! ```
 //!
@@ -23,7 +25,10 @@
 //! | `BASELINE` | none | this program as built with another version of venturi, which then takes turns in the service |
 //! | `NO_TRANSACTION` | unset | the service enqueues over each queue's own connection |
 //! | `RIVER_COOLDOWN_MS` | 20 | the least time between two fetches of riverqueue in the service |
+//! | `DBOS_POLL_MS` | 200 | the time between two polls of a worker of DBOS |
 //! | `HELD`, `RECOVERY` | 1,800, 120 | the seconds of a soak with the transaction, and after it |
+//!
+//! `benches/README.md` has the cases of `service features` and `service buffers`, their own defaults, and further settings.
 
 mod chart;
 mod database;
@@ -51,7 +56,7 @@ type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 async fn main() -> Result<()> {
     let argument = |nth| env::args().nth(nth).unwrap_or_default();
     match argument(1).as_str() {
-        "service" => service::table::compare(&argument(2)),
+        "service" => service::tables::print(&Vec::from_iter(env::args().skip(2))),
         service::run::COMMAND => service::run::print(&argument(2), &argument(3)).await,
         "commits" => service::commits::compare().await,
         "soak" => soak::run(&Server::from_env().await?, &argument(2)).await,
@@ -115,7 +120,7 @@ fn versions() -> String {
         let rest = include_str!("../Cargo.lock").split_once(&format!("name = \"{name}\"\nversion = \""))?.1;
         Some(format!("{name} {}", rest.split_once('"')?.0))
     };
-    Vec::from_iter(["graphile_worker", "pgmq", "riverqueue"].into_iter().filter_map(version)).join(", ")
+    Vec::from_iter(["dbos", "graphile_worker", "pgmq", "riverqueue"].into_iter().filter_map(version)).join(", ")
 }
 
 fn processor() -> String {

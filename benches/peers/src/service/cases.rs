@@ -1,8 +1,12 @@
 //! The situations of the service.
 
+use std::ops::Range;
 use std::time::Duration;
 
-use super::kinds::{WITH_LIMIT, WITH_RATE};
+use super::kinds::{NAMES, PLAIN};
+
+/// The default `poll_max` of venturi. Each worker polls in a run of this length.
+pub(super) const POLL: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy)]
 pub(super) struct Case {
@@ -16,6 +20,8 @@ pub(super) struct Case {
     pub(super) peers: &'static [&'static str],
     /// Opens connections, makes plans, and lets the workers adapt.
     pub(super) warm_up: Duration,
+    /// The time that is measured.
+    pub(super) time: Duration,
 }
 
 /// What the requests enqueue. Each worker serves all kinds in any case.
@@ -26,6 +32,40 @@ pub(super) enum Work {
     AllKinds,
     /// The same, but some jobs fail once or are delayed, batches linger, and one kind is a workflow.
     Eventful,
+    /// Every job uses this feature, and no kind has another.
+    Every(Feature),
+    /// The same in the first kind. The others are plain, and get no jobs.
+    OneKind(Feature),
+}
+
+impl Work {
+    /// The kinds that get jobs.
+    pub(super) fn kinds(self) -> Range<usize> {
+        match self {
+            Self::Plain => PLAIN,
+            Self::AllKinds | Self::Eventful | Self::Every(_) => 0..NAMES.len(),
+            Self::OneKind(_) => 0..1,
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Feature {
+    None,
+    /// Lanes without limits.
+    Lanes,
+    PerLane,
+    Ordered,
+    /// As `PerLane`, but all kinds share the lanes.
+    Shared,
+    RatePerLane,
+    /// As `PerLane`, but with few lanes.
+    BusyLanes,
+    CompleteVia,
+    /// Short steps before the job's work.
+    Steps,
+    /// An empty child before the job's work.
+    Child,
 }
 
 #[derive(Clone, Copy)]
@@ -34,9 +74,13 @@ pub(super) enum Beside {
     Snapshot { jobs: usize },
     /// So many jobs wait behind the limit of this kind.
     Import { jobs: usize, kind: usize },
+    /// One more lane of the first kind cools down, and has one pending job.
+    Cooldown,
+    /// The service runs beside an open snapshot for minutes, so the dead rows are its own, in all tables.
+    Dump,
 }
 
-const USUAL: Case = Case {
+pub(super) const USUAL: Case = Case {
     name: "125 jobs a second",
     workers: 8,
     rate: 125.0,
@@ -44,24 +88,7 @@ const USUAL: Case = Case {
     beside: None,
     peers: &[],
     warm_up: Duration::from_secs(5),
+    time: Duration::from_secs(10),
 };
 
-const SLOW_TO_SETTLE: Case = Case { warm_up: Duration::from_secs(12), ..USUAL };
-const SNAPSHOT: Case = Case { beside: Some(Beside::Snapshot { jobs: 200_000 }), ..SLOW_TO_SETTLE };
-
-const fn import(name: &'static str, kind: usize) -> Case {
-    Case { name, work: Work::Plain, beside: Some(Beside::Import { jobs: 10_000, kind }), ..USUAL }
-}
-
-/// The first is the reference for all others.
-pub(super) const CASES: [Case; 9] = [
-    Case { peers: &["riverqueue", "graphile_worker"], ..USUAL },
-    Case { name: "400 jobs a second", rate: 400.0, peers: &["riverqueue"], ..USUAL },
-    Case { name: "20 jobs a second", rate: 20.0, peers: &["riverqueue"], ..SLOW_TO_SETTLE },
-    Case { name: "32 workers", workers: 32, peers: &["riverqueue"], ..SLOW_TO_SETTLE },
-    Case { name: "a snapshot", ..SNAPSHOT },
-    import("an import under a rate", WITH_RATE),
-    import("an import under `in_all(40)`", WITH_LIMIT),
-    Case { name: "retries and waits", work: Work::Eventful, ..USUAL },
-    Case { name: "retries, waits and a snapshot", work: Work::Eventful, ..SNAPSHOT },
-];
+pub(super) const SLOW_TO_SETTLE: Case = Case { warm_up: Duration::from_secs(12), ..USUAL };

@@ -7,8 +7,8 @@ use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::Service;
 use super::jobs::{Handlers, Start};
+use super::{PATIENCE, Service};
 use crate::Result;
 use crate::queues::Stop;
 
@@ -37,7 +37,8 @@ impl Fleet {
     pub(super) async fn waits_ms(&mut self, jobs: usize) -> Result<Vec<f64>> {
         let mut waits = Vec::new();
         while waits.len() < jobs {
-            let start = timeout(Duration::from_secs(60), self.starts.recv()).await?.ok_or("the workers have ended")?;
+            let start = timeout(PATIENCE, self.starts.recv()).await.ok().flatten();
+            let start = start.ok_or_else(|| format!("{} jobs have not started", jobs - waits.len()))?;
             waits.extend(start.wait_ms);
         }
         Ok(waits)

@@ -73,4 +73,8 @@ impl Service for Graphile {
         };
         Ok(())
     }
+
+    fn unfinished(&self) -> &'static str {
+        "graphile_worker._private_jobs"
+    }
 }

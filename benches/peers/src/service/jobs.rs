@@ -9,6 +9,10 @@ use tokio::time::sleep;
 
 /// The mean time of a handler.
 const HANDLER: Duration = Duration::from_millis(100);
+/// The mean time of a step.
+const STEP: Duration = Duration::from_millis(30);
+
+pub(super) const STEPS: [&str; 3] = ["reserve", "charge", "ship"];
 
 static START: LazyLock<Instant> = LazyLock::new(Instant::now);
 
@@ -71,6 +75,12 @@ impl Handlers {
         self.report_start(payload);
         payload.work().await;
     }
+}
+
+/// It never fails, whatever error a queue wants from a step.
+pub(super) async fn work_in_step<E>() -> Result<(), E> {
+    sleep(exponential(STEP)).await;
+    Ok(())
 }
 
 /// A random time, like that between two independent events.

@@ -18,7 +18,18 @@ const SETTINGS: [&str; 5] = [
     "autovacuum = off",
 ];
 
-const COUNTS: &str = "SELECT coalesce(sum(calls), 0)::float8, (pg_current_wal_insert_lsn() - '0/0')::float8 FROM pg_stat_statements(false)";
+const COUNTS: &str = "
+SELECT coalesce(sum(calls), 0)::float8, coalesce(sum(shared_blks_hit + shared_blks_read), 0)::float8,
+       (pg_current_wal_insert_lsn() - '0/0')::float8, (SELECT dealloc > 0 FROM pg_stat_statements_info)
+FROM pg_stat_statements(false)";
+
+/// Lines of a table, for `$1` jobs. Statements that begin alike are one line.
+const DEAREST: &str = r"
+SELECT format('| %s | %s | %s | `%s` |',
+              round(sum(calls) / $1::int8, 3), round(sum(total_exec_time)::numeric / $1, 3),
+              round(sum(shared_blks_hit + shared_blks_read) / $1, 1), beginning)
+FROM pg_stat_statements, left(btrim(regexp_replace(query, '[\s|`]+', ' ', 'g')), 90) beginning
+GROUP BY beginning ORDER BY sum(total_exec_time) DESC LIMIT $2";
 
 pub(super) struct Meter {
     pub(super) server: Server,
@@ -30,6 +41,8 @@ pub(super) struct Meter {
 pub(super) struct Cost {
     pub(super) cpu_ms: f64,
     pub(super) statements: f64,
+    /// Those that statements touch while they run.
+    pub(super) buffers: f64,
     pub(super) wal_bytes: f64,
 }
 
@@ -57,21 +70,31 @@ impl Meter {
         Ok(Cost {
             cpu_ms: (now.cpu_ms - before.cpu_ms) / jobs,
             statements: (now.statements - before.statements) / jobs,
+            buffers: (now.buffers - before.buffers) / jobs,
             wal_bytes: (now.wal_bytes - before.wal_bytes) / jobs,
         })
     }
 
-    /// The dearest statements, with their calls and their time of execution.
-    pub(super) fn profile(&self) -> Result<String> {
-        Ok(self.cluster.psql(
-            "SELECT calls, round(total_exec_time) || ' ms', left(split_part(btrim(query, E' \\n'), E'\\n', 1), 60) \
-             FROM pg_stat_statements ORDER BY total_exec_time DESC LIMIT 9",
-        )?)
+    /// A table of the statements with the most time of execution, and their costs for each job.
+    pub(super) async fn profile(&self, jobs: usize, statements: usize) -> Result<String> {
+        let mut table = String::from("| calls | ms | buffers | statement |\n|--:|--:|--:|---|\n");
+        for row in self.client.query(DEAREST, &[&i64::try_from(jobs)?, &i64::try_from(statements)?]).await? {
+            table.extend([row.try_get(0)?, "\n"]);
+        }
+        Ok(table)
     }
 
     async fn read(&self) -> Result<Cost> {
         let row = self.client.query_one(COUNTS, &[]).await?;
-        Ok(Cost { cpu_ms: self.cpu_ms()?, statements: row.try_get(0)?, wal_bytes: row.try_get(1)? })
+        if row.try_get(3)? {
+            return Err("pg_stat_statements has dropped statements, so its sums are too low".into());
+        }
+        Ok(Cost {
+            cpu_ms: self.cpu_ms()?,
+            statements: row.try_get(0)?,
+            buffers: row.try_get(1)?,
+            wal_bytes: row.try_get(2)?,
+        })
     }
 
     /// The time of all processes of the server, as Linux counts it. Those that have ended count in ticks of 10 ms.

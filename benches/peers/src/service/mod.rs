@@ -2,6 +2,7 @@
 
 mod cases;
 pub(crate) mod commits;
+mod dbos;
 mod fleet;
 mod graphile_worker;
 mod jobs;
@@ -10,12 +11,16 @@ mod meter;
 mod requests;
 mod riverqueue;
 pub(crate) mod run;
-pub(crate) mod table;
+pub(crate) mod tables;
 mod venturi;
+mod venturi_feature;
+
+use std::time::Duration;
 
 use async_trait::async_trait;
 use sqlx::postgres::PgPoolOptions;
 use sqlx::{PgPool, PgTransaction};
+use tokio::time::{Instant, sleep};
 
 use self::cases::Beside;
 use self::jobs::Handlers;
@@ -24,6 +29,8 @@ use crate::Result;
 use crate::queues::Stop;
 
 const SLOTS: usize = 16;
+/// A run fails if it waits longer for anything. It is enough for a job that only a poll finds.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A queue in an empty database.
 #[async_trait]
@@ -31,11 +38,33 @@ trait Service: Send + Sync {
     async fn start_worker(&self, kinds: usize, handlers: Handlers) -> Result<Stop>;
 
     async fn set_up(&self, _: Beside) -> Result<()> {
-        Err("this queue has no case with a snapshot or an import".into())
+        Err("this queue has no case with anything beside the service".into())
     }
 
     /// Only venturi gets requests with delays and failures.
     async fn enqueue(&self, request: Request, transaction: Option<&mut PgTransaction<'static>>) -> Result<()>;
+
+    /// A table and a condition for the jobs that have not completed.
+    fn unfinished(&self) -> &'static str;
+
+    fn enqueues_in_transactions(&self) -> bool {
+        true
+    }
+
+    fn least_warm_up(&self) -> Duration {
+        Duration::ZERO
+    }
+}
+
+async fn wait_until<F: Future<Output = Result<bool>>>(what: &str, is_true: impl Fn() -> F) -> Result<()> {
+    let deadline = Instant::now() + PATIENCE;
+    while !is_true().await? {
+        if Instant::now() > deadline {
+            return Err(format!("waited in vain until {what}").into());
+        }
+        sleep(Duration::from_millis(200)).await;
+    }
+    Ok(())
 }
 
 async fn pool(url: &str, connections: u32) -> Result<PgPool> {

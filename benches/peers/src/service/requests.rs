@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep_until};
 use super::Service;
 use super::cases::{Case, Work};
 use super::jobs::{Payload, exponential};
-use super::kinds::{IN_BATCHES, NAMES, PLAIN};
+use super::kinds::IN_BATCHES;
 use crate::Result;
 
 /// The share of eventful jobs that fail once, and also the share that is delayed.
@@ -29,7 +29,7 @@ impl Request {
     }
 
     fn random(work: Work) -> Self {
-        let kind = fastrand::usize(if work == Work::Plain { PLAIN } else { 0..NAMES.len() });
+        let kind = fastrand::usize(work.kinds());
         let is_eventful = work == Work::Eventful;
         let sometimes = || is_eventful && fastrand::f64() < SOME;
         let delay = Duration::from_millis(if sometimes() { fastrand::u64(500..2_000) } else { 0 });
@@ -48,7 +48,7 @@ impl Request {
 
 /// Requests come at random times, whether the earlier ones have ended or not. Returns the number of jobs whose waits are timed.
 pub(super) async fn produce(service: &Arc<dyn Service>, pool: &PgPool, case: Case, time: Duration) -> Result<usize> {
-    let has_transaction = env::var_os("NO_TRANSACTION").is_none();
+    let has_transaction = service.enqueues_in_transactions() && env::var_os("NO_TRANSACTION").is_none();
     let mut next = Instant::now();
     let end = next + time;
     let mut requests = JoinSet::new();

@@ -66,4 +66,8 @@ impl Service for River {
         });
         Ok(())
     }
+
+    fn unfinished(&self) -> &'static str {
+        "river_job WHERE state <> 'completed'"
+    }
 }

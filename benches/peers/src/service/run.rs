@@ -7,22 +7,31 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::cases::{CASES, Case};
+use super::cases::{Beside, Case, Work};
+use super::dbos::Dbos;
 use super::fleet::Fleet;
 use super::graphile_worker::Graphile;
+use super::jobs::Start;
 use super::kinds::NAMES;
 use super::meter::{Cost, Meter};
 use super::requests::produce;
 use super::riverqueue::River;
+use super::tables::case_named;
 use super::venturi::Venturi;
-use super::{Service, pool};
+use super::venturi_feature::VenturiFeature;
+use super::{Service, pool, wait_until};
+use crate::database::Database;
 use crate::{Result, count};
 
 pub(crate) const COMMAND: &str = "service-run";
 
+/// The measurement begins with the tenth minute of a dump.
+const HELD: Duration = Duration::from_secs(9 * 60);
+
 #[derive(Serialize, Deserialize)]
 pub(super) struct Measured {
     pub(super) server_version: String,
+    pub(super) seconds: u64,
     pub(super) cost: Cost,
     pub(super) waits_ms: Vec<f64>,
     /// The share of the worker that has started most jobs.
@@ -40,41 +49,88 @@ pub(super) fn in_process(program: &Path, queue: &str, case: Case) -> Result<Meas
 
 /// The other side of [`in_process`].
 pub(crate) async fn print(queue: &str, case: &str) -> Result<()> {
-    let case = CASES.into_iter().find(|it| it.name == case).ok_or_else(|| format!("there is no case {case:?}"))?;
-    println!("{}", serde_json::to_string(&measure(queue, case).await?)?);
+    println!("{}", serde_json::to_string(&measure(queue, case_named(case)?).await?)?);
     Ok(())
 }
 
 async fn measure(queue: &str, case: Case) -> Result<Measured> {
+    let (time, dearest) = (seconds("SECONDS", case.time)?, count("PROFILE", 0)?);
     let meter = Meter::start().await?;
     let database = meter.server.new_database("service").await?;
-    let service: Arc<dyn Service> = match queue {
-        "venturi" => Arc::new(Venturi::open(&database.url, case.work, true).await?),
-        "riverqueue" => Arc::new(River::open(&database.url).await?),
-        "graphile_worker" => Arc::new(Graphile::open(&database.url).await?),
-        other => return Err(format!("there is no queue {other:?}").into()),
-    };
+    let service = open(queue, case.work, &database.url).await?;
     let mut fleet = Fleet::start(&*service, case.workers, NAMES.len()).await?;
     let pool = pool(&database.url, 10).await?;
     if let Some(beside) = case.beside {
         service.set_up(beside).await?;
     }
 
-    let mut timed = produce(&service, &pool, case, case.warm_up).await?;
+    let mut timed = produce(&service, &pool, case, warm_up(&*service, case)?).await?;
     let before = meter.begin().await?;
-    timed -= fleet.take_starts().iter().filter(|start| start.wait_ms.is_some()).count();
+    let early = waits_ms(&fleet.take_starts()).len();
 
-    timed += produce(&service, &pool, case, Duration::from_secs(count("SECONDS", 10)? as u64)).await?;
+    timed += produce(&service, &pool, case, time).await?;
     let starts = fleet.take_starts();
     let cost = meter.for_each_job(before, starts.len()).await?;
-    eprintln!("{queue}, {}: {} jobs of {:.2} ms\n{}\n", case.name, starts.len(), cost.cpu_ms, meter.profile()?);
+    eprintln!("  {} jobs of {:.2} ms and {:.0} buffers", starts.len(), cost.cpu_ms, cost.buffers);
+    if dearest > 0 {
+        eprintln!("\n{}", meter.profile(starts.len(), dearest).await?);
+    }
 
     // The jobs that still wait may be those that wait longest.
-    let mut waits_ms: Vec<f64> = starts.iter().filter_map(|start| start.wait_ms).collect();
-    waits_ms.extend(fleet.waits_ms(timed - waits_ms.len()).await?);
+    let mut waits = waits_ms(&starts);
+    waits.extend(fleet.waits_ms(timed.saturating_sub(early + waits.len())).await?);
+    wait_until_completed(&database, &*service, case).await?;
+    let started = early + waits.len() + waits_ms(&fleet.take_starts()).len();
+    if started != timed {
+        return Err(format!("{timed} jobs have had {started} first runs").into());
+    }
     fleet.stop().await?;
 
+    let (server_version, busiest) = (meter.server.version().await?, busiest(&starts, case.workers));
+    Ok(Measured { server_version, seconds: time.as_secs(), cost, waits_ms: waits, busiest })
+}
+
+async fn open(queue: &str, work: Work, url: &str) -> Result<Arc<dyn Service>> {
+    Ok(match (queue, work) {
+        ("venturi", Work::Every(feature) | Work::OneKind(feature)) => {
+            Arc::new(VenturiFeature::open(url, feature, &NAMES[work.kinds()]).await?)
+        }
+        ("venturi", _) => Arc::new(Venturi::open(url, work, true).await?),
+        ("dbos", Work::Every(feature)) => Arc::new(Dbos::open(url, feature).await?),
+        ("riverqueue", _) => Arc::new(River::open(url).await?),
+        ("graphile_worker", _) => Arc::new(Graphile::open(url).await?),
+        _ => return Err(format!("there is no queue {queue:?} for this case").into()),
+    })
+}
+
+fn warm_up(service: &dyn Service, case: Case) -> Result<Duration> {
+    match case.beside {
+        Some(Beside::Dump) => seconds("HELD", HELD),
+        _ => seconds("WARM_UP", case.warm_up.max(service.least_warm_up())),
+    }
+}
+
+/// Fails unless the database shows each job as completed, apart from those that the case holds back.
+async fn wait_until_completed(database: &Database<'_>, service: &dyn Service, case: Case) -> Result<()> {
+    let held_back = match case.beside {
+        // It is meant to outlast the run.
+        Some(Beside::Import { .. }) => return Ok(()),
+        Some(Beside::Cooldown) => 1,
+        Some(Beside::Snapshot { .. } | Beside::Dump) | None => 0,
+    };
+    let what = format!("the number of jobs that have not completed is {held_back}");
+    wait_until(&what, || async { Ok(database.count(service.unfinished()).await? == held_back) }).await
+}
+
+fn waits_ms(starts: &[Start]) -> Vec<f64> {
+    starts.iter().filter_map(|start| start.wait_ms).collect()
+}
+
+fn busiest(starts: &[Start], workers: usize) -> f64 {
     let started_by = |worker| starts.iter().filter(|start| start.worker == worker).count();
-    let busiest = (0..case.workers).map(started_by).max().unwrap_or(0) as f64 / starts.len() as f64;
-    Ok(Measured { server_version: meter.server.version().await?, cost, waits_ms, busiest })
+    (0..workers).map(started_by).max().unwrap_or(0) as f64 / starts.len() as f64
+}
+
+fn seconds(name: &str, usual: Duration) -> Result<Duration> {
+    Ok(Duration::from_secs(count(name, usual.as_secs().try_into()?)? as u64))
 }

@@ -1,4 +1,4 @@
-//! The service on venturi.
+//! The service on venturi, with a mix of kinds.
 
 use std::time::Duration;
 
@@ -21,6 +21,9 @@ use crate::queues::Stop;
 
 /// The time of a backoff, of a sleep, and for which a batch lingers.
 const WAIT: Duration = Duration::from_secs(1);
+
+pub(super) const HOLD_SNAPSHOT: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1";
+pub(super) const UNFINISHED: &str = "venturi.jobs WHERE status <> 'completed'";
 
 pub(super) struct Venturi {
     database: Database,
@@ -101,7 +104,7 @@ impl Venturi {
 
     /// Leaves the rows that plain jobs leave, without the half hour that these would take.
     async fn keep_dead_rows(&self, jobs: usize) -> Result<()> {
-        self.dump.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1").await?;
+        self.dump.batch_execute(HOLD_SNAPSHOT).await?;
         let kinds = PLAIN.len();
         let sql = format!(
             "INSERT INTO venturi.live (kind, state, priority, payload, created_at, visible_at)
@@ -152,6 +155,7 @@ impl Service for Venturi {
         match beside {
             Beside::Snapshot { jobs } => self.keep_dead_rows(jobs).await,
             Beside::Import { jobs, kind } => self.import(jobs, kind).await,
+            Beside::Cooldown | Beside::Dump => Err("this case needs a lane on every job".into()),
         }
     }
 
@@ -166,5 +170,9 @@ impl Service for Venturi {
             }
         });
         Ok(())
+    }
+
+    fn unfinished(&self) -> &'static str {
+        UNFINISHED
     }
 }

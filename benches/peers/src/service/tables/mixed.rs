@@ -1,0 +1,60 @@
+//! The service with a mix of kinds, most of them plain, beside other queues.
+
+use super::rows::Rows;
+use crate::service::cases::{Beside, Case, SLOW_TO_SETTLE, USUAL, Work};
+use crate::service::kinds::{WITH_LIMIT, WITH_RATE};
+use crate::{Result, count};
+
+const SNAPSHOT: Case = Case { beside: Some(Beside::Snapshot { jobs: 200_000 }), ..SLOW_TO_SETTLE };
+
+const fn import(name: &'static str, kind: usize) -> Case {
+    Case { name, work: Work::Plain, beside: Some(Beside::Import { jobs: 10_000, kind }), ..USUAL }
+}
+
+/// The first is the reference for all others.
+pub(super) const CASES: [Case; 9] = [
+    Case { peers: &["riverqueue", "graphile_worker"], ..USUAL },
+    Case { name: "400 jobs a second", rate: 400.0, peers: &["riverqueue"], ..USUAL },
+    Case { name: "20 jobs a second", rate: 20.0, peers: &["riverqueue"], ..SLOW_TO_SETTLE },
+    Case { name: "32 workers", workers: 32, peers: &["riverqueue"], ..SLOW_TO_SETTLE },
+    Case { name: "a snapshot", ..SNAPSHOT },
+    import("an import under a rate", WITH_RATE),
+    import("an import under `in_all(40)`", WITH_LIMIT),
+    Case { name: "retries and waits", work: Work::Eventful, ..USUAL },
+    Case { name: "retries, waits and a snapshot", work: Work::Eventful, ..SNAPSHOT },
+];
+
+/// Runs the first case, and those with this text in their names.
+pub(super) fn compare(filter: &str) -> Result<()> {
+    if !CASES.iter().any(|case| case.name.contains(filter)) {
+        return Err(format!("no case has {filter:?} in its name: {:?}", CASES.map(|case| case.name)).into());
+    }
+    let cases = CASES.into_iter().filter(|case| case.name == CASES[0].name || case.name.contains(filter));
+    print(&Rows::measure(cases, count("ROUNDS", 3)?)?);
+    Ok(())
+}
+
+fn print(rows: &Rows) {
+    rows.print_settings();
+    println!(
+        "| case | queue | server CPU, ms | venturi's CPU ÷ this queue's | CPU ÷ this queue's in the first case \
+         | statements | WAL bytes | busiest worker's share of the jobs | wait p50 / p99, ms |"
+    );
+    println!("|---|---|--:|--:|--:|--:|--:|--:|--:|");
+    for row in CASES.iter().flat_map(|case| rows.of(case.name)) {
+        let venturi = rows.find(row.case.name, "venturi");
+        println!(
+            "| {} | {} | {:.2} | {} | {} | {:.1} | {:.0} | {:.0} % | {:.0} / {:.0} |",
+            row.case.name,
+            row.queue,
+            row.median(|it| it.cost.cpu_ms),
+            venturi.map(|venturi| venturi.against(Some(row), |it| it.cost.cpu_ms)).unwrap_or_default(),
+            row.against(rows.find(CASES[0].name, row.queue), |it| it.cost.cpu_ms),
+            row.median(|it| it.cost.statements),
+            row.median(|it| it.cost.wal_bytes),
+            row.median(|it| it.busiest * 100.0),
+            row.wait_ms(0.5),
+            row.wait_ms(0.99),
+        );
+    }
+}
