@@ -20,6 +20,10 @@ use crate::{Result, count};
 const APPLICATION: &str = "service";
 const QUEUE: &str = "jobs";
 
+const HISTORY: &str = "
+INSERT INTO dbos.workflow_status (workflow_uuid, status, name, queue_name, application_name, application_version)
+SELECT gen_random_uuid(), 'SUCCESS', 'kind_0', 'jobs', 'service', '1' FROM generate_series(1, $1)";
+
 type Child = WorkflowRef<Payload, (), EngineOnly>;
 
 pub(super) struct Dbos {
@@ -57,6 +61,10 @@ impl Service for Dbos {
     async fn enqueue(&self, request: Request, _: Option<&mut PgTransaction<'static>>) -> Result<()> {
         self.producer.enqueue::<_, (), EngineOnly>(NAMES[request.kind], QUEUE, request.payload).await?;
         Ok(())
+    }
+
+    fn history(&self) -> Option<&'static str> {
+        Some(HISTORY)
     }
 
     fn unfinished(&self) -> &'static str {

@@ -47,6 +47,12 @@ trait Service: Send + Sync {
     /// A table and a condition for the jobs that have not completed.
     fn unfinished(&self) -> &'static str;
 
+    /// Inserts `$1` completed jobs, if the queue keeps them in one table with the others. A plan that is made for an empty
+    /// table reads all of it, so without them each job of a long run would cost more than the last.
+    fn history(&self) -> Option<&'static str> {
+        None
+    }
+
     fn enqueues_in_transactions(&self) -> bool {
         true
     }

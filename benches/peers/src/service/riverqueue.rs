@@ -14,6 +14,10 @@ use super::{SLOTS, Service, pool};
 use crate::Result;
 use crate::queues::Stop;
 
+const HISTORY: &str = "
+INSERT INTO river_job (args, kind, max_attempts, state, finalized_at)
+SELECT '{}', 'kind_0', 25, 'completed', now() FROM generate_series(1, $1)";
+
 pub(super) struct River {
     url: String,
     producer: Client,
@@ -65,6 +69,10 @@ impl Service for River {
             };
         });
         Ok(())
+    }
+
+    fn history(&self) -> Option<&'static str> {
+        Some(HISTORY)
     }
 
     fn unfinished(&self) -> &'static str {

@@ -20,13 +20,17 @@ use super::tables::case_named;
 use super::venturi::Venturi;
 use super::venturi_feature::VenturiFeature;
 use super::{Service, pool, wait_until};
-use crate::database::Database;
+use crate::database::{Database, connect};
 use crate::{Result, count};
 
 pub(crate) const COMMAND: &str = "service-run";
 
 /// The measurement begins with the tenth minute of a dump.
 const HELD: Duration = Duration::from_secs(9 * 60);
+/// So many rows make an index cheaper than a scan of the table.
+const HISTORY: i32 = 20_000;
+/// The requests and the starts of a measurement may differ by this share, because jobs wait at both of its ends.
+const LAG: f64 = 0.05;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Measured {
@@ -58,17 +62,21 @@ async fn measure(queue: &str, case: Case) -> Result<Measured> {
     let meter = Meter::start().await?;
     let database = meter.server.new_database("service").await?;
     let service = open(queue, case.work, &database.url).await?;
+    if let (Work::Every(_), Some(insert)) = (case.work, service.history()) {
+        connect(&database.url).await?.execute(insert, &[&HISTORY]).await?;
+        database.tidy_up().await?;
+    }
     let mut fleet = Fleet::start(&*service, case.workers, NAMES.len()).await?;
     let pool = pool(&database.url, 10).await?;
     if let Some(beside) = case.beside {
         service.set_up(beside).await?;
     }
 
-    let mut timed = produce(&service, &pool, case, warm_up(&*service, case)?).await?;
+    let warming = produce(&service, &pool, case, warm_up(&*service, case)?).await?;
     let before = meter.begin().await?;
     let early = waits_ms(&fleet.take_starts()).len();
 
-    timed += produce(&service, &pool, case, time).await?;
+    let requests = produce(&service, &pool, case, time).await?;
     let starts = fleet.take_starts();
     let cost = meter.for_each_job(before, starts.len()).await?;
     eprintln!("  {} jobs of {:.2} ms and {:.0} buffers", starts.len(), cost.cpu_ms, cost.buffers);
@@ -78,6 +86,10 @@ async fn measure(queue: &str, case: Case) -> Result<Measured> {
 
     // The jobs that still wait may be those that wait longest.
     let mut waits = waits_ms(&starts);
+    if requests.abs_diff(waits.len()) as f64 > LAG * requests as f64 {
+        eprintln!("  warning: {requests} requests, but {} starts, so the queue has not kept pace", waits.len());
+    }
+    let timed = warming + requests;
     waits.extend(fleet.waits_ms(timed.saturating_sub(early + waits.len())).await?);
     wait_until_completed(&database, &*service, case).await?;
     let started = early + waits.len() + waits_ms(&fleet.take_starts()).len();
