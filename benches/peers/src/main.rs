@@ -30,6 +30,8 @@
 //!
 //! `benches/README.md` has the cases of `service features` and `service buffers`, their own defaults, and further settings.
 
+#![expect(clippy::disallowed_methods, reason = "a benchmark reads the clock")]
+
 mod chart;
 mod database;
 mod delay;

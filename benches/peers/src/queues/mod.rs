@@ -60,6 +60,9 @@ impl Handlers {
 
 /// Stops the workers.
 pub(crate) type Stop = BoxFuture<Result<()>>;
+
+/// Opens a queue in the database with this URL.
+type Open = Box<dyn Fn(String) -> BoxFuture<Result<Box<dyn Queue>>>>;
 type BoxFuture<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
 static START: LazyLock<Instant> = LazyLock::new(Instant::now);
@@ -87,7 +90,7 @@ pub(crate) struct Contender {
     pub(crate) settings: &'static str,
     /// Says if completed jobs are kept or deleted. Keeping them costs time.
     pub(crate) completed: &'static str,
-    open: Box<dyn Fn(String) -> BoxFuture<Result<Box<dyn Queue>>>>,
+    open: Open,
 }
 
 /// For empty jobs: the references, and then the queues with this text in their names.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use riverqueue::migrate::PostgresMigrator;
-use riverqueue::{BoxError, Client, ClientBuilder, Job, JobArgs, QUEUE_DEFAULT, QueueConfig, WorkOutcome, Workers};
+use riverqueue::{Client, ClientBuilder, Job, JobArgs, QUEUE_DEFAULT, QueueConfig, WorkOutcome, Workers};
 use sqlx::PgPool;
 use sqlx::postgres::PgPoolOptions;
 
@@ -57,7 +57,7 @@ impl Queue for River {
         let mut workers = Workers::new();
         workers.add_fn(move |_, job: Job<Nothing>| {
             let handlers = handlers.clone();
-            async move { Ok::<_, BoxError>(handlers.run(vec![job.args.born]).await.map(|()| WorkOutcome::Complete)?) }
+            async move { handlers.run(vec![job.args.born]).await.map(|()| WorkOutcome::Complete) }
         })?;
         let queue = QueueConfig::new(self.slots);
         let mut run = client(&self.pool).workers(workers).queue(QUEUE_DEFAULT, queue).build()?.start()?;
