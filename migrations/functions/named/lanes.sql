@@ -106,7 +106,7 @@ END
 $venturi_check_lane$;
 
 -- True if a lane without an order has no more urgent ready job, and no older one of that priority.
---   first_change  the worker has this only while deleted rows make its searches slow. No change of
+--   first_change  the worker has this once deleted rows have made a search slow. No change of
 --                 the kind has a lower xid. Like such a search, the check then reads only recent
 --                 jobs, so it may overtake one that no claim has seen yet
 CREATE OR REPLACE FUNCTION {schema}.is_first_in_lane(

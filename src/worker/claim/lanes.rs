@@ -55,7 +55,12 @@ impl Lanes {
             lingers.extend(rule.names().filter_map(|name| Some((name, rule.lingering_batch()?))));
         }
         claim.spare = self.spare;
-        claim.round = Some(Round { cursor: Some(self.cursor.write(&bounds)), survey_lasts, favour: None, lingers });
+        // An old snapshot keeps a change for each job. It is enough that one worker steps over all those of a name.
+        let rereads = |name: &str| {
+            cx.rules.kind_index(name).map_or(cx.ranks.in_fleet, |kind| cx.ranks.of_kind(kind)).owns_name(name)
+        };
+        claim.round =
+            Some(Round { cursor: Some(self.cursor.write(&bounds, rereads)), survey_lasts, favour: None, lingers });
     }
 
     pub(super) fn searched(&mut self, sent: &Claim, reply: &ClaimReply, seen: &LanesReply) {

@@ -68,16 +68,18 @@ impl LaneCursor {
         jobs.map(|seconds| SystemTime::UNIX_EPOCH.checked_add(Duration::try_from_secs_f64(seconds?).ok()?))
     }
 
-    /// No change of this name has a lower transaction ID. `None` unless deleted rows have made its last search slow.
+    /// No change of this name has a lower transaction ID. `None` until deleted rows have made a search slow.
     pub(crate) fn first_change(&self, name: &str) -> Option<i64> {
         let places = self.names.get(name)?;
         places.changes.into_iter().chain(places.open.iter().copied().map(Some)).min()?
     }
 
-    /// The cursor for a claim of these names. One without bounds is read from the beginning, also its changes and turns.
-    pub(crate) fn write(&self, names: &[(&'static str, Option<JobBounds>)]) -> String {
+    /// The cursor for a claim of these names. One without bounds is read from the beginning, also its turns.
+    /// No change can hide behind the cursor, so its changes are read again only if `rereads` says so.
+    pub(crate) fn write(&self, names: &[(&'static str, Option<JobBounds>)], rereads: impl Fn(&str) -> bool) -> String {
         let shared = (SHARED, names.iter().find_map(|(_, bounds)| bounds.and(Some([None; 3]))));
-        let all: Vec<Places> = names.iter().chain([&shared]).map(|(name, bounds)| self.places(name, *bounds)).collect();
+        let all: Vec<Places> =
+            names.iter().chain([&shared]).map(|(name, bounds)| self.places(name, *bounds, rereads(name))).collect();
         let open: BTreeSet<i64> = all.iter().flat_map(|it| it.open.iter().copied()).collect();
         let fields = [
             literal(all.iter().flat_map(|it| it.changes)),
@@ -97,12 +99,15 @@ impl LaneCursor {
         }
     }
 
-    fn places(&self, name: &str, bounds: Option<JobBounds>) -> Places {
+    fn places(&self, name: &str, bounds: Option<JobBounds>, rereads: bool) -> Places {
         let known = self.names.get(name).cloned().unwrap_or_default();
         let seconds = |at: Option<SystemTime>| Some(at?.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs_f64());
         match bounds {
             Some(bounds) => Places { jobs: bounds.map(seconds), ..known },
-            None => Places { changes: [None; 3], open: Vec::new(), turns: [None; 3], jobs: [None; 3], ..known },
+            None if rereads => {
+                Places { changes: [None; 3], open: Vec::new(), turns: [None; 3], jobs: [None; 3], ..known }
+            }
+            None => Places { turns: [None; 3], jobs: [None; 3], ..known },
         }
     }
 }
@@ -150,14 +155,20 @@ mod tests {
 
     #[test]
     fn a_name_keeps_its_places_in_a_claim_with_other_names() {
-        let written = cursor().write(&[("b", Some(cursor().job_bounds("b")))]);
+        let written = cursor().write(&[("b", Some(cursor().job_bounds("b")))], |_| true);
         let jobs_and_laneless = r#""{2.5,NULL,3,NULL,NULL,NULL}","{NULL,8.25,NULL,NULL,NULL,NULL}""#;
         assert_eq!(written, format!(r#"("{{4,5,6,7,NULL,NULL}}","{{9}}",,{jobs_and_laneless},,,-10)"#));
     }
 
     #[test]
+    fn a_full_search_may_keep_the_bounds_of_changes() {
+        let written = cursor().write(&[("a", None), ("b", None)], |name| name == "a");
+        assert!(written.starts_with(r#"("{NULL,NULL,NULL,4,5,6,7,NULL,NULL}","{9}",,,"#), "{written}");
+    }
+
+    #[test]
     fn a_full_search_of_the_same_names_keeps_the_round_and_the_backlog() {
-        let written = cursor().write(&[("a", None), ("b", None)]);
+        let written = cursor().write(&[("a", None), ("b", None)], |_| true);
         assert_eq!(written, r#"(,,,,"{NULL,NULL,NULL,NULL,8.25,NULL,NULL,NULL,NULL}",,,-10)//(5,t,1,2,)"#);
     }
 }
